@@ -52,7 +52,7 @@ def test_added_adapter_gets_an_address_and_its_switch() -> None:
     assert lab.codes == ["adapter-added", "adapter-removed"]
 
 
-def test_vm_without_its_last_adapter_reaches_no_clients() -> None:
+def test_vm_without_adapters_is_unavailable_to_clients() -> None:
     record = lab_record(guest(state=VmState.OFF, clients=WATCHED))
     lab = Lab(record)
     lab.ask(RemoveAdapter(VM))
@@ -63,13 +63,13 @@ def test_vm_without_its_last_adapter_reaches_no_clients() -> None:
     assert not reaches_clients(lab)
 
 
-def test_a_vm_whose_adapters_are_not_known_is_reached_as_before() -> None:
+def test_vm_with_unknown_adapters_stays_available() -> None:
     lab = Lab(lab_record(replace(guest(clients=WATCHED), adapters=())))
     assert lab.world.cluster.vms[VM].owner == NODE1
     assert reaches_clients(lab)
 
 
-def test_adapters_and_switches_are_asked_for_by_name() -> None:
+def test_adapters_and_switches_are_requested_by_name() -> None:
     lab = Lab(lab_record(guest(), guest(1, 1)))
     lab.api.ask("add-switch", name="Lab", kind="private", nodes=["NODE1"])
     assert [one.name for one in lab.api.switches] == ["Clients", "Migration", "Lab"]

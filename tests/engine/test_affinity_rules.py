@@ -73,7 +73,7 @@ def test_the_coordinator_follows_a_vm_that_a_rule_keeps_on_its_node(move: type[L
     assert (owner(one), coordinator(one), owner(one, OTHER)) == (NODE2, NODE2, NODE1)
 
 
-def test_a_new_rule_moves_the_coordinator_and_a_rule_that_is_off_does_not() -> None:
+def test_new_rule_moves_the_coordinator_unless_disabled() -> None:
     one = lab(guest(0, owner=1))
     rule(one, TOGETHER)
     assert coordinator(one) == NODE2
@@ -95,7 +95,7 @@ def test_vms_of_several_rules_with_one_volume_move_together() -> None:
     assert (owner(one), owner(one, OTHER), coordinator(one)) == (NODE2, NODE2, NODE2)
 
 
-def test_a_coordinator_leaves_its_vm_only_with_it() -> None:
+def test_coordinator_moves_only_together_with_its_vm() -> None:
     one = lab()
     rule(one, TOGETHER)
     refused = MoveCoordinator(VOLUME, NODE2).check(one.world.cluster)
@@ -185,7 +185,7 @@ def test_one_move_can_break_a_rule(move: type[LiveMigrate]) -> None:
 
 
 @pytest.mark.parametrize("move", MOVES)
-def test_a_move_that_ignores_rules_takes_nobody_along(move: type[LiveMigrate]) -> None:
+def test_move_that_ignores_rules_takes_no_other_vms_along(move: type[LiveMigrate]) -> None:
     one = lab()
     rule(one, TOGETHER, (VM, OTHER))
     one.ask(move(VM, NODE2, ignore_affinity_rules=True))
@@ -216,7 +216,7 @@ def test_a_companion_that_cannot_follow_is_named() -> None:
     assert told.startswith("VM01 stays on NODE1, although an affinity rule keeps it together with VM00.")
 
 
-def test_a_vm_starts_on_another_node_whatever_rules_say() -> None:
+def test_vm_starts_on_another_node_regardless_of_rules() -> None:
     one = lab(guest(0, state=VmState.OFF), guest(1, owner=1))
     rule(one, APART, (VM, OTHER), ())
     assert why_not(one, MoveVm(VM, NODE2, then_start=True)) == ["affinity"]
@@ -226,7 +226,7 @@ def test_a_vm_starts_on_another_node_whatever_rules_say() -> None:
 
 
 @pytest.mark.parametrize(("state", "home"), [(VmState.RUNNING, NODE1), (VmState.PAUSED, NODE2)])
-def test_a_vm_fails_back_only_with_those_that_belong_with_it(state: VmState, home: NodeId) -> None:
+def test_vm_fails_back_only_with_its_affinity_group(state: VmState, home: NodeId) -> None:
     """A paused VM can't migrate."""
     policy = FailoverPolicy(failback=Failback.IMMEDIATELY)
     vm = replace(guest(0, 1), preferred_owners=(NODE1,), fails_back_to=NODE1, failover=policy)
@@ -247,7 +247,7 @@ def test_a_rule_that_leaves_no_node_for_a_coordinator_has_a_warning(kind: Affini
     assert (problem.severity, "needs 3" in problem.message) == (Severity.WARNING, True)
 
 
-def test_of_vms_that_no_node_can_host_together_the_first_starts_and_holds_up_nobody() -> None:
+def test_first_vm_starts_when_no_node_can_host_the_whole_group() -> None:
     sizes = enumerate((16, 15, 2))
     vms = [replace(guest(number, gigabytes=size, state=VmState.CRITICAL), assigned_bytes=0) for number, size in sizes]
     rules = AffinityRules((AffinityRule("Rule", TOGETHER, (VM, OTHER)),))
@@ -269,7 +269,7 @@ def test_of_vms_that_no_node_can_host_together_the_first_starts_and_holds_up_nob
         (TOGETHER, AffinityKind.SAME_FAULT_DOMAIN, False),
     ],
 )
-def test_a_rule_against_another_one_has_a_warning(before: AffinityKind, kind: AffinityKind, contradicts: bool) -> None:
+def test_conflicting_rule_gives_a_warning(before: AffinityKind, kind: AffinityKind, contradicts: bool) -> None:
     one = lab()
     rule(one, before, (VM, OTHER), ())
     found = AddAffinityRule("Second", kind, (VM, OTHER)).check(one.world.cluster)
@@ -277,7 +277,7 @@ def test_a_rule_against_another_one_has_a_warning(before: AffinityKind, kind: Af
     assert not blockers(found)
 
 
-def test_rules_and_sets_forget_what_is_deleted() -> None:
+def test_rules_and_sets_drop_deleted_objects() -> None:
     """Otherwise they couldn't be changed any more, because of a VM that nobody sees."""
     vms = (guest(0, state=VmState.OFF), guest(1), guest(2))
     record = lab_record(*(replace(vm, disks=()) for vm in vms), nodes=3, profile=PROFILES["2022"])

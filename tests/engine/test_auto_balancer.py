@@ -41,7 +41,7 @@ def moved(one: Lab) -> int:
         (BalancerLevel.HIGH, 5, 1),
     ],
 )
-def test_a_node_gives_one_vm_away_when_it_is_above_its_limit(level: BalancerLevel, gigabytes: int, moves: int) -> None:
+def test_node_above_its_limit_moves_one_vm_away(level: BalancerLevel, gigabytes: int, moves: int) -> None:
     """Low 80 %, medium 70 %, high 5 % above the average; looked at every 30 minutes."""
     one = lab(gigabytes, AutoBalancer(level=level))
     assert one.world.cluster.nodes[NODE1].memory_for_vms_bytes == 30 * GIB
@@ -76,7 +76,7 @@ def test_only_mode_2_balances_every_half_hour(mode: BalancerMode, watch: WatchMo
     assert moved(one) == moves
 
 
-def test_it_acts_when_a_node_joins() -> None:
+def test_balancer_runs_when_a_node_joins() -> None:
     one = lab(25, AutoBalancer(BalancerMode.ON_JOIN), nodes=3)
     one.ask(CrashNode(NODE2))
     one.until(600.0)
@@ -112,7 +112,7 @@ def test_the_most_loaded_node_comes_first() -> None:
     assert [event.node for event in one.sink.events if event.code == "vm-balanced"] == [NODE2, NODE1]
 
 
-def test_how_many_vms_leave_a_node_in_a_round_is_a_setting() -> None:
+def test_vms_moved_per_round_is_configurable() -> None:
     """One is an estimate. None leaves a node that is below its limit already."""
     record = crowded(0, 0, 0, 0, 0, 0, gigabytes=5).world.cluster.record()
     for at_once, gone in ((1, 1), (2, 2), (5, 2)):
@@ -120,7 +120,7 @@ def test_how_many_vms_leave_a_node_in_a_round_is_a_setting() -> None:
         assert len(gone_to(one)) == gone
 
 
-def test_several_nodes_overload_no_other_one_together() -> None:
+def test_several_nodes_do_not_overload_the_same_target() -> None:
     """Each of three nodes could give a VM of 9 GB to the fourth one, but not all of them."""
     vms = (guest(row, row // 3, 9, cpu=LoadCurve(level=0.01)) for row in range(9))
     one = Lab(lab_record(*vms, nodes=4, profile=PROFILES["2022"]))
@@ -147,7 +147,7 @@ def test_fault_domains_are_respected() -> None:
     assert gone_to(one) == [2]
 
 
-def test_processor_time_counts_on_average_over_five_minutes() -> None:
+def test_processor_load_is_averaged_over_five_minutes() -> None:
     """A load that has begun a minute ago moves nothing; half an hour later it does."""
     busy = LoadCurve(CurveKind.RAMP, 0.0, 1.0, period_seconds=1.0, peak_seconds=HALF_HOUR - 60.0)
     record = lab_record(*(guest(row, cpu=busy) for row in range(4)), profile=PROFILES["2022"])
@@ -157,7 +157,7 @@ def test_processor_time_counts_on_average_over_five_minutes() -> None:
     assert gone_to(one, after=2 * HALF_HOUR) == [1]
 
 
-def test_a_full_cluster_is_left_alone_without_a_look_at_every_vm(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_full_cluster_is_skipped_without_checking_every_vm(monkeypatch: pytest.MonkeyPatch) -> None:
     """With thousands of VMs that look would hold up the lab, every half hour in vain."""
     looks = []
     monkeypatch.setattr(auto_balancer, "population", lambda *_: looks.append(1))

@@ -40,7 +40,7 @@ def test_vm_that_cant_be_shut_down_is_saved() -> None:
     assert "save-began" in lab.codes
 
 
-def test_vm_stays_off_when_its_node_is_to_do_nothing() -> None:
+def test_vm_stays_off_when_start_action_is_nothing() -> None:
     nothing = AutomaticActions(StartAction.NOTHING)
     lab = failing(replace(ALONE, automatic=nothing), replace(guest(1), highly_available=False))
     lab.ask(CrashNode(NODE1))

@@ -34,7 +34,7 @@ def storm(year: str) -> Lab:
 
 
 @pytest.mark.parametrize(("year", "most", "times_longer"), [("2008 R2", 40, 1.0), ("2012 R2", 32, 8.0)])
-def test_a_boot_storm_takes_as_long_as_it_takes(year: str, most: int, times_longer: float) -> None:
+def test_boot_storm_takes_the_expected_time(year: str, most: int, times_longer: float) -> None:
     lab, starting = storm(year), 0
     while lab.world.lost or lab.world.procedures or lab.world.missing:
         lab.api.step()
@@ -54,7 +54,7 @@ def in_starting(lab: Lab, number: int) -> float:
     return ((task.ended_ns or 0) - lab.sink.tasks[0].asked_ns) / 1e9
 
 
-def test_a_storm_goes_on_from_a_checkpoint() -> None:
+def test_boot_storm_continues_from_a_checkpoint() -> None:
     lab = storm("2012 R2")
     lab.until(60.0)
     copy = lab.fork()
@@ -64,7 +64,7 @@ def test_a_storm_goes_on_from_a_checkpoint() -> None:
     assert copy.world.cluster.record() == lab.world.cluster.record()
 
 
-def test_vms_that_a_person_starts_wait_their_turn_as_well() -> None:
+def test_manually_started_vms_also_wait_their_turn() -> None:
     """A person selects all VMs of a node and starts them."""
     vms = (guest(row, gigabytes=1, state=VmState.OFF) for row in range(VMS))
     record = lab_record(*vms, profile=PROFILES["2022"])
@@ -94,7 +94,7 @@ def test_vms_that_restart_on_another_node_share_its_disks(year: str, longest: fl
     assert slowest == pytest.approx(timings.shutdown_seconds + 2.0 + longest * timings.boot_seconds, abs=1.0)
 
 
-def test_who_is_turned_off_while_it_boots_no_longer_counts() -> None:
+def test_vm_turned_off_while_booting_no_longer_counts() -> None:
     lab = Lab(lab_record(guest(state=VmState.OFF), profile=PROFILES["2022"]))
     lab.ask(StartVm(lab.vm.id))
     assert (lab.world.boots_on, lab.world.boots_from) == ({NODE1: 1}, {SanId(0): 1})

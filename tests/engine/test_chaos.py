@@ -51,7 +51,7 @@ from hvgui.requests.storage_faults import FailLun, FailPath, FailSan, RestoreLun
 HOUR = 3600.0
 
 
-def test_the_same_seed_is_the_same_night_and_another_is_another() -> None:
+def test_random_failures_depend_only_on_the_seed() -> None:
     nights = []
     for seed in (1, 1, 2):
         lab = failing(nodes=4)
@@ -63,7 +63,7 @@ def test_the_same_seed_is_the_same_night_and_another_is_another() -> None:
     assert 8 <= len(nights[0]) <= 35
 
 
-def test_faults_come_at_the_rate_that_was_asked_for() -> None:
+def test_faults_occur_at_the_requested_rate() -> None:
     lab = failing(nodes=4)
     lab.ask(StartChaos(60.0, (FaultKind.WITNESS, FaultKind.PATH), mended_after_seconds=5.0))
     lab.until(20 * HOUR)
@@ -71,7 +71,7 @@ def test_faults_come_at_the_rate_that_was_asked_for() -> None:
 
 
 @pytest.mark.parametrize("kind", list(FaultKind), ids=lambda kind: kind.value)
-def test_every_kind_comes_alone_and_is_mended(kind: FaultKind) -> None:
+def test_every_fault_kind_occurs_alone_and_is_repaired(kind: FaultKind) -> None:
     lab = failing(nodes=4)
     lab.ask(StartChaos(10.0, (kind,), mended_after_seconds=60.0))
     lab.until(2 * HOUR)
@@ -87,7 +87,7 @@ def test_every_kind_comes_alone_and_is_mended(kind: FaultKind) -> None:
     assert cluster.quorum.share_up
 
 
-def test_a_new_chaos_takes_the_place_of_the_old_one_and_stopping_ends_it() -> None:
+def test_new_chaos_replaces_the_old_and_stopping_ends_it() -> None:
     lab = failing(nodes=3)
     lab.ask(StartChaos(3600.0, (FaultKind.LINK,)))
     lab.until(10.0)
@@ -109,11 +109,11 @@ def test_a_new_chaos_takes_the_place_of_the_old_one_and_stopping_ends_it() -> No
         StartChaos(1.0, chaos_seed=-1),
     ],
 )
-def test_what_makes_no_sense_is_refused(wrong: StartChaos) -> None:
+def test_invalid_requests_are_refused(wrong: StartChaos) -> None:
     assert blockers(wrong.check(failing().world.cluster))
 
 
-def test_forks_and_checkpoints_meet_the_same_faults() -> None:
+def test_forks_and_checkpoints_get_the_same_faults() -> None:
     lab = failing(nodes=4)
     lab.ask(StartChaos(60.0))
     copies = []
@@ -127,7 +127,7 @@ def test_forks_and_checkpoints_meet_the_same_faults() -> None:
 
 
 @pytest.mark.parametrize("seed", range(6))
-def test_after_an_hour_of_chaos_everything_that_can_run_runs(seed: int) -> None:
+def test_all_runnable_vms_run_after_an_hour_of_chaos(seed: int) -> None:
     """A dozen of what `chaos_runs` does by the thousand."""
     world, sink = new_world(drawn(seed), seed), Recorder()
     apply(world, StartChaos(30.0, chaos_seed=seed, mended_after_seconds=120.0), sink)
@@ -137,7 +137,7 @@ def test_after_an_hour_of_chaos_everything_that_can_run_runs(seed: int) -> None:
     assert settle(world, sink) == []
 
 
-def test_events_have_windows_own_numbers_where_there_are_such() -> None:
+def test_events_use_windows_ids_where_they_exist() -> None:
     assert Event(1, 0, Level.ERROR, "node-removed", "").number == 1135
     assert Event(1, 0, Level.ERROR, "quorum-lost", "").number == 1177
     assert Event(1, 0, Level.WARNING, "redirected-access", "").number == 5136

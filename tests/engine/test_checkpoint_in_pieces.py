@@ -12,7 +12,7 @@ from hvgui.exchange.samples import sample
 from hvgui.requests.migration import LiveMigrate
 
 
-def test_pieces_make_the_whole() -> None:
+def test_checkpoint_built_in_pieces_equals_the_whole() -> None:
     world = new_world(sample("small-business"), seed=2)
     vm = next(vm for vm in world.cluster.vms.values() if not LiveMigrate(vm.id, NodeId(2)).check(world.cluster))
     run.apply(world, LiveMigrate(VmId(vm.id), NodeId(2)), Silent())

@@ -98,7 +98,7 @@ def phases(name: str) -> tuple[Lab, ...]:
 
 @pytest.mark.parametrize("name", list(BEGUN))
 @pytest.mark.parametrize("dead", [NODE1, NODE2])
-def test_a_node_dies_or_is_cut_off_in_each_phase(name: str, dead: NodeId) -> None:
+def test_node_failure_or_isolation_in_each_phase(name: str, dead: NodeId) -> None:
     for reached in phases(name):
         for fault in (CrashNode(dead), PartitionNetwork(((dead,),))):
             lab = reached.fork()
@@ -119,7 +119,7 @@ def machine_states(lab: Lab) -> set[VmState]:
     return {vm.state for vm in lab.world.cluster.vms.values()}
 
 
-def test_every_kind_of_procedure_is_among_them() -> None:
+def test_every_kind_of_procedure_is_covered() -> None:
     seen: set[type] = set()
     for name in BEGUN:
         lab = begun(name)

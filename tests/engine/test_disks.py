@@ -73,7 +73,7 @@ def off() -> VirtualMachine:
     return replace(busy_guest(), state=VmState.OFF, assigned_bytes=0)
 
 
-def test_a_dynamic_disk_is_there_at_once_while_the_vm_runs() -> None:
+def test_dynamic_disk_is_added_immediately_to_a_running_vm() -> None:
     lab = lab_with()
     used = lab.world.cluster.volumes[VOLUME1].used_bytes
     assert lab.ask(AddDisks(VM, (dynamic(),))).task is None
@@ -154,7 +154,7 @@ def test_only_blank_disks_of_a_running_guest_are_formatted() -> None:
     assert codes(lab_with(off()), AddDisks(VM, (dynamic(),), format=True)) == {"not-running"}
 
 
-def test_controllers_come_with_the_disks_or_not_at_all() -> None:
+def test_controllers_and_disks_are_added_atomically() -> None:
     request = AddDisks(VM, (fixed(), dynamic("far", slot=(SCSI, 2, 0))), controllers=2)
     assert codes(lab_with(), request) == {"controller-while-running"}
     lab = lab_with(off())
@@ -184,7 +184,7 @@ def test_a_fixed_disk_is_written_at_the_storages_speed() -> None:
     assert lab.world.cluster.volumes[VOLUME1].used_bytes > 10 * GIB
 
 
-def test_how_far_the_files_are_can_be_told() -> None:
+def test_file_creation_reports_progress() -> None:
     lab = lab_with()
     lab.ask(AddDisks(VM, (fixed(), fixed("more", 5 * GIB))))
     lab.until(60.0)
@@ -218,7 +218,7 @@ def stopped_by(lab: Lab, what: str) -> None:
         ("new disk's storage", TaskState.FAILED, VmState.RUNNING),
     ],
 )
-def test_what_comes_between_leaves_nothing_half_made(what: str, state: TaskState, left: VmState) -> None:
+def test_interruption_leaves_no_partial_disks(what: str, state: TaskState, left: VmState) -> None:
     lab = lab_with()
     before = [volume.used_bytes for volume in lab.world.cluster.volumes.values()]
     lab.ask(AddDisks(VM, (NewDisk(DiskKind.FIXED, "data", 10 * GIB, volume=VOLUME2), dynamic("logs"))))
@@ -232,7 +232,7 @@ def test_what_comes_between_leaves_nothing_half_made(what: str, state: TaskState
     assert lab.world.cluster.detached_disks == {}
 
 
-def test_a_path_that_breaks_while_a_disk_is_written_sends_it_another_way() -> None:
+def test_write_is_rerouted_when_its_path_fails() -> None:
     lab = Lab(storage_record(busy_guest(0, owner=1)))
     lab.ask(AddDisks(VM, (fixed(),)))
     lab.until(20.0)
@@ -242,7 +242,7 @@ def test_a_path_that_breaks_while_a_disk_is_written_sends_it_another_way() -> No
     assert len(lab.vm.disks) == 2
 
 
-def test_room_that_is_gone_by_the_end_is_found_out() -> None:
+def test_task_fails_when_space_runs_out_before_the_end() -> None:
     lab = lab_with()
     lab.ask(AddDisks(VM, (fixed(),)))
     volume = lab.world.cluster.volumes[VOLUME1]
@@ -253,7 +253,7 @@ def test_room_that_is_gone_by_the_end_is_found_out() -> None:
     assert len(lab.vm.disks) == 1
 
 
-def test_a_checkpoint_in_mid_writing_goes_on_to_the_same_end() -> None:
+def test_checkpoint_mid_write_gives_the_same_result() -> None:
     lab = lab_with()
     lab.ask(AddDisks(VM, (fixed(), fixed("more", 5 * GIB))))
     lab.until(100.0)
@@ -265,7 +265,7 @@ def test_a_checkpoint_in_mid_writing_goes_on_to_the_same_end() -> None:
     assert again.ended() == lab.ended()
 
 
-def test_removed_and_added_again_its_data_and_letter_are_back() -> None:
+def test_reattached_disk_keeps_its_data_and_letter() -> None:
     lab = lab_with()
     lab.ask(AddDisks(VM, (dynamic(),)))
     lab.ask(InitialiseDisk(VM, FIRST, PartitionStyle.GPT))
@@ -282,7 +282,7 @@ def test_removed_and_added_again_its_data_and_letter_are_back() -> None:
     assert lab.world.cluster.detached_disks == {}
 
 
-def test_a_letter_taken_meanwhile_gives_way_to_the_next() -> None:
+def test_next_letter_is_used_when_the_old_one_is_taken() -> None:
     lab = lab_with()
     lab.ask(AddDisks(VM, (dynamic("a"), dynamic("b"))))
     for location in (0, 1):
@@ -299,7 +299,7 @@ def test_a_letter_taken_meanwhile_gives_way_to_the_next() -> None:
     assert sorted(letters) == ["E", "F"]
 
 
-def test_deleting_gives_the_room_back() -> None:
+def test_deleting_a_disk_frees_its_space() -> None:
     lab = lab_with()
     used = lab.world.cluster.volumes[VOLUME1].used_bytes
     lab.ask(AddDisks(VM, (dynamic("a"), dynamic("b"))))
@@ -311,7 +311,7 @@ def test_deleting_gives_the_room_back() -> None:
     assert not lab.world.cluster.detached_disks
 
 
-def test_a_pass_through_disk_is_a_whole_lun_and_comes_back_with_its_data() -> None:
+def test_pass_through_disk_uses_a_whole_lun_and_keeps_its_data() -> None:
     lab = lab_with()
     lab.ask(AddDisks(VM, (PassThroughDisk(SPARE),)))
     assert lab.world.cluster.luns[SPARE].use is LunUse.VM
@@ -329,7 +329,7 @@ def test_a_pass_through_disk_is_a_whole_lun_and_comes_back_with_its_data() -> No
     assert [part.letter for part in guest_view.guest_disks(lab.vm)[1].contents.partitions] == ["P"]
 
 
-def test_differencing_disks_have_a_parent_that_nobody_writes_to() -> None:
+def test_differencing_disk_parent_is_never_written() -> None:
     lab = lab_with()
     lab.ask(AddDisks(VM, (dynamic("base"),)))
     path = lab.vm.disks[1].path
@@ -345,7 +345,7 @@ def test_differencing_disks_have_a_parent_that_nobody_writes_to() -> None:
     assert codes(lab, AddDisks(VM, (missing,))) == {"no-parent"}
 
 
-def test_what_can_be_changed_while_a_vm_runs() -> None:
+def test_changes_allowed_while_a_vm_runs() -> None:
     lab = lab_with()
     assert codes(lab, AddDisks(VM, (dynamic(slot=(IDE, 0, 1)),))) == {"ide-while-running"}
     assert codes(lab, RemoveDisk(VM, (IDE, 0, 0))) == {"ide-while-running"}
@@ -366,7 +366,7 @@ def test_what_can_be_changed_while_a_vm_runs() -> None:
 
 
 @pytest.mark.parametrize(("profile", "places"), [("R2 (article)", 16), ("2008 R2 SP1", 64)])
-def test_limits_are_the_profiles(profile: str, places: int) -> None:
+def test_limits_come_from_the_profile(profile: str, places: int) -> None:
     record = replace(storage_record(off()), profile=PROFILES[profile])
     lab = Lab(record)
     for _ in range(3):
@@ -404,7 +404,7 @@ def test_bad_disks_are_refused_and_nothing_changes(disk: DiskToAdd, code: str) -
     assert lab.world.cluster.record() == before
 
 
-def test_two_disks_of_one_request_are_looked_at_together() -> None:
+def test_disks_in_one_request_are_checked_together() -> None:
     lab = lab_with()
     here: Slot = (SCSI, 0, 3)
     assert codes(lab, AddDisks(VM, (dynamic("a", slot=here), dynamic("b", slot=here)))) == {"place-taken"}
@@ -412,7 +412,7 @@ def test_two_disks_of_one_request_are_looked_at_together() -> None:
     assert "no-room" in codes(lab, AddDisks(VM, (fixed("a", 600 * GIB), fixed("b", 600 * GIB))))
 
 
-def test_letters_run_out_and_folders_do_not() -> None:
+def test_drive_letters_run_out_but_mount_folders_do_not() -> None:
     lab = lab_with()
     lab.ask(AddDisks(VM, tuple(dynamic(f"d{number}", GIB) for number in range(30))))
     slots = [(SCSI, 0, number) for number in range(30)]
@@ -430,7 +430,7 @@ def test_letters_run_out_and_folders_do_not() -> None:
     assert codes(lab, CreatePartition(VM, slots[25], mount_path="D:\\x")) == {"mount-host"}
 
 
-def test_what_a_guest_does_to_its_disks() -> None:
+def test_guest_disk_operations() -> None:
     lab = lab_with()
     lab.ask(AddDisks(VM, (dynamic(),)))
     assert codes(lab, CreatePartition(VM, FIRST)) == {"not-initialised"}
@@ -452,7 +452,7 @@ def test_what_a_guest_does_to_its_disks() -> None:
     assert lab.vm.disks[1].file_bytes > first_file_bytes(DiskKind.DYNAMIC, 50 * GIB), "what was written takes room"
 
 
-def test_a_vm_busy_with_disks_does_nothing_else() -> None:
+def test_disk_task_blocks_other_vm_requests() -> None:
     lab = lab_with()
     lab.ask(AddDisks(VM, (fixed(),)))
     assert codes(lab, LiveMigrate(VM, NODE2)) == {"busy"}

@@ -49,7 +49,7 @@ def test_vm_waits_for_its_image_after_a_failure_until_it_is_ejected() -> None:
     assert lab.vm.owner != NODE1
 
 
-def test_drain_says_which_disc_keeps_a_vm() -> None:
+def test_drain_names_the_disc_that_blocks_a_vm() -> None:
     lab = failing(guest(), guest(1, owner=1))
     lab.ask(SetDvdDrive(VM, LOCAL))
     (warned,) = [one for one in DrainNode(NODE1).check(lab.world.cluster) if "DVD drive" in one.message]

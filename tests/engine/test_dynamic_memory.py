@@ -30,7 +30,7 @@ from hvgui.requests.storage_faults import FailSan
 from memory_labs import SP1, MemoryLab, assigned_mib, breathing, demand, fits, memory_lab, memory_record, now_seconds
 
 
-def test_what_is_wanted_is_given_figure_by_figure() -> None:
+def test_vm_gets_its_demand_plus_buffer() -> None:
     lab = memory_lab(breathing(demand_mib=1000))
     lab.run(30)
     assert assigned_mib(lab) == 1200
@@ -57,7 +57,7 @@ def _after(lab: MemoryLab, seconds: float) -> float:
     return assigned_mib(lab)
 
 
-def test_a_guest_without_components_keeps_what_it_has_and_the_reason_is_told() -> None:
+def test_guest_without_integration_components_keeps_its_memory_and_reports_why() -> None:
     vm = replace(breathing(demand_mib=3000), guest=Guest(integration_components=False))
     lab = memory_lab(vm)
     lab.run(30)
@@ -72,7 +72,7 @@ def test_a_platform_without_dynamic_memory_has_none() -> None:
     assert assigned_mib(lab) == 1024
 
 
-def test_a_live_migration_moves_what_is_assigned_and_holds_it_still() -> None:
+def test_live_migration_copies_and_freezes_assigned_memory() -> None:
     lab = memory_lab(breathing(demand_mib=2000), breathing(1, 1000))
     lab.run(30)
     task = lab.ask(LiveMigrate(VmId(0), NODE2)).task
@@ -102,7 +102,7 @@ def test_a_saved_state_holds_what_was_assigned() -> None:
     assert lab.world.cluster.vms[VmId(0)].saved_bytes == 0
 
 
-def test_when_the_host_is_short_weight_decides() -> None:
+def test_weight_decides_when_the_host_is_short_of_memory() -> None:
     lab = memory_lab(breathing(0, 4000, weight=8000), breathing(1, 4000, weight=4000), gigabytes=6)
     lab.run(120)
     heavy, light = assigned_mib(lab, 0), assigned_mib(lab, 1)
@@ -132,7 +132,7 @@ def _full() -> MemoryLab:
     return lab
 
 
-def test_others_give_way_for_a_start_and_only_then_it_begins() -> None:
+def test_start_waits_until_other_vms_release_memory() -> None:
     lab = _full()
     outcome = lab.ask(StartVm(VmId(1)))
     assert [problem.code for problem in outcome.problems] == ["gives-way"]
@@ -150,7 +150,7 @@ def test_others_give_way_for_a_start_and_only_then_it_begins() -> None:
     assert assigned_mib(lab, 0) > 3500, "once the new one needs less than at its start, they get theirs back"
 
 
-def test_where_the_platform_lets_nobody_give_way_it_is_refused_with_figures() -> None:
+def test_start_is_refused_with_amounts_when_the_platform_cannot_reclaim_memory() -> None:
     lab = _full()
     lab.world.cluster.profile = SP1
     outcome = lab.try_to(StartVm(VmId(1)))
@@ -159,7 +159,7 @@ def test_where_the_platform_lets_nobody_give_way_it_is_refused_with_figures() ->
     assert "can't release memory for it" in outcome.problems[0].message
 
 
-def test_even_minima_can_be_too_much() -> None:
+def test_start_is_refused_when_even_minimums_leave_no_room() -> None:
     vms = (breathing(0, 3000, minimum_mib=1024), breathing(1, 100, state=VmState.OFF, startup_mib=3584))
     lab = memory_lab(*vms, gigabytes=4)
     lab.run(60)
@@ -168,7 +168,7 @@ def test_even_minima_can_be_too_much() -> None:
     assert "its virtual machines could release 2.52 GB" in outcome.problems[0].message
 
 
-def test_a_start_that_waits_fails_with_its_node_and_with_time() -> None:
+def test_waiting_start_fails_on_node_failure_or_timeout() -> None:
     lab = _full()
     lab.ask(StartVm(VmId(1)))
     lab.ask(CrashNode(NodeId(0)))
@@ -185,7 +185,7 @@ def test_a_start_that_waits_fails_with_its_node_and_with_time() -> None:
     assert "has 496 MB available" in lab.sink.tasks[0].message
 
 
-def test_a_start_that_waits_is_kept_in_a_checkpoint_and_looks_again_at_its_disks() -> None:
+def test_waiting_start_survives_a_checkpoint_and_rechecks_its_disks() -> None:
     lab = _full()
     lab.ask(StartVm(VmId(1)))
     lab.world = checkpoint.restore(checkpoint.snapshot(lab.world))
@@ -205,7 +205,7 @@ def _squeezed() -> MemoryLab:
     return lab
 
 
-def test_a_reset_never_takes_memory_that_is_not_there() -> None:
+def test_reset_never_overcommits_memory() -> None:
     lab = _squeezed()
     outcome = lab.ask(ResetVm(VmId(0)))
     assert "smart-paging" in [problem.code for problem in outcome.problems]
@@ -217,7 +217,7 @@ def test_a_reset_never_takes_memory_that_is_not_there() -> None:
     assert "Move or shut down another virtual machine" in str(refused.problems[0])
 
 
-def test_a_move_boots_anew_and_asks_for_its_startup_memory() -> None:
+def test_move_reboots_and_needs_startup_memory() -> None:
     lab = MemoryLab(memory_record([breathing(0, 300, startup_mib=3072), breathing(1, 2000, owner=1)], 4))
     lab.run(60)
     assert assigned_mib(lab, 0) < 600
@@ -248,7 +248,7 @@ def _guests(asked: list[tuple[int, int, int, float]]) -> list[VirtualMachine]:
 
 @settings(max_examples=60, deadline=None)
 @given(GUESTS, DOINGS, st.integers(8, 16))
-def test_at_every_instant_everybody_is_within_limits_and_it_fits(
+def test_memory_always_stays_within_vm_and_node_limits(
     asked: list[tuple[int, int, int, float]], doings: list[tuple[str, int, int]], gigabytes: int
 ) -> None:
     lab = memory_lab(*_guests(asked), gigabytes=gigabytes)
@@ -271,9 +271,7 @@ def test_at_every_instant_everybody_is_within_limits_and_it_fits(
 
 @settings(max_examples=60, deadline=None)
 @given(st.lists(st.tuples(st.integers(50, 6000), st.integers(0, 10_000)), min_size=2, max_size=7), st.integers(8, 16))
-def test_constant_demand_settles_in_a_stated_time_without_any_to_and_fro(
-    asked: list[tuple[int, int]], gigabytes: int
-) -> None:
+def test_constant_demand_settles_in_time_without_oscillating(asked: list[tuple[int, int]], gigabytes: int) -> None:
     guests = [breathing(number, wants, weight=weight) for number, (wants, weight) in enumerate(asked)]
     lab = memory_lab(*guests, gigabytes=gigabytes)
     # Longest way at each of the two rates one after the other, and two seconds to be heard.
@@ -292,7 +290,7 @@ def test_constant_demand_settles_in_a_stated_time_without_any_to_and_fro(
         assert all(later[1] >= earlier[1] - 1 for earlier, later in pairwise(equal))
 
 
-def test_a_world_in_mid_movement_forks_and_travels_unchanged() -> None:
+def test_memory_change_in_progress_survives_fork_and_checkpoint() -> None:
     lab = memory_lab(breathing(0, 3000, noise=0.05), breathing(1, 200), breathing(2, 5000, weight=100), gigabytes=8)
     lab.run(7)
     worlds = [lab.world.fork(), checkpoint.restore(checkpoint.snapshot(lab.world))]
@@ -308,7 +306,7 @@ def _memory(world: World) -> list[int]:
     return [vm.assigned_bytes for vm in world.cluster.vms.values()]
 
 
-def test_what_a_guest_wants_stays_when_its_startup_memory_changes() -> None:
+def test_guest_demand_stays_when_startup_memory_changes() -> None:
     lab = memory_lab(breathing(demand_mib=2000, state=VmState.OFF))
     settings = replace(lab.world.cluster.vms[VmId(0)].memory.settings, startup_bytes=4096 * MIB)
     lab.ask(SetMemory(VmId(0), settings))
@@ -318,7 +316,7 @@ def test_what_a_guest_wants_stays_when_its_startup_memory_changes() -> None:
     assert assigned_mib(lab) == 2400
 
 
-def test_a_checkpoint_with_absurd_claims_is_refused() -> None:
+def test_checkpoint_with_absurd_claims_is_refused() -> None:
     lab = memory_lab(breathing())
     vm = lab.world.cluster.vms[VmId(0)]
     lab.world.cluster.put(replace(vm, memory=replace(vm.memory, settings=replace(vm.memory.settings, weight=-1))))
@@ -326,7 +324,7 @@ def test_a_checkpoint_with_absurd_claims_is_refused() -> None:
         checkpoint.restore(checkpoint.snapshot(lab.world))
 
 
-def test_who_is_nearly_there_goes_on_to_the_end_after_a_checkpoint_too() -> None:
+def test_nearly_finished_adjustment_continues_after_a_checkpoint() -> None:
     lab = memory_lab(breathing(0, 3000, noise=0.01))
     memory = lab.world.memory
     for _ in range(60):

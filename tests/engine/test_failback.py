@@ -39,13 +39,13 @@ def homesick(failback: Failback, from_hour: int = 0, to_hour: int = 0) -> Lab:
     return lab
 
 
-def test_by_default_nobody_goes_back() -> None:
+def test_no_failback_by_default() -> None:
     lab = homesick(Failback.PREVENT)
     lab.until(600.0)
     assert lab.vm.owner != NODE1
 
 
-def test_a_vm_goes_back_at_once_when_its_preferred_owner_joins() -> None:
+def test_vm_fails_back_immediately_when_its_preferred_owner_joins() -> None:
     lab = homesick(Failback.IMMEDIATELY)
     event = lab.until_told("failback")
     assert event.time_ns / 1e9 == pytest.approx(60.0 + NODE_BOOT_SECONDS)
@@ -54,7 +54,7 @@ def test_a_vm_goes_back_at_once_when_its_preferred_owner_joins() -> None:
     assert machine(lab, 1).owner != NODE1, "the other one has no such wish"
 
 
-def test_within_its_hours_only() -> None:
+def test_failback_happens_only_within_its_hours() -> None:
     lab = homesick(Failback.BETWEEN_HOURS, 2, 4)
     lab.until(2 * HOUR - 1)
     assert lab.vm.owner != NODE1
@@ -87,7 +87,7 @@ def away_and_back(lab: Lab, node: NodeId = NODE1) -> None:
     lab.until(at + 100.0 + NODE_BOOT_SECONDS)
 
 
-def test_who_can_not_go_back_yet_tries_again() -> None:
+def test_blocked_failback_is_retried() -> None:
     """Two go back to one node, which 2008 R2 lets take part in one live migration at a time."""
     lab = at_home()
     away_and_back(lab)
@@ -96,7 +96,7 @@ def test_who_can_not_go_back_yet_tries_again() -> None:
     assert lab.world.failback_ns == -1, "nobody waits any more"
 
 
-def test_after_a_drain_vms_come_back_and_after_a_mere_pause_nobody_moves() -> None:
+def test_vms_fail_back_after_a_drain_but_not_after_a_pause() -> None:
     lab = at_home(count=1)
     lab.ask(DrainNode(NODE1))
     lab.until_quiet()
@@ -112,7 +112,7 @@ def test_after_a_drain_vms_come_back_and_after_a_mere_pause_nobody_moves() -> No
     assert lab.vm.owner == NODE2
 
 
-def test_who_was_migrated_by_hand_stays_whatever_comes_back_or_is_set() -> None:
+def test_manually_migrated_vm_never_fails_back() -> None:
     lab = at_home(guest(2, owner=2), count=1)
     lab.ask(LiveMigrate(VM, NODE2))
     lab.until_quiet()
@@ -125,7 +125,7 @@ def test_who_was_migrated_by_hand_stays_whatever_comes_back_or_is_set() -> None:
     assert "failback" not in lab.codes
 
 
-def test_who_was_migrated_while_he_waited_for_his_hours_stays_as_well() -> None:
+def test_vm_migrated_while_waiting_for_its_failback_window_stays() -> None:
     lab = homesick(Failback.BETWEEN_HOURS, 2, 4)
     lab.until(400.0)
     lab.ask(LiveMigrate(VM, NODE3 if lab.vm.owner == NODE2 else NODE2))
@@ -135,7 +135,7 @@ def test_who_was_migrated_while_he_waited_for_his_hours_stays_as_well() -> None:
     assert lab.vm.owner == there
 
 
-def test_after_two_failures_in_a_row_a_vm_still_goes_back_to_its_own_node() -> None:
+def test_vm_fails_back_to_its_own_node_after_two_failures() -> None:
     lab = at_home(count=1, nodes=5)
     lab.ask(CrashNode(NODE1))
     lab.until(100.0)
@@ -150,7 +150,7 @@ def test_after_two_failures_in_a_row_a_vm_still_goes_back_to_its_own_node() -> N
     assert lab.vm.owner == NODE1
 
 
-def test_who_finds_no_room_at_home_stays_away_and_says_why() -> None:
+def test_failback_without_room_is_skipped_with_a_reason() -> None:
     lab = at_home(gigabytes=20, count=1)
     lab.ask(CrashNode(NODE1))
     lab.until(100.0)
@@ -164,7 +164,7 @@ def test_who_finds_no_room_at_home_stays_away_and_says_why() -> None:
     assert lab.vm.owner != NODE1
 
 
-def test_a_home_that_fails_again_on_the_way_gets_its_vm_the_next_time() -> None:
+def test_failback_is_retried_when_the_preferred_node_fails_again() -> None:
     lab = at_home(count=1)
     away_and_back(lab)
     lab.until(lab.seconds + 5.0)
@@ -177,7 +177,7 @@ def test_a_home_that_fails_again_on_the_way_gets_its_vm_the_next_time() -> None:
     assert (lab.vm.owner, lab.vm.state) == (NODE1, VmState.RUNNING)
 
 
-def test_who_is_off_goes_back_as_well() -> None:
+def test_stopped_vm_also_fails_back() -> None:
     lab = at_home(count=1)
     lab.ask(TurnOffVm(VM))
     lab.ask(CrashNode(NODE1))
@@ -188,7 +188,7 @@ def test_who_is_off_goes_back_as_well() -> None:
     assert (lab.vm.owner, lab.vm.state) == (NODE1, VmState.OFF)
 
 
-def test_two_on_one_lun_with_other_wishes_do_not_take_each_other_to_and_fro() -> None:
+def test_vms_on_one_lun_with_different_preferences_do_not_ping_pong() -> None:
     record = failing(nodes=5).world.cluster.record()
     own = replace(record.luns[0], id=1, name="OWN", use=LunUse.VM)
     disk = VirtualDisk("system", 40 * GIB, lun=own.id)
@@ -206,7 +206,7 @@ def test_two_on_one_lun_with_other_wishes_do_not_take_each_other_to_and_fro() ->
     assert "failback" not in lab.codes[told:]
 
 
-def test_owners_are_set_and_bind() -> None:
+def test_owners_are_set_and_enforced() -> None:
     lab = failing(guest(0))
     lab.ask(SetOwners(VM, (NODE3,), (NODE1, NODE3)))
     assert "not-possible-owner" in {one.code for one in LiveMigrate(VM, NODE2).check(lab.world.cluster)}
@@ -215,7 +215,7 @@ def test_owners_are_set_and_bind() -> None:
     assert lab.vm.owner == NODE3
 
 
-def test_setting_a_preferred_owner_and_failback_moves_nobody_by_itself() -> None:
+def test_setting_preferred_owner_and_failback_moves_no_vm() -> None:
     lab = failing(guest(0))
     lab.ask(SetOwners(VM, (NODE3,)))
     lab.ask(SetFailoverPolicy(VM, AT_ONCE))
@@ -223,7 +223,7 @@ def test_setting_a_preferred_owner_and_failback_moves_nobody_by_itself() -> None
     assert lab.vm.owner == NODE1
 
 
-def test_another_policy_lets_a_failed_group_try_again() -> None:
+def test_new_policy_lets_a_failed_group_retry() -> None:
     lab = failing(replace(guest(0), failover=FailoverPolicy(most_failures=0)))
     lab.ask(CrashNode(NODE1))
     lab.until(60.0)
@@ -233,7 +233,7 @@ def test_another_policy_lets_a_failed_group_try_again() -> None:
     assert (lab.vm.state, lab.vm.is_failed) == (VmState.RUNNING, False)
 
 
-def test_a_policy_is_all_of_its_parts() -> None:
+def test_policy_request_sets_all_fields() -> None:
     lab = failing(guest(0))
     policy = FailoverPolicy(2, 12.0, Failback.BETWEEN_HOURS, 20, 6)
     lab.ask(SetFailoverPolicy(VM, policy, ("dc", "sql"), 15.0, Priority.LOW))
@@ -258,11 +258,11 @@ def test_a_policy_is_all_of_its_parts() -> None:
         SetFailoverPolicy(VM, start_delay_seconds=-1.0),
     ],
 )
-def test_what_makes_no_sense_is_refused(wrong: SetOwners) -> None:
+def test_invalid_requests_are_refused(wrong: SetOwners) -> None:
     assert blockers(wrong.check(failing(guest(0)).world.cluster))
 
 
-def test_a_policy_for_a_vm_that_is_not_clustered_is_refused_and_failback_without_preference_warned_of() -> None:
+def test_policy_is_refused_for_nonclustered_vm_and_failback_without_preference_warns() -> None:
     lab = failing(replace(guest(0), highly_available=False), guest(1))
     assert [one.code for one in SetOwners(VM).check(lab.world.cluster)] == ["not-clustered"]
     asked = SetFailoverPolicy(VmId(1), FailoverPolicy(failback=Failback.IMMEDIATELY))
@@ -271,7 +271,7 @@ def test_a_policy_for_a_vm_that_is_not_clustered_is_refused_and_failback_without
     ]
 
 
-def test_owners_of_a_vm_on_its_way_keep_both_ends_possible() -> None:
+def test_owners_of_a_migrating_vm_must_include_both_nodes() -> None:
     lab = failing(guest(0, gigabytes=8))
     lab.ask(LiveMigrate(VM, NODE2))
     lab.until(5.0)
@@ -279,7 +279,7 @@ def test_owners_of_a_vm_on_its_way_keep_both_ends_possible() -> None:
     assert not blockers(SetOwners(VM, (), (NODE1, NODE2)).check(lab.world.cluster))
 
 
-def test_forks_and_checkpoints_go_back_alike() -> None:
+def test_forks_and_checkpoints_fail_back_identically() -> None:
     lab = homesick(Failback.BETWEEN_HOURS, 1, 3)
     copies = []
     for moment in (250.0, 1000.0, 3599.0):

@@ -32,7 +32,7 @@ from hvgui.requests.placement import Placement
 
 @pytest.mark.parametrize(("delay_ms", "threshold"), [(1000, 5), (250, 3), (2000, 10), (500, 4)])
 @pytest.mark.parametrize("seed_moment", [0.0, 3.7, 1000.4])
-def test_a_crash_is_known_when_the_heartbeats_say_so(delay_ms: int, threshold: int, seed_moment: float) -> None:
+def test_crash_is_detected_by_missed_heartbeats(delay_ms: int, threshold: int, seed_moment: float) -> None:
     """Delay x threshold after the last heartbeat, and up to one delay more; the restart follows the profile's times."""
     lab = failing(heartbeat=HeartbeatSettings(delay_ms, threshold))
     lab.until(seed_moment)
@@ -56,7 +56,7 @@ def test_a_crash_is_known_when_the_heartbeats_say_so(delay_ms: int, threshold: i
     assert (ended.ended_ns - event.time_ns) / 1e9 == pytest.approx(MOVE + BOOT)
 
 
-def test_luck_differs_from_crash_to_crash_but_not_from_replay_to_replay() -> None:
+def test_randomness_differs_between_crashes_but_not_between_replays() -> None:
     moments = set()
     for begin in range(8):
         lab = failing()
@@ -70,7 +70,7 @@ def test_luck_differs_from_crash_to_crash_but_not_from_replay_to_replay() -> Non
     assert again.until_told("node-removed").time_ns % 1_000_000_000 in moments
 
 
-def test_the_node_with_the_fewest_vms_takes_a_vm_without_preferences() -> None:
+def test_vm_without_preferences_goes_to_the_node_with_the_fewest_vms() -> None:
     lab = failing(guest(0), guest(1, owner=1), guest(2, owner=1), guest(3, owner=2))
     lab.ask(CrashNode(NODE1))
     lab.until(60.0)
@@ -84,7 +84,7 @@ def test_many_vms_spread_over_the_nodes_that_are_left() -> None:
     assert sorted(owner for owner, _ in where(lab)) == [1, 1, 1, 2, 2, 2, 3, 3, 3]
 
 
-def test_preferred_owners_come_first_and_possible_owners_bound_all() -> None:
+def test_preferred_owners_come_first_within_possible_owners() -> None:
     preferring = replace(guest(0), preferred_owners=(NODE3, NODE2))
     bound = replace(guest(1), possible_owners=(NODE1, NODE2), preferred_owners=(NODE3,))
     lab = failing(preferring, bound, guest(2, owner=2), guest(3, owner=2))
@@ -93,7 +93,7 @@ def test_preferred_owners_come_first_and_possible_owners_bound_all() -> None:
     assert [machine(lab, 0).owner, machine(lab, 1).owner] == [NODE3, NODE2]
 
 
-def test_by_priority_where_there_is_not_room_for_all_and_the_rest_waits_and_says_why() -> None:
+def test_vms_start_by_priority_and_the_rest_wait_with_a_reason() -> None:
     """30 GB a node: of two VMs of 20 GB the one of high priority starts; the other does when memory becomes free."""
     low, high = replace(guest(0, gigabytes=20), priority=Priority.LOW), guest(1, gigabytes=8, owner=0)
     high = replace(high, priority=Priority.HIGH)
@@ -110,7 +110,7 @@ def test_by_priority_where_there_is_not_room_for_all_and_the_rest_waits_and_says
     assert (where(lab)[0], machine(lab).pending) == ((1, VmState.RUNNING), "")
 
 
-def test_memory_is_held_from_the_moment_at_which_a_vm_sets_out() -> None:
+def test_memory_is_reserved_when_a_failover_starts() -> None:
     lab = failing(guest(0, gigabytes=20), guest(1, gigabytes=20), nodes=2)
     lab.ask(CrashNode(NODE1))
     lab.until_told("node-removed")
@@ -120,7 +120,7 @@ def test_memory_is_held_from_the_moment_at_which_a_vm_sets_out() -> None:
     assert where(lab) == [(1, VmState.RUNNING), (0, VmState.CRITICAL)]
 
 
-def test_a_lun_shared_with_a_vm_that_is_not_clustered_takes_nobody_outside_his_possible_owners() -> None:
+def test_lun_shared_with_a_nonclustered_vm_respects_possible_owners() -> None:
     """The clustered one belongs on NODE1 or NODE3; the other one may start where it is, alone."""
     record = lab_record(nodes=3)
     own = replace(record.luns[0], id=1, name="OWN", use=LunUse.VM, owner=NODE2)
@@ -137,7 +137,7 @@ def test_a_lun_shared_with_a_vm_that_is_not_clustered_takes_nobody_outside_his_p
     assert lab.codes.count("failover-pending") == 1, "it is told once what they wait for"
 
 
-def test_what_waits_starts_at_home_when_its_node_comes_back() -> None:
+def test_waiting_vm_starts_when_its_node_returns() -> None:
     lab = failing(guest(0, gigabytes=20), guest(1, owner=1, gigabytes=18), nodes=2)
     lab.ask(CrashNode(NODE1))
     lab.until(60.0)
@@ -148,7 +148,7 @@ def test_what_waits_starts_at_home_when_its_node_comes_back() -> None:
     assert lab.ended().kind is TaskKind.FAILOVER
 
 
-def test_anti_affinity_skips_nodes_that_host_one_of_the_class_unless_only_such_are_left() -> None:
+def test_anti_affinity_avoids_nodes_with_the_same_class_if_possible() -> None:
     first = replace(guest(0), anti_affinity=("dc",), possible_owners=(NODE1, NODE2, NODE3))
     second = replace(guest(1, owner=1), anti_affinity=("dc",))
     lab = failing(first, second, guest(2, owner=2), guest(3, owner=2), guest(4, owner=2), nodes=5)
@@ -160,7 +160,7 @@ def test_anti_affinity_skips_nodes_that_host_one_of_the_class_unless_only_such_a
     assert (machine(lab).owner, machine(lab, 1).owner) == (NODE2, NODE2), "ignored where nothing else is left"
 
 
-def test_a_paused_node_takes_nobody() -> None:
+def test_paused_node_receives_no_vms() -> None:
     lab = failing()
     lab.ask(PauseNode(NODE2))
     lab.ask(CrashNode(NODE1))
@@ -168,7 +168,7 @@ def test_a_paused_node_takes_nobody() -> None:
     assert lab.vm.owner == NODE3
 
 
-def test_vms_without_auto_start_move_and_stay_off_and_those_that_rest_move_too() -> None:
+def test_stopped_vms_and_vms_without_auto_start_move_but_stay_off() -> None:
     off = replace(guest(0), priority=Priority.NO_AUTO_START)
     lab = failing(off, guest(1, state=VmState.OFF), guest(2, state=VmState.SAVED), guest(3))
     lab.ask(CrashNode(NODE1))
@@ -198,7 +198,7 @@ def test_a_start_delay_lets_others_come_first() -> None:
     assert ended[VmId(0)] - ended[VmId(1)] == pytest.approx(30e9)
 
 
-def test_the_target_of_a_failover_dies_and_the_vm_goes_on_to_the_next() -> None:
+def test_vm_moves_to_the_next_node_when_its_failover_target_fails() -> None:
     for after in (1.0, MOVE + 10.0):
         lab = failing(replace(guest(0), failover=PATIENT), nodes=5)
         lab.ask(CrashNode(NODE1))
@@ -210,7 +210,7 @@ def test_the_target_of_a_failover_dies_and_the_vm_goes_on_to_the_next() -> None:
         assert [task.state for task in lab.sink.tasks] == [TaskState.FAILED, TaskState.SUCCEEDED]
 
 
-def test_one_failover_too_many_leaves_the_group_failed_until_somebody_starts_it() -> None:
+def test_too_many_failovers_leave_the_group_failed_until_started_manually() -> None:
     """n - 1 in six hours by default: with three nodes two."""
     lab = failing(guest(0), nodes=3)
     for _ in range(2):
@@ -238,7 +238,7 @@ def test_one_failover_too_many_leaves_the_group_failed_until_somebody_starts_it(
     assert (lab.vm.state, lab.vm.is_failed, lab.vm.pending) == (VmState.RUNNING, False, "")
 
 
-def test_a_group_that_was_left_failed_is_tried_again_after_an_hour() -> None:
+def test_failed_group_is_retried_after_an_hour() -> None:
     """Not on another node, as long as its failures count: it starts once its own is back."""
     lab = failing(replace(guest(0), failover=replace(PATIENT, most_failures=0)))
     lab.ask(CrashNode(NODE1))
@@ -255,7 +255,7 @@ def test_a_group_that_was_left_failed_is_tried_again_after_an_hour() -> None:
     assert snapshot(copy) == snapshot(lab.world)
 
 
-def test_who_rests_on_a_dead_node_that_nobody_could_relieve_leaves_it_as_soon_as_somebody_can() -> None:
+def test_stopped_vm_leaves_a_failed_node_once_another_can_host_it() -> None:
     resting = replace(guest(0, state=VmState.OFF), possible_owners=(NODE1, NODE2))
     lab = failing(resting, nodes=5)
     lab.ask(CrashNode(NODE2))
@@ -269,7 +269,7 @@ def test_who_rests_on_a_dead_node_that_nobody_could_relieve_leaves_it_as_soon_as
     lab.ask(StartVm(VM))
 
 
-def test_failures_of_long_ago_no_longer_count() -> None:
+def test_old_failures_no_longer_count() -> None:
     old = replace(guest(0), failed_over_ns=(0,), failover=replace(PATIENT, most_failures=1, period_hours=0.01))
     lab = failing(old)
     lab.until(37.0)
@@ -279,7 +279,7 @@ def test_failures_of_long_ago_no_longer_count() -> None:
     assert len(lab.vm.failed_over_ns) == 1
 
 
-def test_a_crash_in_mid_migration_is_known_later_and_the_vm_starts_elsewhere() -> None:
+def test_crash_mid_migration_is_detected_later_and_the_vm_starts_elsewhere() -> None:
     lab = failing(guest(0, gigabytes=8))
     lab.ask(LiveMigrate(VM, NODE2))
     lab.until(20.0)
@@ -289,7 +289,7 @@ def test_a_crash_in_mid_migration_is_known_later_and_the_vm_starts_elsewhere() -
     assert (lab.vm.owner, lab.vm.state) == (NODE2, VmState.RUNNING)
 
 
-def test_somebody_turns_a_vm_off_while_the_cluster_starts_it() -> None:
+def test_vm_is_turned_off_while_the_cluster_starts_it() -> None:
     lab = failing()
     lab.ask(CrashNode(NODE1))
     lab.until_told("node-removed")
@@ -300,7 +300,7 @@ def test_somebody_turns_a_vm_off_while_the_cluster_starts_it() -> None:
     assert (lab.vm.state, lab.vm.task) == (VmState.OFF, None)
 
 
-def test_forks_and_checkpoints_fail_over_alike_at_every_moment() -> None:
+def test_forks_and_checkpoints_fail_over_identically_at_every_moment() -> None:
     lab = failing(guest(0), replace(guest(1), start_delay_seconds=5.0), guest(2, owner=1, gigabytes=28), nodes=3)
     lab.ask(CrashNode(NODE1))
     copies: list[World] = []
@@ -313,7 +313,7 @@ def test_forks_and_checkpoints_fail_over_alike_at_every_moment() -> None:
         assert snapshot(copy) == snapshot(lab.world)
 
 
-def test_two_nodes_crash_one_after_the_other_and_each_is_known_in_its_own_time() -> None:
+def test_consecutive_crashes_are_detected_separately() -> None:
     lab = failing(*(guest(number) for number in range(3)), nodes=5)
     lab.ask(CrashNode(NODE1))
     lab.until(3.0)
@@ -325,7 +325,7 @@ def test_two_nodes_crash_one_after_the_other_and_each_is_known_in_its_own_time()
     assert node_states(lab).count(NodeState.UP) == 3
 
 
-def test_a_world_begins_with_nobody_missed() -> None:
+def test_new_world_has_no_missing_nodes() -> None:
     record = lab_record(guest(0, owner=1), nodes=3)
     dead = replace(record.nodes[0], state=NodeState.DOWN, is_unnoticed=True)
     world = new_world(replace(record, nodes=(dead, *record.nodes[1:])))
@@ -333,7 +333,7 @@ def test_a_world_begins_with_nobody_missed() -> None:
     assert not world.missing
 
 
-def test_what_a_dead_node_gives_back_is_of_use_to_nobody(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_memory_freed_on_a_failed_node_is_not_used(monkeypatch: pytest.MonkeyPatch) -> None:
     """Each VM that comes back frees memory on the node that died; those that wait are not looked at for that."""
     refused: list[str] = []
 
@@ -355,7 +355,7 @@ def test_what_a_dead_node_gives_back_is_of_use_to_nobody(monkeypatch: pytest.Mon
     assert len(refused) - before <= 3, "the memory that they got is looked at, the memory that they had is not"
 
 
-def test_who_runs_again_is_lost_no_more_though_others_still_wait() -> None:
+def test_restarted_vm_is_no_longer_lost_while_others_still_wait() -> None:
     """What If and power saving go by who is lost. The other node is full to the last byte: nobody else is looked at."""
     lab = failing(guest(0, gigabytes=4), guest(1, gigabytes=8), guest(2, owner=1, gigabytes=26), nodes=2)
     lab.ask(CrashNode(NODE1))

@@ -42,7 +42,7 @@ def _state(lab: MemoryLab, vm: int = 1) -> VmState:
     return lab.world.cluster.vms[VmId(vm)].state
 
 
-def test_a_lost_vm_waits_until_others_have_given_way_and_starts() -> None:
+def test_failed_vm_starts_after_others_release_memory() -> None:
     lab = _full()
     waits = lab.until_told("failover-waits")
     assert waits.message == "VM01 is waiting for 2 GB of memory from other virtual machines on NODE1"
@@ -62,7 +62,7 @@ def test_a_lost_vm_waits_until_others_have_given_way_and_starts() -> None:
     assert wrongs(lab.world) == []
 
 
-def test_a_node_with_the_memory_free_comes_first() -> None:
+def test_node_with_free_memory_comes_first() -> None:
     lab = _lab(breathing(0, 3000), breathing(1, 100, startup_mib=2048, owner=1), nodes=3)
     lab.run(60)
     lab.ask(CrashNode(NODE2))
@@ -71,7 +71,7 @@ def test_a_node_with_the_memory_free_comes_first() -> None:
     assert "failover-waits" not in lab.codes
 
 
-def test_what_even_minima_leave_no_room_for_waits_with_the_reason() -> None:
+def test_vm_waits_with_a_reason_when_even_minimums_leave_no_room() -> None:
     lab = _full(lost_mib=3840)
     lab.until_told("failover-pending")
     vm = lab.world.cluster.vms[VmId(1)]
@@ -83,14 +83,14 @@ def test_what_even_minima_leave_no_room_for_waits_with_the_reason() -> None:
     assert _state(lab) is VmState.RUNNING, "a lower minimum leaves room, and it starts by itself"
 
 
-def test_2008_r2_lets_nobody_give_way() -> None:
+def test_2008_r2_does_not_reclaim_memory() -> None:
     lab = _full()
     lab.world.cluster.profile = SP1
     lab.run(60)
     assert lab.world.cluster.vms[VmId(1)].pending.endswith("NODE1 (less than 2 GB of memory available).")
 
 
-def test_two_who_wait_are_not_promised_the_same_memory() -> None:
+def test_two_waiting_vms_are_not_promised_the_same_memory() -> None:
     vms = (breathing(0, 3000), *(breathing(number, 100, startup_mib=2048, owner=1) for number in (1, 2)))
     lab = _lab(*vms)
     lab.run(20)
@@ -104,7 +104,7 @@ def test_two_who_wait_are_not_promised_the_same_memory() -> None:
     assert wrongs(lab.world) == []
 
 
-def test_its_target_dies_or_takes_nobody_any_more_while_it_waits() -> None:
+def test_target_fails_or_becomes_unavailable_while_the_vm_waits() -> None:
     for fault in (CrashNode(NODE1), PauseNode(NODE1)):
         lab = _lab(
             breathing(0, 3000), breathing(1, 100, startup_mib=2048, owner=1), breathing(2, 3000, owner=2), nodes=3
@@ -120,7 +120,7 @@ def test_its_target_dies_or_takes_nobody_any_more_while_it_waits() -> None:
         assert _state(lab) is VmState.RUNNING
 
 
-def test_who_gives_way_goes_away_and_the_vm_is_placed_anew() -> None:
+def test_vm_is_placed_again_when_the_vm_releasing_memory_leaves() -> None:
     lab = _full()
     lab.until_told("failover-waits")
     register.keep_vm(lab.world, replace(lab.world.cluster.vms[VmId(0)], guest=Guest(integration_components=False)))
@@ -131,7 +131,7 @@ def test_who_gives_way_goes_away_and_the_vm_is_placed_anew() -> None:
     assert not lab.world.short
 
 
-def test_waiting_forks_and_travels_unchanged() -> None:
+def test_waiting_state_survives_fork_and_checkpoint() -> None:
     lab = _full()
     lab.until_told("failover-waits")
     copies = [lab.world.fork(), restore(snapshot(lab.world))]
@@ -147,7 +147,7 @@ def test_waiting_forks_and_travels_unchanged() -> None:
     st.integers(6, 14),
     st.integers(0, 2),
 )
-def test_whatever_is_lost_nothing_is_given_twice_and_who_can_run_runs(
+def test_memory_is_never_assigned_twice_and_runnable_vms_run(
     asked: list[tuple[int, int, int]], gigabytes: int, dead: int
 ) -> None:
     free = [gigabytes] * 3
@@ -168,7 +168,7 @@ def test_whatever_is_lost_nothing_is_given_twice_and_who_can_run_runs(
 
 
 @pytest.mark.parametrize("memory", [3, 4])
-def test_who_has_booted_can_give_way_for_the_next(memory: int) -> None:
+def test_booted_vm_releases_memory_for_the_next(memory: int) -> None:
     """Three VMs that start with 2 GB and need a quarter of it, one node: each makes room for the next."""
     vms = [breathing(number, 200, startup_mib=2048, minimum_mib=256, owner=1 if number else 0) for number in range(3)]
     lab = _lab(*vms, gigabytes=memory)

@@ -74,7 +74,7 @@ def owner(one: Lab, vm: VmId = VM) -> NodeId:
         ("2025", PART, None),
     ],
 )
-def test_releases_that_give_clustered_vms_gpus(profile: str, kind: DeviceKind, code: str | None) -> None:
+def test_releases_that_support_gpus_for_clustered_vms(profile: str, kind: DeviceKind, code: str | None) -> None:
     one = lab(guest(0, state=VmState.OFF), profile=profile)
     assert why_not(one, AssignDevice(VM, "GPU", kind)) == ([code] if code else [])
 
@@ -186,7 +186,7 @@ def test_gpus_are_divided_for_as_many_vms_as_they_have_partitions() -> None:
     assert why_not(one, SetGpus(NODE1, partitions=4)) == ["gpu-in-use"]
 
 
-def test_coverage_counts_only_nodes_with_gpus_for_a_vm_that_has_one() -> None:
+def test_n_minus_1_counts_only_gpu_nodes_for_a_gpu_vm() -> None:
     one = lab(with_gpu(0), gpus=(1, 0, 1))
     reach = Reach(one.world.cluster, list(one.world.cluster.nodes.values()))
     reach.class_of(one.vm)
@@ -203,5 +203,5 @@ def test_coverage_counts_only_nodes_with_gpus_for_a_vm_that_has_one() -> None:
         ("2025", SetGpus(NODE1, name=" "), "name"),
     ],
 )
-def test_gpus_that_a_node_cannot_have(profile: str, request_: SetGpus, code: str) -> None:
+def test_invalid_node_gpus_are_refused(profile: str, request_: SetGpus, code: str) -> None:
     assert why_not(lab(guest(0, state=VmState.OFF), profile=profile), request_) == [code]

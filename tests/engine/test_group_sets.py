@@ -147,7 +147,7 @@ def test_each_set_is_examined_once_however_many_vms_wait(monkeypatch: pytest.Mon
     assert sorted(examined) == ["Set 0", "Set 1", "Set 2"]
 
 
-def test_a_set_that_is_there_is_changed_by_its_commands() -> None:
+def test_existing_set_is_changed_by_its_commands() -> None:
     lab = failing(guest(0), guest(1), nodes=3, profile=PROFILES["2022"])
     lab.ask(SetGroupSet("Base", (BASE,)))
     lab.ask(SetGroupSet("Apps", (APP,), after=("Base",)))
@@ -161,7 +161,7 @@ def test_a_set_that_is_there_is_changed_by_its_commands() -> None:
     ]
 
 
-def test_a_vm_without_a_node_keeps_nobody_from_starting() -> None:
+def test_vm_without_a_node_does_not_block_others() -> None:
     large = guest(0, gigabytes=20)
     others = [guest(number, owner=number, gigabytes=20) for number in (2, 3)]
     lab = failing(large, guest(1), *others, nodes=4, profile=PROFILES["2016"])
@@ -174,7 +174,7 @@ def test_a_vm_without_a_node_keeps_nobody_from_starting() -> None:
     assert lab.world.cluster.vms[APP].state is VmState.RUNNING
 
 
-def test_sets_cannot_wait_for_each_other_and_came_with_2016() -> None:
+def test_sets_cannot_be_circular_and_need_2016() -> None:
     lab = failing(guest(0), guest(1), nodes=3, profile=PROFILES["2016"])
     lab.ask(SetGroupSet("Base", (BASE,)))
     lab.ask(SetGroupSet("Apps", (APP,), after=("Base",)))
@@ -192,7 +192,7 @@ def at_rest() -> Lab:
     return lab
 
 
-def test_a_vm_that_somebody_starts_brings_the_sets_before_its_own_along() -> None:
+def test_starting_a_vm_starts_the_sets_it_depends_on() -> None:
     """Starting the web servers starts the databases first, and before them the domain controllers."""
     lab, last = at_rest(), VmId(2)
     begun = lab.ask(StartVm(last))
@@ -210,7 +210,7 @@ def test_a_vm_that_somebody_starts_brings_the_sets_before_its_own_along() -> Non
     assert StartVm(last).powershell(lab.world.cluster).startswith("Start-ClusterGroup")
 
 
-def test_a_start_that_waits_for_its_turn_goes_on_elsewhere_after_a_crash() -> None:
+def test_queued_start_continues_elsewhere_after_a_crash() -> None:
     lab = at_rest()
     lab.ask(StartVm(VmId(2)))
     lab.until(5.0)
@@ -219,7 +219,7 @@ def test_a_start_that_waits_for_its_turn_goes_on_elsewhere_after_a_crash() -> No
     assert {vm.state for vm in lab.world.cluster.vms.values()} == {VmState.RUNNING}
 
 
-def test_one_look_a_second_serves_all_who_wait_for_their_turn(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_one_check_per_second_serves_all_queued_vms(monkeypatch: pytest.MonkeyPatch) -> None:
     """With a thousand VMs in each set, a look for each of them took longer than the seconds themselves."""
     lab = Lab(lab_record(*(guest(number, state=VmState.OFF) for number in range(8)), profile=PROFILES["2022"]))
     lab.ask(SetGroupSet("Base", (BASE,)))

@@ -39,13 +39,13 @@ def calls_of(case: str, nodes: int, vms: int) -> int:
 
 
 @pytest.mark.parametrize("case", CASES)
-def test_a_larger_cluster_takes_as_much_more_work_as_it_is_larger(case: str) -> None:
+def test_work_scales_linearly_with_cluster_size(case: str) -> None:
     small, large = calls_of(case, NODES, VMS), calls_of(case, TIMES * NODES, TIMES * VMS)
     assert large <= MOST * TIMES * small, f"{large / small:.1f} times the work for {TIMES} times the cluster"
 
 
 @pytest.mark.parametrize("case", ["SAN repaired", "quorum repaired", "half of the nodes drained"])
-def test_what_comes_to_many_at_once_does_not_depend_on_how_time_is_sliced(case: str) -> None:
+def test_simultaneous_events_do_not_depend_on_time_slicing(case: str) -> None:
     """Its consequences are worked out once, also where the engine rests in between."""
     whole, sliced = (Course(lab_of(case, NODES, VMS), limit_seconds=inf) for _ in range(2))
     for seconds, requests in CASES[case](whole.world):

@@ -74,7 +74,7 @@ def used(one: Lab) -> int:
     return one.world.cluster.volumes[VOLUME1].used_bytes
 
 
-def test_an_imported_vm_is_held_while_its_files_are_copied_at_the_speed_of_the_storage() -> None:
+def test_imported_vm_is_locked_while_its_files_copy_at_storage_speed() -> None:
     one = lab()
     before = used(one)
     one.ask(ImportVm(machine=machine()))
@@ -98,14 +98,14 @@ def test_an_imported_vm_is_held_while_its_files_are_copied_at_the_speed_of_the_s
     assert inconsistencies(one.world.cluster.record()) == ()
 
 
-def test_files_that_lie_there_already_take_no_time() -> None:
+def test_import_in_place_takes_no_time() -> None:
     one = lab()
     one.ask(ImportVm(machine=machine(), copies=False))
     assert one.ended().state is TaskState.SUCCEEDED
     assert one.world.now_ns == 0
 
 
-def test_a_vm_that_comes_is_a_row_like_any_other() -> None:
+def test_imported_vm_is_simulated_like_any_other() -> None:
     """Its load, memory and stream count at once, and what was there goes on as if nothing had come."""
     alone, with_it = Lab(storage_record(busy_guest())), Lab(storage_record(busy_guest()))
     for one in (alone, with_it):
@@ -123,7 +123,7 @@ def test_a_vm_that_comes_is_a_row_like_any_other() -> None:
 
 
 @pytest.mark.parametrize("how", ["cancel", "node", "storage"])
-def test_what_does_not_come_to_its_end_leaves_nothing(how: str) -> None:
+def test_interrupted_import_leaves_nothing_behind(how: str) -> None:
     one = lab()
     before = one.world.cluster.record()
     task = one.ask(ImportVm(machine=machine())).task
@@ -145,7 +145,7 @@ def test_what_does_not_come_to_its_end_leaves_nothing(how: str) -> None:
         assert VmId(2) in one.world.cluster.vms, "the id of the one that went is not used again"
 
 
-def test_the_same_id_name_or_file_is_refused_twice() -> None:
+def test_duplicate_id_name_or_file_is_refused() -> None:
     one = lab()
     one.ask(ImportVm(machine=machine(), copies=False))
     again = blockers(ImportVm(machine=machine()).check(one.world.cluster))
@@ -190,7 +190,7 @@ def test_a_clone_has_everything_but_ids_names_addresses_and_clients() -> None:
     assert content_mark(copied, vm.guid) == content_mark(first, source.guid)
 
 
-def test_a_clone_can_go_to_another_node_and_another_place() -> None:
+def test_clone_can_use_another_node_and_location() -> None:
     one = lab()
     one.ask(clone(to=NODE2, volume=VOLUME2))
     vm = one.world.cluster.vms[COPY]
@@ -203,7 +203,7 @@ def test_a_clone_can_go_to_another_node_and_another_place() -> None:
     assert [problem.code for problem in away] == ["no-way"]
 
 
-def test_snapshots_are_brought_together_in_a_clone() -> None:
+def test_clone_merges_snapshots() -> None:
     one = lab()
     one.ask(TakeSnapshot(vm=ORIGINAL, name="before"))
     vm = one.world.cluster.vms[ORIGINAL]
@@ -215,7 +215,7 @@ def test_snapshots_are_brought_together_in_a_clone() -> None:
     assert copied.disks[0].path.endswith("\\COPY\\system0.vhd")
 
 
-def test_an_ungeneralised_clone_is_its_originals_twin_until_it_is_generalised() -> None:
+def test_clone_duplicates_the_identity_until_generalized() -> None:
     one = Lab(storage_record(off()))
     one.ask(clone())
     one.until_quiet()
@@ -241,7 +241,7 @@ def test_an_ungeneralised_clone_is_its_originals_twin_until_it_is_generalised() 
     assert one.codes.count("identity-conflict") == 1
 
 
-def test_twins_in_networks_of_their_own_do_not_meet_and_a_migration_tells_nothing_new() -> None:
+def test_duplicate_guests_on_separate_networks_do_not_conflict() -> None:
     one = Lab(storage_record(off()))
     one.ask(clone())
     one.until_quiet()
@@ -255,7 +255,7 @@ def test_twins_in_networks_of_their_own_do_not_meet_and_a_migration_tells_nothin
     assert "identity-conflict" not in one.codes
 
 
-def test_a_generalised_clone_is_somebody_else() -> None:
+def test_generalized_clone_has_its_own_identity() -> None:
     one = lab()
     one.ask(clone(generalised=True))
     first, second = (one.world.cluster.vms[vm] for vm in (ORIGINAL, COPY))
@@ -278,7 +278,7 @@ def test_a_template_is_cloned_and_never_started() -> None:
     assert [p.code for p in SetTemplate(vm=ORIGINAL).check(running.world.cluster)] == ["wrong-state"]
 
 
-def test_a_deleted_vm_leaves_its_files_behind_or_not() -> None:
+def test_deleting_a_vm_keeps_or_removes_its_files() -> None:
     for deletes in (False, True):
         one = lab()
         one.ask(TakeSnapshot(vm=ORIGINAL, name="before"))
@@ -292,7 +292,7 @@ def test_a_deleted_vm_leaves_its_files_behind_or_not() -> None:
         one.until(70.0)
 
 
-def test_the_row_of_a_deleted_vm_is_as_if_there_had_never_been_one() -> None:
+def test_row_of_a_deleted_vm_is_fully_reset() -> None:
     """A restored world builds its columns from what is there: one that went on must have the same."""
     memory = GuestMemory(MemorySettings(2 * GIB, GIB, 4 * GIB, dynamic=True, weight=7000))
     odd = replace(off(), memory=memory, scheduling=Scheduling(200, 50, 90), guest=Guest("OS/2", False), owner=NODE2)
@@ -334,7 +334,7 @@ def test_an_original_can_be_restored_once_it_is_deleted() -> None:
         ({"disks": (replace(disk(3), size_bytes=2000 * GIB, file_bytes=1500 * GIB),)}, "no-room"),
     ],
 )
-def test_what_can_not_be_is_refused_with_a_sentence(change: dict[str, object], code: str) -> None:
+def test_invalid_requests_are_refused(change: dict[str, object], code: str) -> None:
     one = lab()
     vm = replace(machine(), **change)
     found = blockers(ImportVm(machine=vm).check(one.world.cluster))
@@ -347,7 +347,7 @@ STEPS = ("import", "clone", "start", "delete", "cancel", "snapshot", "merge", "w
 
 
 @given(st.lists(st.sampled_from(STEPS), max_size=14), st.integers(0, 3))
-def test_in_any_order_records_agree_and_forks_and_restored_worlds_go_on_alike(steps: list[str], pick: int) -> None:
+def test_records_forks_and_restored_worlds_agree_in_any_request_order(steps: list[str], pick: int) -> None:
     record = storage_record(off(), busy_guest(1, 1))
     full = replace(record.volumes[0], used_bytes=22 * GIB)
     one = Lab(replace(record, volumes=(full, *record.volumes[1:])))

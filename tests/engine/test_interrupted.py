@@ -99,7 +99,7 @@ def phases(name: str) -> list[float]:
 
 
 @pytest.mark.parametrize("name", list(BEGUN))
-def test_a_fault_in_each_phase_and_another_one_after_it_stop_nobody_for_good(name: str) -> None:
+def test_two_faults_in_any_phase_stop_no_vm_permanently(name: str) -> None:
     dice = Random(name)
     for after in phases(name):
         for fault in dice.sample(FAULTS, 3):
@@ -119,7 +119,7 @@ def test_a_fault_in_each_phase_and_another_one_after_it_stop_nobody_for_good(nam
 
 
 @pytest.mark.parametrize("number", [15, 36, 50, 1165, 1857, 5914, 6479, 7129, 9217, 9223, *range(200, 204)])
-def test_after_an_hour_of_chaos_and_a_full_repair_all_run_that_nobody_stopped(number: int) -> None:
+def test_vms_run_again_after_an_hour_of_chaos_and_a_full_repair(number: int) -> None:
     """A few of what `chaos_runs` does by the thousand; without the cluster's help the first two leave VMs saved."""
     outcome = run(number, HOUR)
     assert outcome.wrong == ()
@@ -141,14 +141,14 @@ def without_room() -> Lab:
     return lab
 
 
-def test_who_finds_no_room_waits_with_his_state_and_says_what_for() -> None:
+def test_vm_without_room_stays_saved_and_reports_why() -> None:
     lab = without_room()
     lab.ask(TurnOffVm(VmId(2)))
     lab.until_quiet()
     assert (lab.vm.state, lab.vm.owner, lab.vm.pending) == (VmState.RUNNING, NODE3, "")
 
 
-def test_whoever_is_not_to_start_by_himself_any_more_stays_saved() -> None:
+def test_vm_stays_saved_when_auto_start_is_turned_off() -> None:
     lab = without_room()
     lab.ask(SetFailoverPolicy(VM, priority=Priority.NO_AUTO_START))
     lab.ask(TurnOffVm(VmId(2)))
@@ -156,7 +156,7 @@ def test_whoever_is_not_to_start_by_himself_any_more_stays_saved() -> None:
     assert (lab.vm.state, lab.vm.pending) == (VmState.SAVED, "")
 
 
-def test_a_saved_state_goes_where_a_processor_can_take_it_up() -> None:
+def test_saved_vm_moves_to_a_node_with_a_compatible_processor() -> None:
     lab = failing(replace(guest(0), failover=PATIENT), guest(1, owner=3), guest(2, owner=3), nodes=5)
     other = replace(lab.world.cluster.nodes[NODE3].processor, vendor="other")
     lab.world.cluster.put(replace(lab.world.cluster.nodes[NODE3], processor=other))
@@ -170,7 +170,7 @@ def test_a_saved_state_goes_where_a_processor_can_take_it_up() -> None:
 
 
 @pytest.mark.parametrize("request_", [QuickMigrate(VmId(1), NODE2), MoveVm(VmId(1), NODE2)])
-def test_a_lab_that_begins_in_the_midst_of_a_migration_finds_its_vms_running(request_: Request) -> None:
+def test_lab_that_begins_mid_migration_has_its_vms_running(request_: Request) -> None:
     """What-if and balancing from the command line begin like that."""
     lab = Lab(cluster())
     lab.ask(request_)

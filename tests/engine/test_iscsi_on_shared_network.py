@@ -64,7 +64,7 @@ def test_saved_state_and_migration_share_the_link() -> None:
     assert migration_seconds(shared, app01) > migration_seconds(dedicated, app01) + 5.0
 
 
-def test_cut_link_takes_the_disks_along_until_it_is_restored() -> None:
+def test_cut_link_makes_disks_unavailable_until_restored() -> None:
     world = new_world(lab(), seed=1)
     after(world, 5.0, CutLink(NODE1, CLUSTER))
     assert world.cluster.vms[FS01].state is VmState.PAUSED_CRITICAL
@@ -90,7 +90,7 @@ def test_guests_keep_their_disks_while_memory_is_copied_over_the_same_network() 
 
 
 @pytest.mark.parametrize("seconds", [4.5, 12.0])
-def test_checkpoint_in_mid_migration_goes_on_alike(seconds: float) -> None:
+def test_checkpoint_mid_migration_continues_identically(seconds: float) -> None:
     world = new_world(lab(is_busy=True), seed=3)
     after(world, seconds, LiveMigrate(FS01, NODE2))
     restored = checkpoint.restore(checkpoint.snapshot(world))

@@ -68,7 +68,7 @@ def test_vms_of_a_crashed_node_start_elsewhere_four_minutes_later_from_2016_on(y
     assert machine(lab).state is VmState.RUNNING
 
 
-def test_a_node_that_is_back_in_time_has_its_vms_as_they_were() -> None:
+def test_node_that_returns_in_time_keeps_its_vms() -> None:
     """On a Cluster Shared Volume they pause at once, because an isolated node is no member of the cluster."""
     lab = today(2, 0)
     cut_off(lab, NODE3)
@@ -133,7 +133,7 @@ def test_a_node_without_clustered_vms_is_down_and_not_isolated() -> None:
     assert "node-isolated" not in lab.codes
 
 
-def test_the_time_of_an_isolated_node_ends_without_promises_where_nobody_has_quorum() -> None:
+def test_isolation_ends_without_promising_failover_when_quorum_is_lost() -> None:
     lab = Lab(on_share(today(2, 0).world.cluster.record()))
     cut_off(lab, NODE3)
     lab.ask(CrashNode(NODE1))
@@ -240,9 +240,7 @@ CUT, HEAL = PartitionNetwork(((NODE1,),)), HealNetwork()
         ((PauseNode(NODE1), *(CUT, HEAL) * 3), NodeState.PAUSED),
     ],
 )
-def test_a_node_that_is_back_is_paused_only_if_a_person_has_paused_it(
-    before: tuple[Request, ...], state: NodeState
-) -> None:
+def test_returning_node_is_paused_only_if_paused_manually(before: tuple[Request, ...], state: NodeState) -> None:
     """Its VM takes two minutes to leave. The last one is isolated three times, and quarantined for two hours."""
     lab = failing(guest(gigabytes=16), profile=TODAY)
     for number, request in enumerate(before):
@@ -290,7 +288,7 @@ def test_vms_without_storage_pause_for_half_an_hour_from_2016_on(year: str, outa
     assert (machine(lab).state is VmState.RUNNING) is survives
 
 
-def test_a_vm_that_is_not_to_pause_gives_up_its_disks_like_before() -> None:
+def test_vm_set_not_to_pause_fails_without_its_disks() -> None:
     lab = today()
     lab.ask(SetVmResiliency(VM, storage_pause_seconds=0.0))
     back = lab.fork()
@@ -326,7 +324,7 @@ def test_a_vm_may_get_more_time_while_it_is_without_its_storage() -> None:
 @pytest.mark.parametrize(
     ("seconds", "action"), [(1_800.0, "Pause -AutomaticCriticalErrorActionTimeout 30"), (0.0, "None")]
 )
-def test_the_pause_of_a_vm_is_its_critical_error_action(seconds: float, action: str) -> None:
+def test_pause_follows_the_critical_error_action(seconds: float, action: str) -> None:
     written = SetVmResiliency(VM, storage_pause_seconds=seconds).powershell(today().world.cluster)
     assert written.endswith(f" | Set-VM -AutomaticCriticalErrorAction {action}")
 
@@ -397,7 +395,7 @@ def test_what_if_counts_the_time_for_which_a_failed_node_is_isolated() -> None:
     assert outcome.longest_down_seconds == pytest.approx(300.0, abs=3.0)
 
 
-def test_the_others_start_nothing_while_nobody_has_quorum() -> None:
+def test_no_vm_starts_without_quorum() -> None:
     """Isolation is for who has lost a cluster that continues; without one the cluster services stop as ever."""
     lab = today(2)
     lab.ask(PartitionNetwork(groups=((NODE1,), (NODE2,), (NODE3,))))
@@ -405,7 +403,7 @@ def test_the_others_start_nothing_while_nobody_has_quorum() -> None:
     assert machine(lab).state is VmState.CRITICAL
 
 
-def test_a_witness_that_is_back_votes_again_after_a_quarter_of_an_hour_at_most() -> None:
+def test_restored_witness_votes_again_within_15_minutes() -> None:
     """`WitnessRestartInterval`; meanwhile those that are there share its vote."""
     lab = failing(guest(), nodes=2, profile=TODAY)
     lab.ask(SetQuorum(QuorumModel.NODE_AND_SHARE, witness_share="\\\\files\\witness"))
@@ -418,7 +416,7 @@ def test_a_witness_that_is_back_votes_again_after_a_quarter_of_an_hour_at_most()
     assert standing(lab.world.cluster).tally.votes == 3
 
 
-def test_a_file_share_witness_that_no_node_can_reach_is_event_1564() -> None:
+def test_unreachable_file_share_witness_logs_event_1564() -> None:
     """The nodes still communicate over the other network."""
     lab = failing(guest(), nodes=2, profile=TODAY)
     lab.ask(SetQuorum(QuorumModel.NODE_AND_SHARE, witness_share="\\\\files\\witness", share_network=CLIENTS))
@@ -428,14 +426,14 @@ def test_a_file_share_witness_that_no_node_can_reach_is_event_1564() -> None:
     assert len(standing(lab.world.cluster).active) == 2
 
 
-def test_a_cloud_witness_that_no_node_can_reach_is_event_1658() -> None:
+def test_unreachable_cloud_witness_logs_event_1658() -> None:
     lab = failing(guest(), nodes=2, profile=TODAY)
     lab.ask(SetQuorum(QuorumModel.NODE_AND_CLOUD, cloud_account="witness"))
     lab.ask(FailWitnessShare())
     assert [event.number for event in lab.sink.events if event.level is Level.ERROR] == [1658]
 
 
-def test_the_forecast_of_a_crash_says_what_the_time_consists_of() -> None:
+def test_crash_forecast_breaks_down_the_downtime() -> None:
     lab = today(0)
     said = lab.api.forecast("crash-node", node="NODE1").message
     assert said.startswith("1 virtual machine will be restarted within 5 min")

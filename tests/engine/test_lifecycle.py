@@ -44,7 +44,7 @@ def seconds(lab: Lab) -> float:
     return (task.ended_ns - task.started_ns) / 1e9
 
 
-def test_start_takes_memory_at_once_and_boots() -> None:
+def test_start_assigns_memory_immediately_and_boots() -> None:
     lab = Lab(lab_record(guest(state=VmState.OFF)))
     lab.ask(StartVm(VM))
     assert lab.vm.state is VmState.STARTING
@@ -55,7 +55,7 @@ def test_start_takes_memory_at_once_and_boots() -> None:
     assert seconds(lab) == pytest.approx(TIMINGS.boot_seconds)
 
 
-def test_turned_off_while_it_boots() -> None:
+def test_vm_is_turned_off_while_booting() -> None:
     lab = Lab(lab_record(guest(state=VmState.OFF)))
     lab.ask(StartVm(VM))
     lab.until(3.0)
@@ -88,7 +88,7 @@ def test_shut_down_gives_the_memory_back() -> None:
     assert (lab.vm.state, lab.vm.assigned_bytes) == (VmState.OFF, 0)
 
 
-def test_what_is_immediate_is_immediate() -> None:
+def test_pause_resume_reset_and_turn_off_are_immediate() -> None:
     lab = Lab(lab_record(guest()))
     lab.ask(PauseVm(VM))
     assert (lab.vm.state, lab.vm.assigned_bytes) == (VmState.PAUSED, 2 * GIB)
@@ -116,7 +116,7 @@ def test_a_deleted_saved_state_leaves_the_vm_off() -> None:
         (VmState.RUNNING, ShutDownVm, VmState.CRITICAL),
     ],
 )
-def test_a_crash_in_the_middle(
+def test_crash_during_a_state_change(
     state: VmState, request_type: type[StartVm | SaveVm | ShutDownVm], left: VmState
 ) -> None:
     lab = Lab(lab_record(guest(state=state)))
@@ -128,7 +128,7 @@ def test_a_crash_in_the_middle(
     assert not lab.world.flows.owners
 
 
-def test_a_crash_takes_every_vm_of_the_node_and_power_brings_the_node_back() -> None:
+def test_crash_stops_all_vms_of_the_node_and_power_on_restores_the_node() -> None:
     lab = Lab(lab_record(guest(0), guest(1), guest(2, owner=1)))
     lab.ask(CrashNode(NODE1))
     assert [vm.state for vm in lab.world.cluster.vms.values()] == [VmState.CRITICAL, VmState.CRITICAL, VmState.RUNNING]
@@ -141,7 +141,7 @@ def test_a_crash_takes_every_vm_of_the_node_and_power_brings_the_node_back() -> 
     assert [vm.owner for vm in lab.world.cluster.vms.values()] == [NODE2] * 3
 
 
-def test_a_node_that_dies_again_while_it_boots_does_not_join() -> None:
+def test_node_that_fails_again_while_booting_does_not_join() -> None:
     lab = Lab(lab_record())
     lab.ask(CrashNode(NODE1))
     lab.ask(PowerOnNode(NODE1))
@@ -155,7 +155,7 @@ def test_a_node_that_dies_again_while_it_boots_does_not_join() -> None:
     assert lab.world.cluster.nodes[NODE1].state is NodeState.UP
 
 
-def test_a_record_in_mid_course_comes_to_rest() -> None:
+def test_transitional_state_in_a_record_is_completed() -> None:
     """A file may say 'saving'; its task is not continued, so what had begun counts as done."""
     states = (VmState.STARTING, VmState.SAVING, VmState.STOPPING, VmState.RESTORING)
     vms = [replace(guest(number), state=state, task=None) for number, state in enumerate(states)]
@@ -168,7 +168,7 @@ def test_a_record_in_mid_course_comes_to_rest() -> None:
 # The client's eye
 
 
-def test_a_cut_client_link_stalls_the_film_until_it_is_mended() -> None:
+def test_cut_client_link_stalls_the_video_until_restored() -> None:
     lab = Lab(lab_record(guest(clients=Clients(video=VideoStream(buffer_seconds=2.0)))))
     lab.until(10.0)
     lab.ask(CutLink(NODE1, CLIENTS))
@@ -183,7 +183,7 @@ def test_a_cut_client_link_stalls_the_film_until_it_is_mended() -> None:
     assert seen.stall_seconds == pytest.approx(3.0 + 0.25 * 2.0 * 750_000 / LINK)
 
 
-def test_a_stream_that_is_added_opens_without_a_stall_and_one_taken_away_is_gone() -> None:
+def test_added_stream_starts_without_a_stall_and_removed_stream_ends() -> None:
     lab = Lab(lab_record(guest()))
     lab.ask(SetClients(VM, Clients(video=VideoStream())))
     lab.until(5.0)
@@ -194,7 +194,7 @@ def test_a_stream_that_is_added_opens_without_a_stall_and_one_taken_away_is_gone
     assert not lab.world.flows.owners
 
 
-def test_who_turns_the_server_off_ends_the_film() -> None:
+def test_turning_off_the_server_ends_the_video() -> None:
     lab = Lab(lab_record(guest(clients=Clients(video=VideoStream()))))
     lab.ask(TurnOffVm(VM))
     lab.until(60.0)
@@ -205,7 +205,7 @@ def test_who_turns_the_server_off_ends_the_film() -> None:
 # Figures
 
 
-def test_the_sample_of_a_quiet_second() -> None:
+def test_sample_of_an_idle_second() -> None:
     lab = Lab(lab_record(guest(cpu=LoadCurve(level=0.5)), guest(1, owner=1, gigabytes=4, state=VmState.OFF)))
     lab.until(5.0)
     sample = metrics_sample(lab.world)
@@ -218,7 +218,7 @@ def test_the_sample_of_a_quiet_second() -> None:
     assert not sample.node_sent_bytes_per_second.any()
 
 
-def test_a_sample_stays_as_it_was_taken() -> None:
+def test_sample_is_immutable() -> None:
     lab = Lab(lab_record(guest()))
     before = metrics_sample(lab.world)
     lab.ask(TurnOffVm(VM))
@@ -234,7 +234,7 @@ def test_guests_cannot_send_more_than_the_links_carry() -> None:
     assert metrics_sample(lab.world).node_sent_bytes_per_second.tolist() == pytest.approx([2 * LINK, 0.0])
 
 
-def test_an_overloaded_node_gives_everybody_the_same_part() -> None:
+def test_overloaded_node_gives_all_vms_the_same_share() -> None:
     vms = [replace(guest(number, gigabytes=1, cpu=LoadCurve(level=1.0)), vcpus=4) for number in range(8)]
     record = lab_record(*vms)
     slow = replace(record.nodes[0], processor=Processor(sockets=1, cores_per_socket=8, threads_per_core=1, slat=False))
@@ -254,7 +254,7 @@ def test_a_changed_load_counts_from_the_next_second() -> None:
     assert metrics_sample(lab.world).vm_cpu_share[0] == 0.25
 
 
-def test_migration_traffic_is_seen_on_both_nodes_and_progress_tells_the_truth() -> None:
+def test_migration_traffic_shows_on_both_nodes_and_progress_is_accurate() -> None:
     hot = (MemoryRegion("hot", 512 * MIB, 40e6),)
     lab = Lab(lab_record(guest(regions=hot), nodes=3))
     task = lab.ask(LiveMigrate(VM, NODE2)).task
@@ -277,7 +277,7 @@ def test_migration_traffic_is_seen_on_both_nodes_and_progress_tells_the_truth() 
     assert low <= ended / 1e9 - 10.0 <= high
 
 
-def test_progress_through_the_blackout_counts_down() -> None:
+def test_progress_counts_down_during_the_blackout() -> None:
     hot = (MemoryRegion("hot", 1024 * MIB, 4e9),)
     lab = Lab(lab_record(guest(regions=hot)))
     lab.ask(LiveMigrate(VM, NODE2))
@@ -295,7 +295,7 @@ def test_progress_through_the_blackout_counts_down() -> None:
     assert seen == sorted(seen, reverse=True)
 
 
-def test_a_migration_that_cannot_end_by_itself_says_so() -> None:
+def test_nonconverging_migration_is_reported() -> None:
     rule = replace(PROFILES["2022"].pass_rule, max_passes=0)
     endless = replace(DEFAULT_PROFILE, pass_rule=replace(rule, stop=StopRule.THRESHOLD))
     lab = Lab(lab_record(guest(regions=(MemoryRegion("hot", 1024 * MIB, 4e9),)), profile=endless))
@@ -308,7 +308,7 @@ def test_a_migration_that_cannot_end_by_itself_says_so() -> None:
     assert not lab.sink.tasks
 
 
-def test_a_cluster_without_anything_lives_too() -> None:
+def test_empty_cluster_runs() -> None:
     lab = Lab(replace(lab_record(), nodes=(), links=()))
     lab.until(10.0)
     assert metrics_sample(lab.world).vm_cpu_share.size == 0

@@ -33,7 +33,7 @@ def test_a_migration_fills_its_own_link_at_both_ends() -> None:
     assert sample.link_sent_bytes_per_second.sum() == pytest.approx(LINK)
 
 
-def test_what_guests_send_goes_over_the_network_for_clients_and_never_beyond_the_line() -> None:
+def test_guest_traffic_uses_the_client_network_within_link_speed() -> None:
     lab = _talking(1e6)
     lab.until(2.0)
     sample = metrics_sample(lab.world)

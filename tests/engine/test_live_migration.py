@@ -69,7 +69,7 @@ def assert_runs_at(lab: Lab, node: NodeId) -> None:
     assert not lab.world.halted and not lab.world.unreachable
 
 
-def test_a_guest_that_writes_nothing_takes_setup_one_pass_and_a_short_blackout() -> None:
+def test_idle_guest_needs_setup_one_pass_and_a_short_blackout() -> None:
     lab = started(0.0)
     lab.until_quiet()
     done = result(lab)
@@ -83,7 +83,7 @@ def test_a_guest_that_writes_nothing_takes_setup_one_pass_and_a_short_blackout()
     assert_runs_at(lab, NODE2)
 
 
-def test_its_events_tell_the_whole_story_in_order() -> None:
+def test_migration_events_are_complete_and_in_order() -> None:
     lab = started(0.0)
     lab.until_quiet()
     assert lab.codes == ["live-migrate-began", "pass-began", "blackout-began", "resumed", "live-migrate-succeeded"]
@@ -101,7 +101,7 @@ def test_a_random_writer_converges_and_every_pass_is_smaller() -> None:
     assert result(lab).sent_bytes == pytest.approx(sum(sizes), rel=0.02)
 
 
-def test_a_working_set_that_outruns_the_link_is_stopped_by_force_and_moves_all_the_same() -> None:
+def test_working_set_that_outruns_the_link_is_forced_to_stop_and_still_moves() -> None:
     lab = Lab(lab_record(guest(regions=(MemoryRegion("hot", 1024 * MIB, 4e9),))))
     lab.ask(LiveMigrate(VM, NODE2))
     lab.until_quiet()
@@ -123,7 +123,7 @@ def test_a_starving_guest_dirties_less() -> None:
     assert result(crowded).memory_passes[0].rest_bytes < 0.5 * result(alone).memory_passes[0].rest_bytes
 
 
-def test_a_target_of_no_blackout_at_all_is_met_by_a_guest_that_writes_nothing() -> None:
+def test_idle_guest_meets_a_zero_blackout_target() -> None:
     rule = replace(DEFAULT_PROFILE.pass_rule, blackout_target_seconds=0.0)
     lab = Lab(lab_record(guest(), profile=replace(DEFAULT_PROFILE, pass_rule=rule)))
     lab.ask(LiveMigrate(VM, NODE2))
@@ -131,7 +131,7 @@ def test_a_target_of_no_blackout_at_all_is_met_by_a_guest_that_writes_nothing() 
     assert (result(lab).passes, result(lab).converged) == (1, True)
 
 
-def test_a_long_way_holds_the_sender_up_and_lengthens_the_blackout() -> None:
+def test_high_latency_slows_the_sender_and_lengthens_the_blackout() -> None:
     """50 ms to the switch and 50 ms from it: 3.3 MB at a time, five times a second, and three ways in the blackout."""
     record = lab_record(guest())
     links = tuple(replace(link, latency_seconds=0.05) for link in record.links)
@@ -147,7 +147,7 @@ def test_a_long_way_holds_the_sender_up_and_lengthens_the_blackout() -> None:
     assert result(lab).duration_seconds == pytest.approx(TIMINGS.setup_seconds + first_pass + blackout, abs=1e-6)
 
 
-def test_a_guest_that_is_given_more_to_do_writes_more() -> None:
+def test_busier_guest_writes_more() -> None:
     """Twice the processor time from the second 5 on is twice the writes; the guest's mean load is another one now."""
     hot = (MemoryRegion("hot", 1024 * MIB, 20e6, WritePattern.CYCLIC),)
     rest = {}
@@ -164,7 +164,7 @@ def test_a_guest_that_is_given_more_to_do_writes_more() -> None:
     assert rest[0.4] == pytest.approx(20e6 * (6.0 - 3.0) + 40e6 * (ends - 6.0), rel=0.01)
 
 
-def test_a_lun_of_its_own_changes_owner_within_the_blackout() -> None:
+def test_dedicated_lun_changes_owner_during_the_blackout() -> None:
     disk = VirtualDisk("data", 40 * GIB, lun=LunId(1))
     record = lab_record(replace(guest(), disks=(disk,)))
     record = replace(record, luns=(*record.luns, Lun(LunId(1), "LUN2", record.sans[0].id, TIB, LunUse.VM, NODE1)))
@@ -175,7 +175,7 @@ def test_a_lun_of_its_own_changes_owner_within_the_blackout() -> None:
     assert lab.world.cluster.luns[LunId(1)].owner == NODE2
 
 
-def test_a_target_that_cannot_open_the_disks_is_no_success() -> None:
+def test_migration_fails_when_the_target_cannot_open_the_disks() -> None:
     lab = started(STEPS["handover"])
     volume = next(iter(lab.world.cluster.volumes.values()))
     lab.world.cluster.put(replace(volume, state=VolumeState.OFFLINE))
@@ -195,7 +195,7 @@ def test_a_slower_link_in_mid_copy_only_takes_longer() -> None:
 
 
 @pytest.mark.parametrize("step", ["setup", "copying"])
-def test_cancelled_before_the_blackout_the_vm_runs_on_at_the_source(step: str) -> None:
+def test_cancel_before_the_blackout_keeps_the_vm_on_the_source(step: str) -> None:
     lab = started(STEPS[step])
     task = lab.vm.task
     assert task is not None
@@ -207,7 +207,7 @@ def test_cancelled_before_the_blackout_the_vm_runs_on_at_the_source(step: str) -
 
 
 @pytest.mark.parametrize("step", ["sending", "handover", "arp"])
-def test_in_the_blackout_nobody_can_cancel(step: str) -> None:
+def test_cancel_is_refused_during_the_blackout(step: str) -> None:
     lab = started(STEPS[step])
     assert lab.vm.task is not None
     assert CancelMigration(lab.vm.task).check(lab.world.cluster)
@@ -234,7 +234,7 @@ def test_a_link_cut_when_all_is_sent_changes_nothing(step: str) -> None:
     assert_runs_at(lab, NODE2)
 
 
-def test_a_cut_of_another_network_does_not_concern_it() -> None:
+def test_cut_on_another_network_has_no_effect() -> None:
     lab = started(STEPS["copying"])
     lab.ask(CutLink(NODE1, CLIENTS))
     lab.until_quiet()
@@ -242,7 +242,7 @@ def test_a_cut_of_another_network_does_not_concern_it() -> None:
 
 
 @pytest.mark.parametrize("step", ["setup", "copying", "sending"])
-def test_a_source_that_dies_too_early_takes_the_vm_with_it(step: str) -> None:
+def test_early_source_failure_fails_the_vm(step: str) -> None:
     lab = started(STEPS[step], Clients(connections=7))
     lab.ask(CrashNode(NODE1))
     assert lab.ended().state is TaskState.FAILED
@@ -253,7 +253,7 @@ def test_a_source_that_dies_too_early_takes_the_vm_with_it(step: str) -> None:
 
 
 @pytest.mark.parametrize("step", ["handover", "arp"])
-def test_a_source_that_dies_after_the_last_byte_is_not_missed(step: str) -> None:
+def test_source_failure_after_the_last_byte_is_harmless(step: str) -> None:
     lab = started(STEPS[step])
     lab.ask(CrashNode(NODE1))
     lab.until_quiet()
@@ -262,7 +262,7 @@ def test_a_source_that_dies_after_the_last_byte_is_not_missed(step: str) -> None
 
 
 @pytest.mark.parametrize("step", ["setup", "copying", "sending", "handover"])
-def test_a_target_that_dies_leaves_the_vm_running_at_the_source(step: str) -> None:
+def test_target_failure_leaves_the_vm_running_on_the_source(step: str) -> None:
     lab = started(STEPS[step])
     lab.ask(CrashNode(NODE2))
     lab.until_quiet()
@@ -273,7 +273,7 @@ def test_a_target_that_dies_leaves_the_vm_running_at_the_source(step: str) -> No
         assert result(lab).blackout_seconds == pytest.approx(0.012)
 
 
-def test_a_film_stands_still_with_the_guest_whose_target_dies_in_mid_copy() -> None:
+def test_video_pauses_with_the_guest_when_the_target_fails_mid_copy() -> None:
     """A buffer of 10 ms does not bridge 12; and what was sent before still counts."""
     lab = started(STEPS["copying"], Clients(connections=7, video=VideoStream(buffer_seconds=0.01)))
     lab.ask(CrashNode(NODE2))
@@ -285,7 +285,7 @@ def test_a_film_stands_still_with_the_guest_whose_target_dies_in_mid_copy() -> N
     assert done.sent_bytes == pytest.approx(TIMINGS.in_flight_bytes + seconds_sent * LINK, rel=1e-6)
 
 
-def test_when_source_and_target_die_within_the_hand_over_nothing_is_left() -> None:
+def test_vm_fails_when_both_nodes_fail_during_handover() -> None:
     lab = started(STEPS["handover"], Clients(connections=7))
     lab.ask(CrashNode(NODE1))
     lab.ask(CrashNode(NODE2))
@@ -295,7 +295,7 @@ def test_when_source_and_target_die_within_the_hand_over_nothing_is_left() -> No
     assert not lab.world.halted and not lab.world.unreachable
 
 
-def test_a_target_that_dies_after_the_resume_takes_the_vm_with_it() -> None:
+def test_target_failure_after_resume_fails_the_vm() -> None:
     lab = started(STEPS["arp"])
     lab.ask(CrashNode(NODE2))
     assert lab.ended().state is TaskState.SUCCEEDED, "success is the resume; what comes after is another matter"
@@ -306,7 +306,7 @@ def test_a_target_that_dies_after_the_resume_takes_the_vm_with_it() -> None:
 # Several at once
 
 
-def test_a_second_one_waits_its_turn_and_starts_when_the_first_has_ended() -> None:
+def test_second_migration_waits_for_the_first() -> None:
     lab = Lab(lab_record(guest(0), guest(1)))
     lab.ask(LiveMigrate(VM, NODE2))
     waiting = lab.ask(LiveMigrate(VmId(1), NODE2, queue=True)).task
@@ -318,7 +318,7 @@ def test_a_second_one_waits_its_turn_and_starts_when_the_first_has_ended() -> No
     assert second.started_ns == first.ended_ns
 
 
-def test_who_cannot_start_yet_is_passed_by() -> None:
+def test_blocked_migration_does_not_hold_up_the_queue() -> None:
     """The oldest in the queue wants a paused node; the younger one need not wait for that."""
     lab = Lab(lab_record(guest(0), guest(1), guest(2), nodes=3))
     lab.ask(LiveMigrate(VM, NODE2))
@@ -334,7 +334,7 @@ def test_who_cannot_start_yet_is_passed_by() -> None:
     assert lab.world.cluster.tasks[to_three].state is TaskState.RUNNING
 
 
-def test_a_waiting_one_can_be_cancelled_and_dies_with_its_nodes() -> None:
+def test_queued_migration_can_be_canceled_and_fails_with_its_nodes() -> None:
     lab = Lab(lab_record(guest(0), guest(1), guest(2), nodes=3))
     lab.ask(LiveMigrate(VM, NODE2))
     one = lab.ask(LiveMigrate(VmId(1), NODE2, queue=True)).task
@@ -347,7 +347,7 @@ def test_a_waiting_one_can_be_cancelled_and_dies_with_its_nodes() -> None:
     assert lab.world.cluster.vms[VmId(2)].state is VmState.RUNNING
 
 
-def test_what_a_waiting_one_waits_for_is_told_once_by_an_event_and_always_by_its_task() -> None:
+def test_wait_reason_is_logged_once_and_always_shown_in_the_task() -> None:
     """First their target takes nobody; then the one that goes first leaves the other no memory there."""
     lab = Lab(lab_record(guest(0, gigabytes=20), guest(1, gigabytes=4), guest(2, owner=2, gigabytes=12), nodes=3))
     lab.ask(LiveMigrate(VmId(1), NODE2))
@@ -369,7 +369,7 @@ def test_what_a_waiting_one_waits_for_is_told_once_by_an_event_and_always_by_its
 
 
 @pytest.mark.parametrize("profile", ["2012 R2", "2019", "2022"])
-def test_windows_own_queue_only_waits_for_a_place(profile: str) -> None:
+def test_native_queue_waits_only_for_a_free_slot(profile: str) -> None:
     """The first ones take all memory of the target. A drain of it isn't held up by who can't come."""
     vms = [guest(row, gigabytes=7) for row in range(4)]
     lab = Lab(lab_record(*vms, guest(4, owner=1, gigabytes=4), nodes=3, profile=PROFILES[profile]))
@@ -384,7 +384,7 @@ def test_windows_own_queue_only_waits_for_a_place(profile: str) -> None:
     assert lab.world.cluster.nodes[NODE2].drain is DrainState.COMPLETED
 
 
-def test_a_link_that_comes_back_lets_the_queue_go_on() -> None:
+def test_restored_link_resumes_the_queue() -> None:
     lab = Lab(lab_record(guest(0), guest(1)))
     lab.ask(LiveMigrate(VM, NODE2, MIGRATION))
     waiting = lab.ask(LiveMigrate(VmId(1), NODE2, MIGRATION, queue=True)).task
@@ -397,7 +397,7 @@ def test_a_link_that_comes_back_lets_the_queue_go_on() -> None:
     assert lab.world.cluster.tasks[waiting].state is TaskState.RUNNING
 
 
-def test_two_at_once_share_the_link_and_take_twice_as_long() -> None:
+def test_simultaneous_migrations_share_the_link_and_take_twice_as_long() -> None:
     profile = replace(DEFAULT_PROFILE, live_migrations_per_node=2)
     lab = Lab(lab_record(guest(0), guest(1), profile=profile))
     lab.ask(LiveMigrate(VM, NODE2))
@@ -418,7 +418,7 @@ def test_a_normal_live_migration_is_not_noticed_by_a_viewer() -> None:
     assert (done.streams_stalled, done.stall_seconds, done.connections_lost) == (0, 0.0, 0)
 
 
-def test_a_blackout_beyond_the_buffer_stalls_the_film_for_the_rest_of_it() -> None:
+def test_blackout_longer_than_the_buffer_stalls_the_video() -> None:
     hot = (MemoryRegion("hot", 1024 * MIB, 4e9),)
     lab = Lab(lab_record(guest(regions=hot, clients=Clients(connections=3, video=VideoStream(buffer_seconds=2.0)))))
     lab.ask(LiveMigrate(VM, NODE2))
@@ -433,7 +433,7 @@ def test_a_blackout_beyond_the_buffer_stalls_the_film_for_the_rest_of_it() -> No
     assert (plays.time_ns - stalled.time_ns) / 1e9 == pytest.approx(done.stall_seconds, abs=1e-9)
 
 
-def test_members_of_a_guest_cluster_lose_each_other_long_before_tcp_gives_up() -> None:
+def test_guest_cluster_loses_heartbeats_long_before_tcp_times_out() -> None:
     hot = (MemoryRegion("hot", 1024 * MIB, 4e9),)
     lost = {}
     for together in (False, True):

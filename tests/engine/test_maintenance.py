@@ -65,7 +65,7 @@ def test_a_node_that_cannot_be_drained_ends_the_plan_and_is_resumed() -> None:
 
 
 @pytest.mark.parametrize("gigabytes", [4, 20])
-def test_a_node_that_has_been_drained_before_takes_the_vms_of_those_after_it(gigabytes: int) -> None:
+def test_drained_node_hosts_the_vms_of_later_nodes(gigabytes: int) -> None:
     lab = failing(guest(0, gigabytes=gigabytes), nodes=2)
     lab.ask(DrainNode(NODE1))
     lab.until_quiet()
@@ -80,7 +80,7 @@ def test_a_node_that_has_been_drained_before_takes_the_vms_of_those_after_it(gig
 
 
 @pytest.mark.parametrize("fault", [CrashNode(NODE1), ResumeNode(NODE1)])
-def test_what_comes_between_while_a_node_is_drained_ends_the_plan(fault: CrashNode) -> None:
+def test_interruption_during_a_drain_ends_the_plan(fault: CrashNode) -> None:
     lab = failing(guest(0, gigabytes=8))
     lab.ask(PatchNodes())
     lab.until(5.0)
@@ -90,7 +90,7 @@ def test_what_comes_between_while_a_node_is_drained_ends_the_plan(fault: CrashNo
     assert lab.vm.state is VmState.RUNNING
 
 
-def test_a_crash_while_it_restarts_only_takes_longer() -> None:
+def test_crash_during_restart_only_delays_the_plan() -> None:
     lab = failing(guest(0, owner=1))
     lab.ask(PatchNodes((NODE1,), offline_seconds=10.0))
     lab.until(60.0)
@@ -153,7 +153,7 @@ def test_vm_saved_for_a_restart_starts_again_when_the_plan_is_cancelled() -> Non
         (CancelMaintenance(), "no-plan"),
     ],
 )
-def test_what_makes_no_sense_is_refused(wrong: PatchNodes, code: str) -> None:
+def test_invalid_requests_are_refused(wrong: PatchNodes, code: str) -> None:
     assert [one.code for one in blockers(wrong.check(failing().world.cluster))] == [code]
 
 
@@ -164,7 +164,7 @@ def test_two_nodes_without_a_witness_cannot_be_restarted_in_turn() -> None:
     assert not blockers(PatchNodes(restarts=False).check(world.cluster))
 
 
-def test_forks_and_checkpoints_go_through_the_plan_alike() -> None:
+def test_forks_and_checkpoints_run_the_plan_identically() -> None:
     lab = failing(*(guest(number, owner=number % 3, gigabytes=1) for number in range(3)))
     lab.ask(PatchNodes(offline_seconds=30.0))
     copies = []
@@ -178,7 +178,7 @@ def test_forks_and_checkpoints_go_through_the_plan_alike() -> None:
         assert snapshot(copy) == snapshot(lab.world)
 
 
-def test_a_plan_is_foretold_as_it_happens() -> None:
+def test_plan_matches_its_forecast() -> None:
     lab = failing(*(guest(number, owner=number % 3, gigabytes=1) for number in range(4)))
     request = PatchNodes(offline_seconds=60.0)
     foretold = forecast_of(reduced(lab.world, request), request)
@@ -191,7 +191,7 @@ def test_a_plan_is_foretold_as_it_happens() -> None:
     assert len(foretold.tasks) == len(lab.sink.tasks)
 
 
-def test_forecast_counts_a_vm_once_that_moves_with_each_node() -> None:
+def test_forecast_counts_a_repeatedly_moved_vm_once() -> None:
     lab = failing(guest(0, gigabytes=1), nodes=2)
     foretold = forecast(lab.world, PatchNodes(offline_seconds=60.0))
     assert len(foretold.tasks) == 2
@@ -206,7 +206,7 @@ def test_maintenance_names_all_vms_that_its_drains_save() -> None:
     assert "VM01" not in str(PatchNodes((NODE1,)).check(cluster))
 
 
-def test_a_crash_is_foretold_with_what_becomes_of_the_vms() -> None:
+def test_crash_forecast_includes_the_outcome_for_each_vm() -> None:
     lab = failing(guest(0, gigabytes=1), guest(1, gigabytes=28), guest(2, owner=1, gigabytes=20), nodes=2)
     crashed = forecast(lab.world, CrashNode(NODE1))
     assert crashed.message.startswith("1 virtual machine will be restarted within")

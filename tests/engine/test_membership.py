@@ -48,7 +48,7 @@ def nodes(*numbers: int) -> tuple[NodeId, ...]:
     return tuple(NodeId(number) for number in numbers)
 
 
-def test_the_minority_stops_at_the_instant_at_which_the_majority_goes_on() -> None:
+def test_minority_stops_when_the_majority_takes_over() -> None:
     """The lease rule: its VMs are stopped before anybody else starts them."""
     lab = failing(guest(0), guest(1, owner=1))
     lab.ask(PartitionNetwork((nodes(0),)))
@@ -66,7 +66,7 @@ def test_the_minority_stops_at_the_instant_at_which_the_majority_goes_on() -> No
     assert lab.seconds == pytest.approx(stopped.time_ns / 1e9 + MOVE + BOOT, abs=1.0)
 
 
-def test_a_node_s_record_says_since_when_it_is_missed_and_keeps_it_in_checkpoints() -> None:
+def test_node_records_when_it_went_missing_and_keeps_it_in_checkpoints() -> None:
     lab = failing()
     lab.until(10.0)
     lab.ask(CrashNode(NODE1))
@@ -83,7 +83,7 @@ def test_a_node_s_record_says_since_when_it_is_missed_and_keeps_it_in_checkpoint
     assert missed_heartbeats(lab.world.cluster, NODE2, lab.world.now_ns) is None
 
 
-def test_checkpoints_of_before_records_said_it_know_it_all_the_same() -> None:
+def test_older_checkpoints_still_restore_when_a_node_went_missing() -> None:
     lab = failing()
     lab.ask(CrashNode(NODE1))
     lab.until(2.0)
@@ -95,7 +95,7 @@ def test_checkpoints_of_before_records_said_it_know_it_all_the_same() -> None:
         restore(msgspec.msgpack.encode(kept))
 
 
-def test_a_partition_that_heals_in_time_is_nothing() -> None:
+def test_partition_that_heals_in_time_has_no_effect() -> None:
     lab = failing()
     lab.ask(PartitionNetwork((nodes(0),)))
     lab.until(4.0)
@@ -105,7 +105,7 @@ def test_a_partition_that_heals_in_time_is_nothing() -> None:
     assert not lab.world.missing
 
 
-def test_an_isolated_node_joins_again_once_it_hears_the_others() -> None:
+def test_isolated_node_rejoins_when_communication_is_restored() -> None:
     lab = failing()
     lab.ask(PauseNode(NODE1))
     lab.ask(PartitionNetwork((nodes(0),)))
@@ -118,7 +118,7 @@ def test_an_isolated_node_joins_again_once_it_hears_the_others() -> None:
     assert node_states(lab)[0] is NodeState.PAUSED, "it was paused when it left"
 
 
-def test_one_network_is_enough_to_hear_each_other() -> None:
+def test_one_network_is_enough_for_heartbeats() -> None:
     lab = failing()
     lab.ask(PartitionNetwork((nodes(0),), MIGRATION))
     lab.until(60.0)
@@ -149,7 +149,7 @@ def test_without_quorum_every_service_stops_and_the_cluster_forms_again_by_itsel
 
 @pytest.mark.parametrize("model", list(QuorumModel))
 @pytest.mark.parametrize("size", [1, 2, 3, 4])
-def test_whatever_crashes_the_engine_agrees_with_the_formula(model: QuorumModel, size: int) -> None:
+def test_engine_matches_the_quorum_formula_for_any_crash(model: QuorumModel, size: int) -> None:
     """Every subset of nodes and witness that fails at one instant: who is left goes on, or everybody stops."""
     for *up, witness in product((False, True), repeat=size + 1):
         if not any(up):
@@ -171,7 +171,7 @@ def test_whatever_crashes_the_engine_agrees_with_the_formula(model: QuorumModel,
         assert node_states(lab) == [DOWN if not one else UP if expected else ISOLATED for one in up]
 
 
-def test_two_nodes_and_a_witness_that_one_side_holds() -> None:
+def test_side_with_the_witness_wins_a_two_node_split() -> None:
     """Split in two halves, the one with the disk's owner goes on; without the witness both stop."""
     record = lab_record(guest(0), guest(1, owner=1), nodes=2)
     lun = Lun(LunId(1), "Witness", SanId(0), GIB, LunUse.WITNESS, NODE2)
@@ -250,7 +250,7 @@ def test_dynamic_quorum_lets_the_last_node_go_on_where_2008_r2_stops() -> None:
 
 
 @pytest.mark.parametrize("leave", [StopClusterService, EvictNode])
-def test_whoever_says_goodbye_leaves_its_vote_to_who_stays(leave: type[NodeRequest]) -> None:
+def test_node_that_leaves_cleanly_hands_over_its_vote(leave: type[NodeRequest]) -> None:
     """Of two nodes without a witness one votes; when it leaves cleanly the other one has the vote before it goes."""
     lab = failing(nodes=3, profile=PROFILES["2012 R2"])
     lab.ask(SetQuorum(QuorumModel.NODE_MAJORITY))
@@ -266,7 +266,7 @@ def test_whoever_says_goodbye_leaves_its_vote_to_who_stays(leave: type[NodeReque
 
 
 @pytest.mark.parametrize("model", [QuorumModel.NODE_AND_SHARE, QuorumModel.NODE_AND_CLOUD, QuorumModel.NODE_AND_DISK])
-def test_only_a_disk_witness_lets_a_node_start_alone_that_was_away(model: QuorumModel) -> None:
+def test_only_a_disk_witness_lets_a_stale_node_start_alone(model: QuorumModel) -> None:
     """It holds the cluster database; a share and the cloud only know which node was the last one."""
     record = replace(lab_record(guest(0), profile=PROFILES["2022"]), heartbeat=HeartbeatSettings())
     witness = Lun(LunId(7), "Witness", SanId(0), GIB, LunUse.WITNESS, NODE1)
@@ -314,7 +314,7 @@ def test_a_hung_service_is_stopped_by_the_kernel_and_its_vms_start_elsewhere() -
     assert node_states(lab) == [UP] * 3
 
 
-def test_a_hung_node_takes_no_vms() -> None:
+def test_hung_node_receives_no_vms() -> None:
     lab = failing(guest(0))
     lab.ask(HangClusterService(NODE2))
     assert "service-hangs" in {one.code for one in LiveMigrate(VM, NODE2).check(lab.world.cluster)}
@@ -350,7 +350,7 @@ def test_heartbeats_lost_between_sites_count_by_the_threshold_across_sites() -> 
     assert lab.until_told("heartbeats-lost", 600.0).message == "3 consecutive heartbeats of NODE3 were lost"
 
 
-def test_a_migration_across_a_partition_breaks_off() -> None:
+def test_migration_across_a_partition_fails() -> None:
     lab = failing(guest(0, gigabytes=8))
     lab.ask(LiveMigrate(VM, NODE2))
     lab.until(10.0)
@@ -369,7 +369,7 @@ def test_vms_that_are_not_clustered_run_on_where_the_service_has_stopped() -> No
     assert lab.vm.owner != NODE1
 
 
-def test_the_quorum_is_set_and_a_witness_changes_its_use() -> None:
+def test_setting_quorum_changes_the_use_of_the_witness_disk() -> None:
     record = lab_record(guest(), nodes=2)
     spare = Lun(LunId(1), "Spare", SanId(0), GIB)
     lab = Lab(replace(record, luns=(*record.luns, spare)))
@@ -384,7 +384,7 @@ def test_the_quorum_is_set_and_a_witness_changes_its_use() -> None:
         assert blockers(wrong.check(lab.world.cluster))
 
 
-def test_heartbeats_have_the_ranges_of_their_platform() -> None:
+def test_heartbeat_ranges_depend_on_the_platform() -> None:
     lab = failing()
     lab.ask(SetHeartbeat(HeartbeatSettings(2000, 10)))
     assert lab.world.cluster.heartbeat.detection_seconds() == 20.0
@@ -410,12 +410,12 @@ def test_heartbeats_have_the_ranges_of_their_platform() -> None:
         RestoreWitnessShare(),
     ],
 )
-def test_what_makes_no_sense_is_refused(wrong: PartitionNetwork) -> None:
+def test_invalid_requests_are_refused(wrong: PartitionNetwork) -> None:
     lab = failing()
     assert blockers(wrong.check(lab.world.cluster))
 
 
-def test_forks_and_checkpoints_of_a_split_cluster_go_on_alike() -> None:
+def test_forks_and_checkpoints_of_a_split_cluster_continue_identically() -> None:
     lab = failing(*(guest(number, owner=number % 5, gigabytes=4) for number in range(8)), nodes=5)
     lab.ask(PartitionNetwork((nodes(0, 1),)))
     lab.ask(SetHeartbeatLoss(CLIENTS, 0.3))
@@ -436,7 +436,7 @@ def test_forks_and_checkpoints_of_a_split_cluster_go_on_alike() -> None:
         assert snapshot(copy) == snapshot(lab.world)
 
 
-def test_links_that_come_back_one_by_one() -> None:
+def test_links_are_restored_one_by_one() -> None:
     lab = failing(guest(0), guest(1, owner=1), nodes=3)
     for network in (CLIENTS, MIGRATION):
         lab.ask(CutLink(NODE1, network))

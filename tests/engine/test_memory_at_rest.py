@@ -49,9 +49,7 @@ def _same_without(monkeypatch: pytest.MonkeyPatch, record: ClusterRecord, seed: 
 
 
 @pytest.mark.parametrize("seed", range(3))
-def test_an_hour_of_faults_ends_the_same_where_every_second_is_worked_out(
-    seed: int, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_hour_of_faults_ends_the_same_when_every_second_is_computed(seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
     assert _same_without(monkeypatch, drawn(seed), seed, 3600, chaos=True) > 60
 
 
@@ -66,7 +64,7 @@ def test_demands_that_fluctuate_move_memory_in_the_same_seconds(
     assert _same_without(monkeypatch, record, 1, 1500, chaos=False) >= least
 
 
-def test_demand_that_rises_a_little_and_stays_is_met() -> None:
+def test_small_lasting_rise_in_demand_is_met() -> None:
     """By less than what memory is moved for while a demand fluctuates, but this one does not."""
     vm = breathing()
     steps = LoadCurve(CurveKind.RECORDED, recorded=(1.0,) * 4 + (1.02,) * 9, period_seconds=10.0)

@@ -52,7 +52,7 @@ def test_a_firewall_that_blocks_cluster_traffic_cuts_a_node_off() -> None:
     assert node_states(lab) == [UP] * 3
 
 
-def test_a_node_out_of_its_domain_runs_on_and_does_not_join_again() -> None:
+def test_node_removed_from_its_domain_keeps_running_but_cannot_rejoin() -> None:
     lab = _in_a_domain(failing())
     lab.ask(MisconfigureNode(NODE1, Misconfiguration.DOMAIN))
     lab.until(30.0)
@@ -71,7 +71,7 @@ def test_a_node_out_of_its_domain_runs_on_and_does_not_join_again() -> None:
     assert lab.world.cluster.nodes[NODE1].domain == "lab.example"
 
 
-def test_the_firmware_counts_from_the_next_start() -> None:
+def test_firmware_change_applies_at_the_next_start() -> None:
     lab = failing(guest(0, state=VmState.OFF))
     lab.ask(MisconfigureNode(NODE1, Misconfiguration.VIRTUALISATION))
     assert "after its next start" in lab.sink.events[-1].message
@@ -86,7 +86,7 @@ def test_the_firmware_counts_from_the_next_start() -> None:
     assert lab.world.cluster.nodes[NODE1].hardware_virtualisation, "a node that is off is set at once"
 
 
-def test_a_cluster_service_started_by_hand_stays_out_after_a_restart() -> None:
+def test_manual_cluster_service_stays_stopped_after_a_restart() -> None:
     lab = failing()
     lab.ask(MisconfigureNode(NODE2, Misconfiguration.CLUSTER_SERVICE))
     lab.ask(CrashNode(NODE2))
@@ -102,7 +102,7 @@ def test_a_cluster_service_started_by_hand_stays_out_after_a_restart() -> None:
 
 
 @pytest.mark.parametrize("wrong", list(Misconfiguration), ids=lambda one: one.value)
-def test_each_is_asked_once_and_mended_once(wrong: Misconfiguration) -> None:
+def test_each_misconfiguration_is_applied_once_and_fixed_once(wrong: Misconfiguration) -> None:
     lab = _in_a_domain(failing(profile=PROFILES["2012 R2"]))
     before = lab.world.cluster.nodes[LAST]
     assert blockers(SetNodeRight(LAST, wrong).check(lab.world.cluster))
@@ -114,7 +114,7 @@ def test_each_is_asked_once_and_mended_once(wrong: Misconfiguration) -> None:
     assert lab.world.cluster.nodes[LAST] == before
 
 
-def test_where_there_is_no_domain_none_can_be_left() -> None:
+def test_leaving_the_domain_is_refused_without_a_domain() -> None:
     lab = failing()
     for node in list(lab.world.cluster.nodes.values()):
         lab.world.cluster.put(replace(node, domain=""))

@@ -30,7 +30,7 @@ def named(one: MemoryLab, name: str = "WEB09"):
     return next((vm for vm in one.world.cluster.vms.values() if vm.name == name), None)
 
 
-def test_vm_is_there_at_once_with_a_disk_that_grows() -> None:
+def test_vm_with_a_dynamic_disk_is_created_immediately() -> None:
     one = lab()
     one.ask(WISH)
     vm = named(one)
@@ -55,7 +55,7 @@ def test_fixed_disk_is_written_first_and_canceling_leaves_nothing() -> None:
     assert one.world.cluster.volumes[VolumeId(0)].used_bytes == before
 
 
-def test_vm_is_started_when_it_is_there() -> None:
+def test_vm_is_started_after_creation() -> None:
     one = lab()
     one.ask(replace(WISH, is_fixed=True, size_bytes=GIB, then_start=True))
     one.run(300)
@@ -64,7 +64,7 @@ def test_vm_is_started_when_it_is_there() -> None:
     assert vm.state is VmState.RUNNING
 
 
-def test_node_that_fails_meanwhile_takes_the_vm_along() -> None:
+def test_node_failure_during_creation_leaves_no_vm() -> None:
     one = lab()
     one.ask(replace(WISH, is_fixed=True, size_bytes=100 * GIB))
     one.run(5)
@@ -89,12 +89,12 @@ def test_node_that_fails_meanwhile_takes_the_vm_along() -> None:
         ({"memory_bytes": 60 * GIB, "then_start": True}, "memory"),
     ],
 )
-def test_what_cannot_be_is_refused(change: dict[str, object], code: str) -> None:
+def test_invalid_requests_are_refused(change: dict[str, object], code: str) -> None:
     cluster = Cluster(lab_record(guest(0), profile=PROFILES["2008 R2 SP1"]))
     assert [problem.code for problem in blockers(replace(WISH, **change).check(cluster))][:1] == [code]
 
 
-def test_disk_on_the_node_itself_keeps_the_vm_out_of_the_cluster() -> None:
+def test_local_disk_keeps_the_vm_out_of_the_cluster() -> None:
     one = lab()
     one.ask(replace(WISH, volume=None))
     vm = named(one)
@@ -103,7 +103,7 @@ def test_disk_on_the_node_itself_keeps_the_vm_out_of_the_cluster() -> None:
     assert "Add-ClusterVirtualMachineRole" not in replace(WISH, volume=None).powershell(one.world.cluster)
 
 
-def test_generation_2_starts_from_scsi_where_there_is_one() -> None:
+def test_generation_2_boots_from_scsi_where_supported() -> None:
     one = lab(profile=PROFILES["2022"])
     one.ask(replace(WISH, generation=2, system="Windows Server 2022"))
     vm = named(one)

@@ -35,7 +35,7 @@ def drain(lab: Lab, number: int = 0) -> DrainState:
     return lab.world.cluster.nodes[NodeId(number)].drain
 
 
-def test_a_drain_moves_everybody_live_one_at_a_time_the_most_important_first() -> None:
+def test_drain_live_migrates_vms_one_at_a_time_by_priority() -> None:
     vms = [guest(0, gigabytes=1), replace(guest(1, gigabytes=1), priority=Priority.HIGH), guest(2, gigabytes=1)]
     lab = failing(*vms, replace(guest(3), state=VmState.OFF, assigned_bytes=0))
     lab.ask(DrainNode(NODE1))
@@ -54,7 +54,7 @@ def test_a_drain_moves_everybody_live_one_at_a_time_the_most_important_first() -
     assert (node_states(lab)[0], drain(lab)) == (UP, DrainState.NONE)
 
 
-def test_a_full_node_asks_no_other_one(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_draining_a_full_node_does_not_query_other_nodes(monkeypatch: pytest.MonkeyPatch) -> None:
     """What a drain looks at grows with its VMs, not with VMs times nodes at each step of each migration."""
     lab = failing(*(guest(number, gigabytes=1) for number in range(10)), nodes=8)
     asked, check = 0, LiveMigrate.check
@@ -103,7 +103,7 @@ def test_drains_quick_migrate_vms_below_the_threshold(
     assert {one for one in every if kinds[one] is TaskKind.QUICK_MIGRATION} == saved
 
 
-def test_who_finds_no_room_stays_and_the_drain_says_so() -> None:
+def test_drain_reports_vms_that_find_no_room() -> None:
     lab = failing(guest(0, gigabytes=20), guest(1, gigabytes=2), guest(2, owner=1, gigabytes=20), nodes=2)
     lab.ask(DrainNode(NODE1))
     event = lab.until_told("drain-failed")
@@ -136,7 +136,7 @@ def test_vm_does_not_take_its_neighbor_on_the_lun_to_a_node_with_too_few_process
     assert [one.code for one in blockers(kind(small.id, NODE2).check(cluster))] == ["too-few-processors"]
 
 
-def test_a_migration_that_fails_is_tried_again_three_times_at_most() -> None:
+def test_failed_migration_is_retried_up_to_three_times() -> None:
     lab = failing(guest(0, gigabytes=8), nodes=3)
     lab.ask(DrainNode(NODE1))
     lab.until(10.0)
@@ -152,7 +152,7 @@ def test_a_migration_that_fails_is_tried_again_three_times_at_most() -> None:
     assert lab.world.drains == {}
 
 
-def test_resuming_calls_a_drain_off() -> None:
+def test_resume_cancels_a_drain() -> None:
     lab = failing(*(guest(number, gigabytes=4) for number in range(4)))
     lab.ask(DrainNode(NODE1))
     lab.until(5.0)
@@ -162,7 +162,7 @@ def test_resuming_calls_a_drain_off() -> None:
     assert sum(owner == 0 for owner, _ in where(lab)) == 3, "what was on its way went on"
 
 
-def test_a_node_that_dies_while_it_is_drained() -> None:
+def test_node_fails_during_a_drain() -> None:
     lab = failing(*(guest(number, gigabytes=4) for number in range(3)))
     lab.ask(DrainNode(NODE1))
     lab.until(5.0)
@@ -172,7 +172,7 @@ def test_a_node_that_dies_while_it_is_drained() -> None:
     assert {state for _, state in where(lab)} == {VmState.RUNNING}
 
 
-def test_stopping_the_service_takes_vms_along_by_quick_migration_and_needs_no_detection() -> None:
+def test_stopping_the_service_quick_migrates_vms_without_detection_delay() -> None:
     lab = failing(guest(0), replace(guest(1), highly_available=False, disks=()))
     lab.ask(StopClusterService(NODE1))
     lab.until_told("service-stopped")
@@ -188,7 +188,7 @@ def test_stopping_the_service_takes_vms_along_by_quick_migration_and_needs_no_de
     assert node_states(lab)[0] is UP
 
 
-def test_who_cannot_leave_stops_with_the_service_and_starts_again_where_it_can() -> None:
+def test_vm_that_cannot_move_stops_with_the_service_and_restarts_where_possible() -> None:
     lab = failing(guest(0, gigabytes=20), guest(1, owner=1, gigabytes=20), nodes=2)
     lab.ask(StopClusterService(NODE1))
     assert "service-stopped" in lab.codes, "nobody can leave, so it stops at once"
@@ -233,7 +233,7 @@ def test_a_node_is_evicted_and_added_again() -> None:
     assert members(lab.world.cluster) == (NODE1, NODE2, NODE3)
 
 
-def test_a_dead_node_is_evicted_and_its_vms_placed() -> None:
+def test_failed_node_is_evicted_and_its_vms_are_placed() -> None:
     lab = failing(guest(0, gigabytes=20), guest(1, owner=1, gigabytes=20), guest(2, state=VmState.OFF), nodes=2)
     lab.ask(CrashNode(NODE1))
     lab.until(20.0)
@@ -255,27 +255,27 @@ def test_a_dead_node_is_evicted_and_its_vms_placed() -> None:
         (StartClusterService, 2, "no-power"),
     ],
 )
-def test_what_makes_no_sense_is_refused(request_type: type[DrainNode], node: int, code: str) -> None:
+def test_invalid_requests_are_refused(request_type: type[DrainNode], node: int, code: str) -> None:
     lab = failing(nodes=3)
     lab.ask(CrashNode(NODE3))
     assert [one.code for one in blockers(request_type(NodeId(node)).check(lab.world.cluster))] == [code]
 
 
-def test_a_hung_service_hears_no_requests() -> None:
+def test_hung_service_accepts_no_requests() -> None:
     lab = failing(nodes=3)
     lab.ask(HangClusterService(NODE1))
     for request_type in (DrainNode, StopClusterService):
         assert "service-hangs" in {one.code for one in blockers(request_type(NODE1).check(lab.world.cluster))}
 
 
-def test_the_last_node_is_not_drained_and_a_bound_vm_keeps_its_node() -> None:
+def test_last_node_is_not_drained_and_a_pinned_vm_stays() -> None:
     lab = failing(replace(guest(0, state=VmState.OFF), possible_owners=(NODE1,)), nodes=2)
     assert "only-owner" in {one.code for one in blockers(EvictNode(NODE1).check(lab.world.cluster))}
     lab.ask(PauseNode(NODE2))
     assert "no-other" in {one.code for one in blockers(DrainNode(NODE1).check(lab.world.cluster))}
 
 
-def test_forks_and_checkpoints_drain_alike() -> None:
+def test_forks_and_checkpoints_drain_identically() -> None:
     lab = failing(*(guest(number, gigabytes=2) for number in range(4)))
     lab.ask(DrainNode(NODE1))
     copies = []
@@ -289,7 +289,7 @@ def test_forks_and_checkpoints_drain_alike() -> None:
     assert drain(lab) is DrainState.COMPLETED
 
 
-def test_a_drain_in_a_partition_takes_only_nodes_that_answer() -> None:
+def test_drain_in_a_partition_uses_only_reachable_nodes() -> None:
     lab = failing(guest(0, gigabytes=1), nodes=3)
     lab.ask(PartitionNetwork(((NODE2,),)))
     lab.ask(DrainNode(NODE1))

@@ -35,7 +35,7 @@ def test_nodes_without_a_vote_never_decide_about_quorum() -> None:
     assert codes == ["same-vote"]
 
 
-def test_the_last_vote_of_a_node_stays() -> None:
+def test_last_node_vote_cannot_be_removed() -> None:
     lab = failing(guest(), nodes=2, profile=PROFILES["2022"])
     lab.ask(SetNodeVote(NodeId(1)))
     assert [one.code for one in SetNodeVote(NODE1).check(lab.world.cluster)] == ["last-vote"]

@@ -184,7 +184,7 @@ def test_coordinator_and_lun_have_moved_when_their_new_owner_has_them() -> None:
     assert {volume().state, lun().state} == {TaskState.SUCCEEDED}
 
 
-def test_snapshot_is_deleted_once_its_files_are_merged_or_wait_for_a_person() -> None:
+def test_snapshot_deletion_ends_when_files_are_merged_or_need_manual_action() -> None:
     lab = snapshot_lab(busy_guest(growth=20e6), TODAY, VmState.RUNNING)
     one = taken(lab)
     lab.run(120)

@@ -71,7 +71,7 @@ def running(lab: Lab) -> bool:
     return all(vm.state is VmState.RUNNING for vm in lab.world.cluster.vms.values())
 
 
-def test_of_five_nodes_one_is_emptied_and_switched_off_in_good_order() -> None:
+def test_one_of_five_nodes_is_drained_and_shut_down_cleanly() -> None:
     lab = saving(quiet())
     lab.until(59.0)
     assert off(lab) == []
@@ -91,7 +91,7 @@ def test_of_five_nodes_one_is_emptied_and_switched_off_in_good_order() -> None:
 
 
 @pytest.mark.parametrize(("nodes", "most"), [(4, 0), (6, 1), (7, 2)])
-def test_how_many_go_is_system_centers_rule(nodes: int, most: int) -> None:
+def test_number_of_nodes_turned_off_follows_the_system_center_rule(nodes: int, most: int) -> None:
     lab = saving(quiet(nodes))
     lab.until(2 * HOUR)
     assert len(off(lab)) == most
@@ -99,7 +99,7 @@ def test_how_many_go_is_system_centers_rule(nodes: int, most: int) -> None:
 
 @pytest.mark.parametrize("profile", ["2008 R2 SP1", "2012 R2"])
 @pytest.mark.parametrize("nodes", [3, 6])
-def test_quorum_survives_one_more_loss_whatever_the_person_allows(nodes: int, profile: str) -> None:
+def test_quorum_survives_one_more_failure_regardless_of_settings(nodes: int, profile: str) -> None:
     record = replace(quiet(nodes, 1), profile=PROFILES[profile])
     lab = saving(record, with_power(least_nodes=2))
     lab.until(3 * HOUR)
@@ -114,7 +114,7 @@ def test_quorum_survives_one_more_loss_whatever_the_person_allows(nodes: int, pr
     assert standing(lab.world.cluster).active
 
 
-def test_hours_are_kept_and_nodes_are_back_when_they_end() -> None:
+def test_schedule_is_respected_and_nodes_return_when_it_ends() -> None:
     lab = saving(quiet(), replace(with_power(from_hour=1.0, until_hour=3.0), window_seconds=300))
     lab.until(HOUR - 1.0)
     assert off(lab) == []
@@ -133,7 +133,7 @@ def test_hours_are_kept_and_nodes_are_back_when_they_end() -> None:
     assert len(off(lab)) == 1
 
 
-def test_who_does_not_fit_elsewhere_keeps_its_node_on() -> None:
+def test_vm_that_fits_nowhere_else_keeps_its_node_on() -> None:
     """Any one node's loss has to be covered by those that stay on."""
     lab = saving(lab_record(*(small(number, number, 20) for number in range(5)), nodes=5))
     lab.until(2 * HOUR)
@@ -143,7 +143,7 @@ def test_who_does_not_fit_elsewhere_keeps_its_node_on() -> None:
     assert len(off(lab)) == 1
 
 
-def test_a_bound_vm_keeps_its_node_on() -> None:
+def test_pinned_vm_keeps_its_node_on() -> None:
     record = quiet()
     bound = tuple(
         replace(vm, possible_owners=(vm.owner,), state=VmState.OFF, assigned_bytes=0) for vm in record.vms[:4]
@@ -154,7 +154,7 @@ def test_a_bound_vm_keeps_its_node_on() -> None:
     assert off(lab) == []
 
 
-def test_high_load_keeps_all_on() -> None:
+def test_high_load_keeps_all_nodes_on() -> None:
     busy = (replace(small(number, number % 5, 1, 0.9), vcpus=4) for number in range(15))
     lab = saving(lab_record(*busy, nodes=5))
     lab.until(2 * HOUR)
@@ -215,7 +215,7 @@ def test_vms_without_room_bring_the_node_back_within_its_boot() -> None:
     assert running(lab)
 
 
-def test_a_person_switches_it_on_and_it_stays_on_until_the_hours_begin_again() -> None:
+def test_manually_started_node_stays_on_until_the_next_window() -> None:
     lab = saving(quiet(), with_power(from_hour=0.0, until_hour=2.0))
     lab.until(900.0)
     (node,) = off(lab)
@@ -228,7 +228,7 @@ def test_a_person_switches_it_on_and_it_stays_on_until_the_hours_begin_again() -
     assert lab.world.cluster.power.kept_on == ()
 
 
-def test_a_persons_shutdown_is_never_undone() -> None:
+def test_manual_shutdown_is_never_undone() -> None:
     lab = saving(quiet(7))
     lab.ask(StopClusterService(NODE1))
     lab.until(60.0)
@@ -238,7 +238,7 @@ def test_a_persons_shutdown_is_never_undone() -> None:
     assert not lab.world.cluster.nodes[NODE1].saves_power
 
 
-def test_settings_switched_off_bring_everybody_back() -> None:
+def test_turning_power_saving_off_restarts_all_nodes() -> None:
     lab = saving(quiet())
     lab.until(900.0)
     assert len(off(lab)) == 1
@@ -260,7 +260,7 @@ def emptying(record: ClusterRecord | None = None) -> tuple[Lab, NodeId]:
     return lab, node
 
 
-def test_somebody_who_resumes_the_node_calls_it_off() -> None:
+def test_resuming_the_node_cancels_the_power_off() -> None:
     lab, node = emptying()
     lab.ask(ResumeNode(node))
     lab.until(lab.seconds + 5.0)
@@ -269,7 +269,7 @@ def test_somebody_who_resumes_the_node_calls_it_off() -> None:
 
 
 @pytest.mark.parametrize("request_kind", [CrashNode, PauseNode, DrainNode])
-def test_another_node_that_is_lost_or_leaves_calls_it_off(request_kind: type) -> None:
+def test_losing_another_node_cancels_the_power_off(request_kind: type) -> None:
     lab, node = emptying()
     other = next(one for one in lab.world.cluster.nodes if one != node)
     lab.ask(request_kind(other))
@@ -278,7 +278,7 @@ def test_another_node_that_is_lost_or_leaves_calls_it_off(request_kind: type) ->
     assert lab.world.cluster.nodes[node].state is NodeState.UP
 
 
-def test_load_that_rises_calls_it_off() -> None:
+def test_rising_load_cancels_the_power_off() -> None:
     big = lab_record(*(small(number, number % 5, 13 if number < 5 else 1) for number in range(10)), nodes=5)
     lab, node = emptying(big)
     for vm in list(lab.world.cluster.vms.values()):
@@ -288,7 +288,7 @@ def test_load_that_rises_calls_it_off() -> None:
     assert lab.world.cluster.nodes[node].state is NodeState.UP
 
 
-def test_what_is_saved_is_counted() -> None:
+def test_savings_are_counted() -> None:
     lab = saving(quiet(), with_power(node_watts=300.0, from_hour=0.0, until_hour=2.0))
     lab.until(2.5 * HOUR)
     (began,) = [event.time_ns for event in lab.sink.events if event.code == "power-off"]
@@ -299,7 +299,7 @@ def test_what_is_saved_is_counted() -> None:
     assert saved > 0.4
 
 
-def test_an_evicted_node_is_switched_on_no_more() -> None:
+def test_evicted_node_is_not_powered_on_again() -> None:
     lab = saving(quiet())
     lab.until(900.0)
     (node,) = off(lab)
@@ -320,13 +320,13 @@ def test_an_evicted_node_is_switched_on_no_more() -> None:
         (with_power(node_watts=float("nan")), "watts"),
     ],
 )
-def test_settings_that_cannot_be_are_refused(watch: LoadWatch, code: str) -> None:
+def test_invalid_settings_are_refused(watch: LoadWatch, code: str) -> None:
     lab = Lab(quiet())
     outcome = apply(lab.world, SetLoadWatch(watch), lab.sink)
     assert [problem.code for problem in outcome.problems] == [code]
 
 
-def test_without_the_automatic_it_waits_and_says_so() -> None:
+def test_power_saving_waits_for_automatic_mode_and_says_so() -> None:
     lab = Lab(quiet())
     outcome = lab.ask(SetLoadWatch(replace(SAVING, mode=WatchMode.MANUAL)))
     assert [problem.code for problem in outcome.problems] == ["power-needs-automatic"]
@@ -339,7 +339,7 @@ def test_without_the_automatic_it_waits_and_says_so() -> None:
     assert off(lab) == []
 
 
-def test_forks_and_checkpoints_at_every_step_go_on_alike() -> None:
+def test_forks_and_checkpoints_continue_identically_at_every_step() -> None:
     lab = saving(quiet(6), with_power(from_hour=0.0, until_hour=1.0))
     copies: list[World] = []
     for moment in (30.0, 61.5, 70.0, 200.0, 1000.0, 3430.0, 3500.0, 3610.0, 3640.0, 4000.0):
@@ -351,7 +351,7 @@ def test_forks_and_checkpoints_at_every_step_go_on_alike() -> None:
     assert {"power-emptying", "power-off", "power-on", "power-filling"} <= set(lab.codes)
 
 
-def test_a_checkpoint_whose_power_saving_makes_no_sense_is_a_sentence() -> None:
+def test_checkpoint_with_invalid_power_saving_state_gives_a_clear_error() -> None:
     lab, _ = emptying()
     whole = msgspec.msgpack.decode(snapshot(lab.world))
     for field, value in (("node", 77), ("woken", [77]), ("kept_on", [-3]), ("changed_ns", -9)):
@@ -361,7 +361,7 @@ def test_a_checkpoint_whose_power_saving_makes_no_sense_is_a_sentence() -> None:
 
 
 @pytest.mark.parametrize("percent", [30, 50, 52, 65])
-def test_what_lets_a_node_go_never_calls_it_back(percent: int) -> None:
+def test_load_that_turns_a_node_off_never_turns_it_back_on(percent: int) -> None:
     """At every steady load: whoever was given VMs stays below what would switch the node on again."""
     vms = (replace(small(number, number % 5, 1, percent / 100), vcpus=2) for number in range(40))
     lab = saving(lab_record(*vms, nodes=5), with_power(least_nodes=2, rest_seconds=300))
@@ -371,7 +371,7 @@ def test_what_lets_a_node_go_never_calls_it_back(percent: int) -> None:
     assert (len(off(lab)) > 0) == (percent <= 45)
 
 
-def test_who_shares_a_lun_and_finds_no_room_together_has_the_node_back() -> None:
+def test_vms_that_share_a_lun_and_find_no_room_bring_the_node_back() -> None:
     """The cover of any one node is reckoned without them; they wait, and a node is switched on for them."""
     own = LunId(7)
     shared = (replace(small(number, 0, 10), disks=(VirtualDisk("d", GIB, lun=own),)) for number in range(2))
@@ -419,7 +419,7 @@ def test_no_vm_is_named_twice() -> None:
     assert {vm for vm, _ in targets} <= {VmId(number) for number in range(10)}
 
 
-def test_a_mark_on_a_node_that_is_up_switches_nothing_on() -> None:
+def test_power_saving_mark_on_a_running_node_powers_nothing_on() -> None:
     """A file from elsewhere may say so; the node runs VMs all the same."""
     record = quiet()
     nodes = (replace(record.nodes[0], saving_since_ns=0), *record.nodes[1:])

@@ -61,7 +61,7 @@ def phases() -> tuple[Lab, ...]:
 
 
 @pytest.mark.parametrize("dead", [NODE1])
-def test_a_node_dies_or_is_cut_off_in_each_phase(dead: NodeId) -> None:
+def test_node_failure_or_isolation_in_each_phase(dead: NodeId) -> None:
     for reached in phases():
         for fault in (CrashNode(dead), PartitionNetwork(((dead,),)), HangClusterService(dead)):
             lab = reached.fork()
@@ -112,7 +112,7 @@ def in_chaos(seed: int, minutes: int) -> tuple[World, Recorder]:
 
 
 @pytest.mark.parametrize("seed", range(6))
-def test_nobody_is_left_without_room_by_it_and_in_the_end_all_runs(seed: int) -> None:
+def test_power_saving_leaves_no_vm_without_room_and_all_run_in_the_end(seed: int) -> None:
     """A few of what `tests/bench/chaos_runs.py` does by the hundred."""
     world, sink = in_chaos(seed, 60)
     assert settle(switched_off(world, sink), sink) == []
@@ -125,6 +125,6 @@ def switched_off(world: World, sink: Recorder) -> World:
     return world
 
 
-def test_power_is_saved_in_some_of_these_nights() -> None:
+def test_some_chaos_runs_save_power() -> None:
     saved = [in_chaos(seed, 30)[1].events for seed in range(6)]
     assert sum(any(event.code == "power-off" for event in events) for events in saved) >= 2

@@ -46,7 +46,7 @@ def test_only_less_important_vms_make_room(
     assert wrongs(lab.world) == []
 
 
-def test_nobody_takes_the_room_that_others_make() -> None:
+def test_freed_memory_is_reserved_for_the_waiting_vm() -> None:
     """10 GB are free and 8 GB are being saved for a VM of 16 GB: one of 8 GB that is less important has to wait."""
     sizes = ((0, 16, Priority.HIGH), (0, 8, Priority.MEDIUM), (1, 12, Priority.HIGH), (1, 8, Priority.LOW))
     vms = (replace(guest(row, owner, size), priority=one) for row, (owner, size, one) in enumerate(sizes))
@@ -103,7 +103,7 @@ def test_a_vm_is_deleted_while_another_one_makes_room_for_it() -> None:
     assert [state for _, state in where(lab)] == [RUNNING, RUNNING]
 
 
-def test_who_made_room_runs_again_where_there_is_room() -> None:
+def test_preempted_vm_restarts_where_there_is_room() -> None:
     """Also in a lab that was closed in the midst of it."""
     lab = full("2012 R2", Priority.HIGH, Priority.LOW, Priority.LOW)
     lab.until_told("preempted", 30.0)

@@ -49,7 +49,7 @@ def _sample(lab: Lab) -> MetricsSample:
     return observe.metrics_sample(lab.world)
 
 
-def test_weight_decides_where_guests_want_more_than_there_is() -> None:
+def test_weight_decides_when_processors_are_overcommitted() -> None:
     lab = Lab(small_nodes(busy(0, Scheduling(weight=200)), busy(1, Scheduling(weight=100))))
     lab.until(1)
     heavy, light = delivered(lab)
@@ -57,7 +57,7 @@ def test_weight_decides_where_guests_want_more_than_there_is() -> None:
     assert heavy + light == pytest.approx(capacity(SMALL))
 
 
-def test_a_reserve_is_had_in_any_case_and_a_limit_is_never_passed() -> None:
+def test_reserve_is_guaranteed_and_limit_is_never_exceeded() -> None:
     lab = Lab(small_nodes(busy(0, Scheduling(reserve_percent=80)), busy(1), busy(2, Scheduling(limit_percent=10))))
     lab.until(1)
     reserved, free, limited = delivered(lab)
@@ -68,7 +68,7 @@ def test_a_reserve_is_had_in_any_case_and_a_limit_is_never_passed() -> None:
     assert sample.vm_cpu_wanted_share[1] == 1.0, "the demand is seen against what is delivered"
 
 
-def test_a_change_counts_from_the_next_second_on() -> None:
+def test_change_applies_from_the_next_second() -> None:
     lab = Lab(small_nodes(busy(0), busy(1)))
     lab.until(5)
     assert delivered(lab)[0] == pytest.approx(delivered(lab)[1])
@@ -95,7 +95,7 @@ def test_sharing_with_claims(asked: list[tuple[float, int, float]], there: float
 # Second level address translation
 
 
-def test_without_slat_the_host_pays_in_time_and_memory() -> None:
+def test_host_without_slat_uses_more_processor_time_and_memory() -> None:
     costs = {}
     for slat in (True, False):
         record = lab_record(guest(0, cpu=LoadCurve(level=0.5)), guest(1, cpu=LoadCurve(level=0.5)))
@@ -114,7 +114,7 @@ def test_without_slat_the_host_pays_in_time_and_memory() -> None:
     assert costs[True][2] - costs[False][2] == 2 * MIB
 
 
-def test_processors_are_replaced_in_an_empty_node_and_guests_boot_on_what_is_there() -> None:
+def test_processors_are_replaced_in_an_empty_node_and_guests_boot_on_the_new_ones() -> None:
     lab = Lab(lab_record(busy(0)))
     assert "VM00 is running there" in ReplaceProcessors(NODE1, "xeon-e5440", 2).check(lab.world.cluster)[0].message
     lab.ask(TurnOffVm(VM))
@@ -126,7 +126,7 @@ def test_processors_are_replaced_in_an_empty_node_and_guests_boot_on_what_is_the
     assert _sample(lab).node_cpu_share[0] == pytest.approx(2 / 8 / 0.9)
 
 
-def test_what_the_target_lacks_is_named_and_compatibility_hides_it() -> None:
+def test_missing_target_features_are_named_and_compatibility_mode_hides_them() -> None:
     lab = Lab(lab_record(busy(0)))
     lab.ask(ReplaceProcessors(1, "xeon-5160", 2))
     lab.ask(ResetVm(VM))
@@ -144,7 +144,7 @@ def test_what_the_target_lacks_is_named_and_compatibility_hides_it() -> None:
     assert lab.vm.owner == 1
 
 
-def test_between_intel_and_amd_never() -> None:
+def test_migration_between_intel_and_amd_is_refused() -> None:
     lab = Lab(lab_record(busy(0)))
     lab.ask(ReplaceProcessors(1, "opteron-2356", 2))
     lab.ask(TurnOffVm(VM))
@@ -167,7 +167,7 @@ def emulated(iops: float, components: bool = False) -> VirtualMachine:
     )
 
 
-def test_emulated_devices_take_the_hosts_time_and_bound_the_throughput() -> None:
+def test_emulated_devices_use_host_time_and_limit_throughput() -> None:
     shares, served = {}, {}
     for components in (True, False):
         lab = Lab(lab_record(emulated(4000.0, components)))
@@ -193,13 +193,13 @@ def test_drivers_work_from_the_next_start_on() -> None:
     assert not _sample(lab).node_overhead_share[0] > 0.021
 
 
-def test_for_some_guests_there_are_none() -> None:
+def test_some_guests_have_no_drivers() -> None:
     vm = replace(guest(0), guest=Guest("NetWare 6.5", integration_components=False))
     problem = InstallIntegrationServices(VM).check(Lab(lab_record(vm)).world.cluster)[0]
     assert "no integration services for NetWare 6.5" in problem.message
 
 
-def test_other_processors_bring_hardware_virtualisation() -> None:
+def test_replacing_processors_enables_hardware_virtualization() -> None:
     record = lab_record(nodes=2)
     nodes = tuple(replace(node, hardware_virtualisation=False) for node in record.nodes)
     lab = Lab(replace(record, nodes=nodes))

@@ -60,7 +60,7 @@ def test_all_of_a_quick_migration_is_blackout() -> None:
     assert done.stall_seconds == pytest.approx(BLACKOUT - 2.0 + refill, abs=1e-6)
 
 
-def test_what_is_saved_and_what_is_still_to_be_read_is_seen_on_the_way() -> None:
+def test_progress_shows_bytes_saved_and_bytes_left_to_read() -> None:
     lab = Lab(lab_record(guest()))
     lab.ask(QuickMigrate(VM, NODE2))
     whole = 2 * GIB + TIMINGS.device_state_bytes
@@ -77,7 +77,7 @@ def test_what_is_saved_and_what_is_still_to_be_read_is_seen_on_the_way() -> None
     assert migration_progress(lab.world) == ()
 
 
-def test_the_stall_that_outlasts_the_migration_is_told_when_it_is_over() -> None:
+def test_stall_that_outlasts_the_migration_is_reported_when_it_ends() -> None:
     lab = Lab(lab_record(guest(clients=Clients(video=VideoStream(buffer_seconds=2.0)))))
     lab.ask(QuickMigrate(VM, NODE2))
     lab.until(BLACKOUT + 0.001)
@@ -89,7 +89,7 @@ def test_the_stall_that_outlasts_the_migration_is_told_when_it_is_over() -> None
 
 
 @pytest.mark.parametrize("request_of", [lambda: TurnOffVm(VM), lambda: SetClients(VM, Clients())])
-def test_a_film_that_ends_while_it_stalls_ends_the_wait(request_of: Callable[[], Request]) -> None:
+def test_video_that_ends_while_stalled_ends_the_wait(request_of: Callable[[], Request]) -> None:
     """The client network is cut, so the film stands still long after the VM is back; then the film itself is over."""
     lab = Lab(lab_record(guest(clients=Clients(video=VideoStream(buffer_seconds=2.0)))))
     lab.ask(CutLink(NODE2, CLIENTS))
@@ -100,7 +100,7 @@ def test_a_film_that_ends_while_it_stalls_ends_the_wait(request_of: Callable[[],
     assert result(lab).stall_seconds == pytest.approx(BLACKOUT + 5.0 - 2.0, abs=1e-6)
 
 
-def test_two_at_once_share_the_san() -> None:
+def test_simultaneous_quick_migrations_share_the_san() -> None:
     lab = Lab(lab_record(guest(0), guest(1)))
     lab.ask(QuickMigrate(VM, NODE2))
     lab.ask(QuickMigrate(VmId(1), NODE2))
@@ -109,7 +109,7 @@ def test_two_at_once_share_the_san() -> None:
     assert result(lab).blackout_seconds == pytest.approx(4 * SAN_SECONDS + fixed, abs=1e-3)
 
 
-def test_a_lun_of_its_own_changes_owner_in_between() -> None:
+def test_dedicated_lun_changes_owner_between_save_and_restore() -> None:
     lab = Lab(record_with_own_lun())
     lab.ask(QuickMigrate(VM, NODE2))
     lab.until_quiet()
@@ -168,7 +168,7 @@ def until_ended(lab: Lab) -> None:
         go_on(lab.world, lab.sink)
 
 
-def test_whoever_was_saved_as_its_target_died_goes_on_where_it_stopped() -> None:
+def test_saved_vm_resumes_after_its_target_fails() -> None:
     """A third node keeps the quorum; the VM is read back, not booted."""
     lab = Lab(lab_record(guest(), nodes=3))
     lab.ask(QuickMigrate(VM, NODE2))
@@ -195,7 +195,7 @@ def test_a_move_shuts_down_changes_the_group_and_boots() -> None:
 
 
 @pytest.mark.parametrize("state", [VmState.OFF, VmState.SAVED])
-def test_what_does_not_run_moves_in_moments_and_is_as_before(state: VmState) -> None:
+def test_stopped_vm_moves_quickly_and_keeps_its_state(state: VmState) -> None:
     lab = Lab(lab_record(guest(state=state)))
     lab.ask(MoveVm(VM, NODE2))
     lab.until_quiet()
@@ -204,7 +204,7 @@ def test_what_does_not_run_moves_in_moments_and_is_as_before(state: VmState) -> 
     assert (lab.vm.state, lab.vm.owner) == (state, NODE2)
 
 
-def test_a_vm_that_is_off_is_started_on_another_node_in_one_go() -> None:
+def test_stopped_vm_is_started_on_another_node_in_one_step() -> None:
     lab = Lab(lab_record(guest(state=VmState.OFF), guest(1, 1, 29)))
     assert "memory" in {one.code for one in blockers(MoveVm(VM, NODE2, then_start=True).check(lab.world.cluster))}
     lab = Lab(lab_record(guest(state=VmState.OFF)))
@@ -216,14 +216,14 @@ def test_a_vm_that_is_off_is_started_on_another_node_in_one_go() -> None:
 
 
 @pytest.mark.parametrize("state", [VmState.RUNNING, VmState.SAVED])
-def test_only_who_is_off_is_started_elsewhere(state: VmState) -> None:
+def test_only_stopped_vms_can_be_started_elsewhere(state: VmState) -> None:
     lab = Lab(lab_record(guest(state=state)))
     assert [one.code for one in blockers(MoveVm(VM, NODE2, then_start=True).check(lab.world.cluster))] == [
         "wrong-state"
     ]
 
 
-def test_a_guest_that_hears_nothing_is_turned_off() -> None:
+def test_unresponsive_guest_is_turned_off() -> None:
     lab = Lab(lab_record(replace(guest(), guest=Guest("OS/2", integration_components=False))))
     lab.ask(MoveVm(VM, NODE2))
     lab.until_quiet()

@@ -64,7 +64,7 @@ def test_vm_cannot_go_to_a_node_with_fewer_logical_processors(way: str) -> None:
         with_small_node().ask(way, vm="LARGE", to="NODE2")
 
 
-def test_drain_failover_and_what_if_know_of_the_small_node() -> None:
+def test_drain_failover_and_what_if_respect_the_small_node() -> None:
     lab = with_small_node()
     assert "leaves one virtual machine offline" in str(lab.what_if(crashes_only=True))
     assert assess(lab.world.cluster).n_minus_1 == "no"
@@ -104,7 +104,7 @@ def test_half_that_wins_a_split_without_a_witness_stays_the_cluster() -> None:
     assert not told(lab, "node-up")
 
 
-def test_node_says_whom_it_waits_for_when_it_left_first() -> None:
+def test_node_that_left_first_names_the_nodes_it_waits_for() -> None:
     lab = new_lab()
     lab.ask("set-quorum", **SHARE)
     for node in ("NODE1", "NODE2"):
@@ -156,7 +156,7 @@ def test_failback_fails_and_says_why_when_a_vm_cannot_return() -> None:
 # Protected networks
 
 
-def test_only_vms_with_a_protected_network_leave_and_none_goes_there() -> None:
+def test_only_vms_with_a_protected_network_leave_and_none_move_in() -> None:
     lab = new_lab("A", "B", "C", "D", nodes=3)
     lab.ask("set-adapter", vm="D", protected_network=False)
     lab.cut_link("NODE2", "Client")
@@ -168,7 +168,7 @@ def test_only_vms_with_a_protected_network_leave_and_none_goes_there() -> None:
 
 
 @pytest.mark.parametrize(("platform", "nodes"), [("2008 R2 SP1", ["NODE1"]), ("2019", ["NODE1", "NODE2"])])
-def test_vm_stays_when_the_release_or_the_other_nodes_offer_nothing(platform: str, nodes: list[str]) -> None:
+def test_vm_stays_without_release_support_or_a_better_node(platform: str, nodes: list[str]) -> None:
     lab = new_lab("APP", platform=platform)
     for node in nodes:
         lab.cut_link(node, "Client")

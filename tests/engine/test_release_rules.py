@@ -78,7 +78,7 @@ def test_a_rule_for_different_nodes_is_hard() -> None:
     assert why_not(one, LiveMigrate(VM, NODE3)) == []
 
 
-def test_a_vm_does_not_start_beside_one_that_it_is_kept_from() -> None:
+def test_vm_does_not_start_next_to_a_vm_it_must_avoid() -> None:
     one = lab(guest(0, state=VmState.OFF), guest(1))
     rule(one, AffinityKind.DIFFERENT_NODE)
     assert why_not(one, StartVm(VM)) == ["affinity"]
@@ -200,7 +200,7 @@ def test_one_of_two_vms_is_down_while_a_node_is_drained_and_comes_back() -> None
     assert (owner(one, VM), one.vm.state) == (NODE1, VmState.RUNNING)
 
 
-def test_balancing_keeps_to_the_rules() -> None:
+def test_balancing_respects_rules() -> None:
     vms = [guest(number, owner=0, gigabytes=6) for number in range(4)]
     held = replace(vms[3], devices=(HostDevice(DeviceKind.ASSIGNED, "GPU"),))
     one = lab(*vms[:3], held)
@@ -326,7 +326,7 @@ def test_processor_compatibility_of_2025_offers_what_all_nodes_have_in_common() 
 
 
 @pytest.mark.parametrize(("profile", "codes"), [("2022", []), ("2025", ["processor-features"])])
-def test_a_vm_uses_what_nodes_had_in_common_when_it_started_until_it_restarts(profile: str, codes: list[str]) -> None:
+def test_vm_keeps_the_common_features_from_its_start_until_it_restarts(profile: str, codes: list[str]) -> None:
     """An older server that joins a cluster of 2025 gets running VMs only after their restart."""
     vm = replace(guest(0), processor_compatibility=True, seen_features=("sse2", "avx", "avx2"))
     record = lab_record(vm, nodes=3, profile=PROFILES[profile])
@@ -346,7 +346,7 @@ def test_a_vm_uses_what_nodes_had_in_common_when_it_started_until_it_restarts(pr
     assert why_not(one, LiveMigrate(VM, NODE3)) == []
 
 
-def test_a_vm_of_2025_can_have_the_minimum_of_features_instead() -> None:
+def test_2025_vm_can_use_the_minimum_feature_set() -> None:
     """`CompatibilityForMigrationMode`: MinimumFeatureSet, or CommonClusterFeatureSet, the default."""
     vm = replace(guest(0, state=VmState.OFF), processor_compatibility=True)
     one = Lab(lab_record(vm, profile=PROFILES["2025"]))

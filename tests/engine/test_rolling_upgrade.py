@@ -47,7 +47,7 @@ def test_vms_keep_running_while_one_node_after_the_other_is_upgraded() -> None:
     assert cluster.profile == PROFILES["2022"], "until the functional level is updated"
 
 
-def test_the_functional_level_leaves_vms_their_version() -> None:
+def test_raising_the_functional_level_keeps_vm_versions() -> None:
     """There is no way back, and a VM gets the new version only while it's off."""
     one = lab()
     one.ask(UpgradeNodes(offline_seconds=60.0))
@@ -117,7 +117,7 @@ def test_an_upgrade_says_beforehand_which_vms_the_next_release_cannot_run() -> N
     assert "Shut VM00 down, and update its configuration version." in str(stays)
 
 
-def test_a_state_that_no_node_can_restore_keeps_a_vm_from_no_update() -> None:
+def test_unrestorable_saved_state_does_not_block_a_version_update() -> None:
     record = lab("2022").world.cluster.record()
     saved = replace(record.vms[0], version=5.0, state=VmState.SAVED, assigned_bytes=0, saved_bytes=GIB)
     one = Lab(replace(record, vms=(saved, *record.vms[1:])))
@@ -138,7 +138,7 @@ def test_the_functional_level_needs_all_nodes_up_and_none_paused() -> None:
     assert why_not(one, UpdateFunctionalLevel()) == []
 
 
-def test_hyper_v_of_2016_needs_slat_so_an_upgrade_from_2012_r2_does() -> None:
+def test_upgrade_from_2012_r2_needs_slat() -> None:
     record = lab("2012 R2").world.cluster.record()
     old = replace(record.nodes[2], processor=replace(record.nodes[2].processor, slat=False))
     one = Lab(replace(record, nodes=(*record.nodes[:2], old)))

@@ -183,9 +183,7 @@ def scripts(of: st.SearchStrategy[Request], most: int) -> st.SearchStrategy[Scri
 
 @settings(max_examples=60, deadline=None)
 @given(scripts(busy_requests, 14), MOMENTS, st.sampled_from([3, 7, 8]))
-def test_an_idle_server_that_comes_changes_nothing_that_is_under_way_by_as_much_as_a_bit(
-    script: Script, at: float, count: int
-) -> None:
+def test_adding_an_idle_server_does_not_affect_work_in_progress(script: Script, at: float, count: int) -> None:
     record = crowded_record(count)
     without, quiet, before = course(record, script)
     with_it, sink, after = course(record, [*script, (at, SERVER)])
@@ -203,7 +201,7 @@ def test_an_idle_server_that_comes_changes_nothing_that_is_under_way_by_as_much_
 
 
 @pytest.mark.parametrize("asked", [CutLink(NODE1, MIGRATION), SaveVm(VmId(0)), FailPath(NODE1, SAN)])
-def test_what_is_asked_at_the_same_instant_is_worked_out_all_the_same(asked: Request) -> None:
+def test_requests_at_the_same_instant_are_still_processed(asked: Request) -> None:
     script: Script = [(0.0, LiveMigrate(VmId(1), NODE1)), (0.0, LiveMigrate(VmId(3), NODE1, None, True)), (8.5, asked)]
     _, quiet, before = course(crowded_record(), script)
     _, sink, after = course(crowded_record(), [*script, (8.5, SERVER)])
@@ -212,7 +210,7 @@ def test_what_is_asked_at_the_same_instant_is_worked_out_all_the_same(asked: Req
         alike(one, other, 3)
 
 
-def test_what_is_left_of_a_san_is_the_same_to_the_last_digit_whoever_else_could_use_it() -> None:
+def test_remaining_san_bandwidth_does_not_depend_on_idle_nodes() -> None:
     """Seven nodes and eight: numpy adds up eight figures in another order than seven."""
     noise = LoadCurve(level=300.0, noise=0.7)
     vms = [busy_guest(number, number % 7) for number in range(14)]
@@ -229,7 +227,7 @@ def test_what_is_left_of_a_san_is_the_same_to_the_last_digit_whoever_else_could_
         assert left[0] == left[1] < 125e6
 
 
-def test_balancing_and_power_saving_take_no_notice_of_an_idle_server() -> None:
+def test_balancing_and_power_saving_ignore_an_idle_server() -> None:
     """Tips, moves, nodes that are switched off and back on: an hour of it, with the server and without."""
     watch = LoadWatch(
         WatchMode.AUTOMATIC, 5, 60, processors_limit=0.5, power=PowerSaving(is_on=True, least_nodes=2, rest_seconds=600)
@@ -258,7 +256,7 @@ def test_balancing_and_power_saving_take_no_notice_of_an_idle_server() -> None:
 
 @settings(max_examples=60, deadline=None)
 @given(scripts(growing_requests, 22), st.floats(0, HORIZON_SECONDS))
-def test_a_world_that_grows_and_shrinks_forks_and_replays_to_the_bit(script: Script, cut: float) -> None:
+def test_growing_and_shrinking_world_forks_and_replays_exactly(script: Script, cut: float) -> None:
     script = sorted([*script, (min(cut, 20.0), SERVER)], key=lambda one: one[0])
     world, sink = new_world(crowded_record(), 5), Recorder()
     before = [timed for timed in script if timed[0] <= cut]
@@ -281,7 +279,7 @@ def test_a_world_that_grows_and_shrinks_forks_and_replays_to_the_bit(script: Scr
     assert metrics_sample(again).node_cpu_share.tobytes() == metrics_sample(copies[1]).node_cpu_share.tobytes()
 
 
-def test_a_mirror_follows_servers_that_come_and_go() -> None:
+def test_mirror_follows_added_and_removed_servers() -> None:
     lab = failing(nodes=3)
     mirror = lab.world.cluster.fork()
     lab.world.cluster.drain_changes()
@@ -299,7 +297,7 @@ def test_a_mirror_follows_servers_that_come_and_go() -> None:
 # What becomes of it
 
 
-def test_a_server_comes_becomes_a_node_takes_vms_and_fails_over() -> None:
+def test_new_server_joins_hosts_vms_and_fails_over() -> None:
     lab = failing(guest(0), guest(1), nodes=2)
     lab.ask(NewServer("NODE3", model="xeon-x5650", sockets=2, memory_bytes=64 * GIB))
     node = lab.world.cluster.nodes[NODE3]
@@ -348,7 +346,7 @@ def test_a_server_that_is_off_is_powered_on_first() -> None:
     assert members(lab.world.cluster) == (NODE1, NODE2, NODE3)
 
 
-def test_a_path_that_is_not_there_is_down_and_a_slower_one_slower() -> None:
+def test_missing_path_is_down_and_slow_path_is_slower() -> None:
     lab = Lab(storage_record(busy_guest(0, iops=500.0)))
     lab.ask(NewServer("NODE4", paths=()))
     lab.ask(AddNode(NodeId(3)))
@@ -362,7 +360,7 @@ def test_a_path_that_is_not_there_is_down_and_a_slower_one_slower() -> None:
     assert not lab.world.redirected
 
 
-def test_luns_that_are_presented_by_name_are_presented_to_it() -> None:
+def test_luns_presented_by_name_are_presented_to_the_new_server() -> None:
     record = lab_record(guest())
     record = replace(record, luns=(replace(record.luns[0], paths=(NODE1, NODE2)),))
     lab = Lab(record)
@@ -383,7 +381,7 @@ def test_a_partition_of_all_nodes_leaves_the_witness_where_it_was() -> None:
 
 
 @pytest.mark.parametrize("victim", [NODE1, NODE2, NODE3])
-def test_an_evicted_server_is_removed_for_good_wherever_its_number_stands(victim: NodeId) -> None:
+def test_evicted_server_is_removed_from_all_references(victim: NodeId) -> None:
     film = Clients(5, video=VideoStream(buffer_seconds=0.5))
     vms = (
         replace(guest(0, owner=(victim + 1) % 3), preferred_owners=(victim,)),
@@ -425,7 +423,7 @@ def test_a_node_that_is_off_for_its_patches_may_be_evicted_and_removed() -> None
     assert sorted(lab.world.cluster.nodes) == [0, 1]
 
 
-def test_tips_and_columns_of_a_server_that_goes_go_with_it() -> None:
+def test_tips_and_columns_are_removed_with_their_server() -> None:
     lab = failing(guest(0), nodes=2)
     lab.ask(SetLoadWatch(LoadWatch(WatchMode.MANUAL)))
     lab.ask(NewServer("NODE3"))
@@ -437,7 +435,7 @@ def test_tips_and_columns_of_a_server_that_goes_go_with_it() -> None:
 
 
 @pytest.mark.parametrize("last", [-2, 2**22, 2**62])
-def test_a_stranger_s_file_does_not_number_servers_beyond_reason(last: int) -> None:
+def test_file_with_absurd_server_ids_is_refused(last: int) -> None:
     lab = failing(nodes=2)
     raw = msgspec.msgpack.decode(snapshot(lab.world))
     raw["cluster"]["last_node_id"] = last

@@ -46,7 +46,7 @@ def states(lab: Lab) -> set[VmState]:
     return {vm.state for vm in lab.world.cluster.vms.values()}
 
 
-def test_a_lost_shared_disk_is_detached_and_looked_for_every_10_minutes() -> None:
+def test_lost_shared_disk_is_detached_and_retried_every_10_minutes() -> None:
     """From 2016 on the VM isn't paused (topic 1, lost storage: shared VHDX)."""
     lab = sharing()
     first, second = lab.world.cluster.vms.values()
@@ -86,7 +86,7 @@ def test_a_vm_that_starts_has_its_shared_disks() -> None:
     assert attached(lab) == [True, False]
 
 
-def test_the_file_exists_once_and_stays_until_the_last_vm_gives_it_up() -> None:
+def test_shared_file_exists_once_and_stays_until_the_last_vm_detaches_it() -> None:
     lab = sharing()
     lab.until(3 * 3600)
     first, second = (vm.disks[-1] for vm in lab.world.cluster.vms.values())
@@ -103,7 +103,9 @@ def test_the_file_exists_once_and_stays_until_the_last_vm_gives_it_up() -> None:
 
 
 @pytest.mark.parametrize(("before", "after"), [(PauseVm, ResumeVm), (None, ResetVm)])
-def test_a_vm_that_runs_on_is_looked_at(before: type[PauseVm] | None, after: type[ResumeVm | ResetVm]) -> None:
+def test_shared_disk_is_checked_when_a_vm_runs_again(
+    before: type[PauseVm] | None, after: type[ResumeVm | ResetVm]
+) -> None:
     """The storage was lost while the VM was paused, or before it was reset. It has its own disk, but not the shared
     one."""
     lab = sharing()
@@ -122,7 +124,7 @@ def test_a_resumed_vm_pauses_if_its_disk_was_lost() -> None:
     assert lab.vm.state is VmState.PAUSED_CRITICAL
 
 
-def test_a_new_lab_looks_for_detached_disks() -> None:
+def test_new_lab_retries_detached_disks() -> None:
     """A record knows that a disk is detached, but not when somebody looks for it."""
     lab = sharing()
     lab.ask(FailLun(LUN2))
@@ -144,7 +146,7 @@ def test_a_detached_disk_does_not_grow() -> None:
     assert lab.vm.disks[0].file_bytes > 10 * GIB
 
 
-def test_both_guests_find_the_same_on_a_shared_disk() -> None:
+def test_both_guests_see_the_same_data_on_a_shared_disk() -> None:
     """Each has its own drive letters, and the file counts once."""
     lab = sharing()
     slot = lab.vm.disks[-1].slot
@@ -177,7 +179,7 @@ def test_deleting_a_vm_with_its_files_keeps_those_of_others() -> None:
     assert "-notin" not in wish.powershell(lab.world.cluster)
 
 
-def test_what_a_shared_disk_prevents() -> None:
+def test_shared_disk_prevents_checkpoints_and_storage_migration() -> None:
     """No checkpoint and no storage migration, also while nobody else has it yet."""
     lab = Lab(replace(storage_record(busy_guest(0)), profile=PROFILES["2022"]))
     lab.ask(AddDisks(VM, (NEW,)))
@@ -193,7 +195,7 @@ def test_what_a_shared_disk_prevents() -> None:
         ("shared-bus", "2022", replace(NEW, slot=(Controller.IDE, 1, 0))),
     ],
 )
-def test_what_prevents_sharing(code: str, platform: str, disk: NewDisk) -> None:
+def test_conditions_that_prevent_sharing(code: str, platform: str, disk: NewDisk) -> None:
     off = replace(guest(0), state=VmState.OFF, assigned_bytes=0)
     lab = Lab(replace(storage_record(off), profile=PROFILES[platform]))
     assert [one.code for one in blockers(AddDisks(VM, (disk,)).check(lab.world.cluster))] == [code]

@@ -66,7 +66,7 @@ def test_enabling_adding_and_removing() -> None:
     assert inconsistencies(lab.world.cluster.record()) == ()
 
 
-def test_files_on_a_lun_are_on_the_volume_and_back() -> None:
+def test_files_follow_a_lun_into_and_out_of_a_shared_volume() -> None:
     lab = Lab(storage_record(busy_guest()))
     parent = VirtualDisk("base.vhd", 40 * GIB, DiskKind.DYNAMIC, GIB, path="H:\\x\\base.vhd", lun=SPARE)
     child = replace(parent, name="child.vhd", kind=DiskKind.DIFFERENCING, path="H:\\x\\child.vhd", parent=parent.path)
@@ -85,7 +85,7 @@ def test_files_on_a_lun_are_on_the_volume_and_back() -> None:
     assert lab.world.cluster.lun_used_bytes(SPARE) == 2 * GIB
 
 
-def test_the_coordinator_moves_and_everybody_waits_a_moment() -> None:
+def test_moving_the_coordinator_pauses_io_briefly() -> None:
     lab = Lab(storage_record(busy_guest(0, owner=2)))
     lab.ask(MoveCoordinator(VOLUME1, NODE2))
     cluster = lab.world.cluster
@@ -99,7 +99,7 @@ def test_the_coordinator_moves_and_everybody_waits_a_moment() -> None:
     assert codes(lab, MoveCoordinator(VOLUME1, NODE3)) == {"no-path"}
 
 
-def test_a_new_coordinator_that_dies_on_the_way_does_not_get_it() -> None:
+def test_coordinator_move_fails_when_the_target_fails() -> None:
     lab = Lab(storage_record(busy_guest()))
     lab.ask(MoveCoordinator(VOLUME1, NODE2))
     lab.until(0.5)
@@ -109,7 +109,7 @@ def test_a_new_coordinator_that_dies_on_the_way_does_not_get_it() -> None:
     assert (volume.coordinator, volume.moving_to) == (NODE1, None)
 
 
-def test_redirected_access_by_hand() -> None:
+def test_manual_redirected_access() -> None:
     lab = Lab(storage_record(busy_guest(0, owner=2)))
     lab.ask(TurnOnRedirectedAccess(VOLUME1))
     cluster = lab.world.cluster
@@ -127,7 +127,7 @@ def test_redirected_access_by_hand() -> None:
         (TakeVolumeOffline, BringVolumeOnline, VolumeState.OFFLINE),
     ],
 )
-def test_a_volume_leaves_once_its_vms_are_saved(
+def test_volume_goes_offline_once_its_vms_are_saved(
     leave: type[TurnOnMaintenance | TakeVolumeOffline],
     come: type[TurnOffMaintenance | BringVolumeOnline],
     state: VolumeState,
@@ -149,7 +149,7 @@ def test_a_volume_leaves_once_its_vms_are_saved(
     assert lab.vm.state is VmState.RUNNING
 
 
-def test_a_volume_stays_where_a_vm_cannot_be_saved() -> None:
+def test_volume_stays_online_when_a_vm_cannot_be_saved() -> None:
     lab = Lab(storage_record(busy_guest(0), busy_guest(1, owner=1)))
     lab.ask(TurnOnMaintenance(VOLUME1))
     lab.until(2.0)
@@ -199,7 +199,7 @@ def sharing(*others: VmState) -> Lab:
     return Lab(storage_record(*vms))
 
 
-def test_a_live_migration_takes_nobody_along() -> None:
+def test_live_migration_takes_no_other_vms_along() -> None:
     lab = sharing(VmState.RUNNING)
     (problem,) = blockers(LiveMigrate(VM, NODE2).check(lab.world.cluster))
     assert problem.code == "shared-lun"
@@ -207,7 +207,7 @@ def test_a_live_migration_takes_nobody_along() -> None:
     assert "Quick migration" in problem.remedy
 
 
-def test_a_quick_migration_takes_all_along_and_says_so_beforehand() -> None:
+def test_quick_migration_takes_all_vms_along_and_warns_first() -> None:
     lab = sharing(VmState.RUNNING, VmState.OFF)
     told = [str(one) for one in QuickMigrate(VM, NODE2).check(lab.world.cluster)]
     assert any("VM01 and VM02 use the same LUN and will also be moved. VM01 will be saved" in one for one in told)
@@ -227,7 +227,7 @@ def test_a_quick_migration_takes_all_along_and_says_so_beforehand() -> None:
     assert result.blackout_seconds == pytest.approx(both + fixed, rel=1e-6)
 
 
-def test_who_is_saved_first_waits_for_the_others() -> None:
+def test_vm_saved_first_waits_for_the_others() -> None:
     vms = (busy_guest(0, lun=OWN), replace(busy_guest(1, lun=OWN), assigned_bytes=8 * GIB))
     lab = Lab(storage_record(*vms))
     lab.ask(QuickMigrate(VM, NODE2))
@@ -238,7 +238,7 @@ def test_who_is_saved_first_waits_for_the_others() -> None:
     assert {vm.owner for vm in lab.world.cluster.vms.values()} == {NODE2}
 
 
-def test_a_move_takes_the_others_along_saved() -> None:
+def test_move_saves_the_other_vms_and_takes_them_along() -> None:
     lab = sharing(VmState.RUNNING)
     lab.ask(MoveVm(VM, NODE2))
     lab.until_quiet()
@@ -248,7 +248,7 @@ def test_a_move_takes_the_others_along_saved() -> None:
 
 
 @pytest.mark.parametrize("at", [5.0, 40.0, 50.0])
-def test_a_target_that_dies_leaves_the_whole_group_where_it_was(at: float) -> None:
+def test_target_failure_leaves_the_whole_group_in_place(at: float) -> None:
     vms = (busy_guest(0, lun=OWN), replace(busy_guest(1, lun=OWN), assigned_bytes=4 * GIB))
     lab = Lab(storage_record(*vms, nodes=3))
     lab.ask(QuickMigrate(VM, NODE2))
@@ -262,7 +262,7 @@ def test_a_target_that_dies_leaves_the_whole_group_where_it_was(at: float) -> No
     assert ended[2:] == [(TaskKind.FAILOVER, TaskState.SUCCEEDED)] * 2, "the cluster starts both again"
 
 
-def test_a_companion_that_cannot_come_stops_all() -> None:
+def test_companion_that_cannot_move_blocks_the_group() -> None:
     lab = sharing(VmState.PAUSED)
     assert "companion-state" in codes(lab, QuickMigrate(VM, NODE2))
     lab = sharing(VmState.RUNNING)

@@ -36,7 +36,7 @@ def site_of(lab: Lab, vm: VmId = VM) -> str:
         (NORTH, "South", "West", ["North", "South", "West"]),
     ],
 )
-def test_placement_tries_the_storage_s_site_then_the_vm_s_then_the_cluster_s(
+def test_placement_prefers_storage_site_then_vm_site_then_cluster_site(
     volume: VolumeId, own: str, clusters: str, order: list[str]
 ) -> None:
     """Storage affinity site, group preferred site, cluster preferred site. The VM is on a node in the north."""
@@ -49,7 +49,7 @@ def test_placement_tries_the_storage_s_site_then_the_vm_s_then_the_cluster_s(
     assert list(dict.fromkeys(lab.world.cluster.nodes[node].site for node in tried[1:])) == order
 
 
-def test_a_vm_away_from_its_volume_s_site_follows_it_after_a_minute() -> None:
+def test_vm_follows_its_volume_to_its_site_after_a_minute() -> None:
     """Both nodes of the north fail, and their storage doesn't."""
     lab = Lab(two_sites(stored(0, 0, NORTH), stored(1, 1, MIRRORED)))
     lab.ask(FailPlace(chassis="C1"))
@@ -69,13 +69,13 @@ def test_a_vm_away_from_its_volume_s_site_follows_it_after_a_minute() -> None:
     assert lab.codes.count("follows-storage") == 1
 
 
-def test_a_vm_still_follows_its_storage_in_a_lab_that_begins_with_it() -> None:
+def test_vm_follows_its_storage_in_a_newly_started_lab() -> None:
     lab = Lab(two_sites(replace(stored(0, 2, NORTH), follows_storage_ns=5)))
     assert lab.until_told("follows-storage").time_ns / 1e9 == pytest.approx(60.0)
 
 
 @pytest.mark.parametrize(("state", "site"), [(VmState.RUNNING, "North"), (VmState.PAUSED, "South")])
-def test_a_vm_follows_its_storage_only_with_those_that_belong_with_it(state: VmState, site: str) -> None:
+def test_vm_follows_its_storage_only_with_its_affinity_group(state: VmState, site: str) -> None:
     """A paused VM can't be live migrated."""
     other = replace(stored(1, 2, MIRRORED), state=state)
     lab = Lab(two_sites(replace(stored(0, 2, NORTH), follows_storage_ns=5), other))
@@ -84,7 +84,7 @@ def test_a_vm_follows_its_storage_only_with_those_that_belong_with_it(state: VmS
     assert [site_of(lab, VmId(row)) for row in (0, 1)] == [site, site]
 
 
-def test_a_vm_that_a_person_has_moved_stays_there() -> None:
+def test_manually_moved_vm_stays() -> None:
     lab = Lab(two_sites(stored(0, 0, NORTH)))
     lab.ask(LiveMigrate(VM, NodeId(2)))
     lab.until(300.0)
@@ -130,7 +130,7 @@ def test_fault_domains_are_sites_racks_chassis_and_nodes() -> None:
     assert AffinityKind.DIFFERENT_FAULT_DOMAIN.is_by_domain
 
 
-def test_places_are_refused_with_a_reason() -> None:
+def test_invalid_locations_are_refused_with_a_reason() -> None:
     cluster = Lab(two_sites()).world.cluster
     for request, code in (
         (FailPlace(), "no-place"),
@@ -142,7 +142,7 @@ def test_places_are_refused_with_a_reason() -> None:
         assert [one.code for one in blockers(request.check(cluster))] == [code]
 
 
-def test_releases_before_2016_know_no_sites() -> None:
+def test_releases_before_2016_have_no_sites() -> None:
     record = replace(two_sites(stored(0, 0, SOUTH)), profile=PROFILES["2012 R2"])
     lab = Lab(record)
     assert blockers(SetSanFaultDomain(SanId(0), "South").check(lab.world.cluster))[0].code == "no-fault-domains"

@@ -49,7 +49,7 @@ def merge_under_way(lab: MemoryLab) -> TaskId | None:
     return task if task is not None and lab.world.cluster.tasks[task].kind is TaskKind.MERGE else None
 
 
-def test_starting_the_vm_interrupts_it_and_it_goes_on_once_the_vm_is_off_again() -> None:
+def test_starting_the_vm_interrupts_the_merge_until_it_is_off_again() -> None:
     lab = merging_lab()
     before = machine(lab)
     assert not blockers(StartVm(VM).check(lab.world.cluster))
@@ -68,7 +68,7 @@ def test_starting_the_vm_interrupts_it_and_it_goes_on_once_the_vm_is_off_again()
     every_byte_is_counted(lab)
 
 
-def test_a_live_merge_gives_way_to_a_migration_and_a_pause() -> None:
+def test_live_merge_yields_to_a_migration_or_pause() -> None:
     lab = merging_lab(TODAY)
     lab.ask(PauseVm(VM))
     assert machine(lab).task is None
@@ -83,7 +83,7 @@ def test_a_live_merge_gives_way_to_a_migration_and_a_pause() -> None:
     every_byte_is_counted(lab)
 
 
-def test_what_touches_no_file_goes_on_beside_it() -> None:
+def test_requests_that_touch_no_files_run_during_a_merge() -> None:
     lab = snapshot_lab(busy_guest(growth=20e6), state=VmState.RUNNING)
     one, two = taken(lab), taken(lab)
     lab.run(300)
@@ -100,7 +100,7 @@ def test_what_touches_no_file_goes_on_beside_it() -> None:
     every_byte_is_counted(lab)
 
 
-def test_cancelled_it_is_put_off_until_asked_for() -> None:
+def test_canceled_merge_is_postponed_until_requested() -> None:
     lab = merging_lab()
     before = machine(lab)
     lab.ask(CancelSnapshot(before.task or TaskId(-1)))
@@ -122,7 +122,7 @@ def test_cancelled_it_is_put_off_until_asked_for() -> None:
     every_byte_is_counted(lab)
 
 
-def test_cancelled_it_is_due_again_the_next_time_the_vm_comes_to_rest() -> None:
+def test_canceled_merge_resumes_when_the_vm_next_stops() -> None:
     lab = merging_lab()
     lab.ask(CancelSnapshot(machine(lab).task or TaskId(-1)))
     lab.ask(StartVm(VM))
@@ -132,7 +132,7 @@ def test_cancelled_it_is_due_again_the_next_time_the_vm_comes_to_rest() -> None:
     assert machine(lab).snapshots == ()
 
 
-def test_how_far_it_is() -> None:
+def test_merge_reports_progress() -> None:
     lab = merging_lab()
     (now,) = migration_progress(lab.world)
     size = machine(lab).disks[0].file_bytes
@@ -142,7 +142,7 @@ def test_how_far_it_is() -> None:
     assert now.seconds_left_high == pytest.approx((size - 5 * 125e6) / 125e6, rel=0.01)
 
 
-def test_on_a_nodes_own_disk_it_is_told_as_well() -> None:
+def test_merge_on_a_local_disk_reports_progress() -> None:
     guest = busy_guest(growth=20e6)
     own = replace(guest.disks[0], volume=None, local_node=0, path="D:\\VM\\system.vhd")
     lab = snapshot_lab(replace(guest, disks=(own,)), state=VmState.RUNNING)
@@ -154,7 +154,7 @@ def test_on_a_nodes_own_disk_it_is_told_as_well() -> None:
     assert now.seconds_left_high == pytest.approx((2 * GIB + MIB - 10 * 100e6) / 100e6)
 
 
-def test_without_room_for_the_lower_file_it_waits_and_says_so_once() -> None:
+def test_merge_without_space_for_the_parent_waits_and_reports_once() -> None:
     lab = snapshot_lab(busy_guest(growth=20e6), state=VmState.RUNNING)
     lab.ask(TurnOffVm(VM))
     one = taken(lab)
@@ -183,7 +183,7 @@ def test_without_room_for_the_lower_file_it_waits_and_says_so_once() -> None:
     every_byte_is_counted(lab)
 
 
-def test_what_lies_twice_is_freed() -> None:
+def test_merge_frees_duplicate_data() -> None:
     lab = snapshot_lab(busy_guest(iops=200.0, growth=1e6), state=VmState.RUNNING)
     one = taken(lab, "one")
     lab.run(600)
@@ -213,7 +213,7 @@ def test_what_lies_twice_is_freed() -> None:
     ("fault", "mended"), [(CrashNode(0), PowerOnNode(0)), (FailSan(SanId(0)), RestoreSan(SanId(0)))]
 )
 @pytest.mark.parametrize("profile", [R2, TODAY])
-def test_broken_off_both_files_are_as_they_were(fault: Request, mended: Request, profile: Profile) -> None:
+def test_aborted_merge_leaves_both_files_unchanged(fault: Request, mended: Request, profile: Profile) -> None:
     lab = merging_lab(profile)
     before = machine(lab)
     twin = checkpoint.restore(checkpoint.snapshot(lab.world))
@@ -242,7 +242,7 @@ def test_broken_off_both_files_are_as_they_were(fault: Request, mended: Request,
     ("state", "sentence"),
     [(VmState.SAVED, "is saved"), (VmState.RUNNING, "is running")],
 )
-def test_why_nothing_is_merged(state: VmState, sentence: str) -> None:
+def test_reasons_for_not_merging(state: VmState, sentence: str) -> None:
     lab = snapshot_lab(state=VmState.RUNNING)
     one = taken(lab)
     if state is VmState.SAVED:

@@ -31,7 +31,7 @@ from snapshot_labs import R2, TODAY, VM, every_byte_is_counted, machine, snapsho
 from storage_labs import OWN, SPARE, VOLUME1, VOLUME2, busy_guest
 
 
-def test_everything_that_a_change_could_alter_comes_back() -> None:
+def test_applying_restores_every_changeable_setting() -> None:
     guest = replace(
         busy_guest(),
         notes="before",
@@ -65,7 +65,7 @@ def test_everything_that_a_change_could_alter_comes_back() -> None:
     assert back.load.memory.usual * 2 * GIB == pytest.approx(wanted), "the guest's demand stays, in bytes"
 
 
-def test_an_adapter_that_was_lost_comes_back_with_an_address_of_its_own_or_none() -> None:
+def test_removed_adapter_is_restored_with_a_unique_address_or_none() -> None:
     lab = snapshot_lab()
     before = machine(lab).adapters
     one = taken(lab)
@@ -80,7 +80,7 @@ def test_an_adapter_that_was_lost_comes_back_with_an_address_of_its_own_or_none(
     assert [adapter.mac for adapter in machine(lab).adapters] == [""]
 
 
-def test_a_network_that_is_gone_is_warned_of() -> None:
+def test_missing_network_gives_a_warning() -> None:
     lab = snapshot_lab(replace(busy_guest(), adapters=(NetworkAdapter("Old", "00-15-5D-00-01-01", NetworkId(0)),)))
     one = taken(lab)
     (held,) = machine(lab).snapshots
@@ -93,7 +93,7 @@ def test_a_network_that_is_gone_is_warned_of() -> None:
     assert machine(lab).adapters[0].network is None
 
 
-def test_one_of_an_older_lab_leaves_what_it_does_not_hold() -> None:
+def test_snapshot_from_an_older_lab_leaves_unrecorded_settings_alone() -> None:
     lab = snapshot_lab(replace(busy_guest(), notes="today"))
     one = taken(lab)
     (held,) = machine(lab).snapshots
@@ -114,7 +114,7 @@ def test_the_kind_of_state_is_kept(state: VmState, kind: TakenOf) -> None:
     assert machine(lab).snapshots[0].state_of is kind
 
 
-def test_of_a_saved_vm_the_memory_is_copied_and_needs_room() -> None:
+def test_snapshot_of_a_saved_vm_copies_its_memory_and_needs_space() -> None:
     lab = snapshot_lab(state=VmState.RUNNING)
     lab.ask(SaveVm(VM))
     lab.until_quiet()
@@ -127,14 +127,14 @@ def test_of_a_saved_vm_the_memory_is_copied_and_needs_room() -> None:
     every_byte_is_counted(lab)
 
 
-def test_on_a_lun_memory_takes_room_as_well() -> None:
+def test_snapshot_memory_takes_space_on_a_lun_too() -> None:
     lab = snapshot_lab(busy_guest(lun=OWN), state=VmState.RUNNING)
     taken(lab)
     assert lab.world.cluster.lun_used_bytes(OWN) == 12 * GIB
     every_byte_is_counted(lab)
 
 
-def test_a_disk_that_was_added_since_stays_where_it_lies() -> None:
+def test_disk_added_after_the_snapshot_stays_in_place() -> None:
     lab = snapshot_lab(state=VmState.RUNNING)
     one = taken(lab)
     lab.ask(AddDisks(VM, (NewDisk(DiskKind.FIXED, "data", GIB, volume=VOLUME1),)))
@@ -150,7 +150,7 @@ def test_a_disk_that_was_added_since_stays_where_it_lies() -> None:
     every_byte_is_counted(lab)
 
 
-def test_a_disk_that_only_a_deleted_snapshot_had_stays_as_well() -> None:
+def test_disk_used_only_by_a_deleted_snapshot_is_kept() -> None:
     lab = snapshot_lab()
     one = taken(lab)
     lab.ask(AddDisks(VM, (NewDisk(DiskKind.DYNAMIC, "data", GIB, volume=VOLUME1),)))
@@ -163,7 +163,7 @@ def test_a_disk_that_only_a_deleted_snapshot_had_stays_as_well() -> None:
     every_byte_is_counted(lab)
 
 
-def test_the_parent_of_a_frozen_disk_is_not_deleted_under_it() -> None:
+def test_parent_of_a_frozen_disk_cannot_be_deleted() -> None:
     lab = snapshot_lab()
     lab.ask(AddDisks(VM, (NewDisk(DiskKind.DYNAMIC, "golden", GIB, volume=VOLUME1),)))
     golden = machine(lab).disks[1]
@@ -186,7 +186,7 @@ def test_a_disk_without_a_path_gets_one() -> None:
     assert machine(lab).disks[0].parent == frozen.path
 
 
-def test_vhdx_files_get_avhdx_above() -> None:
+def test_vhdx_files_get_avhdx_children() -> None:
     guest = busy_guest()
     lab = snapshot_lab(replace(guest, disks=(replace(guest.disks[0], path="C:\\V\\a.vhdx"),)), TODAY)
     taken(lab)
@@ -194,7 +194,7 @@ def test_vhdx_files_get_avhdx_above() -> None:
     assert machine(lab).disks[0].path == "C:\\V\\a_0002.avhdx"
 
 
-def test_a_vm_stopped_by_a_full_volume_can_go_back_and_frees_it() -> None:
+def test_vm_stopped_by_a_full_volume_can_revert_to_free_space() -> None:
     lab = snapshot_lab(busy_guest(growth=50e6), state=VmState.RUNNING)
     squeezed(lab, 4 * GIB)
     one = taken(lab)
@@ -209,7 +209,7 @@ def test_a_vm_stopped_by_a_full_volume_can_go_back_and_frees_it() -> None:
     every_byte_is_counted(lab)
 
 
-def test_out_of_reach_nothing_is_frozen_and_nothing_deleted() -> None:
+def test_nothing_is_frozen_or_deleted_without_storage_access() -> None:
     lab = snapshot_lab()
     one = taken(lab)
     lab.ask(FailSan(SanId(0)))
@@ -219,7 +219,7 @@ def test_out_of_reach_nothing_is_frozen_and_nothing_deleted() -> None:
     assert blockers(TakeSnapshot(VM).check(lab.world.cluster))[0].code == "node-down"
 
 
-def test_a_snapshot_on_another_nodes_own_disk_is_out_of_reach() -> None:
+def test_snapshot_on_another_nodes_local_disk_is_inaccessible() -> None:
     lab = snapshot_lab()
     one = taken(lab)
     lab.ask(AddDisks(VM, (NewDisk(DiskKind.DYNAMIC, "local", GIB, local_node=NodeId(0)),)))
@@ -235,7 +235,7 @@ def test_a_snapshot_on_another_nodes_own_disk_is_out_of_reach() -> None:
 # Take and apply
 
 
-def test_what_is_now_is_taken_first_while_the_vm_runs() -> None:
+def test_running_vm_gets_a_snapshot_before_another_is_applied() -> None:
     lab = snapshot_lab(state=VmState.RUNNING)
     one = taken(lab, "one")
     outcome = lab.ask(ApplySnapshot(VM, one, takes_first=True))
@@ -251,14 +251,14 @@ def test_what_is_now_is_taken_first_while_the_vm_runs() -> None:
     every_byte_is_counted(lab)
 
 
-def test_at_rest_both_are_done_at_once() -> None:
+def test_stopped_vm_takes_and_applies_snapshots_immediately() -> None:
     lab = snapshot_lab()
     one = taken(lab)
     assert lab.ask(ApplySnapshot(VM, one, takes_first=True)).task is None
     assert (machine(lab).current_snapshot, len(machine(lab).snapshots)) == (one, 2)
 
 
-def test_cancelled_nothing_is_frozen_nor_applied() -> None:
+def test_cancel_freezes_and_applies_nothing() -> None:
     lab = snapshot_lab(state=VmState.RUNNING)
     one = taken(lab)
     before = machine(lab)
@@ -275,7 +275,7 @@ def test_cancelled_nothing_is_frozen_nor_applied() -> None:
 @pytest.mark.parametrize(
     ("fault", "state"), [(CrashNode(NodeId(0)), VmState.CRITICAL), (FailSan(SanId(0)), VmState.PAUSED_CRITICAL)]
 )
-def test_a_fault_while_it_is_taken_applies_nothing(fault: Request, state: VmState) -> None:
+def test_fault_while_taking_the_snapshot_applies_nothing(fault: Request, state: VmState) -> None:
     lab = snapshot_lab(state=VmState.RUNNING)
     one = taken(lab)
     lab.ask(ApplySnapshot(VM, one, takes_first=True))
@@ -287,7 +287,7 @@ def test_a_fault_while_it_is_taken_applies_nothing(fault: Request, state: VmStat
     every_byte_is_counted(lab)
 
 
-def test_what_stands_in_the_way_of_taking_stands_in_its_way() -> None:
+def test_blockers_for_taking_a_snapshot_also_block_take_and_apply() -> None:
     lab = snapshot_lab(state=VmState.RUNNING)
     one = taken(lab)
     squeezed(lab, GIB)
@@ -295,7 +295,7 @@ def test_what_stands_in_the_way_of_taking_stands_in_its_way() -> None:
     assert not blockers(ApplySnapshot(VM, one).check(lab.world.cluster))
 
 
-def test_room_that_is_gone_once_the_memory_is_written_freezes_nothing() -> None:
+def test_running_out_of_space_after_writing_memory_freezes_nothing() -> None:
     lab = snapshot_lab(state=VmState.RUNNING)
     lab.ask(TakeSnapshot(VM))
     lab.run(3)
@@ -307,13 +307,13 @@ def test_room_that_is_gone_once_the_memory_is_written_freezes_nothing() -> None:
     every_byte_is_counted(lab)
 
 
-def test_records_of_before_keep_their_meaning() -> None:
+def test_older_records_keep_their_meaning() -> None:
     old = Snapshot(1, "old", 0, (), 1, busy_guest().memory, memory_bytes=1)
     assert old.state_of is TakenOf.RUNNING
     assert R2.limits.snapshots_per_vm == TODAY.limits.snapshots_per_vm == 50
 
 
-def test_a_volume_on_which_only_a_snapshot_has_files_is_not_taken_away() -> None:
+def test_volume_with_only_snapshot_files_cannot_be_removed() -> None:
     lab = snapshot_lab()
     one = taken(lab)
     lab.ask(AddDisks(VM, (NewDisk(DiskKind.DYNAMIC, "data", GIB, volume=VOLUME2),)))

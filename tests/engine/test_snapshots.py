@@ -32,7 +32,7 @@ from snapshot_labs import R2, TODAY, VM, every_byte_is_counted, machine, snapsho
 from storage_labs import OWN, SCSI, VOLUME1, busy_guest, storage_record
 
 
-def test_a_vm_that_is_off_is_frozen_at_once() -> None:
+def test_snapshot_of_a_stopped_vm_is_immediate() -> None:
     lab = snapshot_lab()
     before = machine(lab).disks[0]
     lab.ask(TakeSnapshot(VM, "clean"))
@@ -43,7 +43,7 @@ def test_a_vm_that_is_off_is_frozen_at_once() -> None:
     every_byte_is_counted(lab)
 
 
-def test_a_vm_that_runs_writes_its_memory_while_it_runs_on() -> None:
+def test_running_vm_keeps_running_while_its_memory_is_written() -> None:
     lab = snapshot_lab(state=VmState.RUNNING)
     outcome = lab.ask(TakeSnapshot(VM))
     assert outcome.task is not None
@@ -58,7 +58,7 @@ def test_a_vm_that_runs_writes_its_memory_while_it_runs_on() -> None:
     every_byte_is_counted(lab)
 
 
-def test_it_grows_by_what_is_written_over_old_data() -> None:
+def test_snapshot_grows_with_overwritten_data() -> None:
     lab = snapshot_lab(busy_guest(iops=100.0), state=VmState.RUNNING)
     lab.run(300)
     assert machine(lab).disks[0].file_bytes == 10 * GIB
@@ -75,7 +75,7 @@ def test_it_grows_by_what_is_written_over_old_data() -> None:
     every_byte_is_counted(lab)
 
 
-def test_applied_the_vm_is_as_it_was() -> None:
+def test_applying_restores_the_vm() -> None:
     lab = snapshot_lab(state=VmState.RUNNING)
     first = taken(lab, "one")
     lab.ask(AddDisks(vm=VM, disks=(NewDisk(DiskKind.DYNAMIC, "data", 10 * GIB, volume=VOLUME1),)))
@@ -101,7 +101,7 @@ def test_applied_the_vm_is_as_it_was() -> None:
     every_byte_is_counted(lab)
 
 
-def test_deleted_it_waits_until_the_vm_is_off_and_is_merged_at_the_sans_speed() -> None:
+def test_deleted_snapshot_is_merged_at_san_speed_once_the_vm_is_off() -> None:
     lab = snapshot_lab(busy_guest(growth=1e6), state=VmState.RUNNING)
     one = taken(lab)
     lab.run(600)
@@ -126,7 +126,7 @@ def test_deleted_it_waits_until_the_vm_is_off_and_is_merged_at_the_sans_speed() 
     every_byte_is_counted(lab)
 
 
-def test_from_2012_on_it_is_merged_while_the_vm_runs() -> None:
+def test_snapshot_is_merged_live_from_2012_on() -> None:
     lab = snapshot_lab(profile=TODAY, state=VmState.RUNNING)
     lab.ask(DeleteSnapshot(VM, taken(lab)))
     lab.until_quiet()
@@ -135,7 +135,7 @@ def test_from_2012_on_it_is_merged_while_the_vm_runs() -> None:
     every_byte_is_counted(lab)
 
 
-def test_of_a_branch_only_what_nobody_needs_goes() -> None:
+def test_deleting_in_a_branch_removes_only_unneeded_files() -> None:
     lab = snapshot_lab()
     root = taken(lab, "root")
     left = taken(lab, "left")
@@ -160,7 +160,7 @@ def test_of_a_branch_only_what_nobody_needs_goes() -> None:
     every_byte_is_counted(lab)
 
 
-def test_names() -> None:
+def test_snapshot_names() -> None:
     lab = snapshot_lab()
     one = taken(lab, "one")
     lab.ask(RenameSnapshot(VM, one, " another "))
@@ -182,12 +182,12 @@ def test_names() -> None:
         ),
     ],
 )
-def test_what_is_refused(vm: VirtualMachine, request_: Request, sentence: str) -> None:
+def test_invalid_requests_are_refused(vm: VirtualMachine, request_: Request, sentence: str) -> None:
     lab = snapshot_lab(vm)
     assert sentence in " ".join(map(str, blockers(request_.check(lab.world.cluster))))
 
 
-def test_fifty_and_no_more_and_no_disk_goes_from_under_them() -> None:
+def test_snapshots_are_limited_to_50_and_their_disks_cannot_be_removed() -> None:
     lab = snapshot_lab()
     for _ in range(50):
         taken(lab)
@@ -198,7 +198,7 @@ def test_fifty_and_no_more_and_no_disk_goes_from_under_them() -> None:
     every_byte_is_counted(lab)
 
 
-def test_a_volume_that_is_full_stops_the_vm_above_a_snapshot() -> None:
+def test_full_volume_stops_a_vm_with_a_snapshot() -> None:
     lab = snapshot_lab(busy_guest(growth=50e6), state=VmState.RUNNING)
     volume = lab.world.cluster.volumes[VOLUME1]
     lab.world.cluster.put(replace(volume, size_bytes=volume.used_bytes + 4 * GIB))
@@ -209,7 +209,7 @@ def test_a_volume_that_is_full_stops_the_vm_above_a_snapshot() -> None:
 
 
 @pytest.mark.parametrize("fault", [CrashNode(0), FailSan(SanId(0))])
-def test_a_fault_while_it_is_taken_freezes_nothing(fault: Request) -> None:
+def test_fault_while_taking_a_snapshot_freezes_nothing(fault: Request) -> None:
     lab = snapshot_lab(state=VmState.RUNNING)
     lab.ask(TakeSnapshot(VM))
     lab.run(3)
@@ -224,7 +224,7 @@ def test_a_fault_while_it_is_taken_freezes_nothing(fault: Request) -> None:
 @pytest.mark.parametrize(
     ("fault", "mended"), [(CrashNode(0), PowerOnNode(0)), (FailSan(SanId(0)), RestoreSan(SanId(0)))]
 )
-def test_a_merge_that_breaks_off_is_done_again(fault: Request, mended: Request) -> None:
+def test_interrupted_merge_is_retried(fault: Request, mended: Request) -> None:
     lab = snapshot_lab(busy_guest(growth=20e6), state=VmState.RUNNING)
     one = taken(lab)
     lab.run(300)
@@ -255,7 +255,7 @@ DOINGS = st.lists(
 
 @settings(max_examples=80, deadline=None)
 @given(DOINGS, st.sampled_from([R2, TODAY]), st.booleans())
-def test_in_any_order_every_byte_is_counted_and_all_can_be_merged(
+def test_space_is_accounted_for_and_mergeable_in_any_request_order(
     doings: list[tuple[str, int]], profile: Profile, on_lun: bool
 ) -> None:
     lab = snapshot_lab(busy_guest(growth=3e6, lun=OWN if on_lun else None), profile)
@@ -290,7 +290,7 @@ def test_in_any_order_every_byte_is_counted_and_all_can_be_merged(
     every_byte_is_counted(lab)
 
 
-def test_of_two_that_want_the_last_room_one_gets_it() -> None:
+def test_only_one_of_two_snapshots_gets_the_last_free_space() -> None:
     """The others' disks stand still then; who stands still needs no less room for its memory."""
     record = storage_record(busy_guest(0, iops=100.0), busy_guest(1, iops=100.0))
     used = sum(disk.file_bytes for vm in record.vms for disk in vm.disks)

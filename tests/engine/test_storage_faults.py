@@ -33,7 +33,7 @@ def state(lab: Lab, vm: int = 0) -> VmState:
     return lab.world.cluster.vms[VmId(vm)].state
 
 
-def test_who_loses_its_san_stops_and_runs_on_within_a_minute() -> None:
+def test_vm_pauses_without_its_san_and_resumes_if_it_returns_within_a_minute() -> None:
     lab = Lab(storage_record(busy_guest(0), busy_guest(1, owner=1, lun=None)))
     lab.ask(FailSan(SAN))
     assert [state(lab, 0), state(lab, 1)] == [VmState.PAUSED_CRITICAL] * 2
@@ -65,7 +65,7 @@ def test_a_lost_path_redirects_a_node_and_a_lost_san_pauses_volumes() -> None:
     assert other.codes.count("volume-paused") == paused + 1
 
 
-def test_after_a_minute_without_its_disk_a_guest_is_lost_and_starts_again_with_it() -> None:
+def test_guest_fails_after_a_minute_without_its_disk_and_restarts_when_it_returns() -> None:
     lab = Lab(storage_record(busy_guest()))
     lab.ask(FailLun(LUN1))
     lab.until(60.5)
@@ -80,7 +80,7 @@ def test_after_a_minute_without_its_disk_a_guest_is_lost_and_starts_again_with_i
     assert (state(lab), lab.vm.owner, lab.vm.pending) == (VmState.RUNNING, NODE1, "")
 
 
-def test_a_second_loss_gets_a_minute_of_its_own() -> None:
+def test_second_loss_restarts_the_timeout() -> None:
     lab = Lab(storage_record(busy_guest()))
     lab.ask(FailLun(LUN1))
     lab.until(40.0)
@@ -104,7 +104,7 @@ def test_a_node_without_its_path_goes_through_the_coordinator() -> None:
     assert volume_access(cluster, NODE2, cluster.volumes[VOLUME1]) is Access.DIRECT
 
 
-def test_without_a_network_to_the_coordinator_there_is_no_way() -> None:
+def test_no_redirected_access_without_a_network_to_the_coordinator() -> None:
     lab = Lab(storage_record(busy_guest(0, owner=1)))
     lab.ask(FailPath(NODE2, SAN))
     lab.until(5.0)
@@ -118,7 +118,7 @@ def test_without_a_network_to_the_coordinator_there_is_no_way() -> None:
     assert state(lab) is VmState.RUNNING, "back before its heartbeats were missed for long enough"
 
 
-def test_a_coordinator_that_loses_its_path_is_relieved() -> None:
+def test_coordinator_that_loses_its_path_is_replaced() -> None:
     lab = Lab(storage_record(busy_guest(0, owner=0), busy_guest(1, owner=2)))
     lab.ask(FailPath(NODE1, SAN))
     volume = lab.world.cluster.volumes[VOLUME1]
@@ -133,7 +133,7 @@ def test_a_coordinator_that_loses_its_path_is_relieved() -> None:
     assert volume_access(lab.world.cluster, NODE1, volume) is Access.REDIRECTED
 
 
-def test_a_dead_coordinator_is_noticed_by_its_heartbeats() -> None:
+def test_failed_coordinator_is_detected_by_heartbeats() -> None:
     lab = Lab(storage_record(busy_guest(0, owner=1)))
     lab.ask(CrashNode(NODE1))
     lab.until_told("node-removed", 7.0)
@@ -146,7 +146,7 @@ def test_a_dead_coordinator_is_noticed_by_its_heartbeats() -> None:
     assert state(lab) is VmState.RUNNING
 
 
-def test_a_successor_that_dies_on_the_way_is_followed_by_another() -> None:
+def test_failing_successor_is_replaced_by_another() -> None:
     lab = Lab(storage_record(busy_guest(0, owner=1)))
     lab.ask(FailPath(NODE1, SAN))
     lab.until(0.5)
@@ -155,7 +155,7 @@ def test_a_successor_that_dies_on_the_way_is_followed_by_another() -> None:
     assert lab.world.cluster.volumes[VOLUME1].coordinator == NODE2
 
 
-def test_when_nobody_is_left_the_volume_waits_for_a_node_to_come_back() -> None:
+def test_volume_waits_for_a_node_when_none_is_left() -> None:
     lab = Lab(storage_record(busy_guest(0, owner=1)))
     for node in (NODE1, NODE2, NODE3):
         lab.ask(FailPath(node, SAN))
@@ -167,7 +167,7 @@ def test_when_nobody_is_left_the_volume_waits_for_a_node_to_come_back() -> None:
     assert state(lab) is VmState.RUNNING
 
 
-def test_the_coordinator_comes_back_in_time_and_takes_its_volume_on() -> None:
+def test_coordinator_that_returns_in_time_keeps_its_volume() -> None:
     lab = Lab(storage_record(busy_guest(0, owner=1), nodes=2))
     lab.ask(FailPath(NODE2, SAN))
     lab.ask(CrashNode(NODE1))
@@ -198,7 +198,7 @@ MID_COPY, IN_SAVE = 5.0, 5.0
         (ShutDownVm(VM), 10.0, VmState.PAUSED_CRITICAL),
     ],
 )
-def test_storage_lost_in_each_phase_ends_in_a_described_state(request_: Request, at: float, left: VmState) -> None:
+def test_storage_loss_in_each_phase_ends_in_a_defined_state(request_: Request, at: float, left: VmState) -> None:
     lab = Lab(storage_record(busy_guest()))
     lab.ask(request_)
     lab.until(at)
@@ -232,7 +232,7 @@ def test_storage_lost_while_a_vm_starts(before: VmState, left: VmState) -> None:
     assert state(lab) is VmState.RUNNING, "somebody wanted it to run"
 
 
-def test_a_target_that_has_lost_its_way_is_found_out_at_the_hand_over() -> None:
+def test_target_without_storage_access_is_detected_at_handover() -> None:
     lab = Lab(storage_record(busy_guest(lun=OWN)))
     lab.ask(LiveMigrate(VM, NODE2))
     lab.until(MID_COPY)
@@ -243,7 +243,7 @@ def test_a_target_that_has_lost_its_way_is_found_out_at_the_hand_over() -> None:
     assert (lab.vm.owner, state(lab)) == (NODE1, VmState.RUNNING)
 
 
-def test_a_quick_migration_to_a_node_that_has_lost_its_way_is_taken_back() -> None:
+def test_quick_migration_to_a_node_without_storage_access_is_rolled_back() -> None:
     lab = Lab(storage_record(busy_guest(lun=OWN)))
     lab.ask(QuickMigrate(VM, NODE2))
     lab.until(IN_SAVE)
@@ -255,7 +255,7 @@ def test_a_quick_migration_to_a_node_that_has_lost_its_way_is_taken_back() -> No
     assert lab.world.cluster.luns[OWN].owner == NODE1
 
 
-def test_a_state_on_its_way_takes_the_detour_when_the_path_breaks() -> None:
+def test_state_transfer_is_redirected_when_the_path_fails() -> None:
     lab = Lab(storage_record(busy_guest(0, owner=1)))
     lab.ask(SaveVm(VM))
     lab.until(5.0)
@@ -269,7 +269,7 @@ def test_a_state_on_its_way_takes_the_detour_when_the_path_breaks() -> None:
     assert lab.ended().ended_ns / 1e9 > whole, "a gigabit network carries less than the SAN's gigabit"
 
 
-def test_a_vm_on_a_dead_nodes_own_lun_is_lost_with_it_and_moves_on() -> None:
+def test_vm_on_a_dedicated_lun_fails_over_with_its_node() -> None:
     lab = Lab(storage_record(busy_guest(lun=OWN)))
     lab.ask(CrashNode(NODE1))
     assert state(lab) is VmState.CRITICAL
@@ -279,7 +279,7 @@ def test_a_vm_on_a_dead_nodes_own_lun_is_lost_with_it_and_moves_on() -> None:
     assert lab.world.cluster.luns[OWN].owner == NODE2
 
 
-def test_forks_and_checkpoints_know_who_waits() -> None:
+def test_forks_and_checkpoints_keep_waiting_vms() -> None:
     lab = Lab(storage_record(busy_guest(), busy_guest(1, volume=VOLUME2)))
     lab.ask(FailLun(LUN1))
     lab.until(30.0)
@@ -294,7 +294,7 @@ def test_forks_and_checkpoints_know_who_waits() -> None:
     assert state(lab) is VmState.PAUSED_CRITICAL
 
 
-def test_who_waits_in_the_queue_and_is_lost_with_its_disks_is_brought_back() -> None:
+def test_queued_vm_that_fails_with_its_disks_is_restarted() -> None:
     lab = Lab(storage_record(busy_guest(0), guest(1, gigabytes=20), nodes=3))
     lab.ask(LiveMigrate(VmId(1), NODE2))
     waiting = lab.ask(LiveMigrate(VM, NODE2, queue=True)).task

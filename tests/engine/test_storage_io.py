@@ -35,7 +35,7 @@ def sample(lab: Lab) -> MetricsSample:
     return metrics_sample(lab.world)
 
 
-def test_what_fits_is_served_in_full() -> None:
+def test_demand_within_capacity_is_served_in_full() -> None:
     lab = Lab(storage_record(busy_guest(0, iops=100), busy_guest(1, owner=1, iops=300, volume=VOLUME2)))
     lab.until(3.0)
     figures = sample(lab)
@@ -48,7 +48,7 @@ def test_what_fits_is_served_in_full() -> None:
     assert figures.volume_latency_seconds[0] == figures.lun_latency_seconds[0]
 
 
-def test_who_asks_more_gets_more_of_a_full_san() -> None:
+def test_higher_demand_gets_a_larger_share_of_a_saturated_san() -> None:
     lab = Lab(storage_record(busy_guest(0, iops=5_000), busy_guest(1, owner=1, iops=15_000)))
     lab.until(1.0)
     figures = sample(lab)
@@ -57,14 +57,14 @@ def test_who_asks_more_gets_more_of_a_full_san() -> None:
     assert figures.lun_latency_seconds[0] == pytest.approx(0.0005 / (1 - MOST_UTILISATION))
 
 
-def test_a_slow_path_holds_its_own_node_back_only() -> None:
+def test_slow_path_affects_only_its_own_node() -> None:
     lab = Lab(storage_record(busy_guest(0, iops=5_000), busy_guest(1, owner=1, iops=5_000)))
     lab.ask(SetPathSpeed(NODE2, SAN, 8_192_000.0))
     lab.until(1.0)
     assert sample(lab).vm_iops.tolist() == [5_000, pytest.approx(1_000)]
 
 
-def test_who_stands_still_reads_nothing() -> None:
+def test_paused_vm_reads_nothing() -> None:
     lab = Lab(storage_record(busy_guest(0, iops=100)))
     lab.ask(FailSan(SAN))
     lab.until(2.0)
@@ -99,7 +99,7 @@ def test_redirected_reads_go_over_the_network_and_compete_with_a_migration() -> 
     assert (slow.duration_seconds - copied) / (fast.duration_seconds - copied) == pytest.approx(2.0, rel=0.03)
 
 
-def test_a_flow_of_redirected_reads_comes_and_goes_with_them() -> None:
+def test_redirected_flow_exists_only_while_there_are_reads() -> None:
     lab = Lab(storage_record(busy_guest(0, owner=1, iops=1_000)))
     lab.ask(TurnOnRedirectedAccess(VOLUME1))
     lab.until(2.0)
@@ -138,7 +138,7 @@ def test_disks_grow_by_what_is_written_and_never_beyond_their_size() -> None:
     assert lab.vm.state is VmState.RUNNING, "a disk that is full is the guest's affair"
 
 
-def test_a_full_volume_stops_who_grows_there_until_there_is_room() -> None:
+def test_full_volume_stops_growing_vms_until_there_is_space() -> None:
     record = storage_record(busy_guest(0, growth=10 * MIB), busy_guest(1, growth=0.0, volume=VOLUME2))
     volumes = (replace(record.volumes[0], size_bytes=20 * GIB, used_bytes=18 * GIB), *record.volumes[1:])
     vm = record.vms[0]
@@ -158,7 +158,7 @@ def test_a_full_volume_stops_who_grows_there_until_there_is_room() -> None:
     assert lab.world.cluster.volumes[VOLUME1].used_bytes < used
 
 
-def test_room_made_by_another_lets_who_waits_run_on() -> None:
+def test_space_freed_by_another_vm_resumes_waiting_vms() -> None:
     record = storage_record(busy_guest(0, growth=10 * MIB), replace(busy_guest(1), state=VmState.OFF, assigned_bytes=0))
     volumes = (replace(record.volumes[0], size_bytes=30 * GIB, used_bytes=29 * GIB), *record.volumes[1:])
     lab = Lab(replace(record, volumes=volumes))
@@ -170,7 +170,7 @@ def test_room_made_by_another_lets_who_waits_run_on() -> None:
     assert "runs-on" in lab.codes
 
 
-def test_from_2016_on_a_full_volume_pauses_only_who_needs_room_until_somebody_resumes_it() -> None:
+def test_from_2016_on_full_volume_pauses_only_growing_vms_until_resumed_manually() -> None:
     """The other VM on the volume doesn't write anything new, and runs on although nothing is free."""
     vms = (busy_guest(0, growth=10 * MIB), busy_guest(1, growth=0.0))
     other = replace(busy_guest(2), state=VmState.OFF, assigned_bytes=0)
@@ -211,7 +211,7 @@ def busy_lab(iops: list[float], growth: list[float], owners: list[int], *, on_lu
     speed=st.floats(1e6, 1e9),
     redirect=st.booleans(),
 )
-def test_nothing_carries_more_than_it_can(
+def test_throughput_never_exceeds_capacity(
     iops: list[float],
     growth: list[float],
     owners: list[int],
@@ -279,7 +279,7 @@ def test_latency_rises_with_the_load_and_stays_bounded() -> None:
     assert seconds[-1] == pytest.approx(0.025)
 
 
-def test_a_world_cut_down_keeps_what_the_others_read() -> None:
+def test_trimmed_world_keeps_the_read_load_of_other_vms() -> None:
     lab = Lab(storage_record(busy_guest(0), busy_guest(1, owner=1, iops=0.3 * 125e6 / IO)))
     lab.until(1.0)
     small = Lab(storage_record(guest()))

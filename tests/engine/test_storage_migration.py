@@ -55,7 +55,7 @@ def test_files_move_at_the_speed_of_the_slower_side_while_the_vm_runs() -> None:
     assert wrongs(one.world) == []
 
 
-def test_a_third_one_waits_because_two_run_at_once() -> None:
+def test_third_storage_migration_waits_for_the_first_two() -> None:
     one = lab(3)
     tasks = [one.ask(MoveStorage(VmId(number), volume=VOLUME2)).task for number in range(3)]
     states = [one.world.cluster.tasks[task].state for task in tasks if task is not None]
@@ -125,7 +125,7 @@ def test_a_vm_moves_with_its_files_to_another_nodes_own_disk() -> None:
     assert wrongs(one.world) == []
 
 
-def test_files_on_their_way_to_another_node_outlive_changes_of_other_storage() -> None:
+def test_files_moving_to_another_node_survive_changes_to_other_storage() -> None:
     """Their new place is that node's own disk, which the source can't access."""
     one = alone(NODE2)
     one.ask(MoveStorage(VM, to=NODE1))
@@ -169,7 +169,7 @@ def test_the_target_counts_storage_migrations_as_well() -> None:
     assert {vm.owner for vm in one.world.cluster.vms.values()} == {NODE3}
 
 
-def test_the_copying_of_files_is_no_live_migration_but_what_follows_is() -> None:
+def test_file_copy_does_not_count_as_a_live_migration_but_the_vm_move_does() -> None:
     """Two storage migrations run at once per node, and one live migration on 2022."""
     (disk,) = alone().vm.disks
     vms = [
@@ -201,7 +201,7 @@ def test_a_vm_stays_with_its_files_when_the_target_fails(at: float) -> None:
     assert (one.vm.owner, one.vm.state, one.vm.disks[0].local_node) == (NODE1, VmState.RUNNING, NODE1)
 
 
-def test_the_limit_of_live_migrations_over_smb_leaves_files_alone() -> None:
+def test_smb_live_migration_limit_does_not_apply_to_files() -> None:
     """Storage migration counts as traffic of virtual machines."""
     took = []
     for share in (0.0, 0.01):
@@ -214,14 +214,14 @@ def test_the_limit_of_live_migrations_over_smb_leaves_files_alone() -> None:
 
 
 @pytest.mark.parametrize(("name", "told"), [("2022", "Run this on NODE1, or"), ("2025", "Credential Guard blocks")])
-def test_commands_say_how_hosts_trust_each_other(name: str, told: str) -> None:
+def test_commands_include_the_authentication_between_hosts(name: str, told: str) -> None:
     """CredSSP needs a person at the source; 2025 turns on Credential Guard, which breaks it."""
     cluster = Cluster(replace(alone().world.cluster.record(), profile=PROFILES[name]))
     assert told in MoveStorage(VM, to=NODE2).powershell(cluster)
     assert "#" not in MoveStorage(VM, volume=VOLUME1).powershell(cluster)
 
 
-def test_a_cut_link_ends_it() -> None:
+def test_cut_link_ends_the_storage_migration() -> None:
     one = alone()
     one.ask(MoveStorage(VM, to=NODE2))
     one.until(20.0)
@@ -240,7 +240,7 @@ def test_vm_without_room_is_told_to_free_some_before_it_moves() -> None:
     assert [one.remedy for one in blockers(TO_2.check(cluster))] == ["Free some space, then resume it."]
 
 
-def test_reasons_that_prevent_it() -> None:
+def test_conditions_that_prevent_storage_migration() -> None:
     """Not before 2012, not for pass-through or shared disks, not without room, not where the files are already."""
     record = lab().world.cluster.record()
     full = replace(record.volumes[1], used_bytes=record.volumes[1].size_bytes - GIB)
@@ -259,7 +259,7 @@ def test_reasons_that_prevent_it() -> None:
     assert [one.code for one in blockers(MoveStorage(VM, to=NODE2).check(Cluster(record)))] == ["clustered"]
 
 
-def test_a_device_of_the_node_or_a_disc_there_keeps_a_running_vm() -> None:
+def test_host_device_or_local_disc_blocks_moving_a_running_vm() -> None:
     """It can't be live migrated, so its files don't set out either."""
     cases = {
         "assigned-device": alone(devices=(HostDevice(DeviceKind.ASSIGNED, "GPU"),)),

@@ -71,7 +71,7 @@ def test_vm_fails_over_once_its_switch_is_on_another_node() -> None:
     assert (lab.vm.owner, lab.vm.state) == (NODE2, VmState.RUNNING)
 
 
-def test_migration_goes_where_the_switch_is_added() -> None:
+def test_migration_succeeds_once_the_switch_is_added() -> None:
     lab = Lab(lab_record(guest()))
     lab.ask(AddSwitch("Lab", SwitchKind.PRIVATE, nodes=(NODE1,)))
     lab.ask(SetAdapter(VM, 0, "Lab"))

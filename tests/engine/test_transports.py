@@ -88,7 +88,7 @@ def test_smb_gets_a_quarter_of_all_links_together(profile: str, share: float) ->
     assert rate(one) == pytest.approx(share * 10 * GIGABIT * GOODPUT_SHARE)
 
 
-def test_the_limit_holds_for_smb_alone() -> None:
+def test_bandwidth_limit_applies_only_to_smb() -> None:
     """TCP/IP and compression have none."""
     limits = {}
     for transport in Transport:
@@ -108,7 +108,7 @@ def test_migrations_over_smb_share_their_limit() -> None:
     assert rate(one) == pytest.approx(0.25 * 10 * GIGABIT * GOODPUT_SHARE)
 
 
-def test_more_at_once_lets_those_start_that_wait() -> None:
+def test_raising_the_limit_starts_queued_migrations() -> None:
     one = Lab(lab_record(guest(0), guest(1), profile=PROFILES["2022"]))
     one.ask(LiveMigrate(VM, NODE2))
     waits = one.ask(LiveMigrate(VmId(1), NODE2, queue=True)).task

@@ -119,7 +119,7 @@ def check_bookkeeping(world: World) -> None:
 
 @settings(max_examples=60, deadline=None)
 @given(scripts)
-def test_whatever_is_asked_the_books_are_right_and_the_same_again_gives_the_same(
+def test_any_requests_keep_the_world_consistent_and_deterministic(
     script: list[tuple[float, Request]],
 ) -> None:
     first, again = Recorder(), Recorder()
@@ -169,7 +169,7 @@ def test_slicing_the_time_changes_nothing(
 
 @settings(max_examples=40, deadline=None)
 @given(scripts, st.floats(0, HORIZON_SECONDS), st.booleans())
-def test_a_fork_changes_nothing_in_its_world_and_a_checkpoint_loses_nothing(
+def test_fork_is_independent_and_checkpoint_is_lossless(
     script: list[tuple[float, Request]], cut: float, through_bytes: bool
 ) -> None:
     plain = Recorder()
@@ -197,7 +197,7 @@ def test_a_fork_changes_nothing_in_its_world_and_a_checkpoint_loses_nothing(
     assert snapshot(copy) == snapshot(world)
 
 
-def test_another_seed_gives_another_future() -> None:
+def test_different_seed_gives_a_different_future() -> None:
     ends = set()
     for seed in range(4):
         sink = Recorder()
@@ -206,7 +206,7 @@ def test_another_seed_gives_another_future() -> None:
     assert len(ends) == 4
 
 
-def test_a_mirror_that_follows_the_changes_is_the_cluster() -> None:
+def test_mirror_that_follows_the_changes_equals_the_cluster() -> None:
     lab = Lab(busy_record())
     mirror = lab.world.cluster.fork()
     lab.world.cluster.drain_changes()
@@ -234,7 +234,7 @@ def test_a_refused_request_changes_nothing_but_the_log() -> None:
     assert msgspec.msgpack.encode(lab.world.cluster.record()) == before
 
 
-def test_stepping_goes_from_one_notable_thing_to_the_next() -> None:
+def test_stepping_goes_to_the_next_notable_event() -> None:
     lab = Lab(lab_record(guest()))
     assert next_notable_ns(lab.world) is None
     assert step(lab.world, lab.sink) == NANOSECONDS
@@ -246,13 +246,13 @@ def test_stepping_goes_from_one_notable_thing_to_the_next() -> None:
 
 
 @pytest.mark.parametrize("cut", [0, 1, 100, -1])
-def test_a_damaged_checkpoint_gives_a_sentence(cut: int) -> None:
+def test_damaged_checkpoint_gives_a_clear_error(cut: int) -> None:
     data = snapshot(Lab(busy_record()).world)
     with pytest.raises(ValueError, match="checkpoint"):
         restore(data[:cut])
 
 
-def test_a_checkpoint_that_contradicts_itself_gives_a_sentence() -> None:
+def test_inconsistent_checkpoint_gives_a_clear_error() -> None:
     lab = Lab(busy_record())
     raw = msgspec.msgpack.decode(snapshot(lab.world))
     for key, value in (("work", b"12345678"), ("levels", b""), ("free_rows", [99]), ("format", 77), ("halted", [999])):
@@ -316,6 +316,6 @@ def test_an_endless_blackout_is_refused() -> None:
         restore(msgspec.msgpack.encode(tree))
 
 
-def test_random_bytes_are_no_checkpoint() -> None:
+def test_random_bytes_are_not_a_checkpoint() -> None:
     with pytest.raises(ValueError, match="checkpoint"):
         restore(b"\x00" * 1000)

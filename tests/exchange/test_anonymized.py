@@ -79,7 +79,7 @@ def texts_in(value: Any) -> Iterator[tuple[Any, Any]]:
             yield from texts_in(one)
 
 
-def test_the_cluster_is_built_the_same(tmp_path: Path) -> None:
+def test_cluster_structure_is_preserved(tmp_path: Path) -> None:
     before = read_inventory(written(OURS, tmp_path)).record
     (tmp_path / "shared.json").write_bytes(anonymized(tmp_path / "ours.json")[0])
     after = read_inventory(tmp_path / "shared.json").record
@@ -91,7 +91,7 @@ def test_the_cluster_is_built_the_same(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("name", ["synthetic-2012r2.json", "synthetic-2019.json", "synthetic-single-vm.json"])
-def test_other_inventories_keep_their_shape_and_no_name(name: str, tmp_path: Path) -> None:
+def test_other_inventories_keep_their_structure_but_lose_all_names(name: str, tmp_path: Path) -> None:
     content, key = anonymized(DATA / name)
     (tmp_path / "shared.json").write_bytes(content)
     before, after = (read_inventory(path).record for path in (DATA / name, tmp_path / "shared.json"))
@@ -111,7 +111,7 @@ def names_of(record: ClusterRecord) -> Iterator[str]:
         yield from (one.name for one in records)
 
 
-def test_a_name_that_somebody_has_is_given_to_nobody_else(tmp_path: Path) -> None:
+def test_existing_name_is_never_used_as_a_replacement(tmp_path: Path) -> None:
     value: Any = inventory_of(sample("small-business"))
     value["vms"][2]["Name"] = "VM002"
     value["nodes"][0]["Name"] = "the node003 (old)"
@@ -120,7 +120,7 @@ def test_a_name_that_somebody_has_is_given_to_nobody_else(tmp_path: Path) -> Non
     assert {"vm002", "node003"} & set(re.findall(r"\w+", content.decode())) == set()
 
 
-def test_with_its_key_a_later_inventory_gets_the_same_names(tmp_path: Path) -> None:
+def test_same_key_gives_a_later_inventory_the_same_names(tmp_path: Path) -> None:
     first, key = anonymized(written(OURS, tmp_path))
     later: Any = json.loads(json.dumps(OURS))
     later["vms"].insert(0, {**later["vms"][0], "Name": "Neu", "Id": "a1b2c3d4-0001-4000-8000-000000000009"})
@@ -130,12 +130,12 @@ def test_with_its_key_a_later_inventory_gets_the_same_names(tmp_path: Path) -> N
     assert key.originals["vm002"] == "Neu"
 
 
-def test_a_file_that_is_no_key_is_refused(tmp_path: Path) -> None:
+def test_invalid_key_file_is_refused(tmp_path: Path) -> None:
     with pytest.raises(InventoryError, match=r"ours\.json isn't a key to replaced names\."):
         read_key(written(OURS, tmp_path))
 
 
-def test_gpus_and_domain_controllers_stay_without_the_names_of_the_gpus(tmp_path: Path) -> None:
+def test_gpus_and_domain_controllers_are_kept_but_gpu_names_are_not(tmp_path: Path) -> None:
     record = sample("todays-business")
     nodes = [replace(node, gpu_count=2, gpu_name="Apfel A2", gpu_partitions=4) for node in record.nodes]
     first = replace(record.vms[0], devices=(HostDevice(DeviceKind.PARTITION, "GPU"),))
@@ -148,7 +148,7 @@ def test_gpus_and_domain_controllers_stay_without_the_names_of_the_gpus(tmp_path
     assert (len(shared.vms[0].devices), shared.vms[0].guest.is_domain_controller) == (1, True)
 
 
-def test_settings_that_are_words_of_windows_stay(tmp_path: Path) -> None:
+def test_windows_keywords_in_settings_are_kept(tmp_path: Path) -> None:
     """As the collector writes them: enums by their names."""
     told = {
         "cluster": {"ResiliencyLevel": "IsolateOnSpecialHeartbeat", "ClusterFunctionalLevel": 10},

@@ -32,7 +32,7 @@ def read(folder: Path, text: str, columns: dict[ColumnMeaning, str] | None = Non
         "name,cores,ram,node,power\nB\u00dcRO,4,8 GB,HV01,On\nX,1,512 MB,HV01,Off\n",
     ],
 )
-def test_columns_and_units_are_told_from_any_list(tmp_path: Path, text: str) -> None:
+def test_columns_and_units_are_detected_in_any_table(tmp_path: Path, text: str) -> None:
     if "8.192" in text:  # more than eight thousand, or little more than eight?
         with pytest.raises(TableError, match=r"column 'memory_mb': '8\.192' can mean 8192 or 8\.192\. Write"):
             read(tmp_path, text)
@@ -42,7 +42,7 @@ def test_columns_and_units_are_told_from_any_list(tmp_path: Path, text: str) -> 
     assert found == [("B\u00dcRO", 4, 8 * GIB, "HV01"), ("X", 1, 512 * MIB, "HV01")]
 
 
-def test_workbook_of_ones_own_is_read_with_columns_chosen_by_hand(tmp_path: Path) -> None:
+def test_custom_workbook_is_read_with_manually_chosen_columns(tmp_path: Path) -> None:
     rows = [("Inventory of the plant",), (), ("Maschine", "Kerne", "Speicher GB"), ("A", 2, 4.5), ("B", 4, 16)]
     opened = open_table(write_workbook(tmp_path / "own.xlsx", {"Notes": [("see below",)], "Servers": rows}))
     assert opened.table is not None
@@ -59,7 +59,7 @@ def test_several_rows_of_a_vm_are_its_disks(tmp_path: Path) -> None:
     assert listed.vms[1].disks[0].used_bytes == 10 * GIB
 
 
-def test_unit_told_by_values_is_a_finding(tmp_path: Path) -> None:
+def test_unit_guessed_from_values_is_reported(tmp_path: Path) -> None:
     told = " ".join(map(str, read(tmp_path, "VM,Memory\nA,4096\nB,8192\n").findings))
     assert "Memory: The column heading has no unit. MB was assumed" in told
 
@@ -80,7 +80,7 @@ def test_unit_of_a_heading(heading: str, name: str, unit: int | None) -> None:
     assert unit_of(heading) == (name, unit)
 
 
-def test_no_heading_serves_twice() -> None:
+def test_no_heading_is_used_twice() -> None:
     assert guessed(["Name", "Host Name", "Size"]) == {
         ColumnMeaning.NAME: "Name",
         ColumnMeaning.DISK: "Size",
@@ -88,12 +88,12 @@ def test_no_heading_serves_twice() -> None:
     }
 
 
-def test_unknown_column_names_those_there_are(tmp_path: Path) -> None:
+def test_unknown_column_error_lists_available_columns(tmp_path: Path) -> None:
     with pytest.raises(TableError, match=r"has no column 'RAM'\. Its columns are: VM, CPU\."):
         read(tmp_path, "VM,CPU\nA,1\nB,2\n", {ColumnMeaning.MEMORY: "RAM"})
 
 
-def test_total_below_the_table_is_no_vm(tmp_path: Path) -> None:
+def test_total_row_is_not_a_vm(tmp_path: Path) -> None:
     listed = read(tmp_path, "VM,CPU,Memory GB\nA,1,4\nB,2,8\nTotal,3,12\n")
     assert [vm.name for vm in listed.vms] == ["A", "B"]
     assert any("This row is a total or a separator, not a VM" in str(one) for one in listed.findings)
@@ -111,7 +111,7 @@ def test_total_below_the_table_is_no_vm(tmp_path: Path) -> None:
         ("Name,StatusString,CPUCount,Memory,TotalSize,VMHost,OperatingSystem", 7),
     ],
 )
-def test_headings_of_usual_tools_are_known(headings: str, found: int) -> None:
+def test_headings_of_common_tools_are_recognized(headings: str, found: int) -> None:
     assert len(guessed(headings.split(","))) == found
 
 
@@ -131,7 +131,7 @@ def test_export_csv_of_get_vm_with_its_type_line(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("cell", ["1e400", "-5", "9" * 400, "9999 PB", "nan", "#REF!"])
-def test_sizes_that_cannot_be_do_no_harm(tmp_path: Path, cell: str) -> None:
+def test_invalid_sizes_are_tolerated(tmp_path: Path, cell: str) -> None:
     (vm, _) = read(tmp_path, f"VM,CPU,Memory GB\nA,{cell},{cell}\nB,1,4\n").vms
     assert vm.vcpus == 1
     assert vm.memory_bytes in (2 * GIB, 1024**5)
@@ -174,14 +174,14 @@ def test_sizes_are_read_however_they_are_written(
         "VM,MemoryStartup,DynamicMemoryEnabled\nA,1073741824,True\n",
     ],
 )
-def test_memory_that_is_missing_or_unlikely_is_not_known(tmp_path: Path, text: str) -> None:
+def test_missing_or_implausible_memory_is_unknown(tmp_path: Path, text: str) -> None:
     listed = read(tmp_path, text)
     assert not listed.vms[0].is_memory_known
     assert any(one.where == "A" and "memory" in one.sentence for one in listed.findings)
 
 
 @pytest.mark.parametrize("name", ["Total:", "TOTAL (2 VMs)", "North Total", "Subtotal", "Gesamtergebnis", "---", "VM"])
-def test_totals_and_repeated_headings_are_no_vms(tmp_path: Path, name: str) -> None:
+def test_totals_and_repeated_headings_are_not_vms(tmp_path: Path, name: str) -> None:
     listed = read(tmp_path, f"VM,State,RAM GB\nTOTAL-SRV01,,4\nTotal Commander,Running,4\n{name},,8\n")
     assert [vm.name for vm in listed.vms] == ["TOTAL-SRV01", "Total Commander"]
 

@@ -17,13 +17,13 @@ def _office() -> Cluster:
     return Cluster(sample("small-business"))
 
 
-def test_a_cluster_that_is_well_needs_no_attention() -> None:
+def test_healthy_cluster_needs_no_attention() -> None:
     cluster = _office()
     assert needs_attention(cluster) == ()
     assert "Nothing needs attention" in "".join(cluster_html(cluster, 0))
 
 
-def test_what_needs_attention_is_said_first() -> None:
+def test_problems_are_listed_first() -> None:
     cluster = _office()
     node, vm = cluster.nodes[NodeId(0)], cluster.vms[VmId(0)]
     volume = next(iter(cluster.volumes.values()))
@@ -37,7 +37,7 @@ def test_what_needs_attention_is_said_first() -> None:
     assert page.index(told[0]) < page.index("<h2>")
 
 
-def test_names_and_messages_stay_text() -> None:
+def test_names_and_messages_are_escaped() -> None:
     cluster = _office()
     cluster.put(replace(cluster.vms[VmId(0)], name="<b>one</b>", tags=("a&b",)))
     event = Event(1, 0, Level.ERROR, "vm-lost", "<script>alert(1)</script> was lost", vm=VmId(0))

@@ -39,7 +39,7 @@ def test_modules_of_powershell_7_are_not_passed_on(stand_in: Path, tmp_path: Pat
     assert (tmp_path / "our.json").read_text() == "[]\n"
 
 
-def test_it_writes_the_file_and_tells_how_far_it_is_by_node(stand_in: Path, tmp_path: Path) -> None:
+def test_collecting_writes_the_file_and_reports_progress_by_node(stand_in: Path, tmp_path: Path) -> None:
     does(
         stand_in,
         "echo 'Collecting the inventory of OFFICE: 2 nodes'",
@@ -57,7 +57,7 @@ def test_it_writes_the_file_and_tells_how_far_it_is_by_node(stand_in: Path, tmp_
     assert " -Cluster OFFICE -OutFile " in arguments
 
 
-def test_called_off_it_ends_with_all_that_it_has_started(stand_in: Path, tmp_path: Path) -> None:
+def test_cancel_ends_all_child_processes(stand_in: Path, tmp_path: Path) -> None:
     does(stand_in, "echo '  HV1 (1 of 9): 12 VMs'", f"(sleep 60; touch {tmp_path}/late) & wait")
     begun = time.monotonic()
 
@@ -106,9 +106,7 @@ def test_called_off_it_ends_with_all_that_it_has_started(stand_in: Path, tmp_pat
         (("exit 0",), "PowerShell ended with exit code 0 without an inventory."),
     ],
 )
-def test_each_failure_is_one_clear_sentence(
-    lines: tuple[str, ...], reason: str, stand_in: Path, tmp_path: Path
-) -> None:
+def test_each_failure_gives_a_clear_error(lines: tuple[str, ...], reason: str, stand_in: Path, tmp_path: Path) -> None:
     does(stand_in, *lines)
     with pytest.raises(InventoryError) as refused:
         collect("OFFICE", tmp_path / "our.json", lambda _: None)
@@ -118,14 +116,14 @@ def test_each_failure_is_one_clear_sentence(
 
 
 @pytest.mark.usefixtures("stand_in")
-def test_without_powershell_it_names_the_line_to_run(tmp_path: Path) -> None:
+def test_missing_powershell_shows_the_command_to_run(tmp_path: Path) -> None:
     with pytest.raises(InventoryError, match="Windows PowerShell isn't available") as refused:
         collect("OFFICE", tmp_path / "our.json", lambda _: None)
     assert str(refused.value).endswith(f"run: {command_line('OFFICE')}")
 
 
 @pytest.mark.parametrize("name", ["-Force", "a; rm", "a b", "$x", "O'FICE", "a\nb", "", "x" * 300])
-def test_a_name_that_is_none_reaches_no_powershell(name: str, stand_in: Path, tmp_path: Path) -> None:
+def test_invalid_name_is_never_passed_to_powershell(name: str, stand_in: Path, tmp_path: Path) -> None:
     does(stand_in, f"touch {tmp_path}/called")
     with pytest.raises(InventoryError):
         collect(name, tmp_path / "our.json", lambda _: None)

@@ -42,7 +42,7 @@ CODE = TOKENS.sub(lambda token: "" if token[0][0] in "<#" else "''", SCRIPT)
 """The script without its comments and the contents of its strings."""
 
 
-def test_it_changes_nothing() -> None:
+def test_collector_is_read_only() -> None:
     """Only cmdlets that ask or that work on its own objects."""
     cmdlets = set(re.findall(r"\b([A-Z][a-z]+-[A-Z]\w+)", CODE))
     own = set(re.findall(r"(?m)^function ([\w-]+)", CODE))
@@ -60,7 +60,7 @@ def test_it_changes_nothing() -> None:
     assert cmdlets - own - harmless - asking == set()
 
 
-def test_the_one_file_that_it_writes_is_the_one_asked_for() -> None:
+def test_collector_writes_only_the_requested_file() -> None:
     assert re.findall(r"\[System\.IO\.\w+\]::\w+\(\$\w+", CODE) == ["[System.IO.File]::WriteAllText($target"]
     assert "Out-File" not in CODE
     assert not re.search(r"(?m)\s>{1,2}\s", CODE)
@@ -78,19 +78,19 @@ def test_the_one_file_that_it_writes_is_the_one_asked_for() -> None:
         r"Get-Cim",
     ],
 )
-def test_it_keeps_to_powershell_2(later: str) -> None:
+def test_collector_is_compatible_with_powershell_2(later: str) -> None:
     assert not re.search(later, CODE, re.IGNORECASE)
 
 
 @pytest.mark.parametrize("profile", ["2016", "2025"])
-def test_every_command_is_one_of_the_release(profile: str, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_every_command_exists_in_the_release(profile: str, monkeypatch: pytest.MonkeyPatch) -> None:
     """What older releases lack is asked for only where it is there."""
     for cmdlet, parameters in OTHERS.items():
         monkeypatch.setitem(WINDOWS, cmdlet, parameters)
     judge(SCRIPT.replace("\n. $Functions\n", "\n"), profile)
 
 
-def test_it_writes_the_format_that_the_import_reads() -> None:
+def test_collector_writes_the_format_that_the_import_reads() -> None:
     assert f"$FormatName = '{FORMAT_NAME}'" in SCRIPT
     assert f"$FormatVersion = {FORMAT_VERSION}" in SCRIPT
     sections = set(re.findall(r"(?m)^ *\$inventory\['(\w+)'\] =", SCRIPT))
@@ -114,7 +114,7 @@ def test_every_function_is_defined_and_used() -> None:
     assert used <= set(re.findall(r"(?m)^function ([\w-]+)", CODE))
 
 
-def test_its_help_says_what_a_cautious_administrator_asks() -> None:
+def test_help_answers_a_cautious_administrators_questions() -> None:
     help_text = re.search(r"(?s)<#(.*?)#>", SCRIPT)
     assert help_text is not None
     for needed in (".SYNOPSIS", ".DESCRIPTION", ".PARAMETER Cluster", ".PARAMETER OutFile", ".EXAMPLE", "only reads"):
@@ -151,7 +151,7 @@ def collected(tmp_path_factory: pytest.TempPathFactory) -> tuple[str, Path]:
 
 
 @needs_powershell
-def test_it_tells_how_far_it_is_by_node(collected: tuple[str, Path]) -> None:
+def test_collector_reports_progress_by_node(collected: tuple[str, Path]) -> None:
     lines = collected[0].splitlines()
     assert lines[:4] == [
         "Collecting the inventory of OFFICE: 3 nodes",
@@ -163,7 +163,7 @@ def test_it_tells_how_far_it_is_by_node(collected: tuple[str, Path]) -> None:
 
 
 @needs_powershell
-def test_it_says_what_it_may_not_read_and_how_to_allow_it(collected: tuple[str, Path]) -> None:
+def test_collector_explains_missing_permissions(collected: tuple[str, Path]) -> None:
     found: Any = json.loads(collected[1].read_text(encoding="utf-8"))
     down, share, missing, gpus, denied = found["problems"]
     assert down == {"where": "HV3", "message": "The node is down. Its hardware and VMs were not asked for."}
@@ -182,7 +182,7 @@ def test_it_says_what_it_may_not_read_and_how_to_allow_it(collected: tuple[str, 
 
 
 @needs_powershell
-def test_what_it_writes_is_the_cluster(collected: tuple[str, Path]) -> None:
+def test_output_describes_the_cluster(collected: tuple[str, Path]) -> None:
     record = read_inventory(collected[1]).record
     web, old = record.vms
     assert (web.name, web.role_name, web.notes) == ("WEB01", "SCVMM WEB01 Resources", 'Anna\'s "shop" über uns')
@@ -212,7 +212,7 @@ def test_what_it_writes_is_the_cluster(collected: tuple[str, Path]) -> None:
 
 
 @needs_powershell
-def test_it_reads_checkpoints_replicas_and_teams_in_any_language_and_despite_a_broken_vm(tmp_path: Path) -> None:
+def test_checkpoints_replicas_and_teams_are_read_in_any_language_despite_a_broken_vm(tmp_path: Path) -> None:
     path = tmp_path / "more.json"
     ended = run(f". '{STAND_INS}'; & '{COLLECTOR}' -Cluster OFFICE -OutFile '{path}'", OFFICE_MORE="yes")
     assert (ended.returncode, ended.stderr) == (0, "")
@@ -232,7 +232,7 @@ def test_it_reads_checkpoints_replicas_and_teams_in_any_language_and_despite_a_b
 
 
 @needs_powershell
-def test_nodes_of_2012_r2_are_asked_by_the_module_that_manages_them(tmp_path: Path) -> None:
+def test_2012_r2_nodes_are_queried_with_the_matching_module(tmp_path: Path) -> None:
     """With true modules on the path, each node is asked in a session of its own."""
     module(tmp_path / "FailoverClusters", "Get-Cluster*")
     module(tmp_path / "Wmi" / "1.0", "Get-WmiObject", "1.0")
@@ -269,7 +269,7 @@ def module(folder: Path, functions: str, version: str = "", more: str = "") -> N
         ("SECRET", 5, "The cluster SECRET denies access. Sign in with an account that is a local administrator"),
     ],
 )
-def test_it_ends_with_one_sentence_where_there_is_no_way_in(
+def test_collector_exits_with_a_clear_error_without_access(
     cluster: str, code: int, sentence: str, tmp_path: Path
 ) -> None:
     ended = collect(cluster, tmp_path / "nothing.json")

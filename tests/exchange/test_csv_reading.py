@@ -32,7 +32,7 @@ def test_decimal_commas_do_not_count_as_separators() -> None:
     assert [row.cells for row in read_csv("a;b;c\n1,5;2,5;3,5\n1,5;2,5;3,5\n").rows][1] == ["1,5", "2,5", "3,5"]
 
 
-def test_open_quotes_are_told_with_their_line() -> None:
+def test_unclosed_quote_is_reported_with_its_line() -> None:
     with pytest.raises(NotCsvError) as wrong:
         read_csv('a,b\n1,"2\n')
     assert wrong.value.line == 2
@@ -53,17 +53,17 @@ def test_open_quotes_are_told_with_their_line() -> None:
         (["1024.0", "117,5"], ";", [1024.0, 117.5]),
     ],
 )
-def test_numbers_are_read_as_their_table_writes_them(cells: list[str], separator: str, expected: list[float]) -> None:
+def test_numbers_are_read_in_the_format_of_their_table(cells: list[str], separator: str, expected: list[float]) -> None:
     style = NumberStyle(cells, separator)
     assert [style.number(cell) for cell in cells] == expected
 
 
-def test_number_that_could_be_two_is_not_guessed() -> None:
+def test_ambiguous_number_is_not_guessed() -> None:
     with pytest.raises(AmbiguousNumberError, match=r"can mean 1234 or 1\.234"):
         NumberStyle(["1.234", "5"], ";").number("1.234")
 
 
 @pytest.mark.parametrize("text", ["", "nan", "inf", "1,2,3x", "12 GB", "0x10", "1_000"])
-def test_other_texts_are_no_numbers(text: str) -> None:
+def test_other_text_is_not_a_number(text: str) -> None:
     with pytest.raises(ValueError, match="isn't a number"):
         NumberStyle([], ",").number(text)

@@ -19,9 +19,7 @@ FULL_SYNC = 51
 
 
 @pytest.mark.parametrize("is_known", [True, False])
-def test_drive_is_asked_where_the_system_can(
-    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, *, is_known: bool
-) -> None:
+def test_drive_is_flushed_where_supported(tmp_path: Path, monkeypatch: pytest.MonkeyPatch, *, is_known: bool) -> None:
     asked: list[str] = []
 
     def ask(_handle: int, command: int) -> int:

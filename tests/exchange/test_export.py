@@ -52,7 +52,7 @@ def files(folder: Path) -> dict[str, int]:
     }
 
 
-def test_a_folder_with_configuration_and_true_disks(tmp_path: Path) -> None:
+def test_export_contains_configuration_and_real_disks(tmp_path: Path) -> None:
     vm = off(notes="with <brackets> & ampersands")
     target = export_vm(plan_export(cluster_of(vm), VM), tmp_path)
     assert set(files(target)) == {f"Virtual Machines/{vm.guid.upper()}.xml", "Virtual Hard Disks/system0.vhd"}
@@ -84,7 +84,7 @@ def small(number: int = 0, **changes: object) -> VirtualDisk:
     return replace(disk, controller_location=number, **changes)
 
 
-def test_the_same_twice_byte_for_byte(tmp_path: Path) -> None:
+def test_export_is_byte_for_byte_reproducible(tmp_path: Path) -> None:
     lab = MemoryLab(storage_record(off(small(), small(1, kind=DiskKind.FIXED), state=VmState.SAVED, saved_bytes=MIB)))
     for name in ("one", "two"):
         lab.ask(TakeSnapshot(VM, name))
@@ -117,7 +117,7 @@ def test_a_copy_has_the_bytes_of_its_original(tmp_path: Path) -> None:
     st.integers(0, 300 * MIB),
     st.integers(0, 300 * MIB),
 )
-def test_what_stands_on_a_disk_stays_where_it_is_when_it_grows(size: int, before: int, more: int) -> None:
+def test_disk_data_stays_in_place_when_the_disk_grows(size: int, before: int, more: int) -> None:
     disk = VirtualDisk("x", size, file_bytes=before, path="x")
     identity = disk_id(mark_of(disk, "guid"))
     earlier, later = list(pieces(disk, identity)), list(pieces(replace(disk, file_bytes=before + more), identity))
@@ -127,7 +127,7 @@ def test_what_stands_on_a_disk_stays_where_it_is_when_it_grows(size: int, before
     assert all(0 <= offset < size and offset + len(data) <= size and len(data) % 512 == 0 for offset, data in later)
 
 
-def test_hvguis_own_part_carries_the_whole_record(tmp_path: Path) -> None:
+def test_hvgui_section_contains_the_whole_record(tmp_path: Path) -> None:
     contents = DiskContents(PartitionStyle.GPT, (Partition(GIB // 2, "NTFS", "Da\u0301ta\ufffe", letter="E"),))
     vm = off(
         small(contents=contents),
@@ -189,7 +189,7 @@ def test_snapshots_become_a_chain(tmp_path: Path) -> None:
     assert len(list(target.rglob("*vhd"))) == 3
 
 
-def test_a_saved_vm_brings_its_memory(tmp_path: Path) -> None:
+def test_saved_vm_is_exported_with_its_memory(tmp_path: Path) -> None:
     vm = off(state=VmState.SAVED, saved_bytes=2 * GIB)
     target = export_vm(plan_export(cluster_of(vm), VM), tmp_path)
     sizes = files(target)
@@ -202,7 +202,7 @@ def test_configuration_only(tmp_path: Path) -> None:
     assert [Path(one).suffix for one in files(target)] == [".xml"]
 
 
-def test_a_hundred_gigabytes_with_one_of_data_in_seconds(tmp_path: Path) -> None:
+def test_mostly_empty_100_gb_disk_is_exported_in_seconds(tmp_path: Path) -> None:
     big = VirtualDisk(
         "big.vhd", 100 * GIB, DiskKind.DYNAMIC, GIB, path="C:\\ClusterStorage\\Volume1\\big.vhd", volume=VOLUME1
     )
@@ -215,7 +215,7 @@ def test_a_hundred_gigabytes_with_one_of_data_in_seconds(tmp_path: Path) -> None
     assert GIB <= size < 1.01 * GIB
 
 
-def test_called_off_or_without_room_nothing_stays(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_cancel_or_full_disk_leaves_no_files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     plan = plan_export(cluster_of(off()), VM)
 
     def stop(done: int, whole: int) -> None:
@@ -245,7 +245,7 @@ def test_newer_disks_are_exported_as_vhdx_whatever_their_size(tmp_path: Path) ->
     assert places[0].read_bytes() == places[1].read_bytes(), "each export is the same"
 
 
-def test_what_is_refused(tmp_path: Path) -> None:
+def test_invalid_exports_are_refused(tmp_path: Path) -> None:
     raw = VirtualDisk("raw", GIB, DiskKind.PHYSICAL, lun=OWN)
     huge = VirtualDisk("huge.vhd", 3 * TIB, path="C:\\ClusterStorage\\Volume1\\huge.vhd", volume=VOLUME1)
     for vm, sentence in (
@@ -267,5 +267,5 @@ def test_what_is_refused(tmp_path: Path) -> None:
     ("name", "expected"),
     [("../../etc", "_.._etc"), ("a/b\\c:d", "a_b_c_d"), ("CON", "_CON"), ("...", "unnamed"), ("nul.txt", "_nul.txt")],
 )
-def test_names_lead_nowhere_else(name: str, expected: str) -> None:
+def test_names_cannot_escape_the_export_folder(name: str, expected: str) -> None:
     assert safe_name(name) == expected

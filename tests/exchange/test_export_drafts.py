@@ -62,7 +62,7 @@ def exported(into: Path) -> Path:
 
 
 @pytest.mark.skipif(os.name == "nt", reason="kill -9 is POSIX's")
-def test_what_a_killed_export_left_goes_with_the_next_one(tmp_path: Path) -> None:
+def test_next_export_removes_leftovers_of_a_killed_one(tmp_path: Path) -> None:
     with begun(tmp_path) as process:
         process.send_signal(signal.SIGKILL)
         process.communicate()
@@ -73,7 +73,7 @@ def test_what_a_killed_export_left_goes_with_the_next_one(tmp_path: Path) -> Non
     assert list(tmp_path.iterdir()) == [target]
 
 
-def test_what_another_process_writes_is_left_alone(tmp_path: Path) -> None:
+def test_draft_of_another_process_is_left_alone(tmp_path: Path) -> None:
     with begun(tmp_path) as process:
         target = exported(tmp_path)
         assert [path for path in tmp_path.iterdir() if is_draft(path)]
@@ -82,7 +82,7 @@ def test_what_another_process_writes_is_left_alone(tmp_path: Path) -> None:
     assert {path.name for path in tmp_path.iterdir()} == {target.name, "held"}
 
 
-def test_what_only_looks_like_a_draft_stays(tmp_path: Path) -> None:
+def test_file_that_only_looks_like_a_draft_is_kept(tmp_path: Path) -> None:
     for name in ("notes.part", ".notes.part", ".notes.0123456z.part"):
         (tmp_path / name).mkdir()
     outside = tmp_path / "outside"

@@ -20,10 +20,10 @@ from hvgui.exchange.file_endings import with_ending
         (".hvlab", ".hvlab.hvlab"),
     ],
 )
-def test_ending_is_added_and_replaces_nothing(typed: str, named: str) -> None:
+def test_extension_is_appended_not_replaced(typed: str, named: str) -> None:
     assert with_ending(Path("labs 1.0") / typed, ".hvlab") == Path("labs 1.0") / named
 
 
-def test_other_kinds_on_offer_stay_as_they_are() -> None:
+def test_other_offered_extensions_are_kept() -> None:
     assert with_ending(Path("graph.svg"), ".png", ".svg") == Path("graph.svg")
     assert with_ending(Path("graph 0.1"), ".png", ".svg") == Path("graph 0.1.png")

@@ -16,11 +16,11 @@ from site_labs import SOUTH, stored, two_sites
 BEFORE = sample("small-business")
 
 
-def test_the_same_cluster_has_not_changed() -> None:
+def test_identical_cluster_has_no_changes() -> None:
     assert changes_between(BEFORE, BEFORE) == ()
 
 
-def test_each_difference_is_told_once_in_words() -> None:
+def test_each_difference_is_described_once() -> None:
     moved, changed, gone, *others = BEFORE.vms
     settings = replace(changed.memory.settings, startup_bytes=48 * GIB)
     newer = replace(
@@ -46,7 +46,7 @@ def test_each_difference_is_told_once_in_words() -> None:
     ]
 
 
-def test_policies_and_notes_of_the_lab_go_on_with_the_newer_cluster() -> None:
+def test_lab_policies_and_notes_carry_over_to_the_newer_cluster() -> None:
     first, *others = BEFORE.vms
     wishes = replace(
         first, notes="Ask Anna", tags=("shop",), priority=Priority.HIGH, preferred_owners=(NodeId(2), NodeId(0))
@@ -76,7 +76,7 @@ def test_gpus_are_compared_if_the_cluster_has_some() -> None:
     assert changes_between(newer, lab) == ()
 
 
-def test_what_no_cmdlet_says_is_kept_from_the_lab() -> None:
+def test_values_that_no_cmdlet_reports_are_kept_from_the_lab() -> None:
     record = two_sites(stored(0, 0, SOUTH), stored(1, 0))
     first = replace(record.nodes[0], gpu_count=2, gpu_name="A2")
     guest = replace(record.vms[0].guest, is_domain_controller=True)

@@ -51,7 +51,7 @@ def _doubts(imported: Imported) -> list[str]:
 
 
 @pytest.mark.parametrize("model", list(QuorumModel), ids=lambda one: one.value)
-def test_model_witness_heartbeats_and_policies_come_back(model: QuorumModel, tmp_path: Path) -> None:
+def test_quorum_model_witness_heartbeats_and_policies_round_trip(model: QuorumModel, tmp_path: Path) -> None:
     before = sample("small-business")
     disk = LunId(len(before.luns))
     before = replace(before, luns=(*before.luns, Lun(disk, "Witness", SanId(0), GIB, LunUse.WITNESS, NodeId(0))))
@@ -118,7 +118,7 @@ def test_files_without_these_sections_still_read(tmp_path: Path) -> None:
         ({"QuorumType": "Committee"}, None, "is 'Committee', which is unknown"),
     ],
 )
-def test_what_get_cluster_quorum_says(
+def test_get_cluster_quorum_output_is_read(
     quorum: dict[str, object], model: QuorumModel | None, said: str, tmp_path: Path
 ) -> None:
     imported = _with(tmp_path, quorum=quorum)
@@ -128,7 +128,7 @@ def test_what_get_cluster_quorum_says(
         assert imported.record.quorum.witness_share == SHARE
 
 
-def test_dynamic_quorum_that_is_switched_off_is_off(tmp_path: Path) -> None:
+def test_disabled_dynamic_quorum_stays_disabled(tmp_path: Path) -> None:
     value = inventory_of(replace(sample("small-business"), profile=PROFILES["2022"]))
     value["cluster"]["DynamicQuorum"] = 0  # type: ignore[index, call-overload]
     value["nodes"][2]["NodeWeight"] = 0  # type: ignore[index, call-overload]
@@ -149,7 +149,7 @@ def test_a_vote_that_an_administrator_has_removed_stays_removed(tmp_path: Path) 
     assert [one["NodeWeight"] for one in inventory_of(record)["nodes"]] == [1, 1, 0]  # type: ignore[union-attr, index, call-overload]
 
 
-def test_what_cannot_be_is_listed_and_assumed(tmp_path: Path) -> None:
+def test_invalid_values_are_reported_and_replaced_by_defaults(tmp_path: Path) -> None:
     imported = _with(
         tmp_path,
         cluster={"SameSubnetDelay": 5, "CrossSubnetThreshold": "ten"},
@@ -176,7 +176,7 @@ def test_the_samples_have_what_real_clusters_have() -> None:
     assert sample("todays-maximum").heartbeat == HeartbeatSettings(1000, 20, 1000, 20)
 
 
-def test_sites_racks_and_periods_come_back(tmp_path: Path) -> None:
+def test_sites_racks_and_periods_round_trip(tmp_path: Path) -> None:
     """Get-ClusterFaultDomain is a tree: a rack is in a site, and a node in its rack, or in the site itself."""
     record = replace(sample("small-business"), profile=PROFILES["2022"])
     places = (("North", "Rack 1"), ("North", ""), ("South", "Rack 2"))
@@ -194,7 +194,7 @@ def test_sites_racks_and_periods_come_back(tmp_path: Path) -> None:
     assert [one.storage_pause_seconds for one in back.vms[:3]] == [7_200.0, 0.0, None]
 
 
-def test_the_site_of_a_storage_system_comes_back(tmp_path: Path) -> None:
+def test_storage_system_site_round_trips(tmp_path: Path) -> None:
     """No cmdlet tells it: people add it. Replaced names of sites are the same everywhere."""
     record = two_sites(stored(0, 0, SOUTH), stored(1, 0))
     write_inventory(record, tmp_path / "sites.json")
@@ -228,7 +228,7 @@ def test_disks_that_no_storage_system_names_survive_the_loss_of_any_site(tmp_pat
 
 
 @pytest.mark.parametrize(("value", "seconds"), [(0, 0.0), (60, 60.0), (-1, 0.0), (4_294_967_295, 0.0)])
-def test_the_period_of_a_role_is_its_own_or_the_clusters(tmp_path: Path, value: int, seconds: float) -> None:
+def test_role_has_its_own_resiliency_period_or_the_cluster_default(tmp_path: Path, value: int, seconds: float) -> None:
     """`ResiliencyPeriod` is 0 at first, and -1 sets it back."""
     imported = _with(tmp_path, group={"ResiliencyPeriod": value})
     assert imported.record.vms[0].resiliency_seconds == seconds

@@ -147,13 +147,13 @@ def test_mutated_inventories(file: Path, data: st.DataObject, tmp_path: Path) ->
         ANY_JSON,
     )
 )
-def test_sections_that_hold_anything(value: dict[str, Any], tmp_path: Path) -> None:
+def test_sections_with_arbitrary_content(value: dict[str, Any], tmp_path: Path) -> None:
     outcome(json.dumps(value).encode(), tmp_path)
 
 
 @RELAXED
 @given(content=st.binary(max_size=200) | ANY_JSON.map(lambda value: json.dumps(value).encode()))
-def test_files_that_hold_anything(content: bytes, tmp_path: Path) -> None:
+def test_files_with_arbitrary_content(content: bytes, tmp_path: Path) -> None:
     outcome(content, tmp_path)
 
 

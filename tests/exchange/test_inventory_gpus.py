@@ -82,13 +82,13 @@ def test_a_node_has_the_gpus_that_its_host_offers(
     assert gpus(read_inventory(cluster(tmp_path, [host], vm, windows))) == [expected]
 
 
-def test_a_node_that_was_not_read_is_like_the_others(tmp_path: Path) -> None:
+def test_unread_node_is_assumed_to_match_the_others(tmp_path: Path) -> None:
     imported = read_inventory(cluster(tmp_path, [WHOLE, {}, {"DismountedDevices": []}], {}))
     assert gpus(imported) == [(2, "NVIDIA GPU", 0), (2, "NVIDIA GPU", 0), (0, "", 0)]
     assert "N1: The node's GPUs couldn't be read. Those of another node were assumed." in map(str, imported.findings)
 
 
-def test_a_disk_that_a_vm_has_whole_needs_no_gpu_and_survives_export(tmp_path: Path) -> None:
+def test_directly_assigned_disk_needs_no_gpu_and_survives_export(tmp_path: Path) -> None:
     path = cluster(tmp_path, [WHOLE, PARTED], had(device(DISK, 3, "0108"), device(A2, 1)))
     record = read_inventory(path).record
     gpu, disk = record.vms[0].devices
@@ -104,7 +104,7 @@ def test_a_disk_that_a_vm_has_whole_needs_no_gpu_and_survives_export(tmp_path: P
     assert (gpus(again), again.record.vms[0].devices) == ([(2, "NVIDIA GPU", 0), (2, "NVIDIA A2", 4)], (gpu, disk))
 
 
-def test_shared_without_the_ids_of_single_devices(tmp_path: Path) -> None:
+def test_anonymized_inventory_omits_device_ids(tmp_path: Path) -> None:
     path = cluster(tmp_path, [WHOLE, PARTED], had(device(DISK, 3, "0108")))
     before = read_inventory(path).record
     content, _ = anonymized(path)

@@ -47,7 +47,7 @@ def first_node(folder: Path, member: dict[str, Any] | None = None, **host: Any) 
     return read(folder, nodes=nodes, hosts=[{"ComputerName": "N1", **host}]).record.nodes[0]
 
 
-def test_a_role_and_a_shared_volume_keep_the_names_that_the_cluster_gives_them(tmp_path: Path) -> None:
+def test_roles_and_shared_volumes_keep_their_cluster_names(tmp_path: Path) -> None:
     role = "SCVMM SQL01 Resources"
     record = read(
         tmp_path,
@@ -78,7 +78,7 @@ def test_a_role_and_a_shared_volume_keep_the_names_that_the_cluster_gives_them(t
         (8, 2, "Cluster Disk 1", QuorumModel.NODE_AND_DISK),
     ],
 )
-def test_numbers_of_quorum_types_changed_with_2016(
+def test_quorum_type_numbers_changed_in_2016(
     level: int, told: int, witness: str, meant: QuorumModel, tmp_path: Path
 ) -> None:
     cluster = {"Name": "PROD", "ClusterFunctionalLevel": level}
@@ -87,7 +87,7 @@ def test_numbers_of_quorum_types_changed_with_2016(
 
 
 @pytest.mark.parametrize(("heartbeat", "has_components"), [(1, False), (2, False), (4, False), (5, True), (6, True)])
-def test_numbers_of_heartbeats(heartbeat: int, has_components: bool, tmp_path: Path) -> None:
+def test_heartbeat_values(heartbeat: int, has_components: bool, tmp_path: Path) -> None:
     vm = {"ComputerName": "N1", "Name": "SQL01", "Id": GUID, "State": 2, "MemoryStartup": 2**30, "Heartbeat": heartbeat}
     assert read(tmp_path, vms=[vm]).record.vms[0].guest.integration_components is has_components
 
@@ -100,7 +100,7 @@ def test_numbers_of_heartbeats(heartbeat: int, has_components: bool, tmp_path: P
         ("Intel(R) Xeon(R) Something of tomorrow", True),
     ],
 )
-def test_translation_of_addresses_is_known_by_the_processor_as_hyper_v_hides_it(
+def test_slat_is_detected_from_the_processor_because_hyper_v_hides_it(
     processor: str, has_slat: bool, tmp_path: Path
 ) -> None:
     socket = {**XEON, "Name": processor, "SecondLevelAddressTranslationExtensions": False}
@@ -115,7 +115,7 @@ def test_translation_of_addresses_is_known_by_the_processor_as_hyper_v_hides_it(
         (13, None, InstallationOption.CORE),
     ],
 )
-def test_server_core_is_known_by_the_registry(
+def test_server_core_is_detected_from_the_registry(
     sku: int, kind: str | None, option: InstallationOption, tmp_path: Path
 ) -> None:
     system = {"OperatingSystemSKU": sku, "InstallationType": kind}
@@ -132,7 +132,7 @@ def test_server_core_is_known_by_the_registry(
         ("Isolated, Quarantined, DrainCompleted", 0, 0),
     ],
 )
-def test_a_node_that_the_cluster_has_cut_off_is_isolated_or_in_quarantine(
+def test_cut_off_node_is_isolated_or_quarantined(
     told: int | str, isolated: int | None, quarantined: int | None, tmp_path: Path
 ) -> None:
     """Its period begins anew with the lab. Without one it would be back within seconds."""
@@ -147,11 +147,11 @@ def test_a_node_that_the_cluster_has_cut_off_is_isolated_or_in_quarantine(
 
 
 @pytest.mark.parametrize("told", [0, 8, "Normal", "DrainCompleted"])
-def test_other_information_leaves_a_nodes_state(told: int | str, tmp_path: Path) -> None:
+def test_other_status_information_leaves_node_state_unchanged(told: int | str, tmp_path: Path) -> None:
     assert first_node(tmp_path, {"State": "Paused", "StatusInformation": told}).state is NodeState.PAUSED
 
 
-def test_settings_of_2016_and_later_come_back(tmp_path: Path) -> None:
+def test_settings_of_2016_and_later_round_trip(tmp_path: Path) -> None:
     before = replace(
         sample("small-business"),
         profile=PROFILES["2019"],
@@ -178,7 +178,7 @@ def test_settings_of_2016_and_later_come_back(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("level", "of_cluster", "counts"), [(10, None, 4), (11, 1, 1), (11, 2, 2), (11, None, 4), (12, 1, 1)]
 )
-def test_live_migrations_at_once_are_the_hosts_until_the_cluster_has_a_number(
+def test_live_migration_limit_comes_from_hosts_unless_the_cluster_sets_it(
     level: int, of_cluster: int | None, counts: int, tmp_path: Path
 ) -> None:
     """A cluster of 2022 has one with the update of September 2022; then it overrides its hosts."""
@@ -198,7 +198,7 @@ def test_live_migrations_at_once_are_the_hosts_until_the_cluster_has_a_number(
         ({"ClusterFunctionalLevel": 11, "SetSMBBandwidthLimit": 0, "SMBBandwidthLimitFactor": 2500}, 2, 0.4),
     ],
 )
-def test_the_limit_of_migrations_over_smb_is_the_hosts_unless_the_cluster_sets_it(
+def test_smb_bandwidth_limit_comes_from_hosts_unless_the_cluster_sets_it(
     about: dict[str, Any], category: int | str, share: float | None, tmp_path: Path
 ) -> None:
     """Set-SmbBandwidthLimit is the only way up to 2019. The host has 10 Gbit/s."""
@@ -217,7 +217,7 @@ def test_the_limit_of_migrations_over_smb_is_the_hosts_unless_the_cluster_sets_i
     assert record.migration.smb_limit_share == share
 
 
-def test_sites_are_known_by_name_and_by_number(tmp_path: Path) -> None:
+def test_sites_are_recognized_by_name_and_by_number(tmp_path: Path) -> None:
     domains = [
         {"Name": "North", "Type": 1000},
         {"Name": "Rack", "Type": "Rack", "ParentName": "North"},
@@ -226,7 +226,7 @@ def test_sites_are_known_by_name_and_by_number(tmp_path: Path) -> None:
     assert read(tmp_path, faultDomains=domains).record.nodes[0].place == "North, Rack"
 
 
-def test_what_is_as_the_platform_has_it_is_no_setting_of_the_clusters(tmp_path: Path) -> None:
+def test_platform_defaults_are_not_stored_as_cluster_settings(tmp_path: Path) -> None:
     """As the collector writes them on a cluster of 2019 that nobody has changed."""
     cluster = {
         "Name": "PROD",
@@ -243,7 +243,7 @@ def test_what_is_as_the_platform_has_it_is_no_setting_of_the_clusters(tmp_path: 
     assert (record.vms[0].version, record.vms[0].checkpoints) == (0.0, None)
 
 
-def test_a_quarantine_without_an_end_is_read(tmp_path: Path) -> None:
+def test_indefinite_quarantine_is_read(tmp_path: Path) -> None:
     """`QuarantineDuration` 0xFFFFFFFF: until somebody clears it."""
     cluster = {"Name": "PROD", "ClusterFunctionalLevel": 11, "QuarantineDuration": 4_294_967_295}
     assert read(tmp_path, cluster=cluster).record.resiliency.quarantine_seconds == UNTIL_CLEARED_SECONDS

@@ -53,7 +53,7 @@ def as_inventoried(vm: VirtualMachine) -> tuple[object, ...]:
 
 
 @pytest.mark.parametrize("name", ["article-lab", "small-business", "r2-maximum"])
-def test_a_sample_comes_back_with_the_same_nodes_vms_volumes_and_networks(name: str, tmp_path: Path) -> None:
+def test_sample_round_trips_with_the_same_nodes_vms_volumes_and_networks(name: str, tmp_path: Path) -> None:
     before = sample(name)
     after = there_and_back(before, tmp_path)
     assert (after.name, after.domain) == (before.name, before.domain)
@@ -72,12 +72,12 @@ def test_a_sample_comes_back_with_the_same_nodes_vms_volumes_and_networks(name: 
     assert sum(lun.use is LunUse.WITNESS for lun in after.luns) == sum(lun.use is LunUse.WITNESS for lun in before.luns)
 
 
-def test_every_profile_that_a_cluster_can_tell_comes_back(tmp_path: Path) -> None:
+def test_every_detectable_profile_round_trips(tmp_path: Path) -> None:
     assert there_and_back(sample("r2-maximum"), tmp_path).profile.name == "2008 R2 SP1"
     assert there_and_back(sample("todays-maximum"), tmp_path).profile.name == "2022"
 
 
-def test_trouble_comes_back_too(tmp_path: Path) -> None:
+def test_faults_round_trip(tmp_path: Path) -> None:
     """A paused node, a redirected volume, a cut link, a pass-through disk, a LUN of its own, a saved VM."""
     before = sample("small-business")
     replace = msgspec.structs.replace
@@ -115,13 +115,13 @@ def test_trouble_comes_back_too(tmp_path: Path) -> None:
     assert after.luns[first[-1].lun or 0].size_bytes == 10 * GIB
 
 
-def test_the_moment_of_collecting_is_kept(tmp_path: Path) -> None:
+def test_collection_time_is_kept(tmp_path: Path) -> None:
     moment = datetime(2026, 3, 1, 12, 30, tzinfo=UTC)
     write_inventory(first_lab(), tmp_path / "one.json", moment)
     assert read_inventory(tmp_path / "one.json").collected == moment
 
 
-def test_what_is_installed_on_nodes_comes_back(tmp_path: Path) -> None:
+def test_node_installations_round_trip(tmp_path: Path) -> None:
     installed = Installation(
         "Windows Server 2019 Datacenter", "Service Pack 1", InstallationOption.CORE, updates=("KB1", "KB22")
     )
@@ -134,7 +134,7 @@ def test_what_is_installed_on_nodes_comes_back(tmp_path: Path) -> None:
     assert after.nodes[1].installation == installed, "who does not tell is taken to be like its neighbours"
 
 
-def test_gpus_of_nodes_and_vms_come_back(tmp_path: Path) -> None:
+def test_gpus_of_nodes_and_vms_round_trip(tmp_path: Path) -> None:
     before, replace = sample("todays-business"), msgspec.structs.replace
     node = replace(before.nodes[0], gpu_count=2, gpu_name="NVIDIA A2", gpu_partitions=4)
     devices = (HostDevice(DeviceKind.PARTITION, "GPU"),)
@@ -146,7 +146,7 @@ def test_gpus_of_nodes_and_vms_come_back(tmp_path: Path) -> None:
     assert (after.nodes[1].gpu_count, after.vms[0].devices, after.vms[1].devices) == (0, devices, ())
 
 
-def test_settings_of_vms_come_back(tmp_path: Path) -> None:
+def test_vm_settings_round_trip(tmp_path: Path) -> None:
     before, replace = sample("small-business"), msgspec.structs.replace
     alone, clustered = (replace(vm, id=vm.id) for vm in before.vms[:2])
     alone = replace(

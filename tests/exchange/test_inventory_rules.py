@@ -46,12 +46,12 @@ def read(value: Any, folder: Path) -> Imported:
     return read_inventory(path)
 
 
-def test_rules_and_sets_come_back_from_an_inventory(tmp_path: Path) -> None:
+def test_rules_and_sets_round_trip(tmp_path: Path) -> None:
     imported = read(inventory_of(record()), tmp_path)
     assert (imported.record.affinity, imported.record.group_sets) == (RULES, SETS)
 
 
-def test_networks_that_hosts_accept_for_live_migration_come_back(tmp_path: Path) -> None:
+def test_live_migration_networks_of_hosts_round_trip(tmp_path: Path) -> None:
     cluster = record()
     networks = tuple(replace(one, address=f"10.{one.id}.0.0") for one in cluster.networks)
     accepting = (None, (networks[1].id,), ())
@@ -77,7 +77,7 @@ def test_older_inventories_and_releases_have_no_rules(tmp_path: Path) -> None:
     assert (older.affinity.rules, older.group_sets) == ((), SETS)
 
 
-def test_what_cannot_be_kept_of_rules_is_one_finding_each(tmp_path: Path) -> None:
+def test_each_unsupported_rule_gives_one_finding(tmp_path: Path) -> None:
     value: Any = inventory_of(record())
     value["affinityRules"] = [
         {"Name": "Odd", "RuleType": "Sideways", "Groups": ["VM00"]},

@@ -40,14 +40,14 @@ def _tagged() -> ClusterRecord:
 
 
 @pytest.mark.parametrize("record", [_renamed(), _tagged(), lab_record(guest())], ids=["renamed", "tagged", "plain"])
-def test_switches_come_back_from_an_inventory(record: ClusterRecord, tmp_path: Path) -> None:
+def test_switches_round_trip(record: ClusterRecord, tmp_path: Path) -> None:
     write_inventory(record, tmp_path / "one.json")
     read = read_inventory(tmp_path / "one.json").record
     assert {one.name: one for one in read.switches} == {one.name: one for one in record.switches}
     assert [vm.adapters for vm in read.vms] == [vm.adapters for vm in record.vms]
 
 
-def test_host_that_lists_no_switches_is_taken_to_have_them(tmp_path: Path) -> None:
+def test_host_that_lists_no_switches_is_assumed_to_have_them(tmp_path: Path) -> None:
     values = inventory_of(replace(lab_record(guest()), switches=(LAB,)))
     hosts = values["hosts"]
     assert isinstance(hosts, list)
@@ -58,7 +58,7 @@ def test_host_that_lists_no_switches_is_taken_to_have_them(tmp_path: Path) -> No
     assert read.switches == (replace(LAB, nodes=None),)
 
 
-def test_inventory_without_switches_means_what_it_did(tmp_path: Path) -> None:
+def test_inventory_without_switches_is_read_as_before(tmp_path: Path) -> None:
     values = inventory_of(lab_record(guest()))
     hosts = values["hosts"]
     assert isinstance(hosts, list)

@@ -62,7 +62,7 @@ def cluster_of(*vms: Any, **sections: Any) -> dict[str, Any]:
 # A cluster of Windows Server 2012 R2, enums as numbers
 
 
-def test_2012_r2_is_known_by_its_version_of_windows_and_its_numbers_are_understood() -> None:
+def test_2012_r2_is_detected_by_windows_version_and_numeric_enums_are_read() -> None:
     result = imported("synthetic-2012r2.json")
     record = result.record
     assert (record.name, record.domain, record.profile.name) == ("OFFICE", "office.example", "2012 R2")
@@ -80,7 +80,7 @@ def test_2012_r2_is_known_by_its_version_of_windows_and_its_numbers_are_understo
     assert result.collected.year == 2016
 
 
-def test_a_shared_volume_that_is_one_object_and_not_a_list() -> None:
+def test_single_shared_volume_is_read_without_a_list() -> None:
     (volume,) = imported("synthetic-2012r2.json").record.volumes
     assert (volume.name, volume.coordinator, volume.state) == ("Volume1", 1, VolumeState.REDIRECTED)
     assert volume.size_bytes - volume.used_bytes == 512 * GIB
@@ -98,14 +98,14 @@ def test_disks_are_found_on_the_volume_by_folder_and_by_volume_path_and_on_clust
     assert [lun.name for lun in record.luns if lun.use is LunUse.WITNESS] == ["Cluster Disk 1"]
 
 
-def test_two_disks_at_one_place_are_told_apart() -> None:
+def test_two_disks_at_the_same_location_are_kept_apart() -> None:
     result = imported("synthetic-2012r2.json")
     places = [(disk.controller, disk.controller_location) for disk in named(result, "SQL01").disks]
     assert places == [(Controller.SCSI, 0), (Controller.SCSI, 1), (Controller.SCSI, 2)]
     assert said(result, "Two disks are attached to SCSI 0:0")
 
 
-def test_memory_that_somebody_wrote_in_megabytes() -> None:
+def test_memory_given_in_megabytes_is_detected() -> None:
     result = imported("synthetic-2012r2.json")
     assert named(result, "SQL01").memory.settings.startup_bytes == 16 * GIB
     assert said(result, "MemoryStartup is 16384, which is too small for bytes")
@@ -118,7 +118,7 @@ def test_a_vm_listed_on_two_nodes_is_taken_from_its_owner() -> None:
     assert said(result, "SQL01 (a1b2c3d4-0001-4000-8000-000000000002) is listed twice")
 
 
-def test_a_vm_whose_host_is_unknown_and_one_that_only_the_cluster_knows_are_kept_and_named() -> None:
+def test_vms_with_unknown_host_or_only_a_cluster_role_are_kept_and_reported() -> None:
     result = imported("synthetic-2012r2.json")
     assert named(result, "LOST").owner == 0
     assert said(result, "Its host 'HV9' isn't a node of the cluster. HV1 was assumed.")
@@ -127,11 +127,11 @@ def test_a_vm_whose_host_is_unknown_and_one_that_only_the_cluster_knows_are_kept
     assert said(result, "GHOST: The cluster has a role for this VM, but no node has described the VM")
 
 
-def test_what_the_collector_could_not_ask_is_a_finding() -> None:
+def test_failed_collector_queries_are_reported() -> None:
     assert said(imported("synthetic-2012r2.json"), "HV2: Get-VMSwitch: The collector couldn't read this")
 
 
-def test_localised_status_does_not_matter_and_notes_keep_their_umlauts() -> None:
+def test_localized_status_is_ignored_and_notes_keep_their_umlauts() -> None:
     file_server = named(imported("synthetic-2012r2.json"), "FS01")
     assert file_server.state is VmState.RUNNING
     assert file_server.notes == "Dateien für alle"
@@ -140,7 +140,7 @@ def test_localised_status_does_not_matter_and_notes_keep_their_umlauts() -> None
     assert file_server.preferred_owners == (0,)
 
 
-def test_links_have_the_adapters_speeds_and_cut_ones_are_cut() -> None:
+def test_links_have_adapter_speeds_and_disconnected_ones_are_down() -> None:
     links = {link.key: link for link in imported("synthetic-2012r2.json").record.links}
     assert len(links) == 4
     assert links[(0, 0)].bytes_per_second == 1.25e9
@@ -151,7 +151,7 @@ def test_links_have_the_adapters_speeds_and_cut_ones_are_cut() -> None:
 # A cluster of Windows Server 2019, enums as names
 
 
-def test_2019_is_known_by_its_functional_level_and_its_names_are_understood() -> None:
+def test_2019_is_detected_by_functional_level_and_named_enums_are_read() -> None:
     result = imported("synthetic-2019.json")
     record = result.record
     assert record.profile.name == "2019"
@@ -167,7 +167,7 @@ def test_2019_is_known_by_its_functional_level_and_its_names_are_understood() ->
     assert named(result, "OLD01").memory.settings.startup_bytes == GIB
 
 
-def test_shares_gone_volumes_passed_through_and_shared_disks_are_all_named() -> None:
+def test_shares_missing_volumes_pass_through_and_shared_disks_are_reported() -> None:
     result = imported("synthetic-2019.json")
     record = result.record
     web, app, old = named(result, "WEB01"), named(result, "APP01"), named(result, "OLD01")
@@ -187,7 +187,7 @@ def test_shares_gone_volumes_passed_through_and_shared_disks_are_all_named() -> 
     assert said(result, "It has the file C:\\ClusterStorage\\Gone\\APP01\\shared.vhdx of APP01")
 
 
-def test_a_mac_address_used_twice_or_no_address_at_all_is_left_out() -> None:
+def test_duplicate_or_invalid_mac_address_is_dropped() -> None:
     result = imported("synthetic-2019.json")
     assert named(result, "WEB01").adapters[0].mac == "00-15-5D-00-01-01"
     assert named(result, "APP01").adapters[0].mac == ""
@@ -195,30 +195,30 @@ def test_a_mac_address_used_twice_or_no_address_at_all_is_left_out() -> None:
     assert said(result, "not a mac' isn't a valid MAC address and was left out")
 
 
-def test_more_memory_in_use_than_installed_is_believed_of_the_vms() -> None:
+def test_node_memory_is_raised_when_vms_use_more_than_is_installed() -> None:
     result = imported("synthetic-2019.json")
     assert result.record.nodes[1].memory_bytes == 32 * GIB
     assert said(result, "N2: Its VMs use 16 GB of memory, but the node has 8 GB. 32 GB was assumed.")
 
 
-def test_a_vm_that_is_not_clustered_and_one_in_mid_start() -> None:
+def test_nonclustered_vm_and_starting_vm_are_imported() -> None:
     temporary = named(imported("synthetic-2019.json"), "TEMP")
     assert not temporary.highly_available
     assert temporary.state is VmState.RUNNING
     assert temporary.disks[0].local_node == 0
 
 
-def test_other_roles_of_the_cluster_are_no_vms() -> None:
+def test_other_cluster_roles_are_not_vms() -> None:
     assert "SOFS" not in [vm.name for vm in imported("synthetic-2019.json").record.vms]
 
 
-def test_sections_and_entries_that_are_not_understood_are_named() -> None:
+def test_unknown_sections_and_entries_are_reported() -> None:
     result = imported("synthetic-2019.json")
     assert said(result, "The section 'storagePools' is unknown and was ignored")
     assert said(result, "vms[4]: This isn't an object. It was left out.")
 
 
-def test_the_gravest_findings_come_first_and_the_guests_assumption_is_made_once() -> None:
+def test_worst_findings_come_first_and_guest_assumption_is_reported_once() -> None:
     findings = imported("synthetic-2019.json").findings
     assert [finding.severity for finding in findings] == sorted((one.severity for one in findings), reverse=True)
     assert sum("Inventories don't contain memory activity" in finding.sentence for finding in findings) == 1
@@ -229,7 +229,7 @@ def test_the_gravest_findings_come_first_and_the_guests_assumption_is_made_once(
 
 
 @pytest.mark.parametrize("encoding", ["utf-8", "utf-8-sig", "utf-16", "utf-16-le", "utf-16-be", "utf-32"])
-def test_one_vm_piped_into_a_file_in_whatever_encoding(encoding: str, tmp_path: Path) -> None:
+def test_single_vm_piped_to_a_file_is_read_in_any_encoding(encoding: str, tmp_path: Path) -> None:
     path = tmp_path / "vm.json"
     path.write_bytes((DATA / "synthetic-single-vm.json").read_text(encoding="utf-8").encode(encoding))
     result = read_inventory(path)
@@ -238,7 +238,7 @@ def test_one_vm_piped_into_a_file_in_whatever_encoding(encoding: str, tmp_path: 
     assert said(result, "This is the output of Get-VM, not an inventory")
 
 
-def test_an_ansi_file_is_read_and_doubted(tmp_path: Path) -> None:
+def test_ansi_file_is_read_with_a_warning(tmp_path: Path) -> None:
     path = tmp_path / "ansi.json"
     path.write_bytes('{"Name": "BÜRO", "State": "Running", "ComputerName": "HÄUSER"}'.encode("cp1252"))
     result = read_inventory(path)
@@ -247,7 +247,7 @@ def test_an_ansi_file_is_read_and_doubted(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("wrap", [lambda vm: vm, lambda vm: [vm], lambda vm: {"value": [vm], "Count": 1}])
-def test_one_vm_is_one_vm_however_powershell_wraps_it(wrap: Any, tmp_path: Path) -> None:
+def test_single_vm_is_read_however_powershell_wraps_it(wrap: Any, tmp_path: Path) -> None:
     result = read(cluster_of(**{"vms": wrap(vm_on("N1"))}), tmp_path)
     assert [vm.name for vm in result.record.vms] == ["VM1"]
 
@@ -275,7 +275,7 @@ def test_a_running_vm_runs_however_its_state_is_written(state: Any, tmp_path: Pa
         ("Off Critical", VmState.OFF),
     ],
 )
-def test_states_of_the_module_and_of_wmi(state: Any, meant: VmState, tmp_path: Path) -> None:
+def test_module_and_wmi_states_are_read(state: Any, meant: VmState, tmp_path: Path) -> None:
     assert read(cluster_of(vm_on("N1", State=state)), tmp_path).record.vms[0].state is meant
 
 
@@ -303,13 +303,13 @@ def test_nodes_are_matched_with_and_without_their_domain(tmp_path: Path) -> None
     assert not said(result, "is no node")
 
 
-def test_vms_of_one_name_are_kept_apart(tmp_path: Path) -> None:
+def test_vms_with_the_same_name_are_kept_apart(tmp_path: Path) -> None:
     result = read(cluster_of(vm_on("N1", "TWIN", 1), vm_on("N1", "TWIN", 2)), tmp_path)
     assert [vm.name for vm in result.record.vms] == ["TWIN", "TWIN"]
     assert said(result, "Several VMs have this name")
 
 
-def test_without_any_word_on_windows_the_files_tell_its_age(tmp_path: Path) -> None:
+def test_release_is_inferred_from_files_without_a_windows_version(tmp_path: Path) -> None:
     old = vm_on("N1", HardDrives=[{"Path": "C:\\ClusterStorage\\Volume1\\a.vhd"}])
     assert read(cluster_of(old), tmp_path).record.profile.name == "2008 R2 SP1"
     new = vm_on("N1", HardDrives=[{"Path": "C:\\ClusterStorage\\Volume1\\a.vhdx"}])
@@ -328,7 +328,7 @@ def test_the_version_of_windows_decides_the_profile(version: str, profile: str, 
     assert read(cluster_of(vm_on("N1"), hosts=[host_of_build("N1", version)]), tmp_path).record.profile.name == profile
 
 
-def test_of_two_releases_the_older_one_decides(tmp_path: Path) -> None:
+def test_older_of_two_releases_decides_the_profile(tmp_path: Path) -> None:
     hosts = [host_of_build("N1", "10.0.17763"), host_of_build("N2", "6.3.9600")]
     nodes = [{"Name": "N1", "State": 0}, {"Name": "N2", "State": 0}]
     result = read(cluster_of(vm_on("N1"), hosts=hosts, nodes=nodes), tmp_path)
@@ -336,7 +336,7 @@ def test_of_two_releases_the_older_one_decides(tmp_path: Path) -> None:
     assert said(result, "different releases of Windows")
 
 
-def test_another_collectors_sections_named_after_their_cmdlets(tmp_path: Path) -> None:
+def test_sections_named_after_cmdlets_are_read(tmp_path: Path) -> None:
     """Get-VMHost as it came, with its VMs inside; Get-ClusterNode and Get-ClusterSharedVolume under their own names."""
     vm = {key: value for key, value in vm_on("", "INSIDE").items() if key != "ComputerName"}
     result = read(
@@ -363,7 +363,7 @@ def test_another_collectors_sections_named_after_their_cmdlets(tmp_path: Path) -
         ({"MigrationNetworkOrder": None, "MigrationExcludeNetworks": "a;gone"}, (1, 2)),
     ],
 )
-def test_the_administrators_choice_of_networks_for_live_migration(
+def test_chosen_live_migration_networks_are_imported(
     settings: dict[str, Any], order: tuple[int, ...], tmp_path: Path
 ) -> None:
     networks = [{"Name": name.upper(), "Id": name, "Role": 1 + 2 * (name == "a")} for name in "abc"]
@@ -372,7 +372,7 @@ def test_the_administrators_choice_of_networks_for_live_migration(
     assert said(result, "Its live migration networks include gone, which isn't listed") == ("gone" in str(settings))
 
 
-def test_2008_r2_by_wmi_tells_less_and_is_still_a_cluster(tmp_path: Path) -> None:
+def test_2008_r2_cluster_is_read_from_sparse_wmi_data(tmp_path: Path) -> None:
     """Neither IsClustered nor MemoryAssigned nor switches; EnabledState in place of State; GroupType unknown."""
     guid = "a1b2c3d4-0001-4000-8000-000000000001"
     drive = {"Path": "E:\\VM1\\vm1.vhd", "ControllerType": "IDE", "ControllerNumber": 0, "ControllerLocation": 0}
@@ -417,7 +417,7 @@ def test_broken_json_is_refused_with_line_and_column(tmp_path: Path) -> None:
     assert sentence.startswith("inventory.json, line 3, column 12: this isn't valid JSON (")
 
 
-def test_a_file_cut_short_is_refused_with_the_place_of_its_end(tmp_path: Path) -> None:
+def test_truncated_file_is_refused_with_its_end_position(tmp_path: Path) -> None:
     assert "line 2, column 7: this isn't valid JSON (it ends" in refusal(b'{"vms":\n [1, 2', tmp_path)
 
 
@@ -436,7 +436,7 @@ def test_a_file_cut_short_is_refused_with_the_place_of_its_end(tmp_path: Path) -
         (b"MZ\x90\x00\x03", "isn't valid JSON"),
     ],
 )
-def test_what_is_no_inventory_is_refused_in_one_sentence(content: bytes, why: str, tmp_path: Path) -> None:
+def test_file_that_is_not_an_inventory_is_refused(content: bytes, why: str, tmp_path: Path) -> None:
     assert why in refusal(content, tmp_path)
 
 
@@ -463,7 +463,7 @@ def test_json_that_would_fill_the_memory_is_refused_before_it_is_decoded(
     )
 
 
-def test_a_folder_and_a_file_that_is_not_there_are_refused(tmp_path: Path) -> None:
+def test_folder_and_missing_file_are_refused(tmp_path: Path) -> None:
     with pytest.raises(InventoryError, match="is a folder"):
         read_inventory(tmp_path)
     with pytest.raises(InventoryError, match="doesn't exist"):
@@ -478,7 +478,7 @@ def test_too_many_nodes_are_refused(tmp_path: Path) -> None:
     assert sentence == "inventory.json: The inventory contains 5,000 nodes, but the maximum is 4,096."
 
 
-def test_a_newer_collectors_file_is_read_as_far_as_known(tmp_path: Path) -> None:
+def test_file_from_a_newer_collector_is_read_as_far_as_possible(tmp_path: Path) -> None:
     result = read({**cluster_of(vm_on("N1")), "version": 7}, tmp_path)
     assert said(result, "The file was written by a newer collector (version 7)")
     assert inconsistencies(result.record) == ()

@@ -59,7 +59,7 @@ PLANS = st.builds(
 
 @given(PLANS)
 @settings(max_examples=250, deadline=None)
-def test_every_plan_is_a_cluster_that_can_be_or_says_what_is_in_its_way(plan: LabPlan) -> None:
+def test_every_plan_gives_a_valid_cluster_or_reports_blockers(plan: LabPlan) -> None:
     problems = plan_problems(plan)
     if problems:
         assert all(problem.sentence.endswith(".") for problem in problems)
@@ -74,7 +74,7 @@ def test_every_plan_is_a_cluster_that_can_be_or_says_what_is_in_its_way(plan: La
     assert record == lab_record(plan)
 
 
-def test_the_article_s_lab() -> None:
+def test_two_node_test_lab() -> None:
     record = lab_record(ARTICLE)
     assert [node.name for node in record.nodes] == ["NODE1", "NODE2"]
     assert [(vm.name, vm.highly_available) for vm in record.vms] == [("FILE0001", True)]
@@ -101,7 +101,7 @@ def test_without_shared_volumes_each_vm_has_a_lun_that_moves_with_it() -> None:
     assert all(len(cluster.vms_on_lun(lun.id)) == 1 for lun in record.luns if lun.use is LunUse.VM)
 
 
-def test_a_volume_as_large_as_needed_holds_what_grows_on_it() -> None:
+def test_automatically_sized_volume_has_room_for_growth() -> None:
     record = lab_record(replace(LARGER, machines=mixed(40)))
     grown = dict.fromkeys((volume.id for volume in record.volumes), 0)
     for vm in record.vms:
@@ -113,7 +113,7 @@ def test_a_volume_as_large_as_needed_holds_what_grows_on_it() -> None:
 
 
 @pytest.mark.parametrize("vms", [0, 1, 7, 40, 1000])
-def test_a_mixture_is_as_many_as_were_asked_for(vms: int) -> None:
+def test_mix_has_the_requested_number_of_vms(vms: int) -> None:
     groups = mixed(vms)
     assert sum(group.count for group in groups) == vms
     assert all(group.count > 0 for group in groups)
@@ -152,7 +152,7 @@ def _lonely(**changes: object) -> LabPlan:
         (_lonely(machines=mixed(2000)), Part.MACHINES, "up to 1,000 virtual machines"),
     ],
 )
-def test_what_is_in_the_way_is_told_with_its_page(plan: LabPlan, part: Part, says: str) -> None:
+def test_blocker_is_reported_with_its_page(plan: LabPlan, part: Part, says: str) -> None:
     problems = plan_problems(plan)
     assert problems[0].part is part
     assert says in problems[0].sentence
@@ -166,13 +166,13 @@ def test_nodes_without_virtualisation_make_a_cluster_without_vms() -> None:
     assert not any(node.hardware_virtualisation for node in record.nodes)
 
 
-def test_memory_is_spread() -> None:
+def test_vms_are_spread_evenly_across_nodes() -> None:
     layout = layout_of(replace(LARGER, machines=(VmGroup("web server", 40),)))
     assert max(layout.vms) - min(layout.vms) <= 1
     assert layout.homeless == 0
 
 
-def test_another_seed_is_another_lab_of_the_same_shape() -> None:
+def test_different_seed_gives_a_different_lab_of_the_same_shape() -> None:
     plan = replace(LARGER, machines=mixed(12))
     one, other = lab_record(plan), lab_record(replace(plan, seed=2))
     assert one != other
@@ -180,7 +180,7 @@ def test_another_seed_is_another_lab_of_the_same_shape() -> None:
 
 
 @pytest.mark.parametrize("shared_volumes", [True, False])
-def test_each_site_has_storage_that_its_vms_are_on(shared_volumes: bool) -> None:
+def test_each_site_has_storage_for_its_vms(shared_volumes: bool) -> None:
     plan = replace(LARGER, machines=mixed(20), sites=2, storage_per_site=True, shared_volumes=shared_volumes)
     cluster = Cluster(lab_record(plan))
     assert [san.site for san in cluster.sans.values()] == ["Site1", "Site2"]

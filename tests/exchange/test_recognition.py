@@ -30,7 +30,7 @@ FILES = Path(__file__).parents[1] / "data" / "files"
         (b"run_id,downtime_limit_ms\nr1,300\n", FileKind.MEASURED),
     ],
 )
-def test_content_decides_and_not_the_name(tmp_path: Path, content: bytes, kind: FileKind) -> None:
+def test_format_is_detected_by_content_not_name(tmp_path: Path, content: bytes, kind: FileKind) -> None:
     path = tmp_path / "export.dat"
     path.write_bytes(content)
     assert what_is(path) is kind
@@ -51,7 +51,7 @@ def test_content_decides_and_not_the_name(tmp_path: Path, content: bytes, kind: 
         (b"\x01\x02\0\0\x03" * 30, "has an unknown format"),
     ],
 )
-def test_other_formats_are_named_with_what_to_do(tmp_path: Path, content: bytes, words: str) -> None:
+def test_unsupported_formats_are_named_with_a_remedy(tmp_path: Path, content: bytes, words: str) -> None:
     path = tmp_path / "inventory.json"
     path.write_bytes(content)
     with pytest.raises(UnknownFileError) as refused:
@@ -83,7 +83,7 @@ def test_folders_and_missing_files(tmp_path: Path) -> None:
         what_is(tmp_path / "missing.xlsx")
 
 
-def test_wrong_command_is_told_which_is_right(tmp_path: Path) -> None:
+def test_wrong_command_suggests_the_right_one(tmp_path: Path) -> None:
     table, garbage = tmp_path / "vms.csv", tmp_path / "a.vhd"
     table.write_text("VM;CPU\nA;1\nB;2\n")
     garbage.write_bytes(b"\x01\x02\0\0\x03" * 300)

@@ -36,7 +36,7 @@ def export(tmp_path_factory: pytest.TempPathFactory) -> MachineList:
     return read(write_workbook(tmp_path_factory.mktemp("rvtools") / "all.xlsx", rvtools_sheets(101, 3)))
 
 
-def test_every_sheet_tells_its_part(export: MachineList) -> None:
+def test_every_sheet_is_read(export: MachineList) -> None:
     first, off, template = export.vms[0], export.vms[7], export.vms[50]
     assert (first.name, first.vcpus, first.memory_bytes) == ("vm00000", 2, 4 * GIB)
     assert [disk.size_bytes for disk in first.disks] == [80 * GIB, 50 * GIB]
@@ -60,7 +60,9 @@ def test_every_sheet_tells_its_part(export: MachineList) -> None:
 
 @pytest.mark.parametrize("unit", ["MB", "MiB"])
 @pytest.mark.parametrize("separator", [",", ";"])
-def test_folder_of_csv_files_gives_the_same(tmp_path: Path, export: MachineList, unit: str, separator: str) -> None:
+def test_folder_of_csv_files_gives_the_same_result(
+    tmp_path: Path, export: MachineList, unit: str, separator: str
+) -> None:
     for name, rows in rvtools_sheets(101, 3, unit=unit).items():
         with (tmp_path / f"RVTools_tab{name}.csv").open("w", newline="", encoding="utf-16") as file:
             csv.writer(file, delimiter=separator).writerows(rows)
@@ -78,7 +80,7 @@ def test_vm_without_listed_disks_gets_its_size_from_vinfo(tmp_path: Path) -> Non
     ]
 
 
-def test_missing_figures_come_from_other_sheets_or_are_assumed_with_a_finding(tmp_path: Path) -> None:
+def test_missing_values_come_from_other_sheets_or_are_assumed_and_reported(tmp_path: Path) -> None:
     listed = workbook_of(
         tmp_path,
         vInfo=[("VM", "SRM Placeholder"), ("A", "False"), ("B", "False"), ("C", "True")],
@@ -108,7 +110,7 @@ def test_without_vhost_the_hosts_come_from_vcluster(tmp_path: Path) -> None:
     ]
 
 
-def test_rows_of_formats_alone_are_no_vms(tmp_path: Path) -> None:
+def test_rows_with_only_formatting_are_not_vms(tmp_path: Path) -> None:
     rows = {"vInfo": [HEADS, ("A", "poweredOn", 1, 1024, 1, 1)]}
     assert len(read(write_workbook(tmp_path / "a.xlsx", rows, empty_rows=2_000)).vms) == 1
 
@@ -120,7 +122,7 @@ def test_stray_cell_in_the_last_row_is_refused_before_it_fills_the_memory(tmp_pa
         open_table(path)
 
 
-def test_sheet_that_unpacks_without_end_is_refused(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_zip_bomb_sheet_is_refused(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(workbook, "MOST_UNPACKED_BYTES", MIB)
     path = write_workbook(tmp_path / "a.xlsx", {"vInfo": [HEADS]}, empty_rows=30_000)
     with pytest.raises(TableError, match="wasn't read because its contents are larger than 1 MB"):
@@ -136,7 +138,7 @@ def test_export_without_vms_is_refused(tmp_path: Path, sheets: dict[str, list[Se
         workbook_of(tmp_path, **sheets)
 
 
-def test_bytes_overwritten_anywhere_are_never_more_than_a_sentence(tmp_path: Path) -> None:
+def test_corrupted_bytes_never_cause_a_traceback(tmp_path: Path) -> None:
     path = write_workbook(tmp_path / "a.xlsx", rvtools_sheets(3, 1))
     whole = path.read_bytes()
     for seed in range(80):
@@ -149,7 +151,7 @@ def test_bytes_overwritten_anywhere_are_never_more_than_a_sentence(tmp_path: Pat
             assert open_table(path).title == "a.xlsx"
 
 
-def test_damaged_workbook_is_refused_with_a_sentence(tmp_path: Path) -> None:
+def test_damaged_workbook_gives_a_clear_error(tmp_path: Path) -> None:
     path = write_workbook(tmp_path / "a.xlsx", rvtools_sheets(5, 1))
     whole = path.read_bytes()
     for content in (whole[:3000], whole[:400] + b"\xff" * 300 + whole[700:], b"\xd0\xcf\x11\xe0" + b"\1" * 2000):
@@ -184,7 +186,7 @@ def test_ids_of_several_vcenters_do_not_mix(tmp_path: Path) -> None:
     assert [[disk.size_bytes // GIB for disk in vm.disks] for vm in listed.vms] == [[2], [1]]
 
 
-def test_total_is_no_vm_and_a_unit_in_a_heading_counts(tmp_path: Path) -> None:
+def test_total_row_is_skipped_and_heading_unit_is_used(tmp_path: Path) -> None:
     rows = [
         ("VM", "Powerstate", "Memory (GB)", "Provisioned GB"),
         ("A", "poweredOn", 8, 100.5),

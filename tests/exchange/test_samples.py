@@ -49,12 +49,12 @@ def test_the_welcome_menu_has_the_samples_in_order_of_size() -> None:
         assert "\n" not in info.description
 
 
-def test_a_sample_that_does_not_exist_is_refused_by_naming_those_that_do() -> None:
+def test_unknown_sample_error_lists_available_samples() -> None:
     with pytest.raises(ValueError, match=r"no sample cluster 'nowhere'\. Available: article-lab"):
         sample("nowhere")
 
 
-def test_every_sample_can_be_and_is_within_its_platforms_limits(shipped: ClusterRecord) -> None:
+def test_every_sample_is_valid_and_within_platform_limits(shipped: ClusterRecord) -> None:
     assert inconsistencies(shipped) == ()
     assert beyond_limits(shipped) == ()
 
@@ -95,7 +95,7 @@ def test_the_same_seed_gives_the_same_cluster_and_another_seed_another(name: str
     assert sample(name, 7) != sample(name, 8)
 
 
-def test_the_sizes_of_the_maxima() -> None:
+def test_maximum_samples_have_the_expected_sizes() -> None:
     r2, today = sample("r2-maximum"), sample("todays-maximum")
     assert (len(r2.nodes), len(r2.vms), r2.profile.name) == (16, 1000, "2008 R2 SP1")
     assert (len(today.nodes), len(today.vms), today.profile.name) == (64, 8000, "2022")
@@ -112,7 +112,7 @@ def test_a_large_cluster_survives_the_loss_of_a_node() -> None:
     assert cluster.assigned_bytes_on(record.nodes[0].id) <= free
 
 
-def test_the_test_lab_has_every_machine_of_the_article_and_is_unprepared() -> None:
+def test_test_lab_has_every_vm_of_the_article_and_is_unprepared() -> None:
     record = sample("article-lab")
     cluster = Cluster(record)
     server, web = named(record, "FS01"), named(record, "WEB01")
@@ -162,7 +162,7 @@ def last_blackout_seconds(vm: VirtualMachine, passes: int) -> float:
     return rest / goodput
 
 
-def test_the_articles_file_server_converges_over_gigabit_and_the_small_businesss_sql_server_does_not() -> None:
+def test_file_server_converges_over_gigabit_but_sql_server_does_not() -> None:
     assert last_blackout_seconds(named(sample("article-lab"), "FS01"), 10) < 0.3
     office = sample("small-business")
     assert last_blackout_seconds(named(office, "SQL01"), 10) > office.profile.tcp_timeout_seconds
@@ -186,7 +186,7 @@ def test_the_small_business_can_lose_any_one_node() -> None:
     seed=st.integers(0, 2**31),
     off_share=st.sampled_from([0.0, 0.3]),
 )
-def test_generated_clusters_of_any_size_can_be(
+def test_generated_clusters_of_any_size_are_valid(
     nodes: int, per_node: int, profile: str, seed: int, off_share: float
 ) -> None:
     record = generated(nodes, nodes * per_node, profile_named(profile), seed, off_share=off_share)
@@ -195,27 +195,27 @@ def test_generated_clusters_of_any_size_can_be(
     assert inconsistencies(record) == ()
 
 
-def test_what_no_server_could_carry_is_refused_with_a_sentence() -> None:
+def test_load_too_large_for_any_server_is_refused() -> None:
     with pytest.raises(ValueError, match="Use more nodes"):
         generated(2, 5000, PROFILES["2008 R2"])
     with pytest.raises(ValueError, match="can't be generated"):
         generated(0, 5, PROFILES["2008 R2"])
 
 
-def test_a_sample_survives_the_lab_files_codec() -> None:
+def test_sample_round_trips_through_the_lab_file_codec() -> None:
     record = sample("small-business")
     assert msgspec.msgpack.decode(msgspec.msgpack.encode(record), type=ClusterRecord) == record
 
 
 @pytest.mark.parametrize("name", sample_names())
-def test_no_sample_wants_more_processors_than_it_has_at_its_busiest_hour(name: str) -> None:
+def test_no_sample_exceeds_its_processors_at_peak_load(name: str) -> None:
     record = sample(name)
     for node in record.nodes:
         wanted = sum(vm.load.cpu.busiest * vm.vcpus for vm in record.vms if vm.owner == node.id)
         assert wanted < 0.95 * node.processor.logical
 
 
-def test_a_node_of_a_sample_may_be_set_up_otherwise() -> None:
+def test_sample_node_can_have_a_different_setup() -> None:
     text = """
 title = "t"
 description = "d."

@@ -46,7 +46,7 @@ def test_growth_and_overcommitment_count() -> None:
     assert sized(machines(2), SizingPlan(new_nodes=NODES, growth_percent=50)).needed_storage_bytes == 300 * GIB
 
 
-def test_storage_that_is_too_small_is_told() -> None:
+def test_insufficient_storage_is_reported() -> None:
     sizing = sized(machines(3), SizingPlan(new_nodes=NODES, storage_bytes=200 * GIB))
     assert not sizing.fits_storage
     assert not sizing.survives_one
@@ -106,7 +106,7 @@ def test_lab_is_consistent_and_keeps_what_the_table_says(profile: str) -> None:
         (SizingPlan(new_nodes=NODES, cluster="a b"), "isn't a valid cluster name"),
     ],
 )
-def test_plan_that_makes_no_sense_is_told(plan: SizingPlan, words: str) -> None:
+def test_invalid_plan_is_reported(plan: SizingPlan, words: str) -> None:
     assert words in plan_problem(machines(2), plan)
     with pytest.raises(ValueError, match=words):
         sized(machines(2), plan)
@@ -140,7 +140,7 @@ def test_nothing_is_proposed_when_the_largest_cluster_is_too_small() -> None:
     assert proposed(machines(64, gib=40), SizingPlan(new_nodes=NODES)).count is None
 
 
-def test_more_vms_than_a_cluster_has_are_refused_but_one_cluster_of_them_is_planned() -> None:
+def test_too_many_vms_are_refused_but_one_source_cluster_can_be_planned() -> None:
     listed = machines(8_001)
     listed = replace(listed, vms=(*listed.vms[1:], replace(listed.vms[0], cluster="TEST")))
     assert "up to 8,000 VMs, not 8,001. Select one cluster" in plan_problem(listed, SizingPlan(new_nodes=NODES))

@@ -64,7 +64,7 @@ def test_fixed_disk_that_would_fill_the_drive_is_refused_and_a_dynamic_one_offer
     create(tmp_path / name, VhdType.DYNAMIC, 2 * GIB)
 
 
-def test_command_says_what_a_fixed_disk_will_take(tmp_path, without_holes, capsys):
+def test_command_reports_the_space_a_fixed_disk_needs(tmp_path, without_holes, capsys):
     assert main(["vhd", "create", str(tmp_path / "small.vhd"), "--type", "fixed", "--size", "8 MB"]) == 0
     assert "small.vhd will take its full 8 MB" in capsys.readouterr().err
 

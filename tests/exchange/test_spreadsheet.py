@@ -19,11 +19,11 @@ def test_a_text_that_begins_like_a_formula_is_marked_as_text(name: str) -> None:
 
 
 @pytest.mark.parametrize("cell", ["", "-1", "-0.25", "1e-07", "-1.5e+09", "42", "SQL=01", "a-b", "'=1", " =1"])
-def test_numbers_and_other_texts_stay_as_they_are(cell: str) -> None:
+def test_numbers_and_other_text_are_unchanged(cell: str) -> None:
     assert as_text(cell) == cell
 
 
-def test_a_table_has_a_byte_order_mark_and_comes_back_whole(tmp_path: Path) -> None:
+def test_table_has_a_byte_order_mark_and_round_trips(tmp_path: Path) -> None:
     rows = [("name", "share"), ('M\u00fcnchen, "West"', "-0.5"), ("two\nlines", "1"), ("=HYPERLINK(1)", "2")]
     write_table(tmp_path / "t.csv", rows)
     assert (tmp_path / "t.csv").read_bytes().startswith(b"\xef\xbb\xbf")

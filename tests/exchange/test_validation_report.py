@@ -71,7 +71,7 @@ def _result(
     )
 
 
-def test_the_file_needs_nothing_else() -> None:
+def test_report_is_self_contained() -> None:
     text = validation_html(_report(_result("a", Verdict.SUCCESS)))
     page = _Page(text)
     assert not {"script", "link", "img", "iframe", "object"} & set(page.tags)
@@ -81,7 +81,7 @@ def test_the_file_needs_nothing_else() -> None:
     assert "@media print" in text
 
 
-def test_contents_by_category_lead_to_every_test() -> None:
+def test_contents_link_to_every_test_by_category() -> None:
     results = (_result("a", Verdict.FAILED), _result("b", Verdict.WARNING, Category.STORAGE))
     page = _Page(validation_html(_report(*results)))
     assert {"#a", "#b", "#network", "#storage"} <= set(page.links)
@@ -92,14 +92,14 @@ def test_contents_by_category_lead_to_every_test() -> None:
 
 
 @given(st.text(max_size=40))
-def test_whatever_objects_are_called_stays_text(name: str) -> None:
+def test_object_names_are_escaped(name: str) -> None:
     hostile = f"<script>alert('{name}')</script>\"&"
     page = _Page(validation_html(_report(_result("a", Verdict.FAILED, finding=hostile, cell=hostile), cluster=hostile)))
     assert "script" not in page.tags
     assert page.text.count("<script>alert(") == 5
 
 
-def test_every_verdict_is_told_in_words() -> None:
+def test_every_verdict_is_shown_as_text() -> None:
     page = _Page(validation_html(_report(*(_result(one.name, one) for one in Verdict))))
     for verdict in Verdict:
         assert page.text.count(label(verdict)) >= 2

@@ -20,7 +20,7 @@ def names(folder: Path) -> list[str]:
     return sorted(path.name for path in folder.iterdir())
 
 
-def test_draft_of_a_killed_writer_is_removed_and_that_of_a_living_one_is_kept(tmp_path: Path) -> None:
+def test_draft_is_removed_only_if_its_writer_is_dead(tmp_path: Path) -> None:
     code = (
         "import os, pathlib; from hvgui.exchange.vhd.writing import new_file\n"
         f"with new_file(pathlib.Path({str(tmp_path / 'killed.vhd')!r})): os._exit(9)"

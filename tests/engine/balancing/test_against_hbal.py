@@ -34,7 +34,7 @@ def no_worse(cluster: Drawn, verdict: Verdict, most_moves: int | None) -> None:
 
 @pytest.mark.skipif(HBAL is None, reason="hbal (Debian's ganeti-htools) is not installed")
 @pytest.mark.parametrize("seed", [1, 2, 3])
-def test_ten_nodes_beside_hbal_itself(seed: int, tmp_path: Path) -> None:
+def test_ten_node_plans_compare_with_hbal(seed: int, tmp_path: Path) -> None:
     cluster = drawn(10, 120, seed)
     assert HBAL is not None
     no_worse(cluster, ask_hbal(HBAL, cluster, tmp_path), None)
@@ -46,7 +46,7 @@ def recorded() -> list[dict[str, str]]:
 
 
 @pytest.mark.parametrize("row", recorded(), ids=lambda row: f"{row['nodes']}x{row['vms']}-{row['seed']}")
-def test_larger_ones_beside_what_hbal_took_minutes_for(row: dict[str, str]) -> None:
+def test_large_plans_compare_with_recorded_hbal_results(row: dict[str, str]) -> None:
     verdict = Verdict(float(row["before"]), float(row["after"]), int(row["moves"]))
     most_moves = int(row["most_moves"]) if row["most_moves"] else None
     no_worse(drawn(int(row["nodes"]), int(row["vms"]), int(row["seed"])), verdict, most_moves)

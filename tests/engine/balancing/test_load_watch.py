@@ -58,7 +58,7 @@ def tips(lab: Lab) -> tuple[Tip, ...]:
     return lab.world.cluster.tips.all
 
 
-def test_an_overloaded_node_beside_idle_ones_raises_one_tip_that_says_why() -> None:
+def test_overloaded_node_raises_one_tip_with_a_reason() -> None:
     lab = watching(overloaded())
     lab.until(58.0)
     assert tips(lab) == ()
@@ -76,7 +76,7 @@ def test_an_overloaded_node_beside_idle_ones_raises_one_tip_that_says_why() -> N
     assert [one.id for one in tips(lab)] == [tip.id]
 
 
-def test_a_tip_carried_out_does_what_it_foretold() -> None:
+def test_implemented_tip_matches_its_forecast() -> None:
     lab = watching(overloaded())
     lab.until(70.0)
     (tip,) = tips(lab)
@@ -92,7 +92,7 @@ def test_a_tip_carried_out_does_what_it_foretold() -> None:
     assert all(one.id != tip.id for one in tips(lab))
 
 
-def test_a_dismissed_tip_stays_away_until_the_load_has_fallen() -> None:
+def test_dismissed_tip_stays_hidden_until_the_load_drops() -> None:
     lab = watching(overloaded())
     lab.until(70.0)
     (tip,) = tips(lab)
@@ -106,7 +106,7 @@ def test_a_dismissed_tip_stays_away_until_the_load_has_fallen() -> None:
     assert tips(lab) == ()
 
 
-def test_a_tip_goes_when_the_load_falls_below_the_hysteresis_and_not_before() -> None:
+def test_tip_clears_only_when_load_drops_below_the_hysteresis() -> None:
     lab = watching(overloaded())
     lab.until(70.0)
     lab.ask(TurnOffVm(lab.world.cluster.vms[0].id))
@@ -119,7 +119,7 @@ def test_a_tip_goes_when_the_load_falls_below_the_hysteresis_and_not_before() ->
     assert "tip-withdrawn" in lab.codes
 
 
-def test_where_nobody_can_go_the_tip_says_so_and_is_refused_with_a_sentence() -> None:
+def test_tip_without_a_target_says_so_and_is_refused() -> None:
     record = overloaded(2)
     fixed = tuple(replace(vm, possible_owners=(NODE1,)) for vm in record.vms)
     lab = watching(replace(record, vms=fixed))
@@ -130,7 +130,7 @@ def test_where_nobody_can_go_the_tip_says_so_and_is_refused_with_a_sentence() ->
     assert [problem.code for problem in outcome.problems] == ["no-move"]
 
 
-def test_a_tip_whose_vm_has_left_by_itself_is_withdrawn_and_the_node_watched_anew() -> None:
+def test_tip_is_withdrawn_when_its_vm_leaves_and_monitoring_restarts() -> None:
     lab = watching(overloaded())
     lab.until(70.0)
     (tip,) = tips(lab)
@@ -147,7 +147,7 @@ def test_a_tip_whose_vm_has_left_by_itself_is_withdrawn_and_the_node_watched_ane
     assert lab.world.cluster.vms[again.vm or VM].owner == NODE1
 
 
-def test_a_tip_goes_with_its_migration_even_if_the_watch_is_off_or_looks_seldom() -> None:
+def test_tip_clears_with_its_migration_even_if_monitoring_is_off_or_infrequent() -> None:
     for watch in (LoadWatch(), replace(MANUAL, window_seconds=86_400)):
         lab = watching(overloaded())
         lab.until(70.0)
@@ -159,7 +159,7 @@ def test_a_tip_goes_with_its_migration_even_if_the_watch_is_off_or_looks_seldom(
         assert tips(lab) == ()
 
 
-def test_a_tip_for_a_node_that_dies_is_withdrawn() -> None:
+def test_tip_is_withdrawn_when_its_node_fails() -> None:
     lab = watching(overloaded())
     lab.until(70.0)
     lab.ask(CrashNode(node=NODE1))
@@ -168,7 +168,7 @@ def test_a_tip_for_a_node_that_dies_is_withdrawn() -> None:
     assert "the node isn't up" in next(one.message for one in lab.sink.events if one.code == "tip-withdrawn")
 
 
-def test_by_hand_too_a_tip_proposes_what_is_possible_now() -> None:
+def test_manual_tip_proposes_a_currently_possible_move() -> None:
     """The target is paused: another one is proposed. With no target left the tip says so, and finds one that comes."""
     lab = watching(overloaded())
     lab.until(70.0)
@@ -188,7 +188,7 @@ def test_by_hand_too_a_tip_proposes_what_is_possible_now() -> None:
     lab.ask(ImplementTip(tip.id))
 
 
-def test_a_tip_that_waits_follows_the_loads_window_by_window() -> None:
+def test_pending_tip_is_updated_every_window() -> None:
     others = [busy(10 + number, 1 + number % 2, 0.4) for number in range(6)]
     record = overloaded()
     lab = watching(replace(record, vms=(*record.vms, *others)))
@@ -204,7 +204,7 @@ def test_a_tip_that_waits_follows_the_loads_window_by_window() -> None:
     assert later.share == pytest.approx(17 / 16)
 
 
-def test_figures_are_the_window_of_a_tip_and_change_nothing() -> None:
+def test_metrics_match_the_tip_window_and_change_nothing() -> None:
     lab = Lab(overloaded())
     off = watch_figures.watch_figures(lab.world)
     assert off.share(WatchedResource.PROCESSORS, NODE1) == pytest.approx(17 / 16)
@@ -222,7 +222,7 @@ def test_figures_are_the_window_of_a_tip_and_change_nothing() -> None:
     assert snapshot(lab.world) == before
 
 
-def test_samples_calculated_ahead_are_the_present_loads_whatever_happens(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_precomputed_samples_always_match_current_loads(monkeypatch: pytest.MonkeyPatch) -> None:
     ahead = []
 
     def both_ways(world: World) -> tuple[NDArray[np.float64], NDArray[np.float64]]:
@@ -250,7 +250,7 @@ def test_samples_calculated_ahead_are_the_present_loads_whatever_happens(monkeyp
     assert sum(ahead) > len(ahead) / 2
 
 
-def test_quiet_hours_hold_the_automatic_back() -> None:
+def test_quiet_hours_suspend_automatic_balancing() -> None:
     lab = watching(overloaded(), replace(AUTOMATIC, quiet_from_hour=0.1, quiet_until_hour=0.2))
     lab.until(350.0)
     assert "tip-carried-out" not in lab.codes
@@ -268,13 +268,13 @@ def test_quiet_hours_hold_the_automatic_back() -> None:
         (replace(MANUAL, hysteresis=0.9), "hysteresis"),
     ],
 )
-def test_settings_that_cannot_be_are_refused(watch: LoadWatch, code: str) -> None:
+def test_invalid_settings_are_refused(watch: LoadWatch, code: str) -> None:
     lab = Lab(overloaded())
     outcome = apply(lab.world, SetLoadWatch(watch), lab.sink)
     assert [problem.code for problem in outcome.problems] == [code]
 
 
-def test_a_checkpoint_in_mid_window_changes_nothing() -> None:
+def test_checkpoint_mid_window_changes_nothing() -> None:
     whole = watching(overloaded(), AUTOMATIC)
     whole.until(41.3)
     again, sink = restore(snapshot(whole.world)), Recorder()
@@ -340,7 +340,7 @@ def overload_seconds(record: ClusterRecord, watch: LoadWatch | None, seconds: in
 
 
 @pytest.mark.parametrize("seed", range(4))
-def test_under_random_load_every_node_is_overloaded_for_less_time_than_without(seed: int) -> None:
+def test_balancing_shortens_overload_on_every_node_under_random_load(seed: int) -> None:
     dice = Random(seed)
     vms = []
     for number in range(26):
@@ -385,7 +385,7 @@ def overloaded_windows(shares: NDArray[np.float64], limit: float) -> NDArray[np.
 
 
 @pytest.mark.parametrize("seed", [100, 107, 113, 117])
-def test_in_a_crowded_cluster_no_node_suffers_as_the_worst_did_and_hardly_anything_waits(seed: int) -> None:
+def test_balancing_a_crowded_cluster_reduces_the_worst_overload(seed: int) -> None:
     """Seven tenths of all processors are wanted, in bursts: whoever takes a VM is now and then above the limit, too."""
     dice, vms = Random(seed), []
     for number in range(26):
@@ -419,7 +419,7 @@ def test_node_ids_are_not_confused_with_rows() -> None:
     assert {task.source for task in lab.sink.tasks} == {NodeId(3)}
 
 
-def test_a_checkpoint_whose_watch_makes_no_sense_is_a_sentence() -> None:
+def test_checkpoint_with_invalid_balancing_state_gives_a_clear_error() -> None:
     lab = watching(overloaded())
     lab.until(70.0)
     whole = msgspec.msgpack.decode(snapshot(lab.world))

@@ -45,7 +45,7 @@ def carried_out(record: ClusterRecord, made: BalancePlan) -> Lab:
 
 @PATIENT
 @given(SEEDS)
-def test_no_step_of_a_plan_is_impossible(seed: int) -> None:
+def test_every_plan_step_is_possible(seed: int) -> None:
     record = drawn_cluster(seed)
     for policy in Policy:
         made = plan_of(record, Wish(policy=policy))
@@ -57,7 +57,7 @@ def test_no_step_of_a_plan_is_impossible(seed: int) -> None:
 
 @PATIENT
 @given(SEEDS)
-def test_a_plan_worsens_nothing_that_it_promises_to_keep(seed: int) -> None:
+def test_plan_keeps_its_guarantees(seed: int) -> None:
     record = drawn_cluster(seed)
     made = plan_of(record)
     paused = {node.id for node in record.nodes if not node.takes_vms}
@@ -72,7 +72,7 @@ def test_a_plan_worsens_nothing_that_it_promises_to_keep(seed: int) -> None:
         assert vm.highly_available
 
 
-def test_the_forecast_of_each_move_is_what_the_engine_then_takes() -> None:
+def test_forecast_of_each_move_matches_the_engine() -> None:
     record = spread_over(3, *(small_vm(number, 0, gigabytes=2) for number in range(6)))
     made = plan_of(record)
     lab = carried_out(record, made)
@@ -94,7 +94,7 @@ def test_a_packed_cluster_has_empty_nodes_and_still_survives_the_loss_of_one() -
     assert all(row.covered_after for row in made.nodes if row.node not in made.emptied)
 
 
-def test_who_packs_fills_no_empty_node() -> None:
+def test_pack_policy_leaves_empty_nodes_empty() -> None:
     record = spread_over(4, *(small_vm(number, 0 if number < 6 else 1, gigabytes=2) for number in range(8)))
     made = plan_of(record, Wish(policy=Policy.PACK))
     assert made.moves == ()
@@ -103,7 +103,7 @@ def test_who_packs_fills_no_empty_node() -> None:
     assert {move.target for move in single.moves} <= {NodeId(0)}
 
 
-def test_a_node_that_shall_be_empty_gives_everything_away_evenly() -> None:
+def test_node_to_be_emptied_spreads_its_vms_evenly() -> None:
     record = spread_over(3, *(small_vm(number, 0, gigabytes=2) for number in range(4)))
     made = plan_of(record, Wish(emptied=frozenset({NodeId(0)})))
     after = Cluster(carried_out(record, made).world.cluster.record())
@@ -111,21 +111,21 @@ def test_a_node_that_shall_be_empty_gives_everything_away_evenly() -> None:
     assert len(after.vms_on(NodeId(1))) == len(after.vms_on(NodeId(2))) == 2
 
 
-def test_a_node_that_shall_be_empty_covers_the_others_until_then() -> None:
+def test_emptying_a_node_can_cost_n_minus_1_capacity() -> None:
     record = spread_over(3, *(small_vm(number, number % 3, gigabytes=4) for number in range(12)))
     made = plan_of(record, Wish(emptied=frozenset({NodeId(2)})))
     assert all(row.covered_before for row in made.nodes)
     assert [row.covered_after for row in made.nodes[:2]] == [False, False]
 
 
-def test_a_vm_that_has_to_stay_stays() -> None:
+def test_unmovable_vm_stays() -> None:
     vms = [replace(small_vm(number, 0), highly_available=number != 0) for number in range(4)]
     made = plan_of(spread_over(2, *vms), Wish(stay=frozenset({vms[1].id})))
     assert made.moves
     assert {move.vm for move in made.moves} <= {vms[2].id, vms[3].id}
 
 
-def test_vms_of_one_class_are_not_brought_together() -> None:
+def test_vms_of_one_anti_affinity_class_stay_apart() -> None:
     vms = [small_vm(number, 0) for number in range(5)] + [small_vm(5, 1)]
     vms = [replace(vm, anti_affinity=("sql",)) if vm.id in (0, 5) else vm for vm in vms]
     assert {move.vm for move in plan_of(spread_over(2, *vms)).moves} == {1, 2}

@@ -42,7 +42,7 @@ def best_by_trying(place: ChangingOwners) -> float:
 
 @settings(max_examples=40, deadline=None)
 @given(SMALL)
-def test_each_move_is_the_best_there_is(drawing: tuple[int, int, int]) -> None:
+def test_each_move_is_the_best_available(drawing: tuple[int, int, int]) -> None:
     place = ChangingOwners(population_of(drawn(*drawing)))
     table = PossibleMoves(place, np.arange(place.of.nodes), None)
     for _ in range(6):
@@ -58,7 +58,7 @@ def test_each_move_is_the_best_there_is(drawing: tuple[int, int, int]) -> None:
         assert place.score() == pytest.approx(best, abs=1e-8)
 
 
-def test_dealing_nodes_in_groups_is_about_as_good_as_weighing_everything(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_grouping_nodes_is_about_as_good_as_a_full_search(monkeypatch: pytest.MonkeyPatch) -> None:
     cluster = drawn(120, 700, 5)
     whole = ChangingOwners(population_of(cluster))
     Descent(whole).run()
@@ -71,7 +71,7 @@ def test_dealing_nodes_in_groups_is_about_as_good_as_weighing_everything(monkeyp
 
 @settings(max_examples=60, deadline=None)
 @given(SMALL, st.randoms(use_true_random=False))
-def test_cover_is_kept_by_what_the_guard_lets_pass(drawing: tuple[int, int, int], dice: object) -> None:
+def test_guard_allows_only_moves_that_keep_n_minus_1_capacity(drawing: tuple[int, int, int], dice: object) -> None:
     of = population_of(drawn(*drawing))
     # Little room, so that cover is at stake.
     of = replace(of, free_bytes=np.minimum(of.free_bytes, 8.0 * GIB))
@@ -101,7 +101,7 @@ def pair_of_full_nodes(third_gib: float) -> Population:
     )
 
 
-def test_two_vms_that_wait_for_each_others_place_use_a_third_node() -> None:
+def test_two_vms_swap_places_through_a_third_node() -> None:
     order = in_rounds(pair_of_full_nodes(4.0), [BalancingMove(0, 0, 1), BalancingMove(1, 1, 0)], np.array([1.0, 1.0]))
     assert [(one.step, one.on_the_way) for one in order.timed] == [
         (BalancingMove(0, 0, 2), True),
@@ -112,7 +112,7 @@ def test_two_vms_that_wait_for_each_others_place_use_a_third_node() -> None:
     assert order.left_out == []
 
 
-def test_where_there_is_no_third_place_both_stay_and_it_is_said_why() -> None:
+def test_swap_without_a_third_node_is_skipped_with_a_reason() -> None:
     order = in_rounds(pair_of_full_nodes(3.0), [BalancingMove(0, 0, 1), BalancingMove(1, 1, 0)], np.array([1.0, 1.0]))
     assert order.timed == []
     assert [step for step, _ in order.left_out] == [BalancingMove(0, 0, 1), BalancingMove(1, 1, 0)]
@@ -122,9 +122,7 @@ def test_where_there_is_no_third_place_both_stay_and_it_is_said_why() -> None:
 @pytest.mark.parametrize("profile", ["2008 R2 SP1", "2022"])
 @pytest.mark.parametrize("write_rate", [0.0, 2e6, 3e7, 9e7, 4e8])
 @pytest.mark.parametrize("pattern", list(WritePattern))
-def test_the_closed_form_takes_the_course_of_the_pre_copy(
-    profile: str, write_rate: float, pattern: WritePattern
-) -> None:
+def test_closed_form_matches_the_precopy_model(profile: str, write_rate: float, pattern: WritePattern) -> None:
     rule, timings, line = PROFILES[profile].pass_rule, DEFAULT_PROFILE.timings, 117e6
     memory = GuestMemory(MemorySettings(2 * GIB), (MemoryRegion("hot", 512 * MIB, write_rate, pattern),), 0.4)
     state = precopy.begin(

@@ -33,12 +33,12 @@ def test_equal_weights_share_in_proportion() -> None:
     assert got.tolist() == pytest.approx([50.0, 150.0])
 
 
-def test_twice_the_weight_is_twice_the_part() -> None:
+def test_double_weight_gets_a_double_share() -> None:
     got = balloon.water_fill(np.array([100.0, 100.0]), np.array([8000.0, 4000.0]), 90.0)
     assert got.tolist() == pytest.approx([60.0, 30.0])
 
 
-def test_the_formulas_of_the_platform() -> None:
+def test_platform_formulas() -> None:
     settings = MemorySettings(512 * MIB, 512 * MIB, 4 * GIB, dynamic=True, buffer_percent=20)
     assert target_bytes(1000 * MIB, settings) == 1200 * MIB
     assert pressure(1000, 1200) == pytest.approx(83.3, abs=0.05)
@@ -57,7 +57,7 @@ def test_the_formulas_of_the_platform() -> None:
         (990, MemoryStatus.WARNING),
     ],
 )
-def test_status_by_what_is_left_of_the_buffer(assigned_mib: int, status: MemoryStatus) -> None:
+def test_status_depends_on_remaining_buffer(assigned_mib: int, status: MemoryStatus) -> None:
     assert memory_status(1000 * MIB, assigned_mib * MIB, 20) is status
 
 

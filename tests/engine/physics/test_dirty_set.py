@@ -42,7 +42,7 @@ def shares(spans: DirtySet) -> list[float]:
 
 
 @given(dirty_sets(), dirty_sets())
-def test_a_union_takes_two_shares_as_independent_and_stays_in_order(one: DirtySet, other: DirtySet) -> None:
+def test_union_treats_shares_as_independent_and_stays_sorted(one: DirtySet, other: DirtySet) -> None:
     both = union(one, other)
     assert all(first.end_page <= second.first_page for first, second in itertools.pairwise(both))
     expected = [1 - (1 - a) * (1 - b) for a, b in zip(shares(one), shares(other), strict=True)]
@@ -50,32 +50,32 @@ def test_a_union_takes_two_shares_as_independent_and_stays_in_order(one: DirtySe
 
 
 @given(dirty_sets(), dirty_sets(), dirty_sets())
-def test_union_knows_no_order_and_no_brackets(one: DirtySet, two: DirtySet, three: DirtySet) -> None:
+def test_union_is_commutative_and_associative(one: DirtySet, two: DirtySet, three: DirtySet) -> None:
     assert shares(union(one, two)) == pytest.approx(shares(union(two, one)))
     assert shares(union(union(one, two), three)) == pytest.approx(shares(union(one, union(two, three))))
     assert union(one, EMPTY) == union(EMPTY, one) == one
 
 
 @given(dirty_sets(), dirty_sets())
-def test_a_union_holds_no_fewer_than_either_and_no_more_than_both(one: DirtySet, other: DirtySet) -> None:
+def test_union_size_is_between_the_larger_set_and_the_sum(one: DirtySet, other: DirtySet) -> None:
     held = page_count(union(one, other))
     assert max(page_count(one), page_count(other)) <= held * (1 + 1e-12)
     assert held <= (page_count(one) + page_count(other)) * (1 + 1e-12)
 
 
-def test_what_is_certainly_dirty_stays_so_however_often_it_is_written() -> None:
+def test_dirty_pages_stay_dirty_when_rewritten() -> None:
     certain: DirtySet = (DirtySpan(10.0, 90.0, 1.0, PAGE_WIRE_BYTES),)
     assert union(certain, certain) == certain
 
 
-def test_a_zero_page_that_has_been_written_costs_a_whole_page() -> None:
+def test_written_zero_page_costs_a_whole_page() -> None:
     zeros: DirtySet = (DirtySpan(0.0, 100.0, 1.0, 9.0),)
     written: DirtySet = (DirtySpan(0.0, 100.0, 0.25, PAGE_WIRE_BYTES),)
     assert wire_bytes(union(zeros, written)) == pytest.approx(25 * PAGE_WIRE_BYTES + 75 * 9.0)
 
 
 @given(dirty_sets(), st.floats(0, 1000))
-def test_a_walk_meets_every_page_once_beginning_at_the_cursor(spans: DirtySet, cursor: float) -> None:
+def test_walk_visits_every_page_once_starting_at_the_cursor(spans: DirtySet, cursor: float) -> None:
     walk = walk_from(spans, cursor)
     assert page_count(walk) == pytest.approx(page_count(spans))
     ahead = [span for span in walk if span.first_page >= cursor - SLIVER_PAGES]
@@ -84,7 +84,7 @@ def test_a_walk_meets_every_page_once_beginning_at_the_cursor(spans: DirtySet, c
 
 
 @given(dirty_sets(), st.floats(0, 1000), st.floats(0, 1))
-def test_what_is_sent_and_what_is_left_make_the_whole(spans: DirtySet, cursor: float, part: float) -> None:
+def test_sent_and_remaining_pages_add_up(spans: DirtySet, cursor: float, part: float) -> None:
     walk = walk_from(spans, cursor)
     whole = wire_bytes(walk)
     left = after_bytes(walk, part * whole)

@@ -27,13 +27,13 @@ times = st.floats(0, 1e3)
 
 
 @given(sizes, rates, times)
-def test_distinct_pages_are_never_more_than_there_are_or_than_were_written(size: float, rate: float, t: float) -> None:
+def test_distinct_pages_never_exceed_total_or_written_pages(size: float, rate: float, t: float) -> None:
     for unique in (unique_cyclic, unique_random):
         assert 0.0 <= unique(size, rate, t) <= min(size, rate * t) * (1 + 1e-9) + 1e-300
     assert unique_random(size, rate, t) <= unique_cyclic(size, rate, t) * (1 + 1e-9) + 1e-300
 
 
-def test_a_random_writer_that_wrote_as_much_as_there_is_has_touched_two_thirds() -> None:
+def test_random_writes_of_the_full_size_touch_two_thirds_of_the_pages() -> None:
     assert unique_random(1000.0, 10.0, 100.0) == pytest.approx(632.12, abs=0.01)
     assert unique_random(0.0, 10.0, 100.0) == 0.0
 
@@ -52,9 +52,7 @@ def test_a_random_writer_that_wrote_as_much_as_there_is_has_touched_two_thirds()
     st.floats(0, 0.999999),
     st.floats(0, 10),
 )
-def test_the_set_holds_as_many_pages_as_the_formulas_say(
-    regions: list[MemoryRegion], phase: float, work_seconds: float
-) -> None:
+def test_set_size_matches_the_formulas(regions: list[MemoryRegion], phase: float, work_seconds: float) -> None:
     writers = place_writers(regions, 50_000.0)
     spans = written_pages(writers, [phase] * len(writers), work_seconds, 4104.0)
     assert page_count(spans) == pytest.approx(unique_pages(writers, work_seconds), abs=1e-3)
@@ -76,7 +74,7 @@ def test_the_dirty_rate_falls_as_the_set_saturates() -> None:
     assert unique_bytes_per_second(writers, 4.0) == pytest.approx(2.5 * MIB)
 
 
-def test_regions_lie_one_after_the_other_and_end_with_the_memory() -> None:
+def test_regions_are_consecutive_and_end_with_the_memory() -> None:
     half = MemoryRegion("half", 60 * PAGE_BYTES, 1.0)
     cold = MemoryRegion("cold", 20 * PAGE_BYTES)
     writers = place_writers([half, cold, half, half], 100.0)

@@ -48,7 +48,7 @@ def test_a_recorded_curve_repeats() -> None:
     assert found[[0, 9, 10, 29, 30, 59]].tolist() == [0.1, 0.1, 0.2, 0.7, 0.1, 0.7]
 
 
-def test_bursts_last_a_span_and_come_as_often_as_they_should() -> None:
+def test_bursts_have_the_configured_length_and_frequency() -> None:
     curve = LoadCurve(CurveKind.BURSTY, level=0.1, swing=0.5, period_seconds=8.0, burst_share=0.25)
     found = values(curve, ticks=16 * 2000)
     spans = found.reshape(-1, 8)
@@ -76,7 +76,7 @@ def test_a_value_depends_on_its_own_numbers_only(seed: int, block: int, objects:
     assert scattered[1, 0] == uniform(seed, RandomStream.CPU_BURST, 5, 7)
 
 
-def test_streams_seeds_and_objects_have_values_of_their_own() -> None:
+def test_streams_seeds_and_objects_get_independent_values() -> None:
     blocks = [
         uniform_rows(seed, stream, 0, 16, 4)
         for seed in (1, 2)
@@ -104,12 +104,12 @@ def test_processors_are_shared_in_proportion(wants: list[tuple[int, float]], nod
             assert got[on_it] == pytest.approx(wanted[0][on_it] * has / max(has, total))
 
 
-def test_without_second_level_translation_a_tenth_is_lost() -> None:
+def test_tenth_of_processor_time_is_lost_without_slat() -> None:
     assert capacity(Processor(slat=True)) == pytest.approx(16 * 0.98)
     assert capacity(Processor(slat=False)) == pytest.approx(16 * 0.90)
 
 
-def test_connections_live_as_long_as_tcp_has_patience() -> None:
+def test_connections_survive_until_the_tcp_timeout() -> None:
     clients = Clients(connections=9)
     assert connections_lost(clients, 19.9, DEFAULT_PROFILE) == 0
     assert connections_lost(clients, 20.0, DEFAULT_PROFILE) == 9

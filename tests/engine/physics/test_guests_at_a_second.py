@@ -20,7 +20,7 @@ CURVES = [
 
 @pytest.mark.parametrize("use", list(Use))
 @pytest.mark.parametrize("curves", [CURVES, CURVES[:1]])
-def test_a_second_alone_is_bit_for_bit_the_blocks_row(use: Use, curves: list[LoadCurve]) -> None:
+def test_single_second_matches_its_block_row_exactly(use: Use, curves: list[LoadCurve]) -> None:
     found = Curves(use, curves)
     block = found.values(9, 32, 64)
     for tick in (32, 33, 47, 48, 95):

@@ -84,7 +84,7 @@ def expected_memory_wire_bytes(guest: GuestMemory) -> float:
 
 @settings(max_examples=100, deadline=None)
 @given(guests, st.sampled_from([HYPER_V, PassRule(StopRule.THRESHOLD, max_passes=20)]), st.floats(20e6, 2e9))
-def test_all_memory_that_is_not_zero_is_sent(guest: GuestMemory, rule: PassRule, rate: float) -> None:
+def test_all_nonzero_memory_is_sent(guest: GuestMemory, rule: PassRule, rate: float) -> None:
     outcome = alone(guest, rule, rate)
     assert outcome.completed
     assert outcome.sent_bytes >= expected_memory_wire_bytes(guest) - 1
@@ -154,7 +154,7 @@ def test_a_set_that_shrinks_too_slowly_stops_after_the_last_pass() -> None:
     assert len(step.state.log) == 5
 
 
-def test_the_blackout_counts_what_is_in_flight_once() -> None:
+def test_blackout_counts_data_in_flight_once() -> None:
     step = run_to_stop(busy(10e6), HYPER_V)
     assert step.blackout is not None
     assert step.blackout.in_flight_bytes == TIMINGS.in_flight_bytes
@@ -179,7 +179,7 @@ def test_a_starving_guest_dirties_less() -> None:
     assert half.dirtied_bytes == pytest.approx(80e6 * seconds / 8, abs=PAGE_BYTES)
 
 
-def test_where_the_bandwidth_fell_the_same_pass_goes_on_until_the_rest_fits() -> None:
+def test_pass_continues_after_a_bandwidth_drop_until_the_rest_fits() -> None:
     state = begun(busy(1e6), QEMU, 100e6)
     step = precopy.end_flow(precopy.advance(state, 1.0), 50e6)
     assert step.kind is StepKind.MORE
@@ -189,7 +189,7 @@ def test_where_the_bandwidth_fell_the_same_pass_goes_on_until_the_rest_fits() ->
     assert precopy.end_flow(step.state, 50e6).kind is StepKind.STOP
 
 
-def test_graphs_see_the_rest_fall_and_the_dirty_rate_saturate() -> None:
+def test_graphs_show_remaining_memory_falling_and_dirty_rate_saturating() -> None:
     state = begun(busy(100e6, 64))
     assert precopy.dirty_bytes_per_second(state) == pytest.approx(100e6)
     assert precopy.rest_bytes(state, state.flow_bytes) == pytest.approx(GIB - 3_300_000 * 4096 / 4104)
@@ -202,12 +202,12 @@ def test_graphs_see_the_rest_fall_and_the_dirty_rate_saturate() -> None:
 
 @settings(max_examples=40, deadline=None)
 @given(guests)
-def test_a_state_goes_through_a_checkpoint_unchanged(guest: GuestMemory) -> None:
+def test_state_survives_a_checkpoint_unchanged(guest: GuestMemory) -> None:
     state = precopy.end_flow(precopy.advance(begun(guest), 2.5), GIGABIT).state
     assert msgspec.msgpack.decode(msgspec.msgpack.encode(state), type=Precopy) == state
 
 
-def test_one_that_never_converges_does_not_grow_without_end() -> None:
+def test_nonconverging_migration_state_stays_bounded() -> None:
     state = begun(busy(400e6), QEMU)
     for _ in range(LOG_PASSES + 50):
         step = precopy.end_flow(precopy.advance(state, state.flow_bytes / GIGABIT), GIGABIT)

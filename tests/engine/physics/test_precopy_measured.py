@@ -43,13 +43,13 @@ def share_within_5_percent(errors: list[float]) -> float:
     return sum(abs(error) <= 0.05 for error in errors) / len(errors)
 
 
-def test_there_are_all_rows() -> None:
+def test_all_measured_rows_are_present() -> None:
     assert len(ROWS) == 46
     assert len(COMPLETED) == 42
 
 
 @pytest.mark.parametrize("row", ROWS, ids=lambda row: row.run_id)
-def test_whether_it_converges_is_right_wherever_the_writer_starts(row: MeasuredRow) -> None:
+def test_convergence_is_predicted_wherever_the_writer_starts(row: MeasuredRow) -> None:
     assert {outcome.completed for outcome in forecast(row.run_id)} == {row.completed}
 
 
@@ -71,7 +71,7 @@ def test_a_blackout_over_a_link_is_within_15_percent_or_50_ms(row: MeasuredRow) 
 
 
 @pytest.mark.parametrize("row", COMPLETED, ids=lambda row: row.run_id)
-def test_what_was_measured_lies_in_the_forecast_range(row: MeasuredRow) -> None:
+def test_measurements_are_within_the_forecast_range(row: MeasuredRow) -> None:
     """Beyond the ends of the range the rig's own scatter (repeated runs differ by so much) is allowed."""
     outcomes = forecast(row.run_id)
     totals = [outcome.total_seconds for outcome in outcomes]

@@ -102,7 +102,7 @@ SHAPES = {
 }
 
 
-def test_cyclic_writers_are_followed_to_a_page_or_two_a_pass() -> None:
+def test_cyclic_writers_match_within_two_pages_per_pass() -> None:
     """Guests drawn at random: with sizes and rates in simple ratios the sender meets a writer to the very page, a
     fraction of a page then decides who comes first, and model and twin part as two twins a page apart do."""
     random = np.random.default_rng(20_090_722)
@@ -136,7 +136,7 @@ def _furthest(off: Sequence[tuple[float, float]], writers: int) -> float:
 
 @settings(max_examples=80, deadline=None)
 @given(seed=st.integers(0, 2**32), habits=habits_of(*WritePattern), **SHAPES)
-def test_random_writers_are_met_in_expectation(
+def test_random_writers_match_on_average(
     seed: int,
     pages: int,
     habits: list[Habit],
@@ -173,9 +173,7 @@ def lottery(load: float, share: float, pattern: WritePattern) -> tuple[list[Outc
 
 @pytest.mark.parametrize("pattern", [WritePattern.CYCLIC, WritePattern.RANDOM])
 @pytest.mark.parametrize(("load", "share"), [(0.2, 0.5), (0.5, 0.1), (0.6, 0.75), (0.8, 0.5), (2.0, 0.05)])
-def test_left_to_decide_for_itself_the_twin_comes_to_the_same_end(
-    load: float, share: float, pattern: WritePattern
-) -> None:
+def test_independent_twin_reaches_the_same_result(load: float, share: float, pattern: WritePattern) -> None:
     by_model, by_twin = lottery(load, share, pattern)
     assert all(outcome.completed for outcome in by_model)
     assert all(outcome.completed for outcome in by_twin)

@@ -25,7 +25,7 @@ def rows() -> list[dict[str, str]]:
 
 
 @pytest.mark.parametrize("row", rows(), ids=lambda row: f"{row['memory_mib']} MiB, {row['rep']}")
-def test_the_blackout_is_writing_flushing_reading_and_a_little(row: dict[str, str]) -> None:
+def test_blackout_is_write_flush_read_and_overhead(row: dict[str, str]) -> None:
     timings = MigrationTimings(quick_flush_seconds=float(row["fsync_s"]), device_state_bytes=0)
     plan = plan_quick(round(float(row["file_MB"]) * 1e6), timings, moves_owner=False)
     reading = DISK_READ_BYTES_PER_SECOND if int(row["memory_mib"]) >= 2048 else CACHED_READ_BYTES_PER_SECOND
@@ -33,7 +33,7 @@ def test_the_blackout_is_writing_flushing_reading_and_a_little(row: dict[str, st
     assert predicted == pytest.approx(float(row["guest_blackout_s"]), rel=0.08)
 
 
-def test_an_own_disk_that_changes_its_owner_adds_to_the_blackout() -> None:
+def test_dedicated_disk_changing_owner_adds_to_the_blackout() -> None:
     timings = MigrationTimings(lun_move_seconds=1.5)
     moved = plan_quick(4 * GIB, timings, moves_owner=True)
     shared = plan_quick(4 * GIB, timings, moves_owner=False)

@@ -74,7 +74,7 @@ def networks(draw: st.DrawFn) -> tuple[list[float], Flows]:
 
 @settings(deadline=None)
 @given(networks())
-def test_it_is_the_textbook_allocation(network: tuple[list[float], Flows]) -> None:
+def test_allocation_matches_the_textbook_algorithm(network: tuple[list[float], Flows]) -> None:
     capacities, flows = network
     sharing = Sharing(capacities.copy())
     for flow, (links, cap) in flows.items():
@@ -87,7 +87,7 @@ def test_it_is_the_textbook_allocation(network: tuple[list[float], Flows]) -> No
 
 @settings(deadline=None)
 @given(networks())
-def test_solving_afresh_gives_the_same(network: tuple[list[float], Flows]) -> None:
+def test_solving_from_scratch_gives_the_same_result(network: tuple[list[float], Flows]) -> None:
     capacities, flows = network
     pairs = [(*links, len(capacities))[:2] for links, _ in flows.values()]
     ends = np.array(pairs, dtype=np.int64).reshape(-1, 2)
@@ -99,7 +99,7 @@ def test_solving_afresh_gives_the_same(network: tuple[list[float], Flows]) -> No
 
 @settings(deadline=None)
 @given(networks(), st.data())
-def test_it_stays_fair_through_any_change(network: tuple[list[float], Flows], data: st.DataObject) -> None:
+def test_allocation_stays_fair_after_any_change(network: tuple[list[float], Flows], data: st.DataObject) -> None:
     capacities, flows = network
     sharing = Sharing(capacities.copy())
     open_now: Flows = {}
@@ -130,7 +130,7 @@ def test_it_stays_fair_through_any_change(network: tuple[list[float], Flows], da
             assert sharing.rates == pytest.approx(textbook(sharing.capacities, open_now), rel=1e-6, abs=1e-9)
 
 
-def test_many_changes_at_once_and_one_after_the_other_agree() -> None:
+def test_batched_and_sequential_changes_agree() -> None:
     """Two hundred flows over sixty links: opened in one instant (solved afresh), or each by itself (rippling)."""
     generator = np.random.Generator(np.random.Philox(7))
     capacities = [100.0] * 60
@@ -148,7 +148,7 @@ def test_many_changes_at_once_and_one_after_the_other_agree() -> None:
     assert at_once.rates == pytest.approx(one_by_one.rates, rel=1e-9)
 
 
-def test_a_change_touches_only_whom_it_concerns() -> None:
+def test_change_touches_only_affected_flows() -> None:
     sharing = Sharing([10.0] * 40)
     for number in range(20):
         sharing.open(number, (2 * number, 2 * number + 1))
@@ -157,7 +157,7 @@ def test_a_change_touches_only_whom_it_concerns() -> None:
     assert sharing.settle() == {0: 5.0, 99: 5.0}
 
 
-def test_a_fork_shares_nothing_that_moves() -> None:
+def test_fork_shares_no_mutable_state() -> None:
     sharing = Sharing([10.0, 10.0])
     sharing.open(0, (0, 1))
     sharing.settle()

@@ -52,20 +52,20 @@ def test_a_longer_gap_is_a_stall_until_a_quarter_of_the_buffer_is_back() -> None
     assert stall_seconds_at(player, nanoseconds(99.0)) == pytest.approx(3.1)
 
 
-def test_a_link_below_the_bit_rate_stalls_the_film_again_and_again() -> None:
+def test_link_below_the_bit_rate_stalls_the_video_repeatedly() -> None:
     player = run(deliver(watching(FILM, 0), 500_000.0, 0), nanoseconds(60.0))
     assert player.stalls > 10
     # Half the bit rate: half the time there is nothing to see, but for what the buffer held at the beginning.
     assert stall_seconds_at(player, nanoseconds(60.0)) == pytest.approx(30.0 - 2.0, abs=1.0)
 
 
-def test_the_first_filling_is_no_stall() -> None:
+def test_initial_buffering_is_not_a_stall() -> None:
     player = run(deliver(waiting(FILM, 0), 2_000_000.0, 0), nanoseconds(5.0))
     assert (player.mode, player.stalls, player.buffer_seconds) == (Mode.PLAYING, 0, FILM.buffer_seconds)
     assert player.wanted_bytes_per_second == FILM.bytes_per_second
 
 
-def test_a_film_that_has_ended_does_not_stall() -> None:
+def test_finished_video_does_not_stall() -> None:
     player = closed(deliver(watching(FILM, 0), 0.0, 0), nanoseconds(1.0))
     assert next_edge_ns(player) is None
     assert player.stalls == 0
@@ -73,7 +73,7 @@ def test_a_film_that_has_ended_does_not_stall() -> None:
 
 @settings(deadline=None, max_examples=60)
 @given(st.lists(st.tuples(st.integers(1, 40), st.sampled_from([0.0, 0.3, 0.9, 1.0, 1.5, 8.0])), max_size=8))
-def test_it_agrees_with_a_player_in_small_steps(spells: list[tuple[int, float]]) -> None:
+def test_model_agrees_with_a_stepwise_player(spells: list[tuple[int, float]]) -> None:
     """A tenth of a second a spell unit; a thousandth a step."""
     player, now_ms = watching(FILM, 0), 0
     buffer, stalled, stall_ms, emptied_ms = FILM.buffer_seconds, False, 0, -10

@@ -36,7 +36,7 @@ def with_snapshot(**changes: object) -> VirtualMachine:
     return replace(vm, snapshots=(vm.snapshots[0], replace(vm.snapshots[1], **changes)))
 
 
-def test_what_can_be_is_not_refused() -> None:
+def test_valid_values_are_accepted() -> None:
     assert impossible(WHOLE) == ()
     assert impossible(world_with_snapshots().world.cluster.vms[VM]) == ()
     for vm in sample("small-business").vms:
@@ -113,7 +113,7 @@ def test_what_can_be_is_not_refused() -> None:
         (replace(WHOLE, last_snapshot=2**40), "is based on a checkpoint (snapshot) that is missing"),
     ],
 )
-def test_what_can_not_be(vm: VirtualMachine, sentence: str) -> None:
+def test_invalid_values_are_reported(vm: VirtualMachine, sentence: str) -> None:
     found = impossible(vm)
     assert any(sentence in text for text in found), found
     assert all(text.isprintable() for text in found)

@@ -58,7 +58,7 @@ ASSUMED = 127 * 1024
         ("15-declared-utf-16.xml", (1, 1024, [(IDE_00, ASSUMED)]), ()),
     ],
 )
-def test_hardware_comes_out_right(
+def test_hardware_is_read_correctly(
     name: str, expected: tuple[int, int, list[tuple[Slot, int]]], networks: tuple[str, ...]
 ) -> None:
     one = found_in(FILES / name)
@@ -94,11 +94,11 @@ def test_guests_are_named_by_id_and_type(name: str, system: str, has_drivers: bo
         ("", "", None),
     ],
 )
-def test_names_of_guests(text: str, cim: str, name: str | None) -> None:
+def test_guest_names(text: str, cim: str, name: str | None) -> None:
     assert guest_called([text], cim) == name
 
 
-def test_a_box_of_vagrants_of_generation_2(tmp_path: Path) -> None:
+def test_generation_2_vagrant_box(tmp_path: Path) -> None:
     text = (FILES / "13-vagrant-box.xml").read_text(encoding="utf-8").replace("<subtype>0", "<subtype>1")
     text = text.replace("<vm-controllers>", "<vm-controllers><scsi ChannelInstanceGuid='x'>")
     (tmp_path / "box.xml").write_text(text.replace("</vm-c", "</scsi></vm-c"), encoding="utf-8")
@@ -106,18 +106,18 @@ def test_a_box_of_vagrants_of_generation_2(tmp_path: Path) -> None:
     assert (one.machine.generation, hardware(one.machine)[2]) == (2, [(SCSI_00, ASSUMED)])
 
 
-def test_a_disk_on_a_share_is_taken_where_its_file_lies_beside(tmp_path: Path) -> None:
+def test_disk_on_a_share_is_found_next_to_the_configuration(tmp_path: Path) -> None:
     shutil.copy(FILES / "03-smb-path.xml", tmp_path)
     create(tmp_path / "system.vhd", VhdType.DYNAMIC, 5 * GIB)
     assert hardware(found_in(tmp_path / "03-smb-path.xml").machine)[2] == [(IDE_00, 5 * 1024)]
 
 
-def test_a_child_with_whole_windows_paths_is_whole() -> None:
+def test_child_disk_with_absolute_windows_paths_finds_its_parent() -> None:
     """Windows writes `D:\\\\VM\\\\base.vhd` where others write the name."""
     assert check(FILES / "04-windows-child" / "Virtual Hard Disks" / "child.avhd") == ()
 
 
-def test_an_export_of_2016_says_how_hyper_v_makes_it_readable(tmp_path: Path) -> None:
+def test_2016_export_explains_how_to_convert_it_with_hyper_v(tmp_path: Path) -> None:
     """What the PowerShell that it shows writes beside the configuration is read, with the disks of the export."""
     folder = shutil.copytree(FILES / "18-export-of-2016", tmp_path / "VM")
     with pytest.raises(ImportRefusedError, match=r"Windows Server 2016 or later \(.vmcx\).*Compare-VM.*ConvertTo-Json"):
@@ -219,13 +219,13 @@ def test_disks_in_every_form(tmp_path: Path, disk: str, drive: str, megabytes: i
     assert ("isn't given" in str(one.problems)) == (megabytes == ASSUMED), "what is assumed is said"
 
 
-def test_xenserver_names_the_disk_by_the_drives_own_id(tmp_path: Path) -> None:
+def test_xenserver_disk_is_matched_by_drive_id(tmp_path: Path) -> None:
     text = envelope(system_of(item(19, InstanceID="d1")), disks('ovf:diskId="d1" ovf:capacity="1073741824"'))
     (one,) = read(tmp_path, text)
     assert hardware(one.machine)[2] == [(IDE_00, 1024)]
 
 
-def test_disks_that_no_drive_names_are_attached_and_told(tmp_path: Path) -> None:
+def test_unreferenced_disks_are_attached_and_reported(tmp_path: Path) -> None:
     (one,) = read(tmp_path, envelope(system_of(), disks('ovf:diskId="d1" ovf:capacity="1073741824"')))
     assert hardware(one.machine)[2] == [(IDE_00, 1024)]
     assert "The file doesn't attach any of its disks to" in str(one.problems)
@@ -238,7 +238,7 @@ def test_an_empty_disk_has_the_size_that_its_drive_asks_for(tmp_path: Path) -> N
     assert not one.problems
 
 
-def test_what_is_left_out_is_told(tmp_path: Path) -> None:
+def test_skipped_items_are_reported(tmp_path: Path) -> None:
     """A base disk is no disk of its own; a persistent memory module is no disk that Hyper-V has."""
     entries = [f'ovf:diskId="{key}" ovf:capacity="1048576"' for key in ("base", "top", "module", "lost")]
     entries[1] += ' ovf:parentRef="base"'
@@ -267,7 +267,7 @@ def test_a_collection_of_systems_that_share_a_disk(tmp_path: Path) -> None:
     assert "attached to B twice" in told
 
 
-def test_ranges_are_no_items_and_an_options_own_item_replaces_the_general_one(tmp_path: Path) -> None:
+def test_ranges_are_ignored_and_option_items_override_general_ones(tmp_path: Path) -> None:
     ranged = [item(3, InstanceID=1, VirtualQuantity=count) for count in (1, 4, 64)]
     ranged[0] = ranged[0].replace("<ovf:Item>", '<ovf:Item ovf:bound="min">')
     ranged[2] = ranged[2].replace("<ovf:Item>", '<ovf:Item ovf:bound="max">')
@@ -279,7 +279,7 @@ def test_ranges_are_no_items_and_an_options_own_item_replaces_the_general_one(tm
     assert one.machine.vcpus == 16
 
 
-def test_a_guest_that_boots_by_efi_is_of_generation_2(tmp_path: Path) -> None:
+def test_efi_guest_is_generation_2(tmp_path: Path) -> None:
     config = '<vmw:Config ovf:required="false" vmw:key="firmware" vmw:value="efi"/>'
     drive = item(17, InstanceID=1, HostResource="ovf:/disk/d1")
     text = envelope(system_of(drive, config), disks('ovf:diskId="d1" ovf:capacity="1073741824"'))
@@ -314,7 +314,7 @@ DOMAIN = """<domain type='kvm' id='3'>
 </domain>"""
 
 
-def test_a_domain_of_libvirts(tmp_path: Path) -> None:
+def test_libvirt_domain(tmp_path: Path) -> None:
     (tmp_path / "web.xml").write_text(DOMAIN, encoding="utf-8")
     (tmp_path / "web.qcow2").write_bytes(b"QFI\xfb" + bytes(20) + (30 * GIB).to_bytes(8, "big"))
     one = found_in(tmp_path / "web.xml")
@@ -328,7 +328,7 @@ def test_a_domain_of_libvirts(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("wrapped", [False, True])
-def test_a_list_of_proxmox_ves(tmp_path: Path, wrapped: bool) -> None:
+def test_proxmox_ve_list(tmp_path: Path, wrapped: bool) -> None:
     rows = [
         {"type": "node", "node": "pve1", "maxcpu": 16, "maxmem": 64 * GIB},
         {

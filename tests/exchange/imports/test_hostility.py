@@ -24,13 +24,15 @@ def wholes(tmp_path_factory: pytest.TempPathFactory) -> list[Path]:
     return healthy(tmp_path_factory.mktemp("wholes"))
 
 
-def test_whole_folders_are_imported(wholes: list[Path]) -> None:
+def test_intact_folders_are_imported(wholes: list[Path]) -> None:
     assert [judged(folder) for folder in wholes] == ["imported"] * 6
 
 
 @settings(max_examples=60, deadline=None)
 @given(st.integers(0, 5), st.integers(0, 2**32))
-def test_whatever_is_harmed(wholes: list[Path], tmp_path_factory: pytest.TempPathFactory, kind: int, seed: int) -> None:
+def test_randomly_damaged_input_is_handled_safely(
+    wholes: list[Path], tmp_path_factory: pytest.TempPathFactory, kind: int, seed: int
+) -> None:
     root = tmp_path_factory.mktemp("harmed")
     outside = wholes[0].parents[1] / "outside"
     folder = copied(wholes[kind], root / "one" / wholes[kind].name)
@@ -44,7 +46,7 @@ def test_whatever_is_harmed(wholes: list[Path], tmp_path_factory: pytest.TempPat
 
 
 @pytest.mark.parametrize("harm", HARMS, ids=lambda harm: harm.__name__.lstrip("_"))
-def test_each_harm_on_each_kind(wholes: list[Path], tmp_path: Path, harm: object) -> None:
+def test_each_kind_of_damage_on_each_format(wholes: list[Path], tmp_path: Path, harm: object) -> None:
     outside = wholes[0].parents[1] / "outside"
     assert callable(harm)
     results = set()

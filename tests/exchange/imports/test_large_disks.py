@@ -41,7 +41,7 @@ def room_taken(folder: Path) -> int:
 
 
 @pytest.mark.skipif(os.name == "nt", reason="NTFS fills holes that nobody asked for")
-def test_a_hundred_gigabytes_with_one_of_data(tmp_path: Path) -> None:
+def test_mostly_empty_100_gb_disk(tmp_path: Path) -> None:
     lab = MemoryLab(storage_record(replace(vm_at_rest(saved=False), disks=(large(),))))
     began = time.monotonic()
     folder = exported(lab.world.cluster, tmp_path)
@@ -61,7 +61,7 @@ def test_a_hundred_gigabytes_with_one_of_data(tmp_path: Path) -> None:
     assert subprocess.run(["cmp", "-s", *names], check=False).returncode == 0
 
 
-def test_copied_at_the_speed_of_its_storage(tmp_path: Path) -> None:
+def test_disk_is_copied_at_storage_speed(tmp_path: Path) -> None:
     lab = MemoryLab(storage_record(replace(vm_at_rest(saved=False), disks=(large(),))))
     (found,) = look_into(exported(lab.world.cluster, tmp_path)).machines
     choices = ImportChoices(node=NodeId(0), guid="00000000-0000-4000-8000-00000000c0de", lun=OWN)
@@ -73,7 +73,7 @@ def test_copied_at_the_speed_of_its_storage(tmp_path: Path) -> None:
 
 
 @pytest.mark.skipif(QEMU is None, reason="qemu-img is not installed")
-def test_another_reader_sees_the_same(tmp_path: Path) -> None:
+def test_independent_reader_sees_the_same_data(tmp_path: Path) -> None:
     assert QEMU is not None
     lab = MemoryLab(storage_record(replace(vm_at_rest(saved=False), disks=(large(size=2 * GIB, data=64 * MIB),))))
     path = exported(lab.world.cluster, tmp_path) / "Virtual Hard Disks" / "large.vhd"

@@ -42,7 +42,7 @@ def warned(found: Found) -> list[str]:
 # hvgui's own
 
 
-def test_an_export_of_our_own_is_found_whole(tmp_path: Path) -> None:
+def test_own_export_is_read_completely(tmp_path: Path) -> None:
     lab = world_with_snapshots()
     folder = exported(lab.world.cluster, tmp_path)
     for path in (folder, tmp_path, next((folder / "Virtual Machines").glob("*.xml"))):
@@ -56,7 +56,7 @@ def test_an_export_of_our_own_is_found_whole(tmp_path: Path) -> None:
         assert machine.disks[2].parents == ("system0.vhd",)
 
 
-def test_several_exports_in_one_folder_and_what_the_cluster_has_already(tmp_path: Path) -> None:
+def test_several_exports_in_one_folder_and_vms_already_in_the_cluster(tmp_path: Path) -> None:
     lab = world_with_snapshots()
     for name in ("a", "b"):
         exported(lab.world.cluster, tmp_path).rename(tmp_path / name)
@@ -65,7 +65,7 @@ def test_several_exports_in_one_folder_and_what_the_cluster_has_already(tmp_path
     assert [text for text in warned(found) if "has the same unique ID as VM00 in this cluster" in text]
 
 
-def test_the_configuration_alone_brings_the_sizes_that_disks_had(tmp_path: Path) -> None:
+def test_configuration_only_export_keeps_disk_sizes(tmp_path: Path) -> None:
     lab = world_with_snapshots()
     found = look_into(exported(lab.world.cluster, tmp_path, configuration_only=True))
     machine = one(found)
@@ -96,7 +96,7 @@ def test_the_configuration_alone_brings_the_sizes_that_disks_had(tmp_path: Path)
         (lambda path: (path.unlink(), path.mkdir()), "data.vhd of VM00 is missing"),
     ],
 )
-def test_a_disk_that_is_not_what_it_was(tmp_path: Path, harm: object, sentence: str) -> None:
+def test_damaged_disk_blocks_the_import(tmp_path: Path, harm: object, sentence: str) -> None:
     folder = exported(world_with_snapshots().world.cluster, tmp_path)
     (tmp_path / "outside").write_bytes(b"secret")
     assert callable(harm)
@@ -106,7 +106,7 @@ def test_a_disk_that_is_not_what_it_was(tmp_path: Path, harm: object, sentence: 
     assert not one(found).is_importable
 
 
-def test_another_disk_of_the_same_size_is_told_of(tmp_path: Path) -> None:
+def test_replaced_disk_of_the_same_size_is_reported(tmp_path: Path) -> None:
     folder = exported(world_with_snapshots().world.cluster, tmp_path)
     place = folder / "Virtual Hard Disks" / "data.vhd"
     for above in (folder / "Snapshots").glob("data*"):
@@ -116,7 +116,7 @@ def test_another_disk_of_the_same_size_is_told_of(tmp_path: Path) -> None:
     assert any("data.vhd of VM00 isn't the file that was exported" in text for text in warned(look_into(folder)))
 
 
-def test_saved_memory_that_is_gone_means_off(tmp_path: Path) -> None:
+def test_vm_is_off_when_its_saved_memory_is_missing(tmp_path: Path) -> None:
     folder = exported(world_with_snapshots().world.cluster, tmp_path)
     for memory in folder.rglob("*.vsv"):
         resize(memory, 1)
@@ -126,7 +126,7 @@ def test_saved_memory_that_is_gone_means_off(tmp_path: Path) -> None:
     assert len([text for text in warned(found) if "incomplete" in text]) == 3
 
 
-def test_what_somebody_has_changed_in_the_file_holds(tmp_path: Path) -> None:
+def test_manual_edits_to_the_file_take_precedence(tmp_path: Path) -> None:
     folder = exported(world_with_snapshots().world.cluster, tmp_path)
     path = next((folder / "Virtual Machines").glob("*.xml"))
     text = path.read_bytes().decode("utf-16")
@@ -139,7 +139,7 @@ def test_what_somebody_has_changed_in_the_file_holds(tmp_path: Path) -> None:
     assert len([sentence for sentence in warned(found) if "changed after the export" in sentence]) == 2
 
 
-def test_our_own_part_in_ruins_leaves_hyper_vs(tmp_path: Path) -> None:
+def test_damaged_hvgui_section_falls_back_to_hyper_v_data(tmp_path: Path) -> None:
     lab = world_with_snapshots(saved=False)
     folder = exported(lab.world.cluster, tmp_path)
     path = next((folder / "Virtual Machines").glob("*.xml"))
@@ -158,7 +158,7 @@ def test_our_own_part_in_ruins_leaves_hyper_vs(tmp_path: Path) -> None:
 # Hyper-V's
 
 
-def test_an_export_of_hyper_vs(tmp_path: Path) -> None:
+def test_hyper_v_export(tmp_path: Path) -> None:
     found = look_into(hyper_v_export(tmp_path / "SQL01"))
     assert not found.all_problems
     machine = one(found)
@@ -185,7 +185,7 @@ def test_an_export_of_hyper_vs(tmp_path: Path) -> None:
     assert any("configuration files don't describe the workload" in text for text in machine.assumed)
 
 
-def test_two_imports_of_one_file_hold_the_same(tmp_path: Path) -> None:
+def test_importing_a_file_twice_gives_the_same_content(tmp_path: Path) -> None:
     first = one(look_into(hyper_v_export(tmp_path / "one"))).machine
     shutil.copytree(tmp_path / "one", tmp_path / "two")
     second = one(look_into(tmp_path / "two")).machine
@@ -208,7 +208,7 @@ def test_a_missing_parent_and_a_missing_disk(tmp_path: Path) -> None:
     assert blocked(look_into(folder)).startswith("data.vhd of SQL01 is missing. Copy its file to")
 
 
-def test_a_lone_configuration_brings_its_machine_with_assumed_disks(tmp_path: Path) -> None:
+def test_configuration_without_disk_files_gets_assumed_disks(tmp_path: Path) -> None:
     path = tmp_path / "SQL01.xml"
     path.write_bytes(hyper_v_xml(drives={("IDE", 0, 0): "C:\\VMs\\system.vhd"}))
     found = look_into(path)
@@ -232,7 +232,7 @@ def test_an_exp_file_of_2008_r2(tmp_path: Path) -> None:
         look_into(folder)
 
 
-def test_a_disk_of_another_maker_is_told_and_assumed(tmp_path: Path) -> None:
+def test_third_party_disk_is_reported_and_assumed(tmp_path: Path) -> None:
     folder = hyper_v_export(tmp_path / "SQL01", snapshots=False)
     (folder / "Virtual Hard Disks" / "data.vhd").write_bytes(b"QFI\xfb" + bytes(70_000))
     found = look_into(folder)
@@ -264,7 +264,7 @@ def test_an_ovf_file(tmp_path: Path) -> None:
         ]
 
 
-def test_an_ovf_file_that_brings_a_vhd(tmp_path: Path) -> None:
+def test_ovf_file_with_a_vhd(tmp_path: Path) -> None:
     create(tmp_path / "real.vhd", VhdType.DYNAMIC, 5 * GIB)
     text = ovf_text().replace("disk1.vmdk", "real.vhd")
     (tmp_path / "vm.ovf").write_text(text, encoding="utf-8")
@@ -273,7 +273,7 @@ def test_an_ovf_file_that_brings_a_vhd(tmp_path: Path) -> None:
     assert disk.origin.startswith("vhd ")
 
 
-def test_a_disk_whose_size_nobody_tells(tmp_path: Path) -> None:
+def test_disk_of_unknown_size(tmp_path: Path) -> None:
     text = ovf_text().replace('ovf:capacity="40"', "")
     (tmp_path / "vm.ovf").write_text(text, encoding="utf-8")
     found = look_into(tmp_path)
@@ -320,7 +320,7 @@ LAUGHS = '<?xml version="1.0"?><!DOCTYPE x [<!ENTITY a "ha"><!ENTITY b "&a;&a;&a
         ("x.ovf", b"<Envelope/>", "doesn't contain a virtual machine"),
     ],
 )
-def test_a_sentence_for_what_is_no_machine(tmp_path: Path, name: str, content: bytes, sentence: str) -> None:
+def test_file_that_is_not_a_vm_gives_a_clear_error(tmp_path: Path, name: str, content: bytes, sentence: str) -> None:
     path = tmp_path / name
     path.write_bytes(content)
     with pytest.raises(ImportRefusedError, match=sentence) as refused:
@@ -329,7 +329,7 @@ def test_a_sentence_for_what_is_no_machine(tmp_path: Path, name: str, content: b
     assert list(tmp_path.iterdir()) == [path]
 
 
-def test_nothing_there_nothing_in_it_and_half_an_export(tmp_path: Path) -> None:
+def test_missing_empty_and_incomplete_exports(tmp_path: Path) -> None:
     with pytest.raises(ImportRefusedError, match="longlong" if os.name == "nt" else "file name too long"):
         look_into(tmp_path / ("long" * 100))
     with pytest.raises(ImportRefusedError, match="doesn't exist"):
@@ -354,7 +354,7 @@ def test_nothing_there_nothing_in_it_and_half_an_export(tmp_path: Path) -> None:
         ({"count": "123456789"}, "has 123,456,789 processors, but a VM can have 1 to"),
     ],
 )
-def test_absurd_figures(tmp_path: Path, changes: dict[str, str], sentence: str) -> None:
+def test_absurd_values_block_the_import(tmp_path: Path, changes: dict[str, str], sentence: str) -> None:
     path = tmp_path / "x.xml"
     path.write_bytes(hyper_v_xml(**changes))  # type: ignore[arg-type]  # keywords by name
     assert any(sentence in str(problem) for problem in blockers(look_into(path).all_problems))
@@ -384,7 +384,7 @@ def test_no_path_leads_out_of_the_folder(tmp_path: Path, path: str) -> None:
     assert "is missing" in text or "link to a location outside the folder" in text
 
 
-def test_parents_in_a_circle_and_outside(tmp_path: Path) -> None:
+def test_circular_parents_and_parents_outside_the_folder(tmp_path: Path) -> None:
     folder = hyper_v_export(tmp_path / "SQL01")
     disks = folder / "Virtual Hard Disks"
     outside = tmp_path / "outside.vhd"
@@ -398,7 +398,7 @@ def test_parents_in_a_circle_and_outside(tmp_path: Path) -> None:
     assert blockers(look_into(folder).all_problems)
 
 
-def test_folders_below_are_asked_for_exports_alone(tmp_path: Path) -> None:
+def test_subfolders_are_searched_for_exports_only(tmp_path: Path) -> None:
     (tmp_path / "code").mkdir()
     (tmp_path / "code" / "pom.xml").write_text("<project/>", encoding="utf-8")
     hyper_v_export(tmp_path / "SQL01")
@@ -408,7 +408,7 @@ def test_folders_below_are_asked_for_exports_alone(tmp_path: Path) -> None:
         look_into(tmp_path / "code")
 
 
-def test_chains_that_would_fill_the_memory(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_oversized_chains_are_refused(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     folder = hyper_v_export(tmp_path / "SQL01")
     monkeypatch.setattr("hvgui.exchange.imports.disk_files.MOST_TABLE_BYTES", 2 * 40_960)
     texts = [str(problem) for problem in blockers(look_into(folder).all_problems)]

@@ -50,7 +50,7 @@ def whole(found: FoundMachine, choices: ImportChoices, cluster: Cluster) -> Plan
     return plan
 
 
-def test_a_copy_beside_its_original(tmp_path: Path) -> None:
+def test_copy_is_imported_next_to_its_original(tmp_path: Path) -> None:
     cluster = world_with_snapshots().world.cluster
     original = cluster.vms[VM]
     plan = whole(found_in(exported(cluster, tmp_path)), COPY, cluster)
@@ -101,7 +101,7 @@ def test_a_copy_shares_no_disk_with_others(tmp_path: Path) -> None:
     assert not any(disk.shared for disk in plan.request.machine.disks)
 
 
-def test_generalised_it_is_somebody_of_its_own(tmp_path: Path) -> None:
+def test_generalized_copy_gets_its_own_identity(tmp_path: Path) -> None:
     cluster = world_with_snapshots().world.cluster
     plan = whole(found_in(exported(cluster, tmp_path)), replace(COPY, generalised=True, name="WEB"), cluster)
     assert (identity_of(plan.request.machine), computer_name_of(plan.request.machine)) == (GUID, "WEB")
@@ -113,7 +113,7 @@ def test_a_copy_of_a_copy_keeps_the_first_identity(tmp_path: Path) -> None:
     assert (identity_of(plan.request.machine), computer_name_of(plan.request.machine)) == ("first", "FIRST")
 
 
-def test_restored_it_is_what_it_was(tmp_path: Path) -> None:
+def test_restored_vm_matches_the_original(tmp_path: Path) -> None:
     cluster = world_with_snapshots().world.cluster
     folder = exported(cluster, tmp_path)
     again = planned(found_in(folder), ImportChoices(node=NODE1), cluster)
@@ -124,7 +124,7 @@ def test_restored_it_is_what_it_was(tmp_path: Path) -> None:
     assert not plan.changed
 
 
-def test_names_that_are_taken_and_places_that_are_chosen(tmp_path: Path) -> None:
+def test_name_conflicts_and_chosen_locations(tmp_path: Path) -> None:
     cluster = world_with_snapshots().world.cluster
     found = found_in(exported(cluster, tmp_path))
     loose = VirtualDisk("x", GIB, path="C:\\ClusterStorage\\Volume2\\copies\\data.vhd", volume=VOLUME2)
@@ -159,7 +159,7 @@ def test_networks_are_mapped_by_choice_or_by_name(tmp_path: Path) -> None:
     )
 
 
-def test_a_foreign_machine_and_an_ovf_can_come_in(tmp_path: Path) -> None:
+def test_third_party_vm_and_ovf_can_be_imported(tmp_path: Path) -> None:
     cluster = Cluster(storage_record())
     hyper_v = whole(found_in(hyper_v_export(tmp_path / "SQL01")), COPY, cluster).request.machine
     assert hyper_v.disks[0].parent == hyper_v.snapshots[0].disks[0].path
@@ -169,7 +169,7 @@ def test_a_foreign_machine_and_an_ovf_can_come_in(tmp_path: Path) -> None:
     assert [disk.path.rsplit("\\", 1)[-1] for disk in vm.disks] == ["disk1.vhd", "disk2.vhd"]
 
 
-def test_generation_2_comes_in_as_generation_1_where_there_is_no_other(tmp_path: Path) -> None:
+def test_generation_2_is_imported_as_generation_1_when_unsupported(tmp_path: Path) -> None:
     path = tmp_path / "GEN2.xml"
     text = (Path(__file__).parents[2] / "data" / "files" / "02-generation-2.xml").read_text(encoding="utf-8")
     path.write_text(text, encoding="utf-8")
@@ -180,7 +180,7 @@ def test_generation_2_comes_in_as_generation_1_where_there_is_no_other(tmp_path:
     assert "is a generation 2 VM, which" in plan.changed[0]
 
 
-def test_owners_and_networks_that_are_not_there_are_left_out(tmp_path: Path) -> None:
+def test_missing_owners_and_networks_are_dropped(tmp_path: Path) -> None:
     lab = MemoryLab(storage_record(replace(vm_at_rest(), migration_networks=(NetworkId(1),))))
     found = found_in(exported(lab.world.cluster, tmp_path))
     cluster = Cluster(storage_record(nodes=3))
@@ -193,7 +193,7 @@ def test_owners_and_networks_that_are_not_there_are_left_out(tmp_path: Path) -> 
     assert len(plan.changed) == 3
 
 
-def test_what_can_not_be_planned(tmp_path: Path) -> None:
+def test_invalid_imports_cannot_be_planned(tmp_path: Path) -> None:
     cluster = world_with_snapshots().world.cluster
     folder = exported(cluster, tmp_path)
     found = found_in(folder)
@@ -213,7 +213,7 @@ def test_what_can_not_be_planned(tmp_path: Path) -> None:
         planned(found_in(folder), COPY, cluster)
 
 
-def test_without_its_saved_memory_it_comes_in_off(tmp_path: Path) -> None:
+def test_vm_without_saved_memory_is_imported_turned_off(tmp_path: Path) -> None:
     cluster = world_with_snapshots().world.cluster
     plan = whole(found_in(exported(cluster, tmp_path)), replace(COPY, without_memory=True), cluster)
     assert (plan.request.machine.state, plan.request.machine.saved_bytes) == (VmState.OFF, 0)
@@ -326,7 +326,7 @@ def test_export_import_export_differs_only_where_it_must(
     assert third.guest == plan.request.machine.guest
 
 
-def test_through_the_engine(tmp_path: Path) -> None:
+def test_import_through_the_engine(tmp_path: Path) -> None:
     lab = world_with_snapshots()
     first = exported(lab.world.cluster, tmp_path / "first")
     plan = whole(found_in(first), replace(COPY, volume=VOLUME2), lab.world.cluster)
@@ -344,7 +344,7 @@ def test_through_the_engine(tmp_path: Path) -> None:
     assert "id-taken" in {problem.code for problem in again.request.check(lab.world.cluster)}
 
 
-def test_what_a_copy_writes_is_its_own_and_stays_so_when_merged(tmp_path: Path) -> None:
+def test_data_written_by_a_copy_stays_its_own_after_a_merge(tmp_path: Path) -> None:
     lab = world_with_snapshots(saved=False)
     plan = whole(found_in(exported(lab.world.cluster, tmp_path / "first")), COPY, lab.world.cluster)
     copy = VmId(1)

@@ -94,7 +94,7 @@ def test_a_saved_vm_of_2016_has_its_memory_in_its_vmrs_file(tmp_path: Path) -> N
         ("2008 R2", 0x900, "", "", 0.0),
     ],
 )
-def test_imports_go_by_the_configuration_version(
+def test_import_respects_the_configuration_version(
     tmp_path: Path, profile: str, version: int, refused: str, changed: str, kept: float
 ) -> None:
     cluster = Cluster(small_record((), profile=PROFILES[profile]))
@@ -105,7 +105,7 @@ def test_imports_go_by_the_configuration_version(
     assert plan.request.machine.version == kept
 
 
-def test_a_file_that_was_not_closed_or_has_another_form_says_how_hyper_v_reads_it(tmp_path: Path) -> None:
+def test_unclosed_or_unknown_file_explains_how_to_read_it_with_hyper_v(tmp_path: Path) -> None:
     path = tmp_path / "one.vmcx"
     write_vmcx(path, {"other": {"tree": 1}})
     other = path.read_bytes()
@@ -121,7 +121,7 @@ def test_object_tables_are_followed_along_their_chain(tmp_path: Path) -> None:
     assert found_in(tmp_path / "one.vmcx").machine.name == "APP01"
 
 
-def test_no_changed_bit_gives_other_settings(tmp_path: Path) -> None:
+def test_flipped_bit_never_changes_the_settings(tmp_path: Path) -> None:
     """It's refused, or the bit means nothing: the other header serves, or it lies in room to spare."""
     path = tmp_path / "one.vmcx"
     write_vmcx(path, configuration("APP01", "system.vhdx"), chained=True)
@@ -138,7 +138,7 @@ def test_no_changed_bit_gives_other_settings(tmp_path: Path) -> None:
         look_into(path)
 
 
-def test_a_file_that_is_too_large_says_so(tmp_path: Path) -> None:
+def test_oversized_file_is_reported(tmp_path: Path) -> None:
     resize((tmp_path / "one.vmcx"), 33 * MIB)
     with pytest.raises(ImportRefusedError, match="larger than 32 MB"):
         look_into(tmp_path / "one.vmcx")

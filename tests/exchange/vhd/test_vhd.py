@@ -71,7 +71,7 @@ SIZE = 9 * MIB + 4 * KIB
 
 
 @pytest.mark.parametrize("kind", [VhdType.FIXED, VhdType.DYNAMIC])
-def test_what_is_written_is_read(tmp_path: Path, kind: VhdType) -> None:
+def test_written_data_is_read_back(tmp_path: Path, kind: VhdType) -> None:
     writes = random_writes(1, SIZE)
     path = written(tmp_path / "one.vhd", kind, SIZE, writes)
     assert content(path) == flat(SIZE, writes)
@@ -80,7 +80,7 @@ def test_what_is_written_is_read(tmp_path: Path, kind: VhdType) -> None:
 
 @settings(max_examples=25, deadline=None)
 @given(st.lists(st.integers(0, 10**6), min_size=1, max_size=4), st.sampled_from([VhdType.FIXED, VhdType.DYNAMIC]))
-def test_chains_show_the_last_that_was_written(
+def test_chain_returns_the_latest_write(
     tmp_path_factory: pytest.TempPathFactory, seeds: list[int], kind: VhdType
 ) -> None:
     folder = tmp_path_factory.mktemp("chain")
@@ -97,7 +97,7 @@ def test_chains_show_the_last_that_was_written(
 # Edits
 
 
-def test_converted_there_and_back(tmp_path: Path) -> None:
+def test_conversion_round_trips(tmp_path: Path) -> None:
     writes = random_writes(2, SIZE)
     dynamic = written(tmp_path / "d.vhd", VhdType.DYNAMIC, SIZE, writes)
     fixed, again = tmp_path / "f.vhd", tmp_path / "again.vhd"
@@ -110,7 +110,7 @@ def test_converted_there_and_back(tmp_path: Path) -> None:
     assert fixed.stat().st_size == SIZE + 512
 
 
-def test_compacting_throws_zeros_away(tmp_path: Path) -> None:
+def test_compacting_drops_zero_blocks(tmp_path: Path) -> None:
     path = written(tmp_path / "d.vhd", VhdType.DYNAMIC, SIZE, [(0, b"\1" * 4096), (4 * MIB, b"\0" * MIB)])
     before = path.stat().st_size
     lost = compact(path)
@@ -125,7 +125,7 @@ def test_a_differencing_disk_keeps_its_zeros_when_compacted(tmp_path: Path) -> N
     assert content(child) == flat(SIZE, [(0, b"\7" * MIB)], [(0, b"\0" * 8192)])
 
 
-def test_expanded_by_its_table(tmp_path: Path) -> None:
+def test_expanding_keeps_the_data(tmp_path: Path) -> None:
     writes = random_writes(3, SIZE)
     for kind in (VhdType.DYNAMIC, VhdType.FIXED):
         path = written(tmp_path / f"{kind.name}.vhd", kind, SIZE, writes)
@@ -139,7 +139,7 @@ def test_expanded_by_its_table(tmp_path: Path) -> None:
         expand(path, SIZE)
 
 
-def test_merged_into_a_new_disk_and_into_the_parent(tmp_path: Path) -> None:
+def test_merge_into_a_new_disk_and_into_the_parent(tmp_path: Path) -> None:
     layers = [random_writes(seed, SIZE) for seed in (4, 5, 6)]
     base = written(tmp_path / "base.vhd", VhdType.DYNAMIC, SIZE, layers[0])
     middle = written(tmp_path / "middle.avhd", VhdType.DIFFERENCING, SIZE, layers[1], base)
@@ -161,7 +161,7 @@ def _identity(path: Path) -> object:
         return image.footer.unique_id
 
 
-def test_a_parent_that_has_moved_is_named_and_connected_again(tmp_path: Path) -> None:
+def test_moved_parent_is_reported_and_reconnected(tmp_path: Path) -> None:
     base = written(tmp_path / "base.vhd", VhdType.DYNAMIC, SIZE, random_writes(7, SIZE))
     child = written(tmp_path / "child.avhd", VhdType.DIFFERENCING, SIZE, random_writes(8, SIZE), base)
     before = content(child)
@@ -187,7 +187,7 @@ def test_a_moved_folder_keeps_its_chain(tmp_path: Path) -> None:
     assert content(home.rename(tmp_path / "away") / child.name) == whole
 
 
-def test_what_can_not_be_edited_says_why(tmp_path: Path) -> None:
+def test_refused_edit_gives_a_reason(tmp_path: Path) -> None:
     fixed = written(tmp_path / "fixed.vhd", VhdType.FIXED, SIZE, [])
     child = written(tmp_path / "child.avhd", VhdType.DIFFERENCING, SIZE, [], fixed)
     before = sorted(tmp_path.iterdir())
@@ -215,7 +215,7 @@ def test_what_can_not_be_edited_says_why(tmp_path: Path) -> None:
     assert sorted(tmp_path.iterdir()) == before, "nothing half-written stays"
 
 
-def test_called_off_nothing_stays(tmp_path: Path) -> None:
+def test_cancel_leaves_no_files(tmp_path: Path) -> None:
     path = written(tmp_path / "d.vhd", VhdType.DYNAMIC, SIZE, random_writes(10, SIZE))
 
     def stop(done: int, whole: int) -> None:
@@ -253,7 +253,7 @@ def test_gigabytes_with_little_data_take_little_room(tmp_path: Path) -> None:
 
 @pytest.mark.skipif(QEMU is None, reason="qemu-img is not here")
 @pytest.mark.parametrize("kind", [VhdType.FIXED, VhdType.DYNAMIC])
-def test_qemu_reads_the_same(tmp_path: Path, kind: VhdType) -> None:
+def test_qemu_reads_the_same_data(tmp_path: Path, kind: VhdType) -> None:
     writes = random_writes(12, SIZE)
     path = written(tmp_path / "one.vhd", kind, SIZE, writes)
     raw = tmp_path / "one.raw"
@@ -280,7 +280,7 @@ def _qemu(*arguments: str | Path) -> subprocess.CompletedProcess[str]:
 
 
 @pytest.mark.skipif(QEMU is None, reason="qemu-img is not here")
-def test_what_qemu_writes_is_read(tmp_path: Path) -> None:
+def test_disk_written_by_qemu_is_read(tmp_path: Path) -> None:
     raw, path = tmp_path / "one.raw", tmp_path / "one.vhd"
     whole = flat(SIZE, random_writes(13, SIZE))
     raw.write_bytes(whole)
@@ -355,7 +355,7 @@ DAMAGES: list[tuple[str, str, Callable[[Path], None]]] = [
 
 
 @pytest.mark.parametrize(("where", "what", "damage"), DAMAGES)
-def test_damage_is_found_and_named(tmp_path: Path, where: str, what: str, damage: Callable[[Path], None]) -> None:
+def test_damage_is_detected_and_reported(tmp_path: Path, where: str, what: str, damage: Callable[[Path], None]) -> None:
     base = written(tmp_path / "base.vhd", VhdType.DYNAMIC, SIZE, random_writes(17, SIZE))
     path = written(
         tmp_path / "child.avhd", VhdType.DIFFERENCING, SIZE, [(0, b"\1" * 8192), (4 * MIB, b"\2" * 4096)], base
@@ -365,7 +365,7 @@ def test_damage_is_found_and_named(tmp_path: Path, where: str, what: str, damage
     assert any(part in " ".join(found) for part in what.split("|")), check(path)
 
 
-def test_two_blocks_in_one_place_are_named(tmp_path: Path) -> None:
+def test_overlapping_blocks_are_reported(tmp_path: Path) -> None:
     path = written(tmp_path / "one.vhd", VhdType.DYNAMIC, SIZE, [(0, b"\1" * 4096), (2 * MIB, b"\2" * 4096)])
     raw = bytearray(path.read_bytes())
     raw[1536 + 4 : 1536 + 8] = raw[1536:1540]
@@ -373,7 +373,7 @@ def test_two_blocks_in_one_place_are_named(tmp_path: Path) -> None:
     assert [str(one) for one in check(path)] == ["block table: it repeats the location of another block for block 1"]
 
 
-def test_a_circle_of_parents_is_refused(tmp_path: Path) -> None:
+def test_circular_parents_are_refused(tmp_path: Path) -> None:
     base = written(tmp_path / "a.vhd", VhdType.DYNAMIC, SIZE, [])
     child = written(tmp_path / "b.avhd", VhdType.DIFFERENCING, SIZE, [], base)
     shutil.copy(child, base)
@@ -398,7 +398,7 @@ def test_nothing_outside_of_the_folder_is_opened(tmp_path: Path) -> None:
 
 @settings(max_examples=300, deadline=None)
 @given(st.lists(st.tuples(st.integers(0, 3200), st.integers(0, 255)), min_size=1, max_size=4), st.booleans())
-def test_mutated_files_give_a_sentence_or_can_be_read(
+def test_mutated_file_is_readable_or_gives_a_clear_error(
     tmp_path_factory: pytest.TempPathFactory, changes: list[tuple[int, int]], mends: bool
 ) -> None:
     folder = tmp_path_factory.mktemp("mutant")

@@ -76,7 +76,7 @@ def content(path: Path) -> bytes:
         return image.read(0, image.size_bytes)
 
 
-def test_checksum_is_castagnolis() -> None:
+def test_checksum_is_crc32c() -> None:
     """By the value of RFC 3720, section B.4, for 32 zeros."""
 
     def bit_by_bit(data: bytes) -> int:
@@ -94,7 +94,7 @@ def test_checksum_is_castagnolis() -> None:
 
 @needs_qemu
 @pytest.mark.parametrize("kind", [VhdType.FIXED, VhdType.DYNAMIC])
-def test_qemu_takes_what_is_written(tmp_path: Path, kind: VhdType) -> None:
+def test_qemu_accepts_written_disks(tmp_path: Path, kind: VhdType) -> None:
     layer = writes(1)
     path, raw = written(tmp_path / "one.vhdx", kind, layer), tmp_path / "one.raw"
     raw.write_bytes(flat(layer))
@@ -106,7 +106,7 @@ def test_qemu_takes_what_is_written(tmp_path: Path, kind: VhdType) -> None:
 
 @needs_qemu
 @pytest.mark.parametrize("kind", ["dynamic", "fixed"])
-def test_what_qemu_writes_is_read_and_converted_both_ways(tmp_path: Path, kind: str) -> None:
+def test_disk_written_by_qemu_is_read_and_converted_both_ways(tmp_path: Path, kind: str) -> None:
     raw, theirs, vhd, again = (tmp_path / name for name in ("one.raw", "theirs.vhdx", "one.vhd", "again.vhdx"))
     raw.write_bytes(flat(writes(2)))
     qemu("convert", "-f", "raw", "-O", "vhdx", "-o", f"subformat={kind},block_size=1M", raw, theirs)
@@ -123,7 +123,7 @@ def test_what_qemu_writes_is_read_and_converted_both_ways(tmp_path: Path, kind: 
 
 @needs_qemu
 @pytest.mark.parametrize("size", [3 * MIB, 127 * GIB, 64 * TIB])
-def test_created_disks_of_any_size_are_whole_and_small(tmp_path: Path, size: int) -> None:
+def test_new_disks_of_any_size_are_valid_and_small(tmp_path: Path, size: int) -> None:
     path = tmp_path / "new.vhdx"
     create(path, VhdType.DYNAMIC, size)
     assert f"({size} bytes)" in qemu("info", "-f", "vhdx", path)
@@ -132,7 +132,7 @@ def test_created_disks_of_any_size_are_whole_and_small(tmp_path: Path, size: int
     assert path.stat().st_size <= 20 * MIB
 
 
-def test_a_chain_shows_the_last_that_was_written(tmp_path: Path) -> None:
+def test_chain_returns_the_latest_write(tmp_path: Path) -> None:
     """Zeros of a child hide what its parent has: in part of a block, and in a whole one."""
     layers = [writes(3), [*writes(4), (2 * MIB, bytes(2 * MIB))], [*writes(5), (64 * KIB, bytes(8 * KIB))]]
     paths = [written(tmp_path / "0.vhdx", VhdType.DYNAMIC, layers[0])]
@@ -152,7 +152,7 @@ def test_a_chain_shows_the_last_that_was_written(tmp_path: Path) -> None:
     assert files[-1].read_buffer(SIZE) == whole
 
 
-def test_edits_keep_the_content_and_tell_children_of_changes(tmp_path: Path) -> None:
+def test_edits_keep_the_content_and_update_children(tmp_path: Path) -> None:
     layers = [writes(6), writes(7), writes(8)]
     base = written(tmp_path / "base.vhdx", VhdType.DYNAMIC, layers[0])
     middle = written(tmp_path / "middle.avhdx", VhdType.DIFFERENCING, layers[1], base)
@@ -267,9 +267,7 @@ def both(first: int, second: int, data: bytes) -> Callable[[Path], None]:
         ),
     ],
 )
-def test_damage_is_named_in_one_sentence(
-    tmp_path: Path, harm: Callable[[Path], None], where: str, sentence: str
-) -> None:
+def test_damage_gives_a_clear_error(tmp_path: Path, harm: Callable[[Path], None], where: str, sentence: str) -> None:
     path = written(tmp_path / "one.vhdx", VhdType.DYNAMIC, [(0, b"\1" * 512)])
     harm(path)
     (damage,) = check(path)
@@ -277,7 +275,7 @@ def test_damage_is_named_in_one_sentence(
     assert sentence in damage.what
 
 
-def test_harmed_files_give_a_sentence_or_can_be_read(tmp_path: Path) -> None:
+def test_damaged_file_is_readable_or_gives_a_clear_error(tmp_path: Path) -> None:
     """Bits of the structures differ, with checksums that agree: figures lie, and nothing takes time or memory."""
     base = written(tmp_path / "base.vhdx", VhdType.DYNAMIC, [(0, b"\1" * 512)])
     child = written(tmp_path / "child.avhdx", VhdType.DIFFERENCING, [(0, b"\2" * 512)], base)
