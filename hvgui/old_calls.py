@@ -155,12 +155,6 @@ def _candidates(child: Any, file: Any, header: Any) -> Any:
     return now("exchange.vhd.parents:candidates")(child, texts, header.parent_name)
 
 
-_MEMBERSHIP, _HANDOVERS, _GUEST = (
-    "engine.cluster_service.membership:",
-    "engine.storage.handovers:",
-    "requests.guest_disks:",
-)
-
 CALLS: dict[str, Callable[..., Any]] = {
     "engine.balancing.relief:relief": _relief,
     "engine.chaos:due": lambda world: _handle(world, "engine.upkeep.chaos:ChaosDue", 0, 0),
@@ -179,12 +173,20 @@ CALLS: dict[str, Callable[..., Any]] = {
     "engine.maintenance:patched": lambda world, node: _handle(
         world, "engine.procedures.maintenance:PatchedDue", node, 0
     ),
-    "engine.membership:heartbeats_lost": lambda world, node: _handle(world, f"{_MEMBERSHIP}HeartbeatsLost", node, 0),
-    "engine.membership:node_due": lambda world, node: _handle(world, f"{_MEMBERSHIP}NodeDue", node, 0),
-    "engine.membership:silence_due": lambda world, since_ns: _handle(world, f"{_MEMBERSHIP}SilenceDue", since_ns),
-    "engine.procedures.handovers:lun_due": lambda world, lun_id: _handle(world, f"{_HANDOVERS}LunDue", lun_id, 0),
+    "engine.membership:heartbeats_lost": lambda world, node: _handle(
+        world, "engine.cluster_service.membership:HeartbeatsLost", node, 0
+    ),
+    "engine.membership:node_due": lambda world, node: _handle(
+        world, "engine.cluster_service.membership:NodeDue", node, 0
+    ),
+    "engine.membership:silence_due": lambda world, since_ns: _handle(
+        world, "engine.cluster_service.membership:SilenceDue", since_ns
+    ),
+    "engine.procedures.handovers:lun_due": lambda world, lun_id: _handle(
+        world, "engine.storage.handovers:LunDue", lun_id, 0
+    ),
     "engine.procedures.handovers:volume_due": lambda world, volume_id: _handle(
-        world, f"{_HANDOVERS}VolumeDue", volume_id, 0
+        world, "engine.storage.handovers:VolumeDue", volume_id, 0
     ),
     "engine.procedures.network_faults:hang_service": lambda world, node: _handle(
         world, "requests.network_faults:HangClusterService", node
@@ -221,13 +223,15 @@ def _has(
 
 SAME_NAMES: dict[str, SameName] = {
     "engine.procedures.inside_guests:delete_partition": SameName(
-        lambda world, vm, slot, number: _handle(world, f"{_GUEST}DeletePartition", vm, slot, number), _has(1, "vm", int)
+        lambda world, vm, slot, number: _handle(world, "requests.guest_disks:DeletePartition", vm, slot, number),
+        _has(1, "vm", int),
     ),
     "engine.procedures.inside_guests:initialise": SameName(
-        lambda world, vm, slot, style: _handle(world, f"{_GUEST}InitialiseDisk", vm, slot, style), _has(1, "vm", int)
+        lambda world, vm, slot, style: _handle(world, "requests.guest_disks:InitialiseDisk", vm, slot, style),
+        _has(1, "vm", int),
     ),
     "engine.procedures.inside_guests:set_online": SameName(
-        lambda world, vm, slot, *, online: _handle(world, f"{_GUEST}SetDiskOnline", vm, slot, online),
+        lambda world, vm, slot, *, online: _handle(world, "requests.guest_disks:SetDiskOnline", vm, slot, online),
         _has(1, "vm", int),
     ),
     "engine.procedures.snapshot_merging:merge_now": SameName(
