@@ -27,7 +27,7 @@ def _middle(found: Forecast) -> float:
     return found.duration_seconds.middle
 
 
-def test_a_drain_takes_as_long_as_was_foretold_and_goes_where() -> None:
+def test_drain_matches_its_forecast_duration_and_targets() -> None:
     lab = failing(*(guest(number, gigabytes=2) for number in range(4)))
     found = forecast_of(reduced(lab.world, DrainNode(NODE1)), DrainNode(NODE1))
     assert found.result == "succeeded"
@@ -38,7 +38,7 @@ def test_a_drain_takes_as_long_as_was_foretold_and_goes_where() -> None:
     assert [(task.vm, task.target) for task in found.tasks] == moved
 
 
-def test_who_can_not_leave_is_named_and_the_world_is_left_alone() -> None:
+def test_forecast_names_vms_that_cannot_leave_and_changes_nothing() -> None:
     lab = failing(guest(0), replace(guest(1), possible_owners=(NODE1,)))
     before = checkpoint.snapshot(lab.world)
     found = forecast(lab.world, DrainNode(NODE1))
@@ -48,7 +48,7 @@ def test_who_can_not_leave_is_named_and_the_world_is_left_alone() -> None:
     assert "VM01 can't leave NODE1 because NODE1 is its only possible owner." in found.message
 
 
-def test_nothing_to_move_takes_effect_at_once() -> None:
+def test_empty_drain_takes_effect_immediately() -> None:
     found = forecast(failing().world, DrainNode(replace(guest()).owner))
     assert found.result == "succeeded"
     lab = failing()
@@ -58,7 +58,7 @@ def test_nothing_to_move_takes_effect_at_once() -> None:
     assert again.message == "Will take effect immediately, because no virtual machines have to be moved."
 
 
-def test_a_service_that_stops_quick_migrates_and_a_refusal_is_said() -> None:
+def test_stopping_a_service_quick_migrates_and_refusal_is_reported() -> None:
     lab = failing(guest(0))
     found = forecast(lab.world, StopClusterService(NODE1))
     assert found.message.endswith("will move. The cluster will have 2 of 3 votes, and will stop if one more is lost.")
@@ -68,7 +68,7 @@ def test_a_service_that_stops_quick_migrates_and_a_refusal_is_said() -> None:
     assert "because it is down" in refused.message
 
 
-def test_a_drain_that_is_longer_than_can_be_looked_ahead_says_how_far_it_was() -> None:
+def test_drain_beyond_the_forecast_horizon_reports_its_progress() -> None:
     ticks = iter(range(1_000_000))
     lab = failing(*(guest(number, gigabytes=2) for number in range(4)))
     found = forecast(lab.world, DrainNode(NODE1), clock=lambda: float(next(ticks)))

@@ -56,7 +56,7 @@ while True:
 
 @pytest.mark.skipif(sys.platform == "win32", reason="SIGKILL is POSIX's")
 @pytest.mark.parametrize("receipts", [1, 2, 7, 31])
-def test_killed_right_after_a_receipt(tmp_path: Path, receipts: int) -> None:
+def test_acknowledged_commands_survive_a_kill(tmp_path: Path, receipts: int) -> None:
     path = tmp_path / "busy.hvlab"
     root = Path(__file__).parents[2]
     with subprocess.Popen(
@@ -85,7 +85,7 @@ def test_killed_right_after_a_receipt(tmp_path: Path, receipts: int) -> None:
 
 
 @pytest.mark.skipif(sys.platform == "win32", reason="SIGKILL is POSIX's")
-def test_killed_beside_its_forecaster(tmp_path: Path) -> None:
+def test_forecast_process_ends_when_its_parent_is_killed(tmp_path: Path) -> None:
     """The process that makes forecasts ends with the one it works for: it has the same pipe open, which then closes."""
     root = Path(__file__).parents[2]
     script = tmp_path / "foretold.py"
@@ -155,7 +155,7 @@ if __name__ == "__main__":
 
 
 @pytest.mark.skipif(sys.platform == "win32", reason="folders are not made read-only like this on Windows")
-def test_a_folder_that_turns_read_only_takes_nothing_away() -> None:
+def test_folder_turning_read_only_loses_no_data() -> None:
     """Nobody's folder, for root may write anywhere. What is open stays writable; what is opened then is for reading."""
     with tempfile.TemporaryDirectory() as folder:
         child = subprocess.run(

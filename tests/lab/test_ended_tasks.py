@@ -91,7 +91,7 @@ def without_stalls(task: Task) -> Task:
     return replace(task, result=result and replace(result, streams_stalled=0, stall_seconds=0.0))
 
 
-def test_they_are_there_after_undo_and_redo_as_they_were_told(lived: Lived) -> None:
+def test_ended_tasks_survive_undo_and_redo(lived: Lived) -> None:
     told = dict(lived.told)
     assert sorted(task.state.value for task in told.values()) == ["cancelled", "succeeded", "succeeded"]
     assert any(task.result is not None and task.result.memory_passes for task in told.values())
@@ -104,7 +104,7 @@ def test_they_are_there_after_undo_and_redo_as_they_were_told(lived: Lived) -> N
     assert seen == [told, before_it_was_cancelled, told, told]
 
 
-def test_a_moment_of_the_past_has_those_that_had_ended_by_then(lived: Lived) -> None:
+def test_past_moment_lists_tasks_ended_by_then(lived: Lived) -> None:
     told = dict(lived.told)
     ends = sorted(task.ended_ns or 0 for task in told.values())
     # The last end may be the present moment itself: looking there ends the look at the past, so it isn't the last one.
@@ -116,7 +116,7 @@ def test_a_moment_of_the_past_has_those_that_had_ended_by_then(lived: Lived) -> 
     assert tasks_of(lived.look()) == told
 
 
-def test_they_are_there_when_the_lab_is_opened_again_and_after_it_was_killed(lived: Lived, tmp_path: Path) -> None:
+def test_ended_tasks_survive_reopening_and_a_kill(lived: Lived, tmp_path: Path) -> None:
     told = dict(lived.told)
     killed = tmp_path / "killed.hvlab"
     for ending in ("", "-wal"):  # what a killed process leaves behind: the file and its log, as they lie
@@ -131,7 +131,7 @@ def test_they_are_there_when_the_lab_is_opened_again_and_after_it_was_killed(liv
         assert verify(path).agrees
 
 
-def test_a_branch_has_its_own(lived: Lived) -> None:
+def test_each_branch_has_its_own_ended_tasks(lived: Lived) -> None:
     told = dict(lived.told)
     first = min(task.ended_ns or 0 for task in told.values())
     lived.session.look_at(first).result(PATIENCE_SECONDS)
@@ -143,7 +143,7 @@ def test_a_branch_has_its_own(lived: Lived) -> None:
     assert tasks_of(lived.look()) == told
 
 
-def test_only_the_last_are_remembered(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_only_recent_tasks_are_kept(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(ended_tasks, "MOST_ENDED", 3)
     world, told = new_world(first_lab(), seed=1), Recorder()
     for turn in range(5):
@@ -157,7 +157,7 @@ def test_only_the_last_are_remembered(monkeypatch: pytest.MonkeyPatch) -> None:
     assert world.fork().ended == world.ended
 
 
-def test_of_each_vm_only_the_last_migrations_keep_the_passes_of_their_graphs() -> None:
+def test_only_recent_migrations_of_each_vm_keep_their_passes() -> None:
     world, told = new_world(first_lab(), seed=1), Recorder()
     for turn in range(ended_tasks.WITH_PASSES + 2):
         run.apply(world, LiveMigrate(WEB, NodeId(turn % 2)), told)
@@ -191,7 +191,7 @@ def bent(change: Callable[[dict[str, Any]], object]) -> bytes:
         lambda ended: ended[0]["task"]["result"].update(duration_seconds=float("inf")),
     ],
 )
-def test_a_checkpoint_whose_ended_tasks_make_no_sense_is_damaged(change: Callable[[Any], object]) -> None:
+def test_checkpoint_with_invalid_ended_tasks_is_damaged(change: Callable[[Any], object]) -> None:
     assert len(checkpoint.restore(bent(lambda _: None)).ended) == 1
     with pytest.raises(ValueError, match="a finished task isn't valid"):
         checkpoint.restore(bent(change))

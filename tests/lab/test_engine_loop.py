@@ -55,7 +55,7 @@ def flat_out(record: ClusterRecord, seconds: float, *requests: Request) -> list[
 
 
 @pytest.mark.parametrize("speed", [1.0, 17.3, 1_000.0, AS_FAST_AS_POSSIBLE])
-def test_the_same_happens_at_any_speed(bench: Callable[..., Bench], record: ClusterRecord, speed: float) -> None:
+def test_results_are_the_same_at_any_speed(bench: Callable[..., Bench], record: ClusterRecord, speed: float) -> None:
     one = bench(reading=5e-4)
     ask(one, MIGRATE)
     one.loop.set_speed(speed)
@@ -65,7 +65,7 @@ def test_the_same_happens_at_any_speed(bench: Callable[..., Bench], record: Clus
     assert [event for event in one.events() if event.time_ns <= until_ns] == flat_out(record, 40, MIGRATE)
 
 
-def test_at_real_time_the_clock_keeps_to_the_wall(bench: Callable[..., Bench]) -> None:
+def test_real_time_speed_follows_the_wall_clock(bench: Callable[..., Bench]) -> None:
     one = bench()
     began = one.clock.now
     one.loop.play()
@@ -74,7 +74,7 @@ def test_at_real_time_the_clock_keeps_to_the_wall(bench: Callable[..., Bench]) -
     assert one.frames[-1].pace.effective_speed == pytest.approx(1.0, abs=0.05)
 
 
-def test_a_slice_is_short_and_the_rest_after_it_long(bench: Callable[..., Bench]) -> None:
+def test_work_slices_are_short_and_rests_are_long(bench: Callable[..., Bench]) -> None:
     one = bench(reading=1e-3)
     one.loop.set_speed(AS_FAST_AS_POSSIBLE)
     one.loop.play()
@@ -88,7 +88,7 @@ def test_a_slice_is_short_and_the_rest_after_it_long(bench: Callable[..., Bench]
         one.clock.now += rest
 
 
-def test_without_a_reason_to_wake_the_loop_sleeps(bench: Callable[..., Bench]) -> None:
+def test_idle_loop_sleeps(bench: Callable[..., Bench]) -> None:
     one = bench()
     assert one.loop.turn() is None
     one.loop.play()
@@ -126,7 +126,7 @@ def test_step_stops_where_something_happens(bench: Callable[..., Bench], record:
     assert wanted <= met
 
 
-def test_where_nothing_is_under_way_a_step_is_a_second(bench: Callable[..., Bench], record: ClusterRecord) -> None:
+def test_idle_step_is_one_second(bench: Callable[..., Bench], record: ClusterRecord) -> None:
     one = bench(ClusterRecord(nodes=record.nodes, networks=record.networks, links=record.links))
     one.loop.step()
     while one.turn() is not None:
@@ -146,7 +146,7 @@ def test_a_refusal_names_its_reason_and_leaves_no_trace(bench: Callable[..., Ben
     assert read_lab(tmp_path / "a.hvlab").commands == ()
 
 
-def test_requests_in_mid_play_are_replayed_to_the_same_world(bench: Callable[..., Bench], tmp_path: Path) -> None:
+def test_requests_during_playback_replay_to_the_same_world(bench: Callable[..., Bench], tmp_path: Path) -> None:
     """Commands fall at whatever moment the slices have come to; the journal knows which, and that is enough."""
     path = tmp_path / "busy.hvlab"
     one = bench(path=path, reading=3e-4)
@@ -185,7 +185,7 @@ def test_many_requests_at_once_are_all_answered(bench: Callable[..., Bench], tmp
     assert [answer.result().command for answer in answers] == list(range(1, 61))
 
 
-def test_a_flood_of_requests_is_heard_in_slices(bench: Callable[..., Bench]) -> None:
+def test_flood_of_requests_is_handled_in_slices(bench: Callable[..., Bench]) -> None:
     """A thousand at once: the thread rests in between, as with everything it does."""
     one = bench(reading=1e-4)
     answers: list[Future[Receipt]] = []
@@ -211,7 +211,7 @@ def test_a_flood_of_requests_is_heard_in_slices(bench: Callable[..., Bench]) -> 
     assert worked < 0.3 * (worked + rested)
 
 
-def test_a_failing_engine_is_told_and_reported(
+def test_engine_failure_is_announced_and_reported(
     bench: Callable[..., Bench], tmp_path: Path, monkeypatch: pytest.MonkeyPatch, expect_log: ExpectLog
 ) -> None:
     path = tmp_path / "fails.hvlab"
@@ -236,7 +236,7 @@ def test_a_failing_engine_is_told_and_reported(
     assert [command.request for command in read_lab(path).commands] == [MIGRATE]
 
 
-def test_a_request_that_brings_the_engine_down_is_not_kept(
+def test_request_that_crashes_the_engine_is_not_stored(
     bench: Callable[..., Bench], tmp_path: Path, monkeypatch: pytest.MonkeyPatch, expect_log: ExpectLog
 ) -> None:
     path = tmp_path / "fails.hvlab"

@@ -64,7 +64,7 @@ def read(file: LabFile, vm: int = 0) -> tuple[FigureHistory, VmFigures]:
     )
 
 
-def test_a_quarter_of_a_year_is_fine_where_it_is_young_and_small_in_all(file: LabFile) -> None:
+def test_three_months_of_history_stay_small_with_recent_detail(file: LabFile) -> None:
     days = 90
     lived(file, 1_800, days * DAY, 1_800)
     nodes, vm = read(file)
@@ -81,7 +81,7 @@ def test_a_quarter_of_a_year_is_fine_where_it_is_young_and_small_in_all(file: La
     assert [spacing_seconds(age * NANOSECONDS) for age in (HOUR, 2 * DAY, 8 * DAY, 61 * DAY)] == [60, 900, 7200, 43200]
 
 
-def test_what_is_thinned_is_a_mean_and_no_single_moment(file: LabFile) -> None:
+def test_thinned_values_are_means_not_single_samples(file: LabFile) -> None:
     lived(file, 300, 20 * DAY, 300)
     nodes, vm = read(file, vm=VMS - 1)
     old = vm.time_ns < 10 * DAY * NANOSECONDS
@@ -93,9 +93,7 @@ def test_what_is_thinned_is_a_mean_and_no_single_moment(file: LabFile) -> None:
     assert np.allclose(nodes.vms_cpu_share[aged], 0.5, atol=0.03)
 
 
-def test_what_an_older_hvgui_has_kept_by_the_minute_is_thinned_as_the_lab_goes_on(
-    file: LabFile, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_per_minute_history_from_older_versions_is_thinned(file: LabFile, monkeypatch: pytest.MonkeyPatch) -> None:
     with monkeypatch.context() as older:
         older.setattr(LabFile, "thin_samples", lambda *_: iter(()))
         lived(file, 60, 3 * DAY, 60)
@@ -108,7 +106,7 @@ def test_what_an_older_hvgui_has_kept_by_the_minute_is_thinned_as_the_lab_goes_o
     assert vm.time_ns[0] <= HOUR * NANOSECONDS
 
 
-def test_a_damaged_chunk_is_left_out_and_the_lab_goes_on(file: LabFile, expect_log: ExpectLog) -> None:
+def test_damaged_chunk_is_skipped(file: LabFile, expect_log: ExpectLog) -> None:
     lived(file, 60, 6 * HOUR, 60)
     file.connection.execute("UPDATE vm_sample SET columns = x'00' WHERE step_seconds = 60 AND start_ns < 4000000000000")
     with expect_log("a part of the measurements was lost"):
@@ -119,7 +117,7 @@ def test_a_damaged_chunk_is_left_out_and_the_lab_goes_on(file: LabFile, expect_l
     assert 2 * HOUR * NANOSECONDS <= moments[0] <= 3 * HOUR * NANOSECONDS
 
 
-def test_what_is_undone_takes_the_thinned_past_behind_it_along(file: LabFile) -> None:
+def test_undo_moves_later_thinned_history_with_the_undone_branch(file: LabFile) -> None:
     lived(file, 1_800, 20 * DAY, 1_800)
     before = read(file)[1].time_ns
     moment = int(before[len(before) // 3])

@@ -92,7 +92,7 @@ def at(record: ClusterRecord, seconds: float, seed: int = 4) -> World:
 
 @pytest.mark.parametrize("request_", [MIGRATE, QuickMigrate(VmId(0), NodeId(1))])
 @pytest.mark.parametrize("seconds", [0.0, 17.25])
-def test_what_is_foretold_is_what_happens(record: ClusterRecord, request_: Request, seconds: float) -> None:
+def test_forecast_matches_the_outcome(record: ClusterRecord, request_: Request, seconds: float) -> None:
     world = at(record, seconds)
     foretold = forecast_of(reduced(world, request_), request_)
     task = what_happens(world, request_)
@@ -114,7 +114,7 @@ def test_what_is_foretold_is_what_happens(record: ClusterRecord, request_: Reque
 
 
 @pytest.mark.parametrize("seed", range(6))
-def test_other_weather_stays_within_the_range(record: ClusterRecord, seed: int) -> None:
+def test_other_random_outcomes_stay_within_the_range(record: ClusterRecord, seed: int) -> None:
     """A forecast is made from five weathers, and widened by what the model does not know; a sixth lies within."""
     foretold = forecast(at(record, 5.0), MIGRATE)
     result = what_happens(at(record, 5.0, seed=100 + seed), MIGRATE).result
@@ -142,7 +142,7 @@ def test_a_guest_that_outruns_the_link_will_not_converge(hard_record: ClusterRec
     assert result.blackout_seconds == pytest.approx(1024**3 / 117.7e6, rel=0.05)
 
 
-def test_a_rule_without_an_end_is_told_as_such(hard_record: ClusterRecord) -> None:
+def test_endless_pass_rule_is_forecast_as_unfinished(hard_record: ClusterRecord) -> None:
     profile = hard_record.profile
     endless = replace(profile.pass_rule, stop=StopRule.THRESHOLD, max_passes=0, blackout_target_seconds=0.3)
     world = at(replace(hard_record, profile=replace(profile, pass_rule=endless)), 1.0)
@@ -152,7 +152,7 @@ def test_a_rule_without_an_end_is_told_as_such(hard_record: ClusterRecord) -> No
     assert "won't finish within" in foretold.message
 
 
-def test_a_refusal_is_foretold_with_its_reason(record: ClusterRecord) -> None:
+def test_forecast_of_a_refusal_includes_the_reason(record: ClusterRecord) -> None:
     request = LiveMigrate(VmId(0), NodeId(0))
     foretold = forecast(at(record, 1.0), request)
     assert foretold.result == "refused"
@@ -160,7 +160,7 @@ def test_a_refusal_is_foretold_with_its_reason(record: ClusterRecord) -> None:
     assert str(foretold.problems[0]) in foretold.message
 
 
-def test_what_takes_no_time_takes_effect_at_once(record: ClusterRecord) -> None:
+def test_instant_request_takes_effect_immediately(record: ClusterRecord) -> None:
     foretold = forecast(at(record, 1.0), PauseVm(VmId(1)))
     assert foretold.result == "succeeded"
     assert foretold.duration_seconds is None
@@ -175,7 +175,7 @@ def test_a_shut_down_takes_its_time(record: ClusterRecord) -> None:
     assert foretold.message.startswith("Will take about")
 
 
-def test_turning_off_a_vm_in_migration_shows_what_becomes_of_it(record: ClusterRecord) -> None:
+def test_forecast_shows_the_result_of_turning_off_a_migrating_vm(record: ClusterRecord) -> None:
     world = at(record, 1.0)
     run.apply(world, MIGRATE, Silent())
     run.advance_to(world, 8 * NANOSECONDS, Silent())
@@ -193,7 +193,7 @@ def test_a_forecast_changes_nothing_in_its_world(record: ClusterRecord) -> None:
     assert checkpoint.snapshot(world) == before
 
 
-def test_a_large_world_travels_light_and_foretells_the_same() -> None:
+def test_reduced_world_gives_the_same_forecast() -> None:
     """Of 1,000 VMs on 16 nodes, those on two go along; noise and all, they meet the same weather."""
     record = sample("r2-maximum")
     world = at(record, 12.0)
@@ -205,7 +205,7 @@ def test_a_large_world_travels_light_and_foretells_the_same() -> None:
     assert foretold.tasks[0] == what_happens(world, request)
 
 
-def test_a_migration_elsewhere_stays_out_of_it() -> None:
+def test_unrelated_migration_is_left_out() -> None:
     """Two nodes that share nothing with ours are left behind, and so is what happens there."""
     big = sample("r2-maximum")
     world = at(big, 2.0)
@@ -247,7 +247,7 @@ def test_the_newest_forecast_wins(record: ClusterRecord) -> None:
     forecasters.close()
 
 
-def test_any_executor_will_do(record: ClusterRecord) -> None:
+def test_any_executor_works(record: ClusterRecord) -> None:
     forecasters = Forecasters(Inline())
     found = forecasters.forecast(seen(at(record, 1.0), MIGRATE), MIGRATE).result(0)
     assert replace(found, seconds_of_work=0.0) == replace(forecast(at(record, 1.0), MIGRATE), seconds_of_work=0.0)
@@ -266,7 +266,7 @@ def test_without_a_process_forecasts_come_from_a_thread(record: ClusterRecord, m
     forecasters.close()
 
 
-def test_in_a_thread_a_forecast_keeps_to_the_engines_duty() -> None:
+def test_forecast_in_a_thread_respects_the_duty_cycle() -> None:
     now, slept = [0.0], []
 
     def sleep(seconds: float) -> None:
@@ -280,7 +280,7 @@ def test_in_a_thread_a_forecast_keeps_to_the_engines_duty() -> None:
     assert 1.0 / (1.0 + sum(slept)) == pytest.approx(0.25, abs=0.02)
 
 
-def test_a_failing_forecast_fails_alone(record: ClusterRecord, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_failing_forecast_does_not_affect_others(record: ClusterRecord, monkeypatch: pytest.MonkeyPatch) -> None:
     def fail(*_: object) -> Forecast:
         raise ZeroDivisionError("a bug")
 
@@ -368,9 +368,7 @@ class Breaking(ProcessPoolExecutor):
             self.lock.release()
 
 
-def test_a_pool_that_dies_is_ended_from_another_thread_than_its_own(
-    record: ClusterRecord, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_dead_pool_is_shut_down_from_another_thread(record: ClusterRecord, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("hvgui.lab.forecasts.forecasters.ProcessPoolExecutor", Breaking)
     forecasters = Forecasters()
     pool = forecasters._ready()
@@ -381,7 +379,7 @@ def test_a_pool_that_dies_is_ended_from_another_thread_than_its_own(
     assert pool.seen_at_shutdown == [True]
 
 
-def test_a_process_that_is_killed_over_a_forecast_costs_nobody_an_answer(
+def test_killed_forecast_process_loses_no_answer(
     hard_record: ClusterRecord, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """On the Python that runs the tests, with its real pool."""
@@ -404,7 +402,7 @@ def test_a_process_that_is_killed_over_a_forecast_costs_nobody_an_answer(
     assert multiprocessing.active_children() == []
 
 
-def test_a_clone_and_an_import_are_forecast_as_they_go() -> None:
+def test_clone_and_import_match_their_forecasts() -> None:
     world = new_world(storage_record(replace(busy_guest(), state=VmState.OFF, assigned_bytes=0), busy_guest(1, 1)), 1)
     asked = CloneVm(vm=VmId(0), name="COPY", guid="00000000-0000-0000-0000-0000000000cc", to=NodeId(1))
     forecasts = [forecast_of(reduced(world, asked), asked)]

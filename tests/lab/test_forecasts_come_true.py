@@ -118,7 +118,7 @@ def _snapshot() -> int:
 
 
 @pytest.mark.parametrize("kind", KINDS)
-def test_it_takes_as_long_as_was_foretold(kind: str) -> None:
+def test_duration_matches_the_forecast(kind: str) -> None:
     before, asked = KINDS[kind]
     world, request = company(*before), asked()
     foretold = forecast_of(reduced(world, request), request)
@@ -128,7 +128,7 @@ def test_it_takes_as_long_as_was_foretold(kind: str) -> None:
 
 
 @pytest.mark.parametrize("is_off", [False, True])
-def test_merging_takes_as_long_as_was_foretold(is_off: bool) -> None:
+def test_merge_duration_matches_the_forecast(is_off: bool) -> None:
     before = (TakeSnapshot(SQL), TurnOffVm(SQL)) if is_off else (TakeSnapshot(SQL),)
     world, request = company(*before), DeleteSnapshot(SQL, _snapshot())
     foretold = forecast_of(reduced(world, request), request).snapshots
@@ -153,7 +153,7 @@ def test_five_clones_take_five_times_as_long_as_one() -> None:
     assert spans[1].middle == pytest.approx(5 * spans[0].middle, rel=0.05)
 
 
-def test_of_several_the_first_refusal_is_told() -> None:
+def test_first_refusal_of_several_requests_is_reported() -> None:
     world, twice = company(*OFF), (clone(1), clone(1))
     foretold = forecast_of(reduced(world, twice), twice)
     assert foretold.result == "refused"

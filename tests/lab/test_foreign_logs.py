@@ -67,7 +67,7 @@ def test_own_log_is_applied(path: Path) -> None:
     assert [one.name for one in path.parent.iterdir()] == ["lab.hvlab"]
 
 
-def test_own_log_is_applied_however_often_it_began_anew(path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_own_log_is_applied_however_often_it_restarted(path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(lab_writer, "MOST_LOG_BYTES", 20_000)
     session = Session.open(path)
     for number in range(12):

@@ -32,7 +32,7 @@ def _night(record: ClusterRecord, *requests: Request) -> list[str]:
     return [f"{event.time_ns // 1_000_000} {event.code} {event.vm} {event.node}" for event in told.events]
 
 
-def test_whoever_changes_what_happens_raises_the_generation() -> None:
+def test_changed_results_require_a_higher_generation() -> None:
     """If this fails because the engine has changed on purpose: raise GENERATION, if it has not been raised since the
     last release, and put what the message says here. Labs of before then say that their past can't be replayed."""
     vms = [VmId(number) for number in range(3)]

@@ -72,7 +72,7 @@ def seal(connection: sqlite3.Connection) -> None:
         ("UPDATE event SET message = 'All is well'", "event 1"),
     ],
 )
-def test_a_letter_that_changed_is_found(path: Path, statement: str, row: str) -> None:
+def test_changed_character_is_detected(path: Path, statement: str, row: str) -> None:
     change(path, "INSERT INTO event VALUES (1, 1, 0, 0, 'x', 'y', NULL, NULL, NULL, 0)")
     change(path, statement, sealed=False)
     sentence = refusal(path)
@@ -102,21 +102,21 @@ def refusal(path: Path) -> str:
     return sentence
 
 
-def test_the_file_as_it_is_opens(path: Path) -> None:
+def test_unmodified_file_opens(path: Path) -> None:
     session = Session.open(path)
     assert session.opening().time_ns == 5 * 10**9
     assert not session.is_read_only
     session.close()
 
 
-def test_a_file_that_is_not_there(tmp_path: Path) -> None:
+def test_missing_file(tmp_path: Path) -> None:
     with pytest.raises(LabError, match="doesn't exist"):
         Session.open(tmp_path / "nothing.hvlab")
     assert list(tmp_path.iterdir()) == []
 
 
 @pytest.mark.parametrize("content", [b"", b"hello", b"SQLite format 3\x00", b"PK\x03\x04" + bytes(200)])
-def test_another_kind_of_file(tmp_path: Path, content: bytes) -> None:
+def test_wrong_file_type(tmp_path: Path, content: bytes) -> None:
     path = tmp_path / "odd.hvlab"
     path.write_bytes(content)
     assert "isn't an hvgui lab" in refusal(path)
@@ -155,7 +155,7 @@ def test_a_newer_version_is_named(path: Path) -> None:
         "CREATE VIRTUAL TABLE search USING fts5(text)",
     ],
 )
-def test_tables_that_are_not_ours(path: Path, statement: str) -> None:
+def test_foreign_tables(path: Path, statement: str) -> None:
     change(path, statement)
     assert "doesn't have the structure of an hvgui lab" in refusal(path)
 
@@ -201,18 +201,18 @@ def test_damaged_name_leaves_no_file_open(path: Path, name: bytes, damaged: byte
         ("INSERT INTO event VALUES (1, 1, 0, 0, x'00', 'y', NULL, NULL, NULL, 0)", "damaged"),
     ],
 )
-def test_contents_that_make_no_sense(path: Path, statement: str, reason: str) -> None:
+def test_invalid_contents(path: Path, statement: str, reason: str) -> None:
     change(path, statement)
     assert reason in refusal(path)
 
 
-def test_a_command_that_cannot_have_been_accepted(path: Path) -> None:
+def test_impossible_command(path: Path) -> None:
     request = msgspec.msgpack.encode(PauseVm(VmId(99))).hex()
     change(path, f"UPDATE command SET request = x'{request}'")  # noqa: S608 - our own bytes
     assert "can't have been accepted" in refusal(path)
 
 
-def test_a_checkpoint_that_unpacks_without_end(path: Path) -> None:
+def test_decompression_bomb_checkpoint(path: Path) -> None:
     bomb = zlib.compress(bytes(50_000_000), 9)
     with contextlib.closing(sqlite3.connect(path, isolation_level=None)) as connection:
         connection.execute("UPDATE checkpoint SET world = ?, size_bytes = 1000", (bomb,))
@@ -221,7 +221,7 @@ def test_a_checkpoint_that_unpacks_without_end(path: Path) -> None:
     assert MOST_WORLD_BYTES < 2**30
 
 
-def test_a_world_that_contradicts_itself(path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_inconsistent_world(path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     """A checkpoint can be well typed and still make no sense to the engine: that, too, is one sentence."""
 
     def stumble(*_: object) -> bool:
@@ -231,7 +231,7 @@ def test_a_world_that_contradicts_itself(path: Path, monkeypatch: pytest.MonkeyP
     assert "row 7 of 3" in refusal(path)
 
 
-def test_a_file_that_asks_for_a_million_years_is_not_waited_for(path: Path) -> None:
+def test_million_year_replay_is_refused(path: Path) -> None:
     change(
         path, "UPDATE branch SET reached_ns = 9000000000000000000", "UPDATE command SET time_ns = 8000000000000000000"
     )
@@ -240,14 +240,14 @@ def test_a_file_that_asks_for_a_million_years_is_not_waited_for(path: Path) -> N
         world_of(read_lab(path), path, clock=lambda: float(next(moments)))
 
 
-def test_time_alone_may_be_cut_short(path: Path) -> None:
+def test_excess_time_after_the_last_command_is_cut_short(path: Path) -> None:
     change(path, "UPDATE branch SET reached_ns = 9000000000000000000")
     moments = iter(range(10_000))
     world = world_of(read_lab(path), path, clock=lambda: float(next(moments)))
     assert world.last_task == 0, "the command was applied"
 
 
-def test_each_kind_of_trouble_is_an_error_of_its_own(path: Path, tmp_path: Path) -> None:
+def test_each_kind_of_problem_has_its_own_error(path: Path, tmp_path: Path) -> None:
     """What decides whether recovery is offered is the kind, not the words."""
     foreign = tmp_path / "foreign.hvlab"
     foreign.write_bytes(b"PK" + bytes(200))
@@ -287,7 +287,7 @@ def _overwrite(data: bytearray, dice: random.Random) -> None:
 
 
 @pytest.mark.parametrize("harm", [_flip, _cut, _swap_pages, _overwrite])
-def test_damaged_at_random(path: Path, harm: Callable[[bytearray, random.Random], None]) -> None:
+def test_randomly_damaged_file(path: Path, harm: Callable[[bytearray, random.Random], None]) -> None:
     """A readable lab or a sentence: no other error, and the file is not touched by reading it."""
     whole = path.read_bytes()
     for seed in range(60):

@@ -45,7 +45,7 @@ def test_failures_are_one_outage_only_while_a_vm_waits() -> None:
     assert (later.nodes, later.restarted) == ({1}, {})
 
 
-def test_vm_that_is_given_up_counts_as_restarted_once_it_starts() -> None:
+def test_abandoned_vm_counts_as_restarted_once_it_starts() -> None:
     told = ((0, "node-down", None, 0), (0, "vm-lost", 7, 0), (10, "group-failed", 7, 0))
     assert (_outage(*told).left_off, _outage(*told).waiting) == ({7}, {})
     later = _outage(*told, (500, "start-succeeded", 7, 1))

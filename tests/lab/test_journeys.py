@@ -56,7 +56,7 @@ def until(condition: Callable[[], bool]) -> None:
         turn.wait(0.01)
 
 
-def test_a_look_that_takes_for_ever_tells_how_far_it_is_and_is_called_off(far: Path) -> None:
+def test_slow_look_back_reports_progress_and_can_be_canceled(far: Path) -> None:
     session = Session.open(far)
     session.start()
     assert session.journey_fraction is None
@@ -75,7 +75,7 @@ def test_a_look_that_takes_for_ever_tells_how_far_it_is_and_is_called_off(far: P
     session.close()
 
 
-def test_another_branch_that_can_t_be_come_to_is_not_lived(far: Path) -> None:
+def test_canceled_branch_switch_keeps_the_current_branch(far: Path) -> None:
     session = Session.open(far)
     session.start()
     switch = session.switch_to(1)
@@ -89,7 +89,7 @@ def test_another_branch_that_can_t_be_come_to_is_not_lived(far: Path) -> None:
     again.close()
 
 
-def test_a_lab_can_be_closed_while_a_world_is_on_its_way(far: Path) -> None:
+def test_lab_can_be_closed_while_a_world_is_loading(far: Path) -> None:
     session = Session.open(far)
     session.start()
     look = session.look_at(FOR_EVER_NS, branch=1)
@@ -98,7 +98,7 @@ def test_a_lab_can_be_closed_while_a_world_is_on_its_way(far: Path) -> None:
     assert look.cancelled() or isinstance(look.exception(PATIENCE_SECONDS), LabError)
 
 
-def test_without_a_process_a_thread_tells_and_hears_as_well(record: ClusterRecord) -> None:
+def test_thread_fallback_reports_progress_and_can_be_canceled(record: ClusterRecord) -> None:
     kept = Kept(
         name="", branch=1, world=checkpoint.snapshot(new_world(record)), checkpoint_ns=0, commands=(),
         reached_ns=FOR_EVER_NS, events=(),
@@ -114,7 +114,7 @@ def test_without_a_process_a_thread_tells_and_hears_as_well(record: ClusterRecor
         workers.close()
 
 
-def test_somebody_else_s_executor_tells_nothing(record: ClusterRecord) -> None:
+def test_external_executor_reports_no_progress(record: ClusterRecord) -> None:
     world = checkpoint.snapshot(new_world(record))
     kept = Kept(name="", branch=1, world=world, checkpoint_ns=0, commands=(), reached_ns=0, events=())
     with ThreadPoolExecutor(1) as executor:
@@ -124,7 +124,7 @@ def test_somebody_else_s_executor_tells_nothing(record: ClusterRecord) -> None:
         carried.cancel()
 
 
-def test_each_journey_has_a_place_of_its_own() -> None:
+def test_each_job_has_its_own_progress_slot() -> None:
     courses = Courses()
     one, other = courses.begin(), courses.begin()
     courses.tell(one, 0.25)
@@ -135,9 +135,7 @@ def test_each_journey_has_a_place_of_its_own() -> None:
         courses.tell(other, 0.1)
 
 
-def test_another_world_and_the_timeline_it_belongs_to_come_in_one_frame(
-    bench: Callable[..., Any], tmp_path: Path
-) -> None:
+def test_new_world_and_its_timeline_arrive_in_one_frame(bench: Callable[..., Any], tmp_path: Path) -> None:
     one = bench(path=tmp_path / "lab.hvlab")
     loop = one.loop
     loop.play()

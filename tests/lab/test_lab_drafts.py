@@ -88,7 +88,7 @@ def test_full_disk_leaves_the_old_lab(
     assert [path.name for path in lab.parent.iterdir()] == ["old.hvlab"]
 
 
-def test_full_disk_leaves_a_lab_that_is_worked_through_as_it_was(lab: Path, disk: Limit) -> None:
+def test_full_disk_leaves_an_unattended_lab_unchanged(lab: Path, disk: Limit) -> None:
     before = lab.read_bytes()
     disk(14)
     with pytest.raises(LabError, match="because the disk is full") as refused, unattended(lab) as opened:
@@ -99,7 +99,7 @@ def test_full_disk_leaves_a_lab_that_is_worked_through_as_it_was(lab: Path, disk
     assert [path.name for path in lab.parent.iterdir()] == ["old.hvlab"]
 
 
-def test_full_disk_is_told_where_not_even_a_copy_has_room(lab: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_full_disk_is_reported_when_even_a_copy_does_not_fit(lab: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     connect = sqlite3.connect
 
     def limited(path: Path, **options: Any) -> sqlite3.Connection:
@@ -115,7 +115,7 @@ def test_full_disk_is_told_where_not_even_a_copy_has_room(lab: Path, monkeypatch
     assert [path.name for path in lab.parent.iterdir()] == ["old.hvlab"]
 
 
-def test_what_is_not_whole_takes_no_place(lab: Path) -> None:
+def test_incomplete_draft_does_not_replace_the_lab(lab: Path) -> None:
     before = lab.read_bytes()
     with pytest.raises(LabError, match=r"old\.hvlab"), lab_written_whole(lab) as draft:
         draft.write_bytes(before[:12_288] + bytes(4_096) + before[16_384:])

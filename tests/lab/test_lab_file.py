@@ -58,7 +58,7 @@ def path(tmp_path: Path, world: World) -> Path:
     return path
 
 
-def test_the_header_says_what_it_is(path: Path) -> None:
+def test_header_identifies_the_file(path: Path) -> None:
     header = path.read_bytes()[:100]
     assert int.from_bytes(header[68:72], "big") == APPLICATION_ID
     assert int.from_bytes(header[60:64], "big") == VERSION
@@ -71,7 +71,7 @@ def test_commits_wait_for_the_disk(path: Path) -> None:
     file.close()
 
 
-def test_only_what_was_committed_is_there(path: Path) -> None:
+def test_only_committed_data_is_stored(path: Path) -> None:
     file = LabFile.attach(path, branch=1)
     assert file.add_command(5, PAUSE, "Words") == 1
     file.commit()
@@ -98,7 +98,7 @@ def test_reading_begins_at_the_newest_checkpoint(path: Path, world: World) -> No
     assert kept.name == "The lab"
 
 
-def test_a_branch_shares_its_parents_past_up_to_where_it_leaves(path: Path) -> None:
+def test_branch_shares_its_parents_past_up_to_the_fork(path: Path) -> None:
     file = LabFile.attach(path, branch=1)
     for moment in (10, 20, 30):
         file.add_command(moment, PAUSE, "Words")
@@ -114,14 +114,14 @@ def test_a_branch_shares_its_parents_past_up_to_where_it_leaves(path: Path) -> N
     assert kept.reached_ns == 28
 
 
-def test_a_path_that_is_taken_is_left_alone(path: Path) -> None:
+def test_existing_path_is_left_alone(path: Path) -> None:
     before = path.read_bytes()
     with pytest.raises(LabError, match="already exists"):
         LabFile.create(path, name="Another", seed=1)
     assert path.read_bytes() == before
 
 
-def test_a_lab_is_written_by_one_only(path: Path) -> None:
+def test_lab_has_only_one_writer(path: Path) -> None:
     lock = LabLock.taken(path)
     assert lock is not None
     assert LabLock.taken(path) is None
@@ -133,7 +133,7 @@ def test_a_lab_is_written_by_one_only(path: Path) -> None:
     again.release()
 
 
-def test_where_the_disk_is_full_the_lab_goes_on_in_memory(
+def test_lab_continues_in_memory_when_the_disk_is_full(
     bench: Callable[..., Bench], tmp_path: Path, expect_log: Callable[[str], AbstractContextManager[list[str]]]
 ) -> None:
     """The file may grow no further: as on a full disk, the commit fails, and what was kept before stays."""
@@ -191,7 +191,7 @@ def test_nothing_is_lost_where_the_first_of_two_writes_fails(
 
 @pytest.mark.skipif(sys.platform == "win32", reason="Windows does not let an open file be deleted")
 @pytest.mark.parametrize("replaced", [False, True])
-def test_a_file_that_vanishes_is_told(
+def test_vanished_file_is_reported(
     bench: Callable[..., Bench],
     tmp_path: Path,
     expect_log: Callable[[str], AbstractContextManager[list[str]]],
@@ -212,7 +212,7 @@ def test_a_file_that_vanishes_is_told(
     assert not replaced or path.read_bytes() == b"somebody else's"
 
 
-def test_a_copy_made_while_running_goes_on_by_itself(bench: Callable[..., Bench], tmp_path: Path) -> None:
+def test_copy_of_a_running_lab_is_independent(bench: Callable[..., Bench], tmp_path: Path) -> None:
     one = bench(path=tmp_path / "old.hvlab")
     one.loop.play()
     one.go_on_until(5)
@@ -225,7 +225,7 @@ def test_a_copy_made_while_running_goes_on_by_itself(bench: Callable[..., Bench]
     assert sorted(file.name for file in tmp_path.iterdir()) == ["new.hvlab", "old.hvlab"]
 
 
-def test_a_copy_replaces_what_was_there_only_when_it_is_whole(bench: Callable[..., Bench], tmp_path: Path) -> None:
+def test_copy_replaces_the_old_file_only_when_complete(bench: Callable[..., Bench], tmp_path: Path) -> None:
     one = bench(path=tmp_path / "lab.hvlab")
     target = tmp_path / "taken.hvlab"
     target.write_bytes(b"something else")
@@ -245,7 +245,7 @@ def test_a_lab_in_memory_can_be_saved(bench: Callable[..., Bench], tmp_path: Pat
     assert kept.checkpoint_ns == one.loop.world.now_ns
 
 
-def test_where_nothing_can_be_saved_the_old_file_stays_in_use(bench: Callable[..., Bench], tmp_path: Path) -> None:
+def test_failed_save_keeps_the_old_file_in_use(bench: Callable[..., Bench], tmp_path: Path) -> None:
     one = bench(path=tmp_path / "lab.hvlab")
     blocked = tmp_path / "file"
     blocked.write_text("not a folder")
@@ -257,7 +257,7 @@ def test_where_nothing_can_be_saved_the_old_file_stays_in_use(bench: Callable[..
     assert read_lab(tmp_path / "lab.hvlab").reached_ns == one.loop.world.now_ns
 
 
-def test_events_come_back_with_the_lab(bench: Callable[..., Bench], tmp_path: Path) -> None:
+def test_events_are_restored_with_the_lab(bench: Callable[..., Bench], tmp_path: Path) -> None:
     one = bench(path=tmp_path / "lab.hvlab")
     answer: Future[Receipt] = Future()
     one.loop.post(partial(one.loop.submit, LiveMigrate(VmId(0), NodeId(1)), answer))
@@ -268,7 +268,7 @@ def test_events_come_back_with_the_lab(bench: Callable[..., Bench], tmp_path: Pa
     assert list(read_lab(tmp_path / "lab.hvlab").events) == one.events()
 
 
-def test_the_graphs_history_comes_back(bench: Callable[..., Bench], tmp_path: Path) -> None:
+def test_graph_history_is_restored(bench: Callable[..., Bench], tmp_path: Path) -> None:
     one = bench(path=tmp_path / "lab.hvlab")
     one.loop.set_speed(1_000.0)
     one.loop.play()
@@ -286,7 +286,7 @@ def test_the_graphs_history_comes_back(bench: Callable[..., Bench], tmp_path: Pa
 
 
 @given(st.integers(1, history.CHUNK_ROWS), st.integers(1, 64))
-def test_a_chunk_unpacks_to_what_was_packed(rows: int, nodes: int) -> None:
+def test_chunk_round_trips(rows: int, nodes: int) -> None:
     chunk = history.Chunk()
     columns = np.random.default_rng(rows * 100 + nodes).random((rows, 8, nodes))
     for row in range(rows):
@@ -329,7 +329,7 @@ def test_thinned_checkpoints_stay_near_every_moment(gaps: list[tuple[int, float]
     assert sum(one.work_seconds for one in kept[1:]) == pytest.approx(sum(work for _, work in gaps[1:]))
 
 
-def test_a_week_of_checkpoints_is_some_hundreds() -> None:
+def test_week_of_checkpoints_is_thinned_to_a_few_hundred() -> None:
     """Every minute of an idle week: one a minute in the last hour, one in hours at its beginning."""
     kept = thinned((60.0 * number, 0.002) for number in range(7 * 24 * 60))
     assert 100 < len(kept) < 300
@@ -337,7 +337,7 @@ def test_a_week_of_checkpoints_is_some_hundreds() -> None:
 
 
 @pytest.mark.skipif(sys.platform == "win32", reason="folders are not made read-only like this on Windows")
-def test_no_lab_where_no_file_can_be_made(tmp_path: Path) -> None:
+def test_lab_creation_fails_when_the_file_cannot_be_created(tmp_path: Path) -> None:
     blocked = tmp_path / "file"
     blocked.write_text("not a folder")
     with pytest.raises(LabError, match="Can't write"):

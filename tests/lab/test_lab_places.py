@@ -59,7 +59,7 @@ def test_sqlite_finds_the_file_by_its_address(tmp_path: Path, name: str) -> None
         (r"C:\a.hvlab", False),
     ],
 )
-def test_share_is_told_by_its_name(path: str, is_share: bool) -> None:
+def test_share_is_recognized_by_its_name(path: str, is_share: bool) -> None:
     assert network_drives.is_share(PureWindowsPath(path)) is is_share
 
 
@@ -72,7 +72,7 @@ MACOS = """/dev/disk3s1s1 on / (apfs, sealed, local, read-only, journaled)
 //me@server/share on /Volumes/share (smbfs, nodev, nosuid, mounted by me)"""
 
 
-def test_network_drives_are_told_by_their_kind() -> None:
+def test_network_drives_are_recognized_by_their_type() -> None:
     linux = network_drives.kinds_in_mountinfo(LINUX)
     macos = network_drives.kinds_in_mount_list(MACOS)
     remote = ("/mnt/team labs/a", "/labs", "/remote")
@@ -125,7 +125,7 @@ def test_network_lab_has_no_write_ahead_log(lab: Path, monkeypatch: pytest.Monke
     assert [path.name for path in lab.parent.iterdir()] == ["lab.hvlab"]
 
 
-def test_network_lab_takes_in_the_log_of_a_killed_session(
+def test_network_lab_applies_the_log_of_a_killed_session(
     lab: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     left = killed(lab, tmp_path / "share")

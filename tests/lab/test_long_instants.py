@@ -67,7 +67,7 @@ def test_undo_is_answered_in_the_middle_of_an_instant(amid: Bench) -> None:
     assert (amid.loop.world.now_ns, lost(amid)) == (0, 0)
 
 
-def test_pause_is_heard_there_and_the_instant_is_brought_to_its_end(amid: Bench) -> None:
+def test_pause_mid_instant_completes_the_instant_first(amid: Bench) -> None:
     amid.loop.post(amid.loop.pause)
     amid.turn()
     assert not amid.frames[-1].pace.playing
@@ -76,7 +76,7 @@ def test_pause_is_heard_there_and_the_instant_is_brought_to_its_end(amid: Bench)
     assert (amid.loop.world.now_ns, lost(amid)) == (LOST_NS, len(RECORD.vms))
 
 
-def test_what_was_left_in_the_middle_is_lived_again_as_it_would_have_been(amid: Bench, tmp_path: Path) -> None:
+def test_interrupted_instant_replays_identically(amid: Bench, tmp_path: Path) -> None:
     assert answer_of(amid, amid.loop.past.undo).accepted
     assert answer_of(amid, amid.loop.past.redo).accepted
     assert amid.loop.world.now_ns == LOST_NS - 1

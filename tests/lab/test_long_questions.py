@@ -50,9 +50,7 @@ def until(seen: Callable[[], bool]) -> None:
         pause.wait(0.005)
 
 
-def test_a_question_is_answered_in_a_process_beside_the_window(
-    record: ClusterRecord, questions: LongQuestions[int]
-) -> None:
+def test_question_is_answered_in_a_separate_process(record: ClusterRecord, questions: LongQuestions[int]) -> None:
     assert questions.fraction is None
     answer = questions.ask(forked(record), nodes_of)
     assert answer.result(PATIENCE_SECONDS) == 2
@@ -60,7 +58,7 @@ def test_a_question_is_answered_in_a_process_beside_the_window(
     assert questions.fraction is None
 
 
-def test_what_is_being_worked_on_tells_how_far_it_is_and_gives_way_to_the_newer(
+def test_running_question_reports_progress_and_yields_to_a_newer_one(
     record: ClusterRecord, questions: LongQuestions[int]
 ) -> None:
     older = questions.ask(forked(record), endless)
@@ -70,7 +68,7 @@ def test_what_is_being_worked_on_tells_how_far_it_is_and_gives_way_to_the_newer(
     assert newer.result(PATIENCE_SECONDS) == 2
 
 
-def test_whoever_calls_it_off_while_it_is_worked_on_gets_the_process_back(
+def test_canceling_a_running_question_frees_its_process(
     record: ClusterRecord, questions: LongQuestions[int], forecasters: Forecasters
 ) -> None:
     """More are called off than there are processes, so that the last one is answered only if those are free again."""
@@ -85,7 +83,7 @@ def test_whoever_calls_it_off_while_it_is_worked_on_gets_the_process_back(
     assert forecasters.are_in_processes
 
 
-def test_a_process_that_dies_over_a_question_is_made_up_for_by_a_thread(
+def test_thread_takes_over_when_the_process_dies(
     record: ClusterRecord, questions: LongQuestions[int], forecasters: Forecasters, tmp_path: Path
 ) -> None:
     answer = questions.ask(forked(record), partial(dying, marks=tmp_path))
@@ -96,7 +94,7 @@ def test_a_process_that_dies_over_a_question_is_made_up_for_by_a_thread(
     assert ended.cancel()
 
 
-def test_without_processes_a_thread_works_it_out(
+def test_thread_answers_when_processes_are_unavailable(
     record: ClusterRecord, questions: LongQuestions[int], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     class NoMore(ProcessPoolExecutor):
@@ -107,14 +105,14 @@ def test_without_processes_a_thread_works_it_out(
     assert questions.ask(forked(record), nodes_of).result(PATIENCE_SECONDS) == 2
 
 
-def test_a_failure_belongs_to_who_asked(record: ClusterRecord, questions: LongQuestions[int]) -> None:
+def test_failure_is_delivered_to_the_caller(record: ClusterRecord, questions: LongQuestions[int]) -> None:
     assert isinstance(questions.ask(forked(record), wrong).exception(PATIENCE_SECONDS), ZeroDivisionError)
     without_world: Future[World] = Future()
     without_world.set_exception(KeyError(NodeId(3)))
     assert isinstance(questions.ask(without_world, nodes_of).exception(0), KeyError)
 
 
-def test_after_the_lab_is_closed_nothing_is_worked_out(
+def test_nothing_is_computed_after_the_lab_is_closed(
     record: ClusterRecord, questions: LongQuestions[int], forecasters: Forecasters
 ) -> None:
     under_way = questions.ask(forked(record), endless)
@@ -126,6 +124,6 @@ def test_after_the_lab_is_closed_nothing_is_worked_out(
     assert "The calculation failed" in str(refused)
 
 
-def test_any_executor_will_do(record: ClusterRecord) -> None:
+def test_any_executor_works(record: ClusterRecord) -> None:
     with ThreadPoolExecutor(1) as lent:
         assert LongQuestions[int](Forecasters(lent), lent).ask(forked(record), nodes_of).result(PATIENCE_SECONDS) == 2

@@ -36,7 +36,7 @@ def comparison() -> Comparison:
     return summarised(runs, [compare_row(run) for run in runs])
 
 
-def test_the_engine_says_of_every_run_whether_it_completes() -> None:
+def test_engine_predicts_whether_each_run_completes() -> None:
     summary = comparison().summary
     assert summary.verdicts_right == summary.verdicts == summary.rows == 46
 
@@ -59,14 +59,14 @@ def test_runs_near_the_limit_lie_in_the_range_of_the_writers_phases() -> None:
     assert summary.holds
 
 
-def test_a_run_that_is_no_lottery_has_a_narrow_range() -> None:
+def test_predictable_run_has_a_narrow_range() -> None:
     for row in comparison().rows:
         if not row.lottery and row.total_seconds_range is not None:
             low, high = row.total_seconds_range
             assert low <= row.total_seconds_model <= high <= 1.15 * low
 
 
-def test_the_least_that_a_file_needs(tmp_path: Path) -> None:
+def test_minimal_file(tmp_path: Path) -> None:
     (run,) = read_measured(written(tmp_path, HEADS, ROW))
     assert run == MeasuredRun(
         run_id="mine",
@@ -90,7 +90,7 @@ def test_the_least_that_a_file_needs(tmp_path: Path) -> None:
     assert (summary.rows, summary.verdicts, summary.completed, summary.total_seconds.median) == (1, 0, 0, None)
 
 
-def test_columns_in_another_order_a_byte_order_mark_and_windows_lines(tmp_path: Path) -> None:
+def test_reordered_columns_byte_order_mark_and_crlf_are_accepted(tmp_path: Path) -> None:
     path = tmp_path / "excel.csv"
     lines = ("dirty_rate_target_pages_per_s,pattern,run_id", "policy,cap_s", "working_set_mib,memory_mib")
     heads = ",".join((*lines, "max_bandwidth_MBps,downtime_limit_ms"))
@@ -101,7 +101,7 @@ def test_columns_in_another_order_a_byte_order_mark_and_windows_lines(tmp_path: 
     assert (run.pace_bytes_per_second, run.link_bytes_per_second) == (50e6, 0.0)
 
 
-def test_a_guest_of_zeros_takes_next_to_nothing(tmp_path: Path) -> None:
+def test_all_zero_guest_migrates_almost_instantly(tmp_path: Path) -> None:
     pages = 512 * MIB // PAGE_BYTES
     path = written(
         tmp_path, f"{HEADS},duplicate_pages", f"fresh,512,125,300,0,0,{pages * 9 // 10}", "full,512,125,300,0,0,0"
@@ -110,7 +110,7 @@ def test_a_guest_of_zeros_takes_next_to_nothing(tmp_path: Path) -> None:
     assert fresh.sent_bytes == pytest.approx(full.sent_bytes / 10, rel=0.05)
 
 
-def test_a_run_that_never_gets_ahead_is_given_up_or_stopped_by_force(tmp_path: Path) -> None:
+def test_nonconverging_run_is_abandoned_or_forced_to_stop(tmp_path: Path) -> None:
     path = written(
         tmp_path, f"{HEADS},policy,cap_s", "endless,256,50,100,128,200,none,20", "forced,256,50,100,128,200,force3,60"
     )
@@ -120,7 +120,7 @@ def test_a_run_that_never_gets_ahead_is_given_up_or_stopped_by_force(tmp_path: P
     assert forced.blackout_seconds_model == pytest.approx(128 * MIB / 50e6, rel=0.1)
 
 
-def test_how_a_run_ended_may_be_said_in_many_words_or_not_at_all(tmp_path: Path) -> None:
+def test_run_outcome_has_many_spellings_and_is_optional(tmp_path: Path) -> None:
     words = {"Completed": True, "cancelled": False, "timeout": False, "did not converge": False, "": None, "odd": None}
     path = written(tmp_path, f"{HEADS},status", *(f"{ROW},{word}" for word in words))
     assert [run.measured.completed for run in read_measured(path)] == list(words.values())
@@ -146,7 +146,7 @@ MISTAKES = [
 
 
 @pytest.mark.parametrize(("heads", "row", "words"), MISTAKES)
-def test_a_mistake_is_told_with_its_line_and_column(tmp_path: Path, heads: str, row: str, words: str) -> None:
+def test_error_names_its_line_and_column(tmp_path: Path, heads: str, row: str, words: str) -> None:
     path = written(tmp_path, heads, row)
     with pytest.raises(MeasuredError) as caught:
         read_measured(path)
@@ -155,7 +155,7 @@ def test_a_mistake_is_told_with_its_line_and_column(tmp_path: Path, heads: str, 
     assert "\n" not in str(caught.value)
 
 
-def test_files_that_are_none(tmp_path: Path) -> None:
+def test_invalid_files(tmp_path: Path) -> None:
     empty, huge, latin = tmp_path / "empty.csv", tmp_path / "huge.csv", tmp_path / "latin.csv"
     empty.touch()
     resize(huge, 2 * 1024**3)
@@ -174,7 +174,7 @@ def test_files_that_are_none(tmp_path: Path) -> None:
 
 @settings(max_examples=150, deadline=None)
 @given(position=st.integers(0, 3000), garbage=st.binary(max_size=8), length=st.integers(0, 8))
-def test_bytes_overwritten_anywhere_are_never_more_than_a_sentence(
+def test_corrupted_bytes_never_cause_a_traceback(
     tmp_path_factory: pytest.TempPathFactory, position: int, garbage: bytes, length: int
 ) -> None:
     content = b"".join(MEASURED_FILE.read_bytes().splitlines(keepends=True)[:8])
@@ -195,7 +195,7 @@ def test_bytes_overwritten_anywhere_are_never_more_than_a_sentence(
     target=st.floats(0.0, 2000.0),
     cyclic=st.booleans(),
 )
-def test_whatever_the_sizes_the_model_has_an_answer(
+def test_model_handles_any_sizes(
     memory: int, share: float, link: float, writes: float, target: float, cyclic: bool
 ) -> None:
     run = MeasuredRun(
@@ -218,7 +218,7 @@ def test_whatever_the_sizes_the_model_has_an_answer(
         assert outcome.sent_bytes <= memory * MIB * 1.01 + link * 1e6 * 31
 
 
-def test_a_summary_counts_what_does_not_hold() -> None:
+def test_summary_counts_mismatches() -> None:
     run = read_measured(MEASURED_FILE)[0]
     row = comparison().rows[0]
     late = msgspec.structs.replace(row, total_seconds_model=2 * row.total_seconds_model)

@@ -15,7 +15,7 @@ from hvgui.requests.memory import SetMemory
 from memory_labs import assigned_mib, breathing, memory_lab
 
 
-def test_a_course_says_who_gives_and_who_gets_and_comes_true() -> None:
+def test_memory_forecast_shows_who_gains_and_loses_and_comes_true() -> None:
     lab = memory_lab(breathing(0, 3000, weight=9000), breathing(1, 3000, weight=1000), gigabytes=5)
     lab.run(60)
     settings = lab.world.cluster.vms[VmId(1)].memory.settings
@@ -33,7 +33,7 @@ def test_a_course_says_who_gives_and_who_gets_and_comes_true() -> None:
     assert 60 < end < 90
 
 
-def test_demand_is_part_of_it() -> None:
+def test_memory_forecast_includes_demand() -> None:
     lab = memory_lab(breathing(0, 1000))
     lab.run(30)
     load = lab.world.cluster.vms[VmId(0)].load
@@ -44,7 +44,7 @@ def test_demand_is_part_of_it() -> None:
     assert course.times_seconds[0] == 31
 
 
-def test_other_requests_carry_none() -> None:
+def test_other_requests_have_no_memory_forecast() -> None:
     lab = memory_lab(breathing(0, 1000))
     request = PauseVm(VmId(0))
     assert forecast_of(reduced(lab.world, request), request).memory is None

@@ -92,7 +92,7 @@ def version(path: Path) -> int:
         return int(connection.execute("PRAGMA user_version").fetchone()[0])
 
 
-def test_it_is_brought_up_to_date_and_a_backup_stays(path: Path) -> None:
+def test_old_lab_is_upgraded_and_backed_up(path: Path) -> None:
     session = Session.open(path)
     assert not session.is_read_only
     assert session.opening().time_ns == 90 * 10**9
@@ -109,7 +109,7 @@ def test_it_is_brought_up_to_date_and_a_backup_stays(path: Path) -> None:
     assert kept.reached_ns == 90 * 10**9
 
 
-def test_its_figures_come_along(path: Path) -> None:
+def test_metrics_survive_the_upgrade(path: Path) -> None:
     session = Session.open(path)
     session.start()
     figures = session.figures(0, 10**12).result(PATIENCE_SECONDS)
@@ -119,7 +119,7 @@ def test_its_figures_come_along(path: Path) -> None:
     assert np.isnan(figures.vms_cpu_share[:3]).all()
 
 
-def test_reading_it_leaves_it_as_it_is(path: Path) -> None:
+def test_reading_does_not_modify_the_lab(path: Path) -> None:
     before = path.read_bytes()
     assert verify(path).agrees
     with opened(path) as connection:
@@ -127,7 +127,7 @@ def test_reading_it_leaves_it_as_it_is(path: Path) -> None:
     assert path.read_bytes() == before
 
 
-def test_where_it_is_open_elsewhere_it_is_read_in_memory(path: Path) -> None:
+def test_lab_open_elsewhere_is_read_in_memory(path: Path) -> None:
     lock = LabLock.taken(path)
     assert lock is not None
     session = Session.open(path)
@@ -147,7 +147,7 @@ def test_a_backup_is_never_overwritten(path: Path) -> None:
     assert version(path.with_name("old.hvlab.before-v2-2")) == 1
 
 
-def test_one_that_makes_no_sense_stays_as_it_is(path: Path) -> None:
+def test_invalid_lab_is_left_unchanged(path: Path) -> None:
     with contextlib.closing(sqlite3.connect(path, isolation_level=None)) as connection:
         connection.execute("UPDATE command SET request = x'80' WHERE number = 2")
         connection.execute("PRAGMA wal_checkpoint(TRUNCATE)")
@@ -158,7 +158,7 @@ def test_one_that_makes_no_sense_stays_as_it_is(path: Path) -> None:
     assert [one.name for one in path.parent.iterdir()] == ["old.hvlab"]
 
 
-def test_what_can_be_read_of_a_damaged_one_is_saved_with_its_past(path: Path, tmp_path: Path) -> None:
+def test_readable_part_of_a_damaged_lab_is_recovered_with_its_past(path: Path, tmp_path: Path) -> None:
     with contextlib.closing(sqlite3.connect(path, isolation_level=None)) as connection:
         connection.execute("UPDATE event SET message = x'ff' WHERE serial = 1")
         connection.execute("UPDATE checkpoint SET wall = wall")

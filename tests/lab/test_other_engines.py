@@ -76,7 +76,7 @@ def _looked_at(session: Session, seconds: float) -> tuple[float, VmState]:
     return shown.time_ns / NANOSECONDS, state
 
 
-def test_it_says_so_and_the_past_is_shown_from_kept_state_to_kept_state(tmp_path: Path, record: ClusterRecord) -> None:
+def test_lab_of_another_engine_shows_a_notice_and_only_saved_states(tmp_path: Path, record: ClusterRecord) -> None:
     path = _lived(tmp_path / "old.hvlab", record, (10, PauseVm(WEB)), (40, ResumeVm(WEB)))
     session = _opened(path)
     assert session.notice.startswith("This lab was last used with another version of hvgui, up to 00:01:30.0.")
@@ -93,7 +93,7 @@ def test_it_says_so_and_the_past_is_shown_from_kept_state_to_kept_state(tmp_path
     assert verify(path).other_engine
 
 
-def test_what_was_done_then_is_not_undone_and_what_comes_now_is(tmp_path: Path, record: ClusterRecord) -> None:
+def test_only_new_commands_can_be_undone(tmp_path: Path, record: ClusterRecord) -> None:
     path = _lived(tmp_path / "old.hvlab", record, (10, PauseVm(WEB)), (40, ResumeVm(WEB)))
     session = _opened(path)
     refused = session.undo().result(PATIENCE_SECONDS)
@@ -110,7 +110,7 @@ def test_what_was_done_then_is_not_undone_and_what_comes_now_is(tmp_path: Path, 
     assert (found.agrees, found.other_engine) == (True, True), found.difference
 
 
-def test_what_it_cannot_repeat_stays_on_its_branch(tmp_path: Path, record: ClusterRecord) -> None:
+def test_commands_that_cannot_be_replayed_stay_on_their_branch(tmp_path: Path, record: ClusterRecord) -> None:
     """The other engine accepted a command that this one refuses, and was killed before it kept another state."""
     path = _lived(tmp_path / "old.hvlab", record, (10, PauseVm(WEB)), (40, PauseVm(WEB)), (50, ResumeVm(WEB)))
     session = _opened(path)
@@ -125,7 +125,7 @@ def test_what_it_cannot_repeat_stays_on_its_branch(tmp_path: Path, record: Clust
     assert verify(path).agrees
 
 
-def test_who_only_reads_it_has_the_last_state_that_was_kept(tmp_path: Path, record: ClusterRecord) -> None:
+def test_read_only_lab_shows_the_last_saved_state(tmp_path: Path, record: ClusterRecord) -> None:
     path = _lived(tmp_path / "old.hvlab", record, (10, PauseVm(WEB)), (40, PauseVm(WEB)))
     before = path.read_bytes()
     present = present_cluster(str(path))
@@ -134,7 +134,7 @@ def test_who_only_reads_it_has_the_last_state_that_was_kept(tmp_path: Path, reco
     assert path.read_bytes() == before
 
 
-def test_with_this_engine_the_same_lab_is_damaged(tmp_path: Path, record: ClusterRecord) -> None:
+def test_same_lab_counts_as_damaged_with_the_current_engine(tmp_path: Path, record: ClusterRecord) -> None:
     path = _lived(tmp_path / "own.hvlab", record, (10, PauseVm(WEB)), (40, PauseVm(WEB)), engine=GENERATION)
     with pytest.raises(DamagedLabError, match="can't have been accepted"):
         Session.open(path)
@@ -148,7 +148,7 @@ def test_with_this_engine_the_same_lab_is_damaged(tmp_path: Path, record: Cluste
     assert not verify(whole).other_engine
 
 
-def test_reading_it_leaves_it_as_it_is(tmp_path: Path, record: ClusterRecord) -> None:
+def test_reading_does_not_modify_the_lab(tmp_path: Path, record: ClusterRecord) -> None:
     path = _lived(tmp_path / "old.hvlab", record, (10, PauseVm(WEB)))
     before = path.read_bytes()
     assert verify(path).agrees

@@ -36,7 +36,7 @@ def _task(number: int, record: ClusterRecord) -> Task:
     )
 
 
-def test_nothing_new_is_no_frame() -> None:
+def test_no_frame_without_changes() -> None:
     outbox = Outbox()
     assert outbox.drain() == ()
     outbox.publish(5, Pace(playing=True), Changes())
@@ -45,7 +45,7 @@ def test_nothing_new_is_no_frame() -> None:
     assert outbox.drain() == ()
 
 
-def test_of_many_changes_of_a_vm_the_last_is_told(record: ClusterRecord) -> None:
+def test_only_the_last_change_of_a_vm_is_sent(record: ClusterRecord) -> None:
     outbox, vm = Outbox(), record.vms[0]
     for state in (VmState.PAUSED, VmState.RUNNING, VmState.SAVED):
         outbox.publish(1, Pace(), Changes(records=(replace(vm, state=state),)))
@@ -53,7 +53,7 @@ def test_of_many_changes_of_a_vm_the_last_is_told(record: ClusterRecord) -> None
     assert [one.state for one in frame.changes.records] == [VmState.SAVED]
 
 
-def test_a_mirror_that_follows_the_frames_is_the_cluster(record: ClusterRecord) -> None:
+def test_mirror_that_follows_the_frames_equals_the_cluster(record: ClusterRecord) -> None:
     """However often the window drains, its mirror ends up equal: VMs that go, tasks that come and end in between."""
     for drain_every in (1, 2, 3, 7):
         source, mirror, outbox = Cluster(record), Cluster(record), Outbox()
@@ -73,7 +73,7 @@ def test_a_mirror_that_follows_the_frames_is_the_cluster(record: ClusterRecord) 
         assert mirror.record() == source.record()
 
 
-def test_events_and_ended_tasks_are_kept_one_and_all(record: ClusterRecord) -> None:
+def test_all_events_and_ended_tasks_are_kept(record: ClusterRecord) -> None:
     outbox = Outbox()
     for number in range(5_000):
         outbox.event(Event(number, number, Level.INFORMATION, "test", "something"))
@@ -83,7 +83,7 @@ def test_events_and_ended_tasks_are_kept_one_and_all(record: ClusterRecord) -> N
     assert [task.id for task in frame.ended_tasks] == list(range(5_000))
 
 
-def test_samples_that_nobody_fetches_are_thinned_evenly() -> None:
+def test_unfetched_samples_are_thinned_evenly() -> None:
     outbox = Outbox()
     for second in range(10_000):
         if outbox.takes_next_sample():
@@ -100,7 +100,7 @@ def test_samples_that_nobody_fetches_are_thinned_evenly() -> None:
     assert [len(frame.samples) for frame in outbox.drain()] == [1]
 
 
-def test_progress_is_asked_for_only_when_somebody_looks() -> None:
+def test_progress_is_computed_only_on_demand() -> None:
     outbox = Outbox()
     assert outbox.wants_progress
     outbox.progress((), ())

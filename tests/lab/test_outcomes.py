@@ -75,7 +75,7 @@ def test_started_service_has_succeeded_when_its_node_has_joined() -> None:
     assert start.duration_seconds == 15.0
 
 
-def test_drain_spares_paused_nodes_and_names_who_finds_no_room() -> None:
+def test_drain_skips_paused_nodes_and_names_vms_without_room() -> None:
     rehearsal = played("drain-beside-paused-nodes")
     (drain,) = rehearsal.requests
     assert drain.result == "failed"
@@ -99,7 +99,7 @@ def test_strict_rehearsal_fails_when_a_drain_does(name: str, expected: int, caps
     ("end", "said"),
     [("20s", "SHOP is still on HOST1."), ("60s", "HOST1 is down."), ("200s", "HOST1 is joining the cluster.")],
 )
-def test_unfinished_maintenance_tells_what_it_waits_for(end: str, said: str, tmp_path: Path) -> None:
+def test_unfinished_maintenance_reports_what_it_waits_for(end: str, said: str, tmp_path: Path) -> None:
     path = tmp_path / "patch.toml"
     vm = '[[vm]]\nname = "SHOP"\nnode = "HOST1"\nmemory = "2 GB"\n'
     nodes = "".join(f'[[node]]\nname = "HOST{number}"\n' for number in (1, 2))
@@ -123,7 +123,7 @@ def test_growing_disk_pauses_its_vm_before_the_volume_is_full() -> None:
     assert all(vm.state is VmState.RUNNING for vm in cluster.vms.values()), "there was room again in the end"
 
 
-def test_merge_without_room_is_warned_of_and_ends_once_there_is_some() -> None:
+def test_merge_without_space_warns_and_finishes_once_space_is_freed() -> None:
     rehearsal = played("merge-without-room")
     delete = asked(rehearsal, "delete-snapshot")
     (warning,) = delete.warnings
@@ -145,7 +145,7 @@ def test_drain_keeps_vms_apart_as_long_as_a_node_is_left_for_that() -> None:
     assert len(told(rehearsal, "anti-affinity-ignored")) == 1
 
 
-def test_migration_beside_a_vm_to_be_kept_apart_is_allowed_and_warned_of() -> None:
+def test_migration_that_breaks_anti_affinity_is_allowed_with_a_warning() -> None:
     rehearsal = played("kept-apart")
     apart, together = (asked(rehearsal, "live-migrate", number) for number in (0, 1))
     assert (apart.result, apart.warnings) == ("succeeded", ())
@@ -169,7 +169,7 @@ def test_vm_that_is_not_clustered_stays_in_a_drain_and_is_saved_for_a_restart() 
     assert patch.duration_seconds > 300.0, "the node was off for its patches"
 
 
-def test_older_processor_takes_back_only_who_may_lack_its_features() -> None:
+def test_older_processor_accepts_only_vms_that_do_not_need_newer_features() -> None:
     rehearsal = played("older-processor")
     legacy, flexible = (asked(rehearsal, "live-migrate", number) for number in (0, 1))
     assert (legacy.vm, legacy.result, flexible.vm, flexible.result) == ("LEGACY", "refused", "FLEXIBLE", "succeeded")
@@ -211,5 +211,5 @@ def test_live_migration_names_its_network_when_the_fastest_one_is_cut() -> None:
         (HealNetwork(), None),
     ],
 )
-def test_a_request_is_listed_with_the_name_of_what_it_is_about(request_: Request, name: str | None) -> None:
+def test_request_is_listed_with_the_name_of_its_object(request_: Request, name: str | None) -> None:
     assert named(TimedRequest(0, "any", request_), Cluster(small_record())).node == name

@@ -29,14 +29,14 @@ def test_without_a_pace_no_moment_is_due() -> None:
     assert pacer.due_ns(1.0, 0) is None
 
 
-def test_another_speed_counts_from_the_moment_it_was_set() -> None:
+def test_speed_change_applies_from_the_moment_it_is_set() -> None:
     pacer = Pacer()
     pacer.play(0.0, 0)
     pacer.set_speed(60.0, 1.0, NANOSECONDS)
     assert pacer.due_ns(1.125, NANOSECONDS) == pytest.approx(8.5 * NANOSECONDS, abs=1)
 
 
-def test_what_was_slept_through_is_not_caught_up_in_a_rush() -> None:
+def test_time_lost_in_sleep_is_not_caught_up() -> None:
     pacer = Pacer()
     pacer.set_speed(10.0, 0.0, 0)
     pacer.play(0.0, 0)
@@ -44,7 +44,7 @@ def test_what_was_slept_through_is_not_caught_up_in_a_rush() -> None:
 
 
 @pytest.mark.parametrize("speed", [0.0, -1.0, float("nan")])
-def test_time_neither_stands_nor_goes_back_by_its_speed(speed: float) -> None:
+def test_speed_must_be_positive(speed: float) -> None:
     with pytest.raises(ValueError, match="above 0"):
         Pacer().set_speed(speed, 0.0, 0)
 
@@ -79,7 +79,7 @@ def test_due_moments_never_go_back(speed: float, waits: list[float]) -> None:
         reached = due_ns
 
 
-def test_while_the_main_thread_waits_the_engine_rests_for_a_moment_only() -> None:
+def test_engine_rests_only_briefly_while_the_main_thread_is_idle() -> None:
     share = Share(lambda: 5.0)
     share.worked(0.004, 10.0, has_more=True)
     assert not share.may_work(10.0005)
@@ -87,7 +87,7 @@ def test_while_the_main_thread_waits_the_engine_rests_for_a_moment_only() -> Non
     assert share.may_work(10.0 + 1.01 * GLANCE_SECONDS)
 
 
-def test_a_main_thread_that_works_has_the_rest_for_as_long_as_it_does() -> None:
+def test_engine_rests_while_the_main_thread_works() -> None:
     share = Share(iter([5.0, 5.0005, 5.003, 5.0031]).__next__)
     share.worked(0.004, 10.0, has_more=True)
     assert [share.may_work(10.0 + moment) for moment in (0.0011, 0.002, 0.0042, 0.006, 0.0073)] == [
@@ -99,7 +99,7 @@ def test_a_main_thread_that_works_has_the_rest_for_as_long_as_it_does() -> None:
     ]
 
 
-def test_a_main_thread_that_works_on_and_on_gets_the_whole_rest() -> None:
+def test_busy_main_thread_gets_the_full_rest_period() -> None:
     readings = itertools.count()
     share = Share(lambda: 0.01 * next(readings))
     share.worked(0.004, 10.0, has_more=True)
@@ -108,7 +108,7 @@ def test_a_main_thread_that_works_on_and_on_gets_the_whole_rest() -> None:
 
 
 @pytest.mark.parametrize(("others", "has_more"), [(None, True), (lambda: 5.0, False)])
-def test_without_more_to_do_or_a_clock_of_the_main_thread_it_is_a_quarter(
+def test_duty_cycle_is_a_quarter_without_a_backlog_or_main_thread_clock(
     others: Callable[[], float] | None, has_more: bool
 ) -> None:
     share = Share(others)

@@ -71,7 +71,7 @@ def let_time_pass(session: Session) -> None:
             return
 
 
-def test_undo_look_and_branch_as_the_window_asks(session: Session, path: Path) -> None:
+def test_session_supports_undo_look_back_and_branch(session: Session, path: Path) -> None:
     assert session.submit(PauseVm(VmId(1))).result(PATIENCE_SECONDS).accepted
     assert session.undo().result(PATIENCE_SECONDS).accepted
     frame = session.drain()[-1]
@@ -94,7 +94,7 @@ def test_undo_look_and_branch_as_the_window_asks(session: Session, path: Path) -
     assert verify(path).agrees
 
 
-def test_of_many_looks_the_newest_is_shown(session: Session) -> None:
+def test_only_the_newest_look_back_is_shown(session: Session) -> None:
     let_time_pass(session)
     looks = [session.look_at(0) for _ in range(30)]
     looks[-1].result(PATIENCE_SECONDS)
@@ -103,7 +103,7 @@ def test_of_many_looks_the_newest_is_shown(session: Session) -> None:
     assert not ends[-1]
 
 
-def test_a_session_that_closes_answers_nobody_late(session: Session) -> None:
+def test_closed_session_cancels_late_requests(session: Session) -> None:
     session.submit(PauseVm(VmId(1))).result(PATIENCE_SECONDS)
     waiting: list[Future[Any]] = [session.undo(), session.look_at(0), session.figures(0, 1), session.compare(1, 1)]
     session.close()
@@ -115,7 +115,7 @@ def test_a_session_that_closes_answers_nobody_late(session: Session) -> None:
     assert session.undo().cancelled()
 
 
-def test_figures_are_those_of_the_line_that_is_shown(bench: Callable[..., Any], path: Path) -> None:
+def test_metrics_belong_to_the_branch_shown(bench: Callable[..., Any], path: Path) -> None:
     """Ten minutes, a branch from the fifth on, where the node is emptied: each line has figures of its own."""
     one = bench(path=path)
     loop = one.loop
@@ -145,7 +145,7 @@ def test_figures_are_those_of_the_line_that_is_shown(bench: Callable[..., Any], 
     assert main_line.vms_memory_bytes[after].min() > off.vms_memory_bytes[late].max()
 
 
-def test_figures_of_a_server_begin_when_it_comes_and_those_of_the_others_have_no_gap(
+def test_metrics_of_a_new_server_start_when_it_is_added_and_others_have_no_gap(
     bench: Callable[..., Any], path: Path
 ) -> None:
     """In the rows of the last hour and in those that stay; undone, there is no such server."""
@@ -180,7 +180,7 @@ def test_figures_of_a_server_begin_when_it_comes_and_those_of_the_others_have_no
     assert np.isnan(before.node_memory_bytes[:, 2:]).all()
 
 
-def test_a_lab_for_reading_lets_the_past_be_seen(session: Session, path: Path) -> None:
+def test_read_only_lab_can_show_the_past(session: Session, path: Path) -> None:
     let_time_pass(session)
     session.submit(PauseVm(VmId(1))).result(PATIENCE_SECONDS)
     other = Session.open(path)
@@ -253,7 +253,7 @@ def test_verify_names_the_first_difference(
 
 @pytest.mark.skipif(sys.platform == "win32", reason="the harness kills as POSIX does")
 @pytest.mark.parametrize(("harness", "count"), [("kills.py", "--kills=3"), ("mutated_labs.py", "--files=60")])
-def test_the_harnesses_find_nothing(harness: str, count: str) -> None:
+def test_fuzz_harnesses_find_nothing(harness: str, count: str) -> None:
     """Killed eight times at random moments; sixty mutated files. By hand they run by the thousand."""
     script = ROOT / "tests" / "bench" / harness
     done = subprocess.run(
@@ -268,7 +268,7 @@ def test_the_harnesses_find_nothing(harness: str, count: str) -> None:
     assert done.returncode == 0, done.stdout + done.stderr
 
 
-def test_a_lab_of_another_numpy_agrees_to_the_microsecond_and_no_further(
+def test_labs_from_another_numpy_must_agree_to_the_microsecond(
     session: Session, path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """An event half a microsecond off is the same one; two microseconds are a difference."""
@@ -297,7 +297,7 @@ def test_a_lab_of_another_numpy_agrees_to_the_microsecond_and_no_further(
     assert "WEB01 was paused" in capsys.readouterr().out
 
 
-def test_states_are_compared_as_far_as_two_numpys_agree() -> None:
+def test_states_are_compared_within_numpy_tolerance() -> None:
     def state(now_ns: int, rate: float, text: str = "a") -> dict[str, object]:
         cells: dict[str, object] = {"now_ns": now_ns, "rate": rate, "words": text, "count": 3}
         cells["figures"] = np.array([rate, 0.0, np.inf]).tobytes()

@@ -70,12 +70,12 @@ def kinds_of_today() -> set[str]:
     return kinds_of(checkpoint._WorldRecord, AnyRequest)
 
 
-def test_the_kinds_of_records_are_those_of_the_file_version() -> None:
+def test_record_kinds_match_the_file_version() -> None:
     recorded = set(RECORDED.read_text(encoding="utf-8").splitlines()) if RECORDED.exists() else set()
     assert sorted(kinds_of_today() ^ recorded) == [], RAISE_IT if is_released() else RECORD_IT
 
 
-def test_a_field_or_an_enum_value_deep_inside_a_record_is_a_kind() -> None:
+def test_nested_field_or_enum_value_counts_as_a_kind() -> None:
     color = enum.Enum("color", {"RED": "red"})
     inner = msgspec.defstruct("Inner", [("color", color | None)], tag="inner")
     outer = msgspec.defstruct("Outer", [("parts", dict[int, tuple[inner, ...]])])  # type: ignore[valid-type]

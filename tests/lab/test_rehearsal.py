@@ -35,7 +35,7 @@ def shipped(name: str) -> tuple[RequestOutcome, ...]:
     return rehearse(read_scenario(shipped_folder() / "scenarios" / f"{name}.toml")).requests
 
 
-def test_the_articles_experiment_nobody_notices_the_live_migration() -> None:
+def test_article_experiment_live_migration_goes_unnoticed() -> None:
     live, quick = shipped("article-experiment")
     assert (live.do, live.vm, live.source, live.to) == ("live-migrate", "FS01", "NODE1", "NODE2")
     assert (live.result, live.converged) == ("succeeded", True)
@@ -50,7 +50,7 @@ def test_the_articles_experiment_nobody_notices_the_live_migration() -> None:
     assert quick.passes is None
 
 
-def test_on_a_hundred_megabit_one_is_warned_and_the_film_stalls() -> None:
+def test_100_mbit_link_warns_and_stalls_the_video() -> None:
     (live,) = shipped("hundred-megabit")
     assert live.result == "succeeded"
     assert any("100 Mbit/s" in warning for warning in live.warnings)
@@ -58,14 +58,14 @@ def test_on_a_hundred_megabit_one_is_warned_and_the_film_stalls() -> None:
     assert live.connections_lost == 0
 
 
-def test_a_working_set_that_outruns_the_link_is_not_refused_and_goes_dark_for_its_whole_length() -> None:
+def test_working_set_that_outruns_the_link_migrates_with_a_long_blackout() -> None:
     (live,) = shipped("working-set-outruns-link")
     assert (live.result, live.converged, live.warnings) == ("succeeded", False, ())
     assert live.blackout_seconds == pytest.approx(1024**3 * 4104 / 4096 / 117.7e6, rel=0.03)
     assert live.stall_seconds == pytest.approx(live.blackout_seconds - 4.0, abs=0.2)
 
 
-def test_in_a_storm_each_waits_for_its_turn_and_the_cancelled_one_stays() -> None:
+def test_migration_storm_is_queued_and_the_canceled_vm_stays() -> None:
     *migrations, cancel = shipped("migration-storm")
     assert cancel.result == "succeeded"
     assert [one.vm for one in migrations if one.result != "succeeded"] == ["SQL01"]
@@ -75,7 +75,7 @@ def test_in_a_storm_each_waits_for_its_turn_and_the_cancelled_one_stays() -> Non
         assert next_ended - next_took >= ended - 1e-6
 
 
-def test_a_target_that_crashes_leaves_the_vm_where_it_was_and_a_source_takes_it_along() -> None:
+def test_target_crash_leaves_the_vm_running_and_source_crash_fails_it() -> None:
     first, crash, _, second, _ = shipped("node-crash-in-mid-copy")
     assert (first.result, first.connections_lost, first.converged) == ("failed", 0, None)
     assert "keeps running on NODE1" in first.message
@@ -85,7 +85,7 @@ def test_a_target_that_crashes_leaves_the_vm_where_it_was_and_a_source_takes_it_
     assert (second.result, second.connections_lost) == ("failed", 4)
 
 
-def test_quorum_is_lost_forced_and_found_again() -> None:
+def test_quorum_is_lost_forced_and_regained() -> None:
     ended = rehearse(read_scenario(shipped_folder() / "scenarios" / "quorum-loss.toml"))
     assert {one.result for one in ended.requests} == {"succeeded"}
     codes = [event.code for event in ended.incidents]
@@ -107,7 +107,7 @@ def test_all_nodes_are_patched_and_no_vm_fails() -> None:
     assert "vm-lost" not in {event.code for event in ended.incidents}
 
 
-def test_a_hot_node_is_relieved_by_hand_and_then_by_itself() -> None:
+def test_overloaded_node_is_relieved_manually_then_automatically() -> None:
     ended = rehearse(read_scenario(shipped_folder() / "scenarios" / "load-watch.toml"))
     assert {one.result for one in ended.requests} == {"succeeded"}
     codes = [event.code for event in ended.incidents]
@@ -121,7 +121,7 @@ def test_a_hot_node_is_relieved_by_hand_and_then_by_itself() -> None:
     assert all(seen.pressure(watch, node) <= 1.0 for node in cluster.nodes)
 
 
-def test_a_night_with_power_saving_leaves_nobody_without_a_place() -> None:
+def test_night_of_power_saving_leaves_no_vm_without_a_node() -> None:
     ended = rehearse(read_scenario(shipped_folder() / "scenarios" / "power-saving.toml"))
     assert {one.result for one in ended.requests} == {"succeeded"}
     cluster = ended.world.cluster
@@ -134,7 +134,7 @@ def test_a_night_with_power_saving_leaves_nobody_without_a_place() -> None:
     assert 1.0 < saved < 2 * 6 * 0.22
 
 
-def test_a_cluster_grows_while_everybody_works() -> None:
+def test_cluster_grows_under_load() -> None:
     ended = rehearse(read_scenario(shipped_folder() / "scenarios" / "grow-the-cluster.toml"))
     cluster = ended.world.cluster
     new = next(node for node in cluster.nodes.values() if node.name == "HV04")
@@ -154,7 +154,7 @@ def test_after_a_night_of_chaos_everything_runs() -> None:
 
 
 @pytest.mark.parametrize("path", SHIPPED[::5], ids=lambda path: path.stem)
-def test_the_same_scenario_and_seed_end_the_same(path: Path) -> None:
+def test_same_scenario_and_seed_give_the_same_result(path: Path) -> None:
     first, second = rehearse(read_scenario(path)), rehearse(read_scenario(path))
     assert first.requests == second.requests
     assert first.incidents == second.incidents
@@ -174,14 +174,14 @@ def test_a_refused_request_says_why_and_nothing_else_happens(tmp_path: Path) -> 
     assert ended.ended_at_seconds == 10.0
 
 
-def test_what_has_not_ended_at_the_end_is_unfinished(tmp_path: Path) -> None:
+def test_request_still_running_at_the_end_is_unfinished(tmp_path: Path) -> None:
     ended = rehearsed(tmp_path, 'end = "20s"\n' + LAB + MIGRATION)
     (cut_short,) = ended.requests
     assert (cut_short.result, cut_short.ended_at_seconds, cut_short.blackout_seconds) == ("unfinished", None, None)
     assert ended.ended_at_seconds == 20.0
 
 
-def test_an_end_when_idle_and_one_at_a_moment(tmp_path: Path) -> None:
+def test_scenario_ends_when_idle_or_at_a_set_time(tmp_path: Path) -> None:
     idle = rehearsed(tmp_path, 'end = "when idle"\n' + LAB + MIGRATION)
     assert 30.0 < idle.ended_at_seconds < 40.0
     late = rehearsed(tmp_path, 'end = "1h"\n' + LAB + MIGRATION)
@@ -189,7 +189,7 @@ def test_an_end_when_idle_and_one_at_a_moment(tmp_path: Path) -> None:
     assert late.requests == idle.requests
 
 
-def test_a_rule_without_limit_gives_up_when_it_is_told_to(tmp_path: Path) -> None:
+def test_unlimited_pass_rule_gives_up_when_told_to(tmp_path: Path) -> None:
     text = """
     at_most = "5 min"
     sample = "article-lab"
@@ -205,7 +205,7 @@ def test_a_rule_without_limit_gives_up_when_it_is_told_to(tmp_path: Path) -> Non
     assert ended.ended_at_seconds == 300.0
 
 
-def test_a_cancel_of_nothing_is_refused_and_one_in_mid_copy_leaves_the_vm_behind(tmp_path: Path) -> None:
+def test_cancel_is_refused_when_idle_and_keeps_the_vm_on_the_source_mid_copy(tmp_path: Path) -> None:
     cancel = '[[request]]\nat = "{}"\ndo = "cancel-migration"\nvm = "FS01"\n'
     early, migration, cancelled = rehearsed(
         tmp_path, LAB + cancel.format("5s") + MIGRATION + cancel.format("20s")
@@ -233,7 +233,7 @@ def test_starting_and_shutting_down_take_their_time(tmp_path: Path) -> None:
     assert (start.to, start.passes, start.sent_bytes) == (None, None, None)
 
 
-def test_who_waits_for_memory_that_never_comes_free_is_told_and_not_waited_for(tmp_path: Path) -> None:
+def test_wait_for_memory_that_is_never_freed_is_reported(tmp_path: Path) -> None:
     sizes = {"MOVE-A": ("NODE1", "1 GB"), "MOVE-B": ("NODE1", "1.5 GB"), "MOVE-C": ("NODE1", "1.5 GB")}
     sizes["WIDE"] = ("NODE2", "3 GB")
     new = "".join(
@@ -284,7 +284,7 @@ ALONE = [
 @settings(max_examples=60, deadline=None)
 @example(requests=ALONE, seed=0)
 @given(requests=st.lists(REQUESTS, min_size=1, max_size=6), seed=st.integers(0, 2**63 - 1))
-def test_whatever_is_asked_every_request_has_an_end_and_twice_the_same(
+def test_any_requests_end_and_are_deterministic(
     tmp_path_factory: pytest.TempPathFactory, requests: list[str], seed: int
 ) -> None:
     text = f'seed = {seed}\nend = "when idle"\nat_most = "20 min"\n{LAB}' + "".join(requests)

@@ -56,7 +56,7 @@ def test_interruptions_differ_as_the_releases_do(
         (MishapQuestion(Mishap.NODE_DRAINED, NODE2), "because it is down"),
     ],
 )
-def test_mishap_that_cannot_happen_is_refused_instead_of_harmless(question: MishapQuestion, why: str) -> None:
+def test_impossible_failure_is_refused_not_reported_as_harmless(question: MishapQuestion, why: str) -> None:
     world = new_world(lab_record(guest(0, NODE1)), 1)
     world.cluster.put(replace(world.cluster.nodes[NODE2], state=NodeState.DOWN))
     with pytest.raises(LabError, match=why):
@@ -107,7 +107,7 @@ def test_comparison_says_what_happens_only_on_some_releases(tmp_path: Path, caps
     assert "has entered the isolated state" not in old
 
 
-def test_one_platform_takes_the_place_of_the_scenarios_own(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_given_platform_overrides_the_scenarios_own(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     path = tmp_path / "night.toml"
     path.write_text(f'profile = "2008 R2"\n{SCENARIO}')
     assert cli.main(["rehearse", str(path), "--platform", "2019"]) == 0

@@ -76,7 +76,7 @@ def of_states(record: ClusterRecord) -> dict[str, Any]:
     }
 
 
-def test_it_opens_whole_and_leaves_a_backup(name: str, tmp_path: Path) -> None:
+def test_released_lab_opens_completely_and_leaves_a_backup(name: str, tmp_path: Path) -> None:
     facts, path = FACTS[name], copy_of(name, tmp_path)
     kept = read_lab(path)
     session = Session.open(path)
@@ -101,7 +101,7 @@ def rows_of(path: Path) -> dict[str, list[Any]]:
 
 
 @pytest.mark.parametrize("name", sorted(one.name for one in (LABS / "0.2").glob("*.hvlab")))
-def test_a_lab_of_0_2_keeps_every_row_when_it_is_converted_and_goes_on(name: str, tmp_path: Path) -> None:
+def test_converted_0_2_lab_keeps_every_row_and_continues(name: str, tmp_path: Path) -> None:
     path = Path(shutil.copyfile(LABS / "0.2" / name, tmp_path / name))
     before = rows_of(path)
     backup = migrate_file(path)
@@ -115,7 +115,7 @@ def test_a_lab_of_0_2_keeps_every_row_when_it_is_converted_and_goes_on(name: str
     assert verify(path).agrees
 
 
-def test_an_older_hvgui_calls_a_converted_lab_newer(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_older_hvgui_reports_a_converted_lab_as_newer(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     path = copy_of(SMALLEST, tmp_path)
     Session.open(path).close()
     monkeypatch.setattr(lab_schema, "VERSION", 3)
@@ -123,7 +123,7 @@ def test_an_older_hvgui_calls_a_converted_lab_newer(tmp_path: Path, monkeypatch:
         read_lab(path)
 
 
-def test_recovery_keeps_the_figures_of_the_vms_of_a_released_lab(tmp_path: Path) -> None:
+def test_recovery_keeps_vm_metrics_of_a_released_lab(tmp_path: Path) -> None:
     path = Path(shutil.copyfile(LABS / "0.2" / "3-2025-storage.hvlab", tmp_path / "old.hvlab"))
     report = Session.salvage(path, tmp_path / "saved.hvlab")
     assert rows_of(report.to)["vm_sample"] == rows_of(path)["vm_sample"] != []
@@ -145,7 +145,7 @@ def test_every_branch_command_event_and_state_can_be_read(name: str) -> None:
     assert read == [facts[counted] for counted in ("commands", "events", "checkpoints")]
 
 
-def test_verify_does_not_say_that_what_it_could_not_replay_agrees(capsys: pytest.CaptureFixture[str]) -> None:
+def test_verify_does_not_confirm_what_it_could_not_replay(capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["verify", str(LABS / SMALLEST)]) == 0
     said = capsys.readouterr().out.splitlines()
     assert said[0] == "main: 7 commands, 4 states and 23 events of another version of hvgui can be read."
@@ -154,7 +154,7 @@ def test_verify_does_not_say_that_what_it_could_not_replay_agrees(capsys: pytest
 
 
 @pytest.mark.parametrize("name", [SMALLEST, "3-2008r2sp1.hvlab"])
-def test_its_past_is_shown_as_it_was_kept_and_it_goes_on(name: str, tmp_path: Path) -> None:
+def test_released_lab_shows_its_saved_past_and_continues(name: str, tmp_path: Path) -> None:
     path = copy_of(name, tmp_path)
     session = Session.open(path)
     session.start()
@@ -179,7 +179,7 @@ def test_its_past_is_shown_as_it_was_kept_and_it_goes_on(name: str, tmp_path: Pa
     assert sum(branch.commands for branch in found.branches) >= 1
 
 
-def test_what_was_undone_then_is_not_made_up_anew_behind_a_state_of_today(tmp_path: Path) -> None:
+def test_old_undone_command_is_not_replayed_after_a_new_state(tmp_path: Path) -> None:
     """Its last command, undone, goes to a branch that leaves the lived one where this version has kept a state."""
     name = "3-2008r2sp1.hvlab"
     session = Session.open(copy_of(name, tmp_path))
@@ -193,7 +193,7 @@ def test_what_was_undone_then_is_not_made_up_anew_behind_a_state_of_today(tmp_pa
     assert opening.time_ns == present_ns
 
 
-def test_its_finished_tasks_are_listed_as_far_as_events_tell(tmp_path: Path) -> None:
+def test_finished_tasks_are_reconstructed_from_events(tmp_path: Path) -> None:
     session = Session.open(copy_of(SMALLEST, tmp_path))
     session.start()
     first = [(one.task.id, one.task.kind.value, one.task.state.value) for one in session.opening().ended]
@@ -241,7 +241,7 @@ def mark_vms(plain: checkpoint_formats.Plain) -> None:
         vm["tags"] = [*vm.get("tags", ()), "of before"]
 
 
-def test_a_lab_of_today_opens_once_the_format_is_raised(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_current_lab_opens_after_a_format_upgrade(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(checkpoint_formats, "FORMAT", checkpoint_formats.FORMAT + 1)
     path = copy_of(SMALLEST, tmp_path)
     with pytest.raises(DamagedLabError, match="format 1 doesn't exist"):
@@ -260,7 +260,7 @@ def test_a_lab_of_today_opens_once_the_format_is_raised(tmp_path: Path, monkeypa
     assert (found.agrees, found.difference) == (True, None)
 
 
-def test_a_field_that_has_no_default_comes_by_its_step(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_field_without_a_default_is_added_by_its_migration_step(monkeypatch: pytest.MonkeyPatch) -> None:
     class Tomorrow(checkpoint._WorldRecord, frozen=True, kw_only=True):
         weather: str
 
@@ -275,7 +275,7 @@ def test_a_field_that_has_no_default_comes_by_its_step(monkeypatch: pytest.Monke
     assert getattr(checkpoint.record_of(today), "weather", "") == "clear"
 
 
-def test_a_checkpoint_of_a_newer_hvgui_and_a_bent_one_are_told_in_a_sentence(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_newer_and_corrupt_checkpoints_give_clear_errors(monkeypatch: pytest.MonkeyPatch) -> None:
     plain = msgspec.msgpack.decode(read_lab(LABS / SMALLEST).world)
     with pytest.raises(ValueError, match="supports formats up to 1"):
         checkpoint.restore(msgspec.msgpack.encode(plain | {"format": 2}))
@@ -286,7 +286,7 @@ def test_a_checkpoint_of_a_newer_hvgui_and_a_bent_one_are_told_in_a_sentence(mon
 
 
 @pytest.mark.parametrize(("name", "other"), [(SMALLEST, 3), ("2-2008r2.hvlab", 1), ("0.2/4-2022-upgrade.hvlab", 2)])
-def test_on_another_old_branch_undo_works_and_so_does_the_way_back(name: str, other: int, tmp_path: Path) -> None:
+def test_undo_and_switching_back_work_on_another_old_branch(name: str, other: int, tmp_path: Path) -> None:
     path = Path(shutil.copyfile(LABS / name, tmp_path / "old.hvlab"))
     lived = read_lab(path).branch
     session = Session.open(path)
@@ -301,7 +301,7 @@ def test_on_another_old_branch_undo_works_and_so_does_the_way_back(name: str, ot
     assert verify(path).difference is None
 
 
-def test_its_runbook_has_the_old_steps_and_the_new_ones(tmp_path: Path) -> None:
+def test_runbook_has_both_old_and_new_steps(tmp_path: Path) -> None:
     path = Path(shutil.copyfile(LABS / "0.2" / "2-2025-isolated.hvlab", tmp_path / "old.hvlab"))
     old = runbook_of(path)
     assert len(old.steps) == 9

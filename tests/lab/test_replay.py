@@ -132,7 +132,7 @@ def test_a_checkpoint_in_between_changes_nothing(
     assert checkpoint.snapshot(restored) == checkpoint.snapshot(world)
 
 
-def test_a_busy_machine_does_not_cut_the_way_short(record: ClusterRecord, tmp_path: Path) -> None:
+def test_busy_machine_does_not_cut_replay_short(record: ClusterRecord, tmp_path: Path) -> None:
     """Whoever waits for a processor has not worked: only work counts against what a lab may ask for."""
     two_minutes = 120 * NANOSECONDS
     start = checkpoint.snapshot(new_world(record, seed=1))

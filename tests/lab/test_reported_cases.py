@@ -40,7 +40,7 @@ def test_a_quick_migration_whose_target_dies_leaves_the_vm_running() -> None:
     assert node in ("West", "South")
 
 
-def test_the_important_start_first_and_who_never_starts_by_himself_leaves_the_dead_node() -> None:
+def test_important_vms_start_first_and_manual_start_vms_leave_the_failed_node() -> None:
     course = played("start_by_priority")
     began = [event.message for event in course.incidents if event.code == "failover-began"]
     assert began[:2] == ["Failover of Database to Small started", "Failover of Orders to Small started"]
@@ -52,7 +52,7 @@ def test_the_important_start_first_and_who_never_starts_by_himself_leaves_the_de
     assert where(cluster, "Sandbox") == ("Small", VmState.RUNNING), "started by hand, where the cluster had taken it"
 
 
-def test_the_load_watch_and_failback_do_not_undo_each_other() -> None:
+def test_load_balancing_and_failback_do_not_undo_each_other() -> None:
     course = played("load_watch_and_failback")
     carried_out = [event.message for event in course.incidents if event.code == "tip-carried-out"]
     assert carried_out == ["Recommendation implemented: Batch is being moved from North to Far"]
@@ -61,7 +61,7 @@ def test_the_load_watch_and_failback_do_not_undo_each_other() -> None:
     assert [where(cluster, name)[0] for name in ("Web", "Batch", "Archive")] == ["North", "Far", "Far"]
 
 
-def test_a_plan_keeps_to_the_rules_and_leaves_who_fails_back() -> None:
+def test_plan_respects_rules_and_skips_vms_that_fail_back() -> None:
     cluster = played("balance_within_rules").world.cluster
     found = plan(cluster, usual_loads(cluster))
     assert found.moves

@@ -110,7 +110,7 @@ def test_step_that_failed_in_the_rehearsal_is_left_out(tmp_path: Path) -> None:
     assert [step.title for step in runbook_of(path).steps] == [f"Save {NAME}"]
 
 
-def test_vm_is_looked_for_where_the_cluster_has_put_it(tmp_path: Path) -> None:
+def test_vm_is_looked_up_where_the_cluster_placed_it(tmp_path: Path) -> None:
     path, _ = kept(tmp_path, SetNotes(VM, "before"), PatchNodes((NODE1,), restarts=False), SetNotes(VM, "after"))
     steps = runbook_of(path).steps
     assert (steps[0].before[0][-11:], steps[-1].before[0][-6:]) == ("-On 'NODE1'", "Online")
@@ -118,7 +118,7 @@ def test_vm_is_looked_for_where_the_cluster_has_put_it(tmp_path: Path) -> None:
     assert ").OwnerNode | Confirm-One | Set-VM" in steps[-1].run[0]
 
 
-def test_report_tells_plan_clients_and_final_state(found: Runbook) -> None:
+def test_report_shows_plan_clients_and_final_state(found: Runbook) -> None:
     page = "".join(runbook_html(found))
     assert all(f"<h2>{title}</h2>" in page for title in ("Plan", "Not in the runbook", "Final state"))
     assert "Drain NODE1" in page and "2026-12-20" in page
@@ -132,7 +132,7 @@ def script(found: Runbook, tmp_path: Path) -> Iterator[Path]:
     yield path
 
 
-def test_script_binds(script: Path) -> None:
+def test_script_parameters_bind(script: Path) -> None:
     text = script.read_text("utf-8-sig")
     judge(text, "2019")
     assert "Anna\u2019\u2019s [1]" in text

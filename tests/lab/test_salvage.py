@@ -47,7 +47,7 @@ def changed(path: Path, statement: str) -> bytes:
     return path.read_bytes()
 
 
-def test_a_damaged_event_costs_only_itself(path: Path, tmp_path: Path) -> None:
+def test_damaged_event_loses_only_that_event(path: Path, tmp_path: Path) -> None:
     whole = read_lab(path)
     before = changed(path, "UPDATE event SET message = 'All is well' WHERE serial = 2")
     with pytest.raises(LabError, match="event 2"):
@@ -61,7 +61,7 @@ def test_a_damaged_event_costs_only_itself(path: Path, tmp_path: Path) -> None:
     session.close()
 
 
-def test_a_state_that_is_lost_is_replayed_from_the_one_before(path: Path, tmp_path: Path) -> None:
+def test_lost_state_is_replayed_from_the_previous_one(path: Path, tmp_path: Path) -> None:
     whole = read_lab(path)
     newest = "(SELECT max(number) FROM checkpoint)"
     changed(path, f"UPDATE checkpoint SET world = zeroblob(100) WHERE number = {newest}")  # noqa: S608 - ours
@@ -71,7 +71,7 @@ def test_a_state_that_is_lost_is_replayed_from_the_one_before(path: Path, tmp_pa
     assert verify(report.to).agrees
 
 
-def test_a_command_that_is_lost_behind_the_last_state_ends_the_branch_there(path: Path, tmp_path: Path) -> None:
+def test_lost_command_after_the_last_state_ends_the_branch(path: Path, tmp_path: Path) -> None:
     newest = "(SELECT max(number) FROM checkpoint)"
     changed(path, f"DELETE FROM checkpoint WHERE number = {newest}")  # noqa: S608 - ours
     changed(path, "UPDATE command SET time_ns = time_ns + 1 WHERE number = 2")
@@ -83,7 +83,7 @@ def test_a_command_that_is_lost_behind_the_last_state_ends_the_branch_there(path
     session.close()
 
 
-def test_pages_that_are_gone(path: Path, tmp_path: Path) -> None:
+def test_overwritten_pages_lose_only_their_table(path: Path, tmp_path: Path) -> None:
     """The pages of one table after another are overwritten: what lies elsewhere is saved, or a sentence says no."""
     whole = path.read_bytes()
     saved = 0
@@ -100,7 +100,7 @@ def test_pages_that_are_gone(path: Path, tmp_path: Path) -> None:
     assert saved >= len(whole) // 4096 // 2
 
 
-def test_where_nothing_can_be_read_it_says_so(tmp_path: Path) -> None:
+def test_unreadable_file_is_reported(tmp_path: Path) -> None:
     path = tmp_path / "lab.hvlab"
     path.write_bytes(b"\x00" * 8192)
     with pytest.raises(LabError, match=r"Can't recover"):
@@ -108,13 +108,13 @@ def test_where_nothing_can_be_read_it_says_so(tmp_path: Path) -> None:
     assert [one.name for one in tmp_path.iterdir()] == ["lab.hvlab"]
 
 
-def test_what_is_there_is_not_overwritten(path: Path, tmp_path: Path) -> None:
+def test_existing_file_is_not_overwritten(path: Path, tmp_path: Path) -> None:
     (tmp_path / "taken.hvlab").write_text("mine")
     with pytest.raises(LabError, match="already exists"):
         Session.salvage(path, tmp_path / "taken.hvlab")
 
 
-def test_a_hostile_table_is_not_asked(path: Path, tmp_path: Path) -> None:
+def test_tampered_table_is_skipped(path: Path, tmp_path: Path) -> None:
     changed(path, "ALTER TABLE event RENAME TO events")
     changed(path, "CREATE VIEW event AS SELECT * FROM events")
     report = Session.salvage(path, tmp_path / "saved.hvlab")
@@ -122,7 +122,7 @@ def test_a_hostile_table_is_not_asked(path: Path, tmp_path: Path) -> None:
     assert report.commands_read == 3
 
 
-def test_it_tells_how_far_it_is_and_can_be_called_off_anywhere(path: Path, tmp_path: Path) -> None:
+def test_recovery_reports_progress_and_can_be_canceled_at_any_point(path: Path, tmp_path: Path) -> None:
     heard: list[float] = []
     Session.salvage(path, tmp_path / "whole.hvlab", heard.append)
     assert heard == sorted(heard)
@@ -143,7 +143,7 @@ def test_it_tells_how_far_it_is_and_can_be_called_off_anywhere(path: Path, tmp_p
         assert {one.name for one in tmp_path.iterdir()} == names, "nothing is left behind"
 
 
-def test_a_branch_that_claims_to_go_on_for_ever_is_not_followed(path: Path, tmp_path: Path) -> None:
+def test_branch_with_an_absurd_length_is_not_followed(path: Path, tmp_path: Path) -> None:
     """Bits flip in moments, too: what comes to light is the lab, not a wait of years."""
     changed(path, "UPDATE branch SET reached_ns = 9000000000000000000")
     report = Session.salvage(path, tmp_path / "saved.hvlab")

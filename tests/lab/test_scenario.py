@@ -50,13 +50,13 @@ memory = "16 GB"
 """
 
 
-def test_a_sample_without_any_change_is_the_sample(tmp_path: Path) -> None:
+def test_unchanged_sample_equals_the_sample(tmp_path: Path) -> None:
     read = scenario(tmp_path, 'sample = "article-lab"\nseed = 3')
     assert read.record == sample("article-lab", 3)
     assert (read.title, read.seed, read.end, read.requests) == ("story", 3, End.REQUESTS, ())
 
 
-def test_requests_find_their_objects_by_name_whatever_its_case(tmp_path: Path) -> None:
+def test_object_names_are_case_insensitive(tmp_path: Path) -> None:
     read = scenario(
         tmp_path,
         """
@@ -80,7 +80,7 @@ def test_requests_find_their_objects_by_name_whatever_its_case(tmp_path: Path) -
     assert second.request == LiveMigrate(vm=vm_of(read.record, "FS01").id, to=1, network=1, queue=True)
 
 
-def test_one_request_with_a_pattern_is_one_a_vm_on_the_node_it_names(tmp_path: Path) -> None:
+def test_pattern_request_expands_to_one_per_vm_on_the_node(tmp_path: Path) -> None:
     read = scenario(
         tmp_path,
         'sample = "small-business"\n[[request]]\ndo = "live-migrate"\nvm = "*"\nfrom = "hv01"\nto = "HV02"\n',
@@ -92,7 +92,7 @@ def test_one_request_with_a_pattern_is_one_a_vm_on_the_node_it_names(tmp_path: P
     assert len(made) > 3
 
 
-def test_live_migrations_wait_by_themselves_where_windows_has_a_queue(tmp_path: Path) -> None:
+def test_live_migrations_queue_by_default_where_windows_has_a_queue(tmp_path: Path) -> None:
     """2008 R2 refuses what its nodes have no place for. Both can be asked for on every platform."""
     text = 'profile = "{}"\nsample = "small-business"\n[[request]]\ndo = "live-migrate"\nvm = "DC01"\nto = "HV02"\n'
     found = {}
@@ -145,7 +145,7 @@ def test_a_written_cluster_has_what_a_migration_needs(tmp_path: Path) -> None:
     assert machine.seen_features == record.nodes[0].processor.features
 
 
-def test_a_lun_of_its_own_and_a_disk_on_the_node(tmp_path: Path) -> None:
+def test_dedicated_lun_and_local_disk(tmp_path: Path) -> None:
     text = TWO_NODES + "".join(
         f'[[vm]]\nname = "{name}"\nnode = "BETA"\nmemory = "1 GB"\nstorage = "{storage}"\ndisk = "10 GB"\n'
         for name, storage in (("ON-LUN", "lun"), ("ON-NODE", "local"))
@@ -179,7 +179,7 @@ disks = [
     ]
 
 
-def test_a_profile_by_name_and_by_table(tmp_path: Path) -> None:
+def test_profile_is_given_by_name_or_by_table(tmp_path: Path) -> None:
     assert scenario(tmp_path, 'sample = "article-lab"\nprofile = "2022"').record.profile == PROFILES["2022"]
     profile = scenario(
         tmp_path,
@@ -208,7 +208,7 @@ def test_a_profile_by_name_and_by_table(tmp_path: Path) -> None:
     assert (profile.limits.vms, profile.limits.nodes) == (9000, PROFILES["2012 R2"].limits.nodes)
 
 
-def test_every_key_of_a_profile_and_every_request_is_explained_where_scenarios_are() -> None:
+def test_every_profile_key_and_request_is_documented() -> None:
     explained = set(re.findall(r"`([a-z_-]+)`", scenario_module.__doc__ or ""))
     assert set(profile_keys()) <= explained
     assert set(REQUEST_TYPES) <= explained
@@ -246,7 +246,7 @@ def test_regions_keep_their_share_of_a_changed_memory(tmp_path: Path) -> None:
         assert new.write_bytes_per_second == old.write_bytes_per_second
 
 
-def test_a_vm_that_is_off_holds_no_memory_and_one_that_is_switched_on_does(tmp_path: Path) -> None:
+def test_only_running_vms_hold_memory(tmp_path: Path) -> None:
     read = scenario(
         tmp_path,
         'sample = "article-lab"\n[[vm]]\nname = "FS01"\nstate = "off"\n[[vm]]\nname = "TEST01"\nstate = "running"',
@@ -328,13 +328,13 @@ def test_a_cancel_names_the_vm_and_a_link_the_node_and_the_network(tmp_path: Pat
     assert clients.clients.connections == 4
 
 
-def test_ends(tmp_path: Path) -> None:
+def test_scenario_end_conditions(tmp_path: Path) -> None:
     assert scenario(tmp_path, 'sample = "article-lab"\nend = "10 min"').end_ns == 600 * 10**9
     assert scenario(tmp_path, 'sample = "article-lab"\nend = "when idle"').end is End.IDLE
     waits = scenario(tmp_path, 'sample = "article-lab"\nat_most = "2h"')
     assert (waits.end, waits.end_ns) == (End.REQUESTS, 7200 * 10**9)
 
 
-def test_the_same_file_and_seed_are_the_same_scenario(tmp_path: Path) -> None:
+def test_same_file_and_seed_give_the_same_scenario(tmp_path: Path) -> None:
     text = TWO_NODES + '[[vm]]\nname = "A"\nnode = "ALPHA"\nmemory = "1 GB"\n'
     assert scenario(tmp_path, text) == scenario(tmp_path, text)

@@ -105,6 +105,6 @@ vm = "ARRIVED"
         ('do = "start"\nvm = "COPY"', "the VM 'COPY' wasn't found in this cluster"),
     ],
 )
-def test_mistakes_are_sentences(tmp_path: Path, request_table: str, sentence: str) -> None:
+def test_mistakes_give_clear_errors(tmp_path: Path, request_table: str, sentence: str) -> None:
     with pytest.raises(ScenarioError, match=sentence):
         _rehearsed(tmp_path, f"[[request]]\n{request_table}\n")

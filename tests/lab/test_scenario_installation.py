@@ -75,7 +75,7 @@ def test_a_scenario_sets_nodes_up_and_validation_finds_it(tmp_path: Path) -> Non
 @pytest.mark.parametrize(
     ("line", "says"), [('system_drive = "C"', "a letter and a colon"), ('option = "half"', "full")]
 )
-def test_what_no_node_can_be_is_a_sentence(line: str, says: str, tmp_path: Path) -> None:
+def test_invalid_node_setup_gives_a_clear_error(line: str, says: str, tmp_path: Path) -> None:
     (tmp_path / "one.toml").write_text(
         f'sample = "small-business"\n[[node]]\nname = "HV02"\n{line}\n', encoding="utf-8"
     )
@@ -83,7 +83,7 @@ def test_what_no_node_can_be_is_a_sentence(line: str, says: str, tmp_path: Path)
         read_scenario(tmp_path / "one.toml")
 
 
-def test_what_is_set_up_wrongly_and_right_again_is_asked_in_a_scenario(tmp_path: Path) -> None:
+def test_scenario_can_misconfigure_and_fix_a_node(tmp_path: Path) -> None:
     (tmp_path / "one.toml").write_text(
         """
 sample = "small-business"

@@ -58,7 +58,7 @@ def complaint(folder: Path, text: str | bytes) -> str:
     return sentence.removeprefix(str(path)).lstrip(", :")
 
 
-def test_the_scenario_that_the_mistakes_are_made_in_is_right(tmp_path: Path) -> None:
+def test_base_scenario_is_valid(tmp_path: Path) -> None:
     path = tmp_path / "night.toml"
     path.write_text(GOOD)
     assert len(read_scenario(path).requests) == 1
@@ -140,7 +140,7 @@ MISTAKES = [
 
 
 @pytest.mark.parametrize(("right", "wrong", "place", "words"), MISTAKES)
-def test_one_slip_of_the_pen(tmp_path: Path, right: str, wrong: str, place: str | None, words: str | None) -> None:
+def test_single_typo(tmp_path: Path, right: str, wrong: str, place: str | None, words: str | None) -> None:
     assert right in GOOD
     text = GOOD.replace(right, wrong, 1) if not right.startswith("vm =") else GOOD.replace(right, wrong)
     if place is None:
@@ -153,7 +153,7 @@ def test_one_slip_of_the_pen(tmp_path: Path, right: str, wrong: str, place: str 
     assert words is None or words in sentence
 
 
-def test_names_that_can_not_be(tmp_path: Path) -> None:
+def test_invalid_names(tmp_path: Path) -> None:
     start = '[[node]]\nname = "A"\n'
     assert "isn't a valid name for a new node" in complaint(tmp_path, '[[node]]\nname = "N*"\n')
     assert "a node named 'a' already exists" in complaint(tmp_path, start + '[[node]]\nname = "a"\n')
@@ -163,7 +163,7 @@ def test_names_that_can_not_be(tmp_path: Path) -> None:
     assert "valid keys: name" in complaint(tmp_path, start + '[[vm]]\nname = "V"\nnode = "A"\nmemory = "1 GB"\nzzz = 1')
 
 
-def test_what_a_new_vm_can_not_have(tmp_path: Path) -> None:
+def test_invalid_new_vm_settings(tmp_path: Path) -> None:
     nodes = 'profile = "2025"\n[[node]]\nname = "A"\ngpu_count = 1\n[[node]]\nname = "B"\n'
     vm = '[[vm]]\nname = "V"\nnode = "B"\nmemory = "1 GB"\n'
     assert "B can't run V because no GPU is free there" in complaint(tmp_path, f'{nodes}{vm}gpu = "assigned device"')
@@ -189,7 +189,7 @@ def test_the_preferred_site_is_that_of_the_cluster_unless_a_vm_is_named(tmp_path
     assert "'vm' isn't a valid key" in complaint(tmp_path, f'{GOOD}[[request]]\ndo = "stop-chaos"\nvm = "FS01"\n')
 
 
-def test_a_file_that_is_not_there_a_folder_and_a_device(tmp_path: Path) -> None:
+def test_missing_file_folder_and_device(tmp_path: Path) -> None:
     for path in (tmp_path / "missing.toml", tmp_path, Path(os.devnull), Path("a\0b"), tmp_path / ("x" * 4000)):
         with pytest.raises(ScenarioError) as caught:
             read_scenario(path)
@@ -204,7 +204,7 @@ def test_a_pipe_that_nobody_writes_to_is_not_waited_for(tmp_path: Path) -> None:
 
 
 @pytest.mark.skipif(not hasattr(os, "geteuid") or os.geteuid() == 0, reason="root may read everything")
-def test_a_file_that_may_not_be_read(tmp_path: Path) -> None:
+def test_unreadable_file(tmp_path: Path) -> None:
     path = tmp_path / "secret.toml"
     path.write_text(GOOD)
     path.chmod(0)
@@ -220,20 +220,20 @@ def test_two_gigabytes_are_refused_by_their_size_alone(tmp_path: Path) -> None:
     assert LARGEST_SCENARIO_BYTES == 4 * 1024**2
 
 
-def test_text_that_is_none(tmp_path: Path) -> None:
+def test_file_that_is_not_text(tmp_path: Path) -> None:
     assert "damaged near byte" in complaint(tmp_path, b"\xff\xfea\x00\x00\xd8")
     assert "isn't valid TOML" in complaint(tmp_path, b"\x01\x02")
     assert "nested too deeply" in complaint(tmp_path, "a = " + "[" * 100_000)
 
 
 @pytest.mark.parametrize("encoding", ["utf-16", "utf-8-sig", "utf-16-le", "cp1252"])
-def test_scenario_reads_alike_in_every_usual_encoding(tmp_path: Path, encoding: str) -> None:
+def test_scenario_reads_the_same_in_every_common_encoding(tmp_path: Path, encoding: str) -> None:
     path = tmp_path / "saved.toml"
     path.write_bytes(('title = "Nächte"\r\n' + GOOD.partition("\n")[2]).encode(encoding))
     assert read_scenario(path).title == "Nächte"
 
 
-def test_a_byte_order_mark_is_no_mistake(tmp_path: Path) -> None:
+def test_byte_order_mark_is_accepted(tmp_path: Path) -> None:
     path = tmp_path / "windows.toml"
     path.write_bytes(b"\xef\xbb\xbf" + GOOD.replace("\n", "\r\n").encode())
     assert len(read_scenario(path).requests) == 1
@@ -259,9 +259,7 @@ WORDS = st.sampled_from(
 
 @settings(max_examples=150, deadline=None)
 @given(data=st.data())
-def test_a_value_in_the_place_of_another_is_never_more_than_a_sentence(
-    tmp_path_factory: pytest.TempPathFactory, data: st.DataObject
-) -> None:
+def test_swapped_value_never_causes_a_traceback(tmp_path_factory: pytest.TempPathFactory, data: st.DataObject) -> None:
     lines = GOOD.splitlines()
     for _ in range(data.draw(st.integers(1, 3))):
         row = data.draw(st.integers(0, len(lines) - 1))
@@ -272,7 +270,7 @@ def test_a_value_in_the_place_of_another_is_never_more_than_a_sentence(
 
 @settings(max_examples=150, deadline=None)
 @given(position=st.integers(0, len(GOOD)), length=st.integers(0, 12), garbage=st.binary(max_size=12))
-def test_bytes_overwritten_anywhere_are_never_more_than_a_sentence(
+def test_corrupted_bytes_never_cause_a_traceback(
     tmp_path_factory: pytest.TempPathFactory, position: int, length: int, garbage: bytes
 ) -> None:
     content = GOOD.encode()

@@ -35,7 +35,7 @@ def _requests(path: Path, text: str) -> list[object]:
     return [timed.request for timed in read_scenario(file).requests]
 
 
-def test_what_is_left_out_stays(tmp_path: Path) -> None:
+def test_omitted_settings_are_unchanged(tmp_path: Path) -> None:
     found = _requests(
         tmp_path,
         """
@@ -71,7 +71,7 @@ slat = false
     assert (replaced.processor().logical, replaced.processor().slat) == (24, False)
 
 
-def test_the_catalogue_is_known_by_name(tmp_path: Path) -> None:
+def test_catalog_entries_are_found_by_name(tmp_path: Path) -> None:
     file = tmp_path / "one.toml"
     file.write_text(_BASE, encoding="utf-8")
     node = read_scenario(file).record.nodes[0]
@@ -86,6 +86,6 @@ def test_the_catalogue_is_known_by_name(tmp_path: Path) -> None:
         ('do = "set-memory"\nvm = "ONE"', "memory"),
     ],
 )
-def test_mistakes(tmp_path: Path, text: str, sentence: str) -> None:
+def test_mistakes_give_clear_errors(tmp_path: Path, text: str, sentence: str) -> None:
     with pytest.raises(Exception, match=sentence):
         _requests(tmp_path, f"[[request]]\n{text}\n")

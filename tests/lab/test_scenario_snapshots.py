@@ -33,7 +33,7 @@ def _rehearsed(folder: Path, *requests: str) -> Rehearsal:
     return rehearse(read_scenario(file))
 
 
-def test_by_name_by_number_and_the_newest_of_a_name(tmp_path: Path) -> None:
+def test_snapshot_is_found_by_name_or_number_and_newest_wins(tmp_path: Path) -> None:
     done = _rehearsed(
         tmp_path,
         'do = "take-snapshot"\nname = "same"',
@@ -53,7 +53,7 @@ def test_by_name_by_number_and_the_newest_of_a_name(tmp_path: Path) -> None:
     )
 
 
-def test_what_there_is_not_is_told_with_what_there_is(tmp_path: Path) -> None:
+def test_unknown_snapshot_error_lists_existing_ones(tmp_path: Path) -> None:
     done = _rehearsed(
         tmp_path,
         'do = "delete-snapshot"\nsnapshot = "gone"',
@@ -85,12 +85,12 @@ def test_a_snapshot_that_is_being_taken_is_cancelled(tmp_path: Path) -> None:
 @pytest.mark.parametrize(
     ("line", "sentence"), [('snapshot = ""', "is empty"), ("", "'snapshot' is missing"), ("snapshot = 0", "from 1 to")]
 )
-def test_mistakes(tmp_path: Path, line: str, sentence: str) -> None:
+def test_mistakes_give_clear_errors(tmp_path: Path, line: str, sentence: str) -> None:
     with pytest.raises(ScenarioError, match=sentence):
         _rehearsed(tmp_path, f'do = "delete-snapshot"\n{line}')
 
 
-def test_what_stands_for_a_name_knows_its_request() -> None:
+def test_name_placeholder_knows_its_request() -> None:
     found = [one.request for one in read_scenario(NIGHT).requests if isinstance(one.request, NamedSnapshot)]
     assert {type(one.request) for one in found} >= {ApplySnapshot, DeleteSnapshot}
     assert all(one.request.snapshot == 0 for one in found)

@@ -26,7 +26,7 @@ def sample(second: int, nodes: int) -> MetricsSample:
 
 
 @pytest.mark.parametrize("split", [False, True])
-def test_rows_of_more_and_fewer_servers_are_one_history(split: bool) -> None:
+def test_history_combines_rows_with_different_server_counts(split: bool) -> None:
     """In one chunk, or in one for each number of servers."""
     chunks = [history.Chunk()]
     for second, nodes in enumerate((2, 2, 3, 3, 2, 2), 1):

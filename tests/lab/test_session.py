@@ -62,7 +62,7 @@ def session(record: ClusterRecord, path: Path) -> Iterator[Session]:
     session.close()
 
 
-def test_a_live_migration_from_the_asking_to_its_end(session: Session) -> None:
+def test_live_migration_from_request_to_completion(session: Session) -> None:
     watcher = Watcher(session)
     session.start()
     receipt = session.submit(LiveMigrate(VmId(0), NodeId(1))).result(PATIENCE_SECONDS)
@@ -81,7 +81,7 @@ def test_a_live_migration_from_the_asking_to_its_end(session: Session) -> None:
     assert any(frame.streams for frame in watcher.frames)
 
 
-def test_a_lab_goes_on_where_it_was_left(session: Session, path: Path) -> None:
+def test_lab_resumes_where_it_was_left(session: Session, path: Path) -> None:
     watcher = Watcher(session)
     session.start()
     session.submit(PauseVm(VmId(1))).result(PATIENCE_SECONDS)
@@ -100,13 +100,13 @@ def test_a_lab_goes_on_where_it_was_left(session: Session, path: Path) -> None:
     again.close()
 
 
-def test_what_was_acknowledged_is_in_the_file_at_once(session: Session, path: Path) -> None:
+def test_acknowledged_request_is_written_immediately(session: Session, path: Path) -> None:
     session.start()
     receipt = session.submit(TurnOffVm(VmId(1))).result(PATIENCE_SECONDS)
     assert [command.number for command in read_lab(path).commands] == [receipt.command]
 
 
-def test_a_lab_that_is_open_elsewhere_opens_for_reading(session: Session, path: Path) -> None:
+def test_lab_open_elsewhere_opens_read_only(session: Session, path: Path) -> None:
     session.start()
     session.submit(PauseVm(VmId(1))).result(PATIENCE_SECONDS)
     other = Session.open(path)
@@ -121,7 +121,7 @@ def test_a_lab_that_is_open_elsewhere_opens_for_reading(session: Session, path: 
     assert len(read_lab(path).commands) == 1
 
 
-def test_a_lab_for_reading_can_be_saved_elsewhere_and_used(session: Session, path: Path, tmp_path: Path) -> None:
+def test_read_only_lab_can_be_saved_elsewhere_and_used(session: Session, path: Path, tmp_path: Path) -> None:
     session.start()
     other = Session.open(path)
     other.start()
@@ -135,7 +135,7 @@ def test_a_lab_for_reading_can_be_saved_elsewhere_and_used(session: Session, pat
         reader.close()
 
 
-def test_saving_where_nothing_can_be_written_says_so(session: Session, path: Path, tmp_path: Path) -> None:
+def test_saving_to_an_unwritable_path_is_reported(session: Session, path: Path, tmp_path: Path) -> None:
     session.start()
     (tmp_path / "file").write_text("not a folder")
     with pytest.raises(LabError, match="Can't save the lab"):
@@ -152,7 +152,7 @@ def test_without_a_path_the_lab_is_kept_in_the_data_folder(record: ClusterRecord
     assert read_lab(session.path).reached_ns == 0
 
 
-def test_there_are_figures_to_begin_with(session: Session) -> None:
+def test_metrics_are_available_from_the_start(session: Session) -> None:
     watcher = Watcher(session)
     session.start()
     frame = watcher.until(lambda frame: frame.samples)
@@ -160,7 +160,7 @@ def test_there_are_figures_to_begin_with(session: Session) -> None:
     assert (frame.samples[0].node_memory_bytes > 0).all()
 
 
-def test_paused_time_stands(session: Session) -> None:
+def test_time_does_not_advance_while_paused(session: Session) -> None:
     session.start()
     session.submit(PauseVm(VmId(1))).result(PATIENCE_SECONDS)
     frames = session.drain()
@@ -174,7 +174,7 @@ def test_a_speed_must_be_above_zero(session: Session) -> None:
         session.set_speed(0.0)
 
 
-def test_step_goes_to_the_next_event_and_stands(session: Session) -> None:
+def test_step_goes_to_the_next_event_and_pauses(session: Session) -> None:
     watcher = Watcher(session)
     session.start()
     session.submit(LiveMigrate(VmId(0), NodeId(1))).result(PATIENCE_SECONDS)
@@ -183,7 +183,7 @@ def test_step_goes_to_the_next_event_and_stands(session: Session) -> None:
     assert not frame.pace.playing
 
 
-def test_closing_leaves_no_thread_and_answers_everybody(record: ClusterRecord, path: Path) -> None:
+def test_closing_leaves_no_thread_and_answers_all_requests(record: ClusterRecord, path: Path) -> None:
     before = set(threading.enumerate())
     session = Session.new(record, path=path)
     session.start()
@@ -204,7 +204,7 @@ def test_closing_before_the_start(record: ClusterRecord, path: Path) -> None:
     assert [file.name for file in path.parent.iterdir()] == [path.name]
 
 
-def test_what_the_load_watch_sees_is_answered_beside_the_running_engine(session: Session) -> None:
+def test_load_balancing_query_is_answered_while_the_engine_runs(session: Session) -> None:
     session.start()
     off = session.watch_figures().result(PATIENCE_SECONDS)
     assert off.filled.size == 0
@@ -220,7 +220,7 @@ def test_what_the_load_watch_sees_is_answered_beside_the_running_engine(session:
     assert seen.time_ns > 70 * 10**9
 
 
-def test_arrangement_goes_with_the_lab_and_no_undo_changes_it(session: Session, path: Path, tmp_path: Path) -> None:
+def test_arrangement_is_saved_with_the_lab_and_unaffected_by_undo(session: Session, path: Path, tmp_path: Path) -> None:
     session.start()
     session.submit(PauseVm(VmId(0))).result(PATIENCE_SECONDS)
     session.keep_arrangement("folders of Ann")
@@ -237,9 +237,7 @@ def test_arrangement_goes_with_the_lab_and_no_undo_changes_it(session: Session, 
     assert found == {"lab.hvlab": "folders of Ann", "elsewhere.hvlab": "folders of Bob"}
 
 
-def test_arrangement_of_a_lab_for_reading_only_is_kept_where_it_is_saved(
-    session: Session, path: Path, tmp_path: Path
-) -> None:
+def test_arrangement_of_a_read_only_lab_is_kept_on_save_as(session: Session, path: Path, tmp_path: Path) -> None:
     other = Session.open(path)
     assert other.is_read_only
     other.start()

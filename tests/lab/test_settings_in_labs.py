@@ -12,7 +12,7 @@ from hvgui.requests.integration import SetIntegrationServices
 from hvgui.requests.notes import SetNotes
 
 
-def test_settings_are_there_when_a_lab_is_opened_again(tmp_path: Path) -> None:
+def test_settings_survive_reopening(tmp_path: Path) -> None:
     path = tmp_path / "lab.hvlab"
     session = Session.new(lab_record(guest()), path=path)
     session.start()

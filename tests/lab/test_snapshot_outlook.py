@@ -14,7 +14,7 @@ from snapshot_labs import R2, TODAY, VM, machine, snapshot_lab, squeezed, taken
 from storage_labs import busy_guest
 
 
-def test_taking_one_of_a_vm_that_runs() -> None:
+def test_forecast_for_a_snapshot_of_a_running_vm() -> None:
     lab = snapshot_lab(state=VmState.RUNNING)
     squeezed(lab, 10 * GIB)
     found = forecast_of(reduced(lab.world, TakeSnapshot(VM)), TakeSnapshot(VM))
@@ -25,7 +25,7 @@ def test_taking_one_of_a_vm_that_runs() -> None:
     assert "2 GB of memory will be saved. Volume1 will have 8 GB of free space." in found.message
 
 
-def test_going_back_frees_what_came_since() -> None:
+def test_reverting_frees_later_changes() -> None:
     lab = snapshot_lab(busy_guest(growth=20e6), state=VmState.RUNNING)
     one = taken(lab)
     lab.run(300)
@@ -60,7 +60,7 @@ def test_deleting_says_when_files_are_merged_and_how_long_that_takes(profile: ob
     assert ("Its files will be merged later" in found.message) == waits
 
 
-def test_of_a_saved_vm_and_without_room() -> None:
+def test_forecast_for_a_saved_vm_and_without_space() -> None:
     lab = snapshot_lab(busy_guest(growth=20e6), state=VmState.RUNNING)
     one = taken(lab)
     lab.run(300)
@@ -76,7 +76,7 @@ def test_of_a_saved_vm_and_without_room() -> None:
     assert seen.merge_seconds is None
 
 
-def test_others_have_no_outlook() -> None:
+def test_other_requests_have_no_snapshot_forecast() -> None:
     lab = snapshot_lab()
     one = taken(lab)
     assert forecast(lab.world, RenameSnapshot(VM, one, "x")).snapshots is None

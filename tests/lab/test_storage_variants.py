@@ -20,7 +20,7 @@ def _of(record: ClusterRecord) -> Variant:
     return variant_of(record, record.vms[0])
 
 
-def test_what_a_vm_is_now() -> None:
+def test_current_storage_variant_is_detected() -> None:
     assert _of(storage_record(busy_guest())) is Variant.SHARED_VOLUME
     assert _of(storage_record(busy_guest(lun=OWN))) is Variant.OWN_LUN
     assert _of(storage_record(busy_guest(lun=OWN), busy_guest(1, lun=OWN))) is Variant.AS_IT_IS
@@ -28,7 +28,7 @@ def test_what_a_vm_is_now() -> None:
 
 @pytest.mark.parametrize("wanted", [Variant.SHARED_VOLUME, Variant.OWN_LUN])
 @pytest.mark.parametrize("lun", [None, OWN])
-def test_the_vm_goes_there_and_the_others_stay(wanted: Variant, lun: int | None) -> None:
+def test_only_the_selected_vm_changes_storage(wanted: Variant, lun: int | None) -> None:
     record = storage_record(busy_guest(lun=OWN if lun is not None else None), busy_guest(1), busy_guest(2, 1))
     made = with_storage(record, VM, wanted)
     assert _of(made) is wanted
@@ -36,7 +36,7 @@ def test_the_vm_goes_there_and_the_others_stay(wanted: Variant, lun: int | None)
     assert set(inconsistencies(made)) <= set(inconsistencies(record))
 
 
-def test_a_lun_of_its_own_holds_the_disks_and_belongs_to_the_owner() -> None:
+def test_dedicated_lun_holds_the_disks_and_belongs_to_the_owner() -> None:
     record = storage_record(busy_guest(owner=2), busy_guest(1))
     cluster = Cluster(with_storage(record, VM, Variant.OWN_LUN))
     lun = cluster.luns[next(disk.lun for disk in cluster.vms[VM].disks if disk.lun is not None)]
@@ -44,7 +44,7 @@ def test_a_lun_of_its_own_holds_the_disks_and_belongs_to_the_owner() -> None:
     assert lun.size_bytes > cluster.vms[VM].disks[0].size_bytes
 
 
-def test_without_volumes_one_is_made() -> None:
+def test_volume_is_created_if_there_is_none() -> None:
     record = storage_record(busy_guest(lun=OWN))
     without = replace(record, volumes=(), luns=tuple(lun for lun in record.luns if lun.use is not LunUse.SHARED_VOLUME))
     made = with_storage(without, VM, Variant.SHARED_VOLUME)
@@ -52,7 +52,7 @@ def test_without_volumes_one_is_made() -> None:
     assert _of(made) is Variant.SHARED_VOLUME
 
 
-def test_disks_on_a_node_have_no_other_place() -> None:
+def test_local_disks_have_no_other_variant() -> None:
     vm = busy_guest()
     local = replace(vm, disks=(replace(vm.disks[0], volume=None),))
     record = storage_record(local)

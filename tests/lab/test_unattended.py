@@ -25,7 +25,7 @@ def lab(tmp_path: Path) -> Path:
     return path
 
 
-def test_asked_played_to_the_end_and_kept(lab: Path) -> None:
+def test_request_is_run_to_completion_and_saved(lab: Path) -> None:
     with unattended(lab) as opened:
         receipt = opened.ask(LiveMigrate(VmId(0), NodeId(1)))
         assert receipt.task is not None
@@ -43,7 +43,7 @@ def test_asked_played_to_the_end_and_kept(lab: Path) -> None:
     assert verify(lab).agrees
 
 
-def test_what_does_not_end_is_given_up(lab: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_endless_request_is_abandoned(lab: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(module, "MOST_SECONDS", 5)
     with unattended(lab) as opened:
         assert not opened.wait_for([TaskId(99)], lambda _: None)
@@ -52,7 +52,7 @@ def test_what_does_not_end_is_given_up(lab: Path, monkeypatch: pytest.MonkeyPatc
         assert opened.cluster.vms[VmId(0)].state is VmState.PAUSED
 
 
-def test_a_lab_that_somebody_has_open(lab: Path) -> None:
+def test_lab_that_is_open_elsewhere(lab: Path) -> None:
     session = Session.open(lab)
     try:
         with pytest.raises(LabError, match="open in hvgui"), unattended(lab):
@@ -61,7 +61,7 @@ def test_a_lab_that_somebody_has_open(lab: Path) -> None:
         session.close()
 
 
-def test_turns_are_not_taken_beside_a_thread(lab: Path) -> None:
+def test_manual_turns_are_refused_while_the_thread_runs(lab: Path) -> None:
     session = Session.open(lab)
     session.start()
     try:

@@ -124,7 +124,7 @@ def titles(timeline: Timeline) -> list[tuple[str, bool]]:
     return [(mark.title, mark.undone) for mark in timeline.commands]
 
 
-def test_undo_gives_the_world_just_before_and_redo_the_one_after(lab: Lab) -> None:
+def test_undo_restores_the_previous_world_and_redo_the_next(lab: Lab) -> None:
     lab.play_until(10)
     before = lab.bytes()
     assert lab.submit(PauseVm(VmId(1))).accepted
@@ -186,7 +186,7 @@ def test_step_is_undone_as_a_whole_after_reopening(lab: Lab, path: Path) -> None
         session.close()
 
 
-def test_several_undos_and_redos_meet_the_same_worlds(lab: Lab) -> None:
+def test_repeated_undo_and_redo_give_the_same_worlds(lab: Lab) -> None:
     worlds = []
     for number, request in enumerate((LiveMigrate(VmId(0), NodeId(1)), PauseVm(VmId(1)), ResumeVm(VmId(1)))):
         lab.play_until(4.0 * (number + 1))
@@ -203,7 +203,7 @@ def test_several_undos_and_redos_meet_the_same_worlds(lab: Lab) -> None:
         assert lab.bytes() == world
 
 
-def test_what_is_undone_outlives_the_session(lab: Lab, path: Path) -> None:
+def test_undone_steps_survive_the_session(lab: Lab, path: Path) -> None:
     lab.play_until(5)
     lab.submit(PauseVm(VmId(1)))
     lab.play_until(9)
@@ -215,7 +215,7 @@ def test_what_is_undone_outlives_the_session(lab: Lab, path: Path) -> None:
     assert checkpoint.snapshot(world_of(kept, path)) == undone
 
 
-def test_whoever_acts_with_something_undone_leaves_it_to_a_branch(lab: Lab, path: Path) -> None:
+def test_new_request_after_undo_moves_undone_steps_to_a_branch(lab: Lab, path: Path) -> None:
     lab.play_until(5)
     lab.submit(PauseVm(VmId(1)))
     lab.submit(TurnOffVm(VmId(0)))
@@ -242,7 +242,7 @@ def test_whoever_acts_with_something_undone_leaves_it_to_a_branch(lab: Lab, path
     assert checkpoint.snapshot(world_of(read_lab(path), path)) == here
 
 
-def test_time_that_passes_with_something_undone_parts_from_it_too(lab: Lab) -> None:
+def test_advancing_time_after_undo_also_branches(lab: Lab) -> None:
     lab.play_until(5)
     lab.submit(PauseVm(VmId(1)))
     lab.undo()
@@ -252,7 +252,7 @@ def test_time_that_passes_with_something_undone_parts_from_it_too(lab: Lab) -> N
     assert lab.mirror.vms[VmId(1)].state is VmState.RUNNING
 
 
-def test_a_look_at_the_past_is_for_looking(lab: Lab) -> None:
+def test_past_is_read_only(lab: Lab) -> None:
     lab.play_until(5)
     lab.submit(PauseVm(VmId(1)))
     lab.play_until(20)
@@ -275,7 +275,7 @@ def test_a_look_at_the_past_is_for_looking(lab: Lab) -> None:
     assert lab.submit(ResumeVm(VmId(1))).accepted
 
 
-def test_a_moment_outside_the_line_is_its_nearest_end(lab: Lab) -> None:
+def test_moment_outside_the_timeline_is_clamped(lab: Lab) -> None:
     lab.play_until(5)
     lab.look_at(-3)
     assert lab.timeline.looking_at_ns == 0
@@ -283,7 +283,7 @@ def test_a_moment_outside_the_line_is_its_nearest_end(lab: Lab) -> None:
     assert lab.timeline.looking_at_ns is None, "that is the present"
 
 
-def test_going_on_from_a_moment_of_the_past(lab: Lab, path: Path) -> None:
+def test_branching_from_a_past_moment(lab: Lab, path: Path) -> None:
     lab.play_until(5)
     lab.submit(PauseVm(VmId(1)))
     lab.play_until(20)
@@ -310,7 +310,7 @@ def test_going_on_from_a_moment_of_the_past(lab: Lab, path: Path) -> None:
     assert checkpoint.snapshot(world_of(read_lab(path), path)) == what_if
 
 
-def test_undo_reaches_behind_where_a_branch_began(lab: Lab) -> None:
+def test_undo_reaches_past_the_start_of_a_branch(lab: Lab) -> None:
     """The command is its parent's: both go on to be there, and the name stays with what is lived."""
     lab.play_until(5)
     before = lab.bytes()
@@ -333,7 +333,7 @@ def test_undo_reaches_behind_where_a_branch_began(lab: Lab) -> None:
     assert lab.mirror.vms[VmId(1)].state is VmState.PAUSED
 
 
-def test_branches_of_what_was_undone_stay_with_it(lab: Lab) -> None:
+def test_branches_of_undone_steps_stay_with_them(lab: Lab) -> None:
     lab.play_until(5)
     lab.submit(PauseVm(VmId(1)))
     lab.play_until(20)
@@ -374,7 +374,7 @@ def test_renaming_and_deleting_branches(lab: Lab, path: Path) -> None:
         lab.look_at(1, 2)
 
 
-def test_the_events_shown_are_those_of_the_moment_shown(lab: Lab) -> None:
+def test_events_match_the_moment_shown(lab: Lab) -> None:
     lab.play_until(5)
     lab.submit(PauseVm(VmId(1)))
     lab.submit(PauseVm(VmId(0)))
@@ -383,7 +383,7 @@ def test_the_events_shown_are_those_of_the_moment_shown(lab: Lab) -> None:
     assert [event.vm for event in opening.events] == [VmId(1)]
 
 
-def test_without_a_file_there_is_nothing_to_go_back_to(bench: Callable[..., Bench]) -> None:
+def test_no_undo_without_a_file(bench: Callable[..., Bench]) -> None:
     lab = Lab(bench())
     lab.submit(PauseVm(VmId(1)))
     assert lab.undo().problems[0].code == "nothing-kept"
@@ -391,7 +391,7 @@ def test_without_a_file_there_is_nothing_to_go_back_to(bench: Callable[..., Benc
         lab.look_at(0)
 
 
-def test_an_undone_present_before_its_branch_is_not_kept_on_it(lab: Lab, path: Path) -> None:
+def test_branch_stores_no_state_from_before_its_start(lab: Lab, path: Path) -> None:
     """Opened again and left again there: the branch must not get a state of before it began."""
     lab.play_until(5)
     lab.submit(PauseVm(VmId(1)))
@@ -411,7 +411,7 @@ def test_an_undone_present_before_its_branch_is_not_kept_on_it(lab: Lab, path: P
     assert checkpoint.snapshot(world_of(read_lab(path), path)) == undone
 
 
-def test_a_server_that_comes_is_undone_done_again_and_compared(lab: Lab) -> None:
+def test_added_server_is_undone_redone_and_compared(lab: Lab) -> None:
     """The file replays to the bit on every branch, whatever their servers; see `_agrees`."""
     lab.play_until(65)
     before, new = lab.bytes(), NodeId(2)
@@ -443,7 +443,7 @@ def test_a_server_that_comes_is_undone_done_again_and_compared(lab: Lab) -> None
     assert sorted(lab.mirror.nodes) == [0, 1, 2]
 
 
-def test_an_evicted_server_that_was_removed_is_there_again_when_that_is_undone(lab: Lab) -> None:
+def test_undo_restores_a_removed_server(lab: Lab) -> None:
     lab.play_until(30)
     assert lab.submit(NewServer("NODE3")).accepted
     assert lab.submit(AddNode(NodeId(2))).accepted

@@ -72,7 +72,7 @@ def _small(*sizes: tuple[int, int], nodes: int = 3) -> ClusterRecord:
 
 
 @pytest.mark.parametrize(("name", "node", "full"), [(MEDIUM, "HOST1", "HOST2"), (SMALL, "HV01", "HV03")])
-def test_forecast_what_if_overview_and_report_tell_the_same_of_a_drain(name: str, node: str, full: str) -> None:
+def test_forecast_what_if_overview_and_report_agree_on_a_drain(name: str, node: str, full: str) -> None:
     lab = Lab.sample(name)
     foretold = lab.forecast("drain-node", node=node)
     assert (foretold.result, forecast_tone(foretold)) == ("succeeded", "warning")
@@ -120,7 +120,7 @@ def test_what_if_is_not_green_when_a_failure_overloads_a_node(capsys: pytest.Cap
     assert verdict_of(Lab(_small((0, 4), (1, 4))).what_if())[1] == "good"
 
 
-def test_failure_and_maintenance_tell_what_happens_on_the_way() -> None:
+def test_failure_and_maintenance_report_intermediate_effects() -> None:
     lab = Lab.sample(SMALL)
     crash = lab.forecast("crash-node", node="HV01")
     assert {Aspect.QUORUM, Aspect.MEMORY, Aspect.RULES, Aspect.CLIENTS} <= {
@@ -182,7 +182,7 @@ def test_best_node_for_several_migrations_keeps_a_class_apart() -> None:
     assert Places(lab.world.cluster).ranked(lab.world.cluster.vms[lab.vms["DC01"].id]) == [2, 1]
 
 
-def test_plan_does_not_work_against_the_cluster_s_balancer() -> None:
+def test_plan_does_not_work_against_the_cluster_balancer() -> None:
     lab = _drained(MEDIUM, "HOST1")
     lab.resume_node("HOST1")
     lab.run(minutes=11)
@@ -239,7 +239,7 @@ def _with_obstacles(seed: int) -> ClusterRecord:
     )
 
 
-def test_answers_without_simulation_are_those_of_what_if() -> None:
+def test_answers_without_simulation_match_what_if() -> None:
     answers = []
     for record in (*map(_with_obstacles, range(24)), *map(drawn_cluster, range(3)), sample(MEDIUM)):
         world = new_world(record, 1)
@@ -274,7 +274,7 @@ def test_8000_vms_are_assessed_without_placing_any(monkeypatch: pytest.MonkeyPat
         ((28, 28, 28, 28, 28), "no"),
     ],
 )
-def test_sizing_answers_as_the_planned_cluster_does(sizes: tuple[int, ...], answer: str) -> None:
+def test_sizing_agrees_with_the_planned_cluster(sizes: tuple[int, ...], answer: str) -> None:
     vms = tuple(ListedVm(f"VM{row}", vcpus=1, memory_bytes=size * GIB) for row, size in enumerate(sizes))
     listed, plan = MachineList("table", vms), SizingPlan(new_nodes=NewNodes(3, memory_bytes=64 * GIB))
     lab = Lab(sized_lab(listed, plan).record)

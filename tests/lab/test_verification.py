@@ -69,22 +69,20 @@ def with_defaults(plain: dict[str, Any]) -> None:
 
 
 @pytest.mark.parametrize("change", [without_defaults, with_defaults])
-def test_a_default_that_is_written_or_left_out_is_no_difference(
-    path: Path, change: Callable[[dict[str, Any]], object]
-) -> None:
+def test_explicit_and_omitted_defaults_are_equal(path: Path, change: Callable[[dict[str, Any]], object]) -> None:
     rewritten(path, change)
     found = verify(path)
     assert (found.agrees, found.difference) == (True, None)
 
 
-def test_a_figure_that_is_another_is_still_found(path: Path) -> None:
+def test_different_value_is_still_detected(path: Path) -> None:
     rewritten(path, lambda plain: plain["cluster"]["vms"][1].update(start_delay_seconds=1.5))
     found = verify(path)
     assert not found.agrees
     assert "start_delay_seconds is 1.5, but 0.0 in the replay" in str(found.difference)
 
 
-def test_a_lab_that_plays_meanwhile_agrees(
+def test_running_lab_passes_verification(
     tmp_path: Path, record: ClusterRecord, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     path = tmp_path / "playing.hvlab"

@@ -41,7 +41,7 @@ def chunk_of(samples: list[MetricsSample]) -> vm_history.VmChunk:
 
 
 @given(st.integers(1, 40), st.integers(1, 150), st.integers(0, 2**32 - 1))
-def test_each_vm_comes_back_to_the_step_it_is_kept_in(rows: int, vms: int, seed: int) -> None:
+def test_vm_metrics_round_trip_at_their_stored_resolution(rows: int, vms: int, seed: int) -> None:
     dice = np.random.default_rng(seed)
     samples = [sample_at(second + 1, vms, dice) for second in range(rows)]
     packed = chunk_of(samples).packed()
@@ -53,7 +53,7 @@ def test_each_vm_comes_back_to_the_step_it_is_kept_in(rows: int, vms: int, seed:
             np.testing.assert_allclose(kept, seen, atol=0.5001 * step)
 
 
-def test_a_vm_that_came_later_had_nothing_before_and_one_that_is_not_there_is_unknown() -> None:
+def test_later_vm_has_no_earlier_data_and_missing_vm_is_unknown() -> None:
     dice = np.random.default_rng(1)
     chunk = chunk_of([sample_at(1, 2, dice), sample_at(2, 3, dice)])
     _, figures = vm_history.of_vm(chunk.packed(), 2, VmId(2))
@@ -63,7 +63,7 @@ def test_a_vm_that_came_later_had_nothing_before_and_one_that_is_not_there_is_un
     assert np.isnan(vm_history.of_vm(chunk.packed(), 2, VmId(3))[1]).all()
 
 
-def test_a_quantity_that_was_not_kept_then_is_unknown() -> None:
+def test_metric_that_was_not_recorded_is_unknown() -> None:
     older = vm_history.VmChunk()
     older.add_row(NANOSECONDS, np.array([[500, 250]], dtype=np.int32))
     _, figures = vm_history.of_vm(older.packed(), 1, VmId(1))
@@ -86,13 +86,13 @@ def test_a_chunk_can_be_cut_in_two(rows: int, cut: int, vms: int) -> None:
 
 
 @given(st.binary(max_size=300), st.integers(-1, 200))
-def test_nonsense_is_a_value_error(data: bytes, rows: int) -> None:
+def test_garbage_raises_value_error(data: bytes, rows: int) -> None:
     with pytest.raises(ValueError, match="measurements"):
         vm_history.check(data, rows)
 
 
 @given(st.data())
-def test_a_bent_chunk_is_a_value_error_or_a_chunk(data: st.DataObject) -> None:
+def test_corrupt_chunk_decodes_or_raises_value_error(data: st.DataObject) -> None:
     dice = np.random.default_rng(3)
     packed = bytearray(chunk_of([sample_at(second, 70, dice) for second in range(1, 6)]).packed())
     place = data.draw(st.integers(0, len(packed) - 1))
@@ -108,7 +108,7 @@ def test_a_chunk_that_claims_to_be_huge_is_refused_before_it_is_unpacked() -> No
         vm_history.check(bytes(packed), 1)
 
 
-def test_a_vm_has_its_figures_after_the_lab_is_opened_again(bench: Callable[..., Any], tmp_path: Path) -> None:
+def test_vm_metrics_survive_reopening(bench: Callable[..., Any], tmp_path: Path) -> None:
     """Ten minutes; then a look at the fifth, from where a branch turns the VM off: each line has its own figures."""
     path = tmp_path / "lab.hvlab"
     one = bench(path=path)
@@ -142,7 +142,7 @@ def test_a_vm_has_its_figures_after_the_lab_is_opened_again(bench: Callable[...,
     assert main_line.time_ns[-1] >= 570 * NANOSECONDS
 
 
-def test_a_lab_of_version_2_gets_a_place_for_them(bench: Callable[..., Any], tmp_path: Path) -> None:
+def test_version_2_lab_gets_storage_for_vm_metrics(bench: Callable[..., Any], tmp_path: Path) -> None:
     path = tmp_path / "lab.hvlab"
     one = bench(path=path)
     one.loop.set_speed(100.0)

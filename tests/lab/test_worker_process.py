@@ -46,7 +46,7 @@ class Kernel:
         return process == OURSELVES
 
 
-def test_a_worker_stands_back_on_windows(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_worker_has_low_priority_on_windows(monkeypatch: pytest.MonkeyPatch) -> None:
     kernel = Kernel()
     monkeypatch.setattr(sys, "platform", "win32")
     monkeypatch.setattr(ctypes, "WinDLL", lambda _name: kernel, raising=False)

@@ -46,7 +46,7 @@ def read(folder: Path, text: str) -> Path:
     return path
 
 
-def test_an_automatic_watch_moves_vms_and_the_lab_replays_to_the_same(tmp_path: Path) -> None:
+def test_automatic_balancing_moves_vms_and_replays_identically(tmp_path: Path) -> None:
     lab = tmp_path / "watched.hvlab"
     story = read_scenario(read(tmp_path, WATCHED.format(mode="automatic", limit=0.5)))
     done = rehearse(story, lab=lab)
@@ -58,7 +58,7 @@ def test_an_automatic_watch_moves_vms_and_the_lab_replays_to_the_same(tmp_path: 
     assert verify(lab).agrees
 
 
-def test_a_tip_is_carried_out_by_its_number(tmp_path: Path) -> None:
+def test_tip_is_implemented_by_its_number(tmp_path: Path) -> None:
     more = '[[request]]\nat = "10 min"\ndo = "{do}"\ntip = 1\n'
     text = WATCHED.format(mode="manual", limit=0.5)
     for do, moved in (("implement-tip", 1), ("dismiss-tip", 0)):
@@ -91,7 +91,7 @@ def test_every_setting_can_be_written(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("mode", ["sometimes", ""])
-def test_a_mode_that_is_none_is_a_sentence(mode: str, tmp_path: Path) -> None:
+def test_invalid_mode_gives_a_clear_error(mode: str, tmp_path: Path) -> None:
     with pytest.raises(ScenarioError, match="mode"):
         read_scenario(read(tmp_path, WATCHED.format(mode=mode, limit=0.5)))
 
@@ -122,7 +122,7 @@ load = { cpu = { level = 0.05 } }
 """
 
 
-def test_a_scenario_saves_power_in_its_hours_and_replays_to_the_same(tmp_path: Path) -> None:
+def test_scenario_saves_power_on_schedule_and_replays_identically(tmp_path: Path) -> None:
     story = read_scenario(read(tmp_path, SAVING))
     # Three nodes keep no quorum with one off and one more lost; five do.
     record = story.record
@@ -145,7 +145,7 @@ def test_a_scenario_saves_power_in_its_hours_and_replays_to_the_same(tmp_path: P
     assert verify(lab).agrees
 
 
-def test_power_saving_without_the_automatic_is_a_warning(tmp_path: Path) -> None:
+def test_power_saving_without_automatic_mode_warns(tmp_path: Path) -> None:
     done = rehearse(read_scenario(read(tmp_path, SAVING.replace('mode = "automatic"', 'mode = "manual"'))))
     assert done.requests[0].result == "succeeded"
     assert "Set load balancing to automatic" in done.requests[0].warnings[0]

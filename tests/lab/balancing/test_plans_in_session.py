@@ -29,14 +29,14 @@ def session(tmp_path: Path) -> Iterator[Session]:
     session.close()
 
 
-def test_a_session_s_plan_is_the_plan_of_its_world(session: Session) -> None:
+def test_session_plan_matches_the_plan_of_its_world(session: Session) -> None:
     world = new_world(sample("small-business"), seed=7)
     for wish, loads in ((Wish(), LoadsOf.USUAL), (Wish(policy=Policy.PACK, stay=frozenset({VmId(3)})), LoadsOf.NOW)):
         assert session.plan(wish, loads).result(PATIENCE_SECONDS) == planned(world, wish, loads)
     assert session.plan_fraction is None
 
 
-def test_a_plan_is_of_the_present_and_changes_nothing(session: Session) -> None:
+def test_plan_uses_the_present_state_and_changes_nothing(session: Session) -> None:
     first = session.plan(Wish(emptied=frozenset({NodeId(0)}))).result(PATIENCE_SECONDS)
     assert {move.source for move in first.moves} >= {NodeId(0)}
     assert session.submit(PauseNode(NodeId(1))).result(PATIENCE_SECONDS).accepted
@@ -52,7 +52,7 @@ def test_only_the_newest_plan_is_made(session: Session) -> None:
     assert all(answer.cancelled() for answer in answers[:-1])
 
 
-def test_a_lab_that_is_closed_owes_no_plan(session: Session) -> None:
+def test_closed_lab_delivers_no_plan(session: Session) -> None:
     answer = session.plan(Wish())
     session.close()
     try:

@@ -75,7 +75,7 @@ FABRIC: tuple[tuple[str, Request, Request], ...] = (
 
 
 @pytest.mark.parametrize(("test", "harm", "mend"), FABRIC, ids=lambda one: one if isinstance(one, str) else "")
-def test_what_is_set_up_between_the_nodes_is_found_and_mended(test: str, harm: Request, mend: Request) -> None:
+def test_network_misconfiguration_is_detected_and_fixed(test: str, harm: Request, mend: Request) -> None:
     world, told = new_world(healthy_record(), seed=1), Recorder()
     offline = frozenset(world.cluster.luns)
     assert _verdict(world.cluster, test, offline) is Verdict.SUCCESS
@@ -90,7 +90,7 @@ def _verdict(cluster: Cluster, test: str, offline: frozenset[LunId] = frozenset(
 
 
 @pytest.mark.parametrize("wrong", list(Misconfiguration), ids=lambda one: one.value)
-def test_each_makes_its_test_fail_and_setting_it_right_mends_it(wrong: Misconfiguration) -> None:
+def test_each_misconfiguration_fails_its_test_until_fixed(wrong: Misconfiguration) -> None:
     record, test = healthy_record(), TEST_OF[wrong]
     nodes = tuple(replace(node, domain=node.domain or "lab.example") for node in record.nodes)
     if wrong is Misconfiguration.MIGRATION_NETWORK:
@@ -110,7 +110,7 @@ def test_each_makes_its_test_fail_and_setting_it_right_mends_it(wrong: Misconfig
         assert _verdict(world.cluster, test) in wanted
 
 
-def test_a_node_that_is_off_to_save_power_is_a_warning_and_no_failure() -> None:
+def test_node_off_to_save_power_is_only_a_warning() -> None:
     record = healthy_record()
     for since_ns, verdict in ((None, Verdict.FAILED), (0, Verdict.WARNING)):
         nodes = tuple(

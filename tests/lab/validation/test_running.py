@@ -35,7 +35,7 @@ def test_no_sample_fails(name: str) -> None:
     assert failed == []
 
 
-def test_disks_that_are_online_are_skipped_and_said_to_be() -> None:
+def test_online_disks_are_reported_as_skipped() -> None:
     record = sample("small-business")
     result = _of(record, "storage.failover")
     assert result.verdict is Verdict.NOT_APPLICABLE
@@ -46,7 +46,7 @@ def test_disks_that_are_online_are_skipped_and_said_to_be() -> None:
     assert all("skipped" in finding.sentence for finding in taken.findings)
 
 
-def test_what_is_not_there_does_not_apply() -> None:
+def test_tests_for_absent_features_do_not_apply() -> None:
     bare = replace(first_lab(), vms=(), luns=(), volumes=(), sans=(), paths=())
     report = validate(Cluster(bare), Plan())
     silent = {result.id for result in report.results if result.verdict is Verdict.NOT_APPLICABLE}
@@ -56,14 +56,14 @@ def test_what_is_not_there_does_not_apply() -> None:
             assert result.findings[0].sentence.endswith(".")
 
 
-def test_servers_that_are_no_cluster_yet_have_no_cluster_configuration() -> None:
+def test_unclustered_servers_have_no_cluster_configuration() -> None:
     report = validate(Cluster(healthy_record()), Plan(is_formed=False))
     of_cluster = {result.verdict for result in report.results if result.category is Category.CLUSTER}
     assert of_cluster == {Verdict.NOT_APPLICABLE}
     assert report.counts[Verdict.FAILED] == 0
 
 
-def test_where_no_node_answers_nothing_succeeds() -> None:
+def test_nothing_passes_when_no_node_responds() -> None:
     record = healthy_record()
     dark = replace(
         record,
@@ -75,7 +75,7 @@ def test_where_no_node_answers_nothing_succeeds() -> None:
     assert report.verdict is Verdict.FAILED
 
 
-def test_what_is_good_to_know_is_noted_and_harms_nothing() -> None:
+def test_informational_notes_do_not_affect_the_result() -> None:
     record = healthy_record()
     votes = _of(record, "cluster.quorum")
     assert votes.verdict is Verdict.SUCCESS
@@ -95,7 +95,7 @@ def test_what_is_good_to_know_is_noted_and_harms_nothing() -> None:
         QuorumSettings(QuorumModel.NODE_AND_CLOUD, cloud_account="ourwitness"),
     ],
 )
-def test_a_witness_outside_the_cluster_is_one_like_another(settings: QuorumSettings) -> None:
+def test_external_witness_counts_like_any_other(settings: QuorumSettings) -> None:
     record = replace(healthy_record(), quorum=settings)
     assert _of(record, "cluster.quorum").verdict is Verdict.SUCCESS
     assert _of(record, "storage.witness").verdict is Verdict.SUCCESS
@@ -110,19 +110,19 @@ def test_a_witness_outside_the_cluster_is_one_like_another(settings: QuorumSetti
         ("2022", "Without a witness, 4 nodes may not survive 3 failures one after the other."),
     ],
 )
-def test_what_a_missing_witness_costs_depends_on_the_release(release: str, sentence: str) -> None:
+def test_impact_of_a_missing_witness_depends_on_the_release(release: str, sentence: str) -> None:
     record = replace(healthy_record(), profile=PROFILES[release], quorum=QuorumSettings(QuorumModel.NODE_MAJORITY))
     assert sentence in [one.sentence for one in _of(record, "cluster.quorum").findings]
 
 
-def test_breath_is_drawn_every_few_dozen_items() -> None:
+def test_validation_yields_every_few_dozen_items() -> None:
     breaths: list[int] = []
     subject = Subject(Cluster(healthy_record()), breathe=lambda: breaths.append(1))
     assert list(subject.each(range(640))) == list(range(640))
     assert len(breaths) == 10
 
 
-def test_a_paced_validation_rests_and_ends_when_it_is_told(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_paced_validation_rests_and_stops_on_request(monkeypatch: pytest.MonkeyPatch) -> None:
     clock, rests, stopped = [0.0], list[float](), [False]
     monkeypatch.setattr("hvgui.lab.validation.running.time.monotonic", lambda: clock[0])
     monkeypatch.setattr("hvgui.lab.validation.running.time.sleep", rests.append)
@@ -162,7 +162,7 @@ def test_tests_that_were_not_run_are_cancelled() -> None:
     assert "canceled" in report.conclusion
 
 
-def test_one_test_over_many_machines_can_be_called_off_in_the_middle() -> None:
+def test_test_over_many_vms_can_be_canceled_midway() -> None:
     breaths: list[int] = []
 
     class Breathes(Watcher):
@@ -175,7 +175,7 @@ def test_one_test_over_many_machines_can_be_called_off_in_the_middle() -> None:
     assert report.results[0].verdict is Verdict.CANCELLED
 
 
-def test_findings_without_end_are_counted() -> None:
+def test_excess_findings_are_counted() -> None:
     record = sample("r2-maximum")
     bare = replace(record, vms=tuple(replace(vm, possible_owners=()) for vm in record.vms))
     result = _of(bare, "cluster.owners")
@@ -184,7 +184,7 @@ def test_findings_without_end_are_counted() -> None:
     assert f"{len(record.vms) - MOST_FINDINGS:,} more" in result.findings[-1].sentence
 
 
-def test_some_tests_make_no_whole_validation() -> None:
+def test_subset_of_tests_is_not_a_full_validation() -> None:
     report = validate(Cluster(healthy_record()), Plan(chosen_tests(["network"])))
     assert {result.category for result in report.results} == {Category.NETWORK}
     assert not report.is_complete
@@ -195,16 +195,16 @@ def test_some_tests_make_no_whole_validation() -> None:
     ("name", "count"),
     [("network.speed", 1), ("Validate Network Speed", 1), ("system configuration", 16), ("SYSTEM", 16)],
 )
-def test_tests_go_by_id_title_and_category(name: str, count: int) -> None:
+def test_tests_are_selected_by_id_title_and_category(name: str, count: int) -> None:
     assert len(chosen_tests([name])) == count
 
 
-def test_a_test_that_is_not_there_is_named_with_what_comes_nearest() -> None:
+def test_unknown_test_suggests_the_closest_match() -> None:
     with pytest.raises(ValueError, match=r"'network\.sped'; did you mean 'network\.speed'"):
         chosen_tests(["network.sped"])
 
 
-def test_every_test_is_told_as_it_begins_and_ends() -> None:
+def test_every_test_reports_its_start_and_end() -> None:
     told: list[str] = []
 
     class Tells(Watcher):

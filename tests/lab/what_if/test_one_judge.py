@@ -26,18 +26,18 @@ def verdicts(record: ClusterRecord) -> tuple[dict[NodeId, bool], dict[NodeId, bo
 
 @settings(max_examples=20, deadline=None)
 @given(SEEDS)
-def test_what_is_covered_is_survived_and_nothing_else(seed: int) -> None:
+def test_exactly_the_covered_failures_are_survived(seed: int) -> None:
     said, happened = verdicts(drawn_cluster(seed))
     assert said == happened
 
 
 @pytest.mark.parametrize("name", ["article-lab", "small-business", "r2-maximum"])
-def test_they_agree_on_the_samples(name: str) -> None:
+def test_capacity_check_and_simulation_agree_on_the_samples(name: str) -> None:
     said, happened = verdicts(sample(name))
     assert said == happened
 
 
-def test_who_is_not_clustered_is_named_and_costs_no_cover() -> None:
+def test_nonclustered_vm_is_named_and_does_not_affect_n_minus_1() -> None:
     world = new_world(first_lab(), 1)
     report = study(world, crashes_of(up_nodes(world.cluster), 1))
     assert report.survives == 1

@@ -64,7 +64,7 @@ def seen(world: World) -> Future[World]:
     return future
 
 
-def test_a_session_comes_to_what_a_study_alone_comes_to(session: Session, record: ClusterRecord) -> None:
+def test_session_study_matches_a_standalone_study(session: Session, record: ClusterRecord) -> None:
     cases = all_of(Cluster(record))
     running = session.study(cases)
     report = running.answer.result(PATIENCE_SECONDS)
@@ -76,7 +76,7 @@ def test_a_session_comes_to_what_a_study_alone_comes_to(session: Session, record
     assert running.news() == ()
 
 
-def test_the_lab_goes_on_meanwhile_and_the_moment_is_told(session: Session, record: ClusterRecord) -> None:
+def test_lab_keeps_running_and_the_study_reports_its_moment(session: Session, record: ClusterRecord) -> None:
     session.set_speed(AS_FAST_AS_POSSIBLE)
     session.play()
     clock: list[int] = []
@@ -94,7 +94,7 @@ def test_the_lab_goes_on_meanwhile_and_the_moment_is_told(session: Session, reco
     assert report.is_complete
 
 
-def test_called_off_it_ends_at_once_with_what_there_is(tmp_path: Path) -> None:
+def test_cancel_returns_partial_results_immediately(tmp_path: Path) -> None:
     """Of 136 losses of the large sample a few are through when it is called off."""
     record = generated(16, 1000, PROFILES["2022"])
     session = Session.new(record, seed=1, path=tmp_path / "lab.hvlab")
@@ -115,7 +115,7 @@ def test_called_off_it_ends_at_once_with_what_there_is(tmp_path: Path) -> None:
     assert not [child for child in multiprocessing.active_children() if child.is_alive()]
 
 
-def test_workers_drop_what_they_are_at(record: ClusterRecord, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_workers_abandon_their_current_trial(record: ClusterRecord, monkeypatch: pytest.MonkeyPatch) -> None:
     """A trial in a worker asks a flag that all share, and it is set once nobody waits any more."""
     flags: list[Any] = []
 
@@ -139,7 +139,7 @@ def test_workers_drop_what_they_are_at(record: ClusterRecord, monkeypatch: pytes
         studies._tried(cases_of(world.cluster)[0])
 
 
-def test_a_newer_one_calls_the_one_before_off(session: Session, record: ClusterRecord) -> None:
+def test_newer_study_cancels_the_previous_one(session: Session, record: ClusterRecord) -> None:
     cases = all_of(Cluster(record))
     first, second = session.study(cases), session.study(cases[:2])
     assert second.answer.result(PATIENCE_SECONDS).is_complete
@@ -147,7 +147,7 @@ def test_a_newer_one_calls_the_one_before_off(session: Session, record: ClusterR
     assert len(first.answer.result(PATIENCE_SECONDS).outcomes) <= len(cases)
 
 
-def test_without_processes_a_thread_comes_to_the_same(record: ClusterRecord, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_thread_fallback_gives_the_same_result(record: ClusterRecord, monkeypatch: pytest.MonkeyPatch) -> None:
     def none_to_be_had(*_: object, **__: object) -> None:
         raise OSError("no more processes")
 
@@ -159,7 +159,7 @@ def test_without_processes_a_thread_comes_to_the_same(record: ClusterRecord, mon
     beside.close()
 
 
-def test_a_thread_is_called_off_in_the_midst_of_a_trial(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_thread_is_canceled_mid_trial(monkeypatch: pytest.MonkeyPatch) -> None:
     def none_to_be_had(*_: object, **__: object) -> None:
         raise OSError("no more processes")
 
@@ -175,7 +175,7 @@ def test_a_thread_is_called_off_in_the_midst_of_a_trial(monkeypatch: pytest.Monk
 
 
 @pytest.mark.skipif(os.name != "posix", reason="a process is killed")
-def test_a_worker_that_is_killed_costs_no_result(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_killed_worker_loses_no_result(monkeypatch: pytest.MonkeyPatch) -> None:
     world = new_world(generated(6, 40, PROFILES["2022"]), 3)
     cases = cases_of(world.cluster, 2)
     taken: list[int] = []
@@ -196,7 +196,7 @@ def test_a_worker_that_is_killed_costs_no_result(monkeypatch: pytest.MonkeyPatch
     beside.close()
 
 
-def test_the_lab_is_closed_while_it_is_worked_on(tmp_path: Path) -> None:
+def test_lab_is_closed_during_a_study(tmp_path: Path) -> None:
     record = generated(16, 1000, PROFILES["2022"])
     session = Session.new(record, path=tmp_path / "lab.hvlab")
     session.start()
@@ -209,7 +209,7 @@ def test_the_lab_is_closed_while_it_is_worked_on(tmp_path: Path) -> None:
         late.answer.result(0)
 
 
-def test_what_the_past_would_have_come_to(session: Session, record: ClusterRecord) -> None:
+def test_study_of_a_past_moment(session: Session, record: ClusterRecord) -> None:
     """A look back is a world as any other; so is a lab that is only read."""
     cases = cases_of(Cluster(record))
     session.set_speed(AS_FAST_AS_POSSIBLE)
@@ -232,7 +232,7 @@ def test_what_the_past_would_have_come_to(session: Session, record: ClusterRecor
     assert past == study(new_world(record, 3), cases)
 
 
-def test_the_room_left_is_asked_for_alone(session: Session, record: ClusterRecord) -> None:
+def test_remaining_capacity_can_be_requested_alone(session: Session, record: ClusterRecord) -> None:
     vm = next(iter(Cluster(record).vms))
     room = session.room_left(vm).result(PATIENCE_SECONDS)
     assert room == study(new_world(record, 3), (), like=vm).room

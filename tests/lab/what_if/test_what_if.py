@@ -57,7 +57,7 @@ def crash(*nodes: NodeId) -> WhatIfCase:
     return WhatIfCase(WhatIfKind.CRASH, nodes)
 
 
-def test_a_crash_is_what_the_engine_makes_of_it() -> None:
+def test_crash_trial_matches_the_engine() -> None:
     world = world_of((0, 8), (0, 4), (1, 4))
     outcome = tried(world, crash(N1))
     assert [fate.vm for fate in outcome.fates] == [0, 1]
@@ -83,7 +83,7 @@ def test_a_crash_is_followed_until_every_set_has_started() -> None:
     assert second - first == pytest.approx(90.0, abs=2.0)
 
 
-def test_who_has_no_room_stays_down_and_it_is_said_why() -> None:
+def test_vm_without_room_stays_down_with_a_reason() -> None:
     world = world_of((0, 20), (0, 4), (1, 20), (2, 20))
     outcome = tried(world, crash(N1))
     (down,) = outcome.stays_down
@@ -95,7 +95,7 @@ def test_who_has_no_room_stays_down_and_it_is_said_why() -> None:
     assert "can't sustain the failure of any one node" in report.conclusion
 
 
-def test_a_node_that_is_off_to_save_power_boots_for_who_finds_no_room() -> None:
+def test_node_off_to_save_power_boots_for_vms_without_room() -> None:
     vms = (replace(small_vm(number, number, gigabytes=12), load=Load(cpu=LoadCurve(level=0.05))) for number in range(5))
     watch = LoadWatch(WatchMode.AUTOMATIC, window_seconds=60, power=PowerSaving(is_on=True))
     world = new_world(replace(small_record(tuple(vms), 5), load_watch=watch), seed=2)
@@ -125,14 +125,14 @@ def test_a_node_that_is_off_to_save_power_is_woken_and_waited_for() -> None:
     assert outcome.is_survived
 
 
-def test_a_world_is_left_as_it_is() -> None:
+def test_trial_does_not_modify_the_world() -> None:
     world = world_of((0, 8), (1, 4))
     before = snapshot(world)
     study(world, cases_of(world.cluster, 2))
     assert snapshot(world) == before
 
 
-def test_the_quorum_counts() -> None:
+def test_quorum_is_taken_into_account() -> None:
     world = world_of((0, 2), (1, 2), (2, 2))
     report = study(world, cases_of(world.cluster, 2, drains=False, load=False))
     assert report.survives == 1
@@ -142,7 +142,7 @@ def test_the_quorum_counts() -> None:
     assert "costs the quorum" in report.conclusion
 
 
-def test_a_drain_tells_of_blackouts_and_of_who_stays() -> None:
+def test_drain_reports_blackouts_and_vms_that_stay() -> None:
     world = world_of((0, 4), (0, 4), (1, 4))
     bound = replace(world.cluster.vms[VmId(0)], possible_owners=(N1,))
     world.cluster.put(bound)
@@ -157,7 +157,7 @@ def test_a_drain_tells_of_blackouts_and_of_who_stays() -> None:
     assert world.cluster.nodes[N1].takes_vms
 
 
-def test_more_load_names_who_gets_too_little() -> None:
+def test_load_increase_names_starved_vms() -> None:
     world = world_of((0, 4), (1, 4), nodes=2)
     vm = world.cluster.vms[VmId(0)]
     sixteen = tuple(
@@ -171,7 +171,7 @@ def test_more_load_names_who_gets_too_little() -> None:
     assert {fate.vm for fate in outcome.fates} >= {2, 3, 4, 5}
 
 
-def test_the_matrix_is_symmetric_and_its_diagonal_is_of_single_nodes() -> None:
+def test_matrix_is_symmetric_with_single_nodes_on_the_diagonal() -> None:
     world = new_world(generated(5, 60, PROFILES["2022"]), 1)
     cases = cases_of(world.cluster, 2, drains=False, load=False)
     report = study(world, cases)
@@ -180,14 +180,14 @@ def test_the_matrix_is_symmetric_and_its_diagonal_is_of_single_nodes() -> None:
     assert all(cell is not None for row in cells for cell in row)
 
 
-def test_called_off_it_is_not_complete() -> None:
+def test_canceled_study_is_incomplete() -> None:
     world = world_of((0, 2), (1, 2))
     report = study(world, cases_of(world.cluster), watch=lambda done, _: done < 2)
     assert len(report.outcomes) == 2
     assert not report.is_complete
 
 
-def test_room_left_is_what_starts_and_what_stays_covered() -> None:
+def test_remaining_capacity_counts_vms_that_start_and_that_keep_n_minus_1() -> None:
     cluster = Cluster(small_record((small_vm(0, 0), small_vm(1, 1), small_vm(2, 2)), nodes=3))
     found = more_like(cluster, VmId(0))
     assert found.in_all == 3 * (30 // 4) - 3
@@ -205,7 +205,7 @@ def room_of(cluster: Cluster) -> RoomLeft:
     return room
 
 
-def test_it_is_said_what_runs_out_first_and_whose_loss_is_no_longer_covered() -> None:
+def test_report_names_the_first_bottleneck_and_the_uncovered_node() -> None:
     room = room_of(Cluster(small_record((small_vm(0, 0), small_vm(1, 1), small_vm(2, 2)), nodes=3)))
     assert room.why == "Memory is the limit on each node: less than 4 GB would be available."
     assert (
@@ -230,7 +230,7 @@ def test_it_is_said_what_runs_out_first_and_whose_loss_is_no_longer_covered() ->
     assert room_of(paused).why == "No node can host virtual machines now."
 
 
-def test_as_many_as_are_covered_are_and_one_more_is_not() -> None:
+def test_capacity_limit_is_exact() -> None:
     """What is said of one more holds: with it, that very node's loss leaves VMs down when it is tried."""
     vms = [small_vm(0, 0), small_vm(1, 1), small_vm(2, 2)]
     found = more_like(Cluster(small_record(tuple(vms), nodes=3)), VmId(0))
@@ -277,7 +277,7 @@ def everything() -> tuple[World, tuple[WhatIfCase, ...]]:
     return world, cases_of(world.cluster, 2)
 
 
-def test_processes_come_to_the_same() -> None:
+def test_processes_give_the_same_result() -> None:
     world, cases = everything()
     here = study(world, cases)
     with ProcessPoolExecutor(2, mp_context=multiprocessing.get_context("spawn")) as pool:
@@ -320,7 +320,7 @@ def test_dask_comes_to_the_same(tmp_path: Path) -> None:
     assert ended.stdout.strip().endswith("the same")
 
 
-def test_a_vm_that_is_off_notices_nothing() -> None:
+def test_stopped_vm_is_unaffected() -> None:
     world = new_world(small_record((small_vm(0, 0, VmState.OFF), small_vm(1, 0)), nodes=2), 1)
     report: WhatIfReport = study(world, [crash(N1)])
     assert [fate.vm for fate in report.outcomes[0].fates] == [1]
