@@ -58,7 +58,7 @@ def _act(cluster: Cluster, action: tuple[str, int, int]) -> None:
 
 
 @given(moves)
-def test_the_sums_are_those_of_the_records(actions: list[tuple[str, int, int]]) -> None:
+def test_totals_match_the_records(actions: list[tuple[str, int, int]]) -> None:
     cluster = Cluster(small_record(VMS, nodes=3))
     for action in actions:
         _act(cluster, action)
@@ -89,7 +89,7 @@ def test_a_mirror_that_applies_every_change_equals_its_original(actions: list[tu
 
 
 @given(moves, moves)
-def test_a_fork_and_its_origin_change_apart(
+def test_fork_and_original_change_independently(
     before: list[tuple[str, int, int]], after: list[tuple[str, int, int]]
 ) -> None:
     origin = Cluster(small_record(VMS, nodes=3))
@@ -112,7 +112,7 @@ def test_a_record_goes_through_messagepack_unchanged() -> None:
     assert Cluster(record).record() == record
 
 
-def test_what_is_put_again_and_again_is_told_once() -> None:
+def test_repeated_updates_are_reported_once() -> None:
     cluster = Cluster(small_record())
     vm = cluster.vms[VmId(0)]
     for notes in ("a", "b", "c"):
@@ -121,7 +121,7 @@ def test_what_is_put_again_and_again_is_told_once() -> None:
     assert [getattr(record, "notes", None) for record in changes.records] == ["c"]
 
 
-def test_free_memory_of_all_nodes_is_that_of_each() -> None:
+def test_free_memory_of_all_nodes_matches_each_node() -> None:
     record = small_record((small_vm(0), small_vm(1, owner=1)), nodes=3)
     nodes = tuple(
         msgspec.structs.replace(node, processor=msgspec.structs.replace(node.processor, slat=node.id != 1))

@@ -113,7 +113,7 @@ BROKEN: dict[str, Callable[[], ClusterRecord]] = {
 }
 
 
-def test_a_sound_cluster_has_no_inconsistency() -> None:
+def test_valid_cluster_has_no_inconsistencies() -> None:
     assert inconsistencies(SOUND) == ()
     assert inconsistencies(ClusterRecord()) == ()
 
@@ -129,7 +129,7 @@ def test_two_nodes_may_hold_the_same_path_on_their_own_disks() -> None:
     assert inconsistencies(replace(record, vms=(replace(VM, disks=mine), record.vms[1]))) == ()
 
 
-def test_what_the_platform_does_not_support_is_named_and_no_contradiction() -> None:
+def test_unsupported_features_are_reported_but_not_inconsistent() -> None:
     big = with_vm(
         vcpus=8,
         memory=GuestMemory(MemorySettings(2 * GIB, maximum_bytes=128 * GIB, dynamic=True)),

@@ -12,5 +12,5 @@ KINDS = sorted({type(value) for value in _LABELS}, key=lambda kind: kind.__name_
 
 
 @pytest.mark.parametrize("kind", KINDS)
-def test_each_value_has_words(kind: type[enum.Enum]) -> None:
+def test_every_value_has_a_label(kind: type[enum.Enum]) -> None:
     assert all(label(value) for value in kind)

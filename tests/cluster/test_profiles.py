@@ -8,7 +8,7 @@ from hvgui.cluster.profiles import DEFAULT_PROFILE, PROFILES, profile_named
 from hvgui.cluster.units import GIB, TIB
 
 
-def test_the_releases_in_order_and_the_default() -> None:
+def test_release_order_and_default() -> None:
     assert list(PROFILES) == ["R2 (article)", "2008 R2", "2008 R2 SP1", "2012 R2", "2016", "2019", "2022", "2025"]
     assert DEFAULT_PROFILE.name == "2008 R2 SP1"
 
@@ -54,6 +54,6 @@ def test_a_host_of_the_test_lab_may_have_more_logical_processors_than_hyper_v_us
     assert (plain.limits.most_logical_processors, plain.limits.used_logical_processors(128)) == (64, 128)
 
 
-def test_an_unknown_release_is_named_with_those_there_are() -> None:
+def test_unknown_release_error_lists_known_releases() -> None:
     with pytest.raises(ValueError, match=r"platform profile 'NT 4' doesn't exist.*2008 R2 SP1"):
         profile_named("NT 4")

@@ -60,7 +60,7 @@ def test_every_subset_of_nodes_and_witness_agrees_with_the_formula(model: Quorum
 
 @pytest.mark.parametrize("model", list(QuorumModel))
 @pytest.mark.parametrize("nodes", SIZES)
-def test_of_any_split_at_most_one_side_goes_on(model: QuorumModel, nodes: int) -> None:
+def test_at_most_one_side_of_any_split_keeps_running(model: QuorumModel, nodes: int) -> None:
     """Every way to cut a cluster in two, on all networks, with the witness up and down."""
     for *left, witness in product((False, True), repeat=nodes + 1):
         group = tuple(NodeId(number) for number in range(nodes) if left[number])
@@ -78,7 +78,7 @@ def test_of_any_split_at_most_one_side_goes_on(model: QuorumModel, nodes: int) -
             assert [found.active] == (able or [()])
 
 
-def test_what_each_model_survives() -> None:
+def test_failures_that_each_model_survives() -> None:
     """Microsoft's words: an even number with its witness survives half of the nodes, without it half less one."""
     for nodes in (2, 4, 6, 8):
         for model in (QuorumModel.NODE_AND_DISK, QuorumModel.NODE_AND_SHARE):
@@ -107,19 +107,19 @@ def test_the_recommended_model() -> None:
         (Tally(1, 1), "1 of 1 vote, and the cluster stops if one more is lost"),
     ],
 )
-def test_votes_in_words(votes: Tally, words: str) -> None:
+def test_votes_as_text(votes: Tally, words: str) -> None:
     assert str(votes) == words
 
 
 @pytest.mark.parametrize("nodes", SIZES)
 @pytest.mark.parametrize("witness", [False, True])
-def test_dynamic_votes_are_odd_and_lose_no_node_more_than_one(nodes: int, witness: bool) -> None:
+def test_dynamic_vote_total_is_odd_and_at_most_one_node_loses_its_vote(nodes: int, witness: bool) -> None:
     voting, counts = dynamic_votes(map(NodeId, range(nodes)), has_witness=witness)
     assert (len(voting) + counts) % 2 == 1
     assert len(voting) >= nodes - (not witness)
 
 
-def test_who_does_not_hear_all_is_left_out() -> None:
+def test_node_that_cannot_communicate_with_all_others_is_excluded() -> None:
     """Three nodes of which the outer two share no network: the one that hears fewer drops out, the rest go on."""
     record = small_record((), 3)
     cut = {(NodeId(0), CLIENTS), (NodeId(2), MIGRATION)}
@@ -128,7 +128,7 @@ def test_who_does_not_hear_all_is_left_out() -> None:
     assert found.active == (NodeId(0), NodeId(1))
 
 
-def test_nodes_started_by_force_go_on_without_quorum() -> None:
+def test_force_started_nodes_run_without_quorum() -> None:
     record = small_record((), 5)
     cluster = Cluster(replace(record, quorum=QuorumSettings(QuorumModel.NODE_MAJORITY, forced=(NodeId(4),))))
     found = standing_among(cluster, [NodeId(3), NodeId(4)])
@@ -136,7 +136,7 @@ def test_nodes_started_by_force_go_on_without_quorum() -> None:
     assert not standing_among(cluster, [NodeId(0), NodeId(3)]).active
 
 
-def test_detection_and_the_ranges_of_the_platforms() -> None:
+def test_detection_times_and_platform_ranges() -> None:
     assert HeartbeatSettings().detection_seconds() == 5.0
     assert HeartbeatSettings(250, 3).detection_seconds() == 0.75
     assert HeartbeatSettings(cross_subnet_delay_ms=4000).detection_seconds(Distance.CROSS_SUBNET) == 20.0
@@ -154,7 +154,7 @@ def test_detection_and_the_ranges_of_the_platforms() -> None:
         ("witness", ["no-share"]),
     ],
 )
-def test_a_file_share_witness_is_outside_the_cluster_and_no_dfs_namespace(share: str, codes: list[str]) -> None:
+def test_file_share_witness_must_be_outside_the_cluster_and_not_on_dfs(share: str, codes: list[str]) -> None:
     cluster = Cluster(replace(small_record((), 2), profile=PROFILES["2022"], domain="lab.example"))
     found = SetQuorum(QuorumModel.NODE_AND_SHARE, witness_share=share).check(cluster)
     assert [one.code for one in found] == codes
@@ -183,7 +183,7 @@ def test_heartbeats_stay_within_the_documented_ranges(name: str) -> None:
 
 
 @pytest.mark.parametrize(("name", "length"), [("2008 R2", 0), ("2012 R2", 50), ("2022", 80)])
-def test_the_history_of_routes_is_twice_as_long_as_the_largest_threshold(name: str, length: int) -> None:
+def test_route_history_is_twice_the_largest_threshold(name: str, length: int) -> None:
     """`RouteHistoryLength`; sites have a threshold of their own from 2016 on."""
     cluster = Cluster(replace(small_record((), 2), profile=PROFILES[name]))
     written = SetHeartbeat(HeartbeatSettings(1000, 25, 1000, 20, 1000, 40)).powershell(cluster)
@@ -191,7 +191,7 @@ def test_the_history_of_routes_is_twice_as_long_as_the_largest_threshold(name: s
     assert ("CrossSiteThreshold = 40" in written) is (name == "2022")
 
 
-def test_nodes_of_other_sites_notice_a_silent_node_by_the_values_across_sites() -> None:
+def test_other_sites_detect_a_silent_node_by_cross_site_settings() -> None:
     """`CrossSiteDelay` and `CrossSiteThreshold`; who is nearer notices it sooner."""
     record = replace(small_record((), 3), profile=PROFILES["2016"])
     nodes = tuple(replace(node, site=site) for node, site in zip(record.nodes, ("A", "A", "B"), strict=True))
@@ -206,7 +206,7 @@ def test_nodes_of_other_sites_notice_a_silent_node_by_the_values_across_sites() 
     assert not crosses_subnets(older, NodeId(2))
 
 
-def test_distances_across_subnets_have_an_older_name() -> None:
+def test_cross_subnet_keyword_still_works() -> None:
     beat = HeartbeatSettings(1000, 5, 2000, 10)
     for one in (beat.delay_seconds, beat.threshold, beat.detection_seconds):
         assert one(cross_subnet=True) == one(Distance.CROSS_SUBNET) != one(cross_subnet=False)
@@ -222,7 +222,7 @@ def test_runs_of_lost_heartbeats_take_as_long_as_theory_says() -> None:
     assert waiting_heartbeats(0.0, 5, 0.3) == float("inf")
 
 
-def test_a_cluster_keeps_its_settings_and_tells_mirrors_of_them() -> None:
+def test_cluster_keeps_its_settings_and_notifies_mirrors() -> None:
     cluster = Cluster(small_record())
     mirror, fork = Cluster(small_record()), cluster.fork()
     quorum, heartbeat = QuorumSettings(QuorumModel.DISK_ONLY, share_up=False), HeartbeatSettings(500, 3)

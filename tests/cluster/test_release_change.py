@@ -56,7 +56,7 @@ def test_vms_migrate_on_every_release_that_a_cluster_is_compared_on(name: str) -
         ("2025", 1, 1, 1, CheckpointType.PRODUCTION_ONLY, True),
     ],
 )
-def test_what_a_release_lacks_has_no_effect_there(
+def test_features_that_a_release_lacks_have_no_effect(
     name: str, rules: int, sets: int, devices: int, types: CheckpointType | None, cloud: bool
 ) -> None:
     record = on_release(_of_2022(), PROFILES[name])

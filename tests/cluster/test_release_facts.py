@@ -53,7 +53,7 @@ def test_new_clusters_have_the_heartbeat_thresholds_of_their_release(
     assert beat == HeartbeatSettings(1000, same_subnet, 1000, cross_subnet)
 
 
-def test_heartbeat_settings_follow_the_release_until_somebody_has_changed_them() -> None:
+def test_heartbeat_settings_follow_the_release_until_changed() -> None:
     record = ClusterRecord(profile=PROFILES["2008 R2"])
     assert on_release(record, PROFILES["2022"]).heartbeat.same_subnet_threshold == 20
     changed = msgspec.structs.replace(record, heartbeat=HeartbeatSettings(same_subnet_threshold=7))
@@ -65,7 +65,7 @@ def test_silent_nodes_are_isolated_for_four_minutes_from_2016_on() -> None:
     assert seconds == {name: 240.0 if name >= "2016" and name not in OLD else 0.0 for name in PROFILES}
 
 
-def test_a_period_of_0_fails_over_at_once_and_a_vm_with_0_has_the_period_of_the_cluster() -> None:
+def test_cluster_period_of_0_fails_over_at_once_and_vm_period_of_0_inherits() -> None:
     """`ResiliencyDefaultPeriod` and `ResiliencyPeriod`."""
     at_once, short = ResiliencySettings(default_period_seconds=0.0), ResiliencySettings(default_period_seconds=10.0)
     assert isolation_seconds(PROFILES["2022"], at_once) == 0.0
@@ -88,12 +88,12 @@ def test_a_full_volume_pauses_all_vms_that_grow_there_up_to_2012_r2() -> None:
     assert all_pause == {*OLD, "2012 R2"}
 
 
-def test_events_of_resiliency_have_the_numbers_of_windows() -> None:
+def test_resiliency_events_use_windows_event_ids() -> None:
     """Microsoft's list of failover clustering events in the System log."""
     assert {code: EVENT_NUMBERS[code] for code in RESILIENCY_EVENTS} == RESILIENCY_EVENTS
 
 
-def test_labs_of_older_versions_keep_the_rules_by_which_they_ran() -> None:
+def test_older_labs_keep_their_original_rules() -> None:
     """Their profile was written without these facts, and heartbeats without default values."""
     plain = msgspec.to_builtins(ClusterRecord(profile=PROFILES["2022"]))
     del plain["profile"]["failures"], plain["resiliency"]
@@ -139,7 +139,7 @@ def _lose(cluster: Cluster, *nodes: int) -> bool:
         (5, True, 5, 4, 2),
     ],
 )
-def test_dynamic_quorum_survives_what_microsoft_says(
+def test_dynamic_quorum_survives_the_documented_failures(
     nodes: int, witness: bool, votes: int, in_turn: int, at_once: int
 ) -> None:
     """The table of "Understanding cluster and pool quorum": whichever nodes fail, in whichever order."""

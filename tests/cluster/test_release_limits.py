@@ -20,7 +20,7 @@ NOW = ("2016", "2019", "2022", "2025")
         ("2025", 2048, 4096, 2048, 240),
     ],
 )
-def test_hosts_and_vms_are_as_large_as_documented(
+def test_host_and_vm_limits_match_the_documentation(
     name: str, logical_processors: int, host_memory_tib: int, vcpus: int, vm_memory_tib: int
 ) -> None:
     limits = PROFILES[name].limits

@@ -60,14 +60,14 @@ def ways(made: Cluster) -> list[Access]:
     return [volume_access(made, node, made.volumes[VOLUME]) for node in made.nodes]
 
 
-def test_with_all_in_order_everybody_reads_and_writes_directly() -> None:
+def test_all_nodes_use_direct_access_when_healthy() -> None:
     made = cluster()
     assert ways(made) == [Access.DIRECT] * 3
     assert volume_state(made, made.volumes[VOLUME]) is VolumeState.DIRECT
     assert path_bytes_per_second(made, ONE, SAN) == 125e6
 
 
-def test_who_has_lost_its_path_goes_through_the_coordinator() -> None:
+def test_node_without_a_path_uses_the_coordinator() -> None:
     made = cluster()
     cut_path(made, TWO)
     assert ways(made) == [Access.DIRECT, Access.REDIRECTED, Access.DIRECT]
@@ -76,7 +76,7 @@ def test_who_has_lost_its_path_goes_through_the_coordinator() -> None:
     assert redirection_networks(made)[-1] == MIGRATION, "the lowest metric goes first"
 
 
-def test_without_the_coordinator_s_path_all_wait_for_another_coordinator() -> None:
+def test_all_nodes_wait_when_the_coordinator_loses_its_path() -> None:
     made = cluster()
     cut_path(made, ONE)
     assert ways(made) == [Access.NONE, Access.WAITING, Access.WAITING]
@@ -84,21 +84,21 @@ def test_without_the_coordinator_s_path_all_wait_for_another_coordinator() -> No
     assert ways(made) == [Access.REDIRECTED, Access.DIRECT, Access.DIRECT]
 
 
-def test_a_dead_coordinator_is_waited_for_and_a_dead_node_reaches_nothing() -> None:
+def test_failed_coordinator_blocks_access_and_failed_node_has_none() -> None:
     made = cluster()
     made.put(replace(made.nodes[ONE], state=NodeState.DOWN))
     assert ways(made) == [Access.NONE, Access.WAITING, Access.WAITING]
     assert volume_state(made, made.volumes[VOLUME]) is VolumeState.REDIRECTED
 
 
-def test_redirected_access_by_choice_spares_the_coordinator_alone() -> None:
+def test_manual_redirection_applies_to_all_but_the_coordinator() -> None:
     made = cluster()
     made.put(replace(made.volumes[VOLUME], state=VolumeState.REDIRECTED))
     assert ways(made) == [Access.DIRECT, Access.REDIRECTED, Access.REDIRECTED]
 
 
 @pytest.mark.parametrize("what", ["san", "lun", "every path", "maintenance", "offline"])
-def test_what_takes_a_volume_from_everybody(what: str) -> None:
+def test_conditions_that_make_a_volume_inaccessible(what: str) -> None:
     made = cluster()
     match what:
         case "san":
@@ -117,13 +117,13 @@ def test_what_takes_a_volume_from_everybody(what: str) -> None:
     assert told is (VolumeState.MAINTENANCE if what == "maintenance" else VolumeState.OFFLINE)
 
 
-def test_while_the_coordination_moves_reads_and_writes_wait() -> None:
+def test_io_waits_while_the_coordinator_moves() -> None:
     made = cluster()
     made.put(replace(made.volumes[VOLUME], moving_to=TWO))
     assert ways(made) == [Access.WAITING] * 3
 
 
-def test_a_lun_without_a_volume_is_its_owner_s_alone() -> None:
+def test_only_the_owner_can_access_a_lun_without_a_volume() -> None:
     made = cluster()
     lun = made.luns[LunId(1)]
     assert [lun_access(made, node, lun) for node in made.nodes] == [Access.DIRECT, Access.NONE, Access.NONE]
@@ -136,7 +136,7 @@ def test_a_lun_without_a_volume_is_its_owner_s_alone() -> None:
     assert lun_is_online(made, LunId(0)), "others reach the volume's"
 
 
-def test_a_disk_is_reached_as_what_it_lies_on() -> None:
+def test_disk_access_follows_its_storage() -> None:
     made = cluster()
     cut_path(made, TWO)
     on_volume = VirtualDisk("d", GIB, volume=VOLUME)
@@ -162,7 +162,7 @@ VOLUME_STATES = st.sampled_from(list(VolumeState))
     st.sampled_from([ONE, TWO, THREE]),
     VOLUME_STATES,
 )
-def test_nobody_reaches_what_no_way_leads_to(
+def test_no_access_without_a_working_route(
     states: list[NodeState], paths: list[bool], san: bool, lun: bool, coordinator: NodeId, set_to: VolumeState
 ) -> None:
     made = cluster()
@@ -210,7 +210,7 @@ def disk_of(kind: str, gigabytes: int, place: int) -> VirtualDisk:
 
 
 @given(st.lists(st.tuples(st.integers(0, 3), DISKS, st.booleans()), max_size=30))
-def test_the_index_is_always_what_counting_afresh_gives(steps: list[tuple[int, list[tuple[str, int]], bool]]) -> None:
+def test_index_always_matches_a_recount(steps: list[tuple[int, list[tuple[str, int]], bool]]) -> None:
     made = cluster()
     for number, kinds, stays in steps:
         disks = tuple(disk_of(kind, size, place) for place, (kind, size) in enumerate(kinds))
@@ -230,7 +230,7 @@ def ids(vms: list[VirtualMachine], matches: Callable[[VirtualDisk], bool]) -> tu
     return tuple(sorted(vm.id for vm in vms if any(matches(disk) for disk in vm.disks)))
 
 
-def test_a_detached_disk_takes_its_place_on_the_lun() -> None:
+def test_detached_disk_still_takes_space_on_the_lun() -> None:
     made = cluster()
     disk = VirtualDisk("old", 10 * GIB, file_bytes=4 * GIB, path="E:\\old.vhd", lun=LunId(1))
     made.put(DetachedDisk(disk, "VM00"))
@@ -251,7 +251,7 @@ RECORDS = (
 
 
 @given(st.lists(st.tuples(st.sampled_from(["put", "remove", "enable", "drain"]), st.integers(0, 3)), max_size=30))
-def test_a_mirror_follows_by_every_change_or_by_what_they_come_to(steps: list[tuple[str, int]]) -> None:
+def test_mirror_follows_single_or_merged_changes(steps: list[tuple[str, int]]) -> None:
     made = cluster()
     one_by_one, at_once, net = Cluster(made.record()), Cluster(made.record()), NetChanges()
 
@@ -322,7 +322,7 @@ def test_the_id_of_a_volume_that_was_removed_is_not_forgotten() -> None:
         ),
     ],
 )  # fmt: skip
-def test_what_contradicts_itself_is_named(wrong: Callable[[ClusterRecord], ClusterRecord], words: str) -> None:
+def test_inconsistencies_are_reported(wrong: Callable[[ClusterRecord], ClusterRecord], words: str) -> None:
     record: ClusterRecord = cluster().record()
     assert inconsistencies(record) == ()
     assert any(words in sentence for sentence in inconsistencies(wrong(record)))

@@ -48,19 +48,19 @@ def test_durations(text: str | float, seconds: float) -> None:
 
 
 @pytest.mark.parametrize("text", ["", "many", "-4 GB", "4 parsecs", "GiB", "1e400 GB", "4 GB GB"])
-def test_what_is_no_size_gets_a_sentence(text: str) -> None:
+def test_invalid_size_gives_a_clear_error(text: str) -> None:
     with pytest.raises(ValueError, match="size"):
         units.parse_bytes(text)
 
 
 @pytest.mark.parametrize("text", ["fast", "1 Gbit/h", "-1 MB/s", "9e99"])
-def test_what_is_no_rate_gets_a_sentence(text: str) -> None:
+def test_invalid_rate_gives_a_clear_error(text: str) -> None:
     with pytest.raises(ValueError, match="rate"):
         units.parse_rate(text)
 
 
 @pytest.mark.parametrize("text", ["soon", "1 fortnight", ""])
-def test_what_is_no_duration_gets_a_sentence(text: str) -> None:
+def test_invalid_duration_gives_a_clear_error(text: str) -> None:
     with pytest.raises(ValueError, match="duration"):
         units.parse_duration(text)
 
@@ -91,16 +91,16 @@ def test_a_shown_rate_is_read_back_within_half_a_percent(bytes_per_second: float
         (-2.5, "-2.5 s"),
     ],
 )
-def test_durations_as_people_say_them(seconds: float, text: str) -> None:
+def test_durations_are_formatted_readably(seconds: float, text: str) -> None:
     assert units.format_seconds(seconds) == text
 
 
 @pytest.mark.parametrize(("ns", "text"), [(30_040_000_000, "00:00:30.0"), (90_061_900_000_000, "1 d 01:01:01.9")])
-def test_the_clock(ns: int, text: str) -> None:
+def test_clock_format(ns: int, text: str) -> None:
     assert units.format_clock(ns) == text
 
 
 @given(st.floats(min_value=0, max_value=1e8))
-def test_the_integer_clock_keeps_every_nanosecond_that_a_float_can_name(seconds: float) -> None:
+def test_integer_clock_keeps_every_nanosecond_a_float_can_represent(seconds: float) -> None:
     assert math.isclose(units.in_seconds(units.nanoseconds(seconds)), seconds, rel_tol=1e-15, abs_tol=1e-9)
     assert units.format_link_speed(125e6) == "1 Gbit/s"

@@ -27,7 +27,7 @@ def _sample(second: int) -> MetricsSample:
     return MetricsSample(second, *([column] * 8))
 
 
-def test_the_mirror_is_up_to_date_before_anybody_is_told(office_bridge: Bridge, stand_in: StandInSession) -> None:
+def test_mirror_is_updated_before_signals_are_emitted(office_bridge: Bridge, stand_in: StandInSession) -> None:
     seen: list[VmState] = []
 
     class Ear(QObject):
@@ -65,7 +65,7 @@ def test_many_frames_arrive_as_one(office_bridge: Bridge, stand_in: StandInSessi
     assert len(frames) == 1
 
 
-def test_what_went_between_two_frames_does_not_come_back() -> None:
+def test_object_removed_between_frames_stays_removed() -> None:
     pace = Pace()
     task = Task(TaskId(1), TaskKind.SAVE, VmId(0), NodeId(0), NodeId(0), TaskState.RUNNING, Phase.SAVING, 0)
     frames = (
@@ -86,7 +86,7 @@ def test_samples_are_thinned_and_the_newest_stays() -> None:
     assert [one.time_ns for one in thinned] == sorted(one.time_ns for one in thinned)
 
 
-def test_a_refusal_comes_back_as_a_sentence(office_bridge: Bridge) -> None:
+def test_refusal_is_returned_as_a_message(office_bridge: Bridge) -> None:
     heard: list[Refusal] = []
 
     class Ear(QObject):
@@ -104,7 +104,7 @@ def test_a_refusal_comes_back_as_a_sentence(office_bridge: Bridge) -> None:
     assert "is running" in refusal.sentences[0]
 
 
-def test_futures_are_followed_in_the_main_thread_and_forgotten_with_their_object(office_bridge: Bridge) -> None:
+def test_futures_are_handled_in_the_main_thread_and_dropped_with_their_object(office_bridge: Bridge) -> None:
     answers: list[Any] = []
 
     class Ear(QObject):
@@ -126,7 +126,7 @@ def test_futures_are_followed_in_the_main_thread_and_forgotten_with_their_object
     assert answers == ["done"]
 
 
-def test_signals_and_calls_by_the_ten_thousand(office_bridge: Bridge) -> None:
+def test_tens_of_thousands_of_signals_and_calls_do_not_crash(office_bridge: Bridge) -> None:
     """PySide6 6.12.0 loses a reference with every one of them and aborts after some hundreds."""
     frame = Frame(0, Pace())
     for number in range(20_000):

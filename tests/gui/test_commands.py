@@ -45,7 +45,7 @@ def _of_state(bridge: Bridge, state: VmState) -> Ref:
     return next(vm_ref(vm.id) for vm in bridge.cluster.vms.values() if vm.state is state)
 
 
-def test_ids_and_shortcuts_are_unique_and_icons_are_there() -> None:
+def test_ids_and_shortcuts_are_unique_and_icons_exist() -> None:
     assert max(Counter(one.id for one in COMMANDS).values()) == 1
     assert max(Counter(one.shortcut for one in COMMANDS if one.shortcut).values()) == 1
     for command in COMMANDS:
@@ -137,7 +137,7 @@ def test_a_disabled_command_says_why(window: MainWindow, office_bridge: Bridge) 
     assert "Select a virtual machine first." in window.registry.actions["vm.start"].toolTip()
 
 
-def test_of_several_those_that_can_go_and_the_others_are_named_first(
+def test_command_on_several_vms_names_those_it_skips_first(
     window: MainWindow, office_bridge: Bridge, stand_in: StandInSession, qtbot: QtBot
 ) -> None:
     running, off = _of_state(office_bridge, VmState.RUNNING), _of_state(office_bridge, VmState.OFF)
@@ -153,9 +153,7 @@ def test_of_several_those_that_can_go_and_the_others_are_named_first(
     assert [type(one).__struct_config__.tag for one in stand_in.submitted] == ["shut-down"]
 
 
-def test_that_the_cluster_has_quorum_is_found_out_once_and_not_for_every_node(
-    window: MainWindow, monkeypatch: pytest.MonkeyPatch
-) -> None:
+def test_quorum_is_checked_once_not_per_node(window: MainWindow, monkeypatch: pytest.MonkeyPatch) -> None:
     """Votes are counted over all nodes: asked of each of a thousand, the window stood still for ten seconds."""
     counted: list[int] = []
 
@@ -168,7 +166,7 @@ def test_that_the_cluster_has_quorum_is_found_out_once_and_not_for_every_node(
     assert len(counted) == 1
 
 
-def test_what_loses_data_asks_and_can_be_left(
+def test_destructive_command_asks_and_can_be_canceled(
     window: MainWindow, office_bridge: Bridge, stand_in: StandInSession
 ) -> None:
     _choose(window, _of_state(office_bridge, VmState.RUNNING))
@@ -179,13 +177,13 @@ def test_what_loses_data_asks_and_can_be_left(
     assert stand_in.submitted == []
 
 
-def test_the_crash_of_a_node_names_what_dies(window: MainWindow, office_bridge: Bridge) -> None:
+def test_node_crash_confirmation_names_affected_vms(window: MainWindow, office_bridge: Bridge) -> None:
     _choose(window, node_ref(0))
     made = plan(BY_ID["node.crash"].request, office_bridge.cluster, window.context.refs)  # type: ignore[arg-type]
     assert "will fail" in str(made.warnings[0])
 
 
-def test_the_submenu_of_targets_is_rated_and_says_why_not(
+def test_target_submenu_shows_ratings_and_reasons(
     window: MainWindow, office_bridge: Bridge, stand_in: StandInSession
 ) -> None:
     vms = office_bridge.cluster.vms.values()
@@ -225,7 +223,7 @@ def test_cancel_acts_on_the_task_of_a_vm_and_on_a_task(
     assert "Can't cancel" in verdict(BY_ID["vm.cancel-migration"], window.context).reason
 
 
-def test_every_dialog_that_a_command_names_as_text_is_there() -> None:
+def test_every_dialog_that_a_command_names_exists() -> None:
     named_as_text = [
         one for command in COMMANDS for one in (command.run, command.choices) if isinstance(one, Opens | Calls)
     ]
@@ -234,7 +232,7 @@ def test_every_dialog_that_a_command_names_as_text_is_there() -> None:
         assert callable(named(one.dialog if isinstance(one, Opens) else one.function))
 
 
-def test_powershell_of_what_was_done_is_kept(window: MainWindow, office_bridge: Bridge) -> None:
+def test_powershell_of_completed_commands_is_kept(window: MainWindow, office_bridge: Bridge) -> None:
     assert not verdict(BY_ID["edit.copy-powershell"], window.context).enabled
     _choose(window, _of_state(office_bridge, VmState.RUNNING))
     window.registry.give(BY_ID["vm.save"])
@@ -244,7 +242,7 @@ def test_powershell_of_what_was_done_is_kept(window: MainWindow, office_bridge: 
     assert QApplication.clipboard().text().endswith(".RequestStateChange(32769)")
 
 
-def test_fuzzy_finds_words_by_their_beginnings() -> None:
+def test_fuzzy_search_matches_word_prefixes() -> None:
     texts = ["Virtual machine: Live migrate", "View: Theme: Light", "Virtual machine: Delete saved state"]
     best = max((text for text in texts if score("lm", text) is not None), key=lambda text: score("lm", text) or 0.0)
     assert best == "Virtual machine: Live migrate"
@@ -260,7 +258,7 @@ def test_the_palette_lists_every_command_and_the_targets(window: MainWindow, off
     assert all(entry.reason for entry in found if entry.command.id == "vm.start")
 
 
-def test_vm_ids_survive_a_vm_that_went(window: MainWindow, office_bridge: Bridge, stand_in: StandInSession) -> None:
+def test_selection_drops_a_deleted_vm(window: MainWindow, office_bridge: Bridge, stand_in: StandInSession) -> None:
     _choose(window, vm_ref(0), vm_ref(1))
     stand_in.remove(VmId(0))
     office_bridge.tick()
@@ -269,7 +267,7 @@ def test_vm_ids_survive_a_vm_that_went(window: MainWindow, office_bridge: Bridge
     assert window.context.vms() == (VmId(1),)
 
 
-def test_a_question_s_button_promises_no_further_question(window: MainWindow, office_bridge: Bridge) -> None:
+def test_confirmation_button_promises_no_further_dialog(window: MainWindow, office_bridge: Bridge) -> None:
     _choose(window, _of_state(office_bridge, VmState.OFF))
     window.registry.give(BY_ID["vm.delete"])
     dialog = window.findChild(ConfirmDialog)
@@ -295,7 +293,7 @@ def test_palette_puts_the_exact_name_first_and_finds_objects(window: MainWindow,
     assert not any(isinstance(model.entry(row), ObjectEntry) for row in range(model.rowCount()))
 
 
-def test_the_list_in_sight_is_sorted_and_exported_by_keyboard(window: MainWindow, tmp_path: Path) -> None:
+def test_visible_list_is_sorted_and_exported_by_keyboard(window: MainWindow, tmp_path: Path) -> None:
     panes = window.panes
     assert panes is not None
     actions = window.registry.actions
@@ -318,7 +316,7 @@ def test_the_list_in_sight_is_sorted_and_exported_by_keyboard(window: MainWindow
     assert names[0] == names[1][::-1]
 
 
-def test_palette_puts_what_is_typed_before_scattered_letters(window: MainWindow, office_bridge: Bridge) -> None:
+def test_palette_ranks_substring_matches_before_scattered_letters(window: MainWindow, office_bridge: Bridge) -> None:
     _choose(window, Ref(Kind.CLUSTER))
     model = PaletteModel(entries(window.registry), window.context.cluster_view)
     for typed, command in (("new lu", "lun.create"), ("new lun", "lun.create"), ("stop cl", "node.stop-service")):
@@ -331,9 +329,7 @@ def test_palette_puts_what_is_typed_before_scattered_letters(window: MainWindow,
 
 
 @pytest.mark.parametrize("has_vm", [True, False], ids=["a VM is selected", "the cluster is selected"])
-def test_palette_finds_commands_by_the_words_that_people_use(
-    window: MainWindow, office_bridge: Bridge, has_vm: bool
-) -> None:
+def test_palette_finds_commands_by_common_synonyms(window: MainWindow, office_bridge: Bridge, has_vm: bool) -> None:
     assert set(SEARCH_WORDS) <= set(BY_ID)
     _choose(window, _of_state(office_bridge, VmState.RUNNING) if has_vm else Ref(Kind.CLUSTER))
     model = PaletteModel(entries(window.registry), window.context.cluster_view)

@@ -61,7 +61,7 @@ def test_screen_of_every_state_can_be_painted(
         (TaskKind.QUICK_MIGRATION, Phase.MOVING_OWNERSHIP, ScreenKind.MESSAGE, False),
     ],
 )
-def test_screen_stands_still_in_a_blackout_and_is_lost_in_a_quick_migration(
+def test_screen_freezes_in_a_blackout_and_is_lost_in_a_quick_migration(
     office_bridge: Bridge,
     office_facts: ClusterView,
     stand_in: StandInSession,
@@ -139,7 +139,7 @@ def test_video_says_how_often_it_was_interrupted(
     assert not console.picture.grab().isNull()
 
 
-def test_console_opens_once_for_each_vm_and_goes_with_the_lab(window: MainWindow, vm: VirtualMachine) -> None:
+def test_console_opens_once_per_vm_and_closes_with_the_lab(window: MainWindow, vm: VirtualMachine) -> None:
     first = _console(window, vm)
     assert _console(window, vm) is first
     window.drop_lab()

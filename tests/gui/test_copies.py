@@ -27,7 +27,7 @@ def _record() -> ClusterRecord:
     return storage_record(replace(busy_guest(0), state=VmState.OFF, assigned_bytes=0), busy_guest(1))
 
 
-def test_a_pattern_gives_names() -> None:
+def test_pattern_generates_names() -> None:
     assert names_of("WEB##", 3) == ("WEB01", "WEB02", "WEB03")
     assert names_of("WEB#-test", 2, 9) == ("WEB9-test", "WEB10-test")
     assert names_of(" ONE ", 1) == ("ONE",)
@@ -45,7 +45,7 @@ def test_the_first_number_is_the_lowest_that_is_free(count: int, taken: set[int]
         assert names & {name.casefold() for name in names_of("WEB##", count, lower)}
 
 
-def test_places_say_what_is_free_before_and_after() -> None:
+def test_locations_show_free_space_before_and_after() -> None:
     cluster = Cluster(_record())
     words = [one.words for one in homes_of(cluster)]
     assert words[0] == "Volume1, 1 TB free"
@@ -63,7 +63,7 @@ def _plan(cluster: Cluster, draft: CopyDraft, guids: Guids | None = None) -> Cop
     return planning.plan
 
 
-def test_copies_are_planned_each_after_the_other() -> None:
+def test_copies_are_planned_one_after_another() -> None:
     cluster, guids = Cluster(_record()), Guids()
     draft = CopyDraft((cluster.vms[VM],), names_of("C##", 3), place=(VOLUME2, None))
     plan = _plan(cluster, draft, guids)
@@ -79,7 +79,7 @@ def test_copies_are_planned_each_after_the_other() -> None:
 
 
 @pytest.mark.parametrize(("name", "original"), [("article-lab", "TEST01"), ("todays-business", "DC01")])
-def test_planned_copies_are_what_the_engine_makes_and_the_first_gets_the_most_stars(name: str, original: str) -> None:
+def test_planned_copies_match_the_engine_and_the_first_gets_the_best_rating(name: str, original: str) -> None:
     lab = Lab(sample(name))
     cluster = lab.world.cluster
     vm = next(one for one in cluster.vms.values() if one.name == original)

@@ -64,7 +64,7 @@ def _apply(dialog: QWidget) -> QPushButton:
     return button
 
 
-def test_the_load_of_several_guests(context: CommandContext, stand_in: StandInSession) -> None:
+def test_load_is_set_for_several_guests(context: CommandContext, stand_in: StandInSession) -> None:
     page = vm_load((VmId(0), VmId(1)), context)
     dialog = page.open()
     page["cpu level"].value = 0.75
@@ -134,7 +134,7 @@ def test_gpus_of_several_nodes_keep_what_is_not_changed(context: CommandContext)
     assert page.requests() == (SetGpus(one.id, 0, "NVIDIA L4", 4),)
 
 
-def test_the_video_of_a_vm(context: CommandContext, stand_in: StandInSession) -> None:
+def test_video_stream_is_set_for_a_vm(context: CommandContext, stand_in: StandInSession) -> None:
     dialog = SettingsWindow((VmId(2),), context, "clients")
     page = dialog.pages["clients"]
     page["video"].value = False
@@ -150,7 +150,7 @@ def test_the_video_of_a_vm(context: CommandContext, stand_in: StandInSession) ->
     assert request.clients.video.bytes_per_second == pytest.approx(1_000_000)
 
 
-def test_a_speed_that_is_none_is_said_and_can_t_be_applied(context: CommandContext, stand_in: StandInSession) -> None:
+def test_invalid_speed_is_reported_and_cannot_be_applied(context: CommandContext, stand_in: StandInSession) -> None:
     dialog = link_speed((link_ref(1, 0),), context).open()
     line, problem = dialog.findChild(QLineEdit, "link speed"), dialog.findChild(QLabel, "link speed problem")
     assert line is not None
@@ -191,7 +191,7 @@ def test_every_shortcut_is_listed(context: CommandContext) -> None:
     about.deleteLater()
 
 
-def test_what_nobody_touches_stays_exact(context: CommandContext, stand_in: StandInSession) -> None:
+def test_untouched_values_stay_exact(context: CommandContext, stand_in: StandInSession) -> None:
     """Each of these figures is finer than its field shows."""
     vm, cluster = context.cluster.vms[VmId(0)], context.cluster
     policy = FailoverPolicy(most_failures=3, period_hours=6.25)

@@ -36,7 +36,7 @@ def _select(area: EventArea, row: int) -> None:
     area.pane.view.selectionModel().setCurrentIndex(area.pane.model.index(row, 0), select)
 
 
-def test_selected_event_is_explained_with_windows_own_number(area: EventArea) -> None:
+def test_selected_event_is_explained_with_its_windows_id(area: EventArea) -> None:
     assert area.details.isHidden()
     _select(area, OLDER_ROW)
     assert area.details.isVisible()

@@ -186,7 +186,7 @@ def test_filter_and_palette_find_folders_and_searches(window: MainWindow, folder
     assert [one.ref for one in found if isinstance(one, ObjectEntry)] == [Ref(Kind.SEARCH, 1), databases]
 
 
-def test_folders_come_back_with_the_lab(
+def test_folders_are_restored_with_the_lab(
     window: MainWindow, folders: Folders, stand_in: StandInSession, view: ClusterView
 ) -> None:
     databases = folders.add_folder("Databases")
@@ -206,7 +206,7 @@ def test_folders_come_back_with_the_lab(
         '{"folders": [{"number": 1, "name": "a", "above": 7, "color": "red"}], "more": 1}',
     ],
 )
-def test_arrangement_of_a_stranger_or_a_newer_version_does_no_harm(stand_in: StandInSession, text: str) -> None:
+def test_foreign_or_newer_arrangement_is_tolerated(stand_in: StandInSession, text: str) -> None:
     stand_in.arrangement = text
     folders = Folders(stand_in)
     assert all(folders.path_of(number) for number in folders.folders)

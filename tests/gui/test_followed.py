@@ -54,7 +54,7 @@ def _followed(bridge: Bridge, owner: QObject, task: Task) -> tuple[Followed, Fol
 
 
 @pytest.mark.parametrize("is_seen", [True, False], ids=["seen under way", "over within a frame"])
-def test_an_end_counts_once_the_changes_that_belong_to_it_have_come(
+def test_task_counts_as_ended_once_its_changes_have_arrived(
     office_bridge: Bridge, stand_in: StandInSession, owner: QObject, is_seen: bool
 ) -> None:
     task = _task(office_bridge)
@@ -76,7 +76,7 @@ def test_an_end_counts_once_the_changes_that_belong_to_it_have_come(
     assert runs.are_over
 
 
-def test_who_is_refused_knows_why_and_no_notice_is_given(
+def test_refused_caller_gets_the_reason_without_a_notice(
     office_bridge: Bridge, stand_in: StandInSession, owner: QObject
 ) -> None:
     ear = Ear()
@@ -94,7 +94,7 @@ def test_who_is_refused_knows_why_and_no_notice_is_given(
     assert ear.heard == 1
 
 
-def test_what_is_accepted_is_noted_for_its_powershell(
+def test_accepted_request_is_recorded_for_powershell(
     office_bridge: Bridge, stand_in: StandInSession, owner: QObject
 ) -> None:
     ear = Ear()
@@ -110,7 +110,7 @@ def _another_moment(stand_in: StandInSession, time_ns: int, looking_at_ns: int |
     stand_in._outbox.append(Frame(time_ns, stand_in.pace, opening=opening, timeline=timeline))
 
 
-def test_a_look_at_the_past_changes_nothing_and_an_undo_ends_it(
+def test_look_back_changes_nothing_and_undo_ends_the_run(
     office_bridge: Bridge, stand_in: StandInSession, owner: QObject
 ) -> None:
     task = replace(_task(office_bridge), asked_ns=3 * SECOND)
@@ -128,7 +128,7 @@ def test_a_look_at_the_past_changes_nothing_and_an_undo_ends_it(
     assert run.refused.startswith("Undone: the lab returned to 00:00:02.0")
 
 
-def test_on_another_branch_what_was_under_way_is_not_waited_for(
+def test_running_task_is_not_awaited_on_another_branch(
     office_bridge: Bridge, stand_in: StandInSession, owner: QObject
 ) -> None:
     """The other branch is further on, and knows no such task."""
@@ -144,7 +144,7 @@ def test_on_another_branch_what_was_under_way_is_not_waited_for(
     assert run.refused
 
 
-def test_undone_before_the_answer_was_heard_it_is_not_waited_for(
+def test_request_undone_before_its_answer_is_not_awaited(
     office_bridge: Bridge, stand_in: StandInSession, owner: QObject
 ) -> None:
     task = _task(office_bridge)
@@ -160,7 +160,7 @@ def test_undone_before_the_answer_was_heard_it_is_not_waited_for(
     assert runs.are_over
 
 
-def test_a_lab_that_is_being_closed_takes_no_more(office_bridge: Bridge, owner: QObject) -> None:
+def test_closing_lab_accepts_no_more_requests(office_bridge: Bridge, owner: QObject) -> None:
     def closed(_request: Request, _undo_step: object) -> None:
         raise RuntimeError("cannot schedule new futures after shutdown")
 

@@ -68,7 +68,7 @@ def test_every_page_has_a_title_and_what_is_new_comes_last() -> None:
     assert all(title and not title.startswith("#") for title in titles)
 
 
-def test_pictures_and_links_lead_somewhere_and_every_picture_is_shown() -> None:
+def test_pictures_and_links_resolve_and_every_picture_is_used() -> None:
     shown: set[str] = set()
     for path, _ in PAGES:
         text = path.read_text(encoding="utf-8")
@@ -117,7 +117,7 @@ def test_the_guide_writes_labels_as_they_are_on_screen() -> None:
         assert labels <= texts, f"{path.name}: {sorted(labels - texts)}"
 
 
-def test_what_is_new_tells_of_this_version() -> None:
+def test_whats_new_describes_this_version() -> None:
     assert f"## {hvgui.__version__}\n" in shipped_file("guide/whats-new.md").read_text(encoding="utf-8")
 
 
@@ -146,7 +146,7 @@ def test_pages_are_turned_and_links_followed(qtbot: QtBot, guide: GuideWindow) -
     assert pages.currentItem().text() == "What's new"
 
 
-def test_the_search_leaves_the_pages_that_have_it(qtbot: QtBot, guide: GuideWindow) -> None:
+def test_search_keeps_only_matching_pages(qtbot: QtBot, guide: GuideWindow) -> None:
     search, text, pages = guide.findChild(QLineEdit), guide.findChild(QTextBrowser), guide.findChild(QListWidget)
     assert search is not None and text is not None and pages is not None
 
@@ -188,7 +188,7 @@ def test_about_names_every_part_with_version_and_licence(qtbot: QtBot) -> None:
     dialog.close()
 
 
-def test_a_part_that_is_not_there_has_no_version() -> None:
+def test_missing_component_has_no_version() -> None:
     assert version_of({"name": "nothing", "package": "hvgui-of-no-index"}) == ""
     assert version_of({"name": "libffi"}) == ""
     with_version = [part["name"] for part in bundled_parts() if version_of(part)]

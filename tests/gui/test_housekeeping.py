@@ -36,7 +36,7 @@ def window(qtbot: QtBot, qapp: QApplication, office_bridge: Bridge) -> MainWindo
     return made
 
 
-def test_a_refusal_is_a_notice_that_stays(window: MainWindow, office_bridge: Bridge) -> None:
+def test_refusal_shows_a_persistent_notice(window: MainWindow, office_bridge: Bridge) -> None:
     vm = next(iter(office_bridge.cluster.vms.values()))
     office_bridge.submit(StartVm(vm=vm.id))
     office_bridge.tick()
@@ -48,14 +48,14 @@ def test_a_refusal_is_a_notice_that_stays(window: MainWindow, office_bridge: Bri
     assert window.notice.text == ""
 
 
-def test_a_crash_of_the_engine_is_told(window: MainWindow, office_bridge: Bridge, stand_in: StandInSession) -> None:
+def test_engine_crash_is_reported(window: MainWindow, office_bridge: Bridge, stand_in: StandInSession) -> None:
     sentence = "The engine stopped; the lab is as of its last request."
     stand_in.say(events=(Event(1, 0, Level.ERROR, "engine-crash", sentence),))
     office_bridge.tick()
     assert window.notice.text == sentence
 
 
-def test_an_error_that_nobody_caught_is_told_in_the_main_thread(qapp: QApplication, expect_log: Expectation) -> None:
+def test_uncaught_error_is_reported_in_the_main_thread(qapp: QApplication, expect_log: Expectation) -> None:
     told: list[tuple[str, bool]] = []
 
     class Ear(QObject):
@@ -84,7 +84,7 @@ def _fails() -> None:
     raise ValueError("in a worker")
 
 
-def test_the_collector_gives_its_work_back(qapp: QApplication) -> None:
+def test_automatic_garbage_collection_is_restored(qapp: QApplication) -> None:
     gc.enable()
     collector = Collector()
     assert not gc.isenabled()
@@ -97,7 +97,7 @@ def test_the_collector_gives_its_work_back(qapp: QApplication) -> None:
     gc.disable()
 
 
-def test_f6_goes_round_the_panes(qtbot: QtBot, window: MainWindow) -> None:
+def test_f6_cycles_through_the_panes(qtbot: QtBot, window: MainWindow) -> None:
     panes = window.panes
     assert panes is not None
     panes.reveal(Ref(Kind.SERVICES))

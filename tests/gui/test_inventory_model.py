@@ -59,12 +59,12 @@ def test_the_branches_begin_with_the_nodes(model: InventoryModel, office_facts: 
     assert sorted(name for ones in owners for name in ones) == sorted(names)
 
 
-def test_names_sort_as_people_count() -> None:
+def test_names_sort_in_natural_order() -> None:
     assert sorted(["NODE10", "node2", "NODE1"], key=name_key) == ["NODE1", "node2", "NODE10"]
 
 
 @pytest.mark.parametrize("number", [1, 3, 20])
-def test_moved_vms_stand_below_their_new_owner_and_stay_chosen(
+def test_moved_vms_appear_under_their_new_owner_and_stay_selected(
     model: InventoryModel, office_bridge: Bridge, office_facts: ClusterView, stand_in: StandInSession, number: int
 ) -> None:
     vms = list(stand_in.cluster.vms.values())[:number]
@@ -165,7 +165,7 @@ def test_vms_are_dragged_onto_nodes_only(model: InventoryModel) -> None:
     assert dropped == [((VmId(3),), NodeId(1))]
 
 
-def test_keys_and_objects_are_one_to_one() -> None:
+def test_keys_map_one_to_one_to_objects() -> None:
     refs = [Ref(kind, number) for kind in Kind for number in (0, 7, 2**40)]
     keys = {tree_key(ref): ref for ref in refs}
     assert len(keys) == len(refs)
@@ -182,7 +182,7 @@ def test_names_have_the_whole_width_of_the_tree(qtbot: QtBot, model: InventoryMo
         assert tree.columnWidth(0) == tree.viewport().width()
 
 
-def test_a_server_that_comes_and_goes(
+def test_server_is_added_and_removed(
     model: InventoryModel, office_bridge: Bridge, office_facts: ClusterView, stand_in: StandInSession
 ) -> None:
     chosen = QPersistentModelIndex(model.index_of_ref(node_ref(1)))
@@ -204,7 +204,7 @@ def test_a_server_that_comes_and_goes(
     assert chosen.data() == "HV02"
 
 
-def test_pictures_of_nodes_never_name_one_that_has_gone(
+def test_node_icons_never_refer_to_a_removed_node(
     qtbot: QtBot, office_bridge: Bridge, office_facts: ClusterView, stand_in: StandInSession
 ) -> None:
     picture, tab = NetworkMap(office_facts), QuorumTab(office_facts)

@@ -94,7 +94,7 @@ def test_new_vm_offers_every_way_to_make_one(window: MainWindow, inventory: Inve
     assert inventory.new_vm.isVisible()
 
 
-def test_tree_opens_as_wide_as_its_names_need_and_stays_as_it_is_left(
+def test_tree_opens_wide_enough_for_its_names_and_keeps_its_width(
     qtbot: QtBot, window: MainWindow, inventory: InventoryPane, stand_in: StandInSession
 ) -> None:
     assert window.panes is not None
@@ -116,7 +116,7 @@ def test_tree_opens_as_wide_as_its_names_need_and_stays_as_it_is_left(
     qtbot.waitUntil(lambda: window.panes is not None and window.panes.inventory.width() == 300)
 
 
-def test_groups_say_how_many_there_are_and_take_the_worst_color(
+def test_groups_show_their_count_and_worst_color(
     window: MainWindow, inventory: InventoryPane, stand_in: StandInSession
 ) -> None:
     assert _state(inventory, Ref(Kind.SERVICES)) == ("25", "muted")
@@ -135,7 +135,7 @@ def test_groups_say_how_many_there_are_and_take_the_worst_color(
     assert _state(inventory, Ref(Kind.SERVICES)) == ("25", "bad")
 
 
-def test_cluster_events_say_what_nobody_has_looked_at(
+def test_cluster_events_show_the_unread_count(
     window: MainWindow, inventory: InventoryPane, office_bridge: Bridge, stand_in: StandInSession
 ) -> None:
     assert _state(inventory, Ref(Kind.EVENTS))[0] == ""

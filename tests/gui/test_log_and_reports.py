@@ -47,7 +47,7 @@ def app(qtbot: QtBot, qapp: QApplication, log: Log) -> Iterator[Application]:
     QApplication.sendPostedEvents(None, QEvent.Type.DeferredDelete.value)
 
 
-def test_the_log_is_put_aside_when_it_is_long(log: Log, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_log_is_rotated_when_it_gets_long(log: Log, monkeypatch: pytest.MonkeyPatch) -> None:
     log.close()
     monkeypatch.setattr(log_file, "FILE_BYTES", 2_000)
     small = Log(log.path.parent)
@@ -62,7 +62,7 @@ def test_the_log_is_put_aside_when_it_is_long(log: Log, monkeypatch: pytest.Monk
     assert len(small.lately) == 40
 
 
-def test_where_no_log_can_be_written_the_last_lines_are_kept_all_the_same(tmp_path: Path) -> None:
+def test_last_lines_are_kept_when_the_log_is_unwritable(tmp_path: Path) -> None:
     (tmp_path / "file").write_text("in the way")
     log = Log(tmp_path / "file" / "logs")
     logging.getLogger("hvgui.gui").info("still told")
@@ -110,7 +110,7 @@ def test_a_fault_opens_its_report_once_and_nothing_is_sent(app: Application, exp
     dialogs[0].close()
 
 
-def test_the_engines_own_failure_is_reported_with_the_labs_last_events(qtbot: QtBot, app: Application) -> None:
+def test_engine_failure_is_reported_with_the_last_events(qtbot: QtBot, app: Application) -> None:
     app.open_first("article-lab")
     qtbot.waitUntil(lambda: app.window.panes is not None, timeout=20_000)
     bridge = app.bridge

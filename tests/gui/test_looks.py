@@ -35,7 +35,7 @@ def _contrast(one: str, other: str) -> float:
 
 
 @pytest.mark.parametrize("scheme", [LIGHT, DARK, CONTRAST], ids=lambda scheme: scheme.name)
-def test_every_text_can_be_read(scheme: Colours) -> None:
+def test_all_text_has_enough_contrast(scheme: Colours) -> None:
     """4.5 to 1 is what WCAG asks for; 7 to 1 in high contrast."""
     least = 7.0 if scheme is CONTRAST else 4.5
     for ground in (scheme.window, scheme.base, scheme.alternate, scheme.raised):
@@ -61,13 +61,13 @@ def test_icons_take_the_colours_of_the_scheme(qapp: QApplication) -> None:
         icon("no-such-icon")
 
 
-def test_a_choice_that_is_none_counts_as_the_system_s(qapp: QApplication) -> None:
+def test_invalid_scheme_falls_back_to_the_system_scheme(qapp: QApplication) -> None:
     theme = Theme(qapp)
     theme.apply("purple")
     assert theme.choice == "system"
 
 
-def test_settings_come_back_in_their_types() -> None:
+def test_settings_keep_their_types() -> None:
     remember("flag", True)
     remember("number", 12.5)
     remember("words", ["a"])
@@ -80,7 +80,7 @@ def test_settings_come_back_in_their_types() -> None:
     assert remembered_list("words") == []
 
 
-def test_recent_files_are_eight_and_the_newest_stands_first() -> None:
+def test_recent_files_are_limited_to_eight_newest_first() -> None:
     for number in range(12):
         remember_file(f"/labs/{number}.hvlab")
     remember_file("/labs/9.hvlab")
@@ -94,7 +94,7 @@ class _Dutch(QTranslator):
         return words.get(text, "") if context == "hvgui" else ""
 
 
-def test_another_language_can_follow(qapp: QApplication) -> None:
+def test_translation_can_be_installed(qapp: QApplication) -> None:
     dutch = _Dutch()
     QCoreApplication.installTranslator(dutch)
     assert counted(1, "{count} VM running", "{count} VMs running") == "1 VM draait"

@@ -115,7 +115,7 @@ def choose_all(window: MainWindow) -> None:
     assert len(window.context.vms()) == 1000
 
 
-def test_choosing_all_and_its_menus_ask_little_at_a_turn(qtbot: QtBot, window: MainWindow, turns: Turns) -> None:
+def test_select_all_and_its_menus_run_few_checks_per_turn(qtbot: QtBot, window: MainWindow, turns: Turns) -> None:
     settle(qtbot, window)
     turns.most = 0
     choose_all(window)
@@ -136,7 +136,7 @@ def test_choosing_all_and_its_menus_ask_little_at_a_turn(qtbot: QtBot, window: M
     assert turns.most <= MOST_CHECKS
 
 
-def test_dialogs_over_all_ask_little_at_a_turn(qtbot: QtBot, window: MainWindow, turns: Turns) -> None:
+def test_dialogs_on_all_vms_run_few_checks_per_turn(qtbot: QtBot, window: MainWindow, turns: Turns) -> None:
     choose_all(window)
     settle(qtbot, window)
     turns.most = 0
@@ -149,7 +149,7 @@ def test_dialogs_over_all_ask_little_at_a_turn(qtbot: QtBot, window: MainWindow,
     assert 0 < turns.most <= MOST_CHECKS
 
 
-def test_the_migrate_dialog_over_all_plans_in_slices(qtbot: QtBot, window: MainWindow, turns: Turns) -> None:
+def test_migrate_dialog_on_all_vms_plans_in_slices(qtbot: QtBot, window: MainWindow, turns: Turns) -> None:
     choose_all(window)
     settle(qtbot, window)
     turns.most = 0
@@ -165,7 +165,7 @@ def test_the_migrate_dialog_over_all_plans_in_slices(qtbot: QtBot, window: MainW
     dialog.close()
 
 
-def test_a_command_on_all_is_sent_for_each_that_can(
+def test_command_on_all_vms_is_sent_to_each_eligible_one(
     qtbot: QtBot, window: MainWindow, turns: Turns, session: StandInSession
 ) -> None:
     choose_all(window)
@@ -183,7 +183,7 @@ def test_a_command_on_all_is_sent_for_each_that_can(
 
 
 @pytest.mark.parametrize("seed", range(3))
-def test_the_judge_comes_to_what_all_of_them_say(qtbot: QtBot, window: MainWindow, seed: int) -> None:
+def test_availability_matches_checking_every_vm(qtbot: QtBot, window: MainWindow, seed: int) -> None:
     """Few are asked at once, many in slices, after changes anew: the verdicts are those of asking every one."""
     draw, cluster = random.Random(seed), window.context.cluster
     at_rest = [vm for vm in cluster.vms.values() if vm.state in _AT_REST]
@@ -203,7 +203,7 @@ def _judged(window: MainWindow) -> dict[str, bool]:
     return {one.id: window.registry.judge.verdict(one).enabled for one in COMMANDS}
 
 
-def test_a_change_among_many_is_noticed_though_others_never_rest(
+def test_change_is_noticed_while_other_vms_keep_changing(
     qtbot: QtBot, window: MainWindow, session: StandInSession
 ) -> None:
     running = tuple(vm_ref(vm.id) for vm in session.cluster.vms.values() if vm.state is VmState.RUNNING)

@@ -90,7 +90,7 @@ def test_no_layout_has_more_than_14_entries_in_any_state() -> None:
             assert sum(entry != LINE for entry in one) <= MOST_ENTRIES == 14, one
 
 
-def test_every_command_has_its_place() -> None:
+def test_every_command_has_a_menu_location() -> None:
     listed = {one for layout in (*CONTEXT_MENUS.values(), *MENU_BAR.values()) for one in commands_in(layout)}
     assert listed.isdisjoint(OPPOSITES), "opposites are one entry"
     assert listed | {back for back, forth in OPPOSITES.items() if forth in listed} == set(BY_ID) - _ELSEWHERE
@@ -154,7 +154,7 @@ def test_opposites_are_one_entry_unless_several_objects_need_both(window: MainWi
 
 
 @pytest.mark.parametrize("office", ["2008 R2"], indirect=True)
-def test_what_the_release_lacks_is_hidden_and_found_with_its_release(window: MainWindow) -> None:
+def test_unsupported_commands_are_hidden_and_found_with_their_required_release(window: MainWindow) -> None:
     assert _ids(_menu(window, _vm(window))).isdisjoint({"vm.memory", "vm.affinity", "vm.resiliency"})
     window.context.refs = (_CLUSTER,)
     model = PaletteModel(entries(window.registry), window.context.cluster_view)

@@ -92,7 +92,7 @@ def test_gray_button_gives_its_reason(window: MainWindow, page: ObjectPage, offi
     assert "is off" in button.toolTip()
 
 
-def test_commands_of_the_header_act_on_what_it_names_while_a_table_has_the_selection(
+def test_header_commands_act_on_its_object_even_when_a_table_has_the_selection(
     qtbot: QtBot, window: MainWindow, page: ObjectPage, office_bridge: Bridge, stand_in: StandInSession
 ) -> None:
     assert window.panes is not None
@@ -104,7 +104,7 @@ def test_commands_of_the_header_act_on_what_it_names_while_a_table_has_the_selec
     assert window.context.refs == (node_ref(0),)
 
 
-def test_narrow_header_keeps_more_and_puts_the_rest_into_it(
+def test_narrow_header_moves_buttons_into_the_more_menu(
     window: MainWindow, page: ObjectPage, office_bridge: Bridge
 ) -> None:
     _reveal(window, vm_ref(_of_state(office_bridge, VmState.RUNNING).id))
@@ -162,7 +162,7 @@ def test_band_of_a_paused_node_offers_to_resume_it(
     assert [type(one).__struct_config__.tag for one in stand_in.submitted] == ["resume-node"]
 
 
-def test_events_that_nobody_sees_are_counted_on_their_tab(
+def test_unseen_events_are_counted_on_their_tab(
     window: MainWindow, office_bridge: Bridge, stand_in: StandInSession
 ) -> None:
     assert window.panes is not None

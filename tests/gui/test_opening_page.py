@@ -34,7 +34,7 @@ def test_without_a_lab_every_sample_and_a_file_are_one_click_away(qtbot: QtBot) 
         qtbot.mouseClick(_button(page, "welcome open"), Qt.MouseButton.LeftButton)
 
 
-def test_a_card_shows_the_sample_itself_after_the_first_paint(qtbot: QtBot) -> None:
+def test_card_previews_its_sample_after_the_first_paint(qtbot: QtBot) -> None:
     page = OpeningPage()
     qtbot.addWidget(page)
     page.show()

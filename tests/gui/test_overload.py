@@ -35,14 +35,14 @@ def _seen(record: ClusterRecord, resource: WatchedResource, share: float) -> flo
 
 
 @pytest.mark.parametrize("resource", RAISED)
-def test_the_watch_sees_the_share_that_was_wished(resource: WatchedResource) -> None:
+def test_load_balancing_sees_the_requested_share(resource: WatchedResource) -> None:
     record = sample("small-business")
     share = min(0.97, most_share(Cluster(record), NODE, resource))
     assert share > 0.5
     assert _seen(record, resource, share) == pytest.approx(share, rel=1e-6)
 
 
-def test_a_path_of_its_own_and_a_cut_one_count_as_the_watch_counts_them() -> None:
+def test_dedicated_and_cut_paths_count_as_in_load_balancing() -> None:
     record = replace(small_record(), paths=(StoragePath(NODE, SanId(0), 50e6),))
     assert _seen(record, WatchedResource.DISK, 0.9) == pytest.approx(0.9)
     cut = replace(record, paths=(StoragePath(NODE, SanId(0), 50e6, up=False),))
@@ -51,7 +51,7 @@ def test_a_path_of_its_own_and_a_cut_one_count_as_the_watch_counts_them() -> Non
 
 @settings(max_examples=15, deadline=None)
 @given(st.lists(st.booleans(), min_size=1, max_size=6), st.floats(0.1, 1.2), st.sampled_from(RAISED))
-def test_guests_without_drivers_want_no_more_than_their_devices_let_through(
+def test_demand_of_guests_without_drivers_is_limited_by_their_devices(
     drivers: list[bool], share: float, resource: WatchedResource
 ) -> None:
     vms = tuple(
@@ -63,7 +63,7 @@ def test_guests_without_drivers_want_no_more_than_their_devices_let_through(
     assert _seen(record, resource, share) == pytest.approx(min(share, most), rel=1e-6)
 
 
-def test_who_does_not_run_is_left_alone() -> None:
+def test_stopped_vm_is_left_alone() -> None:
     vms = (small_vm(0), small_vm(1, state=VmState.OFF), small_vm(2, state=VmState.SAVED), small_vm(3, owner=1))
     cluster = Cluster(small_record(vms=vms))
     assert [vm.name for vm in guests_of(cluster, NODE)] == ["VM00"]

@@ -41,7 +41,7 @@ def _type(qtbot: QtBot, field: QuantityField, text: str) -> None:
         (LATENCY, 0.005, "20", 0.02, "20 ms"),
     ],
 )
-def test_a_number_alone_is_in_the_unit_that_the_field_shows(
+def test_bare_number_uses_the_displayed_unit(
     qtbot: QtBot, measure: Measure, before: float | None, typed: str, amount: float, text: str
 ) -> None:
     field = _field(qtbot, measure, before)
@@ -55,7 +55,7 @@ def test_a_number_alone_is_in_the_unit_that_the_field_shows(
     assert field.amount == pytest.approx(amount)
 
 
-def test_the_unit_is_that_of_the_text_before(qtbot: QtBot) -> None:
+def test_unit_is_taken_from_the_previous_text(qtbot: QtBot) -> None:
     field = _field(qtbot, SIZE, 64 * GIB)
     _type(qtbot, field, "2 TB")
     qtbot.keyClick(field, Qt.Key.Key_Return)
@@ -68,7 +68,7 @@ def test_the_unit_is_that_of_the_text_before(qtbot: QtBot) -> None:
     assert field.amount == 3 * GIB
 
 
-def test_what_nobody_touches_stays_exact(qtbot: QtBot) -> None:
+def test_untouched_value_stays_exact(qtbot: QtBot) -> None:
     field = _field(qtbot, SIZE, 12_345_678_901)
     assert field.text() == "11.5 GB"
     assert field.amount == 12_345_678_901
@@ -77,7 +77,7 @@ def test_what_nobody_touches_stays_exact(qtbot: QtBot) -> None:
 
 
 @pytest.mark.parametrize("typed", ["", "much", "40 apples", "9" * 30])
-def test_what_is_no_quantity_gets_a_sentence(qtbot: QtBot, typed: str) -> None:
+def test_invalid_quantity_gives_a_clear_error(qtbot: QtBot, typed: str) -> None:
     field = _field(qtbot, SIZE)
     field.clear()
     qtbot.keyClicks(field, typed)
@@ -89,7 +89,7 @@ def test_commands_and_files_still_mean_bytes() -> None:
     assert parse_bytes("40") == 40
 
 
-def test_no_form_reads_quantities_by_itself() -> None:
+def test_no_form_parses_quantities_itself() -> None:
     """`draft_disk` reads the whole text that such a field gives it, and `demand_trial` defines such a field."""
     readers = {"parse_bytes", "parse_rate", "parse_duration"}
     found = set()
@@ -112,7 +112,7 @@ def test_no_form_reads_quantities_by_itself() -> None:
         ("512 MB", 512, ""),
     ],
 )
-def test_memory_takes_any_unit_and_a_number_alone_is_megabytes(
+def test_memory_takes_any_unit_and_a_bare_number_is_megabytes(
     qtbot: QtBot, typed: str, megabytes: int, understood: str
 ) -> None:
     field = _field(qtbot, MEMORY, 4 * GIB)

@@ -53,7 +53,7 @@ def _with_witness(nodes: int) -> ClusterRecord:
     return replace(record, luns=(*record.luns, witness))
 
 
-def test_every_state_of_a_node_has_words_and_a_picture_of_its_own() -> None:
+def test_every_node_state_has_its_own_label_and_icon() -> None:
     node = Node(NodeId(0), "N")
     states = [
         node,
@@ -100,14 +100,14 @@ def test_a_withdrawn_vote_and_a_disk_that_alone_votes() -> None:
     ("release", "may_vote", "said"),
     [("2008 R2", True, "administrator"), ("2022", True, "dynamic quorum"), ("2022", False, "administrator")],
 )
-def test_a_vote_was_removed_by_dynamic_quorum_only_where_there_is_any(release: str, may_vote: bool, said: str) -> None:
+def test_vote_removal_is_blamed_on_dynamic_quorum_only_if_it_exists(release: str, may_vote: bool, said: str) -> None:
     """A cluster of 2008 R2 that was imported can have nodes without a vote (NodeWeight 0)."""
     cluster = _cluster(small_record(nodes=3, profile=PROFILES[release]))
     cluster.put(replace(cluster.nodes[NodeId(1)], has_vote=False, may_vote=may_vote))
     assert vote_of(cluster, NodeId(1)).endswith(said)
 
 
-def test_a_stopped_cluster_counts_who_waits_for_quorum() -> None:
+def test_stopped_cluster_counts_nodes_waiting_for_quorum() -> None:
     cluster = _cluster(small_record(nodes=3))
     for node in (0, 1, 2):
         cluster.put(replace(cluster.nodes[NodeId(node)], state=NodeState.DOWN if node else NodeState.ISOLATED))
@@ -148,7 +148,7 @@ def test_a_share_whose_server_is_down() -> None:
         (4, QuorumModel.NODE_AND_DISK, ["1 node", "2 nodes", "2 nodes"]),
     ],
 )
-def test_what_each_model_survives(nodes: int, recommended: QuorumModel, losses: list[str]) -> None:
+def test_failures_that_each_model_survives(nodes: int, recommended: QuorumModel, losses: list[str]) -> None:
     rows = survivals(_cluster(_with_witness(nodes)))
     assert [row.with_witness for row in rows[:3]] == losses
     assert [row.model for row in rows if row.is_recommended] == [recommended]
@@ -173,7 +173,7 @@ def test_missed_heartbeats_are_counted_from_the_moment_of_silence() -> None:
     assert missed_heartbeats(cluster, NodeId(2), 3 * 10**9) == 4
 
 
-def test_a_node_says_who_hears_it_and_over_what(office_facts: ClusterView) -> None:
+def test_node_shows_which_nodes_hear_it_and_over_which_network(office_facts: ClusterView) -> None:
     cluster = office_facts.cluster
     rows = dict(heartbeat_rows(office_facts, NodeId(0)))
     assert rows["Heard by"].startswith("HV02 over Client")
@@ -185,7 +185,7 @@ def test_a_node_says_who_hears_it_and_over_what(office_facts: ClusterView) -> No
     assert detection_range(HeartbeatSettings(250, 3)) == "750 ms to 1.0 s"
 
 
-def test_a_partition_is_said_and_drawn_in_pieces() -> None:
+def test_partition_is_described_and_drawn_in_groups() -> None:
     cluster = _cluster(small_record(nodes=4))
     network = replace(cluster.networks[MIGRATION], partition=((NodeId(0), NodeId(2)), (NodeId(1),)))
     cluster.put(network)
@@ -199,7 +199,7 @@ def test_a_partition_is_said_and_drawn_in_pieces() -> None:
         assert [one.letter for one in pieces if one.place.contains(QPointF(end.x(), end.y() + 2))] == [letter]
 
 
-def test_who_goes_on_after_a_partition() -> None:
+def test_forecast_shows_which_nodes_survive_a_partition() -> None:
     cluster = _cluster(small_record(vms=(small_vm(0, owner=2),), nodes=3))
     apart = ((NodeId(0), NodeId(1)), (NodeId(2),))
     harmless = after_partition(cluster, PartitionNetwork(groups=apart, network=MIGRATION))
@@ -212,7 +212,7 @@ def test_who_goes_on_after_a_partition() -> None:
     assert after_partition(cluster, PartitionNetwork(groups=((NodeId(0),) * 2,))).sentence == ""
 
 
-def test_what_is_lost_is_said_before() -> None:
+def test_losses_are_announced_beforehand() -> None:
     cluster = _cluster(small_record(vms=(small_vm(0, owner=1),), nodes=3))
     assert consequences(cluster, (CrashNode(NodeId(1)),)) == (
         "The cluster will keep running with 2 of 3 votes, and the cluster stops if one more is lost.",
@@ -228,7 +228,7 @@ def test_what_is_lost_is_said_before() -> None:
     assert consequences(cluster, (FailLun(LunId(0)),)) == ()
 
 
-def test_a_last_cable_cuts_a_node_off() -> None:
+def test_cutting_the_last_link_isolates_a_node() -> None:
     cluster = _cluster(small_record(nodes=3))
     assert not stops_nodes(cluster, (CutLink(NodeId(0), CLIENTS),))
     cluster.put(replace(cluster.links[(NodeId(0), CLIENTS)], up=False))
@@ -281,7 +281,7 @@ def test_a_node_that_is_cut_off_is_isolated_and_its_vms_pause_from_2016_on() -> 
     assert not any("paused" in one for one in consequences(_cluster(replace(record, volumes=volumes)), cut))
 
 
-def test_who_finds_no_other_node_is_named() -> None:
+def test_vm_without_another_node_is_named() -> None:
     vms = (small_vm(0, owner=0, gigabytes=20), small_vm(1, owner=1, gigabytes=20), small_vm(2, owner=2, gigabytes=4))
     cluster = _cluster(small_record(vms=vms, nodes=3))
     assert "Will stay offline until another node can host them: VM00." not in consequences(
@@ -302,7 +302,7 @@ def test_a_clean_leave_keeps_a_dynamic_quorum() -> None:
     assert not any("stops:" in one for one in consequences(new, request))
 
 
-def test_a_vm_that_waits_says_for_what_and_what_clears_it(office_facts: ClusterView) -> None:
+def test_waiting_vm_shows_the_reason_and_remedy(office_facts: ClusterView) -> None:
     vm = office_facts.cluster.vms[VmId(0)]
     waits = replace(vm, state=VmState.CRITICAL, assigned_bytes=0, pending="It can't start: HV02 is paused.")
     rows = dict(failover_rows(office_facts, waits))

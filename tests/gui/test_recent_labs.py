@@ -24,11 +24,11 @@ from hvgui.gui.shell.recent_labs import ago, name_of, recent_labs
         (800 * 86_400.0, "2 years ago"),
     ],
 )
-def test_the_past_in_a_word_or_two(seconds: float, words: str) -> None:
+def test_relative_time_as_text(seconds: float, words: str) -> None:
     assert ago(seconds) == words
 
 
-def test_a_lab_is_called_as_its_owner_calls_it() -> None:
+def test_lab_has_a_readable_display_name() -> None:
     assert name_of("/labs/small-business 2026-12-24 020411 585417.hvlab") == "Small business"
     assert name_of("/labs/Patch night 2026-12.hvlab") == "Patch night 2026-12"
 

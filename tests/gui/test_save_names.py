@@ -32,13 +32,13 @@ class Named:
     ("typed", "named"),
     [("load 1.5", "load 1.5.png"), ("load.png", "load.png"), ("load.SVG", "load.SVG"), ("load", "load.png")],
 )
-def test_name_gets_the_ending_of_its_kind(qtbot: QtBot, tmp_path: Path, typed: str, named: str) -> None:
+def test_name_gets_the_extension_of_its_file_type(qtbot: QtBot, tmp_path: Path, typed: str, named: str) -> None:
     one = Named(qtbot)
     one.dialog.fileSelected.emit(str(tmp_path / typed))
     assert one.paths == [str(tmp_path / named)]
 
 
-def test_chosen_kind_gives_the_ending(qtbot: QtBot, tmp_path: Path) -> None:
+def test_chosen_file_type_sets_the_extension(qtbot: QtBot, tmp_path: Path) -> None:
     one = Named(qtbot)
     one.dialog.selectNameFilter("Drawing (*.svg)")
     one.dialog.fileSelected.emit(str(tmp_path / "load 1.5"))

@@ -17,7 +17,7 @@ def _heard(widget: QWidget) -> tuple[QAccessible.Role, str, str]:
     return (interface.role(), *texts)
 
 
-def test_the_timeline_says_what_it_is_and_where_it_stands(window: MainWindow) -> None:
+def test_timeline_exposes_its_name_and_position(window: MainWindow) -> None:
     strip = window.time_row.strip
     assert strip is not None
     role, name, words = _heard(strip)

@@ -15,7 +15,7 @@ def _stack(*names: str) -> Stack:
     return Stack(np.array([0.0, 60.0]), layers, 0.0, 60.0, 32.0 * GIB)
 
 
-def test_a_vm_keeps_its_color_whatever_comes_and_goes(qtbot: QtBot) -> None:
+def test_vm_keeps_its_color_when_others_change(qtbot: QtBot) -> None:
     view = StackView()
     qtbot.addWidget(view)
     view.show_stack(_stack("A", "B", "C"))

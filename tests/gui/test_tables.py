@@ -93,7 +93,7 @@ def test_every_table_shows_and_sorts_every_column(office_facts, kind, table, row
         assert all(made.index(row, number).data() is not None for row in range(made.rowCount()))
 
 
-def test_sorted_by_cpu_the_busiest_stands_on_top(
+def test_sorting_by_cpu_puts_the_busiest_first(
     office_facts: ClusterView, office_bridge: Bridge, stand_in: StandInSession
 ) -> None:
     table = _vm_table(office_facts)
@@ -105,7 +105,7 @@ def test_sorted_by_cpu_the_busiest_stands_on_top(
     assert numbers[0] >= 23  # the one with 24 % is off
 
 
-def test_what_is_chosen_stays_chosen_when_the_order_changes(office_facts: ClusterView) -> None:
+def test_selection_survives_reordering(office_facts: ClusterView) -> None:
     table = _vm_table(office_facts)
     index = QPersistentModelIndex(table.index_of(vm_ref(7)))
     name = index.data()
@@ -120,9 +120,7 @@ def test_what_is_chosen_stays_chosen_when_the_order_changes(office_facts: Cluste
     assert not index.isValid()
 
 
-def test_a_node_s_table_follows_its_vms(
-    office_facts: ClusterView, office_bridge: Bridge, stand_in: StandInSession
-) -> None:
+def test_node_table_follows_its_vms(office_facts: ClusterView, office_bridge: Bridge, stand_in: StandInSession) -> None:
     table = RecordTable(VM_TABLE, office_facts)
     table.show_scope(scope(PAGES[Kind.NODE].tables[0][1], node_ref(0)))
     table.set_shown(True)
@@ -137,7 +135,7 @@ def test_a_node_s_table_follows_its_vms(
     assert vm.name not in _texts(table, "name")
 
 
-def test_states_are_told_in_words_and_by_icon(
+def test_states_have_text_and_an_icon(
     office_facts: ClusterView, office_bridge: Bridge, stand_in: StandInSession
 ) -> None:
     table = _vm_table(office_facts)
@@ -152,7 +150,7 @@ def test_states_are_told_in_words_and_by_icon(
 
 
 @pytest.mark.parametrize("ref", ONE_OF_EACH, ids=[ref.kind.name for ref in ONE_OF_EACH])
-def test_head_and_properties_of_every_kind_of_object(office_facts: ClusterView, ref: Ref) -> None:
+def test_every_kind_of_object_has_a_header_and_properties(office_facts: ClusterView, ref: Ref) -> None:
     shown = tiles(office_facts, ref)
     assert len(shown) <= 5
     assert all(tile.caption and tile.figure for tile in shown)
@@ -191,7 +189,7 @@ def test_nothing_acts_on_rows_that_a_filter_hides(qtbot: QtBot, office_facts: Cl
     assert set(told.args[0]) == set(table.rows)
 
 
-def test_a_node_stays_for_the_sake_of_a_vm_on_it_that_matches(office_facts: ClusterView) -> None:
+def test_filter_keeps_a_node_that_has_a_matching_vm(office_facts: ClusterView) -> None:
     """As in the tree: where one looks for a VM, one finds the node that it is on, and no other."""
     table = RecordTable(NODE_TABLE, office_facts)
     table.show_scope(scope(PAGES[Kind.NODES].tables[0][1], Ref(Kind.NODES)))
@@ -202,7 +200,7 @@ def test_a_node_stays_for_the_sake_of_a_vm_on_it_that_matches(office_facts: Clus
     assert _texts(table, "name") == [office_facts.cluster.nodes[vm.owner].name]
 
 
-def test_chosen_rows_are_copied_as_they_are_shown(qtbot: QtBot, office_facts: ClusterView) -> None:
+def test_selected_rows_are_copied_as_shown(qtbot: QtBot, office_facts: ClusterView) -> None:
     table = RecordTable(NODE_TABLE, office_facts)
     view = TableView(table)
     qtbot.addWidget(view)
@@ -217,7 +215,7 @@ def test_chosen_rows_are_copied_as_they_are_shown(qtbot: QtBot, office_facts: Cl
     assert QApplication.clipboard().text() == f"Up\t{first}\nUp\t{second}"
 
 
-def test_what_has_nothing_to_say_stands_before_the_others() -> None:
+def test_empty_values_sort_first() -> None:
     column = Column("size", "Size", lambda _, row: row[1], text="{} MB".format, order=lambda size: -size)
     table = TableModel(TableKind("sizes", "Sizes", (column,), key=lambda row: row[0]))
     QAbstractItemModelTester(table, QAbstractItemModelTester.FailureReportingMode.Fatal, table)

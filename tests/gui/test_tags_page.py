@@ -44,7 +44,7 @@ def _click(qtbot: QtBot, dialog: PageDialog, tag: str) -> None:
     qtbot.mouseClick(ticks.viewport(), Qt.MouseButton.LeftButton, pos=QPoint(place.left() + 10, place.center().y()))
 
 
-def test_tags_that_some_have_are_half_ticked(dialog: PageDialog) -> None:
+def test_tags_that_only_some_vms_have_are_partially_checked(dialog: PageDialog) -> None:
     ticks = _ticks(dialog)
     states = {ticks.item(row).text(): ticks.item(row).checkState() for row in range(ticks.count())}
     assert states["sales"] is Qt.CheckState.Checked
@@ -54,7 +54,7 @@ def test_tags_that_some_have_are_half_ticked(dialog: PageDialog) -> None:
     assert dialog.windowTitle() == "Tags of 2 virtual machines"
 
 
-def test_ticks_and_new_tags_hold_for_all_of_them(qtbot: QtBot, dialog: PageDialog, stand_in: StandInSession) -> None:
+def test_checked_and_new_tags_apply_to_all_vms(qtbot: QtBot, dialog: PageDialog, stand_in: StandInSession) -> None:
     _click(qtbot, dialog, "web")
     _click(qtbot, dialog, "sales")
     line = dialog.findChild(QLineEdit, "new tags")
@@ -68,7 +68,7 @@ def test_ticks_and_new_tags_hold_for_all_of_them(qtbot: QtBot, dialog: PageDialo
     }
 
 
-def test_half_tick_left_alone_changes_nothing_of_that_tag(
+def test_untouched_partial_check_leaves_the_tag_unchanged(
     qtbot: QtBot, dialog: PageDialog, stand_in: StandInSession
 ) -> None:
     _click(qtbot, dialog, "database")

@@ -167,7 +167,7 @@ def test_every_followed_request_has_a_caption() -> None:
     assert set(KINDS) <= set(REQUEST_TYPES)
 
 
-def test_the_cancel_in_the_row(
+def test_task_is_canceled_from_its_row(
     qtbot: QtBot, model: TaskModel, office_bridge: Bridge, office_facts: ClusterView, stand_in: StandInSession
 ) -> None:
     view = TaskView(model)
@@ -216,7 +216,7 @@ def _a_night(office_bridge: Bridge, stand_in: StandInSession) -> None:
     office_bridge.tick()
 
 
-def test_events_are_filtered_by_number_and_by_what_is_chosen(
+def test_events_are_filtered_by_id_and_by_selection(
     qtbot: QtBot, office_bridge: Bridge, stand_in: StandInSession
 ) -> None:
     pane = EventPane(office_bridge)
@@ -245,7 +245,7 @@ def test_events_are_filtered_by_number_and_by_what_is_chosen(
     assert pane.model.nothing == "No events match the filter."
 
 
-def test_events_are_exported_and_nothing_in_them_is_a_formula(
+def test_exported_events_contain_no_formulas(
     qtbot: QtBot, office_bridge: Bridge, stand_in: StandInSession, tmp_path: Path
 ) -> None:
     pane = EventPane(office_bridge)
@@ -264,7 +264,7 @@ def test_events_are_exported_and_nothing_in_them_is_a_formula(
     assert "Can't write" in said.args[0]
 
 
-def test_an_empty_log_says_whether_nothing_happened_or_nothing_fits(qtbot: QtBot, office_bridge: Bridge) -> None:
+def test_empty_log_distinguishes_no_events_from_no_matches(qtbot: QtBot, office_bridge: Bridge) -> None:
     pane = EventPane(office_bridge)
     qtbot.addWidget(pane)
     assert pane.model.nothing == "No events yet."
@@ -291,7 +291,7 @@ def _happens(bridge: Bridge, stand_in: StandInSession, *serials: int) -> None:
     bridge.tick()
 
 
-def test_new_events_wait_while_somebody_points_at_the_list(
+def test_new_events_wait_while_the_mouse_is_over_the_list(
     qtbot: QtBot, office_bridge: Bridge, stand_in: StandInSession
 ) -> None:
     pane = EventPane(office_bridge)
@@ -311,7 +311,7 @@ def test_new_events_wait_while_somebody_points_at_the_list(
     assert not pane.tools.news.isVisible()
 
 
-def test_whoever_reads_older_events_is_told_how_many_are_new(
+def test_new_events_are_counted_while_reading_older_ones(
     qtbot: QtBot, office_bridge: Bridge, stand_in: StandInSession
 ) -> None:
     pane = EventPane(office_bridge)

@@ -124,7 +124,7 @@ def _tell(session: WatchedSession, cluster_view: ClusterView, *tips: Tip) -> Non
     cluster_view.bridge.tick()
 
 
-def test_spans_hours_and_settings_in_words() -> None:
+def test_spans_hours_and_settings_as_text() -> None:
     assert [span_words(seconds) for seconds in (0, 45, 60, 90, 300, 5400, 86_400)] == [
         *("0 s", "45 s", "1 min", "1 min 30 s", "5 min", "1 h 30 min", "24 h")
     ]
@@ -140,7 +140,7 @@ def test_spans_hours_and_settings_in_words() -> None:
     )
 
 
-def test_a_card_shows_the_window_as_it_is_and_the_move_with_its_forecast(cluster_view: ClusterView) -> None:
+def test_card_shows_the_current_window_and_the_move_forecast(cluster_view: ClusterView) -> None:
     contents = card_contents(cluster_view, a_tip(), figures(*[0.88] * MANY), "")
     assert contents.title == "NODE1: processors at 88 %"
     assert contents.tone == "bad"
@@ -156,7 +156,7 @@ def test_a_card_shows_the_window_as_it_is_and_the_move_with_its_forecast(cluster
     assert between.tone == "warning", "below the limit, but not so far below that the tip goes"
 
 
-def test_while_the_window_begins_anew_the_card_keeps_the_evidence_of_its_tip(cluster_view: ClusterView) -> None:
+def test_card_keeps_its_evidence_while_the_window_restarts(cluster_view: ClusterView) -> None:
     contents = card_contents(cluster_view, a_tip(), figures(*[0.1] * MANY, counted=4), "")
     assert contents.evidence.samples == a_tip().evidence
     assert contents.title == "NODE1: processors at 95 %"
@@ -168,7 +168,7 @@ def _state_of(cluster_view: ClusterView, session: WatchedSession, tip: Tip, watc
     return card_contents(cluster_view, tip, None, "")
 
 
-def test_what_becomes_of_a_tip_is_said(cluster_view: ClusterView, session: WatchedSession) -> None:
+def test_tip_outcome_is_shown(cluster_view: ClusterView, session: WatchedSession) -> None:
     automatic = replace(MANUAL, mode=WatchMode.AUTOMATIC)
     quiet = replace(automatic, quiet_from_hour=22.0, quiet_until_hour=6.5)
     later = replace(quiet, quiet_from_hour=1.25)
@@ -190,7 +190,7 @@ def test_what_becomes_of_a_tip_is_said(cluster_view: ClusterView, session: Watch
     assert nobody.why_not_dismiss == ""
 
 
-def test_a_tip_under_way_shows_how_far_its_migration_is(cluster_view: ClusterView, session: WatchedSession) -> None:
+def test_tip_in_progress_shows_migration_progress(cluster_view: ClusterView, session: WatchedSession) -> None:
     task = Task(
         TaskId(7), TaskKind.LIVE_MIGRATION, VmId(0), NodeId(0), NodeId(1), TaskState.RUNNING, Phase.COPYING, 0, 0
     )
@@ -205,7 +205,7 @@ def test_a_tip_under_way_shows_how_far_its_migration_is(cluster_view: ClusterVie
     assert contents.why_not_dismiss == "The migration is already in progress."
 
 
-def test_a_node_with_a_tip_carries_a_mark_unless_something_worse_is_wrong_with_it(cluster_view: ClusterView) -> None:
+def test_node_with_a_tip_is_marked_unless_it_has_a_worse_problem(cluster_view: ClusterView) -> None:
     cluster = cluster_view.cluster
     assert node_words(cluster, NodeId(0)) == "Up"
     cluster.put(Tips((a_tip(),)))
@@ -217,7 +217,7 @@ def test_a_node_with_a_tip_carries_a_mark_unless_something_worse_is_wrong_with_i
     assert short_node_words(cluster, NodeId(0)) == "Paused"
 
 
-def test_nodes_whose_tips_come_or_go_are_told_anew(cluster_view: ClusterView, session: WatchedSession) -> None:
+def test_nodes_are_refreshed_when_their_tips_change(cluster_view: ClusterView, session: WatchedSession) -> None:
     told: list[Refresh] = []
     cluster_view.refreshed.connect(told.append)
     _tell(session, cluster_view, a_tip(1, node=0), a_tip(2, node=5))
@@ -242,7 +242,7 @@ class PaintCounter(QObject):
         return False
 
 
-def test_with_a_tip_for_each_of_64_nodes_only_the_card_that_differs_is_painted(
+def test_only_the_changed_card_of_64_is_repainted(
     qtbot: QtBot, tab: TipsTab, cluster_view: ClusterView, session: WatchedSession
 ) -> None:
     tips = [a_tip(number + 1, node=number, vm=number, target=(number + 1) % MANY) for number in range(MANY)]
@@ -272,7 +272,7 @@ def test_with_a_tip_for_each_of_64_nodes_only_the_card_that_differs_is_painted(
         card.graph.removeEventFilter(counter)
 
 
-def test_what_is_under_way_stands_first_and_what_is_dismissed_last(
+def test_tips_in_progress_come_first_and_dismissed_ones_last(
     qtbot: QtBot, tab: TipsTab, cluster_view: ClusterView, session: WatchedSession
 ) -> None:
     tips = [a_tip(number, node=number, vm=number) for number in (2, 3, 4)]
@@ -293,7 +293,7 @@ def test_what_is_under_way_stands_first_and_what_is_dismissed_last(
     qtbot.waitUntil(lambda: tab.widget().findChild(QWidget, "tip 4") is None)
 
 
-def test_the_tab_asks_for_figures_only_while_somebody_looks(
+def test_tab_requests_metrics_only_while_visible(
     tab: TipsTab, cluster_view: ClusterView, session: WatchedSession
 ) -> None:
     cluster_view.flush()
@@ -329,7 +329,7 @@ def test_an_empty_tab_says_why(qtbot: QtBot, tab: TipsTab, cluster_view: Cluster
     assert asked.args == ["switch-on", -1]
 
 
-def test_the_worst_node_stands_first_and_small_differences_move_nobody(cluster_view: ClusterView) -> None:
+def test_worst_node_comes_first_and_small_differences_keep_the_order(cluster_view: ClusterView) -> None:
     cluster = cluster_view.cluster
     loads = [0.2] * MANY
     loads[9], loads[4], loads[30] = 0.9, 0.5, 0.505
@@ -343,7 +343,7 @@ def test_the_worst_node_stands_first_and_small_differences_move_nobody(cluster_v
     assert heading_words(MANUAL, figures(*loads)) == "Average load over 5 min"
 
 
-def test_the_bars_are_walked_by_keyboard_and_say_what_they_show(qtbot: QtBot, cluster_view: ClusterView) -> None:
+def test_bars_support_keyboard_and_screen_readers(qtbot: QtBot, cluster_view: ClusterView) -> None:
     bars = LoadBars()
     qtbot.addWidget(bars)
     bars.resize(700, 2000)
@@ -363,7 +363,7 @@ def test_the_bars_are_walked_by_keyboard_and_say_what_they_show(qtbot: QtBot, cl
     assert bars.item_at(QPointF(5.0, 1.0)) is None, "the headings"
 
 
-def test_the_outlook_names_who_would_be_overloaded_and_else_who_is_nearest() -> None:
+def test_forecast_names_overloaded_nodes_or_else_the_closest() -> None:
     cluster = Cluster(replace(small_record(nodes=5), load_watch=MANUAL))
     seen = figures(0.5, 0.91, 0.6, 0.7, 0.89)
     words = "These limits are exceeded over the last 5 min by NODE2 (processors: 91 %), NODE5 (processors: 89 %)."
@@ -378,7 +378,7 @@ def test_the_outlook_names_who_would_be_overloaded_and_else_who_is_nearest() -> 
     )
 
 
-def test_the_badge_counts_what_waits_and_hides_when_nothing_does(
+def test_badge_counts_pending_tips_and_hides_at_zero(
     qtbot: QtBot, cluster_view: ClusterView, session: WatchedSession
 ) -> None:
     badge = TipsBadge(cluster_view)

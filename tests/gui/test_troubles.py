@@ -125,7 +125,7 @@ def test_node_without_power_uses_no_memory_and_a_draining_one_counts_its_vms(
     assert _band(office_facts, node_ref(0)).startswith("NODE1 is quarantined. 0 of 1 virtual machines have moved.")
 
 
-def test_rolling_upgrade_is_seen_and_is_no_misconfiguration(
+def test_rolling_upgrade_is_shown_and_is_not_a_misconfiguration(
     office_facts: ClusterView, office_bridge: Bridge, stand_in: StandInSession
 ) -> None:
     upgraded = replace(stand_in.cluster.nodes[NodeId(0)], installation=Installation("Windows Server 2025"))

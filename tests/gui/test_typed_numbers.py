@@ -43,7 +43,7 @@ def form(qtbot: QtBot, qapp: QApplication) -> Form:
     return made
 
 
-def test_half_a_number_is_never_told(qtbot: QtBot, form: Form) -> None:
+def test_partly_typed_number_is_never_emitted(qtbot: QtBot, form: Form) -> None:
     qtbot.keyClicks(form.number, "8192")
     assert form.said == []
     qtbot.waitUntil(lambda: form.said == [8192])
@@ -53,7 +53,7 @@ def test_half_a_number_is_never_told(qtbot: QtBot, form: Form) -> None:
     assert form.number.text() == "8,192 MB", "81920 is more than it takes: the last key had no effect"
 
 
-def test_a_click_and_a_shortcut_find_the_number_counted(qtbot: QtBot, form: Form) -> None:
+def test_click_or_shortcut_commits_the_typed_number(qtbot: QtBot, form: Form) -> None:
     qtbot.keyClicks(form.number, "4096")
     qtbot.mouseClick(form.apply, Qt.MouseButton.LeftButton)
     form.number.selectAll()
@@ -62,7 +62,7 @@ def test_a_click_and_a_shortcut_find_the_number_counted(qtbot: QtBot, form: Form
     qtbot.waitUntil(lambda: form.applied == [4096, 2048])
 
 
-def test_what_a_field_does_not_take_gets_a_sentence(qtbot: QtBot, form: Form) -> None:
+def test_invalid_input_gives_a_clear_error(qtbot: QtBot, form: Form) -> None:
     qtbot.keyClicks(form.number, "8")
     qtbot.waitUntil(lambda: QToolTip.text() == "Enter a number from 32 MB to 65,536 MB.")
     assert form.said == []
@@ -72,7 +72,7 @@ def test_what_a_field_does_not_take_gets_a_sentence(qtbot: QtBot, form: Form) ->
     assert QToolTip.text() == "Enter a number from 32 MB to 65,536 MB."
 
 
-def test_times_count_too(qtbot: QtBot, form: Form) -> None:
+def test_typed_times_are_committed_too(qtbot: QtBot, form: Form) -> None:
     form.time.setFocus()
     form.time.setSelectedSection(QTimeEdit.Section.HourSection)
     qtbot.keyClicks(form.time, "22")

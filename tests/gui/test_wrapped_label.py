@@ -10,7 +10,7 @@ from hvgui.gui.kit.wrapped_label import WrappedLabel
 TEXT = "All scenarios are simulated on a copy of the lab. The lab itself isn't affected."
 
 
-def test_a_line_that_gets_more_room_becomes_lower_again(qtbot: QtBot) -> None:
+def test_wrapped_label_shrinks_again_when_widened(qtbot: QtBot) -> None:
     window = QWidget()
     qtbot.addWidget(window)
     label = WrappedLabel(TEXT)

@@ -162,7 +162,7 @@ def test_removed_disk_is_offered_as_a_file_and_as_a_parent_and_is_never_formatte
     assert vm_named(app).disks[-1].parent.endswith("FS01-data.vhd")
 
 
-def test_what_cannot_be_chosen_says_why(qtbot, app):
+def test_disabled_choices_give_a_reason(qtbot, app):
     dialog = opened(app)
     form = dialog.form
     assert "Can't change IDE disks" in dialog.grid.cells[Controller.IDE, 1, 0].reason
@@ -206,5 +206,5 @@ def test_disks_tab_adds_another_disk_while_one_is_selected(qtbot, app):
 @pytest.mark.parametrize(
     ("name", "names"), [("data", ["data-1", "data-2"]), ("log09", ["log09", "log10"]), ("", ["", ""])]
 )
-def test_names_of_several_disks_count_on(name, names):
+def test_names_of_several_disks_are_numbered(name, names):
     assert DraftDisk(name=name, count=2).names() == names

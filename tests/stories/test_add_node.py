@@ -84,7 +84,7 @@ def _pause(qtbot: QtBot, app: Application) -> None:
     qtbot.waitUntil(lambda: app.bridge is not None and not app.bridge.pace.playing, timeout=_LONG_MS)
 
 
-def test_a_new_server_becomes_a_node_takes_a_vm_and_is_undone(qtbot: QtBot, furnished: Furnish) -> None:
+def test_new_server_becomes_a_node_hosts_a_vm_and_is_undone(qtbot: QtBot, furnished: Furnish) -> None:
     app, cluster = _furnish(furnished)
     bridge, panes = app.bridge, app.window.panes
     assert bridge is not None
@@ -211,7 +211,7 @@ def test_an_evicted_server_is_added_again_or_removed_for_good(qtbot: QtBot, furn
     qtbot.waitUntil(lambda: NEW in cluster().nodes, timeout=_LONG_MS)
 
 
-def test_a_server_that_is_off_or_unfit_is_only_brought_in(qtbot: QtBot, furnished: Furnish) -> None:
+def test_server_that_is_off_or_unsuitable_is_added_but_not_joined(qtbot: QtBot, furnished: Furnish) -> None:
     app, cluster = _furnish(furnished)
     wizard = _open(app)
     _next(qtbot, wizard, wizard.hardware)
@@ -242,7 +242,7 @@ def test_a_server_that_is_off_or_unfit_is_only_brought_in(qtbot: QtBot, furnishe
     assert verdict(BY_ID["node.power-on"], app.window.context).enabled
 
 
-def test_the_wizard_by_keyboard_and_closed_while_it_works(qtbot: QtBot, furnished: Furnish) -> None:
+def test_wizard_works_by_keyboard_and_can_be_closed_while_busy(qtbot: QtBot, furnished: Furnish) -> None:
     app, cluster = _furnish(furnished)
     wizard = _open(app)
     qtbot.waitUntil(wizard.isActiveWindow, timeout=_LONG_MS)
@@ -269,7 +269,7 @@ def test_a_full_cluster_says_so(qtbot: QtBot, furnished: Furnish) -> None:
     wizard.reject()
 
 
-def test_the_past_adds_no_node_and_a_lab_that_goes_takes_the_wizard_along(qtbot: QtBot, furnished: Furnish) -> None:
+def test_no_node_is_added_in_the_past_and_the_wizard_closes_with_its_lab(qtbot: QtBot, furnished: Furnish) -> None:
     app, _ = _furnish(furnished)
     bridge = app.bridge
     assert bridge is not None
@@ -290,7 +290,7 @@ def test_the_past_adds_no_node_and_a_lab_that_goes_takes_the_wizard_along(qtbot:
     assert not wizard.isVisible()
 
 
-def test_what_is_undone_while_the_wizard_stands_is_said(qtbot: QtBot, furnished: Furnish) -> None:
+def test_undo_while_the_wizard_is_open_is_reported(qtbot: QtBot, furnished: Furnish) -> None:
     app, cluster = _furnish(furnished)
     wizard = _open(app)
     wizard.offer.validates.value = False
@@ -305,7 +305,7 @@ def test_what_is_undone_while_the_wizard_stands_is_said(qtbot: QtBot, furnished:
     wizard.accept()
 
 
-def test_every_page_goes_on_once_the_first_node_has_gone_for_good(qtbot: QtBot, furnished: Furnish) -> None:
+def test_every_page_works_after_the_first_node_is_removed(qtbot: QtBot, furnished: Furnish) -> None:
     """Numbers have a gap then; columns by node still have a place for what is not there."""
     app, cluster = _furnish(furnished, small_record(nodes=3, vms=(small_vm(owner=1),)))
     bridge, panes, first = app.bridge, app.window.panes, NodeId(0)

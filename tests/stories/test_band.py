@@ -107,7 +107,7 @@ def story(qtbot: QtBot, furnished: Furnish) -> Story:
     return Story(qtbot, furnished)
 
 
-def test_node_failure_is_told_from_its_cause_to_its_result(story: Story) -> None:
+def test_node_failure_is_shown_from_cause_to_result(story: Story) -> None:
     story.ask(CrashNode(NodeId(0)))
     story.says("NODE1 failed at 00:00:00. Its 6 virtual machines are unavailable. 60 clients are cut off.")
     story.says("and reacts in")
@@ -226,7 +226,7 @@ def test_failing_roles_back_has_a_band_until_they_are_back(story: Story) -> None
     assert len(cluster_of(story.app).vms_on(NodeId(0))) == 6
 
 
-def test_every_kind_of_failure_is_named_and_has_its_way_out(story: Story) -> None:
+def test_every_kind_of_failure_is_named_and_has_a_remedy(story: Story) -> None:
     network = cluster_of(story.app).networks[NetworkId(0)].name
     failures: tuple[tuple[Request, str, str], ...] = (
         (FailLun(LunId(1)), "LUN1 failed at 00:00:00. 6 virtual machines are paused.", "lun.restore"),

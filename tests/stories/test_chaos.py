@@ -22,7 +22,7 @@ _LONG_MS = 40_000
 Furnish = Callable[[ClusterRecord], Application]
 
 
-def test_faults_come_are_seen_in_a_band_and_are_stopped(qtbot: QtBot, furnished: Furnish) -> None:
+def test_random_failures_are_shown_in_a_band_and_stopped(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(small_record(vms=tuple(small_vm(number, owner=number) for number in range(3)), nodes=3))
     assert app.bridge is not None
     cluster, actions, band = app.bridge.cluster, app.window.registry.actions, app.window.band.chaos
@@ -55,7 +55,7 @@ def test_faults_come_are_seen_in_a_band_and_are_stopped(qtbot: QtBot, furnished:
     assert not app.window.band.isVisible()
 
 
-def test_the_band_names_few_kinds_and_counts_many() -> None:
+def test_band_names_a_few_kinds_and_counts_many() -> None:
     cluster = Cluster(small_record())
     assert band_words(cluster) == ""
     cluster.put(Chaos(12.0, (), 3, last_fault=2))

@@ -57,7 +57,7 @@ def _do(qtbot: QtBot, page: WorkPage, what: object) -> str:
     return page.told.text()
 
 
-def test_made_inspected_and_edited(qtbot: QtBot, window: MainWindow, tmp_path: Path) -> None:
+def test_disk_file_is_created_inspected_and_edited(qtbot: QtBot, window: MainWindow, tmp_path: Path) -> None:
     base, child = tmp_path / "base.vhd", tmp_path / "child.avhd"
     new = _open(window, "disk-file.new", WorkPage)
     new["disk file"].value = base
@@ -89,7 +89,7 @@ def test_made_inspected_and_edited(qtbot: QtBot, window: MainWindow, tmp_path: P
     press(qtbot, edit, "cancel")
 
 
-def test_a_name_without_an_ending_becomes_a_vhdx(qtbot: QtBot, window: MainWindow, tmp_path: Path) -> None:
+def test_name_without_an_extension_becomes_a_vhdx(qtbot: QtBot, window: MainWindow, tmp_path: Path) -> None:
     new = _open(window, "disk-file.new", WorkPage)
     new["disk file"].value = tmp_path / "disk"
     new["size"].value = GIB
@@ -110,7 +110,7 @@ def test_a_name_without_an_ending_becomes_a_vhdx(qtbot: QtBot, window: MainWindo
     press(qtbot, look, "cancel")
 
 
-def test_a_long_conversion_is_called_off(qtbot: QtBot, window: MainWindow, tmp_path: Path) -> None:
+def test_long_conversion_is_canceled(qtbot: QtBot, window: MainWindow, tmp_path: Path) -> None:
     path = tmp_path / "big.vhd"
     with new_file(path) as file:
         writer = writer_for(file, footer_of(VhdType.DYNAMIC, 100 * GIB), path)
@@ -130,7 +130,7 @@ def test_a_long_conversion_is_called_off(qtbot: QtBot, window: MainWindow, tmp_p
     press(qtbot, edit, "cancel")
 
 
-def test_damage_is_shown_and_a_lost_parent_given_again(qtbot: QtBot, window: MainWindow, tmp_path: Path) -> None:
+def test_damage_is_shown_and_a_lost_parent_is_reconnected(qtbot: QtBot, window: MainWindow, tmp_path: Path) -> None:
     base, child = tmp_path / "base.vhd", tmp_path / "child.avhd"
     create(base, VhdType.DYNAMIC, GIB)
     create(child, VhdType.DIFFERENCING, parent=base)

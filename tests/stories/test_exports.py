@@ -61,7 +61,7 @@ def _go(qtbot: QtBot, page: ExportPage) -> None:
     qtbot.waitUntil(lambda: not page.work.is_busy, timeout=_LONG_MS)
 
 
-def test_several_are_exported_and_each_has_its_result(qtbot: QtBot, furnished: Furnish, into: Path) -> None:
+def test_several_vms_are_exported_each_with_a_result(qtbot: QtBot, furnished: Furnish, into: Path) -> None:
     app = furnished(storage_record(_off(0), busy_guest(1), _off(2)))
     page = _open(qtbot, app, 0, 1, 2)
     page.folder.value = into
@@ -87,7 +87,7 @@ def test_several_are_exported_and_each_has_its_result(qtbot: QtBot, furnished: F
     press(qtbot, again, "cancel")
 
 
-def test_configuration_alone_is_small(qtbot: QtBot, furnished: Furnish, into: Path) -> None:
+def test_configuration_only_export_is_small(qtbot: QtBot, furnished: Furnish, into: Path) -> None:
     app = furnished(storage_record(_off(0)))
     page = _open(qtbot, app, 0)
     page.folder.value = into
@@ -100,7 +100,7 @@ def test_configuration_alone_is_small(qtbot: QtBot, furnished: Furnish, into: Pa
     press(qtbot, page, "cancel")
 
 
-def test_too_little_room_is_said_beforehand(
+def test_insufficient_space_is_reported_beforehand(
     qtbot: QtBot, furnished: Furnish, into: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     app = furnished(storage_record(_off(0)))
@@ -112,7 +112,7 @@ def test_too_little_room_is_said_beforehand(
     press(qtbot, page, "cancel")
 
 
-def test_called_off_what_is_whole_stays_and_the_rest_leaves_no_trace(
+def test_cancel_keeps_finished_exports_and_removes_the_rest(
     qtbot: QtBot, furnished: Furnish, into: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     app = furnished(storage_record(_off(0), _off(1)))
@@ -143,7 +143,7 @@ def test_called_off_what_is_whole_stays_and_the_rest_leaves_no_trace(
     press(qtbot, page, "cancel")
 
 
-def test_one_snapshot_of_a_vm_that_runs_is_exported(qtbot: QtBot, furnished: Furnish, into: Path) -> None:
+def test_snapshot_of_a_running_vm_is_exported(qtbot: QtBot, furnished: Furnish, into: Path) -> None:
     app = furnished(storage_record(busy_guest(0)))
     bridge = app.bridge
     assert bridge is not None

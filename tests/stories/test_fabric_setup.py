@@ -28,7 +28,7 @@ def _entries(app: Application, ref: Ref, command: str) -> dict[str, MenuEntry]:
     return {one.title: one for one in choices(app.window.context)}
 
 
-def test_a_network_gets_another_role_and_a_link_another_latency(qtbot: QtBot, furnished: Furnish) -> None:
+def test_network_role_and_link_latency_are_changed(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(small_record(nodes=3))
     cluster = cluster_of(app)
     network = Ref(Kind.NETWORK, int(MIGRATION))
@@ -53,7 +53,7 @@ def test_a_network_gets_another_role_and_a_link_another_latency(qtbot: QtBot, fu
     qtbot.waitUntil(lambda: cluster_of(app).links[(NodeId(1), NetworkId(0))].latency_seconds < 0.5, timeout=_LONG_MS)
 
 
-def test_an_address_is_written_and_a_conflict_said(qtbot: QtBot, furnished: Furnish) -> None:
+def test_address_is_entered_and_a_conflict_is_reported(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(small_record(nodes=2))
     cluster = cluster_of(app)
     taken = cluster.links[(NodeId(0), NetworkId(0))].address
@@ -69,9 +69,7 @@ def test_an_address_is_written_and_a_conflict_said(qtbot: QtBot, furnished: Furn
     qtbot.waitUntil(lambda: cluster.links[(NodeId(1), NetworkId(0))].address == wanted, timeout=_LONG_MS)
 
 
-def test_a_lun_is_hidden_from_a_node_and_a_storage_system_loses_what_a_cluster_needs(
-    qtbot: QtBot, furnished: Furnish
-) -> None:
+def test_lun_is_hidden_from_a_node_and_storage_loses_cluster_support(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(small_record(nodes=3))
     cluster = cluster_of(app)
     lun = Ref(Kind.LUN, 0)

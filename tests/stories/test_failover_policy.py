@@ -77,7 +77,7 @@ def test_the_page_sets_owners_and_policy_of_one_vm(qtbot: QtBot, furnished: Furn
     assert vm.possible_owners is None, "all ticked is every node, those to come as well"
 
 
-def test_of_several_vms_only_what_is_changed_becomes_the_same(qtbot: QtBot, furnished: Furnish) -> None:
+def test_only_changed_fields_apply_to_several_vms(qtbot: QtBot, furnished: Furnish) -> None:
     record = _record()
     vms = (
         replace(record.vms[0], preferred_owners=(NodeId(1),)),
@@ -96,7 +96,7 @@ def test_of_several_vms_only_what_is_changed_becomes_the_same(qtbot: QtBot, furn
     assert cluster.vms[VmId(2)].priority is Priority.MEDIUM
 
 
-def test_what_would_bind_a_vm_elsewhere_is_refused_in_the_dialog(qtbot: QtBot, furnished: Furnish) -> None:
+def test_owners_that_exclude_the_current_node_are_refused(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record())
     page = _open(app, 0)
     page["possible owners"].value = (NodeId(1), NodeId(2))
@@ -134,7 +134,7 @@ def test_a_vm_that_finds_no_node_waits_and_says_so_everywhere(qtbot: QtBot, furn
     qtbot.waitUntil(lambda: index.data() == "Running", timeout=_LONG_MS)
 
 
-def test_a_vm_that_waits_for_others_to_give_memory_says_so_among_the_tasks(qtbot: QtBot, furnished: Furnish) -> None:
+def test_vm_waiting_for_memory_says_so_in_the_task_list(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(memory_record([breathing(0, 3000), breathing(1, 100, startup_mib=2048, owner=1)], 4, 3))
     cluster, panes, bridge = cluster_of(app), app.window.panes, app.bridge
     assert panes is not None

@@ -155,7 +155,7 @@ def test_finished_migrations_keep_their_rows_and_graphs(context: Desk, tmp_path:
     all_is_there()
 
 
-def test_enter_opens_all_there_is_to_know_of_a_task(context: Desk) -> None:
+def test_enter_opens_the_task_details(context: Desk) -> None:
     context.ask_and_wait(LiveMigrate(WEB, NodeId(0)))
     panes = context.app.window.panes
     assert panes is not None
@@ -176,7 +176,7 @@ def test_enter_opens_all_there_is_to_know_of_a_task(context: Desk) -> None:
     assert not dialog.isVisible()
 
 
-def test_a_migration_that_is_undone_while_its_graph_is_open_is_gone_from_it(context: Desk) -> None:
+def test_undone_migration_disappears_from_its_open_graph(context: Desk) -> None:
     panel = CoursePanel(context.bridge, WEB, context.app.window)
     context.ask(LiveMigrate(WEB, NodeId(0)))
     context.until(lambda: panel.shown_task() is not None)
@@ -194,7 +194,7 @@ def test_a_migration_that_is_undone_while_its_graph_is_open_is_gone_from_it(cont
     panel.deleteLater()
 
 
-def test_a_lab_of_the_released_version_lists_what_its_events_tell(context: Desk, tmp_path: Path) -> None:
+def test_released_lab_lists_tasks_from_its_events(context: Desk, tmp_path: Path) -> None:
     released = Path(__file__).resolve().parents[1] / "data" / "labs" / "1-r2-article.hvlab"
     path = Path(shutil.copyfile(released, tmp_path / "released.hvlab"))
     context.app.open(WhatToOpen(path=path))

@@ -55,7 +55,7 @@ def test_lab_opens_with_nodes_vms_and_volumes_in_view_and_no_text_cut(furnished:
         assert cut_texts(header) == []
 
 
-def test_summary_foretells_the_failover_that_then_happens(qtbot: QtBot, furnished: Furnish) -> None:
+def test_summary_forecast_matches_the_failover(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(sample("small-business"))
     cluster = cluster_of(app)
     vm = next(one for one in cluster.vms.values() if one.is_running and one.highly_available)

@@ -67,7 +67,7 @@ def _opens(qtbot: QtBot, app: Application, name: str) -> None:
     qtbot.waitUntil(lambda: app.bridge is not None and app.bridge.name == name, timeout=_LONG_MS)
 
 
-def test_the_first_page_has_the_window_and_gives_it_back(qtbot: QtBot, start: Start) -> None:
+def test_first_page_fills_the_window_and_then_restores_it(qtbot: QtBot, start: Start) -> None:
     app = start()
     window = app.window
     assert window.opening_page.first.isVisible()
@@ -81,7 +81,7 @@ def test_the_first_page_has_the_window_and_gives_it_back(qtbot: QtBot, start: St
     assert recent_files() == [str(app.session.path)]
 
 
-def test_closed_on_the_first_page_the_panes_are_remembered(qtbot: QtBot, start: Start) -> None:
+def test_panes_are_remembered_when_closed_on_the_first_page(qtbot: QtBot, start: Start) -> None:
     first = start()
     first.window.close()
     second = start()
@@ -136,7 +136,7 @@ def test_the_guide_opens_from_the_first_page(qtbot: QtBot, start: Start) -> None
     guide.close()
 
 
-def test_the_three_things_to_try_are_tried_and_the_strip_stays_closed(qtbot: QtBot, start: Start) -> None:
+def test_three_suggestions_work_and_the_strip_stays_closed(qtbot: QtBot, start: Start) -> None:
     app = start()
     _click(qtbot, app, "welcome todays-business")
     _opens(qtbot, app, "Medium business")

@@ -114,7 +114,7 @@ def _lines(tree: QTreeWidget) -> list[list[str]]:
 @pytest.mark.parametrize(
     ("lab", "name", "new_name"), [("article-lab", "TEST01", "TEST02"), ("todays-business", "DC01", "DC05")]
 )
-def test_from_the_right_click_to_the_running_copy(
+def test_import_from_right_click_to_running_copy(
     qtbot: QtBot, furnished: Furnish, tmp_path: Path, *, lab: str, name: str, new_name: str, entry: str
 ) -> None:
     app = furnished(sample(lab))

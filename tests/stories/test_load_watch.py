@@ -77,7 +77,7 @@ def _card(qtbot: QtBot, app: Application, speed: float = AS_FAST_AS_POSSIBLE) ->
     return card
 
 
-def test_switched_on_a_loaded_node_raises_a_tip_that_is_shown_and_carried_out(qtbot: QtBot, furnished: Furnish) -> None:
+def test_overloaded_node_raises_a_tip_that_is_shown_and_implemented(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record())
     cluster = cluster_of(app)
     tab = _tips_tab(app)
@@ -127,7 +127,7 @@ def test_switched_on_a_loaded_node_raises_a_tip_that_is_shown_and_carried_out(qt
     qtbot.waitUntil(panes.badge.isHidden, timeout=_LONG_MS)
 
 
-def test_a_dismissed_tip_stays_on_its_card_and_asks_for_nothing(qtbot: QtBot, furnished: Furnish) -> None:
+def test_dismissed_tip_stays_on_its_card_and_needs_no_action(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record(WATCH))
     cluster = cluster_of(app)
     _overload(qtbot, app)
@@ -148,7 +148,7 @@ def test_a_dismissed_tip_stays_on_its_card_and_asks_for_nothing(qtbot: QtBot, fu
     qtbot.waitUntil(lambda: cluster.tips.all == (), timeout=_LONG_MS)
 
 
-def test_a_tip_is_carried_out_from_the_nodes_own_menu(qtbot: QtBot, furnished: Furnish) -> None:
+def test_tip_is_implemented_from_the_node_menu(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record(WATCH))
     choose(app, node_ref(0))
     assert "has no open recommendation" in app.window.registry.actions["node.implement-tip"].toolTip()
@@ -164,7 +164,7 @@ def test_a_tip_is_carried_out_from_the_nodes_own_menu(qtbot: QtBot, furnished: F
     qtbot.waitUntil(lambda: any(task.kind.is_migration for task in cluster_of(app).tasks.values()), timeout=_LONG_MS)
 
 
-def test_the_automatic_waits_for_its_quiet_hours(qtbot: QtBot, furnished: Furnish) -> None:
+def test_automatic_mode_respects_quiet_hours(qtbot: QtBot, furnished: Furnish) -> None:
     quiet = replace(WATCH, mode=WatchMode.AUTOMATIC, quiet_from_hour=0.1, quiet_until_hour=0.5)
     app = furnished(_record(quiet))
     cluster = cluster_of(app)
@@ -187,7 +187,7 @@ def _settings(app: Application) -> RequestPage:
     return page_in_sight(app, "load watch")
 
 
-def test_the_settings_say_what_they_mean_and_what_they_would_say_now(qtbot: QtBot, furnished: Furnish) -> None:
+def test_settings_explain_themselves_and_preview_their_effect(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(replace(_record(), profile=_record().profile))
     cluster = cluster_of(app)
     _overload(qtbot, app)
@@ -220,7 +220,7 @@ def test_the_settings_say_what_they_mean_and_what_they_would_say_now(qtbot: QtBo
     )
 
 
-def test_settings_that_nobody_touches_stay_exact(qtbot: QtBot, furnished: Furnish) -> None:
+def test_untouched_settings_stay_exact(qtbot: QtBot, furnished: Furnish) -> None:
     odd = LoadWatch(
         WatchMode.AUTOMATIC, 2, 61, quiet_from_hour=0.001, quiet_until_hour=24.0, processors_limit=0.85, hysteresis=0.07
     )
@@ -228,7 +228,7 @@ def test_settings_that_nobody_touches_stay_exact(qtbot: QtBot, furnished: Furnis
     assert _settings(app).requests() == (SetLoadWatch(odd),)
 
 
-def test_hours_that_end_as_they_begin_are_warned_of(qtbot: QtBot, furnished: Furnish) -> None:
+def test_hours_with_equal_start_and_end_give_a_warning(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record(replace(WATCH, mode=WatchMode.AUTOMATIC)))
     page = _settings(app)
     page["quiet hours"].value = True
@@ -253,7 +253,7 @@ def test_a_node_whose_guests_have_too_few_processors_can_not_be_overloaded(qtbot
     assert "No VMs are running on NODE2." in app.window.registry.actions["node.overload"].toolTip()
 
 
-def test_in_the_past_a_tip_is_seen_and_can_not_be_carried_out(qtbot: QtBot, furnished: Furnish) -> None:
+def test_tip_in_the_past_is_visible_but_cannot_be_implemented(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record(WATCH))
     _overload(qtbot, app)
     card = _card(qtbot, app)

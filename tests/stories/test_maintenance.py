@@ -123,7 +123,7 @@ def test_a_plan_is_cancelled_and_its_node_resumed(qtbot: QtBot, furnished: Furni
     progress.close()
 
 
-def test_no_node_no_plan(qtbot: QtBot, furnished: Furnish) -> None:
+def test_plan_needs_at_least_one_node(qtbot: QtBot, furnished: Furnish) -> None:
     app, _ = _furnish(furnished)
     app.window.registry.actions["cluster.maintenance"].trigger()
     page = page_in_sight(app, "maintenance")
@@ -133,7 +133,7 @@ def test_no_node_no_plan(qtbot: QtBot, furnished: Furnish) -> None:
     assert not app.window.registry.actions["cluster.maintenance-cancel"].isEnabled()
 
 
-def test_a_crash_is_foretold_before_it_is_confirmed(qtbot: QtBot, furnished: Furnish) -> None:
+def test_crash_is_forecast_before_it_is_confirmed(qtbot: QtBot, furnished: Furnish) -> None:
     app, cluster = _furnish(furnished)
     assert app.window.panes is not None
     app.window.panes.reveal(node_ref(1))

@@ -72,7 +72,7 @@ def _type(qtbot: QtBot, field: QLineEdit, text: str) -> None:
     qtbot.keyClicks(field, text)
 
 
-def test_a_number_that_is_typed_changes_no_other_one(qtbot: QtBot, furnished: Furnish) -> None:
+def test_typing_a_number_changes_no_other_field(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(memory_record([breathing(0, state=VmState.OFF)]))
     page = _memory(app)
     vm, maximum = _bridge(app).cluster.vms[VmId(0)], page["maximum"].control
@@ -92,7 +92,7 @@ def test_a_number_that_is_typed_changes_no_other_one(qtbot: QtBot, furnished: Fu
     assert vms[VmId(0)].memory.settings == replace(before, maximum_bytes=4 * GIB)
 
 
-def test_what_is_gray_says_why(qtbot: QtBot, furnished: Furnish) -> None:
+def test_disabled_fields_give_a_reason(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(memory_record([breathing(0, state=VmState.OFF), breathing(1)]))
     page = _memory(app)
     page["dynamic"].value = False
@@ -131,7 +131,7 @@ def test_without_components_nothing_moves_and_the_reason_is_shown(qtbot: QtBot, 
     qtbot.waitUntil(lambda: bridge.cluster.vms[VmId(0)].assigned_bytes == 3600 * MIB, timeout=_LONG_MS)
 
 
-def test_a_host_is_a_stack_of_its_vms_and_counts_who_else_fits(qtbot: QtBot, furnished: Furnish) -> None:
+def test_host_shows_a_stack_of_its_vms_and_how_many_more_fit(qtbot: QtBot, furnished: Furnish) -> None:
     vms = [breathing(number, 500 + 100 * number) for number in range(12)]
     app = furnished(memory_record(vms, gigabytes=16))
     bridge = _bridge(app)
@@ -156,7 +156,7 @@ def test_a_host_is_a_stack_of_its_vms_and_counts_who_else_fits(qtbot: QtBot, fur
     assert "is reserved for the host." in panel.figures.text()
 
 
-def test_processors_are_claimed_and_hidden(qtbot: QtBot, furnished: Furnish) -> None:
+def test_processor_reserves_and_compatibility_are_set(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(memory_record([small_vm(0), small_vm(1, state=VmState.OFF)]))
     choose(app, vm_ref(0))
     give(app, "vm.processors")

@@ -115,7 +115,7 @@ def writing_vm(working_set_bytes: int, bytes_per_second: float) -> ClusterRecord
 
 
 @pytest.mark.parametrize(("lab", "name"), [("article-lab", "FS01"), ("todays-business", "APP02")])
-def test_from_the_right_click_to_the_result(
+def test_migration_from_right_click_to_result(
     qtbot: QtBot, furnished: Callable[[ClusterRecord], Application], lab: str, name: str
 ) -> None:
     app = furnished(sample(lab))
@@ -178,7 +178,7 @@ def test_from_the_right_click_to_the_result(
     assert dialog.page.form.draft.target != cluster_of(app).vms[vm.id].owner != vm.owner
 
 
-def test_end_follows_a_link_that_becomes_slower_meanwhile(office: Callable[[ClusterRecord], Office]) -> None:
+def test_estimated_end_follows_a_link_that_slows_down(office: Callable[[ClusterRecord], Office]) -> None:
     room = office(writing_vm(8 * MIB, 1e6))
     dialog = room.open()
     room.forecast(dialog)
@@ -202,7 +202,7 @@ def test_move_shows_its_steps_and_the_memory_on_both_nodes(office: Callable[[Clu
     assert [station.share for station in graphs.route.stations] == [0, 1, 1]
 
 
-def test_the_quick_migration_of_the_same_machine_is_noticed(office: Callable[[ClusterRecord], Office]) -> None:
+def test_quick_migration_of_the_same_vm_affects_clients(office: Callable[[ClusterRecord], Office]) -> None:
     room = office(first_lab())
     dialog = room.open(kind=TaskKind.QUICK_MIGRATION)
     room.forecast(dialog)
@@ -218,7 +218,7 @@ def test_the_quick_migration_of_the_same_machine_is_noticed(office: Callable[[Cl
     assert {band.role for band in drawing.bands} == {ColourRole.STALL}
 
 
-def test_a_working_set_that_outruns_the_link_is_foretold_with_its_blackout(
+def test_working_set_that_outruns_the_link_is_forecast_with_its_blackout(
     office: Callable[[ClusterRecord], Office],
 ) -> None:
     room = office(writing_vm(1 * GIB, 4e9))
@@ -233,7 +233,7 @@ def test_a_working_set_that_outruns_the_link_is_foretold_with_its_blackout(
     assert "didn't get below the threshold" in _verdict(dialog)
 
 
-def test_on_a_hundred_megabit_the_dialog_warns_beforehand(office: Callable[[ClusterRecord], Office]) -> None:
+def test_dialog_warns_about_a_100_mbit_link_beforehand(office: Callable[[ClusterRecord], Office]) -> None:
     record = writing_vm(8 * MIB, 1e6)
     slow = tuple(Link(link.node, link.network, bytes_per_second=12.5e6) for link in record.links)
     room = office(msgspec.structs.replace(record, links=slow))
@@ -242,7 +242,7 @@ def test_on_a_hundred_megabit_the_dialog_warns_beforehand(office: Callable[[Clus
     room.forecast(dialog)
 
 
-def test_as_fast_as_possible_no_migration_is_lost_between_two_frames(office: Callable[[ClusterRecord], Office]) -> None:
+def test_no_migration_is_lost_between_frames_at_maximum_speed(office: Callable[[ClusterRecord], Office]) -> None:
     room = office(writing_vm(64 * MIB, 20e6))
     dialog = room.open()
     room.go(dialog, AS_FAST_AS_POSSIBLE)
@@ -254,7 +254,7 @@ def test_as_fast_as_possible_no_migration_is_lost_between_two_frames(office: Cal
     assert any(band.role is ColourRole.BLACKOUT for band in drawing.bands)
 
 
-def test_a_migration_that_is_cancelled_runs_on_at_its_source(office: Callable[[ClusterRecord], Office]) -> None:
+def test_canceled_migration_leaves_the_vm_running_on_its_source(office: Callable[[ClusterRecord], Office]) -> None:
     room = office(writing_vm(64 * MIB, 20e6))
     dialog = room.open()
     dialog.migrate_button.click()
@@ -274,7 +274,7 @@ def test_a_migration_that_is_cancelled_runs_on_at_its_source(office: Callable[[C
 
 
 @pytest.mark.parametrize("fault", ["link", "node"])
-def test_a_fault_under_way_ends_in_a_sentence(office: Callable[[ClusterRecord], Office], fault: str) -> None:
+def test_fault_during_migration_ends_with_a_message(office: Callable[[ClusterRecord], Office], fault: str) -> None:
     room = office(writing_vm(64 * MIB, 20e6))
     dialog = room.open()
     dialog.migrate_button.click()
@@ -290,7 +290,7 @@ def test_a_fault_under_way_ends_in_a_sentence(office: Callable[[ClusterRecord], 
     assert dialog.verdict.property("tone") == "bad"
 
 
-def test_several_machines_wait_for_each_other_and_each_gets_its_result(
+def test_several_vms_queue_and_each_gets_its_result(
     office: Callable[[ClusterRecord], Office],
 ) -> None:
     room = office(small_record(tuple(small_vm(n, gigabytes=1) for n in range(3)), nodes=3))
@@ -310,7 +310,7 @@ def test_several_machines_wait_for_each_other_and_each_gets_its_result(
     assert not room.bridge.cluster.vms_on(NodeId(0))
 
 
-def test_all_of_several_can_be_cancelled_at_once(office: Callable[[ClusterRecord], Office]) -> None:
+def test_all_migrations_can_be_canceled_at_once(office: Callable[[ClusterRecord], Office]) -> None:
     room = office(small_record(tuple(small_vm(n, gigabytes=2) for n in range(3)), nodes=3))
     dialog = room.open(vms=3)
     dialog.migrate_button.click()
@@ -322,7 +322,7 @@ def test_all_of_several_can_be_cancelled_at_once(office: Callable[[ClusterRecord
     assert dialog.cancel_all_button.isHidden()
 
 
-def test_live_and_quick_stand_side_by_side_on_forks_and_as_they_happened(
+def test_live_and_quick_are_compared_as_forecast_and_as_they_happened(
     office: Callable[[ClusterRecord], Office],
 ) -> None:
     room = office(first_lab())
@@ -370,7 +370,7 @@ def test_after_a_migration_both_kinds_are_compared_from_the_node_that_it_left(
         assert side.stream.isHidden()
 
 
-def test_a_platform_with_a_queue_of_its_own_says_nothing_of_ours(office: Callable[[ClusterRecord], Office]) -> None:
+def test_native_queue_is_not_labeled_as_an_hvgui_feature(office: Callable[[ClusterRecord], Office]) -> None:
     record = writing_vm(8 * MIB, 1e6)
     features = msgspec.structs.replace(record.profile.features, queues_live_migrations=True)
     profile: Profile = msgspec.structs.replace(record.profile, features=features)

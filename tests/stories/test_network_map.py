@@ -74,7 +74,7 @@ def test_a_migration_is_seen_on_its_link(qtbot: QtBot, furnished: Furnish) -> No
     assert view.traffic[(NodeId(0), NetworkId(0))].share_of(links[(NodeId(0), NetworkId(0))]) < 0.1
 
 
-def test_arrows_walk_over_nodes_and_links_and_enter_opens(qtbot: QtBot, furnished: Furnish) -> None:
+def test_arrow_keys_move_over_nodes_and_links_and_enter_opens(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(small_record(nodes=3))
     view = _map(app)
     view.setFocus()

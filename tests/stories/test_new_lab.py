@@ -64,7 +64,7 @@ def _blocked(wizard: LabWizard, says: str) -> bool:
     return says in wizard.why.text()
 
 
-def test_the_article_s_lab_by_pressing_next(qtbot: QtBot, empty_house: Application) -> None:
+def test_pressing_next_creates_the_test_lab(qtbot: QtBot, empty_house: Application) -> None:
     button = empty_house.window.findChild(QPushButton, "welcome create")
     assert button is not None
     qtbot.mouseClick(button, Qt.MouseButton.LeftButton)
@@ -87,9 +87,7 @@ def test_the_article_s_lab_by_pressing_next(qtbot: QtBot, empty_house: Applicati
     assert empty_house.window.windowTitle().startswith("LAB-CLUSTER")
 
 
-def test_finished_early_the_lab_has_the_newest_release_and_the_vms_shown(
-    qtbot: QtBot, empty_house: Application
-) -> None:
+def test_finishing_early_uses_the_newest_release_and_the_vms_shown(qtbot: QtBot, empty_house: Application) -> None:
     empty_house.window.registry.actions["file.create-lab"].trigger()
     wizard = _wizard(qtbot, empty_house)
     assert wizard.height() <= 700, "the buttons are on a small screen"
@@ -104,7 +102,7 @@ def test_finished_early_the_lab_has_the_newest_release_and_the_vms_shown(
     assert empty_house.window.things_to_try.isHidden(), "it's no sample"
 
 
-def test_what_is_wrong_is_said_on_the_page_where_it_is(qtbot: QtBot, empty_house: Application) -> None:
+def test_errors_are_shown_on_their_own_page(qtbot: QtBot, empty_house: Application) -> None:
     empty_house.window.registry.actions["file.create-lab"].trigger()
     wizard = _wizard(qtbot, empty_house)
     wizard.kind["lab"].value = "article"
@@ -145,7 +143,7 @@ def test_what_is_wrong_is_said_on_the_page_where_it_is(qtbot: QtBot, empty_house
     assert empty_house.bridge is None
 
 
-def test_any_size_with_everything_chosen(qtbot: QtBot, furnished: Furnish) -> None:
+def test_lab_of_any_size_with_all_options_chosen(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(first_lab())
     app.window.registry.actions["file.create-lab"].trigger()
     wizard = _wizard(qtbot, app)
@@ -178,7 +176,7 @@ def test_any_size_with_everything_chosen(qtbot: QtBot, furnished: Furnish) -> No
     assert cluster.profile.name == "2012 R2"
 
 
-def test_tests_that_fail_stand_before_the_cluster(qtbot: QtBot, empty_house: Application) -> None:
+def test_failed_validation_blocks_creating_the_cluster(qtbot: QtBot, empty_house: Application) -> None:
     """Servers alone, without hardware virtualisation: the plan is sound, and yet they are not fit to be a cluster."""
     empty_house.window.registry.actions["file.create-lab"].trigger()
     wizard = _wizard(qtbot, empty_house)
@@ -197,7 +195,7 @@ def test_tests_that_fail_stand_before_the_cluster(qtbot: QtBot, empty_house: App
     wizard.reject()
 
 
-def test_the_wizard_by_keyboard_alone(qtbot: QtBot, empty_house: Application) -> None:
+def test_wizard_works_by_keyboard_alone(qtbot: QtBot, empty_house: Application) -> None:
     empty_house.window.registry.actions["file.create-lab"].trigger()
     wizard = _wizard(qtbot, empty_house)
     larger = wizard.kind.findChild(QRadioButton, "lab larger")

@@ -58,7 +58,7 @@ def test_generation_2_is_proposed_while_the_guest_can_start_in_it(
     page.window().close()
 
 
-def test_it_is_proposed_for_the_selected_node_and_says_what_is_wrong(qtbot: QtBot, app: Application) -> None:
+def test_new_vm_is_proposed_for_the_selected_node_and_shows_errors(qtbot: QtBot, app: Application) -> None:
     node = list(cluster_of(app).nodes)[1]
     choose(app, node_ref(node))
     give(app, "new-vm.create")
@@ -73,7 +73,7 @@ def test_it_is_proposed_for_the_selected_node_and_says_what_is_wrong(qtbot: QtBo
     assert page.request().size_bytes == 0
 
 
-def test_it_is_installed_from_a_disc_and_shows_what_stays_free(qtbot: QtBot, app: Application) -> None:
+def test_new_vm_is_installed_from_a_disc_and_shows_free_resources(qtbot: QtBot, app: Application) -> None:
     choose(app, Ref(Kind.SERVICES))
     give(app, "new-vm.create")
     page = in_sight(app, NewVmPage)

@@ -78,7 +78,7 @@ def test_a_firewall_cuts_a_node_off_and_is_opened_again(qtbot: QtBot, furnished:
     assert _verdict(app, "network.firewall") is Verdict.SUCCESS
 
 
-def test_what_only_validation_sees_is_in_the_tree_told_and_undone(qtbot: QtBot, furnished: Furnish) -> None:
+def test_validation_only_misconfiguration_is_shown_in_the_tree_and_undone(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record())
     cluster = cluster_of(app)
     _choose(app, 2)
@@ -99,7 +99,7 @@ def test_what_only_validation_sees_is_in_the_tree_told_and_undone(qtbot: QtBot, 
     assert _verdict(app, "system.drivers") is Verdict.SUCCESS
 
 
-def test_the_firmware_is_set_and_says_from_when_it_counts(qtbot: QtBot, furnished: Furnish) -> None:
+def test_firmware_change_says_when_it_takes_effect(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record())
     cluster = cluster_of(app)
     _choose(app, 0)

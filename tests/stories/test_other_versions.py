@@ -46,7 +46,7 @@ def _lived_to(session: Session, seconds: int) -> None:
         reached_ns = max([reached_ns, *(frame.time_ns for frame in session.drain())])
 
 
-def test_it_says_what_of_its_past_is_there(
+def test_older_lab_explains_how_much_of_its_past_is_available(
     qtbot: QtBot, furnished: Callable[[ClusterRecord], Application], tmp_path: Path
 ) -> None:
     app, path = furnished(small_record()), _old_lab(tmp_path / "old.hvlab")

@@ -96,7 +96,7 @@ def tale(qtbot: QtBot, furnished: Furnish) -> Callable[[ClusterRecord], Tale]:
     return begin
 
 
-def test_right_click_plan_and_run_all_of_it(qtbot: QtBot, furnished: Furnish) -> None:
+def test_plan_is_opened_by_right_click_and_run_completely(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(uneven())
     window = app.window
     assert window.panes is not None
@@ -131,7 +131,7 @@ def test_right_click_plan_and_run_all_of_it(qtbot: QtBot, furnished: Furnish) ->
     assert tale.window.run_all.toolTip() == "There are no virtual machines to migrate."
 
 
-def test_ctrl_k_and_round_by_round(qtbot: QtBot, furnished: Furnish) -> None:
+def test_plan_is_opened_by_ctrl_k_and_run_round_by_round(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(uneven())
     app.window.registry.actions["edit.palette"].trigger()
     palette = app.window.findChild(CommandPalette)
@@ -155,7 +155,7 @@ def test_ctrl_k_and_round_by_round(qtbot: QtBot, furnished: Furnish) -> None:
     assert tale.run.standing is PlanStanding.DONE
 
 
-def test_stop_lets_the_round_end_and_the_second_time_calls_it_off(tale: Callable[[ClusterRecord], Tale]) -> None:
+def test_first_stop_finishes_the_round_and_second_cancels_it(tale: Callable[[ClusterRecord], Tale]) -> None:
     story = tale(uneven())
     story.click("run all")
     story.until(lambda: any(run.task is not None for run in story.run.moves))
@@ -183,7 +183,7 @@ def test_stop_lets_the_round_end_and_the_second_time_calls_it_off(tale: Callable
     assert "Create a new plan." in story.said("plan standing")
 
 
-def test_a_node_that_dies_in_the_middle_ends_the_plan_and_a_new_one_goes_on(
+def test_node_failure_ends_the_plan_and_a_new_plan_continues(
     tale: Callable[[ClusterRecord], Tale],
 ) -> None:
     story = tale(uneven(nodes=4, vms=12))
@@ -209,7 +209,7 @@ def test_a_node_that_dies_in_the_middle_ends_the_plan_and_a_new_one_goes_on(
     assert story.run.made == len(story.run.plan.moves)
 
 
-def test_closed_during_the_run_the_plan_goes_on_and_is_shown_again(tale: Callable[[ClusterRecord], Tale]) -> None:
+def test_plan_continues_when_its_window_is_closed_and_is_shown_again(tale: Callable[[ClusterRecord], Tale]) -> None:
     story = tale(uneven())
     story.click("run all")
     story.until(lambda: any(run.task is not None for run in story.run.moves))
@@ -229,7 +229,7 @@ def test_closed_during_the_run_the_plan_goes_on_and_is_shown_again(tale: Callabl
     assert all(one.went_well for one in run.moves)
 
 
-def test_what_has_changed_is_said_before_a_round_and_who_goes_on_goes_on(tale: Callable[[ClusterRecord], Tale]) -> None:
+def test_changes_are_reported_before_a_round_and_the_user_can_continue(tale: Callable[[ClusterRecord], Tale]) -> None:
     story = tale(uneven())
     other = next(vm for vm in story.cluster.vms if vm not in {move.vm for move in story.run.plan.moves})
     story.bridge.submit(LiveMigrate(vm=other, to=NodeId(2)))
@@ -259,7 +259,7 @@ def test_undo_ends_the_plan(tale: Callable[[ClusterRecord], Tale]) -> None:
     story.until(lambda: story.run.standing is PlanStanding.READY and not story.window.asker.is_busy)
 
 
-def test_a_look_at_the_past_lets_the_plan_go_on_afterwards(tale: Callable[[ClusterRecord], Tale]) -> None:
+def test_plan_continues_after_a_look_back(tale: Callable[[ClusterRecord], Tale]) -> None:
     story = tale(uneven())
     story.click("run all")
     story.play(30.0)
@@ -277,7 +277,7 @@ def test_a_look_at_the_past_lets_the_plan_go_on_afterwards(tale: Callable[[Clust
     assert story.run.standing is PlanStanding.DONE, story.run.reason
 
 
-def test_a_vm_that_is_unticked_stays_and_the_plan_is_another(tale: Callable[[ClusterRecord], Tale]) -> None:
+def test_unchecked_vm_stays_and_the_plan_is_recalculated(tale: Callable[[ClusterRecord], Tale]) -> None:
     story = tale(uneven())
     table = story.window.sheet.moves
     stays = table.rows[0].move.vm
@@ -298,7 +298,7 @@ def _as_at_first(story: Tale) -> object:
     return story.bridge.session.plan(story.window.form.question().wish).result(30).moves
 
 
-def test_a_node_of_the_picture_shows_its_moves_and_can_give_all_away(tale: Callable[[ClusterRecord], Tale]) -> None:
+def test_node_in_the_picture_shows_its_moves_and_can_be_emptied(tale: Callable[[ClusterRecord], Tale]) -> None:
     story = tale(uneven())
     picture, view = story.window.sheet.picture, story.window.sheet.view
     target = story.run.plan.moves[0].target
@@ -317,7 +317,7 @@ def test_a_node_of_the_picture_shows_its_moves_and_can_give_all_away(tale: Calla
     assert all(move.target != target for move in story.run.plan.moves)
 
 
-def test_packed_the_empty_nodes_are_named(tale: Callable[[ClusterRecord], Tale]) -> None:
+def test_packing_names_the_empty_nodes(tale: Callable[[ClusterRecord], Tale]) -> None:
     vms = tuple(small_vm(number, number % 4, gigabytes=1) for number in range(8))
     story = tale(small_record(vms, 4))
     form = story.window.form
@@ -353,9 +353,7 @@ def _off(vm: VirtualMachine) -> VirtualMachine:
     ],
     ids=["balanced", "one node", "nothing runs", "not clustered"],
 )
-def test_nothing_to_do_is_said_with_its_reason(
-    tale: Callable[[ClusterRecord], Tale], record: ClusterRecord, said: str
-) -> None:
+def test_empty_plan_gives_its_reason(tale: Callable[[ClusterRecord], Tale], record: ClusterRecord, said: str) -> None:
     story = tale(record)
     assert story.said("plan verdict").startswith(said)
     assert not story.window.run_all.isEnabled()
@@ -374,7 +372,7 @@ def test_a_lab_that_is_read_only_can_be_planned_but_not_run(
     assert tale.window.run_all.toolTip().startswith("This lab is read-only.")
 
 
-def test_a_round_that_can_no_longer_begin_says_why(tale: Callable[[ClusterRecord], Tale]) -> None:
+def test_blocked_round_gives_its_reason(tale: Callable[[ClusterRecord], Tale]) -> None:
     """Every way to the target is gone, and who knows it goes on all the same."""
     story = tale(uneven(nodes=2, vms=6))
     story.bridge.submit(CrashNode(node=NodeId(1)))
@@ -389,7 +387,7 @@ def test_a_round_that_can_no_longer_begin_says_why(tale: Callable[[ClusterRecord
     assert not any(run.task for run in story.run.moves)
 
 
-def test_the_table_tells_what_becomes_of_each_move(tale: Callable[[ClusterRecord], Tale]) -> None:
+def test_table_shows_the_outcome_of_each_move(tale: Callable[[ClusterRecord], Tale]) -> None:
     story = tale(uneven())
     table = story.window.sheet.moves
     assert {table.index(row, _STATUS).data() for row in range(table.rowCount())} == {"Planned"}
@@ -411,7 +409,7 @@ def test_the_table_tells_what_becomes_of_each_move(tale: Callable[[ClusterRecord
     menu.deleteLater()
 
 
-def test_the_window_goes_with_its_lab(tale: Callable[[ClusterRecord], Tale]) -> None:
+def test_window_closes_with_its_lab(tale: Callable[[ClusterRecord], Tale]) -> None:
     story = tale(uneven())
     story.click("run all")
     story.until(lambda: any(run.task is not None for run in story.run.moves))

@@ -58,9 +58,7 @@ def _saving(app: Application) -> list[NodeId]:
     return [node.id for node in cluster_of(app).nodes.values() if node.saves_power]
 
 
-def test_switched_on_in_the_dialog_a_node_goes_off_and_a_person_switches_it_on_again(
-    qtbot: QtBot, furnished: Furnish
-) -> None:
+def test_power_saving_turns_a_node_off_and_the_user_turns_it_on_again(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(quiet_record())
     choose(app, Ref(Kind.CLUSTER))
     give(app, "cluster.load-watch")
@@ -110,7 +108,7 @@ def test_switched_on_in_the_dialog_a_node_goes_off_and_a_person_switches_it_on_a
     assert cluster.power.kept_on == (node,)
 
 
-def test_settings_that_nobody_touched_stay_exact_and_what_is_unticked_is_off(qtbot: QtBot, furnished: Furnish) -> None:
+def test_untouched_settings_stay_exact_and_unchecked_ones_are_off(qtbot: QtBot, furnished: Furnish) -> None:
     exact = PowerSaving(True, 22.123, 5.987, 3, 1817, 123.4)
     watch = LoadWatch(WatchMode.AUTOMATIC, placement=Policy.PACK, power=exact)
     app = furnished(quiet_record(watch))
@@ -172,7 +170,7 @@ def test_the_dialog_says_why_on_hover_and_by_keyboard(
     assert not targets.tip.isVisible()
 
 
-def test_start_on_offers_every_node_with_its_stars_and_starts_it_there(qtbot: QtBot, furnished: Furnish) -> None:
+def test_start_on_rates_every_node_and_starts_the_vm_there(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(stars_record())
     choose(app, vm_ref(VmId(0)))
     menu = ChoiceMenu(BY_ID["vm.start-on"], app.window.registry, app.window)
@@ -191,7 +189,7 @@ def test_start_on_offers_every_node_with_its_stars_and_starts_it_there(qtbot: Qt
     assert cluster.vms[VmId(3)].owner == NodeId(4)
 
 
-def test_over_a_node_a_dragged_vm_shows_the_nodes_stars(qtbot: QtBot, furnished: Furnish) -> None:
+def test_dragging_a_vm_over_a_node_shows_its_rating(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(stars_record())
     panes = app.window.panes
     assert panes is not None

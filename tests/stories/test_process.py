@@ -30,7 +30,7 @@ ENDS_WHILE_IT_PAINTS = """
         (None, ENDS_WHILE_IT_PAINTS),
     ],
 )
-def test_a_wish_to_end_closes_the_window_and_leaves_nothing_behind(
+def test_termination_request_closes_the_window_cleanly(
     tmp_path: Path, wish: signal.Signals | None, once_open: str
 ) -> None:
     home = {name: str(tmp_path / name) for name in ("XDG_DATA_HOME", "XDG_CONFIG_HOME", "XDG_STATE_HOME", "HOME")}

@@ -119,7 +119,7 @@ def test_quorum_is_lost_and_forced(qtbot: QtBot, furnished: Furnish) -> None:
     qtbot.waitUntil(lambda: tab.sentence.text().startswith("Running without quorum"), timeout=_LONG_MS)
 
 
-def test_the_model_is_chosen_with_what_it_survives(qtbot: QtBot, furnished: Furnish) -> None:
+def test_quorum_model_choice_shows_what_it_survives(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record(nodes=2))
     cluster = cluster_of(app)
     choose(app, Ref(Kind.CLUSTER))
@@ -144,7 +144,7 @@ def test_the_model_is_chosen_with_what_it_survives(qtbot: QtBot, furnished: Furn
     assert cluster.quorum.witness_lun == LunId(1)
 
 
-def test_heartbeats_are_set_and_the_node_page_says_when_it_would_be_missed(qtbot: QtBot, furnished: Furnish) -> None:
+def test_heartbeats_are_set_and_the_node_page_shows_the_detection_time(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record())
     choose(app, Ref(Kind.CLUSTER))
     give(app, "cluster.heartbeat")
@@ -212,7 +212,7 @@ def test_a_network_is_partitioned_and_healed(qtbot: QtBot, furnished: Furnish) -
     qtbot.waitUntil(lambda: "No network is partitioned" in heal.toolTip(), timeout=_LONG_MS)
 
 
-def test_heartbeats_get_lost_and_are_kept_again(qtbot: QtBot, furnished: Furnish) -> None:
+def test_heartbeats_are_lost_and_restored(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record())
     cluster = cluster_of(app)
     choose(app, Ref(Kind.NETWORK, MIGRATION))
@@ -230,7 +230,7 @@ def test_heartbeats_get_lost_and_are_kept_again(qtbot: QtBot, furnished: Furnish
 
 
 @pytest.mark.parametrize(("command", "verb"), [("node.drain", "Drain"), ("node.crash", "Simulate node failure")])
-def test_enter_presses_the_verb_and_starts_a_paused_clock(
+def test_enter_presses_the_main_button_and_starts_a_paused_clock(
     qtbot: QtBot, furnished: Furnish, command: str, verb: str
 ) -> None:
     app = furnished(_record())
@@ -282,7 +282,7 @@ def test_a_node_is_drained_with_a_forecast_and_resumed(qtbot: QtBot, furnished: 
     qtbot.waitUntil(lambda: cluster.nodes[NodeId(0)].state is NodeState.UP, timeout=_LONG_MS)
 
 
-def test_a_forecast_says_who_can_not_leave(qtbot: QtBot, furnished: Furnish) -> None:
+def test_forecast_names_vms_that_cannot_leave(qtbot: QtBot, furnished: Furnish) -> None:
     record = _record(nodes=2)
     bound = replace(record.vms[0], possible_owners=(NodeId(0),))
     app = furnished(replace(record, vms=(bound, *record.vms[1:])))

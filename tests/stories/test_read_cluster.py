@@ -48,7 +48,7 @@ def told(page: ReadClusterPage) -> str:
     return label.text()
 
 
-def test_a_cluster_is_read_again_and_the_labs_notes_stay(
+def test_cluster_is_read_again_and_lab_notes_are_kept(
     qtbot: QtBot, furnished: Callable[[ClusterRecord], Application], answers: Callable[..., None], tmp_path: Path
 ) -> None:
     record = small_record()
@@ -98,7 +98,7 @@ def test_a_cluster_is_read_again_and_the_labs_notes_stay(
         one.close()
 
 
-def test_without_powershell_the_dialog_shows_the_line_and_takes_the_file(
+def test_dialog_shows_the_command_and_accepts_a_file_without_powershell(
     qtbot: QtBot, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:
     monkeypatch.setenv("PATH", str(tmp_path))

@@ -68,7 +68,7 @@ def _settings(qtbot: QtBot, app: Application) -> None:
     assert rows == {"Waits for an isolated node": "10 min", "Waits for storage": "2 min"}
 
 
-def test_a_node_is_isolated_and_quarantined_in_sight_of_the_window(qtbot: QtBot, furnished: Furnish) -> None:
+def test_window_shows_a_node_being_isolated_and_quarantined(qtbot: QtBot, furnished: Furnish) -> None:
     vms = tuple(small_vm(number, owner=number) for number in range(3))
     app = furnished(replace(small_record(vms, nodes=3, profile=PROFILES["2022"])))
     _settings(qtbot, app)

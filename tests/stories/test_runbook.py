@@ -20,7 +20,7 @@ from small_cluster import small_record
 _LONG_MS = 30_000
 
 
-def test_what_was_done_is_saved_as_a_runbook(
+def test_completed_steps_are_saved_as_a_runbook(
     qtbot: QtBot, furnished: Callable[[ClusterRecord], Application], tmp_path: Path
 ) -> None:
     app = furnished(small_record(profile=PROFILES["2019"]))

@@ -151,7 +151,7 @@ def test_a_merge_waits_until_the_vm_is_off(qtbot: QtBot, furnished: Furnish) -> 
     assert vms[VM].disks[0].path.endswith("system0.vhd")
 
 
-def test_reverted_with_a_snapshot_of_now_first(qtbot: QtBot, furnished: Furnish) -> None:
+def test_revert_takes_a_snapshot_of_the_current_state_first(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(busy_guest()))
     bridge = _bridge(app)
     vms = bridge.cluster.vms
@@ -178,7 +178,7 @@ def _text(page: QWidget) -> str:
 
 
 @pytest.mark.parametrize("profile", [R2, PROFILES["2019"]], ids=["standard", "production"])
-def test_dialogs_say_once_what_is_kept_and_who_notices(qtbot: QtBot, furnished: Furnish, profile: Profile) -> None:
+def test_dialogs_say_once_what_is_kept_and_who_is_affected(qtbot: QtBot, furnished: Furnish, profile: Profile) -> None:
     guest = replace(busy_guest(), clients=Clients(connections=120, video=VideoStream()))
     app = furnished(replace(storage_record(guest), profile=profile))
     bridge = _bridge(app)
@@ -212,7 +212,7 @@ def _played(app: Application, speed: float = 600.0) -> None:
     session.play()
 
 
-def test_taken_and_applied_while_it_runs_and_cancelled_in_between(qtbot: QtBot, furnished: Furnish) -> None:
+def test_snapshots_of_a_running_vm_are_taken_applied_and_canceled(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(busy_guest()))
     _played(app)
     tab, vms, tasks = _tab(app), _bridge(app).cluster.vms, _bridge(app).cluster.tasks
@@ -245,7 +245,7 @@ def test_taken_and_applied_while_it_runs_and_cancelled_in_between(qtbot: QtBot, 
     assert _rows(tab)[2] == "  Now"
 
 
-def test_a_merge_gives_way_to_a_start_is_called_off_and_asked_for(qtbot: QtBot, furnished: Furnish) -> None:
+def test_merge_yields_to_a_start_and_is_canceled_and_requested_again(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(busy_guest(growth=20e6)))
     _played(app)
     tab, vms, registry = _tab(app), _bridge(app).cluster.vms, app.window.registry
@@ -296,7 +296,7 @@ def _orchard() -> ClusterRecord:
     return lab.world.cluster.record()
 
 
-def test_fifty_in_ten_branches_with_chains_marked_and_keys(qtbot: QtBot, furnished: Furnish) -> None:
+def test_fifty_snapshots_in_ten_branches_show_chains_and_work_by_keyboard(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_orchard())
     app.window.resize(1280, 800)
     tab, vms = _tab(app), _bridge(app).cluster.vms
@@ -327,7 +327,7 @@ def test_fifty_in_ten_branches_with_chains_marked_and_keys(qtbot: QtBot, furnish
     assert "Select a snapshot on the Snapshots tab" in choices["Apply..."]
 
 
-def test_several_vms_are_frozen_at_once(qtbot: QtBot, furnished: Furnish) -> None:
+def test_snapshots_of_several_vms_are_taken_at_once(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(busy_guest(), busy_guest(1)))
     bridge, panes = _bridge(app), app.window.panes
     assert panes is not None

@@ -192,7 +192,7 @@ def test_maintenance_saves_the_vms_and_brings_the_volume_back(qtbot: QtBot, app:
     qtbot.waitUntil(lambda: cluster.volumes[VolumeId(2)].state is VolumeState.DIRECT, timeout=_LONG_MS)
 
 
-def test_removing_asks_for_the_file(qtbot: QtBot, app: Application) -> None:
+def test_removing_a_disk_asks_about_its_file(qtbot: QtBot, app: Application) -> None:
     assert app.bridge is not None
     cluster, vm = app.bridge.cluster, _sql(app)
     data = next(disk for disk in cluster.vms[vm].disks if disk.controller is Controller.SCSI)
@@ -211,7 +211,7 @@ def test_removing_asks_for_the_file(qtbot: QtBot, app: Application) -> None:
     assert data.kind is DiskKind.DYNAMIC
 
 
-def test_four_migrations_show_what_a_shared_volume_gains(qtbot: QtBot, app: Application) -> None:
+def test_four_migrations_show_the_benefit_of_a_shared_volume(qtbot: QtBot, app: Application) -> None:
     vm = _sql(app)
     choose(app, vm_ref(vm))
     give(app, "vm.compare-storage")

@@ -35,7 +35,7 @@ def _migrate(app: Application, kind: TaskKind) -> MigrateDialog:
     return dialog
 
 
-def test_who_shares_a_lun_goes_along_and_is_named_before(qtbot: QtBot, furnished: Furnish) -> None:
+def test_vms_that_share_a_lun_are_named_and_move_along(qtbot: QtBot, furnished: Furnish) -> None:
     made = furnished(storage_record(busy_guest(lun=OWN), busy_guest(1, lun=OWN), busy_guest(2)))
     dialog = _migrate(made, TaskKind.LIVE_MIGRATION)
     said = " ".join(dialog.page.notices.sentences())

@@ -70,7 +70,7 @@ def test_switch_is_created_for_the_selected_node_and_gets_a_vm(qtbot: QtBot, fur
     assert _rows(app, lab, 1) == [node_ref(NODE1)]
 
 
-def test_switch_gets_another_name_and_loses_a_node(qtbot: QtBot, furnished: Furnish) -> None:
+def test_switch_is_renamed_and_removed_from_a_node(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(lab_record(guest()))
     cluster = cluster_of(app)
     _command(app, switch_ref("Clients"), "switch.settings")

@@ -140,7 +140,7 @@ def test_only_descriptions_of_vms_are_imported_when_dropped(tmp_path: Path) -> N
     assert describes_vms(str(tmp_path / "vm.txt"))
 
 
-def test_reading_a_table_tells_its_sheets_and_ends_when_cancelled(tmp_path: Path) -> None:
+def test_reading_a_table_reports_its_sheets_and_can_be_canceled(tmp_path: Path) -> None:
     wish = WhatToOpen(path=write_workbook(tmp_path / "export.xlsx", rvtools_sheets(5, 1)))
     reading = OpeningProgress()
     assert isinstance(open_wish(wish, reading), TableFound)

@@ -147,7 +147,7 @@ CTRL = Qt.KeyboardModifier.ControlModifier
 SHIFT = Qt.KeyboardModifier.ShiftModifier
 
 
-def test_undo_and_redo_by_keys_say_what_they_take_back(story: Story) -> None:
+def test_undo_and_redo_shortcuts_name_their_action(story: Story) -> None:
     undo, redo = story.action("edit.undo"), story.action("edit.redo")
     story.until(lambda: not undo.isEnabled())
     assert undo.toolTip() == "Undo: There is nothing to undo."
@@ -173,7 +173,7 @@ def test_undo_and_redo_by_keys_say_what_they_take_back(story: Story) -> None:
     story.until(lambda: story.vm(vm).state is VmState.PAUSED)
 
 
-def test_one_undo_takes_back_the_speed_of_all_links(story: Story) -> None:
+def test_one_undo_reverts_the_speed_of_all_links(story: Story) -> None:
     def speeds() -> list[float]:
         return [link.bytes_per_second for key, link in story.bridge.cluster.links.items() if key[1] == 0]
 
@@ -243,7 +243,7 @@ def test_looking_back_shows_everything_as_it_was_and_nothing_can_be_changed(stor
     story.until(lambda: story.action("vm.pause").isEnabled())
 
 
-def test_the_strip_is_dragged_clicked_zoomed_and_walked_by_keys(story: Story) -> None:
+def test_strip_supports_drag_click_zoom_and_keyboard(story: Story) -> None:
     vm = story.running()[0]
     story.play_to(20)
     story.pause_vm(vm)
@@ -289,7 +289,7 @@ def test_the_strip_is_dragged_clicked_zoomed_and_walked_by_keys(story: Story) ->
     assert strip.accessibleName() == "Timeline"
 
 
-def test_going_on_from_the_past_opens_a_branch_that_is_listed_compared_left_and_deleted(story: Story) -> None:
+def test_branch_from_the_past_is_listed_compared_left_and_deleted(story: Story) -> None:
     first, second = story.running()[:2]
     story.play_to(10)
     story.pause_vm(first)
@@ -374,7 +374,7 @@ def test_an_open_migration_dialog_says_that_it_was_undone(story: Story) -> None:
     dialog.close()
 
 
-def test_a_dialog_over_a_draft_waits_while_the_past_is_shown(story: Story) -> None:
+def test_migrate_dialog_is_disabled_while_the_past_is_shown(story: Story) -> None:
     vm = story.running()[0]
     story.play_to(5)
     story.window.services.ask_migration((vm,), TaskKind.LIVE_MIGRATION, story.other_node(vm))
@@ -389,7 +389,7 @@ def test_a_dialog_over_a_draft_waits_while_the_past_is_shown(story: Story) -> No
     dialog.close()
 
 
-def test_looking_while_time_goes_and_coming_back(story: Story) -> None:
+def test_look_back_and_return_while_the_clock_runs(story: Story) -> None:
     story.bridge.session.set_speed(60.0)
     story.bridge.session.play()
     story.until(lambda: story.bridge.time_ns > 5 * NANOSECONDS)
@@ -400,7 +400,7 @@ def test_looking_while_time_goes_and_coming_back(story: Story) -> None:
     assert story.bridge.time_ns > 5 * NANOSECONDS
 
 
-def test_another_lab_while_the_past_is_shown(story: Story, tmp_path: Path) -> None:
+def test_another_lab_is_opened_while_the_past_is_shown(story: Story, tmp_path: Path) -> None:
     story.play_to(5)
     story.give("time.branches")
     story.look_at(NANOSECONDS)
@@ -417,7 +417,7 @@ def test_another_lab_while_the_past_is_shown(story: Story, tmp_path: Path) -> No
     story.until(lambda: story.vm(vm).state is VmState.RUNNING)
 
 
-def test_a_damaged_lab_offers_what_can_be_read(story: Story, tmp_path: Path) -> None:
+def test_damaged_lab_offers_recovery(story: Story, tmp_path: Path) -> None:
     story.play_to(20)
     vm = story.running()[0]
     name = story.vm(vm).name
@@ -446,7 +446,7 @@ def test_a_damaged_lab_offers_what_can_be_read(story: Story, tmp_path: Path) -> 
     assert story.vm(vm).name == name
 
 
-def test_a_file_of_another_program_gets_its_sentence_and_no_offer(story: Story, tmp_path: Path) -> None:
+def test_file_of_another_program_gives_an_error_and_no_recovery_offer(story: Story, tmp_path: Path) -> None:
     foreign = tmp_path / "foreign.hvlab"
     foreign.write_bytes(b"not a lab" * 400)
     story.app.open(WhatToOpen(path=foreign))
@@ -454,7 +454,7 @@ def test_a_file_of_another_program_gets_its_sentence_and_no_offer(story: Story, 
     assert story.window.findChild(RecoverDialog) is None
 
 
-def test_a_lab_that_another_one_has_open_is_for_reading_only_and_says_so(story: Story, tmp_path: Path) -> None:
+def test_lab_open_elsewhere_is_read_only_and_says_so(story: Story, tmp_path: Path) -> None:
     shared = tmp_path / "shared.hvlab"
     other = Session.new(small_record(), path=shared)
     try:
@@ -498,7 +498,7 @@ def test_a_lab_whose_file_vanished_says_so_until_it_is_saved_under_another_name(
     assert any(label.text().endswith("saved.hvlab") for label in labels)
 
 
-def test_a_vm_has_its_graphs_of_before_after_the_lab_is_opened_again(story: Story, tmp_path: Path) -> None:
+def test_vm_graphs_survive_reopening_the_lab(story: Story, tmp_path: Path) -> None:
     """Two minutes are lived; opened again, the graphs show them, at the present and wherever one looks."""
     vm, path = story.running()[0], tmp_path / "kept.hvlab"
     story.play_to(120)
@@ -523,7 +523,7 @@ def test_a_vm_has_its_graphs_of_before_after_the_lab_is_opened_again(story: Stor
     story.until(story.is_present)
 
 
-def test_graphs_that_are_open_while_time_stands_draw_what_comes_of_the_past(story: Story, tmp_path: Path) -> None:
+def test_open_graphs_draw_history_as_it_loads_while_paused(story: Story, tmp_path: Path) -> None:
     path = tmp_path / "kept.hvlab"
     story.play_to(90)
     story.app._save_as(path)
@@ -542,9 +542,7 @@ def test_graphs_that_are_open_while_time_stands_draw_what_comes_of_the_past(stor
     panel.deleteLater()
 
 
-def test_a_moment_that_is_long_in_coming_tells_how_far_it_is_and_can_be_called_off(
-    story: Story, tmp_path: Path
-) -> None:
+def test_slow_look_back_shows_progress_and_can_be_canceled(story: Story, tmp_path: Path) -> None:
     path = tmp_path / "far.hvlab"
     session = Session.new(small_record(), path=path)
     session.start()
@@ -576,7 +574,7 @@ def test_a_moment_that_is_long_in_coming_tells_how_far_it_is_and_can_be_called_o
     story.pause_vm(story.running()[0])
 
 
-def test_rewinding_today_s_maximum_in_the_window(story: Story) -> None:
+def test_largest_sample_is_rewound_in_the_window(story: Story) -> None:
     story.window.services.open_sample("todays-maximum")
     story.until(lambda: story.app.bridge is not None and len(story.app.bridge.cluster.vms) == 8_000)
     story.until(lambda: story.bridge.timeline is not None)

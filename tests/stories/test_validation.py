@@ -76,7 +76,7 @@ def _to_summary(qtbot: QtBot, wizard: ValidationWizard) -> None:
     qtbot.waitUntil(lambda: wizard.page is wizard.summary, timeout=_LONG_MS)
 
 
-def test_a_broken_cluster_is_found_out_and_the_report_is_opened(
+def test_broken_cluster_fails_validation_and_the_report_opens(
     qtbot: QtBot, furnished: Furnish, browser: Browser
 ) -> None:
     app = furnished(_broken())
@@ -112,9 +112,7 @@ def _button(wizard: ValidationWizard, name: str) -> QPushButton:
     return found
 
 
-def test_the_cluster_is_right_clicked_and_the_last_report_is_found_again(
-    qtbot: QtBot, furnished: Furnish, browser: Browser
-) -> None:
+def test_last_report_is_reopened_from_the_cluster_menu(qtbot: QtBot, furnished: Furnish, browser: Browser) -> None:
     app = furnished(first_lab())
     assert app.session is not None
     action = app.window.registry.actions["cluster.report"]
@@ -146,7 +144,7 @@ def _alt(qtbot: QtBot, wizard: ValidationWizard, key: Qt.Key, page: Page) -> Non
     qtbot.waitUntil(lambda: wizard.page is page, timeout=_LONG_MS)
 
 
-def test_some_tests_by_keyboard_alone(qtbot: QtBot, furnished: Furnish) -> None:
+def test_tests_are_selected_by_keyboard_alone(qtbot: QtBot, furnished: Furnish) -> None:
     wizard = _wizard(qtbot, furnished(first_lab()))
     qtbot.keyClick(wizard, Qt.Key.Key_S, Qt.KeyboardModifier.AltModifier)
     qtbot.waitUntil(lambda: not wizard.options.runs_all.value, timeout=_LONG_MS)
@@ -173,7 +171,7 @@ def test_some_tests_by_keyboard_alone(qtbot: QtBot, furnished: Furnish) -> None:
         qtbot.keyClick(wizard, Qt.Key.Key_F, Qt.KeyboardModifier.AltModifier)
 
 
-def test_it_is_called_off_and_what_did_not_run_is_cancelled(
+def test_cancel_marks_remaining_tests_as_canceled(
     qtbot: QtBot, furnished: Furnish, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     app = furnished(first_lab())
@@ -211,7 +209,7 @@ def _slowly(begin: Callable[..., None]) -> Callable[..., None]:
     return slow
 
 
-def test_a_report_that_can_not_be_kept_is_saved_elsewhere(qtbot: QtBot, furnished: Furnish, tmp_path: Path) -> None:
+def test_report_that_cannot_be_stored_is_saved_elsewhere(qtbot: QtBot, furnished: Furnish, tmp_path: Path) -> None:
     app = furnished(first_lab())
     assert app.session is not None
     place = report_path(app.session.path)
@@ -231,7 +229,7 @@ def test_a_report_that_can_not_be_kept_is_saved_elsewhere(qtbot: QtBot, furnishe
     wizard.reject()
 
 
-def test_the_lab_is_left_while_the_tests_run(qtbot: QtBot, furnished: Furnish, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_lab_is_closed_while_the_tests_run(qtbot: QtBot, furnished: Furnish, monkeypatch: pytest.MonkeyPatch) -> None:
     app = furnished(first_lab())
     wizard = _wizard(qtbot, app)
     monkeypatch.setattr(running_page.ValidationWork, "begin", _slowly(running_page.ValidationWork.begin))

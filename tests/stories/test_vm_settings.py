@@ -168,7 +168,7 @@ def test_vm_is_shut_down_changed_and_started_again(qtbot: QtBot, furnished: Furn
     assert vms[VM].memory.settings.startup_bytes == 2 * GIB
 
 
-def test_several_vms_keep_what_nobody_changes(qtbot: QtBot, furnished: Furnish) -> None:
+def test_several_vms_keep_their_unchanged_values(qtbot: QtBot, furnished: Furnish) -> None:
     first = replace(breathing(0), scheduling=Scheduling(100, 0, 100), tags=("web",))
     second = replace(breathing(1), scheduling=Scheduling(200, 0, 80), tags=("mail",))
     app = furnished(memory_record([first, second, breathing(2)]))
@@ -287,7 +287,7 @@ def test_disks_and_controllers_are_removed_on_save(qtbot: QtBot, furnished: Furn
     assert vms[VM].disks == ()
 
 
-def test_page_shows_what_comes_meanwhile(qtbot: QtBot, furnished: Furnish) -> None:
+def test_page_shows_changes_made_meanwhile(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(memory_record([small_vm(0, state=VmState.OFF)]))
     window = _settings(app, 0)
     page = _page(window, "adapters")
@@ -309,7 +309,7 @@ def test_start_order_is_changed_while_the_vm_is_off(qtbot: QtBot, furnished: Fur
     qtbot.waitUntil(lambda: vms[VM].start_order[:2] == (StartDevice.HARD_DISK, StartDevice.DVD), timeout=_LONG_MS)
 
 
-def test_wheel_over_a_field_is_left_to_the_page(qtbot: QtBot, furnished: Furnish) -> None:
+def test_wheel_over_a_field_scrolls_the_page(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(memory_record([breathing(0)]))
     window = _settings(app, 0)
     page = _page(window, "failover")

@@ -98,7 +98,7 @@ def test_a_dialog_closes_with_its_vm_and_says_so(qtbot: QtBot, furnished: Furnis
 
 
 @pytest.mark.parametrize("tab", ["Summary", "Graphs", "Migration", "Snapshots", "Disks"])
-def test_its_page_gives_way_and_undo_brings_it_back(qtbot: QtBot, furnished: Furnish, tab: str) -> None:
+def test_page_of_a_deleted_vm_closes_and_undo_restores_it(qtbot: QtBot, furnished: Furnish, tab: str) -> None:
     app = furnished(storage_record(_off(0), _off(1)))
     bridge, panes = _bridge(app), _panes(app)
     bridge.session.play()
@@ -149,7 +149,7 @@ def test_disk_management_closes_with_its_vm(qtbot: QtBot, furnished: Furnish) ->
     qtbot.waitUntil(lambda: gone == [0], timeout=_LONG_MS)
 
 
-def test_a_clone_called_off_goes_while_it_is_looked_at(qtbot: QtBot, furnished: Furnish) -> None:
+def test_canceled_clone_disappears_while_selected(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(_off(0), _off(1)))
     bridge, panes = _bridge(app), _panes(app)
     bridge.session.play()
@@ -177,7 +177,7 @@ def _twins() -> ClusterRecord:
     return storage_record(replace(first, guest=guest), replace(second, guest=guest, adapters=(adapter,)), busy_guest(2))
 
 
-def test_twins_that_run_in_one_network_are_marked_until_one_rests(qtbot: QtBot, furnished: Furnish) -> None:
+def test_duplicate_guests_on_one_network_are_marked_until_one_stops(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_twins())
     bridge, panes = _bridge(app), _panes(app)
     bridge.session.set_speed(600.0)
@@ -206,7 +206,7 @@ def test_twins_that_run_in_one_network_are_marked_until_one_rests(qtbot: QtBot, 
     )
 
 
-def test_a_template_is_called_one_and_found_by_that(qtbot: QtBot, furnished: Furnish) -> None:
+def test_template_is_labeled_and_can_be_searched_for(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(_off(0), _off(1)))
     bridge, panes = _bridge(app), _panes(app)
     panes.reveal(vm_ref(VM))

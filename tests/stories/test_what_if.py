@@ -83,7 +83,7 @@ def _try(qtbot: QtBot, window: WhatIfWindow) -> None:
     assert not window.cancel.isEnabled()
 
 
-def test_everything_is_tried_and_a_cell_leads_to_the_vm(qtbot: QtBot, furnished: Furnish) -> None:
+def test_all_cases_are_tried_and_a_cell_leads_to_the_vm(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(sample("small-business"))
     window = _right_click(app, Ref(Kind.CLUSTER), "cluster.what-if")
     assert window.estimate.text() == "10 scenarios, a few seconds."
@@ -131,7 +131,7 @@ def test_everything_is_tried_and_a_cell_leads_to_the_vm(qtbot: QtBot, furnished:
     window.reject()
 
 
-def test_it_is_written_for_other_programs(qtbot: QtBot, furnished: Furnish, browser: Browser, tmp_path: Path) -> None:
+def test_results_are_exported(qtbot: QtBot, furnished: Furnish, browser: Browser, tmp_path: Path) -> None:
     app = furnished(sample("small-business"))
     window = _right_click(app, Ref(Kind.CLUSTER), "cluster.what-if")
     _try(qtbot, window)
@@ -172,7 +172,7 @@ def test_it_is_written_for_other_programs(qtbot: QtBot, furnished: Furnish, brow
     window.reject()
 
 
-def test_called_off_halfway_what_was_tried_stays(qtbot: QtBot, furnished: Furnish) -> None:
+def test_cancel_keeps_finished_trials(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(generated(16, 1000, PROFILES["2022"]))
     window = _right_click(app, vm_ref(0), "vm.more-like")
     qtbot.waitUntil(lambda: "more in total" in window.room.answer.text(), timeout=_LONG_MS)
@@ -200,7 +200,7 @@ def test_called_off_halfway_what_was_tried_stays(qtbot: QtBot, furnished: Furnis
     qtbot.waitUntil(lambda: forecasters >= set(multiprocessing.active_children()), timeout=_LONG_MS)
 
 
-def test_a_node_is_right_clicked_and_later_it_crashes(qtbot: QtBot, furnished: Furnish) -> None:
+def test_node_is_analyzed_from_its_menu_and_crashes_later(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(sample("small-business"))
     window = _right_click(app, node_ref(1), "node.what-if")
     assert window.form.nodes.value == NodeId(1)
@@ -234,7 +234,7 @@ def test_a_node_is_right_clicked_and_later_it_crashes(qtbot: QtBot, furnished: F
     window.reject()
 
 
-def test_how_many_more_like_a_vm(qtbot: QtBot, furnished: Furnish) -> None:
+def test_capacity_for_more_vms_like_the_selected_one(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(small_record(tuple(small_vm(number, number % 3) for number in range(6)), nodes=3))
     window = _right_click(app, vm_ref(2), "vm.more-like")
     assert window.room.vms.currentText() == "VM02"
@@ -249,7 +249,7 @@ def test_how_many_more_like_a_vm(qtbot: QtBot, furnished: Furnish) -> None:
     window.reject()
 
 
-def test_a_single_node_and_none_that_is_up(qtbot: QtBot, furnished: Furnish) -> None:
+def test_single_node_and_no_node_up(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(small_record((small_vm(),), nodes=1))
     window = _right_click(app, Ref(Kind.CLUSTER), "cluster.what-if")
     assert not window.form.pairs.isEnabled()
@@ -266,7 +266,7 @@ def test_a_single_node_and_none_that_is_up(qtbot: QtBot, furnished: Furnish) -> 
     window.reject()
 
 
-def test_the_past_is_tried_and_says_so(qtbot: QtBot, furnished: Furnish) -> None:
+def test_analysis_of_the_past_says_so(qtbot: QtBot, furnished: Furnish) -> None:
     record = sample("small-business")
     app = furnished(replace(record, nodes=(replace(record.nodes[0], state=NodeState.UP), *record.nodes[1:])))
     session = app.session
@@ -286,7 +286,7 @@ def test_the_past_is_tried_and_says_so(qtbot: QtBot, furnished: Furnish) -> None
     window.reject()
 
 
-def test_the_lab_is_left_while_it_is_tried(qtbot: QtBot, furnished: Furnish) -> None:
+def test_lab_is_closed_during_the_analysis(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(generated(16, 1000, PROFILES["2022"]))
     window = _right_click(app, Ref(Kind.CLUSTER), "cluster.what-if")
     qtbot.waitUntil(lambda: window.bar.value() >= 1, timeout=_LONG_MS)

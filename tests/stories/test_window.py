@@ -69,7 +69,7 @@ def _give(app: Application, command: str) -> None:
     app.window.registry.actions[command].trigger()
 
 
-def test_a_new_lab_lives_at_once_and_one_that_was_kept_stands(qtbot: QtBot, app: Application, tmp_path: Path) -> None:
+def test_new_lab_starts_running_and_saved_lab_opens_paused(qtbot: QtBot, app: Application, tmp_path: Path) -> None:
     assert app.bridge is not None
     app.open(WhatToOpen(sample="small-business"))
     qtbot.waitUntil(lambda: app.bridge is not None and app.bridge.name == "Small business", timeout=_LONG_MS)
@@ -129,7 +129,7 @@ def test_a_vm_is_dropped_on_a_node_and_the_dialog_asks(qtbot: QtBot, app: Applic
     dialogs[0].reject()
 
 
-def test_the_space_bar_plays_and_pauses_but_not_while_one_types(qtbot: QtBot, app: Application) -> None:
+def test_space_bar_plays_and_pauses_except_while_typing(qtbot: QtBot, app: Application) -> None:
     panes = app.window.panes
     assert panes is not None
     assert app.bridge is not None
@@ -146,7 +146,7 @@ def test_the_space_bar_plays_and_pauses_but_not_while_one_types(qtbot: QtBot, ap
     assert not app.bridge.pace.playing
 
 
-def test_by_keyboard_alone_through_the_palette(qtbot: QtBot, app: Application) -> None:
+def test_palette_works_by_keyboard_alone(qtbot: QtBot, app: Application) -> None:
     assert app.window.panes is not None
     assert app.bridge is not None
     vm = _running(app)
@@ -178,7 +178,7 @@ def test_turning_off_asks_first(qtbot: QtBot, app: Application) -> None:
     qtbot.waitUntil(lambda: _state(app, vm) is VmState.OFF, timeout=_LONG_MS)
 
 
-def test_a_cut_link_is_seen_in_the_tree_and_mended(qtbot: QtBot, app: Application) -> None:
+def test_cut_link_is_shown_in_the_tree_and_restored(qtbot: QtBot, app: Application) -> None:
     panes = app.window.panes
     assert panes is not None
     panes.reveal(link_ref(0, 0))
@@ -206,7 +206,7 @@ def test_a_crashed_node_is_seen_and_powered_on(qtbot: QtBot, app: Application) -
     qtbot.waitUntil(lambda: state() in ("Joining", "Up"), timeout=_LONG_MS)
 
 
-def test_every_branch_and_tab_can_be_looked_at(qtbot: QtBot, app: Application) -> None:
+def test_every_branch_and_tab_can_be_opened(qtbot: QtBot, app: Application) -> None:
     panes = app.window.panes
     assert panes is not None
     refs = [Ref(kind) for kind in Kind if kind <= Kind.EVENTS]
@@ -267,7 +267,7 @@ def test_an_inventory_dropped_on_the_window_is_opened_and_its_findings_shown(
     dialog.reject()
 
 
-def test_a_file_that_is_none_gives_a_sentence_and_the_lab_stays(qtbot: QtBot, app: Application, tmp_path: Path) -> None:
+def test_invalid_file_gives_an_error_and_keeps_the_lab_open(qtbot: QtBot, app: Application, tmp_path: Path) -> None:
     file = tmp_path / "broken.json"
     file.write_text("{", encoding="utf-8")
     before = app.bridge
@@ -322,7 +322,7 @@ def test_light_dark_and_high_contrast(app: Application) -> None:
         assert picture.pixelColor(2, picture.height() // 2).lightness() < 128 or not colours.is_dark
 
 
-def test_what_was_open_chosen_and_hidden_is_remembered(qtbot: QtBot, qapp: QApplication, app: Application) -> None:
+def test_expanded_selected_and_hidden_items_are_remembered(qtbot: QtBot, qapp: QApplication, app: Application) -> None:
     panes = app.window.panes
     assert panes is not None
     panes.reveal(node_ref(1))
@@ -340,7 +340,7 @@ def test_what_was_open_chosen_and_hidden_is_remembered(qtbot: QtBot, qapp: QAppl
     again.deleteLater()
 
 
-def test_what_a_person_can_reach_has_a_name(app: Application) -> None:
+def test_every_focusable_control_has_an_accessible_name(app: Application) -> None:
     """For screen readers: every control that takes the focus says what it is."""
     kinds = (QAbstractButton, QLineEdit, QComboBox, QAbstractItemView)
     reached = [

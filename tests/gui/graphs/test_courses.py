@@ -75,7 +75,7 @@ def test_a_running_migration_shows_the_passes_seen_so_far() -> None:
     assert course.blackout is None
 
 
-def test_in_a_look_back_a_running_migration_has_come_no_further_than_that_moment() -> None:
+def test_look_back_shows_migration_progress_only_up_to_that_moment() -> None:
     recordings, times = recorded(0.97)
     task = msgspec.structs.replace(live_task(), phase=Phase.COPYING)
     moment = times[len(times) // 3]
@@ -86,7 +86,7 @@ def test_in_a_look_back_a_running_migration_has_come_no_further_than_that_moment
     assert now.rest[0][-1] > moment, "the present has it all"
 
 
-def test_a_running_blackout_is_seen_to_grow() -> None:
+def test_blackout_grows_while_in_progress() -> None:
     recordings, times = recorded(1.0)
     course = course_of_running(live_task(), recordings.of_task(TaskId(0)), times[-1])
     assert course.blackout is not None
@@ -104,7 +104,7 @@ def test_a_recording_of_hours_is_thinned_and_keeps_its_beginning() -> None:
     assert recording.rows()[0, 0] == 0.0
 
 
-def test_a_quick_migration_saves_moves_and_reads_when_its_events_say_so() -> None:
+def test_quick_migration_phases_follow_its_events() -> None:
     course = course_of_ended(QUICK, marks={MOVING_OWNERSHIP: 19.0, READING: 21.0})
     assert value_at(course.sent, 19.0) == 2 * GIB
     assert value_at(course.rest, 21.0) == 2 * GIB
@@ -112,14 +112,14 @@ def test_a_quick_migration_saves_moves_and_reads_when_its_events_say_so() -> Non
     assert course.blackout == (0.0, 40.0)
 
 
-def test_a_forecast_quick_migration_is_placed_by_the_platforms_own_times() -> None:
+def test_quick_migration_forecast_uses_platform_timings() -> None:
     timings = MigrationTimings(quick_flush_seconds=1.0, group_move_seconds=2.0, quick_fixed_seconds=1.0)
     course = course_of_ended(QUICK, timings=timings)
     assert course.sent[0].tolist() == [0.0, 19.0, 40.0]
     assert course.rest[0].tolist() == [0.0, 21.0, 40.0]
 
 
-def test_a_course_can_begin_at_another_moment() -> None:
+def test_series_can_be_shifted_in_time() -> None:
     course = course_of_ended(Script(live_task()).ended_task())
     later = course.shifted(100.0)
     assert later.start_seconds == 100.0
@@ -130,7 +130,7 @@ def test_a_course_can_begin_at_another_moment() -> None:
     assert later.blackout[1] == pytest.approx(course.blackout[1] + 100)
 
 
-def test_of_a_storm_only_watched_vms_are_recorded_frame_by_frame() -> None:
+def test_only_watched_vms_are_recorded_per_frame_in_a_storm() -> None:
     recordings = MigrationRecordings()
     recordings.watch(VmId(7))
     tasks = {TaskId(n): live_task(n, vm=n) for n in range(200)}
@@ -156,7 +156,7 @@ def test_ended_migrations_are_kept_within_bounds_and_forgotten_on_a_rewind() -> 
     assert recordings.ended_task(TaskId(1_600)) is not None
 
 
-def test_the_mirror_of_the_script_is_a_cluster_of_ours() -> None:
+def test_script_mirror_is_a_valid_cluster() -> None:
     script = Script(live_task())
     cluster = Cluster(streaming_record())
     for frame in script.frames():

@@ -13,7 +13,7 @@ LINES = arrays(np.float64, st.integers(0, 400), elements=st.floats(-1e9, 1e9))
 
 
 @given(LINES, st.integers(1, 60))
-def test_each_column_of_pixels_keeps_its_least_and_greatest(values: np.ndarray, columns: int) -> None:
+def test_each_pixel_column_keeps_its_minimum_and_maximum(values: np.ndarray, columns: int) -> None:
     times = np.arange(len(values), dtype=float)
     end = max(1.0, float(len(values)))
     shown_times, shown = decimate(times, values, 0.0, end, columns)

@@ -52,7 +52,7 @@ def chart(qtbot: QtBot) -> Iterator[Squares]:
     yield made
 
 
-def test_it_is_walked_through_and_read_out(qtbot: QtBot, chart: Squares) -> None:
+def test_chart_supports_keyboard_and_screen_readers(qtbot: QtBot, chart: Squares) -> None:
     told: list[tuple[str, ...]] = []
     chart.chosen.connect(told.append)
     chart.describe()
@@ -70,7 +70,7 @@ def test_it_is_walked_through_and_read_out(qtbot: QtBot, chart: Squares) -> None
     assert opened.args == ["no. 0"]
 
 
-def test_clicks_choose_what_they_hit_and_leave_it_where_they_hit_nothing(qtbot: QtBot, chart: Squares) -> None:
+def test_click_selects_an_item_and_empty_space_keeps_the_selection(qtbot: QtBot, chart: Squares) -> None:
     left = Qt.MouseButton.LeftButton
     qtbot.mouseClick(chart, left, pos=QPoint(60, 10))
     assert chart.current == 1
@@ -82,7 +82,7 @@ def test_clicks_choose_what_they_hit_and_leave_it_where_they_hit_nothing(qtbot: 
     assert opened.args == ["no. 2"]
 
 
-def test_the_menu_comes_for_an_item_alone(qtbot: QtBot, chart: Squares) -> None:
+def test_context_menu_opens_only_on_an_item(qtbot: QtBot, chart: Squares) -> None:
     places: list[QPoint] = []
     chart.menu_wanted.connect(places.append)
 

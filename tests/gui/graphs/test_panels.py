@@ -81,7 +81,7 @@ def test_a_running_migration_is_read_pass_by_pass(qtbot: QtBot, bridge: Bridge, 
     assert panel.rates.legend_figures() == {"Dirty rate": "9.4 MB/s", "Link rate": "118 MB/s"}
 
 
-def test_when_it_has_ended_the_blackout_is_marked_with_its_length(
+def test_finished_migration_marks_the_blackout_with_its_length(
     qtbot: QtBot, bridge: Bridge, session: ScriptedSession
 ) -> None:
     panel = shown(qtbot, CoursePanel(bridge, VmId(0)))
@@ -112,7 +112,7 @@ def test_at_fast_playback_a_migration_between_two_frames_is_drawn_from_its_resul
     assert len([band for band in drawing.bands if band.role is ColourRole.STEP]) == 3
 
 
-def test_while_the_result_waits_for_the_stream_the_graph_stays(
+def test_graph_stays_while_the_result_waits_for_the_stream(
     qtbot: QtBot, bridge: Bridge, session: ScriptedSession
 ) -> None:
     panel = shown(qtbot, CoursePanel(bridge, VmId(0)))
@@ -132,7 +132,7 @@ def test_while_the_result_waits_for_the_stream_the_graph_stays(
     assert ended.state is TaskState.SUCCEEDED
 
 
-def test_the_forecast_is_drawn_behind_from_where_the_migration_began(
+def test_forecast_is_drawn_behind_from_the_migration_start(
     qtbot: QtBot, bridge: Bridge, session: ScriptedSession
 ) -> None:
     panel = shown(qtbot, CoursePanel(bridge, VmId(0)))
@@ -148,7 +148,7 @@ def test_the_forecast_is_drawn_behind_from_where_the_migration_began(
     assert drawing.end_seconds > 140.0, "the axis has room for the predicted course"
 
 
-def test_nothing_is_drawn_while_nobody_looks(qtbot: QtBot, bridge: Bridge, session: ScriptedSession) -> None:
+def test_nothing_is_drawn_while_hidden(qtbot: QtBot, bridge: Bridge, session: ScriptedSession) -> None:
     panel = shown(qtbot, NodePanel(bridge, NodeId(0)))
     panel.hide()
     before = panel.findChildren(Chart)[0].drawing
@@ -159,9 +159,7 @@ def test_nothing_is_drawn_while_nobody_looks(qtbot: QtBot, bridge: Bridge, sessi
     assert panel.findChildren(Chart)[0].drawing is not before
 
 
-def test_a_nodes_memory_says_what_is_free_and_what_the_root_keeps(
-    qtbot: QtBot, bridge: Bridge, session: ScriptedSession
-) -> None:
+def test_node_memory_shows_free_memory_and_root_reserve(qtbot: QtBot, bridge: Bridge, session: ScriptedSession) -> None:
     panel = shown(qtbot, NodePanel(bridge, NodeId(1)))
     play(bridge, session, seconds(3))
     panel.refresh()
@@ -170,7 +168,7 @@ def test_a_nodes_memory_says_what_is_free_and_what_the_root_keeps(
     assert memory.accessibleDescription() == "Used 10 GB of 32 GB, Available 22 GB, Reserved for host 2 GB"
 
 
-def test_a_vm_shows_what_it_got_against_what_it_wanted(qtbot: QtBot, bridge: Bridge, session: ScriptedSession) -> None:
+def test_vm_graph_shows_usage_against_demand(qtbot: QtBot, bridge: Bridge, session: ScriptedSession) -> None:
     panel = shown(qtbot, VmPanel(bridge, VmId(0)))
     play(bridge, session, seconds(3))
     panel.refresh()
@@ -179,7 +177,7 @@ def test_a_vm_shows_what_it_got_against_what_it_wanted(qtbot: QtBot, bridge: Bri
     assert memory.legend_figures()["Assigned"] == "4 GB"
 
 
-def test_before_time_goes_the_panel_says_why_it_is_empty(qtbot: QtBot, bridge: Bridge) -> None:
+def test_panel_explains_why_it_is_empty_before_the_clock_starts(qtbot: QtBot, bridge: Bridge) -> None:
     panel = shown(qtbot, VmPanel(bridge, VmId(0)))
     assert panel.status.whole_text() == "No data yet. Press Play to start the simulation."
 
@@ -226,7 +224,7 @@ def point_into(chart: Chart, share: float) -> None:
     QApplication.sendEvent(viewport, event)
 
 
-def test_the_keyboard_reads_it_too(qtbot: QtBot, bridge: Bridge, session: ScriptedSession) -> None:
+def test_keyboard_reads_values_too(qtbot: QtBot, bridge: Bridge, session: ScriptedSession) -> None:
     panel = shown(qtbot, NodePanel(bridge, NodeId(0)))
     play(bridge, session, seconds(61))
     panel.refresh()
@@ -266,7 +264,7 @@ def corner_of(panel: GraphPanel) -> str:
 @pytest.mark.parametrize(
     ("ending", "begins"), [("png", b"\x89PNG"), ("svg", b"<?xml"), ("csv", b"\xef\xbb\xbfchart,line")]
 )
-def test_graphs_are_saved_in_the_form_that_the_name_says(
+def test_graphs_are_saved_in_the_format_of_the_extension(
     qtbot: QtBot, bridge: Bridge, session: ScriptedSession, tmp_path: Path, ending: str, begins: bytes
 ) -> None:
     panel = shown(qtbot, NodePanel(bridge, NodeId(0)))
@@ -278,7 +276,7 @@ def test_graphs_are_saved_in_the_form_that_the_name_says(
     assert panel.status.whole_text() == f"The file was saved as {path}."
 
 
-def test_the_table_holds_plain_figures(qtbot: QtBot, bridge: Bridge, session: ScriptedSession, tmp_path: Path) -> None:
+def test_table_contains_plain_numbers(qtbot: QtBot, bridge: Bridge, session: ScriptedSession, tmp_path: Path) -> None:
     panel = shown(qtbot, NodePanel(bridge, NodeId(0)))
     play(bridge, session, seconds(3))
     panel.refresh()
@@ -288,7 +286,7 @@ def test_the_table_holds_plain_figures(qtbot: QtBot, bridge: Bridge, session: Sc
     assert [(row["time_seconds"], row["value"], row["unit"]) for row in rows][-1] == ("2", "6.44245094e+09", "bytes")
 
 
-def test_the_graphs_of_a_vm_are_saved_with_the_operations_of_its_disks(
+def test_saved_vm_graphs_include_disk_operations(
     qtbot: QtBot, bridge: Bridge, session: ScriptedSession, tmp_path: Path
 ) -> None:
     panel = shown(qtbot, VmPanel(bridge, VmId(0)))
@@ -300,7 +298,7 @@ def test_the_graphs_of_a_vm_are_saved_with_the_operations_of_its_disks(
     assert ("Disks", "operations per second") in units
 
 
-def test_a_folder_that_takes_no_file_is_named(qtbot: QtBot, bridge: Bridge, tmp_path: Path) -> None:
+def test_unwritable_folder_is_reported(qtbot: QtBot, bridge: Bridge, tmp_path: Path) -> None:
     panel = shown(qtbot, NodePanel(bridge, NodeId(0)))
     missing = tmp_path / "nowhere" / "graphs.csv"
     panel.save_to(str(missing))
@@ -314,7 +312,7 @@ def test_a_picture_goes_to_the_clipboard(qtbot: QtBot, bridge: Bridge) -> None:
     QGuiApplication.clipboard().clear()
 
 
-def test_a_vm_that_vanishes_leaves_a_sentence(qtbot: QtBot, bridge: Bridge, session: ScriptedSession) -> None:
+def test_deleted_vm_leaves_a_message(qtbot: QtBot, bridge: Bridge, session: ScriptedSession) -> None:
     panel = shown(qtbot, VmPanel(bridge, VmId(0)))
     play(bridge, session, [Frame(NANOSECONDS, Pace(), Changes(removed_vms=(VmId(0),)))])
     panel.refresh()

@@ -18,7 +18,7 @@ def _course(*passes: PassSpan, blackout: tuple[float, float] | None = None) -> M
     return MigrationCourse(TaskKind.LIVE_MIGRATION, 0.0, 22.0, has_ended, passes=passes, blackout=blackout)
 
 
-def test_a_pass_that_runs_is_filled_as_far_as_it_has_come() -> None:
+def test_running_pass_is_filled_to_its_progress() -> None:
     running = PassSpan(2, 20.0, 20.5, 12.5 * MIB, None, 100.0 * MIB, done=0.25)
     first, second = bars_of(_course(FIRST, running))
     assert (first.to_send_bytes, first.sent) == (2.0 * GIB, 1.0)
@@ -31,7 +31,7 @@ def test_the_pause_sends_what_the_last_pass_left() -> None:
     assert (pause.to_send_bytes, pause.threshold_bytes) == (6.0 * MIB, 20.0 * MIB)
 
 
-def test_what_was_forecast_follows_what_has_been_sent(qtbot: QtBot) -> None:
+def test_forecast_passes_follow_sent_passes(qtbot: QtBot) -> None:
     forecast = bars_of(_course(FIRST, LAST, blackout=(21.0, 21.2)), is_forecast=True)
     ahead = with_forecast((PassBar("Pass 1", 2.0 * GIB, 5.0, 0.3),), forecast)
     assert [(bar.title, bar.sent) for bar in ahead] == [("Pass 1", 0.3), ("Pass 2", 0.0), ("Paused", 0.0)]

@@ -17,7 +17,7 @@ HOUR, DAY = 3_600, 86_400
 
 
 @pytest.mark.parametrize(("age_seconds", "span_seconds"), [(0, HOUR), (2 * DAY, HOUR), (90 * DAY, 36 * HOUR)])
-def test_of_a_moment_long_ago_so_much_is_read_that_there_is_a_line(
+def test_distant_past_loads_enough_data_to_draw_a_line(
     qtbot: QtBot,
     office_bridge: Bridge,
     stand_in: StandInSession,

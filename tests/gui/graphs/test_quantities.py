@@ -20,7 +20,7 @@ from hvgui.gui.graphs.quantities import Clock, Quantity, scale_for, time_ticks
         (Quantity.SECONDS, 2.0, ["0", "1 s", "2 s"]),
     ],
 )
-def test_ticks_are_round_in_the_unit_people_use(quantity: Quantity, greatest: float, words: list[str]) -> None:
+def test_ticks_are_round_in_the_display_unit(quantity: Quantity, greatest: float, words: list[str]) -> None:
     assert [label for _, label in scale_for(quantity, greatest).ticks()] == words
 
 
@@ -49,7 +49,7 @@ def test_the_time_axis_shows_the_clock_of_the_lab(start: float, end: float, most
 
 
 @given(st.floats(0, 1e6), st.floats(0.01, 1e6), st.integers(2, 12))
-def test_moments_on_the_axis_lie_within_it_and_are_few(start: float, span: float, most: int) -> None:
+def test_time_ticks_are_few_and_within_the_axis(start: float, span: float, most: int) -> None:
     ticks = time_ticks(Clock.LAB, start, start + span, most)
     assert len(ticks) <= most + 2
     least_seen = 1e-6 * (1 + start + span)

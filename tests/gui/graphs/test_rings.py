@@ -32,7 +32,7 @@ def test_a_thinning_ring_reaches_from_the_first_row_to_the_last(capacity: int, r
     assert len(kept) <= capacity
 
 
-def test_what_lies_after_a_rewind_is_dropped() -> None:
+def test_rewind_drops_later_rows() -> None:
     ring = RowRing(8, 1)
     for time in range(6):
         ring.append((float(time),))
@@ -41,7 +41,7 @@ def test_what_lies_after_a_rewind_is_dropped() -> None:
 
 
 @given(st.integers(1, 7), st.integers(0, 30))
-def test_a_block_ring_gives_each_object_its_own_figures_oldest_first(rows: int, pushes: int) -> None:
+def test_block_ring_returns_each_objects_values_oldest_first(rows: int, pushes: int) -> None:
     ring = BlockRing(rows, 2, 3)
     for time in range(pushes):
         ring.push(float(time), (np.arange(3.0) + time, np.arange(3.0) * 10))
@@ -51,14 +51,14 @@ def test_a_block_ring_gives_each_object_its_own_figures_oldest_first(rows: int, 
     assert ring.values(1, 1).tolist() == [10.0] * len(expected)
 
 
-def test_a_node_that_joins_later_had_nothing_before() -> None:
+def test_node_that_joins_later_has_no_earlier_data() -> None:
     history = MetricHistory(1, 2)
     history.take(0.0, (np.ones(2),))
     history.take(1.0, (np.ones(3),))
     assert history.series(2, (0,), 0.0)[1].tolist() == [0.0, 1.0]
 
 
-def test_of_a_server_that_comes_there_is_nothing_before_in_any_tier() -> None:
+def test_added_server_has_no_earlier_data_in_any_tier() -> None:
     history = MetricHistory(1, 2, np.nan)
     for second in range(400):
         history.take(float(second), (np.ones(2 if second < 95 else 3 if second < 250 else 2),))
@@ -74,7 +74,7 @@ def test_of_a_server_that_comes_there_is_nothing_before_in_any_tier() -> None:
     assert np.isnan(coarse.values(0, 2)[coarse.times() < 100.0]).all(), "no mean of a step that it saw half of"
 
 
-def test_ten_minutes_are_kept_by_the_second_and_hours_by_means() -> None:
+def test_ten_minutes_are_kept_per_second_and_hours_as_means() -> None:
     history = MetricHistory(1, 1)
     for second in range(7200):
         history.take(float(second), (np.array([float(second)]),))
@@ -88,7 +88,7 @@ def test_ten_minutes_are_kept_by_the_second_and_hours_by_means() -> None:
 
 
 @pytest.mark.parametrize("back_to", [5, 333, 700, 995])
-def test_winding_back_keeps_what_was_before_and_nothing_of_what_came_after(back_to: int) -> None:
+def test_rewind_keeps_earlier_data_and_drops_later_data(back_to: int) -> None:
     history = MetricHistory(1, 1)
     for second in range(1_000):
         history.take(second, (np.array([1.0 if second <= back_to else 99.0]),))

@@ -79,7 +79,7 @@ def test_a_san_is_the_sum_of_its_luns_and_as_slow_as_the_slowest(qtbot: QtBot, b
     assert [_last(chart) for chart in (panel.operations, panel.rate, panel.latency)] == [[1000.0], [1e7], [4e-3]]
 
 
-def test_a_volume_tells_direct_from_redirected_and_how_its_room_shrinks(qtbot: QtBot, bridge: Bridge) -> None:
+def test_volume_shows_direct_and_redirected_io_and_free_space(qtbot: QtBot, bridge: Bridge) -> None:
     panel = VolumePanel(bridge, VolumeId(1))
     _shown(qtbot, panel)
     assert _last(panel.rate) == [3e6, 3e6]
@@ -89,7 +89,7 @@ def test_a_volume_tells_direct_from_redirected_and_how_its_room_shrinks(qtbot: Q
     assert "Redirected" in panel.rate.accessibleDescription()
 
 
-def test_a_lun_that_is_not_known_is_empty_and_says_so(qtbot: QtBot, bridge: Bridge) -> None:
+def test_unknown_lun_is_empty_and_says_so(qtbot: QtBot, bridge: Bridge) -> None:
     panel = LunPanel(bridge, LunId(9))
     _shown(qtbot, panel)
     assert panel.operations.drawing is not None

@@ -38,14 +38,14 @@ def test_a_stall_between_two_frames_of_fast_playback_is_still_marked_with_its_le
     assert stall.end_seconds <= 60.0
 
 
-def test_moments_that_tell_nothing_new_are_not_kept() -> None:
+def test_unchanged_samples_are_not_kept() -> None:
     track = StreamTrack(64)
     for tick in range(100):
         track.take(moment(tick * 0.01, 2.0))
     assert len(track.buffer()[0]) <= 11
 
 
-def test_line_is_at_nothing_during_a_stall_that_nobody_saw() -> None:
+def test_line_drops_to_zero_during_an_unsampled_stall() -> None:
     track = StreamTrack(64)
     track.take(moment(10.0, 2.0))
     track.take(moment(40.0, 2.0, stalls=1, length=25.0))
@@ -54,14 +54,14 @@ def test_line_is_at_nothing_during_a_stall_that_nobody_saw() -> None:
     assert left.tolist() == [2.0, 0.0, 0.0, 2.0]
 
 
-def test_a_change_is_kept_however_close_it_comes() -> None:
+def test_change_is_kept_however_soon_it_follows() -> None:
     track = StreamTrack(64)
     track.take(moment(1.0, 0.01))
     track.take(moment(1.01, 0.0, stalled=True, stalls=1, length=0.005))
     assert len(track.buffer()[0]) == 2
 
 
-def test_winding_back_forgets_what_came_later() -> None:
+def test_rewind_drops_later_data() -> None:
     history = StreamHistory()
     for second in (1, 2, 3):
         history.take((moment(second, 2.0),))

@@ -45,14 +45,14 @@ def test_a_short_blackout_only_dents_the_buffer() -> None:
     assert buffer[1][-1] == 2.0
 
 
-def test_a_long_blackout_empties_it_and_the_player_stands_still() -> None:
+def test_long_blackout_empties_the_buffer_and_stalls_the_player() -> None:
     buffer, (stall,) = predicted_stream(course_of_ended(QUICK), 2.0)
     assert (stall.start_seconds, stall.end_seconds) == (2.0, 40.0)
     assert value_at(buffer, 1.0) == pytest.approx(1.0)
     assert value_at(buffer, 20.0) == 0.0
 
 
-def test_what_was_seen_is_counted_from_the_migration_s_beginning() -> None:
+def test_observed_times_are_relative_to_the_migration_start() -> None:
     track = StreamTrack(64)
     for second in range(90, 150):
         stalled = 104 <= second < 110
@@ -65,7 +65,7 @@ def test_what_was_seen_is_counted_from_the_migration_s_beginning() -> None:
     assert (stall.start_seconds, stall.end_seconds) == pytest.approx((4.0, 10.0))
 
 
-def test_figures_in_words() -> None:
+def test_values_as_text() -> None:
     assert figures_in_words(course_of_ended(QUICK)) == (
         "duration 40 s, blackout 40 s, 2 GB sent, the video stalls for 38 s, 4 connections lost"
     )
@@ -119,7 +119,7 @@ def test_the_second_question_waits_for_the_first_answer(
     assert first.end_seconds == second.end_seconds
 
 
-def test_what_stands_in_the_way_is_said_on_each_side(context: tuple[ScriptedSession, Bridge, QWidget]) -> None:
+def test_blockers_are_shown_on_each_side(context: tuple[ScriptedSession, Bridge, QWidget]) -> None:
     session, bridge, _ = context
     nodes = [msgspec.structs.replace(node, state=NodeState.PAUSED) for node in bridge.cluster.nodes.values()][1:]
     play(bridge, session, [Frame(0, Pace(), Changes(tuple(nodes)))])
@@ -128,14 +128,14 @@ def test_what_stands_in_the_way_is_said_on_each_side(context: tuple[ScriptedSess
     assert not any(side.spinner.is_turning for side in dialog.sides)
 
 
-def test_a_vm_that_is_gone_is_said_too(context: tuple[ScriptedSession, Bridge, QWidget]) -> None:
+def test_deleted_vm_is_reported(context: tuple[ScriptedSession, Bridge, QWidget]) -> None:
     session, bridge, _ = context
     play(bridge, session, [Frame(0, Pace(), Changes(removed_vms=(VmId(0),)))])
     dialog = opened(context)
     assert {side.verdict.text() for side in dialog.sides} == {"This VM is no longer in the cluster."}
 
 
-def test_two_real_migrations_stand_beside_each_other(context: tuple[ScriptedSession, Bridge, QWidget]) -> None:
+def test_two_real_migrations_are_shown_side_by_side(context: tuple[ScriptedSession, Bridge, QWidget]) -> None:
     session, bridge, _ = context
     dialog = opened(context)
     play(bridge, session, Script(live_task()).frames())

@@ -122,7 +122,7 @@ def _network(dialog: MigrateDialog) -> str:
     return control.currentText()
 
 
-def test_it_proposes_the_best_node_and_forecasts_at_once(context: OpenDialogs) -> None:
+def test_dialog_proposes_the_best_node_and_forecasts_immediately(context: OpenDialogs) -> None:
     dialog = context.open()
     assert dialog.page.form.draft.target == NodeId(1)
     assert context.forecast() == LiveMigrate(vm=VmId(0), to=NodeId(1))
@@ -134,13 +134,13 @@ def test_it_proposes_the_best_node_and_forecasts_at_once(context: OpenDialogs) -
     assert dialog.migrate_button.isEnabled()
 
 
-def test_a_drag_onto_a_node_brings_its_target_along(context: OpenDialogs) -> None:
+def test_drag_onto_a_node_preselects_the_target(context: OpenDialogs) -> None:
     dialog = context.open(target=2)
     assert dialog.page.form.targets.currentItem().text(0) == "NODE3"
     assert context.forecast() == LiveMigrate(vm=VmId(0), to=NodeId(2))
 
 
-def test_each_change_asks_anew_and_the_newest_answer_wins(context: OpenDialogs) -> None:
+def test_each_change_requests_a_new_forecast_and_the_newest_wins(context: OpenDialogs) -> None:
     dialog = context.open()
     context.wait_for_question()
     _, older = context.session.forecasts.pop(0)
@@ -155,7 +155,7 @@ def test_each_change_asks_anew_and_the_newest_answer_wins(context: OpenDialogs) 
     assert _figures(dialog)["Video stall"] == "38 s"
 
 
-def test_a_forecast_that_was_made_is_not_asked_for_twice(context: OpenDialogs) -> None:
+def test_forecast_is_not_requested_twice(context: OpenDialogs) -> None:
     dialog = context.open()
     context.forecast()
     dialog.page.form.kind.value = TaskKind.QUICK_MIGRATION
@@ -165,7 +165,7 @@ def test_a_forecast_that_was_made_is_not_asked_for_twice(context: OpenDialogs) -
     assert not dialog.page.asker.is_busy
 
 
-def test_who_presses_migrate_while_the_forecast_is_renewed_keeps_the_one_that_was_read(context: OpenDialogs) -> None:
+def test_migrate_during_a_refresh_keeps_the_displayed_forecast(context: OpenDialogs) -> None:
     dialog = context.open()
     context.forecast()
     context.change(*(one for one in context.bridge.cluster.vms.values() if one.id == VmId(0)))
@@ -177,14 +177,14 @@ def test_who_presses_migrate_while_the_forecast_is_renewed_keeps_the_one_that_wa
     assert run.forecast is None, "a forecast over other links is no use"
 
 
-def test_a_vm_that_outruns_the_link_is_not_refused_but_warned_of(context: OpenDialogs) -> None:
+def test_vm_that_outruns_the_link_gets_a_warning_not_a_refusal(context: OpenDialogs) -> None:
     dialog = context.open()
     context.forecast(converges=False, blackout_seconds=Span(9.3, 9.0, 9.6))
     assert _verdict(dialog) == ("The passes won't get below the threshold: VM00 will be paused for 9.3 s.", "warning")
     assert dialog.migrate_button.isEnabled()
 
 
-def test_a_hundred_megabit_is_a_named_warning_before_anything_happens(context: OpenDialogs) -> None:
+def test_100_mbit_link_gives_a_warning_up_front(context: OpenDialogs) -> None:
     dialog = context.open()
     slow = [Link(NodeId(n), MIGRATION, bytes_per_second=12.5e6) for n in range(3)]
     context.change(*slow)
@@ -210,7 +210,7 @@ def test_a_blocked_target_is_grey_and_says_why(context: OpenDialogs) -> None:
     assert dialog.migrate_button.isEnabled()
 
 
-def test_the_queue_is_labelled_as_ours_before_2012(context: OpenDialogs) -> None:
+def test_queue_is_labeled_as_an_hvgui_feature_before_2012(context: OpenDialogs) -> None:
     dialog = context.open()
     assert (
         "Windows Server 2008 R2 SP1 doesn't queue migrations. hvgui adds this feature"
@@ -220,7 +220,7 @@ def test_the_queue_is_labelled_as_ours_before_2012(context: OpenDialogs) -> None
     assert dialog.page.startable()[0].request == LiveMigrate(vm=VmId(0), to=NodeId(1), queue=True)
 
 
-def test_a_network_can_be_chosen_with_its_speed_in_sight(context: OpenDialogs) -> None:
+def test_network_choice_shows_its_speed(context: OpenDialogs) -> None:
     dialog = context.open()
     network = dialog.page.form.network
     words = [one.title for one in network.control.choices]  # type: ignore[attr-defined]  # a ChoiceBox
@@ -252,7 +252,7 @@ def test_from_the_form_through_the_passes_to_the_result(context: OpenDialogs) ->
     assert dialog.cancel_button.isHidden()
 
 
-def test_a_long_figure_is_not_cut_off(context: OpenDialogs) -> None:
+def test_long_value_is_not_cut_off(context: OpenDialogs) -> None:
     tiles = Tiles(("Rest", "Time left"), context.window)
     tiles.resize(200, 80)
     tile = tiles.tiles[1]
@@ -264,7 +264,7 @@ def test_a_long_figure_is_not_cut_off(context: OpenDialogs) -> None:
     assert tile.minimumWidth() == wide, "it does not jump about"
 
 
-def test_cancel_works_in_the_passes_and_says_why_not_in_the_blackout(context: OpenDialogs) -> None:
+def test_cancel_works_during_passes_and_is_disabled_with_a_reason_in_the_blackout(context: OpenDialogs) -> None:
     dialog = context.open()
     dialog.migrate_button.click()
     context.accept()
@@ -307,7 +307,7 @@ def test_a_task_that_ended_before_its_receipt_came_is_not_lost(context: OpenDial
     assert _verdict(dialog)[0].startswith("VM00 moved to NODE2 in 43 s")
 
 
-def test_a_refusal_comes_as_its_sentence(context: OpenDialogs) -> None:
+def test_refusal_shows_its_message(context: OpenDialogs) -> None:
     dialog = context.open()
     dialog.migrate_button.click()
     _, future = context.session.asked.pop(0)
@@ -377,7 +377,7 @@ def test_the_dialog_closes_with_its_lab(qtbot: QtBot, is_running: bool) -> None:
     context.window.deleteLater()
 
 
-def test_a_forecast_that_fails_is_a_sentence_and_no_obstacle(context: OpenDialogs) -> None:
+def test_failed_forecast_shows_a_message_and_does_not_block(context: OpenDialogs) -> None:
     dialog = context.open()
     context.wait_for_question()
     future: Future[Forecast] = context.session.forecasts.pop(0)[1]
@@ -387,7 +387,7 @@ def test_a_forecast_that_fails_is_a_sentence_and_no_obstacle(context: OpenDialog
     assert dialog.migrate_button.isEnabled()
 
 
-def test_a_question_that_another_dialog_pushed_out_is_asked_again(context: OpenDialogs) -> None:
+def test_forecast_displaced_by_another_dialog_is_requested_again(context: OpenDialogs) -> None:
     dialog = context.open()
     context.wait_for_question()
     context.session.forecasts.pop(0)[1].cancel()
@@ -396,7 +396,7 @@ def test_a_question_that_another_dialog_pushed_out_is_asked_again(context: OpenD
     assert _figures(dialog)["Passes"] == "3"
 
 
-def test_a_machine_that_is_off_can_only_be_moved(desk_of: Callable[[ClusterRecord], OpenDialogs]) -> None:
+def test_stopped_vm_can_only_be_moved(desk_of: Callable[[ClusterRecord], OpenDialogs]) -> None:
     record = streaming_record()
     off = msgspec.structs.replace(record.vms[0], state=type(record.vms[0].state).OFF, assigned_bytes=0)
     dialog = desk_of(msgspec.structs.replace(record, vms=(off,))).open()
@@ -429,7 +429,7 @@ def test_several_vms_get_a_row_a_target_and_a_result_each(desk_of: Callable[[Clu
     assert dialog.close_button.text() == "Run in &background", "one of them still runs"
 
 
-def test_of_several_vms_those_that_nothing_blocks_can_go(desk_of: Callable[[ClusterRecord], OpenDialogs]) -> None:
+def test_unblocked_vms_of_a_selection_can_migrate(desk_of: Callable[[ClusterRecord], OpenDialogs]) -> None:
     record = streaming_record(vms=2)
     bound = msgspec.structs.replace(record.vms[1], possible_owners=(NodeId(0),))
     context = desk_of(msgspec.structs.replace(record, vms=(record.vms[0], bound)))
@@ -439,7 +439,7 @@ def test_of_several_vms_those_that_nothing_blocks_can_go(desk_of: Callable[[Clus
     assert [request.vm for request, _ in context.session.asked] == [0]
 
 
-def test_enter_begins_and_escape_leaves_it_running(context: OpenDialogs, qtbot: QtBot) -> None:
+def test_enter_starts_and_escape_leaves_it_running(context: OpenDialogs, qtbot: QtBot) -> None:
     dialog = context.open()
     press(qtbot, dialog, Qt.Key.Key_Return)
     assert len(context.session.asked) == 1
@@ -476,7 +476,7 @@ def test_the_command_can_be_copied(context: OpenDialogs) -> None:
     QGuiApplication.clipboard().clear()
 
 
-def test_everything_has_a_name_for_those_who_do_not_see_it(context: OpenDialogs) -> None:
+def test_every_control_has_an_accessible_name(context: OpenDialogs) -> None:
     dialog = context.open()
     page = dialog.page
     for widget in (page.form.targets, page.form.network.control, dialog.graphs.passes, dialog.graphs.route):

@@ -40,7 +40,7 @@ def test_best_for_each_spreads_the_vms_as_the_nodes_fill() -> None:
     assert sorted(targets) == [1, 1, 1, 2, 2, 2]
 
 
-def test_what_no_longer_fits_behind_the_others_is_named() -> None:
+def test_vm_that_no_longer_fits_after_the_others_is_named() -> None:
     draft = Draft(LIVE, tuple(VmId(n) for n in range(3)), NodeId(1), queue=True)
     first, second, third = plan(draft, cluster_of(3, gigabytes=12), {})
     assert not first.is_blocked
@@ -50,7 +50,7 @@ def test_what_no_longer_fits_behind_the_others_is_named() -> None:
     ]
 
 
-def test_planning_leaves_the_window_s_cluster_as_it_is() -> None:
+def test_planning_does_not_modify_the_cluster() -> None:
     cluster = cluster_of(3)
     plan(Draft(LIVE, tuple(VmId(n) for n in range(3)), queue=True), cluster, {})
     assert cluster.vms_on(NodeId(0)) == (VmId(0), VmId(1), VmId(2))
@@ -83,7 +83,7 @@ def test_a_vm_that_is_gone_and_a_cluster_of_one_node() -> None:
     assert plan(Draft(LIVE, (VmId(0),)), cluster_of(1, nodes=1), {})[0].is_blocked
 
 
-def test_how_many_of_the_vms_a_node_suits() -> None:
+def test_number_of_vms_that_each_node_can_host() -> None:
     cluster = cluster_of(2)
     cluster.put(msgspec.structs.replace(cluster.vms[VmId(1)], possible_owners=(NodeId(0), NodeId(2))))
     draft = Draft(LIVE, (VmId(0), VmId(1)), queue=True)

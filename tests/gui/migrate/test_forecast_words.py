@@ -21,7 +21,7 @@ from scripted_session import Script, forecast_of, live_task
 LIVE, QUICK = TaskKind.LIVE_MIGRATION, TaskKind.QUICK_MIGRATION
 
 
-def test_a_range_is_left_out_where_its_ends_read_alike() -> None:
+def test_range_is_omitted_when_both_ends_look_the_same() -> None:
     assert span_words(Span(39.0, 37.0, 41.0), format_seconds) == "37 s – 41 s"
     assert span_words(Span(39.0, 38.9, 39.1), format_seconds) == "39 s"
     assert span_words(None, format_seconds) == "–"
@@ -77,7 +77,7 @@ def test_loss_in_another_run_of_the_forecast_still_warns() -> None:
     assert verdict_before(forecast, LIVE, "VM", "N")[1] == "warning"
 
 
-def test_a_result_that_comes_as_forecast_is_inside_in_every_line() -> None:
+def test_result_that_matches_the_forecast_is_within_range_on_every_line() -> None:
     lines = compare(forecast_of(live_task()), Script(live_task()).ended_task(), LIVE, has_video=True)
     assert [line.name for line in lines] == [
         "Duration",
@@ -90,7 +90,7 @@ def test_a_result_that_comes_as_forecast_is_inside_in_every_line() -> None:
     assert all(line.inside for line in lines)
 
 
-def test_a_longer_blackout_and_a_stall_are_outside() -> None:
+def test_longer_blackout_and_stall_are_out_of_range() -> None:
     ended = Script(live_task()).ended_task()
     result = msgspec.structs.replace(ended.result, blackout_seconds=2.1, streams_stalled=1, stall_seconds=0.1)
     lines = {
@@ -109,7 +109,7 @@ def test_without_a_forecast_nothing_is_judged() -> None:
     assert {line.inside for line in compare(None, Script(live_task()).ended_task(), LIVE, has_video=True)} == {None}
 
 
-def test_what_failed_has_nothing_to_compare() -> None:
+def test_failed_migration_has_nothing_to_compare() -> None:
     failed = msgspec.structs.replace(
         live_task(), state=TaskState.FAILED, result=MigrationResult(1.0, 0, 0.0, 0, converged=False)
     )

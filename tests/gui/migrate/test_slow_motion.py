@@ -14,7 +14,7 @@ from scripted_session import Script, ScriptedSession, live_task, play, streaming
 
 @pytest.mark.usefixtures("qtbot")
 @pytest.mark.parametrize("is_on", [True, False])
-def test_clock_is_slow_while_the_vm_is_paused_and_then_as_before(is_on: bool, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_clock_slows_while_the_vm_is_paused_and_then_recovers(is_on: bool, monkeypatch: pytest.MonkeyPatch) -> None:
     session = ScriptedSession(streaming_record())
     speeds: list[float] = []
     monkeypatch.setattr(session, "set_speed", speeds.append)
@@ -28,7 +28,7 @@ def test_clock_is_slow_while_the_vm_is_paused_and_then_as_before(is_on: bool, mo
     assert not slow.is_on
 
 
-def test_closing_gives_the_clock_its_speed_back(qtbot: QtBot, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_closing_restores_the_clock_speed(qtbot: QtBot, monkeypatch: pytest.MonkeyPatch) -> None:
     del qtbot
     session = ScriptedSession(streaming_record())
     speeds: list[float] = []

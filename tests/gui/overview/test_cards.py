@@ -48,7 +48,7 @@ def _overlap(one: QRectF, other: QRectF) -> bool:
 
 @settings(max_examples=40, deadline=None)
 @given(st.lists(st.dictionaries(st.integers(0, 25), st.sampled_from((1, 2, 8, 16, 64))), min_size=1, max_size=5))
-def test_area_is_memory_and_tiles_stay_apart_whatever_comes_and_goes(steps: list[dict[int, int]]) -> None:
+def test_tile_area_reflects_memory_and_tiles_never_overlap(steps: list[dict[int, int]]) -> None:
     layout = None
     for sizes in steps:
         layout = lay_out(_picture(_card(0, sizes), _card(1, {}), _card(2, {})), SIZE, LINE, layout)
@@ -66,7 +66,7 @@ def test_a_vm_has_the_same_area_on_a_smaller_node() -> None:
     assert one.width() * one.height() == pytest.approx(other.width() * other.height(), rel=0.01)
 
 
-def test_tiles_keep_their_places_when_an_outline_comes_and_becomes_a_tile() -> None:
+def test_tiles_keep_their_places_when_an_outline_becomes_a_tile() -> None:
     card, others = _card(0, {0: 96, 1: 32, 2: 32, 3: 16, 4: 16, 5: 8}), [_card(node, {}) for node in (1, 2, 3)]
     first = lay_out(_picture(card, *others), SIZE, LINE)
     outline = VmTile(9, "VM9", 64 * GIB, is_outline=True)
@@ -109,7 +109,7 @@ def _contrast(one: QColor, other: QColor) -> float:
 
 
 @pytest.mark.parametrize("scheme", [LIGHT, DARK, CONTRAST], ids=lambda scheme: scheme.name)
-def test_names_are_readable_on_every_shade_and_tiles_get_theirs(qtbot: QtBot, scheme: Colours) -> None:
+def test_tile_names_are_shown_and_readable_on_every_shade(qtbot: QtBot, scheme: Colours) -> None:
     inks = Inks(scheme, QFont())
     assert min(map(_contrast, inks.shades, inks.on_shades)) >= 4.5
     layout = lay_out(_picture(replace(_card(0, {0: 128, 1: 128}), shades=bytes((1, 4)))), SIZE, LINE)
@@ -156,7 +156,7 @@ def test_keys_go_through_cards_tiles_and_volumes(qtbot: QtBot, view: CardsView) 
     assert view.selected == (vm_ref(0), vm_ref(2))
 
 
-def test_a_frame_selects_vms_and_all_of_them_are_dragged(qtbot: QtBot, view: CardsView) -> None:
+def test_rubber_band_selects_vms_and_drags_them_all(qtbot: QtBot, view: CardsView) -> None:
     qtbot.mousePress(view, LEFT, pos=point_of(view, node_ref(0)))
     qtbot.mouseMove(view, point_of(view, vm_ref(2)))
     qtbot.mouseRelease(view, LEFT, pos=point_of(view, vm_ref(2)))
@@ -178,7 +178,7 @@ def test_screen_readers_find_every_card_tile_and_volume_by_name(view: CardsView)
     assert names == {"HOST0", "HOST1", "VM0, 128 GB", "VM1, 96 GB", "VM2, 128 GB", "Volume1, 5 of 10 TB, HOST0"}
 
 
-def test_of_thousands_of_squares_the_one_at_the_keyboard_is_announced(
+def test_focused_square_is_announced_among_thousands(
     qtbot: QtBot, view: CardsView, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     focused: list[str] = []

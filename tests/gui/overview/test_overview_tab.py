@@ -52,7 +52,7 @@ def test_a_lab_opens_on_the_overview_and_a_node_on_its_own_card(window: MainWind
 
 
 @pytest.mark.parametrize("ref", [vm_ref(0), node_ref(1), Ref(Kind.VOLUME, 0)], ids=lambda ref: ref.kind.name)
-def test_a_right_click_opens_the_menu_of_what_it_is_on(window: MainWindow, tab: OverviewTab, ref: Ref) -> None:
+def test_right_click_opens_the_menu_of_the_clicked_object(window: MainWindow, tab: OverviewTab, ref: Ref) -> None:
     point = point_of(tab.cards, ref)
     event = QContextMenuEvent(QContextMenuEvent.Reason.Mouse, point, tab.cards.mapToGlobal(point))
     QApplication.sendEvent(tab.cards, event)

@@ -33,7 +33,7 @@ def _task(asked: int, ended: int, state: TaskState = TaskState.SUCCEEDED, messag
     return replace(task, message=message, result=result, asked_ns=asked_ns, ended_ns=ended_ns)
 
 
-def test_the_time_between_rounds_is_not_time_that_they_took() -> None:
+def test_time_between_rounds_is_not_counted() -> None:
     runs = [_run(1, 0), _run(1, 1), _run(2, 0)]
     assert taken_seconds(runs) is None
     for run, (asked, ended) in zip(runs, ((0, 20), (1, 25), (9_000, 9_010)), strict=True):
@@ -41,7 +41,7 @@ def test_the_time_between_rounds_is_not_time_that_they_took() -> None:
     assert taken_seconds(runs) == pytest.approx(25 + 10)
 
 
-def test_a_move_is_told_from_the_plan_to_its_end() -> None:
+def test_move_is_shown_from_planned_to_finished() -> None:
     run = _run(1, 0, on_the_way=True)
     text = {column.id: column.written(VIEW, run) for column in MOVE_TABLE.columns}
     assert text["to"] == "NODE2 (temporary)"
@@ -58,7 +58,7 @@ def test_a_move_is_told_from_the_plan_to_its_end() -> None:
     assert look(run)[1] == "bad"
 
 
-def test_for_other_programs_figures_are_plain() -> None:
+def test_exported_values_are_plain_numbers() -> None:
     run = _run(2, 1)
     told = {name: field(CLUSTER, run) for name, field in MOVE_FIELDS.items()}
     assert (told["vm"], told["from"], told["to"], told["on_the_way"]) == ("VM01", "NODE1", "NODE2", "no")

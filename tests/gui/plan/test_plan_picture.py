@@ -70,7 +70,7 @@ def drawn(area: BeforeAfter) -> list[tuple[list[int], int | None, str]]:
     return [([tile.vm for tile in card.tiles if not tile.is_outline], card.cpu_percent, card.state) for card in cards]
 
 
-def test_before_and_after_have_the_vms_and_figures_of_the_plan(shown: BeforeAfter) -> None:
+def test_before_and_after_show_the_vms_and_values_of_the_plan(shown: BeforeAfter) -> None:
     show(shown, 3)
     assert drawn(shown) == [([1], 30, ""), ([0], 30, "No N-1 capacity"), ([], 30, "")]
     shown.before.click()
@@ -106,7 +106,7 @@ def test_the_keyboard_scrolls_to_the_last_of_many_nodes(qtbot: QtBot, shown: Bef
     assert shown.area.verticalScrollBar().value() > 0
 
 
-def test_a_selected_move_is_a_line_before_the_plan(shown: BeforeAfter) -> None:
+def test_selected_move_is_drawn_as_a_line_in_the_before_view(shown: BeforeAfter) -> None:
     show(shown, 3)
     shown.cards.mark((VmId(0),))
     assert (shown.cards.selected, shown.cards.routes) == ((vm_ref(0),), ())
@@ -117,7 +117,7 @@ def test_a_selected_move_is_a_line_before_the_plan(shown: BeforeAfter) -> None:
 
 
 @pytest.mark.parametrize("ending", ["png", "svg", "csv"])
-def test_it_is_written_whole(shown: BeforeAfter, tmp_path: Path, ending: str) -> None:
+def test_whole_picture_is_exported(shown: BeforeAfter, tmp_path: Path, ending: str) -> None:
     show(shown, 64)
     path = tmp_path / f"plan.{ending}"
     save_nodes(shown.cards, planned(64), path)
@@ -131,7 +131,7 @@ def test_it_is_written_whole(shown: BeforeAfter, tmp_path: Path, ending: str) ->
         assert rows[1] | {"node": "NODE2", "memory_after": "0.4000", "covered_after": "no"} == rows[1]
 
 
-def test_where_nothing_can_be_written_a_sentence_says_so(shown: BeforeAfter, tmp_path: Path) -> None:
+def test_write_failure_gives_a_clear_error(shown: BeforeAfter, tmp_path: Path) -> None:
     show(shown, 3)
     said: list[tuple[str, str]] = []
     for ending in ("png", "svg", "csv"):

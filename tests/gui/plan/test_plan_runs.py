@@ -65,7 +65,7 @@ def _carried_out(record: ClusterRecord, wish: Wish, folder: Path) -> None:
 
 @PATIENT
 @given(SEEDS)
-def test_no_step_of_a_plan_is_impossible_when_its_turn_comes(qapp: object, seed: int) -> None:
+def test_every_plan_step_is_possible_when_its_turn_comes(qapp: object, seed: int) -> None:
     policy = (Policy.SPREAD, Policy.PACK)[seed % 2]
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder:
         _carried_out(drawn_cluster(seed), Wish(policy=policy), Path(folder))
@@ -134,7 +134,7 @@ def test_the_next_round_waits_for_the_last_move_of_the_one_before(
     assert [one.vm for one in stand_in.submitted if isinstance(one, LiveMigrate)] == [one.move.vm for one in run.moves]
 
 
-def test_a_move_that_failed_is_the_last(office_bridge: Bridge, stand_in: StandInSession) -> None:
+def test_failed_move_ends_the_plan(office_bridge: Bridge, stand_in: StandInSession) -> None:
     run = _begun(office_bridge, stand_in)
     move = run.moves[0].move
     run.moves[0].task = TaskId(1)
@@ -152,7 +152,7 @@ def test_a_move_that_failed_is_the_last(office_bridge: Bridge, stand_in: StandIn
     assert len(stand_in.submitted) == 1
 
 
-def test_what_is_wanted_no_more_is_left(office_bridge: Bridge, stand_in: StandInSession) -> None:
+def test_abandoned_run_is_released(office_bridge: Bridge, stand_in: StandInSession) -> None:
     run = _begun(office_bridge, stand_in)
     assert run_of(office_bridge) is run
     run.leave()

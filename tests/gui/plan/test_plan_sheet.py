@@ -59,7 +59,7 @@ def show(sheet: PlanSheet, bridge: Bridge, plan: BalancePlan) -> PlanRun:
     return run
 
 
-def test_what_is_left_out_has_a_tab_of_its_own_with_the_reason(sheet: PlanSheet, office_bridge: Bridge) -> None:
+def test_skipped_vms_have_their_own_tab_with_reasons(sheet: PlanSheet, office_bridge: Bridge) -> None:
     cluster = office_bridge.cluster
     plan = plan_over(cluster)
     show(sheet, office_bridge, plan)
@@ -72,7 +72,7 @@ def test_what_is_left_out_has_a_tab_of_its_own_with_the_reason(sheet: PlanSheet,
     assert not sheet.tabs.isTabVisible(1)
 
 
-def test_where_all_is_left_out_the_verdict_says_why(office_bridge: Bridge) -> None:
+def test_verdict_explains_when_all_vms_are_skipped(office_bridge: Bridge) -> None:
     said, tone = verdict(office_bridge.cluster, plan_over(office_bridge.cluster, moves=0))
     assert said.startswith("No virtual machine can be moved now: ")
     assert WHY in said
@@ -91,13 +91,13 @@ def test_packing_names_the_nodes_that_will_be_empty(sheet: PlanSheet, office_bri
     assert verdict(office_bridge.cluster, replace(plan, moves=()))[0].startswith("The virtual machines already run")
 
 
-def test_a_move_that_only_makes_room_is_told_as_such(office_bridge: Bridge) -> None:
+def test_move_that_only_makes_room_is_labeled(office_bridge: Bridge) -> None:
     moves = plan_over(office_bridge.cluster).moves
     assert move_words(office_bridge.cluster, moves[0]).endswith("before it moves on")
     assert not move_words(office_bridge.cluster, moves[1]).endswith("before it moves on")
 
 
-def test_sorted_and_filtered_what_is_chosen_stays_chosen(sheet: PlanSheet, office_bridge: Bridge) -> None:
+def test_selection_survives_sorting_and_filtering(sheet: PlanSheet, office_bridge: Bridge) -> None:
     run = show(sheet, office_bridge, plan_over(office_bridge.cluster, moves=6))
     sheet.view.setCurrentIndex(sheet.moves.index(2, 0))
     (chosen,) = sheet.view.chosen_rows()
@@ -112,7 +112,7 @@ def test_sorted_and_filtered_what_is_chosen_stays_chosen(sheet: PlanSheet, offic
     assert len(run.moves) == 6
 
 
-def test_the_moves_are_written_or_a_sentence_says_why_not(
+def test_moves_are_exported_or_an_error_is_shown(
     sheet: PlanSheet, office_bridge: Bridge, tmp_path: Path, qtbot: QtBot
 ) -> None:
     show(sheet, office_bridge, plan_over(office_bridge.cluster))
@@ -135,7 +135,7 @@ def test_clusters_in_which_nothing_can_be_moved() -> None:
     assert "All nodes are paused" in nothing_to_move(Cluster(replace(record, nodes=paused)))
 
 
-def test_what_differs_from_the_plan_is_named() -> None:
+def test_differences_from_the_plan_are_listed() -> None:
     record = small_record((small_vm(0), small_vm(1, 1)), nodes=3)
     cluster = Cluster(record)
     expected = Expected(cluster)

@@ -26,7 +26,7 @@ def form(qtbot: QtBot) -> Iterator[WishForm]:
     forget_icons()
 
 
-def test_at_first_it_is_the_planner_s_own_wish(form: WishForm) -> None:
+def test_form_starts_with_the_planner_defaults(form: WishForm) -> None:
     assert form.question() == Question(Wish(), LoadsOf.USUAL)
     assert form.said.text() == ""
     assert form.panel.isHidden()
@@ -34,7 +34,7 @@ def test_at_first_it_is_the_planner_s_own_wish(form: WishForm) -> None:
     assert not form.panel.isHidden()
 
 
-def test_every_field_counts_and_tells(form: WishForm, qtbot: QtBot) -> None:
+def test_every_field_applies_and_signals_a_change(form: WishForm, qtbot: QtBot) -> None:
     with qtbot.waitSignal(form.changed):
         form.most.value = 3
     with qtbot.waitSignal(form.changed):
@@ -62,7 +62,7 @@ def test_every_field_counts_and_tells(form: WishForm, qtbot: QtBot) -> None:
     assert form.said.text() == "maximum 3 migrations, N-1 capacity not required"
 
 
-def test_what_means_nothing_for_the_aim_is_grey_and_says_why(form: WishForm) -> None:
+def test_fields_irrelevant_to_the_goal_are_disabled_with_a_reason(form: WishForm) -> None:
     assert not form.least.isEnabled()
     assert form.least.toolTip() == "Only available for resource maximization."
     form.policy.value = Policy.PACK

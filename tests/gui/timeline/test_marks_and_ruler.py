@@ -48,7 +48,7 @@ def event(serial: int, seconds: float, level: Level = Level.ERROR) -> Event:
     return Event(serial, round(seconds * S), level, "test", f"event {serial}")
 
 
-def test_a_line_runs_through_its_parents_up_to_where_it_left_them() -> None:
+def test_line_follows_its_parents_up_to_the_branch_points() -> None:
     assert line_of(timeline(), DEEPER) == {DEEPER: None, WHAT_IF: 60 * S, MAIN: 40 * S}
     assert shared_until(timeline(), MAIN, MAIN) is None
     assert shared_until(timeline(), MAIN, DEEPER) == 40 * S
@@ -56,7 +56,7 @@ def test_a_line_runs_through_its_parents_up_to_where_it_left_them() -> None:
     assert shared_until(timeline(), DEEPER, ASIDE) == 20 * S
 
 
-def test_what_was_seen_holds_as_far_as_both_worlds_have_one_past() -> None:
+def test_seen_data_stays_valid_for_the_shared_past() -> None:
     lived = timeline()
     assert holds_until(None, None, 5 * S) == (5 * S, False)
     assert holds_until(lived, timeline(looking_ns=10 * S), 10 * S) == (10 * S, True)
@@ -66,12 +66,12 @@ def test_what_was_seen_holds_as_far_as_both_worlds_have_one_past() -> None:
     assert shown_branch(timeline(looking_ns=70 * S, looking_branch=WHAT_IF)) == WHAT_IF
 
 
-def test_a_branch_of_itself_ends_the_search() -> None:
+def test_branch_that_is_its_own_parent_ends_the_search() -> None:
     strange = Timeline(1, "loop", 0, branches=(BranchMark(1, "loop", 1, 0, 0, 0),))
     assert line_of(strange, 1) == {1: None}
 
 
-def test_branches_in_words() -> None:
+def test_branches_as_text() -> None:
     lived = timeline()
     assert parted_words(lived, BRANCHES[1]) == "main at 00:00:40.0"
     assert parted_words(lived, BRANCHES[0]) == "the beginning of the lab"
@@ -91,7 +91,7 @@ def test_branches_in_words() -> None:
     factors=st.lists(st.floats(0.05, 20), max_size=12),
     share=st.floats(0, 1),
 )
-def test_however_one_zooms_the_scale_stays_within_the_line(
+def test_scale_stays_within_the_timeline_at_any_zoom(
     last: int, pixels: int, factors: list[float], share: float
 ) -> None:
     scale = everything = whole(last, pixels)
@@ -106,7 +106,7 @@ def test_however_one_zooms_the_scale_stays_within_the_line(
     assert len(places) <= pixels / 60 + 1
 
 
-def test_ticks_stand_at_round_moments() -> None:
+def test_ticks_are_at_round_times() -> None:
     assert [words for _, words in ticks(TimeScale(0, 60 * S, 600))] == [
         *("00:00:00", "00:00:10", "00:00:20", "00:00:30", "00:00:40", "00:00:50", "00:01:00")
     ]
@@ -131,7 +131,7 @@ def test_every_mark_is_in_one_group_and_groups_do_not_touch(moments: list[tuple[
     assert all(later.x - MARK_REACH > former.right for former, later in pairwise(groups))
 
 
-def test_marks_that_would_touch_are_one_with_the_look_of_the_gravest() -> None:
+def test_touching_marks_merge_and_show_the_worst_severity() -> None:
     marks, scale = Marks(), TimeScale(0, 100 * S, 500)
     marks.take_timeline(Timeline(1, "main", 50 * S, commands=(command(1, 10), command(2, 60))))
     marks.take_events((event(1, 11, Level.ERROR), event(2, 12, Level.WARNING)))
@@ -141,7 +141,7 @@ def test_marks_that_would_touch_are_one_with_the_look_of_the_gravest() -> None:
     ]
 
 
-def test_marks_are_found_by_moment_and_in_words() -> None:
+def test_marks_are_found_by_time_and_described() -> None:
     marks = Marks()
     marks.take_timeline(
         Timeline(
@@ -169,7 +169,7 @@ def test_marks_are_found_by_moment_and_in_words() -> None:
     assert many.splitlines()[-1] == "and 34 more warnings and errors"
 
 
-def test_what_is_undone_is_no_longer_marked_and_what_lies_ahead_of_a_look_stays() -> None:
+def test_undo_removes_marks_and_look_back_keeps_them() -> None:
     marks, lived = Marks(), timeline()
     marks.take_world(lived, 0, tuple(event(number, number) for number in range(10, 20)))
     marks.take_world(timeline(looking_ns=12 * S), 12 * S, (event(10, 10), event(11, 11), event(12, 12)))

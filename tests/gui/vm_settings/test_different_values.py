@@ -51,7 +51,7 @@ def _kinds() -> tuple[Kind, ...]:
 
 
 @pytest.mark.parametrize("place", range(5))
-def test_value_is_given_to_all_once_somebody_enters_it(qtbot: QtBot, place: int) -> None:
+def test_entered_value_applies_to_all_vms(qtbot: QtBot, place: int) -> None:
     kind = _kinds()[place]
     qtbot.addWidget(kind.field)
     setting = Setting(kind.field, "it", lambda vm: getattr(vm, kind.part))
@@ -70,7 +70,7 @@ def _weight(vm: VirtualMachine) -> int:
     return vm.scheduling.weight
 
 
-def test_number_takes_the_range_that_it_had_once_values_agree(qtbot: QtBot) -> None:
+def test_number_regains_its_range_once_values_agree(qtbot: QtBot) -> None:
     field = number("weight", "Weight", 1, (1, 10_000))
     qtbot.addWidget(field)
     setting, spin = Setting(field, "weight", _weight), field.control

@@ -29,7 +29,7 @@ def is_near(estimate: float, seconds: float, factor: float) -> bool:
 
 
 @pytest.mark.parametrize("name", RECORDED)
-def test_before_the_first_trial_the_estimate_is_right_to_a_factor_of_one_and_a_half(name: str) -> None:
+def test_initial_estimate_is_within_a_factor_of_1_5(name: str) -> None:
     cluster = Cluster(sample(name))
     cases = FailureChoice().cases(cluster)
     whole = sum(took(case, name) for case in cases)
@@ -39,7 +39,7 @@ def test_before_the_first_trial_the_estimate_is_right_to_a_factor_of_one_and_a_h
 
 
 @pytest.mark.parametrize("name", RECORDED)
-def test_what_trials_have_taken_corrects_it_on_a_machine_that_is_four_times_as_slow(name: str) -> None:
+def test_measured_trials_correct_the_estimate_on_a_slow_machine(name: str) -> None:
     cluster = Cluster(sample(name))
     cases = FailureChoice().cases(cluster)
     crashes = [case for case in cases if case.kind is CRASH]
@@ -54,6 +54,6 @@ def test_what_trials_have_taken_corrects_it_on_a_machine_that_is_four_times_as_s
     assert work_seconds(cases, cluster, known) == pytest.approx(whole)
 
 
-def test_what_is_measured_now_counts_more_than_what_is_remembered() -> None:
+def test_new_measurements_outweigh_remembered_ones() -> None:
     assert known_paces({CRASH: 2.0}, {CRASH: 9.0, DRAIN: 4.0}) == {CRASH: 2.0, DRAIN: 4.0, LOAD: 3.0}
     assert known_paces({}, {}) == {CRASH: 1.0, DRAIN: 1.0, LOAD: 1.0}

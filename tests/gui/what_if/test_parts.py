@@ -49,11 +49,11 @@ def down(cluster: Cluster, node: NodeId) -> Cluster:
 
 
 @pytest.mark.parametrize(("nodes", "count"), [(1, 1 + 1 + 1), (3, 3 + 3 + 3 + 1), (16, 16 + 120 + 16 + 1)])
-def test_everything_is_as_many_trials_as_there_are(nodes: int, count: int) -> None:
+def test_default_choice_includes_every_trial(nodes: int, count: int) -> None:
     assert len(FailureChoice().cases(cluster_of(nodes))) == count
 
 
-def test_what_is_not_ticked_and_who_is_down_is_not_tried() -> None:
+def test_unchecked_cases_and_down_nodes_are_skipped() -> None:
     cluster = down(cluster_of(), N2)
     assert FailureChoice(drains=False, load_percent=None).cases(cluster) == (
         WhatIfCase(CRASH, (N1,)),
@@ -64,7 +64,7 @@ def test_what_is_not_ticked_and_who_is_down_is_not_tried() -> None:
     assert load.load_factor == pytest.approx(1.25)
 
 
-def test_of_one_node_only_what_it_has_part_in() -> None:
+def test_single_node_gets_only_trials_that_involve_it() -> None:
     cases = FailureChoice(load_percent=None, node=N2).cases(cluster_of())
     assert cases == (
         WhatIfCase(CRASH, (N2,)),
@@ -131,7 +131,7 @@ LEFT = VmFate(VmId(0), 0.0, N1, "VM00 stays on NODE1.")
         (WhatIfOutcome(WhatIfCase(DRAIN, (N1,)), refused="NODE1 is down."), Grade.REFUSED, "NODE1 is down."),
     ],
 )
-def test_the_worst_that_can_be_said_is_said(outcome: WhatIfOutcome, grade: Grade, words: str) -> None:
+def test_grade_is_the_worst_that_applies(outcome: WhatIfOutcome, grade: Grade, words: str) -> None:
     assert grade_of(outcome) is grade
     assert outcome_words(outcome, cluster_of()) == words
 
@@ -152,7 +152,7 @@ def _luminance(colour: QColor) -> float:
 
 @pytest.mark.parametrize("scheme", [LIGHT, DARK, CONTRAST], ids=lambda scheme: scheme.name)
 @pytest.mark.parametrize("grade", Grade, ids=lambda grade: grade.name)
-def test_marks_and_figures_can_be_read_on_their_grounds(scheme: Colours, grade: Grade) -> None:
+def test_marks_and_values_have_enough_contrast(scheme: Colours, grade: Grade) -> None:
     """4.5 to 1 is what WCAG asks for; 7 to 1 in high contrast."""
     picture = QImage(4, 4, QImage.Format.Format_RGB32)
     picture.fill(QColor(scheme.window))
@@ -164,7 +164,7 @@ def test_marks_and_figures_can_be_read_on_their_grounds(scheme: Colours, grade: 
     assert (high + 0.05) / (low + 0.05) >= (7.0 if scheme is CONTRAST else 4.5)
 
 
-def test_verdicts_in_words_and_tones() -> None:
+def test_verdict_text_and_tones() -> None:
     def verdict(vms: int, nodes: int, most: int) -> tuple[str, str]:
         world = new_world(small_record(tuple(small_vm(n, n % nodes, gigabytes=8) for n in range(vms)), nodes), 1)
         return verdict_of(study(world, cases_of(world.cluster, most, drains=False, load=False)))
@@ -212,7 +212,7 @@ def test_every_trial_has_a_cell_and_every_cell_is_found_again(
         assert places.numbers[cell] == number
 
 
-def test_of_a_pair_s_two_cells_the_one_below_the_diagonal_is_chosen() -> None:
+def test_pair_selects_the_cell_below_the_diagonal() -> None:
     cases = FailureChoice().cases(cluster_of())
     places = lay_out(cases, (400.0, 300.0), (50.0, 80.0))
     number = cases.index(WhatIfCase(CRASH, (N1, N3)))
@@ -221,13 +221,13 @@ def test_of_a_pair_s_two_cells_the_one_below_the_diagonal_is_chosen() -> None:
     assert places.cell_of(999) is None
 
 
-def test_one_node_s_pairs_are_one_row() -> None:
+def test_pairs_of_one_node_form_one_row() -> None:
     places = lay_out(FailureChoice(node=N2).cases(cluster_of()), (400.0, 300.0), (50.0, 80.0))
     assert [row.node for row in places.rows if row.kind is CRASH] == [N2]
     assert len([cell for cell in places.numbers if cell[0] == 0]) == 3
 
 
-def test_beside_the_cells_is_none() -> None:
+def test_no_cell_is_found_outside_the_grid() -> None:
     places = lay_out(FailureChoice().cases(cluster_of()), (400.0, 300.0), (50.0, 80.0))
     assert places.cell_at(QPointF(2.0, 2.0)) is None
     assert places.cell_at(QPointF(places.width + 5.0, places.head_top + 5.0)) is None
@@ -235,7 +235,7 @@ def test_beside_the_cells_is_none() -> None:
     assert places.cell_at(QPointF(places.head_left + 3.0, gap)) is None
 
 
-def test_the_picture_is_walked_through_by_keyboard(qtbot: QtBot) -> None:
+def test_picture_is_navigated_by_keyboard(qtbot: QtBot) -> None:
     cluster = cluster_of()
     rows = [case_row(number, case, cluster) for number, case in enumerate(FailureChoice().cases(cluster))]
     view = MatrixView()
@@ -295,7 +295,7 @@ def test_the_table_fills_in_and_stays_in_order(qtbot: QtBot) -> None:
     assert [row.number for row in table.rows] == list(range(len(cases)))
 
 
-def test_what_became_of_each_vm_the_worst_first() -> None:
+def test_vm_outcomes_are_listed_worst_first() -> None:
     cluster = cluster_of()
     rows = fate_rows(crashed(BACK, NOTICED, LOST), cluster)
     assert [row.vm for row in rows] == ["VM02", "VM01", "VM00"]
@@ -304,7 +304,7 @@ def test_what_became_of_each_vm_the_worst_first() -> None:
     assert rows[2].words == "Restarts on NODE2"
 
 
-def test_cases_in_words() -> None:
+def test_cases_as_text() -> None:
     cluster = cluster_of()
     assert case_words(WhatIfCase(CRASH, (N1, N2, N3)), cluster) == "NODE1, NODE2 and NODE3 fail"
     assert case_words(WhatIfCase(LOAD, load_factor=1.25), cluster) == "25% higher load"
@@ -313,7 +313,7 @@ def test_cases_in_words() -> None:
 # What has changed since
 
 
-def test_only_what_counts_has_changed_and_it_may_change_back() -> None:
+def test_only_relevant_changes_are_reported_and_can_revert() -> None:
     before = cluster_of()
     changes, vm, node = WorldChanges(before), before.vms[VmId(0)], before.nodes[N1]
     changes.take(Changes((replace(vm, assigned_bytes=vm.assigned_bytes // 2),)))

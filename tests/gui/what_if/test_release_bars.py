@@ -21,11 +21,11 @@ from hvgui.gui.what_if.release_bars import ReleaseBars, in_words
         (Interruptions(18, 52.0, ("A", "B")), "52 s, 18 VMs, 2 stay offline"),
     ],
 )
-def test_interruption_is_told_by_its_number_of_vms(found: Interruptions, words: str) -> None:
+def test_interruption_shows_its_number_of_vms(found: Interruptions, words: str) -> None:
     assert in_words(found) == words
 
 
-def test_longest_bar_leaves_room_for_its_words(qtbot: QtBot, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_longest_bar_leaves_room_for_its_label(qtbot: QtBot, monkeypatch: pytest.MonkeyPatch) -> None:
     lengths: list[tuple[float, str]] = []
     monkeypatch.setattr(
         release_bars,

@@ -73,7 +73,7 @@ def see(study: Study, record: ClusterRecord) -> World:
     return world
 
 
-def test_what_comes_is_told_and_the_report_at_the_end(
+def test_results_are_signaled_as_they_arrive_and_the_report_last(
     run: StudyRun, studies: list[Study], office: ClusterRecord
 ) -> None:
     told, cases = Told(run), FailureChoice().cases(Cluster(office))
@@ -99,7 +99,7 @@ def test_what_comes_is_told_and_the_report_at_the_end(
     assert told.failed == []
 
 
-def test_what_fails_is_said_and_what_is_dropped_is_silent(
+def test_failure_is_reported_and_dropped_run_is_silent(
     run: StudyRun, studies: list[Study], office: ClusterRecord
 ) -> None:
     told, cases = Told(run), FailureChoice().cases(Cluster(office))
@@ -121,7 +121,7 @@ def test_what_fails_is_said_and_what_is_dropped_is_silent(
     assert told.reports == []
 
 
-def test_changes_count_from_the_moment_that_is_tried_on(
+def test_changes_count_from_the_analyzed_moment(
     run: StudyRun, studies: list[Study], office: ClusterRecord, stand_in: StandInSession, office_bridge: Bridge
 ) -> None:
     """Also those that come before the window knows what moment that is."""
@@ -158,7 +158,7 @@ def test_how_long_trials_took_is_remembered_for_the_next_estimate(
     assert run.paces[WhatIfKind.CRASH] == 20.0, "what somebody wrote into the settings is not believed"
 
 
-def test_a_run_goes_with_its_parent(office_bridge: Bridge, studies: list[Study], office: ClusterRecord) -> None:
+def test_run_is_deleted_with_its_parent(office_bridge: Bridge, studies: list[Study], office: ClusterRecord) -> None:
     parent = QObject()
     run = StudyRun(office_bridge, parent)
     run.begin(FailureChoice(node=NodeId(0)).cases(Cluster(office)), None)
