@@ -67,13 +67,13 @@ def functions(tree: ast.Module) -> Iterator[ast.FunctionDef | ast.AsyncFunctionD
     return (node for node in ast.walk(tree) if isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef))
 
 
-def test_modules_are_named_by_the_words_of_the_domain() -> None:
+def test_modules_are_named_in_domain_terms() -> None:
     named = {path.relative_to(TOP).as_posix() for path in SOURCES if path.stem in NAMES_THAT_SAY_NOTHING}
     named |= {path.relative_to(TOP).as_posix() for path in SOURCES if path.parent.name in NAMES_THAT_SAY_NOTHING}
     assert named == set()
 
 
-def test_no_class_name_stands_for_two_things(trees: Trees) -> None:
+def test_class_names_are_unique(trees: Trees) -> None:
     places: dict[str, list[str]] = {}
     for name, tree in trees.items():
         for node in ast.walk(tree):
@@ -82,19 +82,19 @@ def test_no_class_name_stands_for_two_things(trees: Trees) -> None:
     assert {name: where for name, where in places.items() if len(where) > 1} == {}
 
 
-def test_every_public_name_is_explained(trees: Trees) -> None:
+def test_every_public_name_has_a_docstring(trees: Trees) -> None:
     classes = {node.name: node for tree in trees.values() for node in ast.walk(tree) if isinstance(node, ast.ClassDef)}
     silent = [f"{name}: {what}" for name, tree in trees.items() for what in _unexplained(tree, classes)]
     assert silent == []
 
 
-def test_explanations_name_what_they_are_about(trees: Trees) -> None:
+def test_docstrings_name_their_subject(trees: Trees) -> None:
     """A first paragraph makes sense to people who don't know the code: no "Another one", no "Whoever waits"."""
     vague = [f"{name}: {what}" for name, tree in trees.items() for what in _explanations(tree) if VAGUE.search(what)]
     assert vague == []
 
 
-def test_only_what_returns_something_says_so(trees: Trees) -> None:
+def test_only_functions_that_return_a_value_say_so(trees: Trees) -> None:
     wrong = [
         f"{name}:{function.lineno} {function.name}"
         for name, tree in trees.items()
@@ -156,7 +156,7 @@ def shipped_texts() -> Iterator[Path]:
     yield from (TOP / name for name in ("README.md", "pyproject.toml"))
 
 
-def test_nothing_names_a_path_of_one_machine() -> None:
+def test_no_file_names_a_machine_specific_path() -> None:
     named = []
     for path in shipped_texts():
         found = MACHINE_PATH.search(path.read_text(encoding="utf-8", errors="replace"))
@@ -206,7 +206,7 @@ def resources() -> set[str]:
     return {path.relative_to(TOP / "resources").as_posix() for path in files}
 
 
-def test_the_wheel_brings_resources_types_and_the_licence(built: Path) -> None:
+def test_wheel_includes_resources_types_and_the_license(built: Path) -> None:
     (wheel,) = built.glob(f"hvgui-{hvgui.__version__}-*.whl")
     with zipfile.ZipFile(wheel) as archive:
         names = set(archive.namelist())
@@ -239,7 +239,7 @@ def python(code: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run(command, cwd=TOP, capture_output=True, text=True, check=False, timeout=120)
 
 
-def test_the_version_is_told_without_loading_anything_heavy() -> None:
+def test_version_is_printed_without_heavy_imports() -> None:
     finished = python(
         "import json, sys\n"
         "from hvgui.cli import main\n"
@@ -255,7 +255,7 @@ def test_the_version_is_told_without_loading_anything_heavy() -> None:
     assert {"PySide6", "shiboken6", "pyqtgraph", "numpy", "msgspec", "rich"}.isdisjoint(json.loads(loaded))
 
 
-def test_qt_keeps_count_of_what_it_borrows() -> None:
+def test_qt_keeps_reference_counts_correct() -> None:
     """PySide6 6.12 steals a reference to True with each emit and to None with each void call, until it aborts."""
     finished = python(
         "from PySide6.QtCore import QObject, Signal\n"

@@ -30,7 +30,7 @@ def test_old_path_leads_to_the_module(old: str) -> None:
     assert [name for name in same if getattr(before, name) is not getattr(present, name)] == []
 
 
-def test_names_are_taken_from_old_paths() -> None:
+def test_names_can_be_imported_from_old_paths() -> None:
     code = (
         "from hvgui.engine.world import World\n"
         "from hvgui.lab import session\n"
@@ -41,7 +41,7 @@ def test_names_are_taken_from_old_paths() -> None:
     assert told.split() == ["hvgui.engine.state.world", "hvgui.lab.running.session", "hvgui.engine.saving.checkpoint"]
 
 
-def test_a_path_that_never_was_is_not_found() -> None:
+def test_unknown_path_is_not_found() -> None:
     with pytest.raises(ModuleNotFoundError):
         importlib.import_module("hvgui.engine.nonsense")
 
@@ -51,14 +51,14 @@ def old(key: str) -> Any:
     return getattr(importlib.import_module(f"hvgui.{module}"), name)
 
 
-def test_every_old_name_leads_somewhere() -> None:
+def test_every_old_name_resolves() -> None:
     assert all(old(key) for key in (*NAMES, *CALLS, *VALUES))
     assert old("lab.frames:Comparison") is old("lab.messages.frames:BranchComparison")
     with pytest.raises(AttributeError, match="nonsense"):
         old("engine.physics.storage:nonsense")
 
 
-def test_steps_of_the_engine_take_the_arguments_of_then() -> None:
+def test_engine_steps_accept_their_old_arguments() -> None:
     lab = Lab.new(nodes=4, vms=4)
     world, cluster = lab.world, lab.world.cluster
     old("engine.chaos:mend")(world, PauseNode(0))
@@ -90,7 +90,7 @@ def test_steps_of_the_engine_take_the_arguments_of_then() -> None:
         old("engine.checkpoint_checks:check_storage")(cluster.record(), waits, (), {})
 
 
-def test_a_function_that_stayed_in_its_place_takes_both_kinds_of_arguments() -> None:
+def test_unmoved_function_accepts_old_and_new_arguments() -> None:
     lab = Lab.new(nodes=2, vms=2)
     vm = lab.vms[0]
     old("engine.procedures.inside_guests:initialise")(lab.world, vm.id, vm.disks[0].slot, PartitionStyle.GPT)
@@ -103,7 +103,7 @@ def test_a_function_that_stayed_in_its_place_takes_both_kinds_of_arguments() -> 
     assert with_votes([lab.nodes[0]], root, profile, findings) == with_votes([lab.nodes[0]], root, profile)
 
 
-def test_records_take_their_values_in_the_order_of_then_and_of_today(tmp_path: Path) -> None:
+def test_records_accept_old_and_new_argument_order(tmp_path: Path) -> None:
     table = old("exchange.sample_definition:VmTable")
     first = ("A", "web", "HV01", "4 GB", 2, "")
     assert table(*first, "80 GB") == table(*first, False, "80 GB")

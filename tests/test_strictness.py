@@ -83,7 +83,7 @@ def test_neat_tests_pass(plain: dict[str, Outcome], with_qt: dict[str, Outcome])
         ("test_careless_exception_in_thread", r"ZeroDivisionError"),
     ],
 )
-def test_what_is_left_or_said_fails_the_test(plain: dict[str, Outcome], name: str, complaint: str) -> None:
+def test_leaks_and_warnings_fail_the_test(plain: dict[str, Outcome], name: str, complaint: str) -> None:
     assert re.search(complaint, plain[name].complaint), plain[name].complaint
 
 
@@ -109,10 +109,10 @@ def test_what_is_left_or_said_fails_the_test(plain: dict[str, Outcome], name: st
         ("test_careless_pool_work", r"global QThreadPool"),
     ],
 )
-def test_what_qt_leaves_or_says_fails_the_test(with_qt: dict[str, Outcome], name: str, complaint: str) -> None:
+def test_qt_leaks_and_warnings_fail_the_test(with_qt: dict[str, Outcome], name: str, complaint: str) -> None:
     assert re.search(complaint, with_qt[name].complaint), with_qt[name].complaint
 
 
-def test_every_careless_case_is_judged_here(plain: dict[str, Outcome], with_qt: dict[str, Outcome]) -> None:
+def test_every_careless_case_is_checked(plain: dict[str, Outcome], with_qt: dict[str, Outcome]) -> None:
     silent = [name for name, outcome in (plain | with_qt).items() if "careless" in name and not outcome.complaint]
     assert silent == []

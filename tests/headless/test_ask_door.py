@@ -29,14 +29,14 @@ def test_vm_is_created_started_and_kept(lab: Path, capsys: pytest.CaptureFixture
     assert Lab.open(lab).vms["WEB09"].is_running
 
 
-def test_drain_is_waited_for_and_told_as_json(lab: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_drain_is_awaited_and_reported_as_json(lab: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["ask", str(lab), "drain-node", "node=HV01", "--json"]) == 0
     told = json.loads(capsys.readouterr().out)
     assert [one["result"] for one in told["outcomes"]] == ["succeeded"]
     assert not [vm for vm in Lab.open(lab).vms_on("HV01") if vm.highly_available]
 
 
-def test_each_vm_of_a_pattern_is_asked_for_and_a_refusal_is_told(lab: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_pattern_requests_each_vm_and_reports_refusals(lab: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["ask", str(lab), "start", "vm=DC0*"]) == 1
     told = capsys.readouterr().out
     assert told.count("refused") == 2
@@ -50,7 +50,7 @@ def test_tags_of_several_vms_are_changed(lab: Path) -> None:
         assert "database" not in vms[name].tags
 
 
-def test_values_are_read_as_what_is_asked_for(lab: Path) -> None:
+def test_values_are_parsed_as_the_expected_type(lab: Path) -> None:
     """A list, a name that looks like a number, a number, and tables as in a scenario."""
     assert main(["ask", str(lab), "set-owners", "vm=SQL02", "possible_owners=HV01, HV02"]) == 0
     assert main(["ask", str(lab), "rename-vm", "vm=WEB01", "name=2024.10"]) == 0
@@ -77,7 +77,7 @@ def test_values_are_read_as_what_is_asked_for(lab: Path) -> None:
         (["new-vm", "name=X", "node=HV01", "then_start=maybe"], "where true or false is expected"),
     ],
 )
-def test_wrong_words_are_one_sentence_and_change_nothing(
+def test_invalid_arguments_give_one_error_and_change_nothing(
     lab: Path, arguments: list[str], sentence: str, capsys: pytest.CaptureFixture[str]
 ) -> None:
     before = lab.read_bytes()

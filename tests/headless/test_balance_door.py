@@ -38,7 +38,7 @@ def test_a_plan_is_only_shown(lab: Path, capsys: pytest.CaptureFixture[str]) -> 
     assert lab.read_bytes() == before
 
 
-def test_applied_it_is_what_the_lab_then_holds(lab: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_applied_plan_is_stored_in_the_lab(lab: Path, capsys: pytest.CaptureFixture[str]) -> None:
     made = told(capsys, "balance", str(lab), "--apply")
     outcomes = made["outcomes"]
     assert isinstance(outcomes, list)
@@ -73,7 +73,7 @@ def test_a_named_node_is_emptied(lab: Path, capsys: pytest.CaptureFixture[str]) 
         (["small-business", "--empty", "HV99"], "the node 'HV99' to empty wasn't found"),
     ],
 )
-def test_what_makes_no_sense_is_a_sentence(words: list[str], said: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_invalid_input_gives_a_clear_error(words: list[str], said: str, capsys: pytest.CaptureFixture[str]) -> None:
     assert cli.main(["balance", *words]) == BAD_INPUT
     shown = capsys.readouterr()
     assert shown.out == ""

@@ -40,7 +40,7 @@ def test_a_cluster_is_read_into_a_file(office: Path, capsys: pytest.CaptureFixtu
     assert "Use --force to replace it" in capsys.readouterr().err
 
 
-def test_shared_safely_the_key_stays_beside_it(office: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_anonymized_output_has_its_key_file_next_to_it(office: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert cli.main(["collect", "OFFICE", "-o", "shared.json", "--anonymize"]) == 0
     assert "shared.key.json. Don't share this file." in capsys.readouterr().out
     key = json.loads((office / "shared.key.json").read_text(encoding="utf-8"))["originals"]
@@ -54,7 +54,7 @@ def test_shared_safely_the_key_stays_beside_it(office: Path, capsys: pytest.Capt
     assert (office / "shared.json").read_text(encoding="utf-8") == text
 
 
-def test_a_newer_inventory_tells_what_has_changed_since_a_lab(office: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_newer_inventory_reports_changes_since_a_lab(office: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert cli.main(["inventory", "bin/cluster.json", "-o", "old.hvlab"]) == 0
     newer: Any = json.loads((office / "bin" / "cluster.json").read_text(encoding="utf-8"))
     gone = newer["vms"].pop()["Name"]
@@ -75,7 +75,7 @@ def test_a_newer_inventory_tells_what_has_changed_since_a_lab(office: Path, caps
         (["a;b", "-o", "x.json"], "a;b' isn't a valid cluster name."),
     ],
 )
-def test_bad_input_gets_one_sentence(arguments: list[str], sentence: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_bad_input_gives_a_clear_error(arguments: list[str], sentence: str, capsys: pytest.CaptureFixture[str]) -> None:
     assert cli.main(["collect", *arguments]) == BAD_INPUT
     told = capsys.readouterr().err
     assert sentence in told

@@ -36,7 +36,9 @@ def test_json_has_the_keys_that_programs_rely_on(tmp_path: Path, capsys: pytest.
     assert told["summary"]["total_seconds"]["within"] == 4
 
 
-def test_people_get_a_line_a_run_and_the_distribution(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_text_output_has_a_line_per_run_and_the_distribution(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
     assert cli.main(["compare-measured", str(few(tmp_path))]) == 0
     printed = capsys.readouterr().out
     assert "The model predicted convergence correctly in 4 of 4 runs. 4 runs were completed." in printed
@@ -44,7 +46,7 @@ def test_people_get_a_line_a_run_and_the_distribution(tmp_path: Path, capsys: py
     assert "The results are within the tolerances." in printed
 
 
-def test_a_measurement_far_off_is_marked_and_strict_says_so(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_outlier_is_marked_and_fails_in_strict_mode(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     path = tmp_path / "odd.csv"
     path.write_text(f"{HEADS},status,total_time_ms\nodd,256,125,300,0,0,completed,9000\n")
     assert cli.main(["compare-measured", str(path)]) == 0

@@ -38,7 +38,7 @@ def hvgui_process(*arguments: str, **environment: str | None) -> subprocess.Comp
 
 
 @pytest.mark.parametrize("argument", ["--help", "--version"])
-def test_help_and_version_wait_for_neither_qt_nor_numpy(argument: str) -> None:
+def test_help_and_version_import_neither_qt_nor_numpy(argument: str) -> None:
     code = (
         "import sys\n"
         "from hvgui.cli import main\n"
@@ -67,7 +67,7 @@ def test_every_exit_code_is_explained(capsys: pytest.CaptureFixture[str]) -> Non
 
 
 @pytest.mark.skipif(sys.platform in ("win32", "darwin"), reason="there is always a display here")
-def test_without_a_display_it_offers_what_needs_none() -> None:
+def test_headless_commands_are_suggested_without_a_display() -> None:
     ended = hvgui_process(DISPLAY=None, WAYLAND_DISPLAY=None, QT_QPA_PLATFORM=None)
     assert ended.returncode == BAD_INPUT
     assert ended.stdout == ""
@@ -76,7 +76,7 @@ def test_without_a_display_it_offers_what_needs_none() -> None:
     assert ended.stderr.count("\n") == 1
 
 
-def test_the_window_gets_what_is_to_be_opened(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_window_receives_the_file_to_open(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     opened: list[str | None] = []
 
     def run_window(argument: str | None) -> int:
@@ -91,12 +91,12 @@ def test_the_window_gets_what_is_to_be_opened(monkeypatch: pytest.MonkeyPatch, t
 
 
 @pytest.mark.parametrize(("typed", "meant"), [("rehears", "rehearse"), ("small-busines", "small-business")])
-def test_a_slip_of_the_finger_gets_the_nearest_word(capsys: pytest.CaptureFixture[str], typed: str, meant: str) -> None:
+def test_typo_suggests_the_closest_command(capsys: pytest.CaptureFixture[str], typed: str, meant: str) -> None:
     assert cli.main([typed]) == BAD_INPUT
     assert f"did you mean '{meant}'?" in capsys.readouterr().err
 
 
-def test_displays(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_display_detection(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(sys, "platform", "linux")
     for name in ("DISPLAY", "WAYLAND_DISPLAY", "QT_QPA_PLATFORM"):
         monkeypatch.delenv(name, raising=False)
@@ -108,7 +108,7 @@ def test_displays(monkeypatch: pytest.MonkeyPatch) -> None:
     assert window.has_display()
 
 
-def test_the_same_scenario_prints_the_same_twice(capsys: pytest.CaptureFixture[str]) -> None:
+def test_same_scenario_prints_the_same_output_twice(capsys: pytest.CaptureFixture[str]) -> None:
     printed = []
     for _ in range(2):
         assert cli.main(["rehearse", str(ARTICLE)]) == 0
@@ -117,7 +117,7 @@ def test_the_same_scenario_prints_the_same_twice(capsys: pytest.CaptureFixture[s
     assert "quick-migrate FS01: NODE2 to NODE1" in printed[0]
 
 
-def test_a_shipped_scenario_goes_by_its_name(
+def test_shipped_scenario_is_found_by_name(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     with pytest.raises(SystemExit):
@@ -146,7 +146,7 @@ def test_json_has_the_keys_that_programs_rely_on() -> None:
     assert quick["streams_stalled"] == 1
 
 
-def test_strict_tells_a_script_that_something_went_wrong(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_strict_sets_the_exit_code_on_failure(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     scenario = tmp_path / "refused.toml"
     scenario.write_text('sample = "article-lab"\n[[request]]\ndo = "live-migrate"\nvm = "DC01"\nto = "NODE2"\n')
     assert cli.main(["rehearse", str(scenario)]) == 0
@@ -156,7 +156,7 @@ def test_strict_tells_a_script_that_something_went_wrong(tmp_path: Path, capsys:
 
 
 @pytest.mark.parametrize("command", ["rehearse", "compare-measured", "inventory"])
-def test_bad_files_get_one_sentence_and_nothing_is_written(
+def test_bad_files_give_a_clear_error_and_nothing_is_written(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], command: str
 ) -> None:
     huge, broken, out = tmp_path / "huge", tmp_path / "broken", tmp_path / "out.hvlab"
@@ -174,7 +174,7 @@ def test_bad_files_get_one_sentence_and_nothing_is_written(
 
 
 @pytest.mark.skipif(not hasattr(signal, "SIGPIPE"), reason="pipes break otherwise here")
-def test_a_reader_that_goes_away_is_no_traceback() -> None:
+def test_closed_pipe_causes_no_traceback() -> None:
     command = [
         sys.executable,
         "-c",
@@ -193,7 +193,7 @@ def test_a_reader_that_goes_away_is_no_traceback() -> None:
 
 
 @pytest.mark.skipif(not Path("/dev/full").exists(), reason="there is no full device here")
-def test_a_full_disk_is_told() -> None:
+def test_full_disk_is_reported() -> None:
     with Path("/dev/full").open("w") as full:
         ended = subprocess.run(
             [sys.executable, "-m", "hvgui", "rehearse", str(ARTICLE)],
@@ -208,7 +208,7 @@ def test_a_full_disk_is_told() -> None:
     assert ended.stderr == "hvgui: can't write the output: No space left on device.\n"
 
 
-def test_ctrl_c_ends_it_with_a_sentence(monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> None:
+def test_ctrl_c_exits_with_a_message(monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]) -> None:
     def interrupted(options: object) -> int:
         raise KeyboardInterrupt
 
@@ -247,7 +247,7 @@ def test_files_and_pipes_get_utf_8_whatever_the_code_page(tmp_path: Path) -> Non
 
 
 @pytest.mark.skipif(not hasattr(os, "openpty"), reason="there are no pseudo-terminals here")
-def test_on_a_terminal_a_bar_moves_and_the_output_stays_clean() -> None:
+def test_terminal_shows_a_progress_bar_and_output_stays_clean() -> None:
     ours, theirs = os.openpty()
     try:
         ended = subprocess.run(
@@ -269,7 +269,7 @@ def test_on_a_terminal_a_bar_moves_and_the_output_stays_clean() -> None:
     assert "of 2 requests completed" in shown
 
 
-def test_names_give_no_orders_to_the_terminal(tmp_path: Path) -> None:
+def test_names_cannot_inject_terminal_control_codes(tmp_path: Path) -> None:
     """A line break in a name would tear the table, an escape would colour or clear the screen."""
     scenario = tmp_path / ("odd name.toml" if sys.platform == "win32" else "odd\nname.toml")
     head = ARTICLE.read_text(encoding="utf-8").replace('"The article', '"\\u001b[31mRed\\nThe article')

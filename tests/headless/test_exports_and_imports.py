@@ -58,7 +58,7 @@ def cluster_of(lab: Path) -> Cluster:
         session.close()
 
 
-def test_exported_for_programs_and_only_read(lab: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_json_export_does_not_modify_the_lab(lab: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     before = lab.read_bytes()
     assert run("export", lab, vm_at_rest().guid, "--into", tmp_path, "--json", "--configuration-only") == 0
     told = json.loads(capsys.readouterr().out)
@@ -66,7 +66,7 @@ def test_exported_for_programs_and_only_read(lab: Path, tmp_path: Path, capsys: 
     assert lab.read_bytes() == before
 
 
-def test_looked_at(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_look_option_describes_the_export(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert run("import", folder, "--look") == 0
     told = capsys.readouterr().out
     assert "VM00: hvgui export, 2 processors, 2 GB, saved\n" in told
@@ -79,7 +79,9 @@ def test_looked_at(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert "  stops it   data.vhd of VM00 is missing. Copy its file back" in capsys.readouterr().out
 
 
-def test_clones_in_one_go_each_with_its_own(lab: Path, folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_several_clones_are_imported_in_one_command(
+    lab: Path, folder: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
     words = ("--count", 3, "--name", "WEB-##", "--volume", "volume2", "--network", "Clients=Migration")
     assert run("import", folder, lab, *words, "--json") == 0
     imported = json.loads(capsys.readouterr().out)["imported"]
@@ -98,7 +100,7 @@ def test_clones_in_one_go_each_with_its_own(lab: Path, folder: Path, capsys: pyt
     assert verify(lab).agrees
 
 
-def test_restored_after_it_was_deleted(lab: Path, folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_deleted_vm_is_restored(lab: Path, folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert run("import", folder, lab, "--restore") == 2
     assert "already has the unique ID" in capsys.readouterr().err
     before = cluster_of(lab).vms[VM]
@@ -109,7 +111,7 @@ def test_restored_after_it_was_deleted(lab: Path, folder: Path, capsys: pytest.C
     assert (vm.guid, vm.name, vm.adapters, vm.owner) == (before.guid, before.name, before.adapters, NodeId(1))
 
 
-def test_an_ovf_and_a_foreign_export(lab: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_ovf_and_third_party_export_are_imported(lab: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     (tmp_path / "vm.ovf").write_text(ovf_text(), encoding="utf-8")
     assert run("import", tmp_path / "vm.ovf", lab, "--network", "bridged=", "--generalised") == 0
     assert "doubtful   disk1.vmdk of Win_2008-R2 is missing." in capsys.readouterr().out
@@ -137,7 +139,7 @@ def test_an_ovf_and_a_foreign_export(lab: Path, tmp_path: Path, capsys: pytest.C
         (("one.hvlab", "--volume", "LUN1"), "is used as a Cluster Shared Volume"),
     ],
 )
-def test_a_sentence_and_nothing_changed(
+def test_bad_input_gives_a_clear_error_and_changes_nothing(
     lab: Path,
     folder: Path,
     monkeypatch: pytest.MonkeyPatch,
@@ -164,7 +166,7 @@ def test_a_lab_that_is_open_elsewhere(lab: Path, folder: Path, capsys: pytest.Ca
         session.close()
 
 
-def test_what_is_not_off_is_not_exported(lab: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_vm_that_is_not_off_is_not_exported(lab: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert run("export", lab, "nobody", "--into", tmp_path) == 2
     assert run("export", lab, "VM00", "--into", tmp_path / "none") == 2
     assert run("export", tmp_path / "no.hvlab", "VM00", "--into", tmp_path) == 2
@@ -174,7 +176,7 @@ def test_what_is_not_off_is_not_exported(lab: Path, tmp_path: Path, capsys: pyte
     assert len(told) == 3
 
 
-def test_interrupted_it_is_called_off(
+def test_interrupt_cancels_the_command(
     lab: Path, folder: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     def interrupt(*_: object) -> bool:
@@ -229,7 +231,7 @@ main(words)
 
 @pytest.mark.skipif(os.name == "nt", reason="kill -9 is POSIX's")
 @pytest.mark.parametrize("moment", ["before", "asked", "under way", "after"])
-def test_killed_in_the_middle(lab: Path, folder: Path, moment: str) -> None:
+def test_command_is_killed_midway(lab: Path, folder: Path, moment: str) -> None:
     command = [sys.executable, "-c", STOPS, moment, "import", str(folder), str(lab), "--name", "COPY"]
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as process:
         assert process.stdout is not None
@@ -243,7 +245,7 @@ def test_killed_in_the_middle(lab: Path, folder: Path, moment: str) -> None:
 
 
 @pytest.mark.skipif(os.name == "nt", reason="kill -9 is POSIX's")
-def test_killed_whenever_it_happens(lab: Path, folder: Path) -> None:
+def test_import_is_killed_at_any_moment(lab: Path, folder: Path) -> None:
     command = [sys.executable, "-m", "hvgui", "import", str(folder), str(lab), "--name", "COPY-#", "--count", "4"]
     began = time.monotonic()
     subprocess.run(command, check=True, capture_output=True)

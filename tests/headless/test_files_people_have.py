@@ -25,12 +25,12 @@ def test_get_clusternode_gives_nodes_and_no_vms() -> None:
     assert record.vms == ()
 
 
-def test_csv_of_a_european_excel_gives_its_run() -> None:
+def test_csv_from_european_excel_is_read() -> None:
     (run,) = read_measured(FILES / "12-excel-europe.csv")
     assert (run.link_bytes_per_second, run.write_bytes_per_second) == (117.5e6, 10.5e6)
 
 
-def test_workbook_without_sheets_is_refused_as_one(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_workbook_without_sheets_is_refused_as_a_workbook(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert cli.main(["inventory", str(FILES / "16-workbook.xlsx"), "-o", str(tmp_path / "a.hvlab")]) == BAD_INPUT
     assert "an Excel workbook without sheets" in capsys.readouterr().err
     assert not (tmp_path / "a.hvlab").exists()
@@ -43,7 +43,7 @@ def test_json_is_valid_whatever_the_code_page() -> None:
     assert json.loads(said.stdout)["scenario"] == "N\u00e4chte"
 
 
-def test_number_with_decimals_is_still_the_type_of_a_role() -> None:
+def test_decimal_number_is_accepted_as_a_role_type() -> None:
     (vm,) = read_inventory(FILES / "19-decimal-type.json").record.vms
     assert vm.highly_available
     assert vm.priority.value == 3000

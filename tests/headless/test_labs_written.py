@@ -19,7 +19,7 @@ def rehearse(out: Path, *more: str, scenario: str = "article-experiment") -> int
     return cli.main(["rehearse", str(shipped_file(f"scenarios/{scenario}.toml")), "--lab", str(out), *more])
 
 
-def test_a_rehearsal_is_kept_with_its_course_and_opens_where_it_ended(
+def test_rehearsal_is_saved_with_its_history_and_opens_where_it_ended(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     out = tmp_path / "course.hvlab"
@@ -37,7 +37,7 @@ def test_a_rehearsal_is_kept_with_its_course_and_opens_where_it_ended(
         session.close()
 
 
-def test_a_lab_that_exists_is_not_overwritten_unasked(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_existing_lab_is_not_overwritten_without_asking(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     out = tmp_path / "precious.hvlab"
     out.write_bytes(b"precious")
     assert rehearse(out) == BAD_INPUT
@@ -48,7 +48,7 @@ def test_a_lab_that_exists_is_not_overwritten_unasked(tmp_path: Path, capsys: py
     assert out.read_bytes().startswith(b"SQLite format 3")
 
 
-def test_a_place_that_can_not_be_written(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_unwritable_location(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     for out, words in (
         (tmp_path / "no" / "such" / "folder.hvlab", "doesn't exist"),
         (tmp_path, "is a folder. Enter the name of a file"),
@@ -58,7 +58,7 @@ def test_a_place_that_can_not_be_written(tmp_path: Path, capsys: pytest.CaptureF
     assert list(tmp_path.iterdir()) == []
 
 
-def test_what_fails_half_way_leaves_nothing_behind(tmp_path: Path) -> None:
+def test_failure_halfway_leaves_nothing_behind(tmp_path: Path) -> None:
     out = tmp_path / "lab.hvlab"
     out.write_text("before")
 
@@ -87,7 +87,7 @@ def test_an_inventory_becomes_a_lab_and_its_findings_are_listed(
         session.close()
 
 
-def test_a_scenario_may_stand_on_an_inventory(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_scenario_can_be_based_on_an_inventory(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     (tmp_path / "ours.json").write_bytes(INVENTORY.read_bytes())
     scenario = tmp_path / "night.toml"
     scenario.write_text('inventory = "ours.json"\nend = "1 min"\n')

@@ -66,7 +66,9 @@ def test_table_is_read_right_and_text_and_json_agree(
     assert ("for the assumed nodes" in said) == (plan["nodes_assumed"] and plan["survives_one"])
 
 
-def test_unused_columns_and_questions_are_told_and_answered(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_unused_columns_and_questions_are_reported_and_answered(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
     (tmp_path / "a.csv").write_text("Name,CPUs,Memory MB,Owner\nA,2,8,Ann\nB,2,16,Bo\n")
     command = ["inventory", str(tmp_path / "a.csv"), "-o", str(tmp_path / "plan.hvlab"), "--force", "--memory", "24GB"]
     assert cli.main(command) == 0

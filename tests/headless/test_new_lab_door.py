@@ -60,7 +60,7 @@ _PLANS = st.builds(
 
 
 @given(_PLANS)
-def test_the_command_of_a_plan_is_that_plan(plan: LabPlan) -> None:
+def test_generated_command_reproduces_its_plan(plan: LabPlan) -> None:
     words = shlex.split(new_lab_command(plan))
     assert words[:3] == ["hvgui", "new", "lab.hvlab"]
     assert plan_of(parse(words[1:])) == plan
@@ -85,7 +85,7 @@ def test_a_lab_is_written_and_opens(tmp_path: Path, capsys: pytest.CaptureFixtur
     assert cli.main(["validate", str(lab), "--strict"]) == 0
 
 
-def test_what_is_not_said_is_the_article_s(tmp_path: Path) -> None:
+def test_defaults_are_those_of_the_test_lab(tmp_path: Path) -> None:
     assert plan_of(parse(["new", "x.hvlab"])) == ARTICLE
     assert plan_of(parse(["new", "x.hvlab", "--larger", "--vms", "9"])) == replace(LARGER, machines=mixed(9))
     assert plan_of(parse(["new", "x.hvlab", "--larger", "--domain-controller-vm"])).has_controller_vm
@@ -110,7 +110,7 @@ def test_what_is_not_said_is_the_article_s(tmp_path: Path) -> None:
         (["--profile", "2022", "--storage-per-site"], "--storage-per-site needs at least two sites"),
     ],
 )
-def test_bad_input_is_a_sentence_and_nothing_is_written(
+def test_bad_input_gives_a_clear_error_and_nothing_is_written(
     arguments: list[str], says: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert cli.main(["new", str(tmp_path / "x.hvlab"), *arguments]) == BAD_INPUT

@@ -34,7 +34,7 @@ def smoke(home: Path, code: str, folder: Path | None = None) -> subprocess.Compl
     )
 
 
-def test_it_migrates_a_vm_and_leaves_nothing(tmp_path: Path) -> None:
+def test_smoke_test_migrates_a_vm_and_leaves_no_files(tmp_path: Path) -> None:
     ended = smoke(tmp_path, "", folder=Path("/") if os.name == "posix" else None)
     assert (ended.returncode, ended.stderr) == (0, "")
     painted, opened, forecast, arrived = ended.stdout.splitlines()
@@ -75,14 +75,14 @@ NO_PROCESS = (
         ("sys.modules['pyqtgraph'] = None", "pyqtgraph"),
     ],
 )
-def test_what_goes_wrong_is_one_sentence(tmp_path: Path, code: str, sentence: str) -> None:
+def test_failure_gives_a_clear_error(tmp_path: Path, code: str, sentence: str) -> None:
     ended = smoke(tmp_path, code)
     assert ended.returncode == 1
     assert ended.stderr.splitlines()[-1].startswith("hvgui: the smoke test failed: ")
     assert sentence in ended.stderr.splitlines()[-1]
 
 
-def test_it_takes_no_file(capsys: pytest.CaptureFixture[str]) -> None:
+def test_smoke_test_takes_no_file(capsys: pytest.CaptureFixture[str]) -> None:
     with pytest.raises(SystemExit) as end:
         cli.main(["--smoke", "small-business"])
     assert end.value.code == 2

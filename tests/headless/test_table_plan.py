@@ -19,7 +19,7 @@ def export(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return write_workbook(tmp_path_factory.mktemp("export") / "rvtools.xlsx", rvtools_sheets(40, 34))
 
 
-def test_answer_names_what_finds_no_room(export: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_answer_names_vms_that_do_not_fit(export: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     out = tmp_path / "plan.hvlab"
     command = ["inventory", str(export), "-o", str(out), "--nodes", "2", "--memory", "176GB", "--cluster", "cluster1"]
     assert cli.main(command) == 0
@@ -48,7 +48,7 @@ def test_answer_names_what_finds_no_room(export: Path, tmp_path: Path, capsys: p
         (["--nodes", "99"], "has 1 to 64 nodes, not 99"),
     ],
 )
-def test_options_that_make_no_sense_are_told(
+def test_invalid_options_are_reported(
     export: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str], more: list[str], words: str
 ) -> None:
     assert cli.main(["inventory", str(export), "-o", str(tmp_path / "plan.hvlab"), *more]) == BAD_INPUT

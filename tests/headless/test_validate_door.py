@@ -26,7 +26,7 @@ def _broken_lab(folder: Path) -> Path:
     return path
 
 
-def test_a_sample_is_validated_for_people(capsys: pytest.CaptureFixture[str]) -> None:
+def test_sample_is_validated_with_text_output(capsys: pytest.CaptureFixture[str]) -> None:
     assert cli.main(["validate", "small-business", "--strict"]) == 0
     said = capsys.readouterr().out
     assert "Validate Quorum Configuration" in said
@@ -34,7 +34,7 @@ def test_a_sample_is_validated_for_people(capsys: pytest.CaptureFixture[str]) ->
     assert "as a cluster" in said or "suitable for a cluster" in said
 
 
-def test_strict_tells_of_a_failure_with_the_exit_code(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_strict_reports_a_failure_in_the_exit_code(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     lab = _broken_lab(tmp_path)
     before = lab.read_bytes()
     assert cli.main(["validate", str(lab)]) == 0
@@ -56,7 +56,7 @@ def test_chosen_tests_as_json(tmp_path: Path, capsys: pytest.CaptureFixture[str]
     assert drive["findings"][0]["remedy"] == "Use the same system drive letter on all nodes."
 
 
-def test_the_report_is_written_whole_and_replaces_nothing_unasked(
+def test_report_is_written_atomically_and_overwrites_nothing_without_asking(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     out = tmp_path / "report.html"
@@ -86,7 +86,7 @@ def test_an_inventory_is_validated_too(tmp_path: Path, capsys: pytest.CaptureFix
         (["article-lab", "--html", "no/such/folder/report.html"], "doesn't exist"),
     ],
 )
-def test_bad_input_is_a_sentence(arguments: list[str], says: str, capsys: pytest.CaptureFixture[str]) -> None:
+def test_bad_input_gives_a_clear_error(arguments: list[str], says: str, capsys: pytest.CaptureFixture[str]) -> None:
     assert cli.main(["validate", *arguments]) == BAD_INPUT
     told = capsys.readouterr()
     assert says in told.err

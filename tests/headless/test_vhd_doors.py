@@ -15,7 +15,7 @@ def run(*words: object) -> int:
     return main(["vhd", *map(str, words)])
 
 
-def test_made_looked_into_merged_and_checked(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_create_inspect_merge_and_check(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     base, child, whole = tmp_path / "base.vhd", tmp_path / "child.avhd", tmp_path / "whole.vhd"
     assert run("create", base, "--type", "dynamic", "--size", "100GiB") == 0
     assert "dynamic disk, size 100 GB, file size" in capsys.readouterr().out
@@ -35,7 +35,7 @@ def test_made_looked_into_merged_and_checked(tmp_path: Path, capsys: pytest.Capt
     assert "is valid" in capsys.readouterr().out
 
 
-def test_the_name_says_the_format(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_extension_selects_the_format(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     new, old, again = tmp_path / "new.vhdx", tmp_path / "old.vhd", tmp_path / "again.vhdx"
     assert run("create", new, "--size", "3 TB") == 0
     assert run("convert", new, old) == 2
@@ -79,7 +79,7 @@ def test_damage_is_named_with_exit_code_1(tmp_path: Path, capsys: pytest.Capture
     assert json.loads(capsys.readouterr().out)["damages"][0]["where"] == "header"
 
 
-def test_a_parent_is_given_again(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_parent_is_reconnected(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     base, child = tmp_path / "base.vhd", tmp_path / "child.avhd"
     run("create", base, "--size", "1 GB")
     run("create", child, "--type", "differencing", "--parent", base)
@@ -102,7 +102,7 @@ def test_a_parent_is_given_again(tmp_path: Path, capsys: pytest.CaptureFixture[s
         (("merge", "text.vhd"), "too small for a VHD"),
     ],
 )
-def test_a_sentence_for_what_can_not_be(
+def test_invalid_input_gives_a_clear_error(
     tmp_path: Path,
     monkeypatch: pytest.MonkeyPatch,
     capsys: pytest.CaptureFixture[str],

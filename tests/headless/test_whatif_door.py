@@ -21,7 +21,7 @@ def lab(tmp_path: Path) -> Path:
     return path
 
 
-def test_a_table_a_matrix_and_a_verdict(lab: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_output_has_a_table_a_matrix_and_a_verdict(lab: Path, capsys: pytest.CaptureFixture[str]) -> None:
     before = lab.read_bytes()
     assert cli.main(["whatif", str(lab), "--nodes", "2", "--workers", "0"]) == 0
     out = capsys.readouterr().out
@@ -46,14 +46,14 @@ def test_json_and_html_in_processes(lab: Path, tmp_path: Path, capsys: pytest.Ca
     assert "NODE1 fails" in report.read_text(encoding="utf-8")
 
 
-def test_strict_tells_by_its_exit_code(lab: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_strict_sets_the_exit_code(lab: Path, capsys: pytest.CaptureFixture[str]) -> None:
     words = ["whatif", str(lab), "--crashes-only", "--workers", "0", "--strict"]
     assert cli.main(words) == 0
     assert cli.main([*words, "--nodes", "2"]) == 1
     capsys.readouterr()
 
 
-def test_what_makes_no_sense_is_a_sentence(
+def test_invalid_input_gives_a_clear_error(
     lab: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
 ) -> None:
     monkeypatch.setitem(sys.modules, "distributed", None)

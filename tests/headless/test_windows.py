@@ -14,7 +14,7 @@ from hvgui.exchange.collector import powershell
 
 
 @pytest.mark.parametrize(("arguments", "code"), [([], 2), (["--smoke"], 1)])
-def test_windows_server_2016_gets_a_sentence_instead_of_the_window(monkeypatch, capsys, arguments, code):
+def test_windows_server_2016_shows_a_message_instead_of_the_window(monkeypatch, capsys, arguments, code):
     monkeypatch.setattr(sys, "getwindowsversion", lambda: SimpleNamespace(build=14393), raising=False)
     assert main(arguments) == code
     assert "Windows Server 2019 or later. Install hvgui on a newer computer" in capsys.readouterr().err
@@ -41,7 +41,7 @@ def test_invalid_argument_on_output_is_a_closed_pipe_on_windows(monkeypatch):
         terminal.say("a line")
 
 
-def test_name_that_the_file_system_refuses_is_not_called_open(tmp_path, capsys):
+def test_invalid_file_name_is_not_reported_as_in_use(tmp_path, capsys):
     name = "a?b.hvlab" if sys.platform == "win32" else f"{'a' * 248}.hvlab"
     assert main(["new", str(tmp_path / name)]) == 2
     assert "doesn't allow its name" in capsys.readouterr().err

@@ -58,7 +58,7 @@ def test_the_loader_is_asked_for_each_library() -> None:
     assert libraries.missing(()) == []
 
 
-def test_a_display_of_x_asks_for_its_libraries(monkeypatch: pytest.MonkeyPatch) -> None:
+def test_x_display_needs_its_own_libraries(monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(sys, "platform", "linux")
     monkeypatch.delenv("WAYLAND_DISPLAY", raising=False)
     monkeypatch.setenv("DISPLAY", ":7")
@@ -82,7 +82,7 @@ class TestSystemPackages:
         system_packages.provide((ABSENT,), tmp_path, venv=True)
         assert apt.commands == [["apt-get", "install", "-y", "--no-install-recommends", "libabsent9"]]
 
-    def test_a_person_installs_by_sudo_which_must_not_wait_for_nobody(
+    def test_regular_user_installs_with_noninteractive_sudo(
         self, monkeypatch: pytest.MonkeyPatch, apt: Installer, tmp_path: Path
     ) -> None:
         on_system_with(monkeypatch, "apt-get", "sudo", root=False)
@@ -98,7 +98,7 @@ class TestSystemPackages:
             system_packages.provide((ABSENT,), tmp_path, venv=True)
         assert apt.commands == []
 
-    def test_nothing_missing_needs_no_rights(
+    def test_no_privileges_are_needed_when_nothing_is_missing(
         self, monkeypatch: pytest.MonkeyPatch, apt: Installer, tmp_path: Path
     ) -> None:
         on_system_with(monkeypatch, root=False)
@@ -113,7 +113,7 @@ class TestSystemPackages:
         system_packages.provide((), tmp_path, venv=True)
         assert apt.commands[0][-1] == f"python3.{sys.version_info.minor}-venv"
 
-    def test_the_venv_package_is_not_wanted_once_the_environment_stands(
+    def test_venv_package_is_not_needed_once_the_environment_exists(
         self, monkeypatch: pytest.MonkeyPatch, apt: Installer, tmp_path: Path
     ) -> None:
         on_system_with(monkeypatch, "apt-get", root=True)
@@ -121,7 +121,7 @@ class TestSystemPackages:
         system_packages.provide((), tmp_path, venv=False)
         assert apt.commands == []
 
-    def test_lists_that_are_missing_are_fetched_first(
+    def test_missing_package_lists_are_fetched_first(
         self, monkeypatch: pytest.MonkeyPatch, apt: Installer, tmp_path: Path
     ) -> None:
         on_system_with(monkeypatch, "apt-get", root=True)
@@ -129,7 +129,7 @@ class TestSystemPackages:
         system_packages.provide((ABSENT,), tmp_path, venv=True)
         assert [command[1] for command in apt.commands] == ["update", "install"]
 
-    def test_old_lists_are_fetched_anew_and_a_failure_is_one_sentence(
+    def test_stale_package_lists_are_refreshed_and_failure_gives_a_clear_error(
         self, monkeypatch: pytest.MonkeyPatch, apt: Installer, tmp_path: Path
     ) -> None:
         on_system_with(monkeypatch, "apt-get", root=True)
@@ -184,7 +184,7 @@ def test_what_was_installed_is_not_installed_again(pip: Installer, whole: Enviro
     assert pip.commands[0][-4:] == ["-c", str(environment.CONSTRAINTS), "-e", ".[test]"]
 
 
-def test_running_first_leaves_the_checks_to_be_installed(pip: Installer, whole: Environment) -> None:
+def test_run_does_not_install_the_test_tools(pip: Installer, whole: Environment) -> None:
     whole.install("")
     assert whole.has("")
     assert not whole.has("test")
@@ -207,7 +207,7 @@ def test_a_damaged_stamp_means_installing_again(pip: Installer, whole: Environme
     assert not whole.has("")
 
 
-def test_an_environment_of_a_python_that_was_upgraded_is_made_anew(
+def test_environment_is_recreated_after_a_python_upgrade(
     monkeypatch: pytest.MonkeyPatch, pip: Installer, whole: Environment
 ) -> None:
     whole.install("")
@@ -216,7 +216,7 @@ def test_an_environment_of_a_python_that_was_upgraded_is_made_anew(
     assert not whole.has("")
 
 
-def test_an_unreachable_index_is_one_sentence_and_leaves_no_stamp(
+def test_unreachable_index_gives_a_clear_error_and_leaves_no_stamp(
     monkeypatch: pytest.MonkeyPatch, whole: Environment
 ) -> None:
     refusal = "ERROR: Could not find a version that satisfies the requirement hatchling"
@@ -227,7 +227,7 @@ def test_an_unreachable_index_is_one_sentence_and_leaves_no_stamp(
     assert not whole.has("")
 
 
-def test_a_folder_that_cannot_be_written_is_one_sentence(tmp_path: Path) -> None:
+def test_unwritable_folder_gives_a_clear_error(tmp_path: Path) -> None:
     (tmp_path / "file").touch()
     with pytest.raises(SetupError, match=r"could not make a virtual environment.*HVGUI_VENV"):
         Environment(tmp_path / "file" / "venv").install("")
@@ -267,7 +267,7 @@ def test_run_opens_the_window(monkeypatch: pytest.MonkeyPatch, started: list[lis
     assert started == [["-m", "hvgui"]]
 
 
-def test_run_hands_its_words_to_hvgui(started: list[list[str]]) -> None:
+def test_run_passes_its_arguments_to_hvgui(started: list[list[str]]) -> None:
     assert commands.main(["run", "--version"], "") == 0
     assert started == [["-m", "hvgui", "--version"]]
 
@@ -291,7 +291,7 @@ def test_at_a_terminal_run_asks_first(
 
 
 @pytest.mark.parametrize("failing", ["ruff", "mypy", "lint-imports", "pytest", ""])
-def test_every_check_runs_though_one_fails_and_pytest_comes_last(
+def test_every_check_runs_even_if_one_fails_and_pytest_comes_last(
     monkeypatch: pytest.MonkeyPatch, started: list[list[str]], failing: str
 ) -> None:
     checked: list[str] = []
@@ -311,7 +311,7 @@ def test_every_check_runs_though_one_fails_and_pytest_comes_last(
 
 
 @pytest.mark.parametrize(("cores", "processes"), [(None, "0"), (1, "0"), (2, "2"), (64, "4")])
-def test_tests_run_beside_each_other_where_there_are_cores(
+def test_tests_run_in_parallel_on_several_cores(
     monkeypatch: pytest.MonkeyPatch, started: list[list[str]], cores: int | None, processes: str
 ) -> None:
     asked: list[list[str]] = []
@@ -326,12 +326,12 @@ def test_tests_run_beside_each_other_where_there_are_cores(
     assert asked[-1][asked[-1].index("-n") + 1] == processes
 
 
-def test_an_unknown_word_lists_the_known_ones(capsys: pytest.CaptureFixture[str]) -> None:
+def test_unknown_command_lists_the_known_ones(capsys: pytest.CaptureFixture[str]) -> None:
     assert commands.main(["instal"], "") == 2
     assert capsys.readouterr().err == "There is no command 'instal'; there are run, test, prepare.\n"
 
 
-def test_what_cannot_be_set_up_is_said_without_a_traceback(
+def test_setup_failure_is_reported_without_a_traceback(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     def refuse(_arguments: list[str]) -> int:
@@ -342,7 +342,7 @@ def test_what_cannot_be_set_up_is_said_without_a_traceback(
     assert capsys.readouterr().err == "No network.\n"
 
 
-def test_an_old_python_hears_which_one_is_needed(
+def test_old_python_is_told_the_required_version(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.setattr(sys, "version_info", (3, 9, 2))
@@ -351,19 +351,19 @@ def test_an_old_python_hears_which_one_is_needed(
     assert capsys.readouterr().err == "hvgui needs Python 3.11 or newer; this is Python 3.9.\n"
 
 
-def test_a_python_that_is_too_new_for_qt_hears_which_one_to_use(monkeypatch, capsys) -> None:
+def test_python_too_new_for_qt_is_told_which_version_to_use(monkeypatch, capsys) -> None:
     monkeypatch.setattr(sys, "version_info", (3, 15, 0))
     assert runpy.run_path(str(TOP / "packaging" / "bootstrap.py"))["main"]() == 2
     assert "PySide6 isn't available for Python 3.15. Install Python 3.14" in capsys.readouterr().err
 
 
-def test_an_old_python_can_read_the_script_that_tells_it() -> None:
+def test_old_python_can_parse_the_bootstrap_script() -> None:
     source = (TOP / "packaging" / "bootstrap.py").read_text(encoding="utf-8")
     ast.parse(source, feature_version=(3, 4))
     assert not re.search(r"\bf['\"]", source)
 
 
-def test_the_set_up_uses_the_standard_library_alone() -> None:
+def test_setup_uses_only_the_standard_library() -> None:
     imported = set()
     for path in (TOP / "packaging" / "groundwork").glob("*.py"):
         for node in ast.walk(ast.parse(path.read_text(encoding="utf-8"))):

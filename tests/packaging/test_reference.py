@@ -19,17 +19,17 @@ def test_page_has_todays_tables(path):
     assert with_tables(page) == page, "run packaging/write_reference.py"
 
 
-def test_every_table_stands_in_one_page():
+def test_every_table_is_on_one_page():
     found = [name for path in PAGES for name in re.findall(r"<!-- end of (.+?) -->", path.read_text(encoding="utf-8"))]
     assert sorted(found) == sorted(TABLES)
 
 
-def test_every_key_of_a_request_says_how_it_is_written():
+def test_every_request_key_documents_its_format():
     for kind in REQUEST_TYPES.values():
         assert all(expected for expected, _ in keys_of(kind).values())
 
 
-def test_needed_keys_are_told_from_others():
+def test_required_keys_are_marked():
     keys = keys_of(REQUEST_TYPES["live-migrate"])
     assert keys["vm"] == ("a VM or a pattern", True)
     assert keys["to"] == ("a node", True)

@@ -54,7 +54,7 @@ SITE = "/env/lib/python3.11/site-packages"
         ("numpy-2.4.6.dist-info/METADATA", f"{SITE}/numpy-2.4.6.dist-info/METADATA"),
     ],
 )
-def test_what_hvgui_needs_goes_in(place: str, source: str) -> None:
+def test_required_files_are_included(place: str, source: str) -> None:
     assert contents.is_wanted(place, source, "linux")
 
 
@@ -73,11 +73,11 @@ def test_what_hvgui_needs_goes_in(place: str, source: str) -> None:
         ("numpy-2.4.6.dist-info/RECORD", f"{SITE}/numpy-2.4.6.dist-info/RECORD"),
     ],
 )
-def test_what_the_system_brings_and_what_nobody_uses_stays_out(place: str, source: str) -> None:
+def test_system_and_unused_files_are_excluded(place: str, source: str) -> None:
     assert not contents.is_wanted(place, source, "linux")
 
 
-def test_each_system_keeps_its_own_window_and_the_one_without_a_screen() -> None:
+def test_each_system_keeps_its_native_and_offscreen_plugins() -> None:
     for system, window, offscreen in (
         ("win32", "qwindows.dll", "qoffscreen.dll"),
         ("darwin", "libqcocoa.dylib", "libqoffscreen.dylib"),
@@ -106,7 +106,7 @@ def test_dialogs_that_commands_name_as_text_are_frozen_too() -> None:
     assert {f"hvgui.gui.{name}" for name in named} <= own
 
 
-def test_the_spec_is_python_and_asks_for_what_the_tests_asked() -> None:
+def test_spec_is_valid_python_and_uses_the_tested_rules() -> None:
     text = (TOP / "packaging" / "hvgui.spec").read_text(encoding="utf-8")
     compile(text, "hvgui.spec", "exec")
     for used in (
@@ -136,7 +136,7 @@ def test_an_unused_framework_of_macos_stays_out_as_a_whole(place: str) -> None:
 
 
 @pytest.mark.skipif(sys.platform == "win32", reason="a script stands in for the program")
-def test_a_program_that_fails_its_own_smoke_run_is_no_program(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+def test_build_fails_when_its_smoke_test_fails(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr(freezing, "BUILD", tmp_path)
     program = tmp_path / "hvgui"
     program.write_text('#!/bin/sh\n[ -z "$PYTHONPATH" ] || exit 3\necho told\necho "no platform" >&2\nexit 1\n')
@@ -146,7 +146,7 @@ def test_a_program_that_fails_its_own_smoke_run_is_no_program(tmp_path: Path, mo
         freezing.smoke(program)
 
 
-def test_what_can_not_be_built_here_says_why_and_what_clears_it(
+def test_unbuildable_target_gives_a_reason_and_remedy(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.setattr(sys, "platform", "linux")
@@ -168,7 +168,7 @@ def test_what_can_not_be_built_here_says_why_and_what_clears_it(
     assert len(capsys.readouterr().out.splitlines()) == len(goals.GOALS)
 
 
-def test_all_builds_what_can_be_built_and_a_failure_counts(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_all_builds_every_possible_target_and_reports_failures(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     def fail(_folder: Path) -> Path:
         raise SetupError("no")
 
@@ -193,7 +193,7 @@ def test_all_builds_what_can_be_built_and_a_failure_counts(monkeypatch: pytest.M
     assert commands.main(["all"], "") == 1
 
 
-def test_every_paper_tells_the_same_version_and_names() -> None:
+def test_all_metadata_has_the_same_version_and_names() -> None:
     assert project.version() == hvgui.__version__
     metainfo = ElementTree.parse(linux_tree.METAINFO).getroot()
     release = metainfo.find("releases/release")
@@ -206,7 +206,7 @@ def test_every_paper_tells_the_same_version_and_names() -> None:
     assert mac_plist.info("9.9")["CFBundleShortVersionString"] == "9.9"
 
 
-def test_a_lab_is_the_same_kind_of_file_everywhere() -> None:
+def test_lab_file_type_is_the_same_everywhere() -> None:
     entry = ConfigParser(interpolation=None)
     entry.read(DESKTOP / "hvgui.desktop", encoding="utf-8")
     kind = entry["Desktop Entry"]["MimeType"].rstrip(";")
@@ -222,7 +222,7 @@ def test_a_lab_is_the_same_kind_of_file_everywhere() -> None:
     assert entry["Desktop Entry"]["Exec"] == "hvgui %f"
 
 
-def test_the_tree_of_a_linux_desktop(tmp_path: Path) -> None:
+def test_linux_desktop_file_tree(tmp_path: Path) -> None:
     icons = tmp_path / "icons"
     icons.mkdir()
     for size in linux_tree.SIZES:
@@ -245,7 +245,7 @@ def test_the_tree_of_a_linux_desktop(tmp_path: Path) -> None:
     assert "\n\\&  .dot first" not in page and "  .dot first" in page
 
 
-def test_the_manual_page_is_what_help_tells() -> None:
+def test_man_page_matches_the_help() -> None:
     told = subprocess.run(
         [sys.executable, "-m", "hvgui", "--help"], cwd=TOP, capture_output=True, text=True, check=True, timeout=60
     ).stdout
@@ -280,7 +280,7 @@ def test_lgpl_parts_name_the_source_archives_of_the_pinned_version() -> None:
         assert all(address in licences.debian_copyright() for address in archives)
 
 
-def test_the_papers_of_the_debian_package() -> None:
+def test_debian_package_metadata() -> None:
     told = licences.debian_copyright()
     used = set(re.findall(r"^License: (\S+)$", told, re.MULTILINE))
     explained = set(re.findall(r"^License: (\S+)\n ", told, re.MULTILINE))
@@ -326,7 +326,7 @@ def test_the_windows_installer_compiles_around_any_payload(tmp_path: Path) -> No
         windows_installer.compiled(payload, drawn, tmp_path / "hvgui-9-setup.exe")
 
 
-def test_what_the_windows_installer_brings_it_takes_away() -> None:
+def test_windows_uninstaller_removes_what_was_installed() -> None:
     script = windows_installer.SCRIPT.read_text(encoding="utf-8")
     brought, taken = script.split('Section "Uninstall"')
     for key in set(re.findall(r'WriteReg\w+ HKCU "([^"]+)"', brought)):
@@ -382,7 +382,7 @@ def test_the_self_extracting_installer_and_its_removal(tmp_path: Path) -> None:
     assert "does not start on this system" in told.stderr and "no libGL" in told.stderr
 
 
-def test_a_machine_that_lacks_what_freezing_takes_skips_and_fails_not(
+def test_build_is_skipped_not_failed_when_freezing_tools_are_missing(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     """CI goes on with code 2, and stops with 1."""
@@ -402,7 +402,7 @@ def test_a_machine_that_lacks_what_freezing_takes_skips_and_fails_not(
 
 
 @pytest.mark.skipif(not sys.platform.startswith("linux"), reason="elsewhere Python brings its library along")
-def test_a_python_without_its_library_is_told(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_python_without_its_library_is_reported(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     assert freezing.why_not() == "" or "apt install libpython3" in freezing.why_not()
     monkeypatch.setattr(freezing.sysconfig, "get_config_var", lambda _key: str(tmp_path))
     name = f"libpython{sys.version_info.major}.{sys.version_info.minor}"

@@ -27,7 +27,7 @@ def steps(workflow: dict[str, Any]) -> list[dict[str, Any]]:
     return [step for job in workflow["jobs"].values() for step in job["steps"]]
 
 
-def test_there_is_one() -> None:
+def test_there_is_exactly_one_workflow() -> None:
     assert [path.name for path in WORKFLOWS] == ["parcels.yml"]
 
 
@@ -40,7 +40,7 @@ def test_tests_come_first_and_everything_has_a_time_limit(workflow: dict[str, An
     assert all(("uses" in step) != ("run" in step) for step in steps(workflow))
 
 
-def test_scripts_and_files_are_there(workflow: dict[str, Any]) -> None:
+def test_referenced_scripts_and_files_exist(workflow: dict[str, Any]) -> None:
     lines = [line for step in steps(workflow) for line in step.get("run", "").replace("\\\n", " ").splitlines()]
     scripts = {word for line in lines for word in shlex.split(line, posix=False) if word.startswith("packaging/")}
     assert scripts == {"packaging/bootstrap.py", "packaging/build.py"}
@@ -48,7 +48,7 @@ def test_scripts_and_files_are_there(workflow: dict[str, Any]) -> None:
     assert {name for name in named if not (TOP / name).exists()} == set()
 
 
-def test_every_goal_is_built_on_a_system_that_can(workflow: dict[str, Any]) -> None:
+def test_every_target_is_built_on_a_capable_system(workflow: dict[str, Any]) -> None:
     families = {"ubuntu": "linux", "windows": "win32", "macos": "darwin"}
     built: set[str] = set()
     for one in workflow["jobs"]["build"]["strategy"]["matrix"]["include"]:
@@ -58,7 +58,7 @@ def test_every_goal_is_built_on_a_system_that_can(workflow: dict[str, Any]) -> N
     assert built == GOALS.keys() - {"frozen"}
 
 
-def test_linux_parcels_are_built_on_an_old_c_library(workflow: dict[str, Any]) -> None:
+def test_linux_packages_are_built_on_an_old_c_library(workflow: dict[str, Any]) -> None:
     """A program that was linked on a newer system doesn't start on an older one that the README promises."""
     build = workflow["jobs"]["build"]
     (linux,) = (one for one in build["strategy"]["matrix"]["include"] if one["os"].startswith("ubuntu"))
@@ -83,7 +83,7 @@ def test_only_a_tag_publishes_a_release_and_with_checksums(workflow: dict[str, A
     assert script.index("sha256sum --check") < script.index("gh release create")
 
 
-def test_what_is_built_is_tried_and_uploaded(workflow: dict[str, Any]) -> None:
+def test_builds_are_tested_and_uploaded(workflow: dict[str, Any]) -> None:
     runs = "\n".join(step.get("run", "") for step in workflow["jobs"]["build"]["steps"])
     assert runs.count("--smoke") == 2
     last = workflow["jobs"]["build"]["steps"][-1]

@@ -40,7 +40,7 @@ def test_adapter_is_connected_only_to_a_switch_of_its_node() -> None:
     assert refused(cluster, SetAdapter(VM, 1, "Clients")) == ["no-such-adapter"]
 
 
-def test_clustered_vm_is_warned_of_when_others_lack_the_switch() -> None:
+def test_clustered_vm_gets_a_warning_when_other_nodes_lack_the_switch() -> None:
     cluster = cluster_of(guest(), "2019", VirtualSwitch("Lab", SwitchKind.PRIVATE, nodes=(NODE1,)))
     codes = [problem.code for problem in SetAdapter(VM, 0, "Lab").check(cluster)]
     assert codes == ["switch-not-everywhere", "switch-stays-inside"]
@@ -49,7 +49,7 @@ def test_clustered_vm_is_warned_of_when_others_lack_the_switch() -> None:
 
 
 @pytest.mark.parametrize(("vlan", "codes"), [(0, []), (4094, []), (4095, ["vlan"]), (-1, ["vlan"])])
-def test_vlan_is_one_that_exists(vlan: int, codes: list[str]) -> None:
+def test_vlan_id_must_be_valid(vlan: int, codes: list[str]) -> None:
     cluster = cluster_of(guest())
     assert refused(cluster, SetAdapter(VM, 0, vlan=vlan)) == codes
 
@@ -64,7 +64,7 @@ def test_vlan_is_one_that_exists(vlan: int, codes: list[str]) -> None:
         ("2008 R2", 1, VmState.OFF, []),
     ],
 )
-def test_adapter_comes_and_goes_while_running_only_in_generation_2_from_2016(
+def test_adapter_hot_add_and_remove_needs_generation_2_and_2016(
     release: str, generation: int, state: VmState, codes: list[str]
 ) -> None:
     cluster = cluster_of(replace(guest(state=state), generation=generation), release)
@@ -84,7 +84,7 @@ def test_vm_has_up_to_8_adapters_and_4_legacy_ones() -> None:
     assert refused(cluster_of(replace(vm, generation=2)), AddAdapter(VM, legacy=True)) == ["generation"]
 
 
-def test_powershell_names_the_place_where_names_may_repeat() -> None:
+def test_powershell_selects_adapters_by_index_when_names_may_repeat() -> None:
     vm = replace(guest(), adapters=(*guest().adapters, LEGACY))
     cluster = cluster_of(vm)
     get = f"Get-VM -Id '{vm.guid}' -ComputerName 'NODE1'"

@@ -27,7 +27,7 @@ def _without(node: int, state: VmState = VmState.RUNNING) -> Cluster:
 
 
 @pytest.mark.parametrize("kind", [LiveMigrate, QuickMigrate, MoveVm])
-def test_no_vm_goes_there(kind: type[LiveMigrate | QuickMigrate | MoveVm]) -> None:
+def test_vm_cannot_move_to_a_node_without_virtualization(kind: type[LiveMigrate | QuickMigrate | MoveVm]) -> None:
     (problem,) = kind(vm=VM, to=THERE).check(_without(1))
     assert problem.code == "no-virtualisation"
     assert "VM00 can't run on NODE2 because the node has no hardware virtualization." in problem.message
@@ -35,12 +35,12 @@ def test_no_vm_goes_there(kind: type[LiveMigrate | QuickMigrate | MoveVm]) -> No
     assert kind(vm=VM, to=THERE).check(_without(7)) == ()
 
 
-def test_no_vm_starts_there() -> None:
+def test_vm_cannot_start_on_a_node_without_virtualization() -> None:
     assert [one.code for one in StartVm(vm=VM).check(_without(0, VmState.OFF))] == ["no-virtualisation"]
     assert StartVm(vm=VM).check(_without(1, VmState.OFF)) == ()
 
 
-def test_after_a_failure_it_is_passed_by_and_the_reason_told() -> None:
+def test_failover_skips_a_node_without_virtualization_and_says_why() -> None:
     cluster = _without(1, VmState.CRITICAL)
     cluster.put(replace(cluster.vms[VM], possible_owners=(THERE,)))
     placement = place(cluster, (cluster.vms[VM],))
@@ -59,7 +59,7 @@ def test_a_server_joins_the_cluster_of_its_domain_only(domain: str, code: str) -
     assert [one.code for one in AddNode(NodeId(2)).check(cluster)] == ([code] if code else [])
 
 
-def test_who_asks_for_many_at_one_moment_hears_the_same_as_who_asks_for_each() -> None:
+def test_batch_placement_matches_single_placement() -> None:
     """With rooms that are shared and told of what has been placed, each VM goes where it would go by itself."""
     for seed in range(40):
         cluster, random = Cluster(drawn(seed)), Random(seed)

@@ -126,7 +126,7 @@ def texts_of(name: str) -> frozenset[tuple[str, str]]:
 
 
 @pytest.mark.parametrize(("name", "part"), NAMES.values(), ids=NAMES)
-def test_every_request_binds_on_every_platform_whatever_things_are_called(name: str, part: str) -> None:
+def test_every_request_binds_on_every_platform_with_any_names(name: str, part: str) -> None:
     texts = texts_of(name)
     for text, profile in texts:
         judge(text, profile)

@@ -64,7 +64,7 @@ def test_a_guest_without_integration_components_cannot_be_asked_to_shut_down() -
     assert blockers(TurnOffVm(vm=VM).check(cluster)) == ()
 
 
-def test_a_start_needs_an_owner_that_is_up_memory_and_places() -> None:
+def test_start_needs_a_running_owner_memory_and_capacity() -> None:
     cluster = Cluster(small_record((small_vm(state=VmState.OFF), small_vm(1, gigabytes=26))))
     assert StartVm(vm=VM).check(cluster) == ()
     cluster.put(msgspec.structs.replace(cluster.vms[VmId(1)], assigned_bytes=26 * 2**30 + 1))
@@ -73,7 +73,7 @@ def test_a_start_needs_an_owner_that_is_up_memory_and_places() -> None:
     assert [problem.code for problem in StartVm(vm=VM).check(cluster)] == ["node-down"]
 
 
-def test_virtual_processors_are_counted_against_the_logical_ones() -> None:
+def test_virtual_processors_are_checked_against_logical_processors() -> None:
     crowd = tuple(msgspec.structs.replace(small_vm(one, gigabytes=1), vcpus=16) for one in range(1, 9))
     cluster = Cluster(small_record((msgspec.structs.replace(small_vm(state=VmState.OFF), vcpus=1), *crowd)))
     (problem,) = StartVm(vm=VM).check(cluster)
@@ -82,14 +82,14 @@ def test_virtual_processors_are_counted_against_the_logical_ones() -> None:
     assert "128" in problem.message
 
 
-def test_what_destroys_data_warns() -> None:
+def test_destructive_requests_warn() -> None:
     cluster = Cluster(small_record())
     for kind in (TurnOffVm, ResetVm):
         assert [problem.code for problem in kind(vm=VM).check(cluster)] == ["data-loss"]
     assert str(CrashNode(node=NODE).check(cluster)[0]) == "One virtual machine on NODE1 will fail."
 
 
-def test_links_and_nodes_are_broken_once_and_mended_once() -> None:
+def test_links_and_nodes_fail_once_and_are_restored_once() -> None:
     cluster = Cluster(small_record())
     assert CutLink(node=NODE, network=MIGRATION).check(cluster) == ()
     assert blockers(RestoreLink(node=NODE, network=MIGRATION).check(cluster))
@@ -118,7 +118,7 @@ def test_a_load_must_make_sense(curve: LoadCurve) -> None:
     assert blockers(SetLoad(vm=VM, load=Load(cpu=curve)).check(Cluster(small_record())))
 
 
-def test_every_request_is_in_the_catalogue_and_travels_unchanged() -> None:
+def test_every_request_is_in_the_catalog_and_round_trips() -> None:
     assert {type(request) for request in ONE_OF_EACH} == set(get_args(AnyRequest)) == set(REQUEST_TYPES.values())
     for request in ONE_OF_EACH:
         assert msgspec.msgpack.decode(msgspec.msgpack.encode(request), type=AnyRequest) == request
@@ -126,7 +126,7 @@ def test_every_request_is_in_the_catalogue_and_travels_unchanged() -> None:
 
 
 @pytest.mark.parametrize("record", [small_record(), small_record((), nodes=0)], ids=["there", "not there"])
-def test_every_request_can_say_what_it_does_even_of_what_is_not_there(record: ClusterRecord) -> None:
+def test_every_request_has_a_title_even_for_missing_objects(record: ClusterRecord) -> None:
     cluster = Cluster(record)
     for request in ONE_OF_EACH:
         assert request.title(cluster)
@@ -138,7 +138,7 @@ def test_every_request_can_say_what_it_does_even_of_what_is_not_there(record: Cl
 
 
 @pytest.mark.parametrize("asked", [*ONE_OF_EACH, *WIDE], ids=lambda one: type(one).__name__)
-def test_it_is_said_as_sentences_are_and_short_enough_to_be_read(asked: Request) -> None:
+def test_messages_are_short_well_formed_sentences(asked: Request) -> None:
     """In a cluster of 64 nodes: the title, what stands in the way, and what comes of it."""
     world, told = new_world(largest(), seed=1), Recorder()
     assert badly_said(asked.title(world.cluster)) == ""

@@ -50,11 +50,11 @@ def said(cluster: Cluster, **changes: object) -> str:
         ({"weight": 10_001}, "weight of VM00 must be between 0 and 10,000"),
     ],
 )
-def test_figures_out_of_range(changes: dict[str, object], sentence: str) -> None:
+def test_values_out_of_range(changes: dict[str, object], sentence: str) -> None:
     assert sentence in said(cluster_of("2019", VmState.OFF), **changes)
 
 
-def test_what_a_platform_lacks() -> None:
+def test_features_that_a_platform_lacks() -> None:
     assert "because Windows Server 2008 R2 doesn't support it" in said(cluster_of("2008 R2", VmState.OFF))
     sp1 = cluster_of("2008 R2 SP1", VmState.OFF)
     vm = next(iter(sp1.vms.values()))
@@ -65,7 +65,7 @@ def test_what_a_platform_lacks() -> None:
     assert not said(sp1, minimum_bytes=0, maximum_bytes=16 * GIB)
 
 
-def test_what_changes_while_it_runs() -> None:
+def test_changes_allowed_while_the_vm_runs() -> None:
     today, sp1 = cluster_of("2019"), cluster_of("2008 R2 SP1")
     for cluster in (today, sp1):
         assert not said(cluster, buffer_percent=50, weight=9000)
@@ -77,7 +77,7 @@ def test_what_changes_while_it_runs() -> None:
     assert "Can't change the memory limits" in said(sp1, maximum_bytes=16 * GIB)
 
 
-def test_a_guest_without_components_is_warned_of() -> None:
+def test_guest_without_integration_components_gets_a_warning() -> None:
     cluster = cluster_of("2019", VmState.OFF)
     cluster.put(replace(cluster.vms[VM], guest=Guest(integration_components=False)))
     problems = SetMemory(VM, cluster.vms[VM].memory.settings).check(cluster)
@@ -85,7 +85,7 @@ def test_a_guest_without_components_is_warned_of() -> None:
     assert not blockers(problems)
 
 
-def test_in_powershell() -> None:
+def test_powershell_commands() -> None:
     cluster = cluster_of("2019")
     settings = MemorySettings(GIB, 512 * MIB, 4 * GIB, dynamic=True, buffer_percent=30, weight=8000)
     get = f"Get-VM -Id '{cluster.vms[VM].guid}' -ComputerName 'NODE1'"

@@ -44,19 +44,17 @@ def cluster() -> Cluster:
 
 
 @pytest.mark.parametrize("kind", [LiveMigrate, QuickMigrate, MoveVm])
-def test_nothing_stands_in_the_way_of_an_ordinary_migration(
-    cluster: Cluster, kind: type[LiveMigrate | QuickMigrate | MoveVm]
-) -> None:
+def test_ordinary_migration_has_no_blockers(cluster: Cluster, kind: type[LiveMigrate | QuickMigrate | MoveVm]) -> None:
     assert kind(vm=VM, to=THERE).check(cluster) == ()
 
 
 @pytest.mark.parametrize("kind", [LiveMigrate, QuickMigrate, MoveVm])
-def test_what_does_not_exist_is_named(cluster: Cluster, kind: type[LiveMigrate | QuickMigrate | MoveVm]) -> None:
+def test_missing_objects_are_named(cluster: Cluster, kind: type[LiveMigrate | QuickMigrate | MoveVm]) -> None:
     assert _codes(cluster, kind(vm=VmId(9), to=THERE)) == {"no-such-vm"}
     assert _codes(cluster, kind(vm=VM, to=NodeId(9))) == {"no-such-node"}
 
 
-def test_the_target_must_be_up_another_and_a_possible_owner(cluster: Cluster) -> None:
+def test_target_must_be_up_different_and_a_possible_owner(cluster: Cluster) -> None:
     request = LiveMigrate(vm=VM, to=THERE)
     assert "same-node" in _codes(cluster, LiveMigrate(vm=VM, to=HERE))
     for state, code in ((NodeState.PAUSED, "paused"), (NodeState.DOWN, "node-down")):
@@ -95,7 +93,7 @@ def test_memory_that_is_held_for_others_is_not_free(cluster: Cluster) -> None:
     assert "VM00 needs 4 GB of memory, and NODE2 has 4 GB available" in str(problem)
 
 
-def test_processors_of_another_make_or_with_fewer_features(cluster: Cluster) -> None:
+def test_processors_of_another_vendor_or_with_fewer_features(cluster: Cluster) -> None:
     _changed_vm(cluster, booted_vendor="Intel", seen_features=("sse4.1", "avx"))
     request = LiveMigrate(vm=VM, to=THERE)
     (problem,) = request.check(cluster)
@@ -111,7 +109,7 @@ def test_processors_of_another_make_or_with_fewer_features(cluster: Cluster) -> 
     assert MoveVm(vm=VM, to=THERE).check(cluster) == ()
 
 
-def test_disks_that_the_target_does_not_reach(cluster: Cluster) -> None:
+def test_disks_that_the_target_cannot_access(cluster: Cluster) -> None:
     request = LiveMigrate(vm=VM, to=THERE)
     _changed_vm(cluster, disks=(VirtualDisk("data", GIB, local_node=HERE),))
     assert _codes(cluster, request) == {"local-disk"}
@@ -144,7 +142,7 @@ def test_a_busy_vm_and_a_vm_outside_the_cluster(cluster: Cluster) -> None:
         assert str(*LiveMigrate(vm=VM, to=THERE).check(cluster)).endswith(remedy)
 
 
-def test_networks_are_tried_without_gateway_first_and_the_clusters_own_last(cluster: Cluster) -> None:
+def test_networks_without_a_gateway_come_first_and_the_cluster_network_last(cluster: Cluster) -> None:
     vm = cluster.vms[VM]
     assert [network.name for network in network_order(cluster, vm)] == ["Migration", "Clients"]
     chosen = migration_network(cluster, vm, THERE)
@@ -218,7 +216,7 @@ def test_from_2022_on_the_cluster_overrides_what_its_hosts_are_set_to(name: str,
     assert live_migration_limit(cluster, HERE) == 3
 
 
-def test_a_hundred_megabits_is_a_named_warning_and_no_blocker(cluster: Cluster) -> None:
+def test_100_mbit_link_is_a_warning_not_a_blocker(cluster: Cluster) -> None:
     for node in (HERE, THERE):
         cluster.put(msgspec.structs.replace(cluster.links[(node, MIGRATION)], bytes_per_second=12.5e6))
     (problem,) = LiveMigrate(vm=VM, to=THERE).check(cluster)
@@ -269,7 +267,7 @@ def test_cancelling_ends_with_the_last_pass(cluster: Cluster) -> None:
     assert _codes(cluster, request) == {"not-a-migration"}
 
 
-def test_targets_are_rated_by_what_would_be_left() -> None:
+def test_targets_are_rated_by_remaining_resources() -> None:
     vms = (small_vm(), small_vm(1, owner=1, gigabytes=20), small_vm(2, owner=2, gigabytes=4))
     cluster = Cluster(small_record(vms, nodes=4))
     _changed_node(cluster, NodeId(3), state=NodeState.DOWN)
@@ -304,7 +302,7 @@ def test_the_powershell_names_the_chosen_network_by_leaving_out_the_others(clust
 @pytest.mark.parametrize(
     ("phase", "remedy"), [(Phase.COPYING, ", or cancel the operation"), (Phase.BLACKOUT, "Wait until")]
 )
-def test_nobody_is_told_to_cancel_what_can_not_be_cancelled(cluster: Cluster, phase: Phase, remedy: str) -> None:
+def test_remedy_never_suggests_canceling_an_uncancelable_task(cluster: Cluster, phase: Phase, remedy: str) -> None:
     task = Task(TaskId(1), TaskKind.LIVE_MIGRATION, VM, HERE, THERE, TaskState.RUNNING, phase, asked_ns=0)
     cluster.put(task)
     _changed_vm(cluster, task=task.id)
@@ -320,14 +318,14 @@ def test_nobody_is_told_to_cancel_what_can_not_be_cancelled(cluster: Cluster, ph
         (TaskKind.QUICK_MIGRATION, "quick migration of VM00 because it has already started"),
     ],
 )
-def test_what_can_not_be_cancelled_is_called_by_its_name(cluster: Cluster, kind: TaskKind, words: str) -> None:
+def test_uncancelable_task_is_named(cluster: Cluster, kind: TaskKind, words: str) -> None:
     phase = Phase.BLACKOUT if kind is TaskKind.LIVE_MIGRATION else Phase.SAVING
     cluster.put(Task(TaskId(1), kind, VM, HERE, THERE, TaskState.RUNNING, phase, asked_ns=0))
     (problem,) = CancelMigration(TaskId(1)).check(cluster)
     assert words in problem.message
 
 
-def test_a_paused_vm_is_to_be_resumed_and_one_that_is_off_to_be_started(cluster: Cluster) -> None:
+def test_remedy_is_resume_for_a_paused_vm_and_start_for_a_stopped_one(cluster: Cluster) -> None:
     remedies = {}
     for state in (VmState.PAUSED, VmState.OFF):
         _changed_vm(cluster, state=state)
@@ -337,7 +335,7 @@ def test_a_paused_vm_is_to_be_resumed_and_one_that_is_off_to_be_started(cluster:
     assert remedies == {VmState.PAUSED: ["Resume it first."], VmState.OFF: ["Start it, or use Move."]}
 
 
-def test_what_needs_another_state_says_so_in_a_sentence(cluster: Cluster) -> None:
+def test_wrong_state_gives_a_clear_error(cluster: Cluster) -> None:
     (problem,) = DeleteSavedState(VM).check(cluster)
     assert str(problem) == "Can't delete the saved state of VM00 because it is running."
 

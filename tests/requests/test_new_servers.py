@@ -47,7 +47,7 @@ def in_domain(record: ClusterRecord, domain: str = "lab.example") -> ClusterReco
     return replace(record, domain=domain, nodes=tuple(replace(node, domain=domain) for node in record.nodes))
 
 
-def test_what_is_not_said_is_as_with_the_node_that_it_is_like() -> None:
+def test_unspecified_values_are_copied_from_the_model_node() -> None:
     record = in_domain(small_record())
     second = replace(
         record.nodes[1],
@@ -89,7 +89,7 @@ def test_what_is_not_said_is_as_with_the_node_that_it_is_like() -> None:
     assert cluster.paths[(NEW, SAN)] == StoragePath(NEW, SAN, 5e7)
 
 
-def test_what_is_said_is_so() -> None:
+def test_specified_values_are_applied() -> None:
     request = NewServer(
         "box-1",
         48 * GIB,
@@ -134,7 +134,7 @@ WRONG: dict[str, tuple[NewServer, str]] = {
 
 
 @pytest.mark.parametrize(("request_", "code"), WRONG.values(), ids=WRONG)
-def test_what_makes_no_sense_is_refused_with_a_sentence(request_: NewServer, code: str) -> None:
+def test_invalid_requests_are_refused(request_: NewServer, code: str) -> None:
     cluster = Cluster(small_record())
     problems = blockers(request_.check(cluster))
     assert codes(problems) == [code]
@@ -143,7 +143,7 @@ def test_what_makes_no_sense_is_refused_with_a_sentence(request_: NewServer, cod
     assert request_.powershell(cluster)
 
 
-def test_a_lab_is_not_endless() -> None:
+def test_number_of_servers_is_limited() -> None:
     crowd = small_record((), nodes=MOST_SERVERS)
     assert codes(blockers(NewServer("ONEMORE").check(Cluster(crowd)))) == ["too-many-servers"]
 
@@ -163,7 +163,7 @@ def test_a_cluster_takes_as_many_nodes_as_its_platform_allows(profile: str, most
     assert AddNode(NodeId(most - 1)).check(room) == ()
 
 
-def test_without_domain_or_hardware_virtualisation_a_server_is_no_node() -> None:
+def test_server_needs_a_domain_and_hardware_virtualization_to_join() -> None:
     lonely = cluster_with(in_domain(small_record()), NewServer("N3", in_domain=False))
     assert codes(blockers(AddNode(NEW).check(lonely))) == ["no-domain"]
     for request in (NewServer("N3", hardware_virtualisation=False), NewServer("N3", model="opteron-270")):
@@ -172,7 +172,7 @@ def test_without_domain_or_hardware_virtualisation_a_server_is_no_node() -> None
     assert blockers(AddNode(NEW).check(cluster_with(in_domain(small_record()), NewServer("N3")))) == ()
 
 
-def test_processors_that_do_not_match_are_warned_of_both_ways() -> None:
+def test_mismatched_processors_warn_in_both_directions() -> None:
     vm = replace(small_vm(), seen_features=YOUNG.features, booted_vendor="Intel")
     record = small_record((vm, small_vm(1, state=VmState.OFF)))
     record = replace(record, nodes=tuple(replace(node, processor=YOUNG) for node in record.nodes))
@@ -189,7 +189,7 @@ def test_processors_that_do_not_match_are_warned_of_both_ways() -> None:
     assert AMD.vendor != OLD.vendor
 
 
-def test_who_hears_nobody_is_told_so() -> None:
+def test_server_without_links_is_reported() -> None:
     cluster = cluster_with(small_record(), NewServer("N3", links=()))
     assert codes(AddNode(NEW).check(cluster)) == ["not-joined"]
     assert "no-link" in codes(NewServer("N3", links=()).check(Cluster(small_record())))
@@ -230,14 +230,14 @@ HOLDS: dict[str, Callable[[Cluster], None]] = {
 
 
 @pytest.mark.parametrize(("code", "hold"), HOLDS.items(), ids=HOLDS)
-def test_a_server_on_which_something_hangs_is_not_removed(code: str, hold: Callable[[Cluster], None]) -> None:
+def test_server_in_use_is_not_removed(code: str, hold: Callable[[Cluster], None]) -> None:
     cluster = cluster_with(small_record(), NewServer("N3"))
     assert RemoveServer(NEW).check(cluster) == ()
     hold(cluster)
     assert codes(blockers(RemoveServer(NEW).check(cluster))) == [code]
 
 
-def test_loose_files_hold_a_server_and_a_member_is_evicted_first() -> None:
+def test_loose_files_block_removal_and_a_member_must_be_evicted_first() -> None:
     cluster = cluster_with(small_record(), NewServer("N3"))
     _with_loose_file(cluster)
     assert "D:\\x.vhd" in str(RemoveServer(NEW).check(cluster)[0])
@@ -259,7 +259,7 @@ def test_a_link_gets_the_next_address_of_its_subnet(taken: list[str], subnet: st
     assert next_address(taken, subnet) == found
 
 
-def test_the_powershell_is_that_of_the_platform() -> None:
+def test_powershell_matches_the_platform() -> None:
     old, new = (Cluster(in_domain(small_record(profile=PROFILES[name]))) for name in ("2008 R2", "2022"))
     assert "Add-WindowsFeature" in NewServer("N3").powershell(old)
     assert "Install-WindowsFeature -ComputerName 'N3'" in NewServer("N3").powershell(new)
@@ -286,9 +286,7 @@ arbitrary = st.builds(
 
 
 @given(arbitrary, st.booleans())
-def test_whatever_a_journal_asks_is_refused_with_a_sentence_or_makes_a_sound_cluster(
-    request_: NewServer, empty: bool
-) -> None:
+def test_any_journal_request_is_refused_or_gives_a_valid_cluster(request_: NewServer, empty: bool) -> None:
     cluster = Cluster(ClusterRecord() if empty else in_domain(small_record()))
     problems = request_.check(cluster)
     assert "\n" not in request_.title(cluster)

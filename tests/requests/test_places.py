@@ -60,7 +60,7 @@ def test_a_draft_is_rated_with_the_load_it_brings() -> None:
     assert rated[NODES[0]].explanation == "87% of its memory available, 10% of its processors idle"
 
 
-def test_virtual_processors_can_be_what_decides() -> None:
+def test_virtual_processors_can_decide_the_rating() -> None:
     vms = tuple(replace(small_vm(number, 0, gigabytes=1), vcpus=4) for number in range(20))
     record = small_record(vms, nodes=2)
     limits = replace(record.profile.limits, vcpus_per_node=90)
@@ -83,7 +83,7 @@ def test_packing_prefers_the_fuller_node_and_leaves_headroom() -> None:
     assert [one.node for one in rate_targets(roomy, VmId(0), policy=Policy.PACK)] == [1, 2]
 
 
-def test_a_node_with_one_of_its_class_is_only_a_second_choice() -> None:
+def test_node_with_a_vm_of_the_same_class_is_second_choice() -> None:
     vms = (
         replace(small_vm(0, 0), anti_affinity=("sql",)),
         replace(small_vm(1, 1), anti_affinity=("sql",)),
@@ -97,7 +97,7 @@ def test_a_node_with_one_of_its_class_is_only_a_second_choice() -> None:
 
 @settings(max_examples=60, deadline=None)
 @given(SEEDS)
-def test_stars_are_halves_and_none_are_given_where_the_check_refuses(seed: int) -> None:
+def test_ratings_are_in_half_stars_and_zero_when_refused(seed: int) -> None:
     record = drawn_cluster(seed)
     cluster = Cluster(record)
     vm = record.vms[0]
@@ -116,7 +116,7 @@ def test_stars_are_halves_and_none_are_given_where_the_check_refuses(seed: int) 
 
 
 @pytest.mark.parametrize("purpose", [Purpose.IMPORT, Purpose.CREATE])
-def test_a_node_that_is_down_takes_nothing(purpose: Purpose) -> None:
+def test_down_node_is_not_suitable(purpose: Purpose) -> None:
     record = small_record((), nodes=2)
     down = replace(record.nodes[1], state=NodeState.DOWN)
     rated = by_node(rate_places(Cluster(replace(record, nodes=(record.nodes[0], down))), draft_of(0), purpose))
@@ -126,7 +126,7 @@ def test_a_node_that_is_down_takes_nothing(purpose: Purpose) -> None:
 
 @settings(max_examples=60, deadline=None)
 @given(SEEDS)
-def test_what_is_refused_gets_no_star_and_says_the_very_refusal(seed: int) -> None:
+def test_refused_node_gets_no_stars_and_shows_the_refusal(seed: int) -> None:
     record = drawn_cluster(seed)
     resting = replace(record.vms[0], state=VmState.OFF, assigned_bytes=0)
     cluster = Cluster(replace(record, vms=(resting, *record.vms[1:])))
@@ -167,7 +167,7 @@ def test_more_free_memory_is_never_worse_to_spread_and_never_better_to_pack(
 
 @settings(max_examples=80, deadline=None)
 @given(SEEDS, st.sampled_from(list(Policy)))
-def test_stars_follow_the_scarcest_resource_and_what_is_taken_off_is_said(seed: int, policy: Policy) -> None:
+def test_stars_follow_the_scarcest_resource_and_deductions_are_explained(seed: int, policy: Policy) -> None:
     cluster = Cluster(drawn_cluster(seed))
     vm = next(iter(cluster.vms.values()))
     for target in rate_targets(cluster, vm.id, LiveMigrate, dict.fromkeys(cluster.nodes, 0.3), policy):
@@ -206,7 +206,7 @@ def covered(cluster: Cluster) -> set[NodeId]:
 
 @settings(max_examples=80, deadline=None)
 @given(SEEDS)
-def test_the_cover_that_a_migration_takes_away_is_told_exactly(seed: int) -> None:
+def test_lost_n_minus_1_capacity_is_reported_exactly(seed: int) -> None:
     cluster = Cluster(drawn_cluster(seed))
     before = covered(cluster)
     for vm in list(cluster.vms.values()):
@@ -224,7 +224,7 @@ def _not_asked(cluster: Cluster, vm: VirtualMachine) -> set[NodeId]:
     return set() if cluster.nodes[vm.owner].takes_vms else {vm.owner}
 
 
-def test_the_clusters_own_policy_counts_where_none_is_said() -> None:
+def test_cluster_policy_is_the_default() -> None:
     roomy = small_record((small_vm(0, 0), small_vm(1, 1, gigabytes=16), small_vm(2, 2, gigabytes=2)), nodes=3)
     packing = replace(roomy, load_watch=LoadWatch(placement=Policy.PACK))
     assert [one.node for one in rate_targets(Cluster(roomy), VmId(0))] == [2, 1]
@@ -247,7 +247,7 @@ def test_network_and_disk_decide_where_they_are_scarce() -> None:
 
 @settings(max_examples=60, deadline=None)
 @given(SEEDS)
-def test_where_a_clone_would_be_refused_no_star_is_given_and_the_refusal_is_said(seed: int) -> None:
+def test_node_that_would_refuse_a_clone_gets_no_stars_and_shows_why(seed: int) -> None:
     record = drawn_cluster(seed)
     resting = replace(record.vms[0], state=VmState.OFF, assigned_bytes=0)
     cluster = Cluster(replace(record, vms=(resting, *record.vms[1:])))
@@ -266,7 +266,7 @@ OF_NODES = {"node-down", "no-mac", "no-way"}
 
 
 @pytest.mark.parametrize("vcpus", [1, 4])
-def test_many_alike_are_spread_though_none_of_them_takes_anything_of_what_is_scarce(vcpus: int) -> None:
+def test_identical_vms_are_spread_even_if_they_use_no_scarce_resource(vcpus: int) -> None:
     """They have no load that is known, and processors are scarcer than memory: what is left never changes."""
     cluster = Cluster(small_record((small_vm(0, 0),), nodes=3))
     idle = replace(draft_of(9, 1), vcpus=vcpus, load=Load(cpu=LoadCurve(level=0.0)))
@@ -276,7 +276,7 @@ def test_many_alike_are_spread_though_none_of_them_takes_anything_of_what_is_sca
     assert set(Places(cluster, {**shares, NODES[0]: 0.8}).spread(idle, 7)) == {1, 2}
 
 
-def test_copies_that_rest_count_for_those_that_come_after_them() -> None:
+def test_stopped_copies_count_when_placing_later_ones() -> None:
     """One clone a time is spread as well as all at once."""
     cluster, homes = Cluster(small_record((small_vm(0, 0),), nodes=3)), []
     for number in range(1, 13):

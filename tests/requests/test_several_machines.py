@@ -97,7 +97,7 @@ def _codes(problems: tuple[Problem, ...]) -> set[str]:
 
 @settings(deadline=None, max_examples=200)
 @given(_machines(), st.sampled_from((None, None, 0)), st.sampled_from((1, 8, 8)), st.sampled_from((3, 9)))
-def test_checked_together_as_one_after_the_other(
+def test_batch_check_matches_sequential_checks(
     machines: tuple[VirtualMachine, ...], down: int | None, macs: int, most: int
 ) -> None:
     cluster = _cluster(down, macs, most)
@@ -112,13 +112,13 @@ def test_checked_together_as_one_after_the_other(
             assert _codes(blockers(mine)) & _codes(blockers(theirs))
 
 
-def test_the_pools_of_all_nodes_are_counted_as_one_by_one() -> None:
+def test_mac_pool_totals_match_per_node_counts() -> None:
     cluster = Cluster(storage_record(busy_guest(0), busy_guest(1, 1), busy_guest(2, 1)))
     whole = cluster.profile.limits.macs_per_node
     assert macs_left(cluster) == {node: len(free_macs(cluster, node, whole)) for node in NODES}
 
 
-def test_nodes_are_rated_by_what_is_left_and_by_their_rules() -> None:
+def test_nodes_are_rated_by_remaining_resources_and_rules() -> None:
     record = storage_record(busy_guest(0))
     nodes = tuple(replace(one, state=NodeState.PAUSED) if one.id == 2 else one for one in record.nodes)
     machine = replace(_machine("NEW", 0, VOLUME1, 10, 7), possible_owners=(NodeId(0), NodeId(2)))
@@ -137,7 +137,7 @@ def test_nodes_are_rated_by_what_is_left_and_by_their_rules() -> None:
 
 
 @given(st.integers(1, 40))
-def test_many_are_spread_evenly_and_never_beyond_a_pool(count: int) -> None:
+def test_many_vms_are_spread_evenly_within_pool_limits(count: int) -> None:
     record = storage_record(busy_guest(0), busy_guest(1))
     limits = replace(record.profile.limits, macs_per_node=8)
     cluster = Cluster(replace(record, profile=replace(record.profile, limits=limits)))

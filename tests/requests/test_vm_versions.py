@@ -56,7 +56,7 @@ def codes(profile: str, vm: VirtualMachine, request: Request) -> list[str]:
         (SetCheckpointType(VM, CheckpointType.PRODUCTION_ONLY), 6.2),
     ],
 )
-def test_vms_of_older_configuration_versions_lack_what_is_newer(request_: Request, oldest: float) -> None:
+def test_older_configuration_versions_lack_newer_features(request_: Request, oldest: float) -> None:
     assert codes("2019", vm_of(oldest), request_) == []
     (problem,) = problems("2019", vm_of(5.0), request_)
     assert problem.code == "vm-version"
@@ -96,7 +96,7 @@ def test_memory_of_a_running_vm_changes_or_says_why_not(profile: str, version: f
         ("2016", 1, "because it's a generation 1 virtual machine"),
     ],
 )
-def test_adapters_come_and_go_in_running_vms_of_generation_2(profile: str, generation: int, reason: str) -> None:
+def test_adapters_are_hot_added_and_removed_in_generation_2(profile: str, generation: int, reason: str) -> None:
     vm = replace(vm_of(state=VmState.RUNNING), generation=generation)
     vm = replace(vm, adapters=(NetworkAdapter("Network Adapter", "00-15-5D-00-01-00", None),))
     for request in (AddAdapter(VM), RemoveAdapter(VM)):
@@ -136,7 +136,9 @@ def test_legacy_adapters_are_for_generation_1() -> None:
         ("2025", 0.0, CheckpointType.PRODUCTION),
     ],
 )
-def test_production_checkpoints_are_usual_from_2016_on(profile: str, version: float, usual: CheckpointType) -> None:
+def test_production_checkpoints_are_the_default_from_2016_on(
+    profile: str, version: float, usual: CheckpointType
+) -> None:
     vm = vm_of(version)
     assert checkpoint_type(cluster(profile, vm), vm) is usual
 
@@ -152,7 +154,7 @@ def test_production_checkpoints_are_usual_from_2016_on(profile: str, version: fl
         (CheckpointType.STANDARD, True, [], True),
     ],
 )
-def test_each_checkpoint_type_takes_its_course(
+def test_each_checkpoint_type_behaves_as_documented(
     kind: CheckpointType, can_prepare: bool, code: list[str], holds_memory: bool
 ) -> None:
     """A production checkpoint that fails becomes a standard one, or none if only production ones are allowed."""

@@ -30,7 +30,7 @@ from small_cluster import small_record, small_vm
 from wording import MOST_LETTERS, NODES, badly_told, largest
 
 
-def test_a_night_of_faults_is_told_in_sentences() -> None:
+def test_night_of_faults_gives_well_formed_messages() -> None:
     world, told = new_world(largest(), seed=2), Recorder()
     run.apply(world, StartChaos(120.0, chaos_seed=2, mended_after_seconds=60.0), told)
     run.advance_to(world, 900 * 10**9, told)
@@ -38,7 +38,7 @@ def test_a_night_of_faults_is_told_in_sentences() -> None:
     assert badly_told(told.events, world.cluster) == []
 
 
-def test_a_partition_s_event_names_everybody() -> None:
+def test_partition_event_names_every_node() -> None:
     world, told = new_world(largest(), seed=1), Recorder()
     run.apply(world, PartitionNetwork((tuple(NodeId(one) for one in range(12)),)), told)
     message = told.events[0].message
@@ -47,7 +47,7 @@ def test_a_partition_s_event_names_everybody() -> None:
 
 
 @given(st.lists(st.integers(0, 63), min_size=1, max_size=64, unique=True), st.integers(1, 5))
-def test_a_partition_says_whom_it_separates_or_how_many(numbers: list[int], groups: int) -> None:
+def test_partition_title_names_or_counts_the_separated_nodes(numbers: list[int], groups: int) -> None:
     cluster = Cluster(largest())
     cut = max(1, len(numbers) // groups)
     parts = tuple(tuple(NodeId(one) for one in numbers[at : at + cut]) for at in range(0, len(numbers), cut))
@@ -76,7 +76,7 @@ def test_a_partition_says_whom_it_separates_or_how_many(numbers: list[int], grou
         ("2008 R2", UpdateFunctionalLevel(), "Windows Server 2008 R2 doesn't support rolling upgrades. "),
     ],
 )
-def test_a_refusal_says_what_is_wrong_in_a_sentence(profile: str, request_: Request, sentence: str) -> None:
+def test_refusal_is_a_well_formed_sentence(profile: str, request_: Request, sentence: str) -> None:
     record = small_record((small_vm(0), small_vm(1)), profile=PROFILES[profile])
     first = replace(record.nodes[0], site="A", rack="R")
     cluster = Cluster(replace(record, nodes=(first, *record.nodes[1:])))

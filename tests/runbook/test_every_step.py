@@ -370,7 +370,7 @@ def test_manual_step_waits_until_it_is_confirmed(request_: Request, profile: str
     assert found.runbook.steps[0].run[0] in run.said
 
 
-def test_manual_step_is_checked_where_the_cluster_tells(real: StandInCluster) -> None:
+def test_manual_step_is_verified_where_the_cluster_allows(real: StandInCluster) -> None:
     found = rehearsed(_RECORD, Generalise(RUNS))
     real.begin(found.before, found.script, found.profile)
     assert "Step 1 failed: The state of" in real.run().said

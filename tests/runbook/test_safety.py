@@ -258,7 +258,7 @@ def test_node_is_not_restarted_under_a_local_vm_that_the_rehearsal_did_not_have(
     assert start(real, lab(PatchNodes((NODE3,), offline_seconds=1.0))).code == 0
 
 
-def test_node_is_not_restarted_under_a_role_that_is_no_vm(night: Rehearsed, real: StandInCluster) -> None:
+def test_node_is_not_restarted_under_a_non_vm_role(night: Rehearsed, real: StandInCluster) -> None:
     role = "@{ Name = 'FS'; Id = 'fs'; GroupType = 'FileServer'; State = 'Online'; OwnerNode = 'NODE1' }"
     run = start(real, night, f"$Real.coreGroups += {role}")
     assert (run.code, run.commands) == (1, [DRAIN])
@@ -268,7 +268,7 @@ def test_node_is_not_restarted_under_a_role_that_is_no_vm(night: Rehearsed, real
 @pytest.mark.parametrize(
     ("reason", "code"), [("StorageSpaceNotAttached", 0), ("NoDiskConnectivity, VolumeReplicationEnabled", 1)]
 )
-def test_redirection_by_design_is_no_fault(reason: str, code: int, real: StandInCluster) -> None:
+def test_redirection_by_design_is_not_a_fault(reason: str, code: int, real: StandInCluster) -> None:
     assert start(real, lab(DrainNode(NODE1)), withoutPath="NODE3", reason=reason).code == code
 
 
@@ -303,7 +303,7 @@ def test_nothing_runs_on_a_node_that_is_restarted_later(night: Rehearsed, real: 
 # Files
 
 
-def test_what_the_lab_cannot_know_is_a_mandatory_parameter() -> None:
+def test_values_unknown_to_the_lab_are_mandatory_parameters() -> None:
     imports = [ImportVm(replace(machine(row, f"VM{row}", 1, VmState.OFF))) for row in (7, 8)]
     found = lab(*imports, SetQuorum(QuorumModel.NODE_AND_CLOUD, cloud_account="contoso"))
     assert list(found.answers) == ["ExportFolder", "ExportFolder2", "AccessKey"]
@@ -392,7 +392,7 @@ def test_volume_stays_online_under_a_vm_that_was_off_in_the_lab(real: StandInClu
     assert (run.code, run.commands) == (1, ["Save-VM"])
 
 
-def test_adapter_that_the_lab_has_made_up_is_asked_for(real: StandInCluster) -> None:
+def test_script_asks_for_an_adapter_that_the_lab_made_up(real: StandInCluster) -> None:
     found = rehearsed(record_of(collected=""), AddSwitch("VMs", network=MIGRATION), given=(RemoveSwitch("Migration"),))
     assert found.answers == {"NetAdapter": "Port 1"}
     assert start(real, found).code == 0

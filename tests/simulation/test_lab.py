@@ -88,7 +88,7 @@ def test_refusal_carries_problems_and_changes_nothing(lab: Lab) -> None:
         (lambda lab: lab.ask("cancel-migration", vm="WEB01"), "migrating"),
     ],
 )
-def test_wrong_names_are_answered_with_the_nearest(lab: Lab, ask, said: str) -> None:
+def test_wrong_names_suggest_the_closest_match(lab: Lab, ask, said: str) -> None:
     with pytest.raises(WrongRequestError, match=said):
         ask(lab)
 
@@ -134,7 +134,7 @@ def test_run_until_idle_gives_up(lab: Lab) -> None:
         lab.run_until_idle(at_most_hours=0.0001)
 
 
-def test_figures_are_columns_by_time(lab: Lab) -> None:
+def test_metrics_are_columns_by_time(lab: Lab) -> None:
     lab.run(minutes=1)
     figures = lab.figures
     assert figures.times_seconds.tolist() == [10, 20, 30, 40, 50, 60]
@@ -142,7 +142,7 @@ def test_figures_are_columns_by_time(lab: Lab) -> None:
     assert figures.vm("FS01")["cpu_share"].shape == (6,)
 
 
-def test_figures_stay_within_a_bound(monkeypatch: pytest.MonkeyPatch, lab: Lab) -> None:
+def test_metrics_stay_within_a_size_limit(monkeypatch: pytest.MonkeyPatch, lab: Lab) -> None:
     monkeypatch.setattr("hvgui.simulation.figures.MOST_VALUES", 2_000)
     lab.run(hours=1)
     times = lab.figures.times_seconds
@@ -150,7 +150,7 @@ def test_figures_stay_within_a_bound(monkeypatch: pytest.MonkeyPatch, lab: Lab) 
     assert len(set(np.diff(times))) == 1
 
 
-def test_figures_of_a_vm_that_came_later_begin_with_gaps(lab: Lab) -> None:
+def test_metrics_of_a_later_vm_begin_with_gaps(lab: Lab) -> None:
     lab.run(seconds=10)
     lab.clone("TEST01", "TEST02")
     lab.run_until_idle()
@@ -160,7 +160,7 @@ def test_figures_of_a_vm_that_came_later_begin_with_gaps(lab: Lab) -> None:
     assert FiguresKeeper().fork().samples == []
 
 
-def test_lists_print_as_short_tables_in_which_names_stay_text() -> None:
+def test_lists_print_as_short_tables_with_escaped_names() -> None:
     lab = Lab.new(nodes=2, vms=30)
     printed = repr(lab.vms)
     assert printed.splitlines()[0].split() == ["name", "state", "node", "memory"]
@@ -209,7 +209,7 @@ def test_answers_print_as_short_tables_with_names() -> None:
     assert "Validate Network Speed" in lab.validate("network")._repr_html_()
 
 
-def test_names_in_answers_stay_text_in_a_notebook() -> None:
+def test_names_in_answers_are_escaped_in_a_notebook() -> None:
     lab = Lab.sample("small-business", seed=7)
     moved = lab.world.cluster.vms[lab.balance_plan().moves[0].vm]
     lab.ask("rename-vm", vm=moved, name="R&D")
@@ -226,7 +226,7 @@ def test_balance_carries_out_its_plan() -> None:
     assert repr(lab.balance_plan()).startswith("No migrations needed")
 
 
-def test_drain_tells_how_it_ended_and_who_could_not_leave() -> None:
+def test_drain_reports_its_outcome_and_the_vms_that_could_not_leave() -> None:
     lab = Lab.sample("small-business", seed=7)
     vm = lab.vms_on("HV01")[0]
     lab.ask("set-owners", vm=vm, possible_owners=["HV01"])
@@ -239,7 +239,7 @@ def test_drain_tells_how_it_ended_and_who_could_not_leave() -> None:
     assert "drain-node" in repr(drain)
 
 
-def test_numbers_of_numpy_are_numbers(lab: Lab) -> None:
+def test_numpy_numbers_are_accepted(lab: Lab) -> None:
     vm = lab.vms[0].name
     for connections in np.arange(3, 5):
         lab.ask("set-clients", vm=vm, connections=connections)
@@ -254,11 +254,11 @@ def test_wrong_policy_and_endless_time_are_explained(lab: Lab) -> None:
 
 
 @pytest.mark.filterwarnings("error")
-def test_negative_seeds_are_seeds_as_well(lab: Lab) -> None:
+def test_negative_seeds_are_valid(lab: Lab) -> None:
     lab.fork(seed=-3).run(seconds=2)
 
 
-def test_states_equal_their_words_and_records_give_their_node(lab: Lab) -> None:
+def test_states_equal_their_strings_and_records_give_their_node(lab: Lab) -> None:
     vm, node, volume = lab.vms["WEB01"], lab.nodes["NODE2"], lab.volumes[0]
     assert (vm.state, node.state, volume.state) == ("running", "up", "direct")  # type: ignore[comparison-overlap]
     assert vm.state is VmState.RUNNING
