@@ -113,7 +113,7 @@ def test_a_new_disk_gets_a_part_of_the_load_once_it_is_formatted() -> None:
     assert activity(lab) == {system: whole, FIRST: 0.0, second: 0.0}
 
 
-def test_the_guest_formats_the_disks_as_the_plan_said() -> None:
+def test_guest_formats_the_disks_as_planned() -> None:
     lab = lab_with(busy_guest(iops=500.0))
     local = NewDisk(DiskKind.DYNAMIC, "local", GIB, local_node=lab.vm.owner)
     disks = (fixed(), PassThroughDisk(SPARE), local, *(dynamic(f"d{number}", GIB) for number in range(20)))

@@ -310,7 +310,7 @@ def test_a_vm_that_runs_on_without_its_disks_pauses_when_it_is_set_to() -> None:
     assert lab.vm.state is VmState.PAUSED_CRITICAL
 
 
-def test_a_vm_may_get_more_time_while_it_is_without_its_storage() -> None:
+def test_storage_timeout_can_be_extended_while_a_vm_is_paused() -> None:
     """What is left out of the request stays as it was."""
     lab = today()
     lab.ask(SetVmResiliency(VM, resiliency_seconds=600.0, storage_pause_seconds=60.0))

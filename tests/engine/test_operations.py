@@ -162,7 +162,7 @@ def test_volume_goes_into_maintenance_once_its_vms_are_saved() -> None:
     assert leave().message == "Volume1 is in maintenance mode. Virtual machines on it stay saved until you start them."
 
 
-def test_volume_stays_online_when_a_vm_can_not_be_saved() -> None:
+def test_volume_stays_online_when_a_vm_cannot_be_saved() -> None:
     lab = Lab(storage_record(busy_guest(0)))
     leave = begun(lab, TakeVolumeOffline(VOLUME1))
     lab.until(1.0)

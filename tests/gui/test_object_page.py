@@ -189,7 +189,7 @@ def test_filter_that_finds_nothing_offers_to_clear_it(qtbot: QtBot, window: Main
     assert clear.isHidden()
 
 
-def test_enter_in_the_tree_goes_on_to_the_page(qtbot: QtBot, window: MainWindow, office_bridge: Bridge) -> None:
+def test_enter_in_the_tree_moves_focus_to_the_page(qtbot: QtBot, window: MainWindow, office_bridge: Bridge) -> None:
     assert window.panes is not None
     panes = window.panes
     _reveal(window, node_ref(0))

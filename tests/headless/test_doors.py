@@ -217,7 +217,7 @@ def test_ctrl_c_exits_with_a_message(monkeypatch: pytest.MonkeyPatch, capsys: py
     assert capsys.readouterr().err == "\nhvgui: interrupted. No files were written.\n"
 
 
-def test_a_name_that_the_terminal_can_not_show_is_escaped(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_name_that_the_terminal_cannot_show_is_escaped(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     scenario = tmp_path / "letters.toml"
     scenario.write_text('title = "Umzug über Nacht"\nsample = "article-lab"\n', encoding="utf-8")
     screen = io.TextIOWrapper(io.BytesIO(), encoding="ascii", errors="strict")

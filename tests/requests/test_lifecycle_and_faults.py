@@ -64,7 +64,7 @@ def test_a_guest_without_integration_components_cannot_be_asked_to_shut_down() -
     assert blockers(TurnOffVm(vm=VM).check(cluster)) == ()
 
 
-def test_start_needs_a_running_owner_memory_and_capacity() -> None:
+def test_start_needs_an_owner_that_is_up_and_enough_memory() -> None:
     cluster = Cluster(small_record((small_vm(state=VmState.OFF), small_vm(1, gigabytes=26))))
     assert StartVm(vm=VM).check(cluster) == ()
     cluster.put(msgspec.structs.replace(cluster.vms[VmId(1)], assigned_bytes=26 * 2**30 + 1))

@@ -236,7 +236,7 @@ def test_hours_with_equal_start_and_end_give_a_warning(qtbot: QtBot, furnished: 
     assert "no virtual machines are ever moved" in words(page, "advice")
 
 
-def test_a_node_whose_guests_have_too_few_processors_can_not_be_overloaded(qtbot: QtBot, furnished: Furnish) -> None:
+def test_node_whose_guests_have_too_few_processors_cannot_be_overloaded(qtbot: QtBot, furnished: Furnish) -> None:
     record = _record()
     app = furnished(replace(record, vms=record.vms[:2]))
     choose(app, node_ref(0))

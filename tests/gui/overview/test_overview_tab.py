@@ -85,7 +85,7 @@ def test_a_verdict_gives_its_reason_and_leads_to_its_tab(qtbot: QtBot, window: M
     assert window.panes.details.tabs.currentWidget().objectName() == "quorum"
 
 
-def test_capacity_is_affirmed_only_if_the_others_can_host_every_node_s_vms() -> None:
+def test_capacity_is_affirmed_only_if_other_nodes_can_host_all_vms_of_any_node() -> None:
     def capacity(cluster: Cluster) -> tuple[str, str]:
         return next((one.tone, one.text) for one in assess(cluster, None) if one.tab == "what if")
 

@@ -91,7 +91,7 @@ def test_every_setting_can_be_written(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("mode", ["sometimes", ""])
-def test_invalid_mode_gives_a_clear_error(mode: str, tmp_path: Path) -> None:
+def test_scenario_gives_a_clear_error_for_an_invalid_mode(mode: str, tmp_path: Path) -> None:
     with pytest.raises(ScenarioError, match="mode"):
         read_scenario(read(tmp_path, WATCHED.format(mode=mode, limit=0.5)))
 
