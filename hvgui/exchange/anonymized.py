@@ -1,7 +1,7 @@
 """An inventory to share: every name, address and note replaced, the same one everywhere by the same other one.
 
-What comes out is what is known to say nothing of anybody: numbers, states, sizes, words of Windows. Every other text is
-replaced, or left out where nobody needs it.
+Only values that can't identify anyone are kept: numbers, states, sizes and Windows keywords. All other text is
+replaced, or left out if it isn't needed.
 """
 
 from __future__ import annotations
@@ -25,9 +25,9 @@ _LAST_SECTIONS = ("networkInterfaces", "faultDomains", "storageSystems", "affini
 
 
 def anonymized(path: Path, key: NameKey | None = None) -> tuple[bytes, NameKey]:
-    """The inventory in a file with its names replaced, as JSON, and the key to them, which goes on with the one given.
+    """Return the inventory in a file as JSON with its names replaced, and the name key, which extends `key`.
 
-    Raises InventoryError where the file is no inventory.
+    Raises InventoryError if the file isn't an inventory.
     """
     findings = Findings()
     root = recognised(read_values(path, findings), path, findings)

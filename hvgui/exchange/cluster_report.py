@@ -34,8 +34,11 @@ def cluster_html(
     forecast: WhatIfReport | None = None,
     cpu_shares: CpuShares | None = None,
 ) -> Iterator[str]:
-    """The file in pieces. `events` and `tasks` (name, task, status): the newest first; `forecast`: what the loss of
-    nodes would bring; `cpu_shares`: the present load, unless the forecast has it."""
+    """Generate the HTML file in chunks.
+
+    `events` and `tasks` (name, task, status) are sorted newest first. `forecast` is the predicted result of node
+    failures. `cpu_shares` is the current load, unless the forecast includes it.
+    """
     title = f"{_text(cluster.name)} report"
     yield (
         f'<!DOCTYPE html>\n<html lang="en"><head><meta charset="utf-8"><title>{title}</title><style>{STYLE}</style>'
@@ -75,7 +78,7 @@ def _table(title: str, heads: Cells, rows: Iterable[Cells]) -> Iterator[str]:
 
 
 def _attention(assessment: Assessment, of_forecast: Sequence[str]) -> Iterator[str]:
-    """Write what needs attention, or that nothing does, and what that rests on."""
+    """Write what needs attention, or that nothing does, and what this assessment is based on."""
     told = (*_sentences(assessment), *of_forecast)
     if told:
         lines = "".join(f"<li>{_text(line)}</li>" for line in told)

@@ -52,8 +52,10 @@ _REASONS: tuple[tuple[int, str, str], ...] = (
         "of one of its nodes.",
     ),
 )
-"""Exit codes of the collector, signs in what PowerShell says, and sentences. Signs are looked for without blanks:
-PowerShell breaks its lines anywhere."""
+"""The collector's exit codes, markers in PowerShell's output, and the matching messages.
+
+Markers are matched without spaces, because PowerShell wraps its lines anywhere.
+"""
 
 
 class CollectorStep(msgspec.Struct, frozen=True):
@@ -88,9 +90,9 @@ def command_line(cluster: str) -> str:
 
 
 def collect(cluster: str, path: Path, told: Told) -> None:
-    """Collects the inventory of a cluster, named or by the name of one of its nodes, into a new file.
+    """Collect the inventory of a cluster into a new file. `cluster` is its name or that of one of its nodes.
 
-    Raises InventoryError with one sentence where that fails; then, and when `told` raises, there is no file.
+    Raises InventoryError with a one-sentence message on failure. No file is left then, or if `told` raises.
     """
     name = checked_name(cluster)
     program = powershell()
@@ -135,7 +137,8 @@ def _run(arguments: list[str], folder: Path, told: Told) -> tuple[int, str]:
                 stdin=subprocess.DEVNULL,
                 stdout=to_output,
                 stderr=to_errors,
-                # Started from PowerShell 7, this names its modules, which Windows PowerShell can't load.
+                # If hvgui was started from PowerShell 7, this points to its modules, which Windows PowerShell can't
+                # load.
                 env={name: value for name, value in os.environ.items() if name.upper() != "PSMODULEPATH"},
                 start_new_session=True,
                 creationflags=getattr(subprocess, "CREATE_NO_WINDOW", 0),

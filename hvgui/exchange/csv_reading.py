@@ -1,7 +1,7 @@
 """CSV in: the one way in which hvgui reads it, in whatever form spreadsheets and scripts write it.
 
-Columns are parted by commas, semicolons, tabs or bars, with or without the line `sep=;`. Titles may stand above the
-headings and empty lines anywhere. Numbers have the decimal sign of the file: `NumberStyle` finds out which it is.
+Columns are separated by commas, semicolons, tabs or bars, with or without a `sep=;` line. Titles may appear above the
+headings, and empty lines anywhere. `NumberStyle` detects the decimal separator of the file.
 """
 
 from __future__ import annotations
@@ -18,12 +18,12 @@ import msgspec
 from hvgui.exchange.spreadsheet import without_guard
 
 _SEPARATORS = ";\t|,"
-"""The comma is the last: it stands in titles and in numbers as well."""
+"""The comma comes last, because it also occurs in titles and numbers."""
 _LOOKED_AT = 50
-"""Lines from which the separator is told."""
+"""Number of lines used to detect the separator."""
 _SEPARATOR_LINE = re.compile(r'\s*"?sep=(.)"?[\s,;]*', re.IGNORECASE)
 _LONGEST_CELL = 2**24
-# What only a file with a decimal point, or only one with a decimal comma, holds; and what both may hold.
+# Patterns that occur only with a decimal point, only with a decimal comma, and with both.
 _POINT = re.compile(
     r"[-+]?(?:\d{1,3}(?:,\d{3})+\.\d+|\d{1,3}(?:,\d{3}){2,}|\d*\.(?:\d{1,2}|\d{4,})|0?\.\d+|\d{4,}\.\d+)(?:[eE][+-]?\d+)?"
 )
@@ -36,7 +36,7 @@ _PLAIN = re.compile(r"[-+]?(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?")
 
 
 class NotCsvError(ValueError):
-    """The text is no CSV. `line` is where that shows, counted from 1."""
+    """Raised if the text isn't CSV. `line` is the line of the error, counted from 1."""
 
     def __init__(self, line: int, why: str) -> None:
         super().__init__(why)
@@ -44,7 +44,7 @@ class NotCsvError(ValueError):
 
 
 class AmbiguousNumberError(ValueError):
-    """`1.234` in a file that doesn't show whether that is more than a thousand or little more than one."""
+    """Raised for a number like `1.234` if the file doesn't show whether the dot separates thousands or decimals."""
 
 
 class CsvRow(msgspec.Struct, frozen=True):
@@ -55,7 +55,7 @@ class CsvRow(msgspec.Struct, frozen=True):
 
 
 class CsvTable(msgspec.Struct, frozen=True):
-    """All rows that hold anything, titles and headings included."""
+    """All non-empty rows, including titles and headings."""
 
     separator: str
     rows: list[CsvRow]
@@ -85,7 +85,7 @@ def _rows(text: str, separator: str, before: int = 0) -> list[CsvRow]:
 
 
 def _separator_of(text: str) -> str:
-    """The separator that gives the most rows of the same width; of several the one that gives the widest."""
+    """Return the separator that gives the most rows of equal width. The widest rows break a tie."""
     end = 0
     for _ in range(_LOOKED_AT):
         following = text.find("\n", end) + 1
@@ -108,7 +108,7 @@ def _fit(text: str, separator: str) -> tuple[int, int]:
 
 
 def heading_row(rows: Sequence[Sequence[str]], known: Iterable[str], most: int = 30) -> int | None:
-    """Return the number of the row that names the most of the `known` headings; None where no row names any."""
+    """Return the number of the row with the most `known` headings, or None if no row has any."""
     names = {heading_key(name) for name in known}
     scores = [len(names.intersection(heading_key(cell) for cell in row)) for row in rows[:most]]
     best = max(scores, default=0)
@@ -116,13 +116,13 @@ def heading_row(rows: Sequence[Sequence[str]], known: Iterable[str], most: int =
 
 
 def first_full_row(rows: Sequence[Sequence[str]], most: int = 30) -> int:
-    """Return the number of the first row with as many filled cells as the fullest has: titles have fewer."""
+    """Return the number of the first row with the highest count of filled cells. Title rows have fewer."""
     filled = [sum(bool(cell.strip()) for cell in row) for row in rows[:most]]
     return filled.index(max(filled)) if filled else 0
 
 
 def heading_key(heading: str) -> str:
-    """Return a heading without what people write differently: capitals, spaces, underscores, brackets, hyphens."""
+    """Normalize a heading: ignore case, spaces, underscores, brackets and hyphens."""
     return re.sub(r"[\s_()\[\]./:*-]+", "", heading).casefold()
 
 
@@ -130,8 +130,10 @@ class NumberStyle:
     """How a table writes numbers: `117.5` and `1,024`, or `117,5` and `1.024`."""
 
     def __init__(self, cells: Iterable[str], separator: str, *, are_whole: bool = False, decimal: str = "") -> None:
-        """`are_whole`: the table has no fractions, so `1.024` and `1,024` are both more than a thousand. `decimal`: the
-        decimal sign, if it's known."""
+        """`are_whole`: the table has no fractions, so `1.024` and `1,024` both mean 1024.
+
+        `decimal`: the decimal separator, if known.
+        """
         self._are_whole = are_whole
         points = commas = 0
         for cell in cells:
@@ -141,18 +143,18 @@ class NumberStyle:
                 commas += _COMMA.fullmatch(text) is not None
         self._decimal = decimal or ("." if points > commas else "," if commas > points else "")
         if not self._decimal and separator == ",":
-            self._decimal = "."  # who parts columns by commas has points in numbers
+            self._decimal = "."  # comma-separated files use decimal points
 
     def number(self, text: str) -> float:
         """Return the number in a cell. Raises ValueError, or AmbiguousNumberError where it could be two numbers."""
-        # Digits as wide as Chinese characters, and other forms of the same signs.
+        # Full-width digits and other Unicode variants of the same characters.
         plain = _SPACES.sub("", text if text.isascii() else unicodedata.normalize("NFKC", text)).strip()
         if (self._are_whole or not self._decimal) and _EITHER.fullmatch(plain):
             digits = re.sub(r"[.,]", "", plain)
             if self._are_whole:
                 return float(digits)
             raise AmbiguousNumberError(f"can mean {digits} or {plain.replace(',', '.')}")
-        # What only one of the two can be counts as that, in a file that mixes them as well.
+        # A number that is valid in only one style is read in that style, even in a file that mixes both.
         if _COMMA.fullmatch(plain) or (self._decimal == "," and not _POINT.fullmatch(plain)):
             plain = plain.replace(".", "").replace(",", ".") if _is_grouped(plain, ".") else plain.replace(",", ".")
         elif _is_grouped(plain, ","):
@@ -163,7 +165,7 @@ class NumberStyle:
 
 
 def _is_grouped(text: str, sign: str) -> bool:
-    """Whether the sign parts thousands."""
+    """Return whether `sign` is used as the thousands separator."""
     other = "," if sign == "." else "."
     whole = text.partition(other)[0].lstrip("+-")
     groups = whole.split(sign)

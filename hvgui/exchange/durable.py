@@ -1,7 +1,7 @@
 """Waiting until what was written is on the disk, so that it outlives a power cut.
 
-On macOS, `fsync` hands the data to the drive, which may keep it in its own memory for a while; `F_FULLFSYNC` asks the
-drive to write it, too. File systems that don't know `F_FULLFSYNC` (most network drives) get the plain `fsync`.
+On macOS, `fsync` hands the data to the drive, which may keep it in its cache for a while; `F_FULLFSYNC` asks the drive
+to write it, too. File systems that don't support `F_FULLFSYNC` (most network drives) get the plain `fsync`.
 """
 
 from __future__ import annotations
@@ -26,31 +26,31 @@ else:
 
 
 def sync(handle: int) -> None:
-    """Waits until an open file is on the disk. Raises OSError."""
+    """Wait until an open file has been written to disk. Raises OSError."""
     full_sync = _full_sync()
     if full_sync is not None:
         try:
             full_sync(handle)
-        except OSError:  # a file system that doesn't know it
+        except OSError:  # the file system doesn't support it
             os.fsync(handle)
     else:
         os.fsync(handle)
 
 
 def sync_file(path: Path) -> None:
-    """Waits until a file is on the disk. Raises OSError."""
+    """Wait until a file has been written to disk. Raises OSError."""
     with path.open("rb+") as file:
         sync(file.fileno())
 
 
 def sync_folder(folder: Path) -> None:
-    """Waits until the names in a folder are on the disk, where the system can do that. Raises OSError."""
+    """Wait until a folder's entries have been written to disk, if the system supports that. Raises OSError."""
     if os.name == "nt":
         return
     handle = os.open(folder, os.O_RDONLY)
     try:
         sync(handle)
-    except OSError:  # a file system that can't do it for folders
+    except OSError:  # the file system can't sync folders
         return
     finally:
         os.close(handle)

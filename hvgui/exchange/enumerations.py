@@ -49,16 +49,16 @@ VM_STATES = _table(
         VmState.CRITICAL,
     ),
 )
-"""A state on its way to another is taken for where it comes from or goes to: an import holds no half done work.
+"""A transitional state maps to its start or end state, because an import contains no unfinished operations.
 
-The numbers of the critical states differ between releases (RunningCritical is 32783 on some and 32785 on others), so
-that a number tells no more than that the VM has lost something; the collector writes names.
+The numbers of the critical states differ between releases (RunningCritical is 32783 on some and 32785 on others), so a
+number only shows that the VM is in some critical state. The collector writes names.
 """
 
 PASSING_STATES = frozenset(
     (4, "stopping", 10, "starting", 11, "reset", 32770, 32773, "saving", 32774, 32776, "pausing", 32777, "resuming")
 )
-"""Those of the states above that are on their way."""
+"""The transitional states among those above."""
 
 NODE_STATES = _table(
     ((0, "up"), NodeState.UP),
@@ -78,7 +78,7 @@ NETWORK_UP = _table(
     ((3, "up", 2, "partitioned"), True),
     ((0, "unavailable", 1, "down", -1, "unknown"), False),
 )
-"""Get-ClusterNetwork's State: whether anything gets through."""
+"""Get-ClusterNetwork's State: whether any traffic gets through."""
 
 INTERFACE_UP = _table(
     ((3, "up"), True),
@@ -90,7 +90,7 @@ RESOURCE_ONLINE = _table(
     ((2, "online", 129, "onlinepending", 128, "pending", 1, "initializing"), True),
     ((3, "offline", 4, "failed", 130, "offlinepending", 0, "inherited", -1, "unknown"), False),
 )
-"""State of a cluster resource, a Cluster Shared Volume among them."""
+"""State of a cluster resource, such as a Cluster Shared Volume."""
 
 GROUP_ONLINE = _table(
     ((0, "online", 3, "partialonline", 4, "pending"), True),
@@ -115,10 +115,10 @@ QUORUM_TYPES = _table(
     (("cloudwitness", "nodeandcloudmajority", "nodeandcloudwitnessmajority"), QuorumModel.NODE_AND_CLOUD),
     ((4, "diskonly", "nomajoritydiskonly"), QuorumModel.DISK_ONLY),
 )
-"""Get-ClusterQuorum's QuorumType before 2016; from then on it says Majority, and the witness which."""
+"""Get-ClusterQuorum's QuorumType before 2016. Later releases report Majority, and the witness determines the model."""
 
 QUORUM_TYPES_2016 = _table(((1, "majority"), False), ((2, "diskonly", "nomajoritydiskonly"), True))
-"""The same from 2016 on, where numbers mean something else: whether only the disk votes."""
+"""QuorumType from 2016 on, where the numbers have other meanings: whether only the disk has a vote."""
 
 FAILBACK_TYPES = _table(
     ((0, "prevent", "preventfailback", "false"), False), ((1, "allow", "allowfailback", "true"), True)
@@ -139,8 +139,9 @@ NO_HEARTBEAT = _table(
     ),
     ((8, "paused"), False),
 )
-"""Whether a running guest's heartbeat is missing for good: the sign of a guest without integration components. 12 and
-13 are WMI's numbers, the others the module's."""
+"""Whether a running guest's heartbeat is permanently missing, which indicates a guest without integration components.
+12 and 13 are WMI's numbers, the others the module's.
+"""
 
 RESILIENCY_LEVELS = _table(
     ((1, "isolateonspecialheartbeat"), ResiliencyLevel.SPECIAL_HEARTBEAT),

@@ -6,9 +6,9 @@ from pathlib import Path
 
 
 def with_ending(path: Path, ending: str, *others: str) -> Path:
-    """The path with an ending (".hvlab") added, unless it has that or one of the others already.
+    """Return the path with an extension (".hvlab") added, unless it already has that or one of the alternatives.
 
-    What follows the last dot of a name may be a part of it: `cluster 1.5` becomes `cluster 1.5.hvlab`.
+    The text after the last dot can be part of the name: `cluster 1.5` becomes `cluster 1.5.hvlab`.
     """
     name = path.name.lower()
     if any(name.endswith(one.lower()) and len(name) > len(one) for one in (ending, *others)):

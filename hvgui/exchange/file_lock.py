@@ -1,7 +1,7 @@
 """A lock on a file that the system takes back by itself when its holder dies, however it dies.
 
-It lies on a small file of its own. Not on the file that it protects: on POSIX, closing any handle of a file drops
-every `fcntl` lock that the process has on it, SQLite's own included.
+The lock is held on a small separate file, not on the file that it protects: on POSIX, closing any handle of a file
+drops every `fcntl` lock that the process has on it, SQLite's own included.
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ else:
 
 
 class FileLock:
-    """The right to do what one lock file stands for. `taken` gives one, `release` gives it back."""
+    """A lock held on a lock file. `taken` acquires it and `release` releases it."""
 
     def __init__(self, path: Path, handle: int) -> None:
         self._path = path
@@ -41,7 +41,7 @@ class FileLock:
 
     @classmethod
     def taken(cls, path: Path) -> Self | None:
-        """Return the lock. None: another program has it, or no file can be created there."""
+        """Acquire and return the lock. Returns None if another program holds it or the file can't be created."""
         flags = os.O_RDWR | os.O_CREAT | getattr(os, "O_CLOEXEC", 0) | getattr(os, "O_NOFOLLOW", 0)
         try:
             handle = os.open(path, flags, 0o600)
@@ -74,7 +74,7 @@ class FileLock:
 
 
 def _is_still_at(handle: int, path: Path) -> bool:
-    """Whether what we locked is what others would find: its holder may have taken the file away in between."""
+    """Return whether the locked file is still at its path. The previous holder may have deleted it in the meantime."""
     try:
         return os.path.samestat(os.fstat(handle), path.stat())
     except OSError:

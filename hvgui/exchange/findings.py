@@ -7,10 +7,10 @@ import msgspec
 from hvgui.cluster.events import Level
 
 MOST_FINDINGS = 5_000
-"""Beyond so many, further ones are only counted."""
+"""Findings beyond this number are only counted."""
 
 _NAMED = 5
-"""Objects that a finding about many of them names."""
+"""How many objects a finding lists by name."""
 
 
 class Finding(msgspec.Struct, frozen=True):

@@ -1,6 +1,6 @@
 """Clusters of any size out of a seed: the large samples and the benchmarks' worlds.
 
-Nodes are made large enough to hold all VMs with one node out (N + 1), each VM goes to the node with the most memory
+Nodes are made large enough to hold all VMs with one node down (N + 1), each VM goes to the node with the most memory
 left, and Cluster Shared Volumes, their coordinators and the MAC addresses are spread evenly.
 """
 
@@ -32,15 +32,15 @@ from hvgui.exchange.workloads import WORKLOADS, Workload, regions_of
 CLIENT_NETWORK = NetworkId(0)
 VMS_PER_VOLUME = 40
 _VARIANTS = 8
-"""Loads that a kind of VM comes in; VMs share them, which keeps a large cluster small in memory."""
+"""Number of load variants per kind of VM. VMs share them, which keeps a large cluster small in memory."""
 _BUSIEST_SHARE = 0.7
-"""Share of its logical processors that a generated cluster wants at its busiest hour."""
+"""Share of its logical processors that a generated cluster uses in its busiest hour."""
 _STATED_RATIO = 8
-"""Virtual processors a logical processor that a generated node is sized for where the platform states no ratio."""
+"""Virtual processors per logical processor, used to size nodes if the platform states no ratio."""
 
 
 class Platform(msgspec.Struct, frozen=True):
-    """What a profile means for guests and files: names of systems, kinds of virtual disks."""
+    """The guest operating systems and virtual disk formats that go with a profile."""
 
     server: str
     desktop: str
@@ -50,17 +50,17 @@ class Platform(msgspec.Struct, frozen=True):
 
     @property
     def system_controller(self) -> Controller:
-        """Where VMs have their system disk: those of generation 2 start from SCSI."""
+        """Return the controller of the system disk. Generation 2 VMs boot from SCSI."""
         return Controller.SCSI if self.generation == 2 else Controller.IDE
 
     @property
     def data_location(self) -> int:
-        """Where on the SCSI controller their data disk is."""
+        """Return the location of the data disk on the SCSI controller."""
         return 1 if self.generation == 2 else 0
 
     @classmethod
     def of(cls, profile: Profile) -> Platform:
-        """The platform's usual guests; releases before 2012 know VHD files only."""
+        """Return the platform's typical guests. Releases before 2012 support only VHD files."""
         if "R2" in profile.name and "2012" not in profile.name:
             return cls("Windows Server 2008 R2", "Windows 7", "vhd", modern=False)
         desktop = "Windows 8.1" if profile.name == "2012 R2" else "Windows 10"
@@ -78,11 +78,11 @@ def generated(
     link_bytes_per_second: float = GIGABIT,
     off_share: float = 0.0,
 ) -> ClusterRecord:
-    """A cluster of so many nodes and VMs, the same for the same arguments.
+    """Generate a cluster with the given numbers of nodes and VMs. The same arguments give the same cluster.
 
-    `link_bytes_per_second` is the nominal speed of the migration and cluster networks; `off_share` (0..1) the share
-    of VMs that are switched off. Raises ValueError with a sentence where no node could be large enough. The number of
-    nodes and VMs itself may exceed the profile's limits, for benchmarks.
+    `link_bytes_per_second` is the nominal speed of the migration and cluster networks; `off_share` (0..1) the share of
+    VMs that are turned off. Raises ValueError if no node could be large enough. The number of nodes and VMs itself may
+    exceed the profile's limits, for benchmarks.
     """
     if nodes < 1 or vms < 0:
         raise ValueError(f"A cluster of {nodes} nodes and {vms} VMs can't be generated.")
@@ -115,12 +115,12 @@ def generated(
 
 
 def node_address(row: int, second_octet: int = 0) -> str:
-    """The address of a generated node: no two share their last two octets, so that their MAC pools differ."""
+    """Return the address of a generated node. The last two octets are unique, so that MAC pools differ."""
     return f"10.{second_octet}.{row // 200}.{11 + row % 200}"
 
 
 def guid_of(random: Random) -> str:
-    """A random (version 4) GUID as Windows writes it, from the sample's own dice."""
+    """Return a random (version 4) GUID in Windows format, from the sample's own random generator."""
     number = random.getrandbits(128) & ~(0xF000 << 64) & ~(0xC000 << 48) | (0x4000 << 64) | (0x8000 << 48)
     digits = f"{number:032x}"
     return f"{digits[:8]}-{digits[8:12]}-{digits[12:16]}-{digits[16:20]}-{digits[20:]}"
@@ -135,7 +135,7 @@ def _kinds(vms: int, random: Random) -> list[Workload]:
 
 
 def _nodes(count: int, sizes: list[tuple[int, int]], profile: Profile, domain: str) -> tuple[Node, ...]:
-    """Nodes alike, large enough to carry everything when one is out."""
+    """Return identical nodes that are large enough to host all VMs when one node is down."""
     carriers = max(1, count - 1)
     memory = sum(size for size, _ in sizes)
     largest = max((size for size, _ in sizes), default=GIB)
@@ -166,10 +166,10 @@ def _nodes(count: int, sizes: list[tuple[int, int]], profile: Profile, domain: s
 
 
 def load_factor(kinds: list[Workload], sizes: list[tuple[int, int]], nodes: tuple[Node, ...]) -> float:
-    """What the kinds' own loads are multiplied with, so that the nodes have room at the busiest hour.
+    """Return the factor that scales the VMs' loads so that the nodes have spare capacity in the busiest hour.
 
-    Many small guests of a crowded cluster are idler than the few of a small one: nobody buys as many processors as
-    all of them would want at once.
+    The many small guests of a crowded cluster are less busy than the few of a small one, because real clusters aren't
+    sized for all guests to peak at once.
     """
     busiest = sum(kind.cpu.busiest * vcpus for kind, (_, vcpus) in zip(kinds, sizes, strict=True))
     room = _BUSIEST_SHARE * sum(node.processor.logical for node in nodes)
@@ -177,7 +177,7 @@ def load_factor(kinds: list[Workload], sizes: list[tuple[int, int]], nodes: tupl
 
 
 def _owners(sizes: list[tuple[int, int]], nodes: int) -> list[NodeId]:
-    """Each VM to the node with the least memory given away so far (the lower number where equal)."""
+    """Assign each VM to the node with the least memory assigned so far. The lower number wins a tie."""
     given = [(0, row) for row in range(nodes)]
     owners: list[NodeId] = []
     for size, _ in sizes:
@@ -188,7 +188,7 @@ def _owners(sizes: list[tuple[int, int]], nodes: int) -> list[NodeId]:
 
 
 class Machines:
-    """Builds VMs, keeping what they share (loads, memory, guests) and what they use up (MACs, names, volumes)."""
+    """Builds VMs, and tracks what they share (loads, memory, guests) and what they use up (MACs, names, volumes)."""
 
     def __init__(
         self, nodes: tuple[Node, ...], profile: Profile, random: Random, volumes: int, load_factor: float
@@ -221,7 +221,7 @@ class Machines:
         running: bool,
         volume: int | None = None,
     ) -> VirtualMachine:
-        """One VM of the kind on its owner. Without a `volume`, VMs take them in turn."""
+        """Build one VM of a kind on its owner. Without `volume`, volumes are assigned round-robin."""
         self._numbers[kind.name] += 1
         number = self._numbers[kind.name]
         name = f"{kind.prefix}{number:04d}"
@@ -285,7 +285,7 @@ class Machines:
 
 
 def _volumes(placed: list[int], used: list[int], nodes: int) -> tuple[tuple[Lun, ...], tuple[Volume, ...]]:
-    """A LUN and a Cluster Shared Volume for each, coordinators in turn."""
+    """Create a LUN and a Cluster Shared Volume for each volume. Coordinators are assigned round-robin."""
     luns: list[Lun] = []
     volumes: list[Volume] = []
     for row, (placed_bytes, used_bytes) in enumerate(zip(placed, used, strict=True)):
@@ -302,7 +302,7 @@ def usual_quorum(nodes: int, profile: Profile) -> QuorumModel:
 
 
 def usual_networks() -> tuple[Network, ...]:
-    """For clients, for live migration and for the cluster itself."""
+    """Return the networks for clients, live migration and cluster traffic."""
     return (
         Network(CLIENT_NETWORK, "Client", NetworkRole.CLUSTER_AND_CLIENT, True, 10_000, "10.0.0.0/16"),
         Network(NetworkId(1), "Live Migration", NetworkRole.CLUSTER_ONLY, False, 1_100, "10.1.0.0/16"),
@@ -311,7 +311,7 @@ def usual_networks() -> tuple[Network, ...]:
 
 
 def usual_links(nodes: int, bytes_per_second: float) -> tuple[Link, ...]:
-    """Return each node's links to the usual networks; that of the clients has 1 Gbit/s at least."""
+    """Return each node's links to the usual networks. The client link has at least 1 Gbit/s."""
     return tuple(
         Link(
             NodeId(row),

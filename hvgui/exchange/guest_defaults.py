@@ -1,8 +1,8 @@
 """Guests for VMs of an inventory: no inventory tells how a guest writes its memory or who its clients are.
 
-What is known (size, memory demand, processor use, time since its start) shapes what is assumed: the demand is taken for
-memory in use, a small part of it as the hot working set; busier guests write faster; what the demand leaves over is
-cold, and the more of it still zero the shorter the guest has been up.
+The assumptions are based on what is known (size, memory demand, processor use, uptime). The demand counts as memory in
+use, and a small part of it as the hot working set. Busier guests write faster. Memory beyond the demand is cold, and
+the shorter the uptime, the more of it is still zero.
 """
 
 from __future__ import annotations
@@ -21,12 +21,12 @@ _HOT_SHARE_OF_DEMAND = 0.05
 _WARM_SHARE_OF_DEMAND = 0.45
 _HOT_REWRITES_PER_SECOND = 0.15
 _WARM_REWRITES_PER_SECOND = 0.003
-"""How often a second all of the region is written in a guest that uses a tenth of its processors."""
+"""How many times per second the whole region is rewritten in a guest with 10 % processor use."""
 _HOUR, _WEEK = 3_600.0, 604_800.0
 
 
 class KnownGuest(msgspec.Struct, frozen=True):
-    """What an inventory tells of a guest; None where it does not."""
+    """What an inventory says about a guest. Unknown values are None."""
 
     memory_bytes: int
     demand_bytes: int | None = None
@@ -36,19 +36,19 @@ class KnownGuest(msgspec.Struct, frozen=True):
 
     @property
     def demand_share(self) -> float:
-        """The demand as a share of the memory, or what is usual."""
+        """Return the demand as a share of the memory, or a typical value if it is unknown."""
         if not self.demand_bytes:
             return _USUAL_DEMAND
         return min(1.0, max(0.05, self.demand_bytes / self.memory_bytes))
 
     @property
     def usual_cpu(self) -> float:
-        """The processor share that its load is taken to have; idle guests are still asked for something."""
+        """Return the processor share assumed for the guest's load. Even idle guests get a small load."""
         return _USUAL_CPU if self.cpu_share is None else min(1.0, max(0.01, self.cpu_share))
 
 
 def assumed_regions(guest: KnownGuest) -> tuple[MemoryRegion, ...]:
-    """A hot working set and a warm heap, in whole pages; the rest behind them is cold."""
+    """Return a hot working set and a warm heap, in whole pages. The remaining memory is cold."""
     demand = guest.memory_bytes * guest.demand_share
     pace = guest.usual_cpu / _USUAL_CPU
     return (
@@ -71,14 +71,14 @@ def assumed_cold_zero_share(guest: KnownGuest) -> float:
 
 
 def assumed_load(guest: KnownGuest) -> Load:
-    """Constant at what was seen, with some noise."""
+    """Return a constant load at the observed level, with some noise."""
     return Load(
         cpu=LoadCurve(level=guest.usual_cpu, noise=0.15), memory=LoadCurve(level=guest.demand_share, noise=0.02)
     )
 
 
 def assumed_clients(guest: KnownGuest) -> Clients:
-    """A few connections into each running guest, so that a blackout that is too long shows."""
+    """Assume a few connections to each running guest, so that an overlong blackout is noticed."""
     return Clients(ASSUMED_CONNECTIONS if guest.running else 0)
 
 

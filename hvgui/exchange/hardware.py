@@ -14,21 +14,21 @@ PROCESSORS: dict[str, Processor] = {
     if model.virtualises
     for sockets in (1, 2, 4)
 }
-"""Processors by the name that sample definitions and scenarios use; the number in front is that of the sockets."""
+"""Processors by the name that sample definitions and scenarios use. The leading number is the socket count."""
 
 MEMORY_STEPS = tuple(
     size * GIB for size in (8, 16, 32, 48, 64, 96, 128, 192, 256, 384, 512, 768, 1024, 1536, 2048, 3072, 4096, 8192)
 )
-"""Sizes that a server is bought with, smallest first."""
+"""Typical memory sizes of servers, smallest first."""
 
 _R2_SERVERS = ("2 x xeon-e5540", "2 x xeon-x5650", "4 x xeon-x7560")
 _LATER_SERVERS = ("2 x xeon-gold-6326", "2 x xeon-gold-6430", "2 x xeon-platinum-8592")
 
 
 def smallest_processor(vcpus: int, *, at_most_logical: int, vcpus_per_logical: int, modern: bool) -> Processor:
-    """The smallest processor of its time that carries so many virtual processors within the limits.
+    """Return the smallest processor of its era that supports `vcpus` virtual processors within the limits.
 
-    Raises ValueError with a sentence where none does.
+    Raises ValueError if there is none.
     """
     for name in _LATER_SERVERS if modern else _R2_SERVERS:
         processor = PROCESSORS[name]
@@ -38,7 +38,7 @@ def smallest_processor(vcpus: int, *, at_most_logical: int, vcpus_per_logical: i
 
 
 def smallest_memory(needed_bytes: int, at_most_bytes: int) -> int:
-    """The smallest step of memory that holds so much. Raises ValueError with a sentence where none does."""
+    """Return the smallest typical memory size that is large enough. Raises ValueError if there is none."""
     for step in MEMORY_STEPS:
         if needed_bytes <= step <= at_most_bytes:
             return step
@@ -75,7 +75,7 @@ _GENERATIONS: tuple[tuple[str, str, str], ...] = (
 
 
 def processor_vendor(manufacturer: str, model: str) -> str:
-    """Intel or AMD out of what Windows says (`GenuineIntel`, `AuthenticAMD`); else the maker's own name."""
+    """Return Intel or AMD for Windows' `GenuineIntel` or `AuthenticAMD`, and otherwise the manufacturer's name."""
     text = f"{manufacturer} {model}".lower()
     if "intel" in text:
         return "Intel"
@@ -83,12 +83,12 @@ def processor_vendor(manufacturer: str, model: str) -> str:
 
 
 def assumed_features(vendor: str, model: str) -> tuple[str, ...]:
-    """Features by a processor's name (Windows does not list them): those of its generation, or of the oldest one."""
+    """Guess features from a processor's name (Windows doesn't list them): those of its generation, or of the oldest."""
     return PROCESSOR_MODELS[_generation(vendor, model) or "xeon-e5540"].features
 
 
 def assumed_slat(vendor: str, model: str) -> bool:
-    """Whether a processor has second level address translation, by its name; one that is not known has it."""
+    """Guess from its name whether a processor has second level address translation. Unknown ones are assumed to."""
     key = _generation(vendor, model)
     return key is None or PROCESSOR_MODELS[key].slat
 

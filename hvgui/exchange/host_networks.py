@@ -15,7 +15,7 @@ from hvgui.exchange.inventory_nodes import short_name
 from hvgui.exchange.powershell_json import PsObject
 
 _NO_NETWORK = "0.0.0.0/32"
-"""Stands for a subnet that none of the cluster's networks has."""
+"""Placeholder for a subnet that belongs to none of the cluster's networks."""
 
 
 def with_host_networks(
@@ -26,7 +26,7 @@ def with_host_networks(
 
 
 def _with_networks(node: Node, networks: tuple[Network, ...], host: PsObject | None) -> Node:
-    # A host that is told nothing leaves the choice to its cluster, although it then says that it accepts no network.
+    # An unconfigured host leaves the choice to its cluster, although it reports that it accepts no network.
     if host is None or host.child("VMHost").flag("UseAnyNetworkForMigration"):
         return node
     subnets = [one.text("Subnet") for one in host.objects("MigrationNetworks")]
@@ -45,7 +45,7 @@ def _is_in(address: str, subnet: str) -> bool:
 
 
 def host_networks(record: ClusterRecord, node: Node) -> dict[str, Value]:
-    """Return what an inventory says of a host that accepts certain networks only."""
+    """Return the inventory properties of a host that accepts only certain networks."""
     if node.migration_networks is None:
         return {}
     accepted = [one.address for one in record.networks if one.id in node.migration_networks and one.address]

@@ -1,7 +1,8 @@
 """Inventories in: the JSON of the PowerShell collector, or of `Get-VM | ConvertTo-Json`, as a cluster.
 
-Every value that is missing, contradictory or not understood is a finding that says what was assumed instead. What
-can't be read at all is an InventoryError of one sentence. Whatever the file holds, there is no third outcome.
+Every missing, contradictory or unrecognized value becomes a finding that says what was assumed instead. A file that
+can't be read at all raises InventoryError with a one-sentence message. There is no other outcome, whatever the file
+contains.
 """
 
 from __future__ import annotations
@@ -44,7 +45,7 @@ __all__ = ["FORMAT_NAME", "FORMAT_VERSION", "Finding", "Imported", "InventoryErr
 
 FORMAT_NAME = "hvgui-inventory"
 FORMAT_VERSION = 1
-"""What the collector writes and this reads. A later version may add properties; they are named as not used."""
+"""The version that the collector writes and this module reads. Properties added later are reported as unused."""
 
 _SECTIONS = frozenset(
     (
@@ -64,7 +65,7 @@ _OTHER_NAMES = {
     "clusternetworks": "networks",
     "clusternetworkinterfaces": "networkInterfaces",
 }
-"""Sections by the names that other people's collectors give them: those of the cmdlets."""
+"""Section names that other collectors use, which are the names of the cmdlets."""
 
 _SIGNS_OF_A_VM = ("memorystartup", "memoryassigned", "processorcount", "vmid", "state")
 _SIGNS_OF_A_NODE = ("nodeweight", "dynamicweight", "nodename", "nodeinstanceid", "drainstatus", "nodehighestversion")
@@ -126,7 +127,7 @@ def recognised(value: Value, path: Path, findings: Findings) -> PsObject:
 
 
 def _with_our_names(sections: dict[str, Value]) -> dict[str, Value]:
-    """The sections with other collectors' names for them replaced by ours, where ours is not there as well."""
+    """Rename sections from other collectors' names to ours, unless a section with our name exists too."""
     present = {key.lower() for key in sections}
     renamed: dict[str, Value] = {}
     for key, value in sections.items():

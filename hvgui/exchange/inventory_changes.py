@@ -1,6 +1,6 @@
 """What has changed between a lab and a newer inventory, and the newer cluster with the lab's policies and notes.
 
-VMs are known by their id, nodes, volumes and networks by their names.
+VMs are matched by ID; nodes, volumes and networks by name.
 """
 
 from __future__ import annotations
@@ -149,12 +149,13 @@ def _node_names(record: ClusterRecord) -> dict[NodeId, str]:
     return {node.id: node.name for node in record.nodes}
 
 
-# The newer cluster, as the lab would have it
+# Applying the lab's settings to the newer cluster
 
 
 def with_lab_settings(newer: ClusterRecord, lab: ClusterRecord) -> ClusterRecord:
-    """The newer cluster with the policies and notes that people have given the lab: those of VMs that are in both, and
-    the cluster's settings for load balancing."""
+    """Return the newer cluster with the policies and notes that were set in the lab: those of VMs that exist in both,
+    and the cluster's load balancing settings.
+    """
     old = _by_guid(lab)
     kept = _Kept(lab, newer)
     vms = tuple(kept.vm(vm, old[vm.guid.lower()]) if vm.guid.lower() in old else vm for vm in newer.vms)
@@ -199,7 +200,7 @@ class _Kept:
         )
 
     def affinity(self, lab: ClusterRecord, newer: ClusterRecord) -> AffinityRules:
-        """Return the affinity rules of the lab, and those that were read with names that are new."""
+        """Return the lab's affinity rules, plus imported rules with new names."""
         if lab.affinity == AffinityRules():
             return newer.affinity
         rules = tuple(
@@ -215,7 +216,7 @@ class _Kept:
         return msgspec.structs.replace(lab.affinity, rules=(*rules, *added))
 
     def sets(self, lab: ClusterRecord, newer: ClusterRecord) -> GroupSets:
-        """Return the sets of the lab, and those that were read with names that are new. A VM is in one set only."""
+        """Return the lab's sets, plus imported sets with new names. A VM belongs to only one set."""
         if not lab.group_sets.sets:
             return newer.group_sets
         kept = [

@@ -14,7 +14,7 @@ from hvgui.exchange.inventory_roles import guid_in
 from hvgui.exchange.powershell_json import PsObject
 
 MOST_CHECKPOINTS = 200
-"""Of one VM. Hyper-V supports 50."""
+"""Maximum per VM. Hyper-V supports 50."""
 
 
 def with_checkpoints(
@@ -64,7 +64,7 @@ def _is_of_checkpoint(disk: VirtualDisk) -> bool:
 
 
 def _parents_first(listed: list[PsObject]) -> dict[str, PsObject]:
-    """Return checkpoints by their IDs, oldest first, but none before its parent. Those in a circle are left out."""
+    """Return checkpoints by ID, oldest first, but never before their parent. Checkpoints in a cycle are left out."""
     by_age = sorted(listed, key=lambda one: moment.timestamp() if (moment := one.moment("CreationTime")) else 0.0)
     waiting = {guid_in(one.text("Id")) or one.where: one for one in by_age}
     found: dict[str, PsObject] = {}
@@ -76,7 +76,7 @@ def _parents_first(listed: list[PsObject]) -> dict[str, PsObject]:
 
 
 def _above(disks: tuple[VirtualDisk, ...], parent: Snapshot | None) -> tuple[VirtualDisk, ...]:
-    """Return disks whose checkpoint files are based on those at the same places of a snapshot."""
+    """Return the disks with their checkpoint files based on the snapshot's disks at the same locations."""
     below = {disk.slot: disk.path for disk in parent.disks} if parent else {}
     return tuple(
         replace(disk, kind=DiskKind.DIFFERENCING, parent=below[disk.slot])

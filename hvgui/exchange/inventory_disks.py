@@ -25,7 +25,7 @@ _MAC = re.compile(r"(?:[0-9A-F]{2}[-:. ]?){5}[0-9A-F]{2}", re.IGNORECASE)
 
 
 class InventoryDevices:
-    """Reads disks and adapters, and sees to it that no file and no MAC address belongs to two VMs."""
+    """Reads disks and adapters, and ensures that no file or MAC address belongs to two VMs."""
 
     def __init__(
         self,
@@ -42,7 +42,7 @@ class InventoryDevices:
         self._macs: dict[str, str] = {}
 
     def disks(self, vm: PsObject, name: str, owner: NodeId, *, clustered: bool) -> tuple[VirtualDisk, ...]:
-        """The VM's disks, each at a place of its own."""
+        """Return the VM's disks, each at a unique location."""
         found = list(vm.objects("HardDrives", "HardDiskDrives"))
         if len(found) > MOST_DISKS_PER_VM:
             raise InventoryError(f"The VM {name} has {len(found):,} disks, but the maximum is {MOST_DISKS_PER_VM:,}.")

@@ -1,7 +1,7 @@
 """A cluster written as an inventory: the JSON that the collector would write, had it been run on that cluster.
 
-For trainers who hand out a cluster as if it were real, and for the tests of the import. What no inventory holds (memory
-regions, loads, clients, the speed of the SAN) is not written.
+Used by trainers who hand out a cluster as if it were real, and by the import tests. Values that inventories don't
+contain (memory regions, loads, clients, SAN speed) aren't written.
 """
 
 from __future__ import annotations
@@ -66,7 +66,7 @@ _VM_STATES: dict[VmState, int | str] = {
 _DISK_KINDS = {DiskKind.FIXED: 2, DiskKind.DYNAMIC: 3, DiskKind.DIFFERENCING: 4}
 _VM_GROUP_TYPE = 111
 _UNSET = 4_294_967_295
-"""How the cluster writes a number that nobody has set."""
+"""The value that the cluster reports for a number that isn't set."""
 _QUORUM_TYPES = {
     QuorumModel.NODE_MAJORITY: "NodeMajority",
     QuorumModel.NODE_AND_DISK: "NodeAndDiskMajority",
@@ -77,12 +77,12 @@ _QUORUM_TYPES = {
 
 
 def write_inventory(record: ClusterRecord, path: Path, collected: datetime | None = None) -> None:
-    """Writes the cluster as an inventory file, UTF-8. Raises OSError where the file can't be written."""
+    """Write the cluster as a UTF-8 inventory file. Raises OSError if the file can't be written."""
     write_together({path: msgspec.json.format(msgspec.json.encode(inventory_of(record, collected)), indent=1)})
 
 
 def inventory_of(record: ClusterRecord, collected: datetime | None = None) -> dict[str, Value]:
-    """The cluster as the value that an inventory file holds; `collected` is now if it is not given."""
+    """Return the cluster as the JSON value of an inventory file. `collected` defaults to now."""
     moment = collected or datetime.now(UTC)
     names, cluster = _role_names(record), Cluster(record)
     clustered = [(vm, names[vm.id]) for vm in record.vms if vm.id in names]
@@ -151,7 +151,7 @@ def _cluster_settings(record: ClusterRecord) -> dict[str, Value]:
 
 
 def _quorum(record: ClusterRecord) -> dict[str, Value]:
-    """What Get-ClusterQuorum tells; nothing where nobody has chosen a model."""
+    """Return the output of Get-ClusterQuorum, which is empty if no model was chosen."""
     chosen = record.quorum
     if chosen.model is None:
         return {}
@@ -270,7 +270,7 @@ def _resource(record: ClusterRecord, vm: VirtualMachine, role: str) -> dict[str,
 
 
 def _role_names(record: ClusterRecord) -> dict[VmId, str]:
-    """What each role is called; the cluster tells roles apart by name, so a namesake's gets its id as well."""
+    """Return the name of each role. Role names must be unique, so a duplicate name gets the VM's ID added."""
     names: dict[VmId, str] = {}
     taken: set[str] = set()
     for vm in record.vms:

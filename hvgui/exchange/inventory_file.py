@@ -16,7 +16,7 @@ MOST_BYTES = 256 * MIB
 """A larger file is refused before it is read; the inventory of 8,000 VMs is some 40 MB."""
 
 MOST_VALUES = 5_000_000
-"""JSON with more brackets and commas than this is refused before it is decoded: it would fill the memory."""
+"""JSON with more brackets and commas than this is refused before decoding, because it would exhaust memory."""
 
 Value = None | bool | int | float | str | list["Value"] | dict[str, "Value"]
 
@@ -72,7 +72,7 @@ def _content(path: Path) -> bytes:
 
 
 def _as_utf8(data: bytes, path: Path, findings: Findings) -> bytes:
-    """The file's text as UTF-8 without a byte order mark: PowerShell's `>` writes UTF-16, older tools the ANSI page."""
+    """Return the text as UTF-8 without a BOM. PowerShell's `>` writes UTF-16, and older tools the ANSI code page."""
     try:
         read = as_utf8(data)
     except DamagedTextError as wrong:

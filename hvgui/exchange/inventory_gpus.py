@@ -24,7 +24,7 @@ _WHOLE, _PARTS, _EACH = "AssignableDevices", "GpuPartitions", "AssignedDevices"
 _DISMOUNTED, _DIVIDED = "DismountedDevices", "PartitionableGpus"
 _MOST_DEVICES = 64
 _OLD_WINDOWS = "6."
-"""Releases up to 2012 R2, which have no devices for VMs."""
+"""Releases up to 2012 R2, which can't assign devices to VMs."""
 _GPU = "GPU"
 _DISPLAY = "03"
 """The PCI class of graphics processors."""
@@ -32,12 +32,12 @@ _OTHERS = {"01": "Storage controller", "02": "Network adapter", "FF": "Device"}
 """Names of other devices by the PCI class."""
 _VENDORS = {"10DE": "NVIDIA", "1002": "AMD", "8086": "Intel"}
 _MAKE_GPUS = ("10DE", "1002")
-"""Vendors whose devices are taken for GPUs if the class isn't told."""
+"""Vendors whose devices count as GPUs if the class isn't given."""
 _VENDOR = re.compile(r"VEN_([0-9A-F]{4})", re.IGNORECASE)
 
 
 class _Gpus(NamedTuple):
-    """What a node has for VMs."""
+    """The GPUs that a node offers to VMs."""
 
     number: int = 0
     name: str = ""
@@ -45,7 +45,7 @@ class _Gpus(NamedTuple):
 
 
 def devices_of(vm: PsObject) -> tuple[HostDevice, ...]:
-    """Return the devices of its node that a VM has, whole or in parts."""
+    """Return the host devices that are assigned to a VM, whole or partitioned."""
     whole, parts = (vm.count(key, most=_MOST_DEVICES) or 0 for key in (_WHOLE, _PARTS))
     others = [HostDevice(DeviceKind.ASSIGNED, name, is_gpu=False) for name in _names_of_others(vm)][:whole]
     gpus = [HostDevice(DeviceKind.ASSIGNED, _GPU)] * (whole - len(others))
@@ -53,7 +53,7 @@ def devices_of(vm: PsObject) -> tuple[HostDevice, ...]:
 
 
 def devices_table(vm: VirtualMachine) -> dict[str, Value]:
-    """Return the same as an inventory has it; empty where the VM has none."""
+    """Return a VM's devices in inventory format, or an empty table if it has none."""
     if not vm.devices:
         return {}
     whole = [one for one in vm.devices if one.kind is DeviceKind.ASSIGNED]
@@ -77,7 +77,7 @@ def with_gpus(
     profile: Profile,
     findings: Findings,
 ) -> tuple[Node, ...]:
-    """Return the nodes with their GPUs. A node that wasn't read is taken to have those of another one."""
+    """Return the nodes with their GPUs. A node that wasn't read is assumed to have the same as another node."""
     of_node: dict[str, list[PsObject]] = {}
     for vm in vms:
         if vm.has(_WHOLE, _PARTS):
@@ -88,7 +88,7 @@ def with_gpus(
     if like is None:
         return listed
     if any(host.has("Gpus") for host in hosts.values()):
-        like = _Gpus()  # hvgui wrote it, or somebody added them: a node without them has none
+        like = _Gpus()  # written by hvgui or added by hand, so a node without them has none
     return tuple(_with(node, found.get(short_name(node.name)), like, findings) for node in listed)
 
 
@@ -100,7 +100,7 @@ def _with(node: Node, gpus: _Gpus | None, like: _Gpus, findings: Findings) -> No
 
 
 def _gpus_of(host: PsObject, vms: list[PsObject], profile: Profile, findings: Findings) -> _Gpus | None:
-    """Return what one node has; None: the inventory doesn't say."""
+    """Return the GPUs of one node, or None if the inventory doesn't say."""
     if host.has("Gpus"):
         gpus = host.child("Gpus")
         count = gpus.count("Count", most=MOST_GPUS) or 0
@@ -130,7 +130,7 @@ def _divided(host: PsObject) -> Iterator[_Gpus]:
 
 
 def _dismounted(host: PsObject, vms: list[PsObject]) -> _Gpus:
-    """Return the GPUs that VMs get whole: those that are free, and those that VMs have already."""
+    """Return the GPUs for direct assignment, both free ones and those already assigned to VMs."""
     devices = (*host.objects(_DISMOUNTED), *(device for vm in vms for device in vm.objects(_EACH)))
     by_place = {place: device for device in devices if (place := device.text("LocationPath", "InstanceID"))}
     names = [_by_vendor(device.text("InstanceID")) for device in by_place.values() if _is_gpu(device)]
@@ -142,7 +142,7 @@ def _commonest(names: Iterable[str]) -> str:
 
 
 def _names_of_others(vm: PsObject) -> Iterator[str]:
-    """Name the whole devices of a VM that are no GPUs."""
+    """Return the names of a VM's directly assigned devices that aren't GPUs."""
     for device in vm.objects(_EACH):
         if not _is_gpu(device):
             yield _OTHERS.get(device.text("ClassCode")[:2], _OTHERS["FF"])
@@ -152,7 +152,7 @@ def _is_gpu(device: PsObject) -> bool:
     kind, vendor = device.text("ClassCode"), _VENDOR.search(device.text("InstanceID"))
     if kind:
         return kind.startswith(_DISPLAY)
-    # A VM that gets its device from a pool has no certain one until it starts. Pools are made for GPUs.
+    # A VM that gets its device from a pool has no specific one until it starts. Pools are meant for GPUs.
     return vendor is None or vendor[1].upper() in _MAKE_GPUS
 
 

@@ -35,7 +35,7 @@ from hvgui.exchange.powershell_json import LONGEST_NOTE, PsObject, as_number, sc
 MOST_VMS = 100_000
 _ASSUMED_MEMORY = 2 * GIB
 _NAMESPACE = uuid.UUID("6f0d6e2e-9d0b-4f0e-8f6e-2f5f0c9d7b11")
-"""Ids made up for VMs without one come from here and from their place in the file."""
+"""VMs without an ID get one derived from this namespace and their position in the file."""
 
 
 class InventoryMachines:
@@ -79,7 +79,7 @@ class InventoryMachines:
         return vms
 
     def _each_once(self, listed: list[PsObject]) -> dict[str, PsObject]:
-        """VMs by id. Of two with the same id (one in mid-migration) the cluster's owner node has the right one."""
+        """Return VMs by ID. If two have the same ID (during a migration), the one on the owner node is used."""
         chosen: dict[str, PsObject] = {}
         for one in listed:
             guid = guid_in(one.text("Id", "VMId"))
@@ -185,7 +185,7 @@ class InventoryMachines:
         return Guest(system, self._has_components(one, state), is_domain_controller=is_controller)
 
     def _from_role(self, vm: VmId, role: Role, taken: set[str]) -> VirtualMachine:
-        """A VM that only the cluster knows: its node did not answer."""
+        """Create a VM that only the cluster lists, because its node didn't respond."""
         owner = self._nodes.find(role.owner) or NodeId(0)
         up = self._nodes.records[owner].is_up
         self._findings.doubt(
@@ -316,7 +316,7 @@ class InventoryMachines:
         return count or 1
 
     def _has_components(self, one: PsObject, state: VmState) -> bool:
-        """Only a running guest without any sign of them is taken to lack the integration components."""
+        """Assume that integration components are installed, unless a running guest shows no sign of them."""
         version = one.text("IntegrationServicesVersion")
         heartbeat = scalar(one.raw("Heartbeat"))
         number = as_number(heartbeat)
@@ -341,7 +341,7 @@ def _share(percent: float | None) -> float | None:
 
 
 def _scheduling(table: PsObject) -> Scheduling:
-    """What Get-VMProcessor tells of the VM's claims; what it does not tell, or what can't be, as usual."""
+    """Read the VM's resource controls from Get-VMProcessor. Missing or invalid values get their defaults."""
     usual = Scheduling()
     weight = table.count("RelativeWeight", most=10_000)
     limit = table.count("Maximum", most=100)

@@ -56,14 +56,14 @@ class InventoryNetworks:
             )
             self.records = [Network(NetworkId(0), "Cluster Network 1", has_gateway=True)]
         self.migration_order = self._migration_order(root.child("cluster"), named)
-        """The networks for live migration in their order, where the cluster's administrator chose them; else empty."""
+        """The live migration networks in order of preference, if an administrator chose them. Otherwise empty."""
         self.links = self._links(interfaces)
         self._network_of_adapter: dict[str, NetworkId] = {}
         for link in self.links[:MOST_SWITCHES]:
             self._network_of_adapter.setdefault(link.adapter.lower(), link.network)
 
     def of_switch(self, switch: str, where: str) -> NetworkId | None:
-        """The network that a virtual switch of that name is bound to, by its name, else the clients'."""
+        """Return the network that a virtual switch is bound to, matched by name. Defaults to the client network."""
         if not switch:
             return None
         if switch not in self._by_switch:
@@ -100,7 +100,7 @@ class InventoryNetworks:
         return tuple(network for network in order if network not in barred)
 
     def _named_like(self, switch: str) -> NetworkId | None:
-        """The network whose adapter (`vEthernet (Client)`) or whose own name holds the switch's name."""
+        """Return the network whose adapter (`vEthernet (Client)`) or whose own name contains the switch's name."""
         if len(self._by_switch) > MOST_SWITCHES:
             return None
         for adapter, network in self._network_of_adapter.items():
@@ -207,7 +207,7 @@ class InventoryNetworks:
         )
 
     def _speed(self, interface: str, adapter: PsObject | None) -> float:
-        """Bytes per second; Windows gives bits, and for a cut cable 2^63 - 1 or 0."""
+        """Return bytes per second. Windows reports bits, and 2^63 - 1 or 0 for a disconnected cable."""
         bits = adapter.number("Speed") if adapter is not None else None
         if bits is not None and 0 < bits / 8 <= _FASTEST:
             return bits / 8

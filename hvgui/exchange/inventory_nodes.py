@@ -23,7 +23,7 @@ _MOST_UPDATES = 500
 _CORE_EDITIONS = frozenset((12, 13, 14, 29, 39, 40, 41, 42))
 """Win32_OperatingSystem.OperatingSystemSKU of Server Core installations up to 2008 R2, and of Hyper-V Server (42)."""
 _ISOLATED, _QUARANTINED = 1, 2
-"""Flags of StatusInformation, which alone tells that a node is isolated or in quarantine."""
+"""Flags of StatusInformation, the only property that shows that a node is isolated or quarantined."""
 _TRADE_MARKS = re.compile(r"\((?:r|tm|c)\)", re.IGNORECASE)
 
 
@@ -62,11 +62,11 @@ class InventoryNodes:
         self.records = [self._like_its_neighbours(node, described) for node in described]
 
     def find(self, name: str) -> NodeId | None:
-        """The node of that name, with or without its domain; None where there is none."""
+        """Return the node with a name, with or without its domain, or None."""
         return self._ids.get(short_name(name)) if name else None
 
     def find_all(self, names: tuple[str, ...], where: str) -> tuple[NodeId, ...]:
-        """The nodes of those names, in order and each once; unknown ones are findings."""
+        """Return the named nodes in order, without duplicates. Unknown names become findings."""
         found: dict[NodeId, None] = {}
         for name in names:
             node = self.find(name)
@@ -132,14 +132,14 @@ class InventoryNodes:
             member.text("Manufacturer") or system.text("Manufacturer"),
             member.text("Model") or system.text("Model"),
             installation=_installation(host),
-            # Both periods begin anew with the lab: no cmdlet tells since when.
+            # Both periods restart when the lab is created, because no cmdlet reports when they began.
             isolated_since_ns=0 if cut_off & _ISOLATED else None,
             quarantined_until_ns=0 if cut_off & _QUARANTINED else None,
         )
 
     @staticmethod
     def _like_its_neighbours(node: Node, described: list[Node]) -> Node:
-        """The servers of a cluster are as a rule alike: what one does not tell of itself is taken from another."""
+        """Fill in a node's missing values from another node, since the servers of a cluster are usually identical."""
         if node.processor.model == _UNKNOWN:
             known = (other.processor for other in described if other.processor.model != _UNKNOWN)
             like = next(known, Processor())
@@ -190,7 +190,7 @@ class InventoryNodes:
 
 
 def cut_off_table(node: Node) -> dict[str, Value]:
-    """Return what an inventory says of a node that is isolated or in quarantine; empty for others."""
+    """Return the inventory properties of an isolated or quarantined node. Empty for other nodes."""
     flags = _ISOLATED * (node.isolated_since_ns is not None) | _QUARANTINED * (node.quarantined_until_ns is not None)
     return {"StatusInformation": flags} if flags else {}
 
@@ -210,14 +210,16 @@ def _state(member: PsObject) -> NodeState:
 
 
 def _installation(host: PsObject) -> Installation:
-    """Windows as the collector found it. Whether virtualisation is on in the firmware can't be asked once Hyper-V runs:
-    the hypervisor hides it."""
+    """Return the Windows installation that the collector found.
+
+    The firmware's virtualization setting can't be queried once Hyper-V runs, because the hypervisor hides it.
+    """
     about = host.child("OperatingSystem")
     updates = {one.text("HotFixID").upper() for one in host.objects("Updates")}
     sku = about.count("OperatingSystemSKU", most=100_000)
     bits = about.text("OSArchitecture")
     kind = about.text("InstallationType").lower()
-    # From 2012 on the number is the same with and without a desktop, and the registry tells.
+    # From 2012 on, the number is the same with and without a desktop, so the registry value decides.
     is_core = "core" in kind if kind else sku in _CORE_EDITIONS
     return Installation(
         system=about.text("Caption").removeprefix("Microsoft ").strip(),
@@ -229,14 +231,14 @@ def _installation(host: PsObject) -> Installation:
 
 
 def _vm_host(host: PsObject) -> PsObject:
-    """What Get-VMHost gave: inside the host, or the host itself where somebody wrote it as it came."""
+    """Return the output of Get-VMHost: nested in the host object, or that object itself if it was saved directly."""
     return host.child("VMHost") if host.has("VMHost") else host
 
 
 def settle_memory(nodes: list[Node], assigned_bytes: dict[NodeId, int], findings: Findings) -> list[Node]:
-    """Nodes whose memory holds what their VMs occupy: where it is not given, or the figures contradict each other.
+    """Return nodes with enough memory for their VMs, correcting values that are missing or contradictory.
 
-    First the reserve of the parent partition gives way, then the installed memory grows to the next usual size.
+    First the parent partition's reserve is reduced, then the installed memory is raised to the next typical size.
     """
     return [_settled(node, assigned_bytes.get(node.id, 0), findings) for node in nodes]
 

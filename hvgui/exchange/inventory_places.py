@@ -18,7 +18,7 @@ from hvgui.exchange.powershell_json import PsObject
 
 _MOST_SYSTEMS = 1_000
 _DEEPEST = 8
-"""Site, rack, chassis and node are four."""
+"""Four levels: site, rack, chassis and node."""
 
 
 def with_places(nodes: Sequence[Node], root: PsObject) -> tuple[Node, ...]:

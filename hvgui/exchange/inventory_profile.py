@@ -7,7 +7,7 @@ from hvgui.exchange.findings import Findings
 from hvgui.exchange.powershell_json import PsObject
 
 _BY_LEVEL = {7: "2012 R2", 8: "2012 R2", 9: "2016", 10: "2019", 11: "2022", 12: "2025"}
-"""Get-Cluster's ClusterFunctionalLevel, whole part (2019 is 10.x); 7 is 2012, which has no profile of its own."""
+"""Get-Cluster's ClusterFunctionalLevel, integer part (2019 is 10.x); 7 is 2012, which has no profile of its own."""
 
 _BY_BUILD = (
     (7600, "2008 R2"),
@@ -25,9 +25,9 @@ _FIRST_BUILD_OF_HYPER_V_R2 = 7600
 
 
 def profile_of(cluster: PsObject, versions: dict[str, str], modern_files: bool, findings: Findings) -> Profile:
-    """The profile by the cluster's functional level, else by the oldest node's version of Windows, else by its files.
+    """Choose the profile by the functional level, else by the oldest node's Windows version, else by the VM files.
 
-    `versions` is the version of Windows by node, `modern_files` whether a VM has what came with 2012.
+    `versions` is the version of Windows by node, `modern_files` whether a VM has features introduced in 2012.
     """
     level = cluster.number("ClusterFunctionalLevel")
     if level is not None:
@@ -49,7 +49,7 @@ def profile_of(cluster: PsObject, versions: dict[str, str], modern_files: bool, 
 
 
 def _build(version: str) -> int | None:
-    """The build out of `6.1.7601` or `10.0.17763`; None where it is too old or no version."""
+    """Return the build number in `6.1.7601` or `10.0.17763`, or None if it is too old or not a version."""
     parts = version.split(".")
     if len(parts) < 3 or not all(part.isdigit() and len(part) < 9 for part in parts[:3]):
         return None

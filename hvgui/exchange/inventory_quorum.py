@@ -22,8 +22,7 @@ _BEFORE_2016 = frozenset(("R2 (article)", "2008 R2", "2008 R2 SP1", "2012 R2"))
 
 
 def quorum_of(root: PsObject, luns: list[Lun], profile: Profile, findings: Findings) -> QuorumSettings:
-    """Model and witness as the cluster has them. An inventory that says nothing of them leaves the model to be the
-    recommended one."""
+    """Return the cluster's quorum model and witness. If the inventory omits them, the recommended model is used."""
     about = root.child("quorum")
     witness = about.text("QuorumResource")
     model = _model(about, witness, profile, findings)
@@ -44,13 +43,13 @@ def quorum_of(root: PsObject, luns: list[Lun], profile: Profile, findings: Findi
 
 
 def with_preferred_site(settings: QuorumSettings, about: PsObject) -> QuorumSettings:
-    """The site that continues when the cluster is split into halves."""
+    """Add the preferred site, which keeps running when the cluster is split in half."""
     site = about.text("PreferredSite", longest=100)
     return replace(settings, preferred_site=site) if site else settings
 
 
 def _model(about: PsObject, witness: str, profile: Profile, findings: Findings) -> QuorumModel | None:
-    """By Get-ClusterQuorum's type; from 2016 that says Majority, and the witness tells which."""
+    """Derive the model from Get-ClusterQuorum's type. From 2016 on that is Majority, and the witness decides."""
     if not about.property_names():
         return None
     is_number = about.text("QuorumType").isdigit() and profile.name not in _BEFORE_2016
@@ -78,7 +77,7 @@ def _is_cloud(about: PsObject, witness: str) -> bool:
 
 
 def heartbeat_of(about: PsObject, profile: Profile, findings: Findings) -> HeartbeatSettings:
-    """The cluster's properties; what is missing or can't be is as by default."""
+    """Return the cluster's heartbeat settings. Missing or invalid values get their defaults."""
     usual, ranges = usual_heartbeat(profile), ranges_of(profile)
     found: dict[str, int] = {}
     for field, name, accepted in (
@@ -106,7 +105,7 @@ def heartbeat_of(about: PsObject, profile: Profile, findings: Findings) -> Heart
 
 
 def with_dynamic_quorum(profile: Profile, about: PsObject, findings: Findings) -> Profile:
-    """The profile of a cluster that has dynamic quorum switched off has none."""
+    """Return the profile without dynamic quorum if the cluster has turned it off."""
     if profile.features.dynamic_quorum and about.flag("DynamicQuorum") is False:
         findings.note(about.where, "Dynamic quorum is turned off. Each node keeps its vote.")
         return msgspec.structs.replace(profile, features=replace(profile.features, dynamic_quorum=False))

@@ -37,7 +37,7 @@ class Role(msgspec.Struct):
     preferred_site: str = ""
     move_type: MoveType = MoveType.LIVE
     certain: bool = True
-    """False: the group's type is not given, so it may be no VM at all."""
+    """False: the group's type isn't given, so it might not be a VM."""
     matched: bool = False
 
 
@@ -75,7 +75,7 @@ class InventoryRoles:
         return self._by_guid.get(guid)
 
     def unmatched(self) -> list[Role]:
-        """Roles of VMs for which no node gave a VM."""
+        """Return the roles of VMs that no node reported."""
         return [role for role in self._roles.values() if not role.matched and (role.certain or role.vm_guid)]
 
     def _group(self, group: PsObject) -> None:
@@ -104,8 +104,10 @@ class InventoryRoles:
         )
 
     def _failover(self, group: PsObject) -> FailoverPolicy:
-        """Failures in a period, and failback with its hours. The threshold that stands for "one less than there are
-        nodes" is written as the largest number."""
+        """Read the maximum failures per period and the failback window.
+
+        The threshold that means "number of nodes minus one" is written as the largest number.
+        """
         usual = FailoverPolicy()
         threshold = group.number("FailoverThreshold")
         period = group.number("FailoverPeriod")
@@ -148,21 +150,21 @@ class InventoryRoles:
 
 
 def _resiliency_seconds(group: PsObject) -> float:
-    """Return a role's own period. 0: the cluster's, which also holds where somebody has set it back with -1."""
+    """Return a role's own period. 0 means the cluster's period, which also applies after a reset to -1."""
     if group.number("ResiliencyPeriod") in (-1, _USUAL_PERIOD):
         return 0.0
     return float(group.count("ResiliencyPeriod", most=7 * 86_400) or 0)
 
 
 def _is_vm_group(group: PsObject) -> bool:
-    """Other types are roles of other kinds; they are no concern of this import and no finding."""
+    """Return whether a group is a VM. Roles of other types are ignored without a finding."""
     number = as_number(group.raw("GroupType"))
     text = group.text("GroupType").replace(" ", "").lower() if number is None else f"{number:.0f}"
     return any(str(key) == text for key in VM_GROUP)
 
 
 def core_groups(root: PsObject) -> frozenset[str]:
-    """Return the names of the cluster's own groups in small letters. Windows translates them, but not their types."""
+    """Return the names of the cluster's own groups in lowercase. Windows translates them, but not their types."""
     types = ("cluster", "availablestorage", "1", "2")
     found = (one for one in root.objects("groups") if one.flag("IsCoreGroup") or one.text("GroupType").lower() in types)
     return frozenset(("cluster group", "available storage", *(one.text("Name").lower() for one in found)))

@@ -27,7 +27,7 @@ _ALL = 4_294_967_295
 
 
 def with_rules(record: ClusterRecord, root: PsObject, findings: Findings) -> ClusterRecord:
-    """Return the cluster with its affinity rules and its sets, as far as they name what is there."""
+    """Return the cluster with its affinity rules and sets, limited to objects that exist."""
     features = capabilities(record.profile).features
     roles = {vm.role_name.lower(): vm.id for vm in record.vms if vm.highly_available}
     rules: tuple[AffinityRule, ...] = ()
@@ -40,7 +40,7 @@ def with_rules(record: ClusterRecord, root: PsObject, findings: Findings) -> Clu
 
 
 def _volumes(record: ClusterRecord, root: PsObject) -> dict[str, tuple[VolumeId, ...]]:
-    """Volumes by all that a rule may call them: the name of their disk, its id, and the group that it is in."""
+    """Return volumes by every name that a rule can use: their disk's name, its ID and its group."""
     disks = {lun.id: lun.name.lower() for lun in record.luns}
     found: dict[str, tuple[VolumeId, ...]] = {}
     for volume in record.volumes:
@@ -113,7 +113,7 @@ def _sets(root: PsObject, roles: Mapping[str, VmId], findings: Findings) -> Iter
 
 
 def without_circles(sets: tuple[GroupSet, ...], findings: Findings) -> GroupSets:
-    """The sets without dependencies on sets that aren't there, and without those by which a set waits for itself."""
+    """Return the sets without dependencies on missing sets and without circular dependencies."""
     known = {one.name.casefold(): one for one in sets}
     after = {
         name: [other.casefold() for other in one.after if other.casefold() in known] for name, one in known.items()
@@ -137,7 +137,7 @@ def _are_global(known: Mapping[str, GroupSet], names: Sequence[str]) -> bool:
 
 
 def _circle(after: Mapping[str, Sequence[str]]) -> list[str]:
-    """One of the sets that wait for one another; empty where every set can start."""
+    """Return one set in a dependency cycle, or an empty value if every set can start."""
     try:
         TopologicalSorter(after).prepare()
     except CycleError as error:
@@ -145,11 +145,11 @@ def _circle(after: Mapping[str, Sequence[str]]) -> list[str]:
     return []
 
 
-# Out again
+# Export
 
 
 def rules_table(record: ClusterRecord, roles: Mapping[VmId, str]) -> list[Value]:
-    """Return the affinity rules as an inventory has them. `roles`: what the cluster calls the roles of VMs."""
+    """Return the affinity rules in inventory format. `roles` has the role names of the VMs."""
     disks = {lun.id: lun.name for lun in record.luns}
     volumes = {volume.id: disks[volume.lun] for volume in record.volumes}
     return [
@@ -164,7 +164,7 @@ def rules_table(record: ClusterRecord, roles: Mapping[VmId, str]) -> list[Value]
 
 
 def sets_table(record: ClusterRecord, roles: Mapping[VmId, str]) -> list[Value]:
-    """Return the sets as an inventory has them."""
+    """Return the sets in inventory format."""
     return [
         {
             "Name": one.name,
@@ -180,5 +180,5 @@ def sets_table(record: ClusterRecord, roles: Mapping[VmId, str]) -> list[Value]:
 
 
 def _known(members: Sequence[K], names: Mapping[K, str]) -> list[Value]:
-    """The names of members that are still there."""
+    """Return the names of the members that still exist."""
     return [names[one] for one in members if one in names]

@@ -29,12 +29,12 @@ from hvgui.exchange.powershell_json import PsObject
 
 T = TypeVar("T")
 _PARTS = 10_000
-"""Of a node's links, in SMBBandwidthLimitFactor."""
+"""SMBBandwidthLimitFactor divides a node's link bandwidth into this many parts."""
 _LONGEST_SECONDS = 7 * 86_400
 
 
 def migration_of(root: PsObject, profile: Profile, findings: Findings) -> MigrationSettings:
-    """The cluster's own settings, and those that all its hosts share. What is as the platform has it stays None."""
+    """Return the cluster's own settings and those that all its hosts share. Platform defaults stay None."""
     about = root.child("cluster")
     hosts = [host.child("VMHost") for host in root.objects("hosts") if host.has("VMHost")]
     transports = [found for host in hosts if (found := host.one_of(TRANSPORTS, _TRANSPORT)) is not None]
@@ -48,7 +48,7 @@ def migration_of(root: PsObject, profile: Profile, findings: Findings) -> Migrat
         )
     at_once = about.count("MaximumParallelMigrations", most=1_000) or None
     if at_once is None and profile.functional_level >= SETS_HOSTS:
-        # A cluster of 2022 without the update of September 2022: the hosts' own numbers count.
+        # A 2022 cluster without the September 2022 update: the hosts' own numbers apply.
         own = [count for host in hosts if (count := host.count("MaximumVirtualMachineMigrations", most=1_000))]
         at_once = min(own, default=None)
     limit = about.count("SMBBandwidthLimitFactor", most=_PARTS)
@@ -93,7 +93,7 @@ def _unlike(value: T | None, usual: T) -> T | None:
 
 
 def resiliency_of(about: PsObject) -> ResiliencySettings:
-    """How long VMs may stay with a node that has fallen silent, and when it is quarantined."""
+    """Read how long VMs may stay on an unresponsive node, and when the node is quarantined."""
     usual = ResiliencySettings()
     level = about.one_of(RESILIENCY_LEVELS, "ResiliencyLevel")
     period = about.count("ResiliencyDefaultPeriod", most=_LONGEST_SECONDS)
@@ -109,7 +109,7 @@ def resiliency_of(about: PsObject) -> ResiliencySettings:
 
 
 def balancer_of(about: PsObject) -> AutoBalancer:
-    """When the cluster moves VMs by itself."""
+    """Read the cluster's automatic VM load balancing settings."""
     usual = AutoBalancer()
     return AutoBalancer(
         about.one_of(BALANCER_MODES, "AutoBalancerMode") or usual.mode,
@@ -123,7 +123,7 @@ def affinity_of(about: PsObject) -> AffinityRules:
 
 
 def version_of(vm: PsObject, profile: Profile) -> float:
-    """The configuration version of a VM; 0 where it is the platform's own."""
+    """Return the configuration version of a VM, or 0 for the platform's default."""
     version = vm.number("Version") if vm.has("Version") and vm.text("Version") else None
     if version is None or not profile.vm_version or not 1 <= version < 100:
         return 0.0
@@ -131,7 +131,7 @@ def version_of(vm: PsObject, profile: Profile) -> float:
 
 
 def checkpoints_of(vm: PsObject, profile: Profile) -> CheckpointType | None:
-    """What checkpoints of a VM hold; None where it is as the platform has it."""
+    """Return the checkpoint type of a VM, or None for the platform's default."""
     found = vm.one_of(CHECKPOINT_TYPES, "CheckpointType") if vm.has("CheckpointType") else None
     usual = CheckpointType.PRODUCTION if profile.features.production_checkpoints else CheckpointType.STANDARD
     return None if found is usual else found

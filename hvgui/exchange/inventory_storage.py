@@ -19,7 +19,7 @@ MOST_VOLUMES = 10_000
 _SHARED_FOLDER = "clusterstorage"
 _SAN_RATE_PER_NODE = 200e6
 _DEEPEST_FOLDER = 64
-"""Folders of a path that are tried as mount points."""
+"""How many folder levels of a path are tried as mount points."""
 
 
 class FileLocation(msgspec.Struct, frozen=True):
@@ -31,7 +31,7 @@ class FileLocation(msgspec.Struct, frozen=True):
 
 
 class InventoryStorage:
-    """The SAN, LUNs and volumes of an inventory. Files that lie nowhere listed make new ones, with a finding."""
+    """The SAN, LUNs and volumes of an inventory. A file in an unlisted location creates a new one, with a finding."""
 
     def __init__(self, root: PsObject, nodes: InventoryNodes, findings: Findings) -> None:
         self._nodes = nodes
@@ -118,7 +118,7 @@ class InventoryStorage:
                 self._volume_at.setdefault(path.lower().rstrip("\\"), volume)
 
     def _cluster_disk(self, one: PsObject) -> None:
-        """A cluster disk that is no shared volume: a witness, available storage, or a VM's own LUN."""
+        """Add a cluster disk that isn't a shared volume: a witness, available storage or a VM's dedicated LUN."""
         name = one.text("Name") or f"Disk {len(self.luns) + 1}"
         group = one.text("OwnerGroup")
         size = one.size("Size") or 0
@@ -187,7 +187,7 @@ class InventoryStorage:
     def _add_volume(
         self, name: str, size: int, used: int, owner: NodeId, state: VolumeState, resource: str = ""
     ) -> VolumeId:
-        """`resource`: what the cluster calls its disk, by which cmdlets find the volume."""
+        """`resource` is the name of the volume's cluster disk, which cmdlets use to find the volume."""
         unique = name
         while unique.lower() in self._volume_names:
             unique = f"{name} ({len(self.volumes) + 1})" if unique == name else f"{unique}'"

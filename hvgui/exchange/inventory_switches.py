@@ -19,7 +19,7 @@ HIGHEST_VLAN = 4094
 
 
 class InventorySwitches:
-    """The switches of all hosts by name. Hosts that list none are taken to have all of them."""
+    """The switches of all hosts by name. Hosts that list none are assumed to have all of them."""
 
     def __init__(self, nodes: InventoryNodes, networks: InventoryNetworks, findings: Findings) -> None:
         self._networks, self._findings = networks, findings
@@ -63,7 +63,7 @@ class InventorySwitches:
 
     @property
     def records(self) -> tuple[VirtualSwitch, ...]:
-        """Return the switches that differ from those that every network has, and the missing ones."""
+        """Return the switches that differ from each network's default switch, and the missing ones."""
         if not self._by_name:
             return ()
         silent = [node for node in self._every if node not in self._told]
@@ -80,7 +80,9 @@ class InventorySwitches:
         return network.role is NetworkRole.CLUSTER_AND_CLIENT and network.name not in self._by_name
 
     def connection(self, adapter: PsObject, vm: str) -> tuple[NetworkId | None, str]:
-        """The network that an adapter leads to, and the name of its switch where that isn't the network's own."""
+        """Return the network that an adapter is connected to, and its switch's name if that isn't the network's
+        default.
+        """
         name = adapter.text("SwitchName")
         switch = self._by_name.get(name)
         if switch is None:

@@ -11,7 +11,7 @@ from hvgui.exchange import enumerations
 from hvgui.exchange.replaced_names import ReplacedNames
 
 Rule = Callable[[ReplacedNames, str], str | None]
-"""Gives the text that comes out; None: none does."""
+"""Returns the replacement text, or None to leave the text out."""
 
 
 def words_in(text: str) -> frozenset[str]:
@@ -35,9 +35,9 @@ _WORDS = frozenset(
         *_OTHER_WORDS,
     )
 )
-"""Words of Windows, without blanks."""
+"""Windows keywords, without spaces."""
 _USUAL_NAMES = frozenset(("available storage", "cluster group", "file share witness", "cloud witness"))
-"""Names that every cluster has, and that say what something is."""
+"""Standard names that every cluster has and that describe an object's purpose."""
 _PLAIN = re.compile(
     r"-?\d{1,20}(\.\d{1,9})?( ?[KMGT]i?B)?|(\d+\.)?\d\d:\d\d:\d\d(\.\d+)?|\d{4}-\d\d-\d\dT[\d:.+Z-]+"
     r"|/Date\(-?\d+\)/|KB\d+"
@@ -60,7 +60,7 @@ def _named(kind: str) -> Rule:
 
 
 def word(_names: ReplacedNames, text: str) -> str | None:
-    """The rule for words of Windows, numbers and dates: they stay, and nothing else comes out."""
+    """Keep Windows keywords, numbers and dates, and drop all other text."""
     is_known = text.replace(" ", "").lower() in _WORDS or all(
         part.strip().lower() in _WORDS for part in text.split(",")
     )
@@ -76,7 +76,7 @@ def _kind_of_role(names: ReplacedNames, text: str) -> str:
 
 
 def _computer(names: ReplacedNames, text: str) -> str:
-    """A name with or without its domain stands for the same computer."""
+    """Replace a computer name, treating it as the same with or without its domain."""
     short, _, domain = text.strip().partition(".")
     return names.name(short, "node") + (f".{_domain(names, domain)}" if domain else "")
 
@@ -86,7 +86,7 @@ def _domain(names: ReplacedNames, text: str) -> str:
 
 
 def _adapter(names: ReplacedNames, text: str) -> str:
-    """The adapter of a virtual switch bears its name, by which the network is found."""
+    """Replace an adapter name. It contains the name of its virtual switch, which is used to find the network."""
     match = _HOST_ADAPTER.fullmatch(text.strip())
     return f"vEthernet ({names.name(match[1], 'network')})" if match else names.name(text, "adapter")
 
@@ -100,7 +100,7 @@ def _node_id(names: ReplacedNames, text: str) -> str:
 
 
 def _path(names: ReplacedNames, text: str) -> str:
-    """Folder by folder, so that files of one folder stay together, and volumes keep theirs."""
+    """Replace a path folder by folder, so that files stay together in their folders and on their volumes."""
     match = _PASSED_THROUGH.match(text)
     if match:
         return f"Disk {match[1]}"
@@ -119,7 +119,7 @@ def _folder(names: ReplacedNames, part: str) -> str:
 
 
 def _pci_device(_names: ReplacedNames, text: str) -> str | None:
-    """Make and model of a device, without what tells one from the other."""
+    """Keep the make and model of a device, and drop what identifies the individual device."""
     match = _PCI.match(text)
     return match[0] if match else None
 
@@ -155,7 +155,7 @@ _EVERYWHERE: dict[str, Rule] = {
     "videocontroller": _named("gpu"),
     "systemdrive": _like(re.compile("[A-Za-z]:")),
 }
-"""What becomes of a text by its property's name, in small letters."""
+"""The rule for a text, by lowercase property name."""
 _TECHNICAL = words_in(
     """
     clusterfunctionallevel s2denabled dynamicquorum witnessdynamicweight samesubnetdelay samesubnetthreshold
@@ -182,7 +182,7 @@ _TECHNICAL = words_in(
     clustermonitored dynamicmacaddressenabled defaultmovetype
     """
 )
-"""Properties that are numbers, yes or no, or words of Windows."""
+"""Properties whose values are numbers, Booleans or Windows keywords."""
 _NAMES: dict[str, Rule] = {
     "cluster": _named("cluster"),
     "nodes": _computer,
@@ -209,7 +209,7 @@ _NAMES: dict[str, Rule] = {
     "networkadapters": _named("adapter"),
     "integrationservices": word,
 }
-"""What becomes of `Name`, by the list or object that it stands in."""
+"""The rule for `Name`, by the list or object that contains it."""
 INNER = words_in(
     """
     computersystem operatingsystem updates processors adapters vmhost migrationnetworks gpus switches smbbandwidthlimits
@@ -221,7 +221,7 @@ INNER = words_in(
 
 
 def rule_for(within: str, key: str) -> Rule | None:
-    """The rule for a property, in small letters, of an object in `within`; None: it is left out."""
+    """Return the rule for a lowercase property of an object in `within`, or None if the property is left out."""
     if key in ("name", "vmname", "nodename"):
         return _NAMES.get(within)
     if key == "manufacturer" and within == "processors":

@@ -9,8 +9,10 @@ from hvgui.cluster.records import ClusterRecord
 
 
 def with_entered(newer: ClusterRecord, lab: ClusterRecord) -> ClusterRecord:
-    """Return the newer cluster with the places of storage systems and the GPUs of nodes that the lab has. Those in the
-    inventory itself stay."""
+    """Return the newer cluster with the lab's storage system locations and node GPUs.
+
+    Values in the inventory itself are kept.
+    """
     return _with_gpus(_with_places(newer, lab), lab)
 
 

@@ -29,7 +29,10 @@ _SERVICES: dict[str, IntegrationService | None] = {
 
 
 def automatic_of(vm: PsObject, *, clustered: bool) -> AutomaticActions:
-    """Return what its node does with it. Clustering turns the automatic start of a VM off, which says nothing of it."""
+    """Return the VM's automatic actions.
+
+    Clustering turns off a VM's automatic start, so that value is meaningless then.
+    """
     if clustered:
         return AS_USUAL
     found = AutomaticActions(
@@ -41,7 +44,7 @@ def automatic_of(vm: PsObject, *, clustered: bool) -> AutomaticActions:
 
 
 def storage_pause_of(vm: PsObject, profile: Profile) -> float | None:
-    """Return how long it stays paused without its storage; None where it is as the platform has it."""
+    """Return how long a VM stays paused without its storage, or None for the platform's default."""
     pauses = vm.one_of(PAUSES, _ACTION) if vm.has(_ACTION) else None
     if pauses is None or not profile.failures.isolates:
         return None
@@ -51,7 +54,7 @@ def storage_pause_of(vm: PsObject, profile: Profile) -> float | None:
 
 
 def storage_pause_table(vm: VirtualMachine) -> dict[str, Value]:
-    """Return the same as an inventory has it; nothing where it is as the platform has it."""
+    """Return a VM's storage pause setting in inventory format. Empty for the platform's default."""
     seconds = vm.storage_pause_seconds
     if seconds is None:
         return {}
@@ -83,7 +86,7 @@ def services_off(vm: PsObject, findings: Findings | None = None) -> tuple[Integr
 
 
 def settings_table(vm: VirtualMachine) -> dict[str, Value]:
-    """Return the same as an inventory has it."""
+    """Return a VM's settings in inventory format."""
     return {
         "AutomaticStartAction": START_IN_POWERSHELL[vm.automatic.start],
         "AutomaticStartDelay": round(vm.automatic.delay_seconds),

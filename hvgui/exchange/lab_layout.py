@@ -39,7 +39,7 @@ DESKTOP_DISK_BYTES = 60 * GIB
 
 
 class PlacedVm(msgspec.Struct, frozen=True):
-    """A VM to be, and the node that it is to run on."""
+    """A planned VM and the node that it will run on."""
 
     kind: Workload
     memory_bytes: int
@@ -62,17 +62,17 @@ class Layout(msgspec.Struct, frozen=True):
 
 
 def processor_of(plan: LabPlan) -> Processor:
-    """The processors of each node. Raises KeyError for a model that the catalogue lacks."""
+    """Return the processors of each node. Raises KeyError for a model that isn't in the catalog."""
     return PROCESSOR_MODELS[plan.processor].processor(plan.sockets)
 
 
 def virtualises(plan: LabPlan) -> bool:
-    """Whether the nodes can run VMs: the processor can, and it is switched on."""
+    """Return whether the nodes can run VMs: the processor supports virtualization and it is turned on."""
     return plan.hardware_virtualisation and PROCESSOR_MODELS[plan.processor].virtualises
 
 
 def wanted_machines(plan: LabPlan, profile: Profile) -> list[tuple[Workload, int, int, bool]]:
-    """Kind, memory, virtual processors of each VM, and whether it is the domain's own controller, which comes first."""
+    """Return each VM's kind, memory, virtual processors and whether it is the domain controller, which comes first."""
     limits = profile.limits
     found: list[tuple[Workload, int, int, bool]] = []
     kinds = [CONTROLLER_KIND] if plan.has_controller_vm else []
@@ -87,7 +87,7 @@ def wanted_machines(plan: LabPlan, profile: Profile) -> list[tuple[Workload, int
 
 @lru_cache(maxsize=8)
 def layout_of(plan: LabPlan) -> Layout:
-    """Each VM to the node with the most memory free; the domain controller to the first."""
+    """Place each VM on the node with the most free memory, and the domain controller on the first node."""
     profile = PROFILES[plan.profile]
     memory = max(0, plan.memory_bytes - usual_root_reserve_bytes(plan.memory_bytes))
     shadow = 0 if PROCESSOR_MODELS[plan.processor].slat else MIB
@@ -126,12 +126,12 @@ def clustered_disk_bytes(plan: LabPlan, layout: Layout) -> list[int]:
 
 
 def disk_bytes(kind: Workload) -> int:
-    """What the system and the data disk of a VM of the kind may grow to."""
+    """Return the maximum size of the system and data disks of a kind of VM."""
     data = sum(kind.data_gib[:1]) * GIB
     return (DESKTOP_DISK_BYTES if kind.desktop else SYSTEM_DISK_BYTES) + data
 
 
-# What stands in the way
+# Problems
 
 
 def plan_problems(plan: LabPlan) -> tuple[PlanProblem, ...]:
@@ -281,7 +281,7 @@ def _places(plan: LabPlan, layout: Layout) -> Iterator[str]:
 
 
 def _room(plan: LabPlan) -> Iterator[str]:
-    """Whether the volumes hold what their disks may grow to."""
+    """Check that the volumes are large enough for their disks at maximum size."""
     if not plan.shared_volumes or not plan.volume_bytes:
         return
     needed = max(clustered_disk_bytes(plan, layout_of(plan)))

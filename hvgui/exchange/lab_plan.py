@@ -19,7 +19,7 @@ MOST_SITES = 8
 
 
 class NetworkPlan(msgspec.Struct, frozen=True):
-    """A network with one switch; every node is tied to it at the same speed."""
+    """A network with one switch. Every node is connected to it at the same speed."""
 
     name: str
     bytes_per_second: float = GIGABIT
@@ -45,20 +45,20 @@ class Part(enum.Enum):
 
 
 class PlanProblem(msgspec.Struct, frozen=True):
-    """Why a plan can't be carried out, and where that is to be mended."""
+    """Why a plan can't be carried out, and where to fix it."""
 
     part: Part
     sentence: str
 
 
 class LabPlan(msgspec.Struct, frozen=True):
-    """A lab to be. The defaults are those of the article that hvgui began with."""
+    """A planned lab. The defaults are those of the two-node test lab."""
 
     cluster: str = "LAB-CLUSTER"
     profile: str = "2008 R2 SP1"
     domain: str = "lab.example"
     domain_controller: bool = True
-    """The domain has its controller in the lab: a machine of its own, unless `controller_is_vm`."""
+    """Whether the lab includes a domain controller. It is a separate computer, unless `controller_is_vm`."""
     nodes: int = 2
     node_prefix: str = "NODE"
     processor: str = "xeon-e5540"
@@ -78,17 +78,17 @@ class LabPlan(msgspec.Struct, frozen=True):
     """Cluster Shared Volumes; without them every VM has a LUN of its own."""
     volumes: int = 1
     volume_bytes: int = 500 * GIB
-    """Of each volume; 0: as large as its disks need."""
+    """Size of each volume. 0: as large as its disks need."""
     witness: bool = True
     machines: tuple[VmGroup, ...] = (VmGroup("file server", 1),)
     video: bool = True
-    """A client watches a film from the first file server."""
+    """Whether a client streams a video from the first file server."""
     seed: int = 1
     controller_is_vm: bool = False
     """The domain controller is a VM on the first node's own disk. It isn't clustered: the cluster needs it to start."""
 
     sites: int = 1
-    """The nodes are in so many sites, in their order; 1: none is named."""
+    """Number of sites that the nodes are divided into, in order. 1: no site is named."""
     storage_per_site: bool = False
     """Each site has a storage system, which fails with it. Otherwise one is mirrored between them."""
 
@@ -107,7 +107,7 @@ class LabPlan(msgspec.Struct, frozen=True):
         return self.sites if self.storage_per_site else 1
 
     def volume_of(self, vm: int, node: int) -> int:
-        """Return the volume for the VM with that number. Those in the site of its node take turns."""
+        """Return the volume for the VM with that number. The volumes in its node's site are used round-robin."""
         first = self.site_of(node) if self.storage_per_site else 0
         among = range(first, max(1, self.volumes), self.storage_systems)
         return among[vm % len(among)] if among else 0
@@ -119,13 +119,13 @@ class LabPlan(msgspec.Struct, frozen=True):
 
     @property
     def platform(self) -> str:
-        """The platform as people read it."""
+        """Return the display name of the platform."""
         known = PROFILES.get(self.profile)
         return self.profile if known is None else known.title
 
 
 ARTICLE = LabPlan(profile=TEST_LAB)
-"""Two nodes, a domain controller, an iSCSI SAN, a gigabit switch, and a file server that streams a film."""
+"""Two nodes, a domain controller, an iSCSI SAN, a gigabit switch, and a file server that streams a video."""
 
 LARGER = LabPlan(
     cluster="CLUSTER1",
@@ -149,7 +149,7 @@ LARGER = LabPlan(
     volume_bytes=0,
     machines=(),
 )
-"""What a cluster of any size begins with, before VMs are chosen."""
+"""The starting plan for a cluster of any size, before VMs are chosen."""
 
 
 def mixed(vms: int) -> tuple[VmGroup, ...]:

@@ -1,7 +1,7 @@
 """MAC addresses as hosts hand them out.
 
 A Hyper-V host's pool is 00-15-5D, the last two octets of its own address, and 00..FF: 256 addresses (KB2804678).
-Virtual Machine Manager has a pool of its own, 00-1D-D8-B7-1C-00 to 00-1D-D8-F4-1F-FF, which serves where the hosts'
+Virtual Machine Manager has a pool of its own, 00-1D-D8-B7-1C-00 to 00-1D-D8-F4-1F-FF, which is used when the hosts'
 pools are used up.
 """
 

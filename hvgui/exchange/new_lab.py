@@ -31,15 +31,15 @@ from hvgui.exchange.lab_layout import (
 from hvgui.exchange.lab_plan import LabPlan
 
 _STEP_BYTES = 64 * GIB
-"""LUNs are made in steps of this."""
+"""LUN sizes are multiples of this."""
 _WITNESS_SHARE = "\\\\WITNESS\\Quorum"
 """On a server outside the sites."""
 _FEW_NODES = 4
-"""Of so few nodes, one physical switch and its table can be shown."""
+"""Up to this many nodes, one physical switch and its table can be shown."""
 
 
 def lab_record(plan: LabPlan) -> ClusterRecord:
-    """The cluster that the plan describes. Raises ValueError with the first sentence of what stands in the way."""
+    """Return the cluster that the plan describes. Raises ValueError with the plan's first problem."""
     problems = plan_problems(plan)
     if problems:
         raise ValueError(problems[0].sentence)
@@ -65,7 +65,7 @@ class _Builder:
         self._volumes: list[Volume] = []
 
     def record(self) -> ClusterRecord:
-        """Everything, put together."""
+        """Assemble the whole cluster."""
         plan = self._plan
         vms = tuple(self._vm(VmId(row), vm) for row, vm in enumerate(self._layout.placed))
         if plan.shared_volumes:
@@ -110,7 +110,7 @@ class _Builder:
         return msgspec.structs.replace(made, **changes)
 
     def _shared_storage(self, vms: tuple[VirtualMachine, ...]) -> None:
-        """A LUN and a volume for each, coordinated by the nodes in turn."""
+        """Create a LUN and a volume for each planned volume. Coordinators are assigned round-robin."""
         used = [0] * self._plan.volumes
         for vm in vms:
             for disk in vm.disks:
@@ -120,7 +120,7 @@ class _Builder:
         files = memory_files(profile_named(self._plan.profile), vms)
         needed = [disks + files[VolumeId(row)] for row, disks in enumerate(needed)]
         if not any(needed):
-            # Nothing says what is to come, but whatever the nodes can run finds room for its memory file.
+            # Future VMs are unknown, so leave space for the memory files of as many as the nodes can run.
             needed = [self._plan.nodes * self._plan.memory_bytes]
         for row, disk_bytes in enumerate(used):
             size = self._plan.volume_bytes or _stepped(max(*needed, _STEP_BYTES))
@@ -131,13 +131,16 @@ class _Builder:
             self._volumes.append(Volume(VolumeId(row), f"Volume{row + 1}", LunId(row), node, size, used_bytes))
 
     def _coordinator(self, volume: int, san: SanId) -> NodeId:
-        """The nodes take turns; where each site has its storage, those in its site."""
+        """Choose a coordinator round-robin. With storage per site, only nodes in the volume's site are used."""
         nodes = range(self._plan.nodes)
         near = [node for node in nodes if not self._plan.storage_per_site or self._plan.site_of(node) == san]
         return NodeId(near[volume // self._plan.storage_systems % len(near)])
 
     def _on_its_own_lun(self, vm: VirtualMachine) -> VirtualMachine:
-        """Without shared volumes: one LUN a VM, so that each moves by itself; mounted in a folder, for letters end."""
+        """Give a VM a dedicated LUN so that it can move alone.
+
+        It is mounted in a folder, because drive letters run out.
+        """
         if not vm.highly_available:
             return vm
         lun = LunId(len(self._luns))
@@ -154,7 +157,7 @@ class _Builder:
 
 
 def _moved(disk: VirtualDisk, folder: str, node: NodeId) -> VirtualDisk:
-    """The disk on a node itself."""
+    """Return the disk moved to a node's local storage."""
     return msgspec.structs.replace(disk, path=f"{folder}\\{disk.name}", volume=None, local_node=node)
 
 
@@ -182,7 +185,7 @@ def _nodes(plan: LabPlan) -> tuple[Node, ...]:
 
 
 def _sans(plan: LabPlan) -> tuple[San, ...]:
-    """One that survives the loss of any site, or one in each."""
+    """Return one storage system that survives the loss of any site, or one per site."""
     name = plan.san.strip()
     san = San(SanId(0), name, plan.san_bytes_per_second, plan.san_iops, plan.san_latency_seconds)
     if not plan.storage_per_site or not plan.site_names:
@@ -194,7 +197,7 @@ def _sans(plan: LabPlan) -> tuple[San, ...]:
 
 
 def _quorum(plan: LabPlan) -> QuorumSettings:
-    """A disk would fail with the site that it is in: there the witness is a file share in another place."""
+    """Choose the quorum. With sites, the witness is a file share elsewhere, because a disk would fail with its site."""
     if not plan.witness:
         return QuorumSettings(QuorumModel.NODE_MAJORITY)
     if plan.storage_systems > 1:
@@ -203,7 +206,7 @@ def _quorum(plan: LabPlan) -> QuorumSettings:
 
 
 def _networks(plan: LabPlan) -> tuple[Network, ...]:
-    """Metrics as Windows gives them: high behind a gateway, low for the cluster's own, the last of them lowest."""
+    """Create networks with Windows' metrics: high with a gateway, low for cluster networks, the last one lowest."""
     found: list[Network] = []
     for row, one in enumerate(plan.networks):
         first_of_clients = one.role is NetworkRole.CLUSTER_AND_CLIENT and not any(net.has_gateway for net in found)
@@ -213,12 +216,12 @@ def _networks(plan: LabPlan) -> tuple[Network, ...]:
 
 
 def _client_network(networks: tuple[Network, ...]) -> NetworkId:
-    """Where clients reach VMs: behind the gateway, or else the first network there is."""
+    """Return the network that clients use to reach VMs: the one with a gateway, or else the first."""
     return next((network.id for network in networks if network.has_gateway), networks[0].id)
 
 
 def _surroundings(plan: LabPlan, networks: tuple[Network, ...]) -> LabSurroundings:
-    """The switch, the domain's controller where it is no VM, and the client that watches the video."""
+    """Return the switch, the domain controller unless it is a VM, and the client that streams the video."""
     network = _client_network(networks)
     machines: list[OutsideMachine] = []
     if plan.domain_controller and not plan.controller_is_vm:

@@ -18,7 +18,7 @@ _ROLE_NAMES = {role: name for name, role in ROLES.items()}
 
 
 def new_lab_command(plan: LabPlan, file: str = "lab.hvlab") -> str:
-    """`hvgui new lab.hvlab --nodes 4 ...`: what is as in the article's lab is left out."""
+    """Return the command `hvgui new lab.hvlab --nodes 4 ...` for a plan, leaving out default values."""
     return shlex.join(("hvgui", "new", file, *_options(plan)))
 
 
@@ -71,7 +71,7 @@ _SWITCHED_OFF = {
 
 
 def _written(field: str, value: object) -> str:
-    """As people write it, where that is exact; else in plain units."""
+    """Format a value with a readable unit if that is exact, and otherwise in plain units."""
     if field.endswith("_bytes") and isinstance(value, int) and value and value % GIB == 0:
         return f"{value // GIB}GiB"
     if field.endswith("_per_second") and isinstance(value, float) and value % 1e6 == 0.0:

@@ -1,8 +1,8 @@
 """PowerShell's objects as JSON writes them, and the ways in which the same property comes out differently.
 
 ConvertTo-Json writes enums as numbers, or as names, or (from a remote session) as `{"value": 2, "Value": "Running"}`; a
-list of one as the one alone; in Windows PowerShell 5.1 some lists as `{"value": [...], "Count": n}`; dates as
-`/Date(milliseconds)/`, alone or inside an object, or in ISO form; spans of time as `1.02:03:04` or as an object with
+list with one item as just that item; in Windows PowerShell 5.1 some lists as `{"value": [...], "Count": n}`; dates as
+`/Date(milliseconds)/`, alone or inside an object, or in ISO form; time spans as `1.02:03:04` or as an object with
 Ticks; and names of other objects as text or as objects with a Name. Property names differ in case between sources.
 """
 
@@ -21,7 +21,7 @@ from hvgui.exchange.inventory_file import Value
 LONGEST_NAME = 256
 LONGEST_NOTE = 4_000
 _FEWEST_MEGABYTES = 16
-"""The least memory that anybody gives a VM."""
+"""The smallest plausible memory size of a VM."""
 _DATE = re.compile(r"/Date\((-?\d{1,16})(?:[+-]\d{4})?\)/")
 _SPAN = re.compile(r"(-)?(?:(\d{1,8})\.)?(\d{1,4}):(\d{1,2}):(\d{1,2})(?:\.(\d{1,9}))?")
 _DIGITS = re.compile(r"[+-]?\d{1,25}(?:\.\d{1,25})?(?:[eE][+-]?\d{1,3})?")
@@ -31,7 +31,7 @@ T = TypeVar("T")
 
 
 def listed(value: Value) -> list[Value]:
-    """A list out of what PowerShell made of one: nothing, a single object, an array, or a wrapped array."""
+    """Return a list from any of PowerShell's forms: null, a single object, an array or a wrapped array."""
     value = _unwrapped_list(value)
     if value is None:
         return []
@@ -59,7 +59,7 @@ def scalar(value: Value) -> bool | int | float | str | None:
 
 
 def _inner(value: dict[str, Value]) -> Value:
-    """What stands for an object: an enum's name before its number, an object's Name, an id's text."""
+    """Return the value that represents an object: an enum's name (or else number), an object's Name or an ID's text."""
     found: list[Value] = [
         inner for key, inner in value.items() if key.lower() in ("value", "name", "guid", "id") and inner is not None
     ]
@@ -68,7 +68,7 @@ def _inner(value: dict[str, Value]) -> Value:
 
 
 def as_number(value: Value) -> float | None:
-    """A finite number out of a number or the text of one; None where it is none."""
+    """Return a finite number from a number or numeric text, or None."""
     plain = scalar(value)
     if isinstance(plain, bool) or plain is None:
         return None
@@ -84,7 +84,7 @@ def as_number(value: Value) -> float | None:
 
 
 def as_moment(value: Value) -> datetime | None:
-    """A date out of `/Date(ms)/`, ISO text, or an object holding one; None where it is none."""
+    """Return a date from `/Date(ms)/`, ISO text or an object that contains one, or None."""
     if isinstance(value, dict):
         inner = {key.lower(): one for key, one in value.items()}
         value = inner.get("value") or inner.get("datetime")
@@ -101,7 +101,7 @@ def as_moment(value: Value) -> datetime | None:
 
 
 def as_span_seconds(value: Value) -> float | None:
-    """Seconds out of `1.02:03:04`, a TimeSpan object or a number of seconds; None where it is none."""
+    """Return seconds from `1.02:03:04`, a TimeSpan object or a number of seconds, or None."""
     if isinstance(value, dict):
         inner = {key.lower(): one for key, one in value.items()}
         ticks, seconds = as_number(inner.get("ticks")), as_number(inner.get("totalseconds"))
@@ -118,7 +118,7 @@ def as_span_seconds(value: Value) -> float | None:
 
 
 def clean_text(value: Value, longest: int = LONGEST_NAME) -> str:
-    """Text for people: without control characters, trimmed, and of bounded length. A number becomes its digits."""
+    """Return text for display: trimmed, without control characters and of limited length. Numbers become text."""
     plain = scalar(value)
     if plain is None or isinstance(plain, bool):
         return ""
@@ -128,8 +128,10 @@ def clean_text(value: Value, longest: int = LONGEST_NAME) -> str:
 
 
 class PsObject:
-    """One object of an inventory with its place in the file. Asking for a property never fails: what can't be read is
-    a finding, and the answer is None or empty."""
+    """One object of an inventory, with its position in the file.
+
+    Reading a property never fails: an unreadable value becomes a finding, and the result is None or empty.
+    """
 
     __slots__ = ("_findings", "_keys", "_values", "where")
 
@@ -140,7 +142,7 @@ class PsObject:
         self.where = where
 
     def raw(self, *names: str) -> Value:
-        """The first of these properties that is there and not null, whatever the case of its name."""
+        """Return the first of these properties that exists and isn't null. Names are case-insensitive."""
         for name in names:
             key = self._keys.get(name.lower())
             if key is not None and self._values[key] is not None:
@@ -148,7 +150,7 @@ class PsObject:
         return None
 
     def has(self, *names: str) -> bool:
-        """Whether one of these properties is there and not null."""
+        """Return whether one of these properties exists and isn't null."""
         return self.raw(*names) is not None
 
     def text(self, *names: str, longest: int = LONGEST_NAME) -> str:
@@ -186,7 +188,7 @@ class PsObject:
         return round(number)
 
     def memory(self, *names: str) -> int | None:
-        """A property as bytes of memory. So few that they must be megabytes are read as those."""
+        """A property as bytes of memory. A value that is too small to be bytes is read as megabytes."""
         size = self.size(*names)
         if size is None or size >= MIB or size == 0:
             return size
@@ -219,7 +221,7 @@ class PsObject:
         return self._read(as_moment, "a date", names)
 
     def one_of(self, meanings: Mapping[int | str, T], *names: str) -> T | None:
-        """A property that is an enum: its number or its name (case and blanks aside), by the table of meanings."""
+        """Look up an enum property in `meanings` by its number or its name, ignoring case and spaces."""
         value = scalar(self.raw(*names))
         if value is None:
             return None
@@ -231,7 +233,7 @@ class PsObject:
         return found
 
     def objects(self, *names: str) -> Iterator[PsObject]:
-        """A property as a list of objects; entries that are none are findings."""
+        """A property as a list of objects. Entries that aren't objects become findings."""
         yield from objects_in(self.raw(*names), f"{self.where}.{names[0]}", self._findings)
 
     def child(self, *names: str) -> PsObject:
@@ -251,7 +253,7 @@ class PsObject:
         return tuple(text for text in texts if text)
 
     def property_names(self) -> tuple[str, ...]:
-        """The properties there are."""
+        """Return the names of all properties."""
         return tuple(self._values)
 
     def _read(self, reader: Callable[[Value], T | None], what: str, names: tuple[str, ...]) -> T | None:
@@ -265,7 +267,7 @@ class PsObject:
 
 
 def objects_in(value: Value, where: str, findings: Findings) -> Iterator[PsObject]:
-    """The objects of a list; what is no object is a finding."""
+    """Return the objects in a list. Other entries become findings."""
     for row, entry in enumerate(listed(value)):
         if isinstance(entry, dict):
             yield PsObject(entry, f"{where}[{row}]", findings)

@@ -1,6 +1,6 @@
 """The one door for files: what a file or folder is, told from its content and not from its name.
 
-What hvgui reads has a `FileKind`; of everything else the format is named, with what to do instead.
+Supported files have a `FileKind`. For any other file, the error names its format and says what to do instead.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ _VINFO = re.compile(r"(?:.*[-_. ])?(?:rvtools_)?(?:tab)?vinfo", re.IGNORECASE)
 
 
 class FileKind(enum.Enum):
-    """What hvgui reads. The value says what it is, for sentences."""
+    """The kinds of files that hvgui reads. Each value is a description for use in messages."""
 
     LAB = "a lab"
     INVENTORY = "an inventory in JSON"
@@ -75,11 +75,11 @@ _FOREIGN: tuple[tuple[int, bytes, str, str], ...] = (
 
 
 class UnknownFileError(ValueError):
-    """The file is nothing that hvgui reads. Its text is a sentence: what it is, and what to do instead."""
+    """Raised for an unsupported file. The message says what it is and what to do instead."""
 
 
 def what_is(path: Path) -> FileKind:
-    """Return what lies at a path. Raises UnknownFileError, also where nothing does."""
+    """Return the kind of file at a path. Raises UnknownFileError if it is unsupported or missing."""
     try:
         if path.is_dir():
             return _folder(path)
@@ -104,11 +104,11 @@ def what_is(path: Path) -> FileKind:
 
 
 def named_instead(path: Path, *wanted: FileKind) -> str:
-    """Return what a file is and what to do with it, a sentence, where it is certainly none of the wanted kinds."""
+    """Return a sentence on what a file is and what to do with it, if it is clearly none of the wanted kinds."""
     try:
         kind = what_is(path)
     except UnknownFileError:
-        return ""  # whoever reads it knows best what is wrong with it
+        return ""  # its reader can best explain what is wrong with it
     return "" if kind in wanted else f"{path.name} is {kind.value}. {INSTEAD[kind]}"
 
 
@@ -170,7 +170,7 @@ def _by_text(path: Path, head: bytes) -> FileKind:
             return FileKind.MACHINES
         return FileKind.TABLE if _JSON_VCPUS.search(text) and not _JSON_OF_HYPER_V.search(text) else FileKind.INVENTORY
     if other_product(head):
-        return FileKind.MACHINES  # the import says how to get at it
+        return FileKind.MACHINES  # the import explains how to read it
     if _is_toml(text):
         return FileKind.SCENARIO
     if re.search(r"^-{2,}( +-{2,}){2,}\s*$", text, re.MULTILINE):
@@ -205,6 +205,6 @@ def _is_table(text: str) -> bool:
     try:
         rows = read_csv(whole).rows
     except NotCsvError:
-        return True  # an open quote at the end of what was looked at; the reader says what is wrong
+        return True  # an open quote at the end of the sample; the reader reports real errors
     widths = [len(row.cells) for row in rows if len(row.cells) > 1]
     return len(widths) > 1 and max(map(widths.count, set(widths))) > 1

@@ -1,6 +1,7 @@
 """Replaces names in an inventory. A name is always replaced by the same other one.
 
-The key, which says what stands for what, is a file of the user's. With it, a later inventory gets the same names.
+The key, which maps replacements to original names, is a file that the user keeps. With it, a later inventory gets the
+same names.
 """
 
 from __future__ import annotations
@@ -20,14 +21,14 @@ _WORD = re.compile(r"[^\W_]+")
 
 
 class NameKey(msgspec.Struct, omit_defaults=True):
-    """The file: originals by what stands for them."""
+    """The contents of a key file: original names by their replacements."""
 
     format: str = KEY_FORMAT
     originals: dict[str, str] = {}
 
 
 def read_key(path: Path) -> NameKey:
-    """Reads a key. Raises InventoryError where the file is none."""
+    """Read a key. Raises InventoryError if the file isn't a key."""
     try:
         key = msgspec.json.decode(path.read_bytes(), type=NameKey)
     except OSError as error:
@@ -40,12 +41,12 @@ def read_key(path: Path) -> NameKey:
 
 
 def key_bytes(key: NameKey) -> bytes:
-    """The key as its file has it."""
+    """Return the key as the bytes of its file."""
     return msgspec.json.format(msgspec.json.encode(key), indent=1)
 
 
 class ReplacedNames:
-    """Replaces texts by kind. `originals` are all texts there were: no word of theirs becomes another's name."""
+    """Replaces texts by kind. `originals` has all original texts, so that none of their words is used as a new name."""
 
     def __init__(self, originals: Iterable[str], key: NameKey | None = None) -> None:
         self.key = NameKey() if key is None else key
@@ -64,16 +65,16 @@ class ReplacedNames:
         return self._kept(text.strip("{}"), lambda: str(uuid.uuid4()))
 
     def mac(self, text: str) -> str:
-        """An address that no maker has given to an adapter."""
+        """Return a replacement MAC address that no manufacturer assigns."""
         digits = re.sub(r"[^0-9A-Fa-f]", "", text)
         return self._kept(digits, self._fresh_mac) if digits.strip("0") else ""
 
     def address(self, text: str) -> str:
-        """An address of a range for tests. Addresses of one network stay together."""
+        """Return a replacement address from a test range. Addresses in one network stay together."""
         return self._kept(text, lambda: self._fresh_address(text))
 
     def subnet(self, text: str) -> str:
-        """A subnet in which the same addresses are as before."""
+        """Return a replacement subnet that contains the replacements of its addresses."""
         address, _, bits = text.partition("/")
         return f"{self.address(address)}/{bits}" if bits.isdigit() else self.address(address)
 

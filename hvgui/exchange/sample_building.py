@@ -33,16 +33,16 @@ _ROLES = {
     "cluster and client": NetworkRole.CLUSTER_AND_CLIENT,
 }
 _SPARE_BYTES = 110 * GIB
-"""What a VM's own LUN has beside its disks: room for another one."""
+"""Free space on a VM's dedicated LUN: enough for one more disk."""
 _DATA_FILL = 0.6
 _SYSTEM_FILL = 0.4
-"""Shares of a data and a system disk that its file has grown to."""
+"""How full the files of a data disk and a system disk are, as shares of their maximum size."""
 
 
 def build_sample(definition: SampleDefinition, seed: int) -> ClusterRecord:
-    """The cluster that a definition describes, the same for the same seed.
+    """Build the cluster that a definition describes. The same seed gives the same cluster.
 
-    Raises ValueError with a sentence where the definition is at odds with itself.
+    Raises ValueError if the definition contradicts itself.
     """
     return _Listed(definition, seed).record() if definition.generate is None else _generated(definition, seed)
 
@@ -292,7 +292,7 @@ def _seen(processor: Processor, table: VmTable) -> tuple[str, ...]:
 
 
 def _steady(load: Load) -> Load:
-    """The load at its mean, all day, with the noise that it had; memory in use without any."""
+    """Return the load held at its mean all day. It keeps its noise, except for memory use, which has none."""
     curves = {
         name: LoadCurve(level=curve.usual, noise=0.0 if name == "memory" else curve.noise)
         for name in load.__struct_fields__

@@ -1,7 +1,7 @@
 """The TOML of a sample cluster, as types; `sample_building` turns it into records.
 
-Sizes, rates and times are written as people write them (`4 GB`, `1 Gbit/s`). References are names. A sample either
-lists its nodes and VMs, or has a `[generate]` table and is generated.
+Sizes, rates and times are written with units (`4 GB`, `1 Gbit/s`). References are names. A sample either lists its
+nodes and VMs, or has a `[generate]` table and is generated.
 """
 
 from __future__ import annotations
@@ -24,18 +24,18 @@ class GenerateTable(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class NodeTable(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A node; `processor` is a name of hvgui.exchange.hardware."""
+    """A node. `processor` is a name from hvgui.exchange.hardware."""
 
     name: str
     address: str
-    """On the first network; the other networks have the same last two octets."""
+    """Its address on the first network. Its other addresses have the same last two octets."""
     memory: str
     processor: str
     root_reserve: str = "2 GB"
     manufacturer: str = ""
     model: str = ""
     domain: str | None = None
-    """Where it is not the cluster's own; empty: in none."""
+    """Its domain, if that differs from the cluster's. Empty: it isn't joined to a domain."""
     system_drive: str = "C:"
     hardware_virtualisation: bool = True
     site: str = ""
@@ -43,7 +43,7 @@ class NodeTable(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class NetworkTable(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A network, to which every node is tied at the same speed."""
+    """A network. Every node is connected to it at the same speed."""
 
     name: str
     address: str
@@ -61,9 +61,9 @@ class SanTable(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     iops: float = 20_000.0
     latency: str = "0.5 ms"
     network: str = ""
-    """The network that iSCSI shares with the cluster; empty: one of its own."""
+    """The network that iSCSI shares with the cluster. Empty: a dedicated network."""
     site: str = ""
-    """The site that it fails with; empty: it survives the loss of any."""
+    """The site that it fails with. Empty: it survives the loss of any site."""
 
 
 class VolumeTable(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
@@ -84,7 +84,7 @@ class LunTable(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class MachineTable(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A machine beside the cluster, on one of its networks."""
+    """A computer outside the cluster, on one of its networks."""
 
     name: str
     role: MachineRole
@@ -102,7 +102,7 @@ class WatchTable(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class RegionTable(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A memory region written out, in place of those of the VM's kind."""
+    """An explicit memory region that replaces the regions of the VM's kind."""
 
     name: str
     size: str
@@ -112,14 +112,14 @@ class RegionTable(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
 
 
 class VideoTable(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A player streaming a film from the VM."""
+    """A player that streams a video from the VM."""
 
     rate: str
     buffer: str = "2 s"
 
 
 class VmTable(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
-    """A VM; what it leaves out comes from its kind."""
+    """A VM. Omitted values come from its kind."""
 
     name: str
     kind: str
@@ -129,7 +129,7 @@ class VmTable(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     volume: str = ""
     """Empty: on the owner's own disk, unless the VM has a LUN."""
     own_lun: bool = False
-    """Its disks lie on a LUN that nobody else uses."""
+    """Whether its disks are on a dedicated LUN."""
     system_disk: str = "60 GB"
     data_disk: str = ""
     guest: str = ""
@@ -139,11 +139,11 @@ class VmTable(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     cold_zero_share: float | None = None
     cpu_factor: float = 1.0
     cpu: LoadCurve | None = None
-    """Written out, in place of the load of the VM's kind."""
+    """An explicit load that replaces the load of the VM's kind."""
     memory_demand: LoadCurve | None = None
-    """Likewise, as a share of its startup memory."""
+    """An explicit memory demand, as a share of its startup memory."""
     is_steady: bool = False
-    """Its load is the same at every hour, so that what it shows in the morning it shows in the evening."""
+    """Whether its load is constant all day, so that the sample behaves the same at any hour."""
     integration_components: bool = True
     processor_compatibility: bool = False
     connections: int | None = None
@@ -164,7 +164,7 @@ class SampleDefinition(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     title: str
     description: str
     order: int
-    """Its place in the welcome menu."""
+    """Its position in the welcome menu."""
     cluster: str
     domain: str
     profile: str
@@ -175,7 +175,7 @@ class SampleDefinition(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     volume: tuple[VolumeTable, ...] = ()
     lun: tuple[LunTable, ...] = ()
     switch: str = ""
-    """The physical switch between all machines, where the sample shows it."""
+    """The physical switch that connects all computers, if the sample shows it."""
     machine: tuple[MachineTable, ...] = ()
     load_watch: WatchTable | None = None
     witness: bool = False

@@ -15,14 +15,14 @@ from hvgui.shipped import shipped_file
 __all__ = ["SampleInfo", "generated", "sample", "sample_infos", "sample_names"]
 
 DEFAULT_SAMPLE = "article-lab"
-"""What hvgui shows to someone who has no cluster of his own at hand."""
+"""The sample for users who have no cluster of their own at hand."""
 
 
 class SampleInfo(msgspec.Struct, frozen=True):
     """A sample as a welcome menu shows it."""
 
     name: str
-    """What scenarios and the command line call it."""
+    """Its name in scenarios and on the command line."""
     title: str
     description: str
     """One line."""
@@ -47,7 +47,7 @@ def sample_title(name: str) -> str:
 def sample(name: str, seed: int = 1) -> ClusterRecord:
     """The sample of that name; the same seed gives the same cluster.
 
-    Raises ValueError naming the samples there are.
+    Raises ValueError, which lists the available samples.
     """
     definition = _definitions().get(name)
     if definition is None:

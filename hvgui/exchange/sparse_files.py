@@ -70,7 +70,7 @@ else:
 
 
 def make_sparse(file: IO[bytes]) -> None:
-    """Let a new file have holes, where its file system can. Call it before anything is skipped."""
+    """Make a new file sparse if its file system supports that. Call this before skipping any bytes."""
     _mark(file.fileno())
 
 
@@ -87,5 +87,5 @@ def can_have_holes(folder: Path) -> bool:
 
 
 def has_data(descriptor: int, offset: int, length: int) -> bool:
-    """Return whether a part of a file is more than a hole. True where the system can't tell."""
+    """Return whether a range of a file contains data rather than a hole. True if the system can't tell."""
     return _has_data(descriptor, offset, length)

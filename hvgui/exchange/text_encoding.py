@@ -23,7 +23,7 @@ _USUAL_ANSI = "cp1252"
 
 
 class DamagedTextError(ValueError):
-    """The file begins in an encoding that it doesn't keep to. `place` is the byte where that shows."""
+    """Raised if a file violates the encoding that it starts with. `place` is the offset of the bad byte."""
 
     def __init__(self, encoding: str, place: int) -> None:
         super().__init__(f"it is {encoding.upper()} text that is damaged near byte {place:,}")
@@ -35,7 +35,7 @@ class TextBytes(msgspec.Struct, frozen=True):
 
     utf8: bytes
     encoding: str
-    """In which it was saved."""
+    """The encoding that it was saved in."""
     is_guess: bool = False
     """It is neither UTF-8 nor UTF-16, so the ANSI code page was assumed: accents may be wrong."""
 
@@ -46,7 +46,10 @@ class TextBytes(msgspec.Struct, frozen=True):
 
 
 def as_utf8(data: bytes) -> TextBytes:
-    """Return a file's text whatever encoding it is in. Raises DamagedTextError for UTF-16 that is cut or mixed."""
+    """Return a file's text whatever encoding it is in.
+
+    Raises DamagedTextError for UTF-16 that is truncated or mixed.
+    """
     encoding, start = _encoding(data)
     if encoding == "utf-8":
         text = data[start:] if start else data
@@ -61,7 +64,7 @@ def as_utf8(data: bytes) -> TextBytes:
 
 
 def ansi_code_page() -> str:
-    """Return the code page of this Windows, in which its programs save plain text; elsewhere the western one."""
+    """Return the code page that Windows programs use for plain text here, or the Western one on other systems."""
     page = locale.getencoding().lower() if sys.platform == "win32" else _USUAL_ANSI
     return page if re.fullmatch(r"cp(125\d|874|93[26]|949|950)", page) else _USUAL_ANSI
 

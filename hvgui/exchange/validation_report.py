@@ -32,7 +32,7 @@ def validation_html(report: ValidationReport) -> str:
 
 
 def validation_html_pieces(report: ValidationReport) -> Iterator[str]:
-    """The file piece by piece, for who writes it and has other things to do in between."""
+    """Generate the file in chunks, so that the caller can do other work in between."""
     title = f"Validation of {escape(report.cluster)}"
     yield (
         '<!DOCTYPE html>\n<html lang="en">\n<head>\n<meta charset="utf-8">\n'
@@ -113,7 +113,7 @@ def _details(result: ValidationResult) -> Iterator[str]:
 
 
 def _took(seconds: float) -> str:
-    """How long it took, where that is worth a word."""
+    """Return the duration as text, if it is long enough to mention."""
     return f" <span class='muted'>({format_seconds(seconds)})</span>" if seconds >= 0.001 else ""
 
 

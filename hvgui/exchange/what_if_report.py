@@ -15,7 +15,7 @@ from hvgui.exchange.report_style import STYLE
 from hvgui.requests.request import node_name, vm_name
 
 MOST_FATES = 200
-"""VMs listed of one trial; the others are counted."""
+"""Maximum VMs listed per trial. The rest are counted."""
 _MORE_STYLE = """
 .matrix td, .matrix th { text-align: center; padding: .2rem .4rem; } .matrix { width: auto; }
 .whole { background: color-mix(in srgb, var(--good) 22%, transparent); }
@@ -25,7 +25,7 @@ _MORE_STYLE = """
 
 
 def what_if_html(report: WhatIfReport, cluster: Cluster) -> Iterator[str]:
-    """The file in pieces. `cluster`: the one that was examined, for names."""
+    """Generate the HTML file in chunks. `cluster` is the one that was examined, and supplies the names."""
     title = f"What if: {_text(report.cluster)}"
     yield (
         '<!DOCTYPE html>\n<html lang="en"><head><meta charset="utf-8">'
@@ -60,7 +60,7 @@ def case_title(outcome: WhatIfOutcome, cluster: Cluster) -> str:
 
 
 def trial_warnings(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> Iterator[str]:
-    """Return a sentence for each kind of trouble that the failure or the drain of one node, or more load, leaves."""
+    """Return a sentence for each kind of problem caused by the failure or drain of one node, or by higher load."""
     usual = [one for one in outcomes if len(one.case.nodes) <= 1 and not one.case.kind.is_place]
     for aspect in Aspect:
         found = [(trouble, one) for one in usual for trouble in one.troubles if trouble.aspect is aspect]
@@ -93,7 +93,7 @@ def _facts(report: WhatIfReport, cluster: Cluster) -> Iterator[str]:
 
 
 def _matrix(report: WhatIfReport, cluster: Cluster, nodes: Sequence[NodeId]) -> Iterator[str]:
-    """By pairs: VMs that stay down."""
+    """Write the table of VMs that stay down for each pair of nodes."""
     about = "Virtual machines that stay offline if both nodes fail. On the diagonal, only one node fails."
     yield f'<h2>Pairs</h2>\n<p class="muted">{about}</p>\n'
     heads = "".join(f"<th>{_text(node_name(cluster, node))}</th>" for node in nodes)
@@ -114,7 +114,7 @@ def _cell(outcome: WhatIfOutcome | None) -> str:
 
 
 def trials_table(report: WhatIfReport, cluster: Cluster) -> Iterator[str]:
-    """What each trial came to, one row each."""
+    """Write the result of each trial, one per row."""
     heads = (
         "Result",
         "Affected VMs",

@@ -1,7 +1,7 @@
 """Writes files completely or not at all. If the disk is full, the old files are kept.
 
-A file is written as a hidden draft beside its place. Its writer holds a lock, which the system takes back when the
-process ends. So whoever next writes into the folder can tell what a killed process has left there, and removes it.
+A file is written as a hidden draft next to its destination. The writer holds a lock, which the system releases when the
+process ends. The next writer in that folder can therefore recognize drafts left by a killed process, and removes them.
 """
 
 from __future__ import annotations
@@ -16,12 +16,12 @@ from hvgui.exchange.file_lock import FileLock
 
 _LOCK = re.compile(r"(\..+\.[0-9a-f]{8}\.part)-writing")
 _NAME_BYTES = 120
-"""Of a file's name in that of its draft: no file system takes names of more than 255 bytes."""
+"""How much of a file's name goes into its draft's name. File systems limit names to 255 bytes."""
 
 
 @contextlib.contextmanager
 def draft_of(path: Path) -> Iterator[Path]:
-    """Give a free hidden name beside a file. What still has that name at the end is deleted."""
+    """Provide an unused hidden name next to a file. Anything left under that name at the end is deleted."""
     _remove_dead_drafts(path.parent)
     stem = path.name.encode("utf-8", errors="replace")[:_NAME_BYTES].decode("utf-8", errors="ignore")
     draft = path.with_name(f".{stem}.{secrets.token_hex(4)}.part")
@@ -36,7 +36,7 @@ def draft_of(path: Path) -> Iterator[Path]:
 
 @contextlib.contextmanager
 def written_whole(path: Path) -> Iterator[Path]:
-    """Give a temporary path to write to. The file only replaces `path` if everything was written. Raises OSError."""
+    """Provide a temporary path to write to. The file only replaces `path` if everything was written. Raises OSError."""
     with draft_of(path) as draft:
         yield draft
         draft.replace(path)
@@ -56,8 +56,10 @@ def write_together(files: Mapping[Path, bytes]) -> None:
 
 
 def write_whole(pieces: Iterable[str], path: Path, breathe: Callable[[], None] = lambda: None) -> None:
-    """Write a text file and its folder. `breathe` is called between the pieces, for there may be many. Raises
-    OSError."""
+    """Write a text file, creating its folder.
+
+    `breathe` is called between the chunks, as there may be many. Raises OSError.
+    """
     path.parent.mkdir(parents=True, exist_ok=True)
     with written_whole(path) as draft, draft.open("w", encoding="utf-8") as file:
         for piece in pieces:

@@ -1,8 +1,8 @@
 """Workloads: what VMs of a kind are like, so that samples and imported inventories have guests that behave.
 
-The figures are estimates of ours (no inventory holds them): how much of the memory is written and how often, how the
-load moves through a day, how many clients there are. A region is given as a share of the memory, and its writing as
-how often a second all of it would be written, so that a kind scales with the size of a VM.
+The values are our own estimates, since no inventory contains them: how much memory is written and how often, how the
+load varies over a day, and how many clients there are. A region's size is a share of the memory, and its write rate is
+the number of full rewrites per second, so that a kind scales with the size of a VM.
 
 The clock of a sample starts at nine in the morning, so a daily load that is highest at two in the afternoon has its
 peak 18,000 seconds into the lab.
@@ -21,7 +21,7 @@ AFTERNOON_SECONDS = 18_000.0
 """Two in the afternoon, in a lab whose clock starts at nine."""
 
 NIGHT_SECONDS = 61_200.0
-"""Two in the night: backups and batches."""
+"""Two in the morning: backups and batch jobs."""
 
 
 class RegionShape(msgspec.Struct, frozen=True):
@@ -29,19 +29,19 @@ class RegionShape(msgspec.Struct, frozen=True):
 
     name: str
     share: float
-    """Of the VM's memory, 0..1."""
+    """Its share of the VM's memory, 0..1."""
     rewrites_per_second: float = 0.0
-    """How often a second as much is written as the region is large."""
+    """The write rate, in region sizes per second."""
     pattern: WritePattern = WritePattern.RANDOM
     zero_share: float = 0.0
 
 
 class Workload(msgspec.Struct, frozen=True):
-    """One kind of VM. `memory_gib` and `vcpus` are sizes that such VMs are given, the usual one first."""
+    """One kind of VM. `memory_gib` and `vcpus` list typical sizes, the most common first."""
 
     name: str
     prefix: str
-    """Of the names of generated VMs."""
+    """The prefix for the names of generated VMs."""
     memory_gib: tuple[int, ...]
     vcpus: tuple[int, ...]
     regions: tuple[RegionShape, ...]
@@ -51,14 +51,14 @@ class Workload(msgspec.Struct, frozen=True):
     disk_iops: LoadCurve
     network_bytes_per_second: LoadCurve
     data_gib: tuple[int, ...] = ()
-    """Sizes of its data disk; none: it has only its system disk."""
+    """Sizes of its data disk. Empty: it has only a system disk."""
     connections: int = 0
     priority: Priority = Priority.MEDIUM
     desktop: bool = False
     frequency: int = 1
-    """How many of them there are beside the other kinds in a generated cluster."""
+    """Its frequency relative to the other kinds in a generated cluster."""
     disk_growth: LoadCurve = LoadCurve()
-    """What is written for good (bytes a second): its dynamic disks grow by it."""
+    """The rate at which its dynamic disks grow, in bytes per second."""
 
     @property
     def is_domain_controller(self) -> bool:
@@ -66,7 +66,7 @@ class Workload(msgspec.Struct, frozen=True):
         return self.name == "domain controller"
 
     def load(self, shift_seconds: float = 0.0, factor: float = 1.0) -> Load:
-        """Its load, with the peaks moved and the processor's part made larger or smaller for variety."""
+        """Return its load with shifted peaks and scaled processor use, for variety."""
         return Load(
             cpu=_shifted(self.cpu, shift_seconds, factor),
             memory=_calm(_shifted(self.memory, shift_seconds, 1.0)),
@@ -77,13 +77,13 @@ class Workload(msgspec.Struct, frozen=True):
 
 
 def region_of(shape: RegionShape, memory_bytes: int) -> MemoryRegion:
-    """The shape's region in a VM with so much memory, in whole pages."""
+    """Return the region for a shape in a VM with this much memory, in whole pages."""
     size = max(1, round(memory_bytes * shape.share / PAGE_BYTES)) * PAGE_BYTES
     return MemoryRegion(shape.name, size, size * shape.rewrites_per_second, shape.pattern, shape.zero_share)
 
 
 def regions_of(shapes: tuple[RegionShape, ...], memory_bytes: int) -> tuple[MemoryRegion, ...]:
-    """The regions of a VM with so much memory."""
+    """Return the regions of a VM with this much memory."""
     return tuple(region_of(shape, memory_bytes) for shape in shapes)
 
 
@@ -94,7 +94,7 @@ def _shifted(curve: LoadCurve, seconds: float, factor: float) -> LoadCurve:
 
 
 def _calm(curve: LoadCurve) -> LoadCurve:
-    """Memory in use does not flutter as processors do."""
+    """Smooth a curve, because memory use doesn't fluctuate like processor use."""
     return msgspec.structs.replace(curve, noise=min(curve.noise, _MEMORY_NOISE))
 
 
@@ -107,12 +107,12 @@ def constant(level: float, noise: float = 0.1) -> LoadCurve:
 
 
 def daily(level: float, swing: float, peak_seconds: float = AFTERNOON_SECONDS, noise: float = 0.15) -> LoadCurve:
-    """Office hours (or, with another peak, the night)."""
+    """Return a load that peaks in office hours or, with another peak time, at night."""
     return LoadCurve(CurveKind.DAILY, level, swing, peak_seconds=peak_seconds, noise=noise)
 
 
 def bursty(level: float, swing: float, share: float = 0.15, span_seconds: float = 120.0) -> LoadCurve:
-    """Quiet, with bursts."""
+    """Return a low load with occasional bursts."""
     return LoadCurve(CurveKind.BURSTY, level, swing, period_seconds=span_seconds, burst_share=share, noise=0.1)
 
 
@@ -314,7 +314,7 @@ WORKLOADS: dict[str, Workload] = {
 
 
 def workload_named(name: str) -> Workload:
-    """The workload of that name. Raises ValueError naming those there are."""
+    """Return the workload with a name. Raises ValueError, which lists the valid names."""
     workload = WORKLOADS.get(name)
     if workload is None:
         raise ValueError(f"there is no type of virtual machine '{name}'. Available: {', '.join(WORKLOADS)}")

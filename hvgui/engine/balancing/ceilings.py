@@ -17,22 +17,24 @@ from hvgui.requests.storage_names import listed_names
 
 
 def ceilings(cluster: Cluster, place: ChangingOwners) -> Column | None:
-    """Return by measure and node the share up to which a plan may fill the node. None: nothing balances by itself."""
+    """Return the maximum share that a plan may fill, by measure and node. None if there is no automatic balancing."""
     found = _limits(cluster, place)
     if found is None:
         return None
     serves = place.of.serves
-    # Where the average is above a limit, no node has room below it, and evening them out is all that can be done.
+    # If the average exceeds a limit, no node can stay below it, so the best possible result is an even load.
     mean = place.share[:, serves].mean(axis=1, keepdims=True)
     found = np.where(mean < found[:, serves].mean(axis=1, keepdims=True), found, mean + ABOVE_AVERAGE)
-    # A node that is too full now would give a VM back before the plan has relieved it.
+    # A node that is overloaded now would move a VM back before the plan has relieved it.
     found[:, (place.share > found).any(axis=0)] = -np.inf
     return found
 
 
 def undone(cluster: Cluster, after: ChangingOwners) -> Iterator[Statement]:
-    """Return the warning that load balancing will move VMs after the plan, because it finds a node too full and
-    another one with room for one of its VMs."""
+    """Return a warning if load balancing will move VMs again after the plan.
+
+    That happens if one node is overloaded and another has capacity for one of its VMs.
+    """
     of, limits = after.of, _limits(cluster, after)
     if limits is None:
         return
@@ -54,7 +56,7 @@ def undone(cluster: Cluster, after: ChangingOwners) -> Iterator[Statement]:
 
 
 def _limits(cluster: Cluster, place: ChangingOwners) -> Column | None:
-    """Return by measure and node the share above which VMs are moved away without anybody asking."""
+    """Return the share above which VMs are moved away automatically, by measure and node."""
     of, watch, own = place.of, cluster.load_watch, cluster.auto_balancer
     if not of.serves.any():
         return None

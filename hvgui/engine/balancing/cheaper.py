@@ -14,8 +14,10 @@ _ROUNDING = 1e-12
 
 
 def cheaper(placement: ChangingOwners, seconds: Column, guard: Guard | None = None) -> None:
-    """Replace VMs that a plan moves by faster ones of the same node. `seconds`: how long each VM's migration takes.
-    `guard`: decides whether a single move is allowed."""
+    """Replace VMs that a plan moves with VMs from the same node that migrate faster.
+
+    `seconds`: how long each VM's migration takes. `guard`: decides whether a single move is allowed.
+    """
     of = placement.of
     moved = np.flatnonzero(placement.owner != of.owner)
     for vm in moved[np.argsort(-seconds[moved], kind="stable")].tolist():

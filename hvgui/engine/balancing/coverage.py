@@ -1,9 +1,9 @@
 """N-1 capacity while a plan is made: whether the other nodes could host all clustered VMs of any node that fails.
 
-A quick test that never errs on the hopeful side decides nearly always: the others hold at least as many VMs of the
-node's largest size as it has VMs. Where it fails, or where a VM may not run everywhere, they are placed one by one as
-the cluster does after a crash (see `requests.placement`): by priority, then in the order of their ids, each on the
-first of its preferred owners with room, or on the node with the fewest VMs. Trials of what-if come to the same.
+A quick test that is never too optimistic decides almost every case: the other nodes can host at least as many VMs of
+the node's largest size as it has VMs. If that test fails, or if a VM can't run on every node, the VMs are placed one by
+one as the cluster does after a crash (see `requests.placement`): by priority, then in the order of their ids, each on
+the first of its preferred owners with room, or on the node with the fewest VMs. What-if trials give the same result.
 """
 
 from __future__ import annotations
@@ -18,11 +18,11 @@ from hvgui.engine.balancing.population import Bound, Mask
 MEDIUM = int(Priority.MEDIUM)
 _NOBODY = np.iinfo(np.int64).max
 _LOOKED_AT_ALWAYS = 256
-"""In clusters of more nodes, VMs that may not run everywhere are left to the quick test."""
+"""In larger clusters, only the quick test is used, even for VMs that can't run on every node."""
 
 
 class Coverage:
-    """Follows a placement, and tells whether a move would cost a node its N-1 capacity."""
+    """Tracks a placement, and checks whether a move would cost a node its N-1 capacity."""
 
     def __init__(self, placement: ChangingOwners) -> None:
         of = placement.of
@@ -126,8 +126,10 @@ class Coverage:
         return True
 
     def _kept_apart(self, vm: int, fits: Mask, went: dict[int, int]) -> Mask:
-        """Return the nodes without those that have VMs of the same anti-affinity class, unless no others have enough
-        capacity. `went`: VMs that were placed before."""
+        """Exclude nodes with VMs of the same anti-affinity class, unless no other node has enough capacity.
+
+        `went`: VMs that were placed before.
+        """
         place = self._placement
         met = {went.get(other, int(place.owner[other])) for other in place.of.apart[vm]}
         alone = fits.copy()
@@ -135,7 +137,7 @@ class Coverage:
         return alone if alone.any() else fits
 
     def _follow(self) -> None:
-        """Take changes of the placement since the last question into account."""
+        """Apply the changes to the placement since the last query."""
         changed = np.flatnonzero(self._placement.free != self._free).tolist()
         for node in changed:
             if self._serves[node]:

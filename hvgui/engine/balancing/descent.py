@@ -1,8 +1,7 @@
 """Finds the best moves one by one: each lowers the score more than any other, as hbal(1) does.
 
-Clusters of many nodes are taken in groups: nodes are dealt like cards, in the order of how much they carry, so that
-each group has some that carry much and some that carry little; every group is balanced for itself, then they are dealt
-anew.
+Large clusters are balanced in groups. Nodes are sorted by load and dealt out like cards, so that each group has both
+busy and idle nodes. Every group is balanced separately, and then the nodes are dealt again.
 """
 
 from __future__ import annotations
@@ -20,15 +19,15 @@ MIN_SCORE = 1e-9
 MIN_GAIN, MIN_GAIN_BELOW = 0.01, 0.1
 """hbal's defaults: below a score of 0.1 a move has to gain 0.01."""
 NOTHING = 1e-12
-"""A gain of less is rounding."""
+"""Smaller gains are rounding errors."""
 MOST_PLACES = 1_000_000
-"""VMs times nodes up to which all moves are weighed at once."""
+"""All moves are evaluated at once if VMs times nodes is at most this."""
 GROUP_NODES = 40
 DEALS = 6
-"""So often the nodes of a large cluster are dealt at most."""
+"""Maximum number of times that the nodes of a large cluster are regrouped."""
 
 Guard = Callable[[BalancingMove], bool]
-"""Whether a move may be made, beside what fits."""
+"""Decides whether a move is allowed, in addition to the capacity check."""
 
 
 class Descent:
@@ -46,7 +45,7 @@ class Descent:
         self.placement = placement
         self.steps: list[BalancingMove] = []
         self._cost = cost
-        """By VM: how much the score has to fall for it to be moved; None: nothing."""
+        """By VM: how much the score must fall to justify moving it. None: moves are free."""
         self._guard = guard
         self._most = most_moves
         self._tell = tell

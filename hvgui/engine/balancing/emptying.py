@@ -16,12 +16,12 @@ from hvgui.engine.balancing.score import MEASURES, BalancedColumns, spread_score
 MOST_PROCESSOR_SHARE = 0.8
 """Nodes are not filled beyond this share of their processors to empty others."""
 MOST_LOOKED_AT = 8
-"""So many nodes are looked at before it is said that none can be emptied."""
+"""Maximum nodes to try before concluding that none can be emptied."""
 FILLED_TO: Column = np.where(np.arange(MEASURES) == BalancedColumns.PROCESSOR_LOAD, MOST_PROCESSOR_SHARE, np.inf)
-"""The same, by measure."""
+"""The fill limit for each measure."""
 _FULLNESS = [measure for measure in BalancedColumns if measure is not BalancedColumns.VCPUS]
 LEAST_NODES = 2
-"""So many nodes stay in service: with one alone there is nobody left to take over."""
+"""Minimum nodes that stay in service. A single node would have no node to fail over to."""
 
 
 def drain(placement: ChangingOwners) -> list[BalancingMove]:
@@ -60,8 +60,8 @@ def pack(
     """Empty as many nodes as possible, the least used first. The others must be able to host their VMs and still have
     N-1 capacity. Empty nodes come first, so that they stay empty.
 
-    Gives the moves and the nodes. Changes the placement, whose population has these nodes out of service afterwards.
-    `tell` hears how many of the nodes have been looked at (0..1).
+    Returns the moves and the nodes. Changes the placement, whose population has these nodes out of service afterwards.
+    `tell` is called with the share of nodes examined so far (0..1).
     """
     steps: list[BalancingMove] = []
     emptied: list[int] = []

@@ -11,7 +11,7 @@ from hvgui.engine.balancing.population import Mask
 from hvgui.engine.balancing.score import BalancedColumns
 
 _LEAST_GAIN = 0.01
-"""A move that makes the fuller of two nodes less full by less than this is not worth a migration."""
+"""A move isn't worth a migration if it reduces the load of the fuller node by less than this."""
 _COUNTED = [
     BalancedColumns.MEMORY,
     BalancedColumns.PROCESSOR_LOAD,

@@ -18,7 +18,7 @@ from hvgui.engine.balancing.population import Mask, Population, population
 from hvgui.engine.balancing.score import MEASURES
 
 MOST = 100_000
-"""More are not counted."""
+"""Counting stops at this number."""
 
 
 class Scarce(enum.Enum):
@@ -35,11 +35,14 @@ class Headroom(NamedTuple):
 
     in_all: int
     covered: int
-    """So many that every node's loss is still covered; 0 where one is not covered even now."""
+    """How many fit while keeping N-1 capacity for every node. 0 if a node already lacks it."""
     ends: dict[Scarce, int]
-    """Nodes by what keeps one more from them (CLUSTER: all of them); empty where no node takes VMs, or at MOST."""
+    """Nodes by the resource that prevents one more VM (CLUSTER: all nodes).
+
+    Empty if no node accepts VMs, or at MOST.
+    """
     uncovered: NodeId | None
-    """The node whose loss would not be covered with one more than `covered`; None: it is not that which ends it."""
+    """The node that would lose N-1 capacity with one VM more than `covered`. None if that isn't the limiting factor."""
     is_covered_now: bool
 
 
@@ -67,7 +70,7 @@ def more_like(cluster: Cluster, vm: VmId) -> Headroom:
 
 
 def _places(of: Population, memory: float, vcpus: float) -> tuple[list[int], dict[Scarce, int]]:
-    """Return the nodes that host the VMs one after the other, until none can, and then what each lacks."""
+    """Place VMs one by one until no node can host another. Return their nodes, and what each node then lacks."""
     free, free_vcpus, free_places = of.free_bytes.copy(), of.free_vcpus.copy(), of.free_places.copy()
     places: list[int] = []
     while len(places) < MOST:

@@ -19,9 +19,9 @@ class Loads(msgspec.Struct, frozen=True, eq=False):
     """The loads of VMs. Row i belongs to the VM with ID i, and is 0 if it isn't running."""
 
     processors: Column
-    """Processors' worth of time that it wants."""
+    """Its processor demand, in logical processors."""
     memory_bytes: Column
-    """Its demand."""
+    """Its memory demand."""
     disk_bytes_per_second: Column
     network_bytes_per_second: Column
 
@@ -33,14 +33,14 @@ def present_loads(world: World) -> Loads:
 
 
 def loads_in(world: World, ticks: range) -> Loads:
-    """Return what the guests will need in some seconds if nothing changes until then, with a row for each second."""
+    """Return the guests' demands in the given seconds, assuming no changes until then, with a row for each second."""
     cpu, disk, network = (world.guests.wanted_in(use, ticks, world.cluster, world.seed) for use in _USES)
     memory = world.guests.wanted_in(Use.MEMORY, ticks, world.cluster, world.seed) * world.memory.startup
     return _loads(world, cpu, memory, disk, network)
 
 
 def _loads(world: World, cpu: Column, memory: Column, disk: Column, network: Column) -> Loads:
-    """Return the loads that follow from the guests' wishes. What is used here also belongs to `basis_of`."""
+    """Return the loads that result from the guests' demands. Every input used here must also be in `basis_of`."""
     guests = world.guests
     _, active, vcpus, assigned = guests.assignment()
     return Loads(
@@ -52,7 +52,7 @@ def _loads(world: World, cpu: Column, memory: Column, disk: Column, network: Col
 
 
 def basis_of(world: World) -> tuple[int | bytes, ...]:
-    """Return everything but the time that the loads, and the nodes they are on, follow from."""
+    """Return all inputs except time that determine the loads and the nodes they are on."""
     guests = world.guests
     owner, active, vcpus, assigned = guests.assignment()
     tables = (owner, active, vcpus, assigned > 0.0, guests.with_drivers, world.memory.startup)

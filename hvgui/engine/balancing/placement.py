@@ -28,11 +28,11 @@ class ChangingOwners:
         self.of = of
         self.owner: Rows = of.owner.copy()
         self.on: list[list[int]] = [[] for _ in range(of.nodes)]
-        """Rows of the VMs on each node, rising."""
+        """Rows of the VMs on each node, in ascending order."""
         for vm, node in enumerate(of.owner.tolist()):
             self.on[node].append(vm)
         self.share: Column = of.fixed.copy()
-        """By measure and node: what is taken, as a share of the node."""
+        """By measure and node: the usage, as a share of the node's capacity."""
         for measure in range(MEASURES):
             taken = np.bincount(of.owner, weights=of.use[measure], minlength=of.nodes)
             self.share[measure] += taken * of.scale[measure]

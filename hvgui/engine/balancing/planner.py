@@ -29,27 +29,27 @@ from hvgui.requests.assessing import assess, with_statements
 from hvgui.requests.spare_capacity import SpareCapacity
 
 Tell = Callable[[float], None]
-"""Called often, with how far a plan has come (0..1; 0 for as long as nobody knows); it may raise to call it off."""
+"""Called often with the progress of a plan (0..1, and 0 while unknown). It may raise an exception to cancel."""
 _DESCENDED, _ARRANGED = 0.7, 0.9
-"""Shares of a large plan's time: the way down, and with it the exchanges for cheaper moves."""
+"""Shares of a large plan's time: the descent alone, and together with the exchanges for cheaper moves."""
 _PLANNED_FOR = (Aspect.N_MINUS_1, Aspect.MEMORY, Aspect.PROCESSORS, Aspect.RULES, Aspect.POOL)
 
 
 class Wish(msgspec.Struct, frozen=True):
-    """What a plan is to achieve."""
+    """The goals of a plan."""
 
     policy: Policy = Policy.SPREAD
     score_per_second: float = 0.0
-    """What a second of migration is worth: a move has to lower the score by so much for each second that it takes."""
+    """The cost of migration time: a move must lower the score by this much for each second that it takes."""
     most_moves: int | None = None
     keep_covered: bool = True
-    """No move takes away the cover (N - 1) of a node that has it."""
+    """Whether moves must preserve the N-1 capacity of nodes that have it."""
     emptied: frozenset[NodeId] = frozenset()
-    """Nodes that shall give away all their VMs."""
+    """Nodes to be emptied of all their VMs."""
     least_nodes: int = LEAST_NODES
-    """PACK leaves so many in service at least."""
+    """Minimum nodes that PACK leaves in service."""
     stay: frozenset[VmId] = frozenset()
-    """VMs that are to stay where they are."""
+    """VMs that must not move."""
 
 
 def _not_told(_: float) -> None:
@@ -76,7 +76,7 @@ def plan(cluster: Cluster, loads: Loads, wish: Wish | None = None, tell: Tell = 
 
 
 def _as_assessed(cluster: Cluster, made: BalancePlan) -> BalancePlan:
-    """Return the plan without N-1 capacity where the assessment denies it, which also knows quorum and priorities."""
+    """Clear the plan's N-1 capacity where the assessment, which also considers quorum and priorities, denies it."""
     before, after = SpareCapacity(cluster), SpareCapacity(_moved(cluster, made.moves))
     rows = (
         replace(
@@ -126,7 +126,7 @@ def arranged(of: Population, wish: Wish, seconds: Column, tell: Tell = _not_told
 
 
 def _separate(place: ChangingOwners, guard: Guard | None) -> None:
-    """Move VMs that share a node against their class or rule, the smallest first, each to the emptiest node."""
+    """Separate VMs that share a node in violation of their class or rule: smallest first, each to the emptiest node."""
     of, nodes = place.of, np.arange(place.of.nodes)
     for vm in sorted(of.apart, key=lambda row: (of.memory_bytes[row], row)):
         source = int(place.owner[vm])
@@ -155,7 +155,7 @@ class Timing:
         self.usual_seconds: Column = predicted(
             self._guests, cluster.profile.pass_rule, timings, line, of.handover_seconds
         ).seconds
-        """By VM: alone on the fastest network from its node."""
+        """By VM: the duration of a single migration on the fastest network from its node."""
 
     def of_steps(self, steps: list[BalancingMove], sharing: Column) -> tuple[Column, Column]:
         """Return the durations and blackouts of moves. `sharing`: how many migrations share the links of each one."""
@@ -212,7 +212,7 @@ def _written(
 
 
 def _assessed(cluster: Cluster, moves: tuple[PlannedMove, ...], after: ChangingOwners) -> Assessment:
-    """Return what the placement of VMs leaves to be desired after the plan."""
+    """Return the remaining placement problems after the plan."""
     moved = _moved(cluster, moves)
     found = assess(
         moved, dict(zip(after.of.node_ids, after.share[BalancedColumns.PROCESSOR_LOAD].tolist(), strict=True))

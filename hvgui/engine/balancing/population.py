@@ -1,7 +1,7 @@
 """A cluster as tables for load balancing: the needs of VMs, the capacity of nodes, and which node can host which VM.
 
-What can't be moved (it does not run, something has hold of it, it is not clustered, it shares its LUN) stays as a part
-of its node. Rows of VMs and nodes are places in `vm_ids` and `node_ids`, not ids.
+A VM that can't be moved (it isn't running, is busy, isn't clustered or shares its LUN) counts as a fixed part of its
+node. Rows of VMs and nodes are indexes into `vm_ids` and `node_ids`, not IDs.
 """
 
 from __future__ import annotations
@@ -42,61 +42,63 @@ class Bound(msgspec.Struct, frozen=True):
 
 
 class Population(msgspec.Struct, frozen=True, eq=False):
-    """The tables, by VM that can be moved and by node. They never change."""
+    """Immutable tables, by movable VM and by node."""
 
     vm_ids: tuple[VmId, ...]
     node_ids: tuple[NodeId, ...]
     owner: Rows
     memory_bytes: Column
-    """What moves with each VM."""
+    """The memory that moves with each VM."""
     vcpus: Column
     use: Column
-    """By measure and VM: what it takes, in the measure's own unit."""
+    """By measure and VM: its usage, in the measure's own unit."""
     scale: Column
-    """By measure and node: one unit as a share of the node; 0: the node has nothing of it."""
+    """By measure and node: one unit as a share of the node. 0: the node doesn't have this resource."""
     fixed: Column
-    """By measure and node: the share that stays whatever is moved."""
+    """By measure and node: the share that remains regardless of any moves."""
     free_bytes: Column
-    """Memory for more VMs on each node now; what is held for VMs on their way counts as used."""
+    """Memory available for more VMs on each node now. Memory reserved for incoming VMs counts as used."""
     shadow_bytes: Column
-    """What each VM takes of a node beside its own memory: shadow page tables where there is no SLAT."""
+    """Each VM's overhead on a node in addition to its own memory: shadow page tables on nodes without SLAT."""
     free_vcpus: Column
     free_places: Column
-    """VMs that the platform still lets each node run."""
+    """How many more VMs the platform allows each node to run."""
     slots: Rows
-    """Live migrations that each node takes part in at once."""
+    """Simultaneous live migrations per node."""
     serves: Mask
-    """Nodes that take VMs and count in the score; the others are emptied where they can be."""
+    """Nodes that accept VMs and count in the score. The others are emptied if possible."""
     can_be_emptied: Mask
-    """Nodes on which nothing is that has to stay, and to which nothing is on its way."""
+    """Nodes without immovable or incoming VMs."""
     vm_class: Rows
     allowed: Mask
     """By class and node: whether such a VM may go there while it runs (owners, processor, storage)."""
     network: Rows
-    """By VM: which of `rate`."""
+    """By VM: its index into `rate`."""
     rate: Column
-    """By kind of VM, source and target: bytes a second of the network they would take; 0: none connects them."""
+    """By kind of VM, source and target: the speed of the network in bytes per second. 0: not connected."""
     apart: dict[int, tuple[int, ...]]
-    """Rows of the VMs that each is to be kept apart from, where there are any."""
+    """For each VM with anti-affinity: the rows of the VMs that it must be kept apart from."""
     apart_from_fixed: dict[int, frozenset[int]]
-    """By VM: rows of nodes on which one that can't be moved is to be kept apart from it."""
+    """By VM: rows of the nodes that have an immovable VM that it must be kept apart from."""
     handover_seconds: Column
-    """By VM: what handing over its storage takes."""
+    """By VM: how long it takes to hand over its storage."""
     goes: Mask = np.zeros((0, 0), dtype=np.bool_)
-    """As `allowed`, which it is where it is not given: whether balancing moves such a VM there. One that fails back
-    stays on its preferred owner."""
+    """By class and node: whether balancing may move such a VM there.
+
+    Defaults to `allowed`. A VM with failback stays on its preferred owner.
+    """
     priority: dict[int, int] = {}
-    """By VM, where it is not medium: who is brought back first after a crash."""
+    """By VM, unless it is medium: the restart priority after a node failure."""
     preferred: dict[int, tuple[int, ...]] = {}
-    """By VM, where it has any: nodes that it would fail over to first."""
+    """By VM, if it has any: the nodes that it would fail over to first."""
     bound: tuple[tuple[Bound, ...], ...] = ()
-    """By node: clustered VMs that can't be live migrated now, and fail over all the same."""
+    """By node: clustered VMs that can't be live migrated now but still fail over."""
     may_start: Mask | None = None
     """By class and node: whether such a VM may boot there after a crash (owners, storage). None: as `allowed`."""
     others: Rows | None = None
-    """By node: VMs that it has beside those that can be moved, also at rest. None: nobody."""
+    """By node: the number of immovable VMs, including those that aren't running. None: there are none."""
     ceiling: Column | None = None
-    """By measure and node: the share up to which evening out the load may fill it. None: as far as VMs fit."""
+    """By measure and node: the maximum share that load balancing may fill. None: as much as fits."""
 
     def __post_init__(self) -> None:
         """Without other rules, VMs may be moved to any node that can host them."""
@@ -250,13 +252,13 @@ def scales(cluster: Cluster, nodes: list[Node]) -> Column:
 
 
 class _Held:
-    """Counts which capacity the VMs leave on each node."""
+    """Tracks the capacity that the VMs leave on each node."""
 
     def __init__(self, cluster: Cluster, nodes: list[Node], row_of: dict[NodeId, int]) -> None:
         limits = cluster.profile.limits
         ratio = limits.vcpus_per_logical_processor
         self._cluster, self._row_of = cluster, row_of
-        # The ratio for desktops holds only while every guest is one: it is not counted on.
+        # The ratio for desktops applies only while every guest is a desktop, so it isn't relied on.
         logical = [cluster.logical_processors_of(node.id) for node in nodes]
         most = [min(limits.vcpus_per_node, ratio * one or limits.vcpus_per_node) for one in logical]
         self.free_vcpus = np.array(most, dtype=np.float64)
@@ -270,7 +272,7 @@ class _Held:
         self.free_places[row] -= 1.0
 
     def expect(self) -> None:
-        """Count VMs on their way to a node."""
+        """Count the incoming VMs of each node."""
         for task in self._cluster.tasks.values():
             self._expect_one(task)
 

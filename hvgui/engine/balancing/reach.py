@@ -1,6 +1,6 @@
 """Finds out which node can host which VM, for all VMs and nodes at once. Similar VMs share one answer.
 
-VMs with the same claims (owners, processor, disks) form a class, which is looked at once.
+VMs with the same requirements (owners, processor, disks) form a class, which is evaluated only once.
 """
 
 from __future__ import annotations
@@ -181,7 +181,7 @@ class Reach:
         whole = lun.paths is None and lun.up and san.up and volume.moving_to is None
         broken = any(not path.up and key[1] == lun.san for key, path in cluster.paths.items()) if whole else True
         if not broken and is_working(cluster, volume.coordinator):
-            # Nothing is wrong with it: every node that works reaches it.
+            # It has no faults, so every working node can access it.
             return np.ones(len(self._nodes), dtype=np.bool_)
         return np.array([volume_access(cluster, node.id, volume).is_there for node in self._nodes], dtype=np.bool_)
 

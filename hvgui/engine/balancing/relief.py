@@ -1,7 +1,7 @@
 """Finds the one migration that helps an overloaded node without overloading another one.
 
-A target has to stay below every limit by a margin with the VM that it gets. So at steady load nobody who was given a VM
-becomes overloaded, nothing is ever moved back, and each move leaves fewer overloaded nodes or a less overloaded one.
+After receiving a VM, a target must stay below every limit by a margin. At steady load, targets therefore never become
+overloaded, no VM is moved back, and each move reduces the number of overloaded nodes or the load of one of them.
 """
 
 from __future__ import annotations
@@ -42,7 +42,7 @@ class Relief(msgspec.Struct, frozen=True):
 
 
 class ReliefFinder:
-    """Finds the best migration for one overloaded node after the other. What they share is calculated once."""
+    """Finds the best migration for each overloaded node in turn. Shared values are calculated once."""
 
     def __init__(self, cluster: Cluster, of: Population) -> None:
         self._cluster, self._of = cluster, of
@@ -97,7 +97,7 @@ class ReliefFinder:
         return None
 
     def begun(self, step: BalancingMove) -> None:
-        """Count a VM on its new node from now on, for the nodes after this one."""
+        """Count a VM on its new node from now on, for the remaining searches."""
         self._place.move(step)
 
 

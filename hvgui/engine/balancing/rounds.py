@@ -1,8 +1,8 @@
 """Orders the moves of a plan into rounds. The moves of a round run at the same time, and each one is possible when its
 round begins.
 
-While a move runs, its VM counts on both nodes: the target holds memory for it from the beginning, and the source keeps
-it to the end. Where VMs wait for one another's memory, one of them goes to a third node first; where that is not
+While a move runs, its VM counts on both nodes: the target reserves memory for it from the beginning, and the source
+keeps it to the end. If VMs wait for each other's memory, one of them moves to a third node first. If that isn't
 possible either, moves are left out.
 """
 
@@ -47,7 +47,7 @@ def in_rounds(of: Population, steps: list[BalancingMove], seconds: Column) -> Or
 
 
 class _Rounds:
-    """Follows the placement from round to round."""
+    """Tracks the placement from round to round."""
 
     def __init__(self, of: Population) -> None:
         self.timed: list[Timed] = []
@@ -57,7 +57,7 @@ class _Rounds:
         self._running: list[BalancingMove] = []
         self._slots = of.slots.copy()
         self._sent: set[int] = set()
-        """VMs that have gone to a third node already: once is enough."""
+        """VMs that have already moved to a third node, which each may do only once."""
 
     def is_empty(self) -> bool:
         """Return whether the present round has no moves."""
@@ -70,7 +70,7 @@ class _Rounds:
     def _begin(self, step: BalancingMove, *, on_the_way: bool) -> bool:
         if self._slots[step.source] <= 0 or self._slots[step.target] <= 0 or self.reason(step):
             return False
-        # The target holds everything from now on; the source gives it back at the round's end.
+        # The target reserves everything from now on, and the source frees it at the end of the round.
         self._take(step, -1.0)
         self._slots[[step.source, step.target]] -= 1
         self._running.append(step)

@@ -2,8 +2,8 @@
 
 From hbal(1), "Cluster scoring", and the weights that `hbal -v -v -v` prints (Ganeti 3.0): free memory, free disk and
 the ratio of virtual to physical processors count 0.5 as they are and 0.5 as forthcoming, which is the same here; loads
-count 1 each; a node that fails N+1 counts 1; a VM on a node that is to be emptied counts 4 and, since it has its first
-place there, 16 more. On shared storage (template `ext`) free disk is the same for every node and drops out, and no
+count 1 each; a node that fails N+1 counts 1; a VM on a node that is to be emptied counts 4 and, since that is its
+primary node, 16 more. On shared storage (template `ext`) free disk is the same for every node and drops out, and no
 memory is reserved for secondaries.
 """
 
@@ -16,9 +16,9 @@ import numpy as np
 from hvgui.cluster.metrics import Column
 
 OFFLINE_WEIGHT = 4.0 + 16.0
-"""Of each VM on a node that is to be emptied."""
+"""Weight of each VM on a node that is to be emptied."""
 N1_WEIGHT = 1.0
-"""Of each node whose loss the others have no room for."""
+"""Weight of each node whose VMs the other nodes can't host."""
 
 
 class BalancedColumns(enum.IntEnum):
@@ -27,7 +27,7 @@ class BalancedColumns(enum.IntEnum):
     MEMORY = 0
     """Assigned, as a share of the node's memory (free memory deviates as used memory does)."""
     VCPUS = 1
-    """Virtual processors a logical one."""
+    """Virtual processors per logical processor."""
     PROCESSOR_LOAD = 2
     MEMORY_LOAD = 3
     DISK_LOAD = 4

@@ -19,7 +19,7 @@ from hvgui.engine.balancing.population import Mask, Rows
 
 Single = NDArray[np.float32]
 _MARGIN = 2e-5
-"""As a share of the score: by how much single precision may be wrong."""
+"""The maximum error of single precision, as a share of the score."""
 
 
 class PossibleMoves:
@@ -101,7 +101,7 @@ class PossibleMoves:
         return squares
 
     def _renew(self, rows: Rows, columns: Rows) -> None:
-        """Calculate a part of the table again."""
+        """Recalculate a part of the table."""
         place, of = self.placement, self.placement.of
         share = self._share() - self._first_mean[:, np.newaxis]
         home, use = self._home[rows], self._use[:, rows]

@@ -1,8 +1,8 @@
 """VM load balancing of Windows Server 2016 and later: moves VMs when a node joins, and every half hour.
 
-A node is under pressure by the memory that its VMs have now, or by the processor time that they have wanted over five
-minutes. The most loaded node comes first; each gives one VM away in a round (`balanced_at_once`), by live migration, to
-a node that stays below the limit with all that it is given.
+A node's load is the memory that its VMs have now, or their processor demand over five minutes. The most loaded node
+comes first. In each round, a node live migrates one VM (`balanced_at_once`) to a node that stays below the limit with
+all VMs that it receives.
 """
 
 from __future__ import annotations
@@ -32,9 +32,9 @@ if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
 MEAN_SECONDS, SAMPLES = 300, 10
-"""Processor time counts on the mean of so many moments over so long."""
+"""Processor load is averaged over this period, from this many samples."""
 _LOOKS_EVERY = 10
-"""So often it is looked whether a node has joined."""
+"""The interval for checking whether a node has joined."""
 _WATCHED = ("processors", "memory")
 _NO_LIMIT = 1e9
 _ROUNDING = 1e-9
@@ -46,7 +46,7 @@ def tick(world: World) -> None:
     if tick % _LOOKS_EVERY or not world.cluster.profile.features.auto_balancing:
         return
     if world.returns or world.shutdowns:
-        return  # It would take the room of VMs that are on their way back, or keep moving those that are to stop.
+        return  # Balancing would take the capacity that returning VMs need, or keep moving VMs that are about to stop.
     settings = world.cluster.auto_balancer
     here = {node.id: None for node in world.cluster.nodes.values() if node.takes_vms}
     has_joined = bool(world.balanced) and any(node not in world.balanced for node in here)
@@ -70,7 +70,7 @@ def _balance(world: World, settings: AutoBalancer) -> None:
         limits = np.full(len(_WATCHED), LIMITS[settings.level])
     excess = (shares - limits[:, np.newaxis]).max(axis=0)
     if (excess <= 0.0).all():
-        return  # nearly always: nobody need look at every VM
+        return  # the common case, which avoids examining every VM
     if not _can_help(world, loads, nodes, shares, limits):
         return
     of = population(world.cluster, loads)
@@ -97,8 +97,10 @@ def _balance(world: World, settings: AutoBalancer) -> None:
 
 
 def _can_help(world: World, loads: Loads, nodes: list[Node], shares: Column, limits: Column) -> bool:
-    """Return whether any VM of an overloaded node leaves any other node below the limits. In a full cluster none does,
-    which is quickly found without looking at everything else that matters for a move."""
+    """Return whether any VM of an overloaded node fits on another node within the limits.
+
+    In a full cluster none does, and this check finds that quickly without evaluating the other conditions for a move.
+    """
     owner, active, _, _ = world.guests.assignment()
     room = limits[:, np.newaxis] - shares
     is_full = (room < 0.0).any(axis=0)
@@ -118,7 +120,7 @@ def _begin(world: World, move: LiveMigrate, resource: str, share: float) -> bool
         return False
     vm = world.cluster.vms[move.vm]
     source, target = world.cluster.nodes[vm.owner].name, world.cluster.nodes[move.to].name
-    # Guests may want more than there is; a node never uses more.
+    # Guests may demand more than the capacity, but a node never uses more.
     text = f"{source} uses {min(share, 1.0):.0%} of its {resource}, so the cluster moves {vm.name} to {target}"
     world.tell("vm-balanced", text, vm=vm.id, node=vm.owner)
     make_optional(world, requests.begin(world, move))

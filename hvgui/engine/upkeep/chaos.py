@@ -38,9 +38,9 @@ if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
 Fault = tuple[AnyRequest, AnyRequest | None]
-"""What breaks something, and what mends it (None: it mends itself)."""
+"""The request that causes a failure, and the one that ends it (None: it ends by itself)."""
 Draw = Callable[[int], int]
-"""A whole number below the one given, another one at each call."""
+"""Returns a new random integer below the given one on each call."""
 
 
 _HOUR_SECONDS = 3600.0
@@ -86,7 +86,7 @@ def _stop_chaos(world: World, _request: StopChaos) -> None:
 
 
 def _come(world: World) -> None:
-    """Plan the next failure at a random moment."""
+    """Schedule the next failure at a random time."""
     chaos = world.cluster.chaos
     luck = uniform(chaos.seed, RandomStream.CHAOS, chaos.last_fault + 1, 0)
     seconds = -log1p(-luck) * _HOUR_SECONDS / chaos.faults_per_hour
@@ -96,7 +96,7 @@ def _come(world: World) -> None:
 
 @handles(ChaosDue)
 def due(world: World, _entry: ChaosDue) -> None:
-    """Cause a failure if possible, and plan the next one."""
+    """Cause a failure if possible, and schedule the next one."""
     chaos = replace(world.cluster.chaos, last_fault=world.cluster.chaos.last_fault + 1)
     world.cluster.put(chaos)
     counter = 0

@@ -15,7 +15,7 @@ has a GPU of the node alone             is shut down and starts on a node that h
 (to save power)                         live migration to the node that was planned for it, or it stays
 ======================================  ===========================================================================
 
-A migration that fails is tried again, three times in all. Whoever comes to rest meanwhile no longer counts.
+A failed migration is retried, for three attempts in total. A VM that stops running in the meantime no longer counts.
 """
 
 from __future__ import annotations
@@ -58,7 +58,7 @@ if TYPE_CHECKING:
 
 MOST_TRIES = 3
 MOST_PLACES = 4
-"""Nodes that are named with the VMs that have gone there."""
+"""Maximum target nodes that are listed with the VMs that moved there."""
 Way = LiveMigrate | QuickMigrate | MoveVm
 _KINDS: dict[DrainKind, tuple[type[Way], ...]] = {
     DrainKind.PAUSE: (LiveMigrate, QuickMigrate),
@@ -67,7 +67,7 @@ _KINDS: dict[DrainKind, tuple[type[Way], ...]] = {
     DrainKind.QUARANTINE: (LiveMigrate, QuickMigrate),
 }
 _PASSING = {"node-busy", "busy"}
-"""Codes of problems that end by themselves."""
+"""Codes of temporary problems."""
 _KEPT_APART = _PASSING | {"anti-affinity-conflict"}
 _NO_PLACE = -1
 
@@ -75,14 +75,15 @@ _NO_PLACE = -1
 def go_on(world: World, freed: Container[NodeId], *, anywhere: bool) -> None:
     """Continue all drains.
 
-    `freed`: nodes on which something has become free at this instant; `anywhere`: more than that has happened.
+    `freed`: nodes on which capacity has just become free. `anywhere`: other changes have happened too.
     """
     room = _room(world)
     for node in sorted(world.drains):
         drain = world.drains[node]
         by_network = _uses_network(world.cluster, drain)
         if not anywhere and node not in freed and by_network and (room == _NO_PLACE or _is_full(world.cluster, node)):
-            # Nothing has changed for it. Where half of a cluster is drained, that is so for nearly all of them.
+            # Nothing has changed for this drain. When half of a cluster is being drained, that is true for almost all
+            # of them.
             continue
         _start_elsewhere(world, node)
         failover.move_resting(world, node)
@@ -96,7 +97,7 @@ def go_on(world: World, freed: Container[NodeId], *, anywhere: bool) -> None:
 
 
 def _start_elsewhere(world: World, node: NodeId) -> None:
-    """Let the cluster start VMs on other nodes that wait here for the sets before their own, which can take a day."""
+    """Let the cluster start VMs on other nodes if they are waiting here for earlier sets, which can take a day."""
     for task in list(world.cluster.tasks_on(node)):
         procedure = world.procedures.get(task.id)
         if procedure is not None and procedure.waits_in_turn:
@@ -107,7 +108,7 @@ def _start_elsewhere(world: World, node: NodeId) -> None:
 
 
 def _send(world: World, node: NodeId, drain: Drain) -> bool:
-    """Start migrations, and return whether VMs are waiting for something that will end by itself."""
+    """Start migrations, and return whether VMs are waiting for a temporary problem to end."""
     waits, tries = False, dict(drain.tries)
     by_network, room = _uses_network(world.cluster, drain), _room(world)
     for vm in still_there(world.cluster, node):
@@ -116,10 +117,10 @@ def _send(world: World, node: NodeId, drain: Drain) -> bool:
         if tries.get(vm.id, 0) >= MOST_TRIES or vm.state is not VmState.RUNNING:
             continue
         if by_network and (room == _NO_PLACE or _is_full(world.cluster, node)):
-            # No other node need be asked: with 64 of them and a hundred VMs that would take a second each time.
+            # Skip checking the other nodes: with 64 nodes and a hundred VMs, that would take a second each time.
             return True
         if by_network and waits and room is not None and vm.memory_bytes > room:
-            # Nor need it for those who could but wait as well.
+            # Also skip it for VMs that could only wait as well.
             continue
         found = _way(world, vm, drain)
         if found is False and drain.kind is DrainKind.PAUSE and _is_only_kept_apart(world, vm):
@@ -134,7 +135,7 @@ def _send(world: World, node: NodeId, drain: Drain) -> bool:
         leaving = [ownership.taken_in(one, found.to) for one in (vm, *neighbours(world.cluster, vm))]
         requests.begin(world, found)
         for one in leaving:
-            # Nobody wants them elsewhere but for the time of the drain.
+            # They are only meant to be elsewhere for the duration of the drain.
             register.keep_vm(world, replace(world.cluster.vms[one.id], fails_back_to=one.fails_back_to))
         room = _room(world)
     return waits
@@ -176,8 +177,11 @@ def _set_aside(world: World, vm: VirtualMachine) -> None:
 
 
 def _save(world: World, node: NodeId, stuck: list[VirtualMachine]) -> bool:
-    """Save the VMs that can't leave a node whose Cluster service is going to stop, as a cluster does with whatever it
-    takes offline. Returns whether it has begun with any: each is tried once."""
+    """Save the VMs that can't leave a node whose Cluster service is about to stop.
+
+    A cluster does the same with any VM that it takes offline. Each VM is tried once. Returns whether any save was
+    started.
+    """
     cluster, drain = world.cluster, world.drains[node]
     saves = _uses_network(cluster, drain) or node in world.shutdowns
     if drain.kind not in (DrainKind.STOP_SERVICE, DrainKind.QUARANTINE) or not saves:
@@ -279,7 +283,7 @@ def _passes(problems: tuple[Problem, ...]) -> bool:
 
 
 def _release_volumes(world: World, node: NodeId) -> None:
-    """Give the volumes that a node coordinates to others."""
+    """Move the volumes that a node coordinates to other nodes."""
     cluster = world.cluster
     for volume in list(cluster.volumes.values()):
         if volume.coordinator != node or volume.share or volume.moving_to is not None:
@@ -298,7 +302,7 @@ def _end(world: World, node: NodeId, stuck: list[VirtualMachine]) -> None:
     record = cluster.nodes[node]
     cluster.put(replace(record, drain=DrainState.FAILED if stuck else DrainState.COMPLETED))
     if drain.kind is DrainKind.SAVE_POWER:
-        return  # What becomes of the node, and why, is said by power_saving.
+        return  # power_saving reports what happens to the node, and why.
     why = sentences(cluster, stuck, world.missing)
     where = " ".join(filter(None, (_whereabouts(cluster, drain, node), _networks_used(world, drain, node))))
     if drain.kind in (DrainKind.STOP_SERVICE, DrainKind.QUARANTINE):
@@ -346,7 +350,7 @@ def _stop_service(world: World, node: NodeId, how: str, *, is_complete: bool) ->
 
 
 def _networks_used(world: World, drain: Drain, left: NodeId) -> str:
-    """Return over which networks the VMs were live migrated, as a sentence. Empty: none was."""
+    """Return a sentence that names the networks used for live migrations. Empty if there were no live migrations."""
     wanted, names = {vm for vm, _tries in drain.tries}, set[str]()
     just_ended = (one for one in reversed(world.news) if isinstance(one, Task))
     for task in chain(just_ended, (ended.task for ended in reversed(world.ended.values()))):

@@ -1,9 +1,9 @@
 """Failback: VMs return to their preferred owner when it is up again.
 
-As in Windows ("when that node comes back online following a failover"), a node gets back who left it for that reason,
-and once: whoever is migrated or moved on purpose, by people or to balance the load, has `fails_back_to` no more, and
-stays. It is looked at when a node has joined or takes VMs again and, as long as somebody would go and can't yet, when
-its hours begin or a while later. The lab's day begins with the lab.
+As in Windows ("when that node comes back online following a failover"), a node gets back only the VMs that failed over
+from it, and only once. A VM that is moved on purpose, by a user or by load balancing, loses its `fails_back_to` and
+stays. Failback is checked when a node joins or accepts VMs again. While a VM is still waiting to return, it is checked
+again when its failback window opens or after a delay. The lab's day begins when the lab starts.
 """
 
 from __future__ import annotations
@@ -31,11 +31,11 @@ if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
 AGAIN_SECONDS = 60.0
-"""After so long it is tried again for those who could not go."""
+"""The retry delay for VMs that couldn't return."""
 _HOUR_SECONDS = 3600
 _DAY_SECONDS = 24 * _HOUR_SECONDS
 _PASSING = {"node-busy", "busy"}
-"""Codes of problems that end by themselves."""
+"""Codes of temporary problems."""
 
 
 @handles(FailbackDue)
@@ -45,7 +45,7 @@ def due(world: World, _entry: FailbackDue) -> None:
     waits: list[float] = []
     away = [vm for vm in world.cluster.vms.values() if vm.fails_back_to is not None]
     for vm_id in [vm.id for vm in sorted(away, key=lambda one: (-one.priority, one.id))]:
-        # Who shares a LUN with one that has just set out is on its way as well.
+        # A VM that shares a LUN with one that has just started moving is already moving too.
         vm = world.cluster.vms[vm_id]
         home = vm.fails_back_to
         if home is None or not world.cluster.nodes[home].takes_vms or home in world.missing:
@@ -71,8 +71,11 @@ def _belongs_to(vm: VirtualMachine, home: NodeId) -> bool:
 
 
 def _go(world: World, vm: VirtualMachine, home: NodeId) -> bool:
-    """Move a VM back by live or quick migration. Returns False if it has to wait for a short time. If it's not possible
-    for longer, it stays, so that it doesn't move unexpectedly hours later."""
+    """Move a VM back by live or quick migration.
+
+    Returns False if it has to wait for a short time. If it is blocked for longer, it stays, so that it doesn't move
+    unexpectedly hours later.
+    """
     if vm.state in (VmState.OFF, VmState.SAVED):
         if failover.home_for_resting(world, vm, [node for node in world.cluster.nodes if node != home]) == home:
             ownership.give(world, replace(vm, owner=home, fails_back_to=None))
@@ -102,8 +105,10 @@ def _go(world: World, vm: VirtualMachine, home: NodeId) -> bool:
 def ways_back(
     world: World, vm: VirtualMachine, home: NodeId, *, is_quick: bool
 ) -> tuple[LiveMigrate | QuickMigrate, ...]:
-    """Return the ways in which a running VM can return, the preferred one first. Where it would lose its network,
-    that's only the one that is refused for it."""
+    """Return the ways in which a running VM can return, the preferred one first.
+
+    If it would lose its network, only the way that is refused for that reason is returned.
+    """
     live, quick = LiveMigrate(vm.id, home), QuickMigrate(vm.id, home)
     if loses_networks(world.cluster, vm, home):
         return (live,)

@@ -22,12 +22,12 @@ if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
 _PASSING = {"node-busy", "busy"}
-"""Codes of problems that end by themselves."""
+"""Codes of temporary problems."""
 
 
 @handles(FollowDue)
 def due(world: World, entry: FollowDue) -> None:
-    """Migrate the VM if a node of that site can host it. Otherwise it stays until one takes VMs again."""
+    """Migrate the VM if a node of that site can host it. Otherwise it stays until one accepts VMs again."""
     vm = world.cluster.vms[entry.vm]
     if not is_away(world, vm.id):
         register.keep_vm(world, replace(vm, follows_storage_ns=None))
@@ -41,13 +41,15 @@ def due(world: World, entry: FollowDue) -> None:
         text = f"{vm.name} is being moved to {node} because its storage is in {site}"
         world.tell("follows-storage", text, vm=vm.id, node=request.to)
         make_optional(world, requests.begin(world, request))
-    # Looked at again in any case: the migration may fail.
+    # Always check again, because the migration may fail.
     look_later(world, vm.id)
 
 
 def _way(world: World, vm: VirtualMachine) -> tuple[LiveMigrate | None, bool]:
-    """Return the migration to the best node of the site, or whether one might be possible soon. It breaks no affinity
-    rule, which counts for more."""
+    """Return the migration to the best node of the site, or whether one might be possible soon.
+
+    Affinity rules take precedence and are never broken.
+    """
     cluster = world.cluster
     site, is_passing = storage_site(cluster, vm), vm.task is not None
     nodes = [node for node in candidates(cluster, (vm,)) if cluster.nodes[node].site == site]

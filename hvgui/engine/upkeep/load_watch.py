@@ -9,9 +9,9 @@ limit - hysteresis
 below that                  the tip is withdrawn, a dismissed one forgotten
 ==========================  ======================================================================================
 
-A node to or from which a VM is moved is watched anew: until its window is full again it raises no tip and is given no
-VM, for what was seen before says nothing about it any more. Nothing here is random, and nothing is asked of the clock
-but whole seconds.
+When a VM moves to or from a node, that node's window restarts, because the earlier samples no longer apply. Until the
+window is full again, the node raises no tip and receives no VM. Nothing here is random, and only whole seconds of the
+clock are used.
 """
 
 from __future__ import annotations
@@ -65,7 +65,7 @@ def tick(world: World) -> None:
 
 
 def _sample(world: World) -> None:
-    """Record the present loads. Nodes that are down or have migrations begin again."""
+    """Record the current loads. The window restarts for nodes that are down or have migrations."""
     world.watch.take(*next_sample(world))
     nodes = world.cluster.nodes.values()
     restless = [int(node.id) for node in nodes if not node.is_up or _is_in_migration(world, node.id)]
@@ -95,7 +95,7 @@ def _forget_what_has_ended(world: World) -> None:
 
 
 def _why_over(world: World, tip: Tip) -> str:
-    """Return why a recommendation doesn't apply anymore, in words. Empty: it does."""
+    """Return a text on why a recommendation no longer applies, or an empty text if it still does."""
     cluster = world.cluster
     node, vm = cluster.nodes.get(tip.node), cluster.vms.get(tip.vm) if tip.vm is not None else None
     if node is None or not node.is_up:
@@ -272,7 +272,7 @@ def carry_out(world: World, tip: Tip | None) -> TaskId | None:
 
 @handles(SetLoadWatch)
 def _set_watch(world: World, request: SetLoadWatch) -> None:
-    """Change the settings. Measurements and open recommendations begin again if they depend on them."""
+    """Change the settings. Measurements and open recommendations are reset if they depend on them."""
     before, watch = world.cluster.load_watch, request.load_watch
     world.cluster.put(watch)
     if msgspec.structs.replace(before, placement=watch.placement, power=watch.power) != watch:

@@ -26,7 +26,7 @@ if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
 _DOUBT = 2.0
-"""So many standard errors are taken off the slope of a load here, where a mistake costs no more than some power."""
+"""Standard errors subtracted from a load's slope here, where a wrong decision only costs some power."""
 _MOVES_VMS = (TaskKind.START, TaskKind.FAILOVER, TaskKind.SAVE, TaskKind.SHUT_DOWN)
 
 
@@ -36,7 +36,7 @@ class NodeToEmpty(msgspec.Struct, frozen=True):
     node: NodeId
     targets: tuple[tuple[VmId, NodeId], ...]
     reason: str
-    """As the end of a sentence."""
+    """The reason, as a sentence fragment."""
 
 
 def is_time(world: World) -> bool:
@@ -45,7 +45,7 @@ def is_time(world: World) -> bool:
     settings = watch.power
     if not settings.may_act_at(world.now_ns):
         return False
-    # What is switched off stays off for a while, else the moves are not worth it.
+    # A node should stay off for a while, or the migrations aren't worth it.
     if settings.seconds_left(world.now_ns) < settings.rest_seconds + AHEAD_SECONDS:
         return False
     if course.changed_ns >= 0 and seconds_since(world, course.changed_ns) < settings.rest_seconds:
@@ -94,7 +94,7 @@ def choose(world: World) -> NodeToEmpty | None:
 
 
 def _can_be_given_up(world: World, node: NodeId) -> bool:
-    """Return whether all VMs can leave a node, and nobody wants it to stay on."""
+    """Return whether all VMs can leave a node and it isn't being kept on."""
     cluster = world.cluster
     if node in cluster.power.kept_on or not cluster.nodes[node].takes_vms:
         return False
@@ -128,7 +128,7 @@ def _swell(world: World, watch: LoadWatch, serving: list[NodeId]) -> Column | No
 
 
 def _why(world: World, serving: list[NodeId]) -> str:
-    """Return the fullest node in words."""
+    """Return a description of the fullest node."""
     means = world.watch.means()[:, serving]
     row, column = np.unravel_index(int(np.argmax(means)), means.shape)
     resource, node = list(WatchedResource)[int(row)], world.cluster.nodes[serving[int(column)]]

@@ -1,7 +1,7 @@
 """Decides whether nodes that are off to save power are needed again.
 
-Each need says how many nodes it takes, or which, and why, as the end of a sentence. What a load will be once a node
-has booted is reckoned from the slope over the window, where that is plain and no noise.
+Each need says how many nodes or which nodes it requires, with the reason as a sentence fragment. The load at the time a
+node has booted is extrapolated from the slope over the window, if that slope clearly exceeds the noise.
 """
 
 from __future__ import annotations
@@ -32,15 +32,15 @@ if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
 AHEAD_SECONDS = NODE_BOOT_SECONDS + 120.0
-"""So far ahead the load is looked at: until a node has booted and has been given its first VMs."""
+"""How far ahead the load is forecast: the time until a node has booted and received its first VMs."""
 COVER_SECONDS = 300
-"""So often it is looked whether the others could take over from any node, if nothing has happened meanwhile."""
+"""The interval for checking N-1 capacity if nothing has happened in the meantime."""
 _RECENT = WINDOW_SAMPLES // 3
 _DOUBT = 6.0
-"""So many of its own standard errors are taken off a slope: it is looked at thousands of times a night."""
+"""Standard errors subtracted from a slope, because it is tested thousands of times a night."""
 
 Need = tuple[tuple[NodeId, ...], str]
-"""Nodes to be switched on, and why."""
+"""Nodes to turn on, and why."""
 NOTHING: Need = ((), "")
 
 
@@ -136,7 +136,7 @@ def load_need(world: World, off: tuple[NodeId, ...]) -> Need:
 
 
 def hottest(world: World, watch: LoadWatch) -> list[str]:
-    """Return why each node is overloaded or soon will be, as the end of a sentence."""
+    """Return why each node is overloaded or soon will be, as a sentence fragment."""
     samples, filled = world.watch.samples, world.watch.filled
     names = world.cluster.nodes
     nodes = [one for one in in_service(world) if one < len(filled) and filled[one] >= _RECENT]
@@ -193,5 +193,5 @@ def seconds_since(world: World, moment_ns: int) -> float:
 
 
 def lost_from(before: Iterable[NodeId], now: Iterable[NodeId]) -> bool:
-    """Return whether a node that was in the cluster isn't anymore."""
+    """Return whether a node has dropped out of the cluster."""
     return bool(set(before).difference(now))

@@ -11,10 +11,10 @@ off        it is empty                                 VMs find no room, cover o
 woken      it boots                                    it has joined: VMs go to it from the fullest nodes
 =========  ==========================================  ================================================================
 
-A node that somebody has switched on, or resumed, stays on until the hours begin again, and a node that somebody has
-switched off, or that has failed, is never switched on. After a node was switched on nothing is switched off for the
-time of the rest. What would bring a node back lies above what lets it be switched off by hysteresis and margin: at
-steady load nothing is done twice.
+A node that a user has turned on or resumed stays on until the scheduled hours begin again. A node that a user has
+turned off, or that has failed, is never turned on. After a node was turned on, no node is turned off during the rest
+period. The threshold for turning a node on is above the one for turning it off by the hysteresis and the margin, so
+steady load causes no oscillation.
 """
 
 from __future__ import annotations
@@ -48,7 +48,7 @@ if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
 MOST_FILLING = 64
-"""VMs that go to one node after it has booted."""
+"""Maximum VMs that move to a node after it has booted."""
 
 
 def tick(world: World) -> None:
@@ -72,7 +72,7 @@ def _samples_now(world: World) -> bool:
 
 
 def _forget_who_stays(world: World) -> None:
-    """Let nodes be turned off again that were kept on during the last hours."""
+    """Allow nodes that were kept on during the last scheduled hours to be turned off again."""
     course, settings = world.cluster.power, world.cluster.load_watch.power
     if course.kept_on:
         all_day = settings.from_hour is None or settings.until_hour is None
@@ -80,7 +80,7 @@ def _forget_who_stays(world: World) -> None:
             world.cluster.put(replace(course, kept_on=()))
 
 
-# Emptying, and switching off
+# Emptying nodes and turning them off
 
 
 def _look_for_one(world: World) -> None:
@@ -155,7 +155,7 @@ def _end(world: World, node: NodeId, why: str) -> None:
     world.tell("power-called-off", text, node=node)
 
 
-# Needs, and switching on
+# Turning nodes on when they are needed
 
 
 def _look_at_needs(world: World, off: tuple[NodeId, ...]) -> None:

@@ -1,7 +1,8 @@
 """Protected networks: from 2012 R2 on, the cluster moves a VM away from a node on which its network is down.
 
-It looks once a minute (an estimate), so a short interruption moves nothing. VMs leave by priority, as many at a time as
-the platform allows, to nodes that have all their protected networks. Those still waiting stay if the link comes back.
+The check runs once a minute (an estimate), so a short interruption moves nothing. VMs leave by priority, as many at a
+time as the platform allows, to nodes that have all their protected networks. VMs that are still waiting stay if the
+link comes back.
 """
 
 from __future__ import annotations
@@ -70,7 +71,7 @@ def _targets(world: World, vm: VirtualMachine) -> set[NodeId]:
 
 
 def go_on(world: World) -> None:
-    """Move the VMs whose turn it is. One that finds no node is tried again at the next look."""
+    """Move the VMs whose turn it is. A VM without a suitable node is retried at the next check."""
     cluster = world.cluster
     places = {node: free_places(cluster, node) for node in cluster.nodes}
     for vm_id in list(world.cut_off):

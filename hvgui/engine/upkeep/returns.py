@@ -1,7 +1,7 @@
 """Fail roles back: the VMs that were drained from a node return when it's resumed (`-Failback Immediate`).
 
-They return by priority, the way that they left, as many at a time as the platform allows. Each is tried once: one that
-can't return stays where it is, and an event says why.
+VMs return by priority, by the same method that they left with, as many at a time as the platform allows. Each is tried
+once: one that can't return stays where it is, and an event says why.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ if TYPE_CHECKING:
 
 
 def go_on(world: World) -> None:
-    """Move the VMs whose turn it is, and finish with the nodes that have all they can get."""
+    """Move the VMs whose turn it is, and finish the nodes to which no more VMs can return."""
     for home, going in sorted(world.returns.items()):
         node = world.cluster.nodes.get(home)
         if node is None or not node.takes_vms or home in world.missing:
@@ -51,7 +51,7 @@ def _is_moving(world: World, vm_id: VmId) -> bool:
 
 
 def _has_to_wait(world: World, vm_id: VmId, home: NodeId) -> bool:
-    """Let a VM set out if it can. Returns whether it waits for migrations that are in progress."""
+    """Start moving a VM if possible. Returns whether it has to wait for migrations in progress."""
     cluster = world.cluster
     vm = cluster.vms.get(vm_id)
     if _is_moving(world, vm_id):
@@ -77,7 +77,7 @@ def _has_to_wait(world: World, vm_id: VmId, home: NodeId) -> bool:
 
 
 def _give_back(world: World, vm: VirtualMachine, home: NodeId) -> None:
-    """Give a VM that isn't running back to its node. One that shares a LUN with running ones goes with these."""
+    """Move a VM that isn't running back to its node. If it shares a LUN with running VMs, it moves with them."""
     is_tied = any(one.state.holds_memory or one.task is not None for one in neighbours(world.cluster, vm))
     others = [node for node in world.cluster.nodes if node != home]
     if not is_tied and failover.home_for_resting(world, vm, others) == home:

@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
 _FEW = 256
-"""Of so few VMs many samples are calculated in hardly more time than one."""
+"""With this few VMs, calculating many samples takes hardly longer than calculating one."""
 _SAMPLES_AHEAD = 32
 
 
@@ -30,7 +30,7 @@ def present_shares(world: World) -> tuple[Column, Column]:
 def next_sample(world: World) -> tuple[Column, Column]:
     """Return `present_shares` for a sample of load balancing.
 
-    The loads of few VMs are calculated for many samples at once, when nothing has changed since the last one.
+    With few VMs, many samples are calculated at once if nothing has changed since the last sample.
     """
     if world.cluster.vm_rows > _FEW:
         return present_shares(world)
@@ -52,7 +52,7 @@ def _table(loads: Loads) -> Column:
 
 
 def _sums(world: World, wants: Column) -> Column:
-    """Return what the VMs of each node want, by resource and node."""
+    """Return the total demand of each node's VMs, by resource and node."""
     owner, size = world.guests.assignment()[0], _size(world)
     return np.array([np.bincount(owner, weights=want, minlength=size) for want in wants])
 

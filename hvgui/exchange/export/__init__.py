@@ -1,7 +1,7 @@
 """A VM as a real folder: its configuration, its virtual hard disks, its snapshots, its saved memory.
 
-`configuration` writes the XML and `kept_machine` hvgui's own part of it, `content` says what stands on a disk, `plan`
-what will be written and how large it gets, `writing` does it: into a `draft`, under another name, so that what breaks
-off leaves nothing behind. Every byte follows from the VM and its lab, so an export is the same wherever
-it is made.
+`configuration` writes the XML, and `kept_machine` hvgui's own part of it. `content` generates the data on a disk.
+`plan` determines what will be written and its size. `writing` writes it into a `draft` under a temporary name, so an
+interrupted export leaves nothing behind. Every byte is derived from the VM and its lab, so an export is identical on
+every computer.
 """

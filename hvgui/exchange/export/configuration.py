@@ -16,23 +16,23 @@ from hvgui.cluster.units import MIB
 from hvgui.exchange.export.kept_machine import file_key
 
 IDE, SCSI = "83f8638b-8dca-4152-9eda-2ca8b33039b4", "d422512d-2bf2-4752-809d-7b82b5fcb1b4"
-"""The devices' own identities, the same on every Hyper-V."""
+"""Device IDs, which are the same on every Hyper-V host."""
 ADAPTER, LEGACY_ADAPTER = "2fc216b0-d2e2-4967-9b6d-b8a5c9ca2778", "60a5e8bf-2ce9-4b8b-8f08-c4e2e0e9f6a1"
-"""Devices in the manifest; the second is ours, for want of a source."""
+"""Devices in the manifest. The second ID is our own, because we found no source for it."""
 HVGUI, RECORD = "hvgui", "record"
 _VERSION = 1280
 _HUNDRED_PERCENT = 100_000
 
 
 class Surroundings(msgspec.Struct, frozen=True):
-    """What a configuration names beyond the VM itself."""
+    """Everything outside the VM that its configuration refers to."""
 
     places: dict[str, str]
-    """Where disks lie in the folder, by `file_key`."""
+    """Locations of the disks in the folder, by `file_key`."""
     networks: dict[int, str]
     """Names of switches by the id of their network."""
     merges: bool = False
-    """Files of deleted snapshots wait to be merged."""
+    """Whether files of deleted snapshots are waiting to be merged."""
     record: str = ""
     """hvgui's own part, for the VM's own configuration."""
 
@@ -92,7 +92,7 @@ def _xml(vm: VirtualMachine, guid: str, name: str, more: dict[str, str | int | b
 
 
 def _version(vm: VirtualMachine) -> int:
-    """The configuration version as files have it: 8.3 is 0x803."""
+    """Return the configuration version as it is stored in files: 8.3 is 0x803."""
     whole, tenths = divmod(round(vm.version * 10), 10)
     return 256 * whole + tenths if vm.version else _VERSION
 

@@ -1,8 +1,9 @@
 """What stands on a simulated disk: the same for the same data, and little of it.
 
-A simulated guest writes no bytes. Of each block that its file has, one piece holds a mark that says whose data it is
-and bytes drawn from it; the rest is a hole, which takes no room where the file system knows holes. Everything follows
-from the disk's mark (`content_mark`), so a copy's file has the bytes, the id and the time of its original's.
+A simulated guest writes no real data. In each allocated block, one piece contains a mark that identifies the data, and
+bytes generated from that mark. The rest is a hole, which takes no space on file systems with sparse files. Everything
+is derived from the disk's mark (`content_mark`), so a copy's file has the same bytes, ID and time stamp as the
+original.
 """
 
 from __future__ import annotations
@@ -19,7 +20,7 @@ PIECE_BYTES = 4096
 _OURS = uuid.uuid5(uuid.NAMESPACE_DNS, "exports.hvgui")
 _GOLDEN = (math.sqrt(5) - 1) / 2
 _FIRST_SECONDS, _SPAN_SECONDS = 315_532_800, 126_230_400
-"""Time stamps of files lie between 2010 and 2013: the years of the platform, counted as the format does."""
+"""File time stamps fall between 2010 and 2013, the years of the platform, and count from the format's epoch."""
 
 
 def mark_of(disk: VirtualDisk, guid: str) -> str:
@@ -48,7 +49,7 @@ def blocks_of(disk: VirtualDisk) -> int:
 
 
 def pieces(disk: VirtualDisk, identity: uuid.UUID) -> Iterator[tuple[int, bytes]]:
-    """Offset and bytes of each block's piece, in the order in which a growing file gets them: what is there stays."""
+    """Offset and bytes of each block's piece, in allocation order, so existing pieces stay the same as a file grows."""
     size = whole_size(disk)
     total = -(-size // BLOCK_BYTES)
     stride = _stride(total)

@@ -1,7 +1,8 @@
 """The folder that an export is written into: under another name, which gives way to its own at the end.
 
-Whoever writes it holds a lock beside it, which the system takes back when he dies. So a folder whose lock can be had is
-what a killed export has left: the next one into the same place removes it, and nobody takes it for an export.
+The writer holds a lock next to the folder, which the system releases if the process dies. A folder whose lock is free
+was therefore left by a killed export. The next export to the same place removes it, and it is never mistaken for a
+finished export.
 """
 
 from __future__ import annotations
@@ -29,9 +30,10 @@ def is_draft(path: Path) -> bool:
 
 @contextmanager
 def draft_folder(target: Path) -> Iterator[Path]:
-    """An empty folder beside `target`, which takes its place when all went well and is deleted otherwise.
+    """Provide an empty folder next to `target`, which is renamed to `target` on success and deleted otherwise.
 
-    Raises VhdError where the place is taken meanwhile, or no lock can be had; OSError from the file system.
+    Raises VhdError if the target was created in the meantime or no lock is available, and OSError for file system
+    errors.
     """
     draft, lock = _claimed(target)
     try:

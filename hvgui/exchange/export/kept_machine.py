@@ -14,9 +14,9 @@ from hvgui.cluster.snapshots import Snapshot
 from hvgui.cluster.storage import VirtualDisk
 
 FORMAT = 1
-"""Of this part; a reader refuses a higher one."""
+"""Format version of this part. Readers refuse higher versions."""
 MOST_TEXT = 8 * 1024 * 1024
-"""Longer than this is no VM's record: a load that repeats a recorded week, second by second, has 5 MB."""
+"""Maximum length of a VM's record. A load that repeats a week recorded at one-second intervals takes 5 MB."""
 
 
 class KeptFile(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -25,9 +25,9 @@ class KeptFile(msgspec.Struct, frozen=True, omit_defaults=True):
     path: str
     """The simulated path, or the disk's name where it has none: see `file_key`."""
     place: str = ""
-    """In the folder, parts divided by `/`; empty: the file is not in the export."""
+    """Path within the folder, separated by `/`. Empty if the file isn't in the export."""
     home: str = ""
-    """Name of the volume, LUN or node that it lay on."""
+    """Name of the volume, LUN or node that it was stored on."""
 
 
 class KeptMachine(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -35,7 +35,7 @@ class KeptMachine(msgspec.Struct, frozen=True, omit_defaults=True):
 
     format: int
     machine: VirtualMachine
-    """Without ids of nodes, networks, volumes and LUNs, which mean nothing elsewhere."""
+    """The VM without IDs of nodes, networks, volumes and LUNs, which are meaningless in another cluster."""
     owner: str = ""
     preferred_owners: tuple[str, ...] = ()
     possible_owners: tuple[str, ...] | None = None
@@ -45,7 +45,7 @@ class KeptMachine(msgspec.Struct, frozen=True, omit_defaults=True):
     files: tuple[KeptFile, ...] = ()
     configuration_only: bool = False
     held_networks: tuple[tuple[str, ...], ...] = ()
-    """Likewise of the adapters that each snapshot holds."""
+    """The same for the adapters of each snapshot."""
 
 
 def file_key(disk: VirtualDisk) -> str:
@@ -56,7 +56,7 @@ def file_key(disk: VirtualDisk) -> str:
 def kept_machine(
     cluster: Cluster, vm: VirtualMachine, places: dict[str, str], *, configuration_only: bool
 ) -> KeptMachine:
-    """A VM's record as it goes into the file; `places` by `file_key`."""
+    """Return a VM's record as it is written to the file. `places` is indexed by `file_key`."""
     frozen = [disk for one in vm.snapshots for disk in one.disks]
     files = {file_key(disk): _kept_file(cluster, disk, places) for disk in (*frozen, *vm.disks)}
     names, networks = _node_names(cluster), cluster.networks
@@ -140,7 +140,7 @@ def encoded(kept: KeptMachine) -> str:
 
 
 def decoded(text: str) -> KeptMachine:
-    """Read the record of a VM. Raises ValueError with the end of a sentence. The values still have to be checked."""
+    """Read the record of a VM. Raises ValueError with a sentence fragment. The values still have to be checked."""
     if len(text) > MOST_TEXT:
         raise ValueError(f"it has {len(text):,} characters, which is too long for a VM")
     try:

@@ -22,10 +22,10 @@ from hvgui.requests.busy import busy_problem
 from hvgui.requests.cloning import export_problem
 
 DISKS, SNAPSHOTS, MACHINES = "Virtual Hard Disks", "Snapshots", "Virtual Machines"
-"""The folders of an export, in Hyper-V's own words."""
+"""The folders of an export, named as in Hyper-V."""
 _NOT_IN_NAMES = re.compile(r'[<>:"/\\|?*\x00-\x1f]')
 _NAME_BYTES = 200
-"""Of the 255 that file systems allow; an ending comes behind."""
+"""File systems allow 255 bytes; the rest is reserved for the extension."""
 _CONFIGURATION_BYTES = 64 * 1024
 _RESERVED = re.compile(r"(con|prn|aux|nul|com\d|lpt\d)(\..*)?", re.IGNORECASE)
 
@@ -43,21 +43,24 @@ class ExportPlan(msgspec.Struct, frozen=True):
 
     vm: VirtualMachine
     folder: str
-    """Name of the folder that is made."""
+    """Name of the folder to create."""
     disks: tuple[PlannedDisk, ...]
-    """Parents before those that build on them."""
+    """Parent disks come before their children."""
     around: Surroundings
-    """What the configuration files name beyond the VM."""
+    """Everything outside the VM that the configuration files refer to."""
     configuration_only: bool
     shown_bytes: int
-    """What the files' sizes come to."""
+    """Total apparent size of the files."""
     written_bytes: int
-    """What is written of it; the rest are holes."""
+    """Bytes that are actually written. The rest are holes."""
 
 
 def plan_export(cluster: Cluster, vm_id: VmId, *, configuration_only: bool = False) -> ExportPlan:
-    """Return what exporting a VM will write. Raises VhdError with a sentence if it can't be exported in its current
-    state. Of a running VM, the disks are exported without the memory, so it is off when it is imported."""
+    """Return what exporting a VM will write.
+
+    Raises VhdError if it can't be exported in its current state. A running VM is exported without its memory, so it is
+    off when it is imported.
+    """
     vm = cluster.vms[vm_id]
     found = export_problem(cluster, vm)
     if found is None and vm.task is not None:
@@ -112,7 +115,7 @@ def _disks(vm: VirtualMachine) -> tuple[PlannedDisk, ...]:
 
 
 def _parent_place(disk: VirtualDisk, places: dict[str, str]) -> str:
-    """Empty where the parent is no file of this VM's: what is known of the disk stands for itself then."""
+    """Return the parent's location, or an empty text if it isn't a file of this VM (the disk is then standalone)."""
     return places.get(disk.parent.lower(), "") if disk.kind is DiskKind.DIFFERENCING else ""
 
 
@@ -133,7 +136,7 @@ def _parents_first(every: dict[str, VirtualDisk]) -> list[tuple[str, VirtualDisk
 
 
 def _is_vhdx(disk: VirtualDisk, every: dict[str, VirtualDisk]) -> bool:
-    """By the name of the disk that all others of its chain build on: they have its format."""
+    """Decide by the name of the base disk of the chain, because all disks in a chain have its format."""
     for _ in every:
         below = every.get(disk.parent.lower()) if disk.kind is DiskKind.DIFFERENCING else None
         if below is None:

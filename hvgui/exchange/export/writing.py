@@ -32,10 +32,10 @@ _KINDS = {DiskKind.FIXED: VhdType.FIXED, DiskKind.DYNAMIC: VhdType.DYNAMIC, Disk
 
 
 def export_vm(plan: ExportPlan, into: Path, *, watch: Watch = nobody) -> Path:
-    """Writes a VM's folder into `into`, and gives it. The same plan makes the same bytes, wherever and whenever.
+    """Write a VM's folder into `into` and return its path. The same plan always produces the same bytes.
 
-    Raises VhdError with a sentence: the place is taken, there is no room, the file system refuses. Whatever ends it,
-    nothing half-written stays; what a killed export left in `into` goes as well.
+    Raises VhdError if the target exists, the disk is full or the file system reports an error. No partial files remain,
+    however it ends. Leftovers of killed exports in `into` are removed too.
     """
     target = target_of(plan, into)
     try:
@@ -105,7 +105,7 @@ def _write_disk(plan: ExportPlan, one: PlannedDisk, draft: Path, told: Callable[
 def _pour(plan: ExportPlan, one: PlannedDisk, path: Path, parent: Image | None, told: Callable[[int], None]) -> None:
     kind = _KINDS[one.disk.kind]
     if kind is VhdType.DIFFERENCING and parent is None:
-        kind = VhdType.DYNAMIC  # its parent is no file of this VM's: what is known of it stands for itself
+        kind = VhdType.DYNAMIC  # its parent isn't one of this VM's files, so it is written as a standalone disk
     identity = disk_id(mark_of(one.disk, plan.vm.guid), None if parent is None else parent.unique_id)
     with new_file(path) as file:
         sparse_files.make_sparse(file)
@@ -120,7 +120,7 @@ def _pour(plan: ExportPlan, one: PlannedDisk, path: Path, parent: Image | None, 
 def _writer(
     file: BinaryIO, path: Path, kind: VhdType, size_bytes: int, identity: uuid.UUID, parent: Image | None
 ) -> Writer:
-    """Begins a disk that is the same whenever it is exported: nothing in it is drawn, and no clock is asked."""
+    """Start writing a disk that is identical in every export: it uses no random values and no clock."""
     if is_vhdx_name(path):
         return vhdx_writer(
             file,
@@ -144,7 +144,7 @@ def _write_machine(plan: ExportPlan, folder: Path) -> None:
 
 
 def _write_state(plan: ExportPlan, folder: Path, name: str, raw: bytes, memory_bytes: int, mark: str) -> None:
-    """A configuration, and beside it the saved memory and the state of the devices, where there are any."""
+    """Write a configuration and, if there are any, the saved memory and the device state next to it."""
     _write(folder / f"{name}.xml", raw)
     if memory_bytes and not plan.configuration_only:
         (folder / name).mkdir()

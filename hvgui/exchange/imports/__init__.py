@@ -1,11 +1,11 @@
 """VMs that come from outside: hvgui's own exports, Hyper-V's, lone configurations, OVF files, lists of others.
 
-`looking` reads a folder or a file and tells what is in it and what is wrong with it (`found`); nothing is written by
-that. `plan` turns what was found, and what a person chose, into the request that brings it into a cluster; `series`
-does so many times over. Each form has its reader, which knows its own: `own_record`, `foreign` (Hyper-V's), `ovf`,
-`libvirt`, `proxmox`, `compared_vm` (what Hyper-V tells of exports from 2016 on); `contents` names files by their bytes.
+`looking` reads a folder or file and reports its contents and problems (`found`) without writing anything. `plan` turns
+that result and the user's choices into an import request, and `series` does so for several copies. Each format has its
+own reader: `own_record`, `foreign` (Hyper-V's), `ovf`, `libvirt`, `proxmox` and `compared_vm` (Hyper-V's description of
+exports from 2016 on). `contents` identifies files by their bytes.
 
-Everything here comes from strangers: files are refused by size before they are read (`documents`), no path leads out of
-the folder (`places`), no figure is believed that no VM can have (`bounds`). Of a foreign disk, hvgui takes the size,
-the kind and the chain; what its guest wrote is not carried: a simulated disk holds marks, a foreign one that of its id.
+All input is untrusted: oversized files are refused before they are read (`documents`), paths can't leave the folder
+(`places`), and impossible values are rejected (`bounds`). hvgui takes only the size, type and chain of a foreign disk,
+not the guest's data. A simulated disk contains marks, and a foreign disk's mark is derived from its ID.
 """

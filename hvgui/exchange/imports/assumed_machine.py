@@ -51,8 +51,11 @@ def assumed_machine(
 
 
 def places_for(wanted: Sequence[Slot | None], generation: int, name: str, notes: Notes) -> list[Slot]:
-    """Where disks go. Generation 1 boots from IDE 0:0 and generation 2 from SCSI, so the first disk goes there; others
-    stay where they were on SCSI, or go to what is free."""
+    """Assign disks to controller locations.
+
+    Generation 1 boots from IDE 0:0 and generation 2 from SCSI, so the first disk goes there. Other disks keep their
+    SCSI location or get a free one.
+    """
     first: Slot = (Controller.IDE, 0, 0) if generation == 1 else (Controller.SCSI, 0, 0)
     if wanted and wanted[0] != first and generation == 1:
         notes.assume(f"{name}: Hyper-V boots from IDE, so the first disk was attached to IDE 0:0.")
@@ -70,7 +73,7 @@ def places_for(wanted: Sequence[Slot | None], generation: int, name: str, notes:
 def _exists(place: Slot, generation: int) -> bool:
     bus, number, location = place
     if bus is Controller.IDE:
-        return generation == 1 and (number, location) in ((0, 0), (0, 1), (1, 1))  # 1:0 is the DVD drive's
+        return generation == 1 and (number, location) in ((0, 0), (0, 1), (1, 1))  # 1:0 is reserved for the DVD drive
     return 0 <= number < 4 and 0 <= location < 64
 
 

@@ -29,7 +29,7 @@ _MOST_ITEMS = 1_000_000
 
 
 def impossible(vm: VirtualMachine) -> tuple[str, ...]:
-    """Return what is invalid in a VM's record, as ends of sentences such as `has 0 processors`."""
+    """Return what is invalid in a VM's record, as sentence fragments such as `has 0 processors`."""
     wild = next(_wild(vm), None)
     if wild is not None:
         return (wild,)

@@ -1,7 +1,7 @@
 """Exports of 2016 and later, whose configurations (`.vmcx`) are binary: Hyper-V itself turns them into JSON.
 
-`Compare-VM` reads a configuration without importing it; what `ConvertTo-Json` makes of its VM is turned into the
-structure that older configurations have. `Get-VM` gives the same object.
+`Compare-VM` reads a configuration without importing it. The `ConvertTo-Json` output for its VM is converted to the
+structure of older configurations. `Get-VM` returns the same object.
 """
 
 from __future__ import annotations
@@ -26,8 +26,10 @@ _Object = dict[str, Value]
 
 
 def readable_by(name: str) -> tuple[str, str]:
-    """Two lines of PowerShell that write a configuration as JSON beside it. They ask as if for a copy: a host that has
-    the VM, or disks of those names, would refuse otherwise."""
+    """Return two lines of PowerShell that write a configuration as JSON next to it.
+
+    They ask for a copy, because a host that already has the VM, or disks with the same names, would otherwise refuse.
+    """
     quoted = name.replace("'", "''")
     made = f"{quoted[: -len(BINARY)]}.json"
     asked = f"-Copy -GenerateNewId -Path (Resolve-Path '{quoted}') -VhdDestinationPath $env:TEMP"
@@ -81,7 +83,7 @@ def _leaf(parent: Element, name: str, value: Value) -> None:
 
 
 def _drive(buses: dict[str, Element], drive: _Object) -> None:
-    """At its place. The type of its controller is a name or a number: 0 is IDE."""
+    """Add a drive at its location. The controller type is a name or a number (0 is IDE)."""
     kind = clean_text(drive.get("controllertype"), 20).upper()
     bus = buses[SCSI if kind in ("SCSI", "1") else IDE]
     number, location = (round(as_number(drive.get(f"controller{one}")) or 0) for one in ("number", "location"))

@@ -7,7 +7,7 @@ import re
 from hvgui.exchange.imports.ova import is_archive
 
 HEAD_BYTES = 64 * 1024
-"""As much of a file's beginning should be given."""
+"""How many bytes from the start of a file callers should pass."""
 _PROXMOX = re.compile(rb'"type"\s*:\s*"(?:qemu|lxc)"')
 _PACKED = ((b"\x1f\x8b", "a compressed archive"), (b"PK\x03\x04", "a ZIP archive"), (b"7z\xbc\xaf", "a 7z archive"))
 _DISKS = (
@@ -21,9 +21,9 @@ _DISKS = (
 
 
 def is_machine_json(head: bytes) -> bool:
-    """Whether JSON lists machines of another hypervisor, Proxmox VE, that can be imported.
+    """Return whether JSON text is an importable list of Proxmox VE machines.
 
-    What Compare-VM and Get-VM give can be imported as well, and be an inventory: that is for whoever asks to say.
+    The output of Compare-VM and Get-VM can be either an import or an inventory, so the caller has to decide.
     """
     text = head.replace(b"\0", b"")
     return _PROXMOX.search(text) is not None and b'"vmid"' in text

@@ -15,7 +15,7 @@ from hvgui.exchange.vhd.layout import VhdType
 
 KINDS = {VhdType.FIXED: DiskKind.FIXED, VhdType.DYNAMIC: DiskKind.DYNAMIC, VhdType.DIFFERENCING: DiskKind.DIFFERENCING}
 MOST_TABLE_BYTES = 16 * 1024**3
-"""Block tables that are read for one import: fifty snapshots of three disks of 2,040 GB have as much."""
+"""Maximum total size of the block tables read in one import: enough for 50 snapshots of three 2,040 GB disks."""
 _MOST_NAMED = 3
 
 
@@ -32,9 +32,9 @@ class RealDisk(msgspec.Struct, frozen=True):
     file_bytes: int
     unique_id: str
     parents: tuple[Path, ...] = ()
-    """Real places, the nearest first."""
+    """Real paths, nearest parent first."""
     all_bytes: int = 0
-    """Of its file and its parents'."""
+    """Total size of its file and its parents' files."""
 
 
 class DiskReader:
@@ -46,8 +46,7 @@ class DiskReader:
         self._table_bytes = 0
 
     def look_at(self, path: Path) -> RealDisk:
-        """What a disk is, with its parents. Raises VhdError with a sentence: it is no VHD, it is damaged, a parent is
-        missing."""
+        """Read a disk and its parents. Raises VhdError if it isn't a VHD, is damaged or has a missing parent."""
         _known_format(path)
         with open_image(path, within=self._folder) as image:
             chain = image.chain

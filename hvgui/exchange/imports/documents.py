@@ -15,11 +15,11 @@ from hvgui.exchange.imports.found import ImportRefusedError
 from hvgui.exchange.text_encoding import DamagedTextError, as_utf8
 
 MOST_BYTES = 32 * MIB
-"""A larger file is refused before it is read: a VM's configuration has a few dozen KB, a recorded load makes it MB."""
+"""Larger files are refused unread. A VM's configuration has a few dozen KB, or some MB with a recorded load."""
 MOST_ELEMENTS = 200_000
 MOST_DEPTH = 40
 LONGEST_TEXT = 10_000
-"""Of a leaf's text, hvgui's own part aside."""
+"""Maximum text length of a leaf element, except for hvgui's own part."""
 _INTEGER = re.compile(r"\s*[+-]?[0-9]{1,18}\s*")
 
 
@@ -44,7 +44,7 @@ def parsed(raw: bytes, path: Path) -> Element:
 
 
 def _root(raw: bytes) -> Element:
-    """Many files don't keep to the encoding that they declare: Windows programs write UTF-16 there, and save UTF-8."""
+    """Parse XML whose declared encoding may be wrong: Windows programs often declare UTF-16 and save UTF-8."""
     try:
         return Defused.fromstring(raw, forbid_dtd=True)
     except ParseError as error:
@@ -96,7 +96,7 @@ def local(element: Element) -> str:
 
 
 def child(element: Element, *names: str) -> Element | None:
-    """Return the element at a path of names, ignoring namespaces and upper case, or None."""
+    """Return the element at a path of names, ignoring namespaces and case, or None."""
     found: Element | None = element
     for name in names:
         if found is None:

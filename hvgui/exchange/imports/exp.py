@@ -1,8 +1,8 @@
 """The `.exp` file of an export of Hyper-V 2008 and 2008 R2: the VM's WMI instances as CIM-XML (DMTF DSP0201), turned
 into the structure that later configurations have.
 
-By the classes of the WMI provider (Msvm_MemorySettingData and its like) and the ids of their instances, which end in
-`\\controller\\place\\L` for a disk. No genuine file was at hand: what is not found there is assumed, and said.
+Values are found by WMI class (such as Msvm_MemorySettingData) and by instance ID, which ends in
+`\\controller\\place\\L` for a disk. No real file was available for testing, so missing values are assumed and reported.
 """
 
 from __future__ import annotations
@@ -52,7 +52,7 @@ def as_configuration(root: Element) -> Element | None:
 
 
 def _instances(root: Element) -> Iterator[tuple[str, _Properties]]:
-    """Class names in small letters, with what their properties hold."""
+    """Return the lowercase class names with their property values."""
     for element in root.iter():
         if local(element) == "instance":
             yield (
@@ -72,7 +72,7 @@ def _first(told: _Properties, name: str) -> str:
 
 
 def _name(made: Element, told: _Properties) -> None:
-    """The first that has a name and an id counts: those of snapshots come behind."""
+    """Use the first instance that has a name and an ID. Those of snapshots come later."""
     if made.find("properties") is not None or not _first(told, "ElementName"):
         return
     properties = SubElement(made, "properties")
@@ -97,7 +97,7 @@ def _adapter(made: Element, number: int, told: _Properties, *, legacy: bool) -> 
 
 
 def _disk(made: Element, buses: dict[str, Element], scsi: list[str], told: _Properties) -> None:
-    """A virtual hard disk at its place. SCSI controllers have ids of their own and are counted as they come."""
+    """Add a virtual hard disk at its location. SCSI controllers have their own IDs and are numbered as they appear."""
     place = _DISK.search(_first(told, "InstanceID"))
     path = _first(told, "Connection")
     if place is None or not path or "virtual hard disk" not in _first(told, "ResourceSubType").lower():

@@ -1,7 +1,7 @@
 """A machine out of Hyper-V's own configuration: its disks from their real files, its snapshots from the chains of them.
 
-hvgui takes size, kind and chain of a foreign disk; what its guest wrote onto it is not carried. Its mark is drawn from
-the disk's unique id, so that two imports of one file hold the same.
+hvgui takes only the size, type and chain of a foreign disk, not the guest's data. The disk's mark is derived from its
+unique ID, so two imports of one file have the same content.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ from hvgui.exchange.imports.saved_memory import saved_bytes
 from hvgui.exchange.vhd.errors import VhdError
 
 DEFAULT_DISK_BYTES = 127 * GIB
-"""What Hyper-V Manager makes of a new disk."""
+"""Hyper-V Manager's default size for a new disk."""
 
 
 class Configured(msgspec.Struct, frozen=True):
@@ -40,7 +40,7 @@ class Configured(msgspec.Struct, frozen=True):
     source: Source
     snapshots: tuple[tuple[Path, Element], ...] = ()
     brings_disks: bool = True
-    """Whether the disks should be there: a lone configuration has none, nor an export of the configuration only."""
+    """Whether disk files are expected. A single configuration file or a configuration-only export has none."""
 
 
 class _Frozen(msgspec.Struct, frozen=True):
@@ -57,7 +57,7 @@ class _Frozen(msgspec.Struct, frozen=True):
 
 
 def foreign_machine(given: Configured) -> FoundMachine:
-    """Reads a VM from Hyper-V's configuration and its files."""
+    """Read a VM from Hyper-V's configuration and its files."""
     notes = Notes()
     name = hyper_v.named(given.root, notes, given.file.stem)
     guid = hyper_v.identity(given.root, notes, name, f"{name} {given.file.stem}")
@@ -89,7 +89,7 @@ def foreign_machine(given: Configured) -> FoundMachine:
 
 
 class _Gathering:
-    """Read each disk file once."""
+    """Collects the disks of a VM, reading each file once."""
 
     def __init__(self, given: Configured, notes: Notes, name: str) -> None:
         self._given, self.notes, self.name = given, notes, name
@@ -163,7 +163,7 @@ def _told(key: str, name: str, one: RealDisk | None) -> FoundDisk:
 def _tree(
     vm: VirtualMachine, before: list[tuple[Path, Element, _Frozen]], now: _Frozen, gathered: _Gathering
 ) -> tuple[tuple[Snapshot, ...], tuple[VirtualDisk, ...]]:
-    """Return the snapshots in order of their disk chains: the parent of each one has the disks that it builds on."""
+    """Return the snapshots in disk chain order: each snapshot's parent is the one that has its parent disks."""
     owners: dict[Path, VirtualDisk] = {}
     tree: list[Snapshot] = []
     for number, (path, root, frozen) in enumerate(before, start=1):
@@ -188,8 +188,10 @@ def _tree(
 
 
 def _linked(frozen: _Frozen, owners: dict[Path, VirtualDisk], gathered: _Gathering) -> tuple[VirtualDisk, ...]:
-    """Differencing disks with the path of the snapshot's disk that they build on. One that builds on a file of nobody's
-    is brought together with it."""
+    """Link differencing disks to their parent disk in a snapshot.
+
+    A disk whose parent belongs to no snapshot is merged with it.
+    """
     linked = []
     for disk in frozen.disks:
         real = frozen.real.get(disk.path)

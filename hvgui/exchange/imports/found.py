@@ -18,7 +18,7 @@ class ImportRefusedError(Exception):
         super().__init__(f"{message} {'; '.join(powershell)}" if powershell else message)
         self.message = message
         self.powershell = powershell
-        """Lines that make it readable, where Hyper-V has to; the text of the error ends with them."""
+        """PowerShell lines that convert the file, if only Hyper-V can read it. The error message ends with them."""
 
 
 class Source(enum.Enum):
@@ -36,20 +36,20 @@ class FoundDisk(msgspec.Struct, frozen=True):
     """A disk file as it was found."""
 
     key: str
-    """Which of the machine's disks: see `file_key`."""
+    """Identifies the disk within its VM: see `file_key`."""
     name: str
     """Its file's name."""
     file: str = ""
-    """Where it lies; empty: it is not there."""
+    """Its path, or empty if the file is missing."""
     kind: DiskKind | None = None
     """None: its file is missing, or can't be read."""
     size_bytes: int = 0
-    """What its guest sees."""
+    """The size that the guest sees."""
     file_bytes: int = 0
     parents: tuple[str, ...] = ()
-    """Names of the files that it builds on, the nearest first."""
+    """Names of its parent files, nearest first."""
     home: str = ""
-    """Name of the volume, LUN or node that it lay on, where that is told."""
+    """Name of the volume, LUN or node that it was stored on, if known."""
 
 
 class FoundMachine(msgspec.Struct, frozen=True):
@@ -64,15 +64,15 @@ class FoundMachine(msgspec.Struct, frozen=True):
     networks: tuple[str, ...] = ()
     """The name of each adapter's switch or network; empty: none."""
     held_networks: tuple[tuple[str, ...], ...] = ()
-    """Likewise of the adapters that each snapshot holds."""
+    """The same for the adapters of each snapshot."""
     owner: str = ""
     preferred_owners: tuple[str, ...] = ()
     possible_owners: tuple[str, ...] | None = None
     migration_networks: tuple[str, ...] = ()
     problems: tuple[Problem, ...] = ()
-    """What is missing, damaged or doubtful, blockers and warnings."""
+    """Blockers and warnings about anything missing, damaged or doubtful."""
     assumed: tuple[str, ...] = ()
-    """What the file does not tell, and what was taken in its place, a sentence each."""
+    """One sentence for each value that the file lacks, saying what was assumed."""
 
     @property
     def is_importable(self) -> bool:
@@ -86,7 +86,7 @@ class Found(msgspec.Struct, frozen=True):
     path: str
     machines: tuple[FoundMachine, ...]
     problems: tuple[Problem, ...] = ()
-    """About the whole, such as a file that can't be read beside others that can."""
+    """Problems that concern no single VM, such as one unreadable file among readable ones."""
 
     @property
     def all_problems(self) -> tuple[Problem, ...]:
@@ -98,7 +98,7 @@ class Notes:
     """Collects problems and assumptions about one VM."""
 
     MOST = 200
-    """More are only counted."""
+    """Further entries are only counted."""
 
     def __init__(self) -> None:
         self._problems: dict[str, Problem] = {}

@@ -76,7 +76,7 @@ _CODE_NAMES = (
     ("winnet", "Windows Server 2003"),
     ("windows9", "Windows 10"),
 )
-"""What VMware calls them, which is not what they were called in the end."""
+"""VMware's names for these systems, which differ from the names they were released under."""
 _SERVER = re.compile(r"(?:win|microsoft|^w).*?(?:20|2k)(00|03|3|08|8|11|12|16|19|22|25)\.?(r2)?")
 _CLIENT = re.compile(r"(?:win|microsoft)[a-z]*(vista|xp|nt|11|10|8\.?1|8|7)")
 _OTHERS = (
@@ -151,5 +151,5 @@ def _known(text: str) -> str | None:
             client[1], f"Windows {client[1]}"
         )
     name = next((name for part, name in _OTHERS if part in packed), None)
-    # What a person has written says more than the family: "CentOS 7 (64-bit)".
+    # A user's description is more specific than the family: "CentOS 7 (64-bit)".
     return text if name is not None and " " in text and system_of(Guest(text)) == system_of(Guest(name)) else name

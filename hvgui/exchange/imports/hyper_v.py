@@ -1,6 +1,6 @@
 """What a configuration of Hyper-V's (2008 to 2012 R2) says: the machine, its drives, its adapters.
 
-The structure is that of `export.configuration`. What a guest does is in none of these files: it is assumed.
+The structure is that of `export.configuration`. These files don't describe the guest's workload, so it is assumed.
 """
 
 from __future__ import annotations
@@ -32,7 +32,7 @@ from hvgui.exchange.imports.found import Notes
 from hvgui.exchange.imports.guest_names import unnamed_guest
 
 DEFAULT_MEMORY_MB = 512
-"""Hyper-V Manager's own default of that time."""
+"""Hyper-V Manager's default in those releases."""
 _NUMBERED = re.compile(r"(?:controller|drive)([0-9]{1,3})")
 _MAC = re.compile(r"[0-9A-F]{12}")
 _MOST_MB = 2**40
@@ -109,7 +109,7 @@ def machine_of(root: Element, notes: Notes, name: str, guid: str) -> VirtualMach
 
 
 def _version(root: Element) -> float:
-    """Return the configuration version: 9.0 is written as 0x900; 0: it isn't given, or none that there is."""
+    """Return the configuration version (9.0 is written as 0x900), or 0 if it is missing or invalid."""
     written = integer_of(root, "properties", "version") or 0
     version = written // 256 + written % 256 / 10
     return version if 0x500 <= written <= 0x6300 and written % 256 < 10 else 0.0
@@ -192,8 +192,11 @@ def drives_of(root: Element) -> list[Drive]:
 
 
 def _buses(root: Element) -> Iterator[tuple[Controller, Element]]:
-    """Devices that hold controllers. The manifest says what a device is: SCSI controllers have ids of their own, each
-    its own device. Boxes of Vagrant have one element with all, without ids."""
+    """Return the devices that contain controllers.
+
+    The manifest gives the type of each device. Every SCSI controller is a separate device with its own ID. Vagrant
+    boxes put all of them in one element, without IDs.
+    """
     kinds = {IDE: Controller.IDE, SCSI: Controller.SCSI}
     for entry in child(root, "manifest") or ():
         kind = kinds.get((text_of(entry, "device") or "").lower())
@@ -219,7 +222,7 @@ def adapters_of(root: Element) -> tuple[tuple[NetworkAdapter, ...], tuple[str, .
     """Return the network adapters and the names of their switches."""
     adapters, switches = [], []
     for device in root:
-        if local(device) == "altswitchname":  # a box of Vagrant's has one adapter, and tells its switch alone
+        if local(device) == "altswitchname":  # a Vagrant box has one adapter and gives only its switch
             adapters.append(NetworkAdapter("Network Adapter", "", None))
             switches.append(one_line(device.text or "")[:LONGEST_NAME].strip())
         if not local(device).startswith("_") or local(device) in (f"_{IDE}_", f"_{SCSI}_"):

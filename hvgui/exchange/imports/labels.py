@@ -12,4 +12,4 @@ SOURCES = {
     Source.LIBVIRT: "libvirt domain",
     Source.PROXMOX: "Proxmox VE list",
 }
-"""Each kind of source as a table or a report names it."""
+"""The label of each kind of source in tables and reports."""

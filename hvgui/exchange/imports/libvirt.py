@@ -29,7 +29,7 @@ _SOURCES = ("file", "dev", "volume", "name", "dir")
 _NETWORKS = ("network", "bridge", "dev", "portgroup")
 _X86 = ("x86_64", "amd64", "i686", "i586", "i486", "i386")
 _EXTENT = re.compile(rb"^(?:RW|RDONLY) +(\d{1,15}) ", re.MULTILINE)
-"""A part of a VMDK in its descriptor, with its sectors."""
+"""An extent in a VMDK descriptor, with its number of sectors."""
 _UNITS = {"b": "byte", "bytes": "byte", "k": "kb", "m": "mb", "g": "gb", "t": "tb"}
 
 
@@ -127,7 +127,7 @@ def _processors(domain: Element, name: str, notes: Notes) -> int:
 
 
 def _memory(domain: Element, name: str, notes: Notes) -> MemorySettings:
-    """Return the current number of processors, which can be lower than the maximum."""
+    """Return the memory settings. Memory is dynamic if the current size is below the maximum."""
     sizes = [_size(child(domain, tag)) for tag in ("memory", "currentMemory")]
     most, present = sizes[0] or sizes[1], sizes[1] or sizes[0]
     if most is None or present is None:
@@ -139,7 +139,7 @@ def _memory(domain: Element, name: str, notes: Notes) -> MemorySettings:
 
 
 def _size(element: Element | None) -> int | None:
-    """KiB where no unit is told."""
+    """Return a size. The default unit is KiB."""
     if element is None:
         return None
     units = attribute(element, "unit") or "KiB"
@@ -179,7 +179,7 @@ def _disks(
 
 
 def _was_at(drive: Element) -> Slot | None:
-    """By the name that its guest gives it: `sda` is the first on SCSI, `hdb` the second on IDE."""
+    """Derive the location from the guest's device name: `sda` is the first on SCSI, `hdb` the second on IDE."""
     target = _inner(drive, "target", "dev")
     letter = ord(target[2]) - ord("a") if len(target) == 3 and "a" <= target[2] <= "z" else None
     if letter is None or not target.startswith(("sd", "hd")):

@@ -36,20 +36,19 @@ from hvgui.exchange.vhd.errors import VhdError
 from hvgui.requests.problems import Problem, Severity
 
 MOST_MACHINES = 1_000
-"""As many as a cluster of the platform has."""
+"""The maximum number of VMs in a cluster of the platform."""
 Told = Callable[[int], None]
 _CONFIGURATIONS = (".xml", ".exp")
 _CHOOSE = "Select the folder of an export, a configuration file (.xml), or an OVF or OVA file."
 
 
 def look_into(path: Path, cluster: Cluster | None = None, told: Told = lambda _: None) -> Found:
-    """What lies at a path: the folder of an export, one with several of them, a lone configuration, an OVF file.
+    """Read what is at a path: an export folder, a folder of exports, a single configuration or an OVF file.
 
-    With `cluster`, what of it is there already is told as well. `told` is called with the number of machines found so
-    far, before each further file; what it raises ends the reading.
+    With `cluster`, VMs that already exist in it are reported too. `told` is called before each further file with the
+    number of VMs found so far, and can stop the reading by raising an exception.
 
-    Raises ImportRefusedError with a sentence where nothing is there that can be imported; what is wrong with a part of
-    it stands in the result.
+    Raises ImportRefusedError if nothing can be imported. Problems with individual parts are in the result.
     """
     path = path.absolute()
     other = named_instead(path, FileKind.MACHINES, FileKind.DISK, FileKind.INVENTORY)
@@ -171,14 +170,14 @@ def _machines(path: Path, folder: Path, *, alone: bool) -> list[FoundMachine]:
 
 
 def _read(path: Path) -> Element:
-    """A document's root; that of an `.exp` file in the structure of later configurations."""
+    """Return a document's root element. An `.exp` file is converted to the structure of later configurations."""
     root = read_xml(path)
     told = as_configuration(root) if local(root) in ("declarations", "cim") else None
     return root if told is None else told
 
 
 def _foreign(path: Path, root: Element, folder: Path, *, alone: bool, damaged: bool) -> FoundMachine:
-    """A configuration in the folder of an export brings its disks and snapshots along."""
+    """Read a Hyper-V configuration. In an export folder, its disks and snapshots are read too."""
     in_export = _is_in_export(path)
     snapshots = _snapshots(folder) if in_export else ()
     has_files = any(entries(folder / DISKS)) or any(entries(folder / SNAPSHOTS))
@@ -204,7 +203,7 @@ def _is_in_export(path: Path) -> bool:
 
 
 def _snapshots(folder: Path) -> tuple[tuple[Path, Element], ...]:
-    """Configurations of snapshots; one that can't be read is found when its disks are missed."""
+    """Read the snapshot configurations. An unreadable one is noticed later, when its disks are unaccounted for."""
     found = []
     for path in entries(folder / SNAPSHOTS):
         if path.suffix.lower() not in (*_CONFIGURATIONS, BINARY):
@@ -267,7 +266,7 @@ def _described(folder: Path) -> list[Path]:
 
 
 def _loose(folder: Path) -> list[Path]:
-    """Configurations that lie in the folder itself; `config.xml` tells of an export and of no machine."""
+    """Return the configurations directly in the folder. `config.xml` describes an export, not a VM."""
     found = [one for one in entries(folder) if one.suffix.lower() in (*_CONFIGURATIONS, BINARY)]
     return [one for one in found if one.name.lower() != "config.xml"][:MOST_MACHINES]
 

@@ -21,9 +21,9 @@ def is_archive(head: bytes) -> bool:
 
 
 def ovf_in(path: Path) -> bytes:
-    """The OVF file of an archive. Raises ImportRefusedError with a sentence: there is none, or the archive is cut off.
+    """Return the OVF file in an archive. Raises ImportRefusedError if there is none or the archive is truncated.
 
-    Headers are read one by one, and members are leapt over: nothing is unpacked, and no size is believed.
+    Headers are read one by one and members are skipped. Nothing is extracted, and stated sizes aren't trusted.
     """
     name = one_line(path.name)[:200]
     try:
@@ -61,7 +61,7 @@ def _first_ovf(file: BinaryIO, file_bytes: int) -> bytes | None:
 
 
 def _size(field: bytes) -> int:
-    """Octal digits, or with the highest bit set a binary number."""
+    """Parse a size field: octal digits, or a binary number if the highest bit is set."""
     if field[0] & 0x80:
         return int.from_bytes(bytes([field[0] & 0x7F]) + field[1:], "big")
     digits = field.strip(b" \0")

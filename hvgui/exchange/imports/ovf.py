@@ -1,6 +1,6 @@
 """Machines out of an OVF file (DMTF DSP0243), as VMware, VirtualBox, oVirt, XenServer and others write them.
 
-Disks of other formats are not read; the file has their sizes.
+Disks in other formats aren't read. Their sizes come from the OVF file.
 """
 
 from __future__ import annotations
@@ -36,11 +36,11 @@ DISKS = (17, 19, 31, 32)
 """Disk drive, storage extent (XenServer), logical disk and storage volume (2.0)."""
 ADAPTERS = (ADAPTER, 33)
 _MOST_MB_OF_MEMORY = 2**28
-"""More can't be MB: then the number counts bytes."""
+"""A larger number can't be in MB, so it is read as bytes."""
 
 
 def ovf_machines(file: Path, root: Element, *, archive: bool = False) -> list[FoundMachine]:
-    """Every virtual system of an envelope. One out of an archive has no files beside it."""
+    """Return every virtual system in an envelope. An OVF file from an archive has no files next to it."""
     envelope = Envelope(root)
     disks = OvfDisks(envelope, None if archive else file.parent)
     drawn = hashlib.sha256(file.name.encode("utf-8", errors="replace")).hexdigest()
@@ -52,7 +52,7 @@ def ovf_machines(file: Path, root: Element, *, archive: bool = False) -> list[Fo
 
 
 def _with_left_out(machines: list[FoundMachine], envelope: Envelope) -> list[FoundMachine]:
-    """The first machine tells of disks that no machine names. Those that others build on need no drive."""
+    """Report unattached disks in the notes of the first VM. Parent disks don't need a drive."""
     bases = {attribute(one, "parentRef") for one in envelope.disks.values()}
     lost = [key for key in envelope.disks if key not in envelope.named and key not in bases]
     if not machines or not lost or any(one.code == "no-drives" for one in machines[0].problems):
@@ -142,7 +142,7 @@ class _System:
         return 1
 
     def _memory(self) -> int:
-        """Bytes. Files without units mean MB, as those of the first version did."""
+        """Return the memory in bytes. The default unit is MB, as in the first OVF version."""
         for one in self._of(MEMORY):
             quantity = self._number(one, "VirtualQuantity")
             units = self._envelope.text(text_of(one, "VirtualQuantityUnits") or text_of(one, "AllocationUnits") or "")
@@ -172,7 +172,7 @@ class _System:
         return tuple(adapters), tuple(networks)
 
     def _guest(self, generation: int) -> Guest:
-        """By what VMware and VirtualBox say exactly, then by the description, then by the number."""
+        """Identify the guest by VMware's or VirtualBox's exact type, then by the description, then by the number."""
         told = section(self._system, "OperatingSystemSection")
         exact = "" if told is None else attribute(told, "osType") or text_of(told, "OSType") or ""
         description = text_of(told, "Description", longest=LONGEST_NAME) or ""
@@ -226,7 +226,7 @@ class _System:
             if meant.href.lower().endswith(".iso"):
                 continue
             if meant.told is not None and not attribute(meant.told, "fileRef"):
-                yield drive, meant  # an empty disk is only a size: each drive that names it gets its own
+                yield drive, meant  # an empty disk is only a size, so each drive that refers to it gets its own
                 continue
             if meant.key in own and meant.key:
                 self._notes.doubt(
@@ -243,7 +243,10 @@ class _System:
             yield drive, meant
 
     def _controllers(self) -> dict[str, tuple[Controller, int]]:
-        """Controllers by their ids. Those of SCSI are counted as they come; those of IDE have an address."""
+        """Return the controllers by ID.
+
+        SCSI controllers are numbered as they appear; IDE controllers have an address.
+        """
         found = {text_of(one, "InstanceID"): (Controller.SCSI, number) for number, one in enumerate(self._of(SCSI))}
         for number, one in enumerate(self._of(IDE)):
             address = self._number(one, "Address")
@@ -251,7 +254,7 @@ class _System:
         return {key: place for key, place in found.items() if key}
 
     def _was_at(self, drive: Element | None, controllers: dict[str, tuple[Controller, int]]) -> Slot | None:
-        """Where a drive was, if on SCSI or IDE."""
+        """Return the original location of a drive, if it was on SCSI or IDE."""
         place = controllers.get(text_of(drive, "Parent") or "") if drive is not None else None
         return None if place is None or drive is None else (*place, self._number(drive, "AddressOnParent") or 0)
 

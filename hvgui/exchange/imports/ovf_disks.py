@@ -21,7 +21,7 @@ from hvgui.exchange.imports.places import Folder, OutsideError, last_part
 from hvgui.exchange.vhd.errors import VhdError
 
 DEFAULT_BYTES = 127 * GIB
-"""What Hyper-V Manager makes of a new disk."""
+"""Hyper-V Manager's default size for a new disk."""
 _READ = (".vhd", ".vhdx", ".avhd", ".avhdx")
 
 
@@ -29,17 +29,17 @@ class Meant(msgspec.Struct, frozen=True):
     """The disk that a drive refers to."""
 
     key: str
-    """The disk's id, or that of its file; empty: the file does not tell."""
+    """The ID of the disk or its file, or empty if the OVF file gives none."""
     told: Element | None
     """Its entry in the DiskSection."""
     reference: Element | None
     """Its file's entry."""
     drive: Element | None = None
-    """What names it: an empty disk has its size there."""
+    """The drive that refers to it. The size of an empty disk is stored there."""
 
     @property
     def href(self) -> str:
-        """Its file, as it is named."""
+        """Return the name of its file as written in the OVF file."""
         return "" if self.reference is None else attribute(self.reference, "href")
 
 
@@ -47,16 +47,18 @@ class OvfDisks:
     """Finds the disks of an OVF file and their files."""
 
     def __init__(self, envelope: Envelope, folder: Path | None) -> None:
-        """Without a folder nothing lies beside the OVF file: it came out of an archive."""
+        """`folder` is None if the OVF file came from an archive and has no files next to it."""
         self._envelope = envelope
         self._folder = None if folder is None else Folder(folder)
         self._reader = None if folder is None else DiskReader(folder)
         self.owners: dict[str, str] = {}
-        """Whose a disk is, by its key."""
+        """The owner of each disk, by key."""
 
     def meant(self, drive: Element) -> Meant:
-        """The disk that a drive names: `ovf:/disk/<id>`, `/disk/<id>`, `ovf:/file/<id>`, an image's path; XenServer
-        writes the disk's id as the drive's own."""
+        """Return the disk that a drive refers to: `ovf:/disk/<id>`, `/disk/<id>`, `ovf:/file/<id>` or an image's path.
+
+        XenServer uses the disk's ID as the drive's ID.
+        """
         disks, files = self._envelope.disks, self._envelope.files
         resource = self._envelope.text(text_of(drive, "HostResource") or "")
         names = [resource, resource.rsplit("/", 1)[-1], text_of(drive, "InstanceID") or ""]
@@ -98,7 +100,7 @@ class OvfDisks:
         return replace(disk, file_bytes=populated), FoundDisk(disk.path.lower(), disk.name, "", kind, disk.size_bytes)
 
     def _capacity(self, told: Element | None) -> tuple[int | None, str]:
-        """A disk's size, and why it has none. oVirt writes it in GB, as `size`."""
+        """Return a disk's size, or the reason why it is unknown. oVirt writes it in GB, as `size`."""
         if told is None:
             return None, ""
         text, units = attribute(told, "capacity"), attribute(told, "capacityAllocationUnits")
@@ -111,7 +113,7 @@ class OvfDisks:
         return None, f" ('{one_line(text)[:40]} {one_line(units)[:40]}')" if text else ""
 
     def _asked(self, drive: Element) -> int | None:
-        """The size of an empty disk, where its drive tells it in bytes of some sort; otherwise it counts drives."""
+        """Return the size of an empty disk if its drive gives it in a byte unit. Other quantities count drives."""
         units = text_of(drive, "VirtualQuantityUnits") or text_of(drive, "AllocationUnits") or ""
         size = bytes_of(self._envelope.integer(text_of(drive, "VirtualQuantity")), self._envelope.text(units))
         return -(-size // 512) * 512 if units and size is not None and size > 512 else None
@@ -125,10 +127,10 @@ class OvfDisks:
         return 0
 
     def _real(self, href: str, what: str, notes: Notes) -> RealDisk | None:
-        """The facts of a real VHD or VHDX; files of other formats are only asked whether they are there."""
+        """Read a real VHD or VHDX file. Files in other formats are only checked for existence."""
         told = "The disk is imported with the size that the OVF file gives."
         if self._folder is None or self._reader is None:
-            return None  # said once, of the archive
+            return None  # reported once for the whole archive
         try:
             path = self._folder.located(href)
             if path is None:

@@ -36,19 +36,19 @@ class Envelope:
 
     @cached_property
     def named(self) -> frozenset[str]:
-        """Disks that anything in the file names, whichever deployment option it is for."""
+        """Return the disks that the file refers to anywhere, in any deployment option."""
         texts = [(one.text or "").strip() for one in self._root.iter() if local(one) in ("hostresource", "instanceid")]
         return frozenset(part for text in texts for part in (text, text.rsplit("/", 1)[-1]) if part in self.disks)
 
     @cached_property
     def copies(self) -> dict[str, int]:
-        """How many of a virtual system are asked for, by its id (2.0)."""
+        """Return the requested number of copies of each virtual system, by ID (OVF 2.0)."""
         told = [one for one in self._root.iter() if local(one) == "scaleoutsection"]
         counts = {attribute(one, "id"): child(one, "InstanceCount") for one in told}
         return {key: self.integer(attribute(one, "default")) or 1 for key, one in counts.items() if one is not None}
 
     def systems(self) -> list[Element]:
-        """Every virtual system, those of collections as well."""
+        """Return every virtual system, including those in collections."""
         found: list[Element] = []
         waiting = [self._root]
         while waiting and len(found) < MOST_SYSTEMS:
@@ -60,15 +60,17 @@ class Envelope:
         return found[:MOST_SYSTEMS]
 
     def items(self, hardware: Element | None) -> list[Element]:
-        """What the hardware has in the deployment option that counts. An item of the option's own replaces the one of
-        the same id that holds for all."""
+        """Return the hardware items of the selected deployment option.
+
+        An item specific to the option replaces the general item with the same ID.
+        """
         every = [one for one in hardware if local(one) in _ITEMS][:_MOST_ITEMS] if hardware is not None else []
         counting = [one for one in every if attribute(one, "bound").lower() not in ("min", "max") and self.counts(one)]
         own = {text_of(one, "InstanceID") for one in counting if attribute(one, "configuration")} - {None, ""}
         return [one for one in counting if attribute(one, "configuration") or text_of(one, "InstanceID") not in own]
 
     def counts(self, element: Element) -> bool:
-        """Whether an element holds for the deployment option that counts."""
+        """Return whether an element applies to the selected deployment option."""
         wanted = attribute(element, "configuration").split()
         return not wanted or not self.option or self.option in wanted
 
@@ -77,7 +79,7 @@ class Envelope:
         return _PROPERTY.sub(lambda match: self._values.get(match[1].strip(), match[0]), told) if "$" in told else told
 
     def integer(self, told: str | None) -> int | None:
-        """A whole number, out of a property where it names one."""
+        """Parse a whole number, resolving a reference to a property if there is one."""
         match = _INTEGER.fullmatch(self.text(told or ""))
         return int(match[1]) if match else None
 
@@ -89,7 +91,7 @@ class Envelope:
         return "" if chosen is None else attribute(chosen, "id")
 
     def _properties(self, root: Element) -> Iterator[tuple[str, str]]:
-        """Keys as they can be named, alone and with their class and instance, with their defaults."""
+        """Return property defaults by key, both the plain key and the one qualified by class and instance."""
         for product in (one for one in root.iter() if _is(one, "ProductSection")):
             kind, instance = attribute(product, "class"), attribute(product, "instance")
             for one in children(product, "Property"):
@@ -103,12 +105,12 @@ class Envelope:
 
 
 def sections(parent: Element, name: str) -> list[Element]:
-    """The sections of a name, in the forms of every version."""
+    """Return the sections with a name, in the notation of any OVF version."""
     return [one for one in parent if _is(one, name)]
 
 
 def section(parent: Element, name: str) -> Element | None:
-    """The first of them."""
+    """Return the first section with a name."""
     return next(iter(sections(parent, name)), None)
 
 

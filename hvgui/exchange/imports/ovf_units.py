@@ -34,6 +34,6 @@ def factor_of(units: str) -> int | None:
 
 
 def bytes_of(quantity: int | None, units: str) -> int | None:
-    """A size in bytes; None: there is none, or its units are not known."""
+    """Return a size in bytes, or None if it is missing or its units are unknown."""
     factor = factor_of(units)
     return None if quantity is None or factor is None else max(-1, min(quantity * factor, _MOST))

@@ -35,8 +35,11 @@ def own_part(root: Element) -> str | None:
 
 
 def own_machine(file: Path, root: Element, folder: Path, text: str, *, brings_disks: bool) -> FoundMachine | None:
-    """What hvgui wrote, and what has become of it since. Without disks to bring, it is as if only the configuration had
-    been exported. None: its part can't be read, Hyper-V's has to do."""
+    """Read a VM that hvgui exported, including later changes to its files.
+
+    Without `brings_disks`, it is treated as a configuration-only export. Returns None if hvgui's part is unreadable, so
+    that Hyper-V's part has to be used.
+    """
     notes = Notes()
     try:
         kept = decoded(text)
@@ -164,7 +167,7 @@ def _compare(
 
 
 def _expected_id(disk: VirtualDisk, disks: dict[str, VirtualDisk], guid: str) -> str:
-    """The id that its file was given: see `export.content.disk_id`."""
+    """Return the ID that the disk's file was exported with: see `export.content.disk_id`."""
     chain = [disk]
     while chain[-1].kind is DiskKind.DIFFERENCING and len(chain) <= len(disks):
         below = disks.get(chain[-1].parent.lower())
@@ -178,7 +181,7 @@ def _expected_id(disk: VirtualDisk, disks: dict[str, VirtualDisk], guid: str) ->
 
 
 def _with_memory(kept: KeptMachine, vm: VirtualMachine, file: Path, folder: Path, notes: Notes) -> VirtualMachine:
-    """Saved memory whose file is not there, or not whole, is lost: the machine comes in off."""
+    """Discard the saved memory if its file is missing or incomplete. The VM is then imported as off."""
     if vm.saved_bytes and not _is_whole(memory_file(file, folder), vm.saved_bytes):
         why = "only its configuration was exported" if kept.configuration_only else "its file is missing or incomplete"
         text = f"Can't restore the saved memory of {vm.name}: {why}."

@@ -9,12 +9,12 @@ from hvgui.cluster.one_line import one_line
 from hvgui.exchange.export.plan import DISKS, MACHINES, SNAPSHOTS
 
 MOST_ENTRIES = 20_000
-"""Of a folder; more are not looked at."""
+"""Maximum entries read per folder. The rest are ignored."""
 _FOLDERS = (DISKS, SNAPSHOTS, MACHINES, "")
 
 
 class OutsideError(Exception):
-    """Raised for a file outside the folder. The message is the end of a sentence."""
+    """Raised for a file outside the folder. The message is a sentence fragment."""
 
 
 def within(folder: Path, path: Path) -> Path | None:
@@ -36,8 +36,11 @@ class Folder:
         self._listed: dict[str, dict[str, Path]] = {}
 
     def located(self, text: str) -> Path | None:
-        """The file that a path as Hyper-V or hvgui wrote it means: by the way to it where that stays in the folder,
-        otherwise by its name alone in one of the folders of an export. None: it is not there. Raises OutsideError."""
+        """Resolve a path that Hyper-V or hvgui wrote.
+
+        The path is followed if it stays inside the folder; otherwise the file is looked up by name in the export's
+        folders. Returns None if it is missing. Raises OutsideError.
+        """
         parts = PurePosixPath(text.replace("\\", "/")).parts
         if not parts or "\0" in text:
             return None
@@ -53,7 +56,7 @@ class Folder:
         return next((file for file in files if file is not None), None)
 
     def _names(self, inner: str) -> dict[str, Path]:
-        """Files by their names in small letters: Windows takes `Disk.VHD` for `disk.vhd`."""
+        """Return files by lowercase name, because Windows treats `Disk.VHD` and `disk.vhd` as the same."""
         if inner not in self._listed:
             self._listed[inner] = {entry.name.lower(): entry for entry in entries(self.root / inner)}
         return self._listed[inner]

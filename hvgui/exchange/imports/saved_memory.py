@@ -21,7 +21,7 @@ def memory_file(configuration: Path, folder: Path) -> Path | None:
 
 
 def saved_bytes(configuration: Path, folder: Path, most_bytes: int) -> int:
-    """What a foreign machine has to read before it runs again: its file's size, no more than its memory; 0: nothing."""
+    """Return the bytes that a foreign VM reads to resume: the file size, capped at its memory. 0 if there are none."""
     path = memory_file(configuration, folder)
     try:
         if path is not None:

@@ -22,9 +22,11 @@ _NUMBER = re.compile(r"#+")
 
 
 def numbered(pattern: str, count: int) -> tuple[str, ...]:
-    """Names after a pattern: `WEB-##` gives `WEB-01`, `WEB-02` ...; without a `#`, several get `-1`, `-2` behind it.
+    """Return names from a pattern: `WEB-##` gives `WEB-01`, `WEB-02` ... Without `#`, several names get `-1`, `-2`
+    appended.
 
-    An empty pattern gives empty names: as the machine was found. Raises ImportRefusedError for a count out of range.
+    An empty pattern gives empty names, which keep the VM's original name. Raises ImportRefusedError for a count out of
+    range.
     """
     if not 1 <= count <= MOST:
         raise ImportRefusedError(f"Can't create {count:,} VMs at once. Select 1 to {MOST:,}.")
@@ -46,10 +48,12 @@ def planned_series(
     *,
     nodes: Sequence[NodeId] = (),
 ) -> tuple[Planned, ...]:
-    """A plan for each name. `beside` is a fork of the cluster, which gets each machine that is planned. With `nodes`,
-    each goes to the best of them, as the cluster places VMs, that takes it; without, all go to the node of `choices`.
+    """Return a plan for each name.
 
-    Raises ImportRefusedError with what stands in the way of the first that can't be made.
+    `beside` is a fork of the cluster, to which each planned VM is added. With `nodes`, each VM goes to the best-rated
+    node that can host it. Otherwise all go to the node in `choices`.
+
+    Raises ImportRefusedError with the reason for the first VM that can't be created.
     """
     plans = []
     spread = _Spread(beside, nodes or (choices.node,))
@@ -62,19 +66,19 @@ def planned_series(
 
 
 class _Spread:
-    """Return the nodes, the best first, by the usual rating. VMs that are off count as running."""
+    """Ranks nodes for a series of VMs by the usual rating. VMs that are off count as running."""
 
     def __init__(self, cluster: Cluster, nodes: Sequence[NodeId]) -> None:
         self._places = Places(cluster.fork())
         self._nodes = tuple(dict.fromkeys(nodes))
 
     def order(self, machine: VirtualMachine) -> list[NodeId]:
-        """Where the next one is tried."""
+        """Return the nodes to try for the next VM, best first."""
         known = [node for node in self._places.order_for(machine) if node in self._nodes]
         return known or list(self._nodes)
 
     def took(self, vm: VirtualMachine) -> None:
-        """A machine went to its owner."""
+        """Record that a VM was placed on its owner."""
         self._places.take(vm, vm.owner)
 
 

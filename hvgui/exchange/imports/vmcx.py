@@ -36,14 +36,14 @@ _NUMBERS = {3: "<q", 4: "<Q", 5: "<d", 8: "<I"}
 """Kinds of entries; others are branches and bytes."""
 _TRUTH = 8
 _ELSEWHERE = 0x100
-"""The value is where the entry points to."""
+"""The entry points to the value instead of containing it."""
 
 
 class _Key(NamedTuple):
     """An entry of a key table."""
 
     place: tuple[int, int]
-    """Its table and where it begins in that."""
+    """Its table and its offset in that table."""
     parent: tuple[int, int]
     name: str
     text: str
@@ -54,7 +54,7 @@ class UnreadableError(ImportRefusedError):
 
 
 class _DamageError(Exception):
-    """A part of the file, which the text names, isn't as it was written."""
+    """Raised if a part of the file is corrupt. The message names the part."""
 
 
 def read_vmcx(path: Path) -> Element:
@@ -71,7 +71,7 @@ def read_vmcx(path: Path) -> Element:
 
 
 def _tree(entries: list[_Key]) -> Element:
-    """Hang every entry below its parent. Those that have none, or are each other's, are left out."""
+    """Attach every entry to its parent. Entries without a parent, or in a cycle, are left out."""
     elements = {one.place: Element(one.name) for one in entries}
     for one in entries:
         elements[one.place].text = one.text
@@ -108,7 +108,7 @@ def _entries(raw: bytes) -> Iterator[_Key]:
 
 
 def _is_whole(record: bytes | memoryview, checksum_at: int) -> bool:
-    """Return whether a record matches its CRC-32, which is taken with zeros in its own place."""
+    """Return whether a record matches its CRC-32, which is computed with the checksum field set to zero."""
     end = checksum_at + 4
     found = zlib.crc32(record[end:], zlib.crc32(bytes(4), zlib.crc32(record[:checksum_at])))
     return found == int.from_bytes(record[checksum_at:end], "little")
@@ -159,7 +159,7 @@ def _entries_of(raw: bytes, index: int, table: memoryview) -> Iterator[_Key]:
         entry = bytes(table[at : at + size])
         name, value = entry[_ENTRY.size :][:value_at].rstrip(b"\0"), entry[_ENTRY.size + value_at :]
         if kind & 0xFF != _FREE:
-            # The checksum leaves out what an entry has to spare at its end.
+            # The checksum excludes the unused space at the end of an entry.
             if not _is_whole(entry[: _ENTRY.size + value_at + _length(kind, value)], 12):
                 raise _DamageError(f"the entry {name.decode(errors='replace')[:60]!r} doesn't match its checksum")
             yield _Key((index, at), (parent_table, parent_at), name.decode(), _value(raw, kind, value))
@@ -176,7 +176,7 @@ def _length(kind: int, value: bytes) -> int:
 
 
 def _value(raw: bytes, kind: int, value: bytes) -> str:
-    """The value as an XML file has it; bytes, which nothing here needs, are left out."""
+    """Return the value as it would appear in an XML file. Binary values aren't needed and are left out."""
     kind_of_value = kind & 0xFF
     if kind_of_value in _NUMBERS:
         (number,) = struct.unpack_from(_NUMBERS[kind_of_value], value)

@@ -16,7 +16,7 @@ ONE = " | Confirm-One"
 
 _QUOTE = "['\u2018\u2019\u201a\u201b]"
 _TEXT = re.compile(f"{_QUOTE}(?:[^{_QUOTE[1:]}|{_QUOTE}{{2}})*{_QUOTE}|(?<!\\S)#.*")
-"""A string literal or a comment: names are in them, and must never be taken for code."""
+"""A string literal or a comment. These contain names, which must never be mistaken for code."""
 _HIDDEN = re.compile("\0(\\d+)\0")
 _CHANGE = re.compile(r" \| (?!(?:Get|Where|Sort|Select|ForEach|Measure|Out|Confirm)-)(?=[A-Z]\w+-[A-Z])")
 _BY_NAME = re.compile("Where-Object { \\$_\\.\\w*Name -eq \0\\d+\0 }(?! \\| (?:Sort-Object|Confirm-One))")
@@ -27,7 +27,7 @@ _ASSIGNMENT = re.compile(r"(\(Get-.*\)|\$\w+)\.(\w+) = ([^$]+)")
 
 
 def _in_code(command: str, change: Callable[[str, list[str]], str]) -> str:
-    """Return a command in which only the code was changed. `change` gets it with numbers for its texts, and them."""
+    """Apply `change` to the code of a command only. It gets the code with numbered placeholders, and their texts."""
     texts: list[str] = []
 
     def hidden(text: re.Match[str]) -> str:

@@ -9,12 +9,12 @@ import msgspec
 from hvgui.cluster.units import format_seconds
 
 FINAL_TITLE = "Check the final state"
-"""What the last step of every runbook is called."""
+"""The title of the last step of every runbook."""
 
 BY_HAND = "Wait-ByHand"
-"""Stops the script until a person has done what the comments before it say."""
+"""Pauses the script until the operator has done what the preceding comments say."""
 WORK = "Invoke-Work"
-"""Runs the administrator's own script for a drained node, or else waits for them."""
+"""Runs the administrator's own script for a drained node, or waits for the administrator if there is none."""
 
 
 class Parameter(msgspec.Struct, frozen=True):
@@ -22,7 +22,7 @@ class Parameter(msgspec.Struct, frozen=True):
 
     name: str
     prompt: str
-    """What it is, as a PowerShell literal."""
+    """Its description, as a PowerShell literal."""
 
 
 class StepForecast(msgspec.Struct, frozen=True):
@@ -34,9 +34,9 @@ class StepForecast(msgspec.Struct, frozen=True):
     connections_lost: int = 0
     """TCP connections of clients that broke."""
     clients: int = 0
-    """TCP connections into VMs that were interrupted, however shortly."""
+    """TCP connections into VMs that were interrupted, however briefly."""
     moves: tuple[str, ...] = ()
-    """VMs that changed their node, each as `SQL01 to HV02`, with the interruption where it lasted a second or more."""
+    """VMs that changed their node, each as `SQL01 to HV02`, with the interruption if it lasted a second or more."""
 
     @property
     def duration(self) -> str:
@@ -50,23 +50,23 @@ class RunbookStep(msgspec.Struct, frozen=True):
     title: str
     run: tuple[str, ...]
     before: tuple[str, ...] = ()
-    """What must be so before it runs."""
+    """Conditions that must hold before it runs."""
     after: tuple[str, ...] = ()
-    """What is waited for once it has run."""
+    """Conditions to wait for after it has run."""
     patience_minutes: int = 5
-    """How long that may take."""
+    """How long to wait for them."""
     number: int = 0
-    """Its place in the rehearsal, from 1: selected steps keep theirs."""
+    """Its position in the rehearsal, from 1. Steps keep their numbers in a selection."""
     forecast: StepForecast = StepForecast()
     remarks: tuple[str, ...] = ()
-    """What can't move, what is at risk, as whole sentences."""
+    """Whole sentences on what can't move and what is at risk."""
     parameters: tuple[Parameter, ...] = ()
     hosts: tuple[str, ...] = ()
     """The nodes that it names. They must belong to the cluster before the first step runs."""
     outside: tuple[str, ...] = ()
-    """Likewise servers that aren't members when it runs, or don't stay members throughout."""
+    """Servers that it names that aren't members when it runs, or don't stay members throughout."""
     takes_down: str = ""
-    """The node that it restarts or installs anew. The script must run on another computer."""
+    """The node that it restarts or reinstalls. The script must run on another computer."""
 
     @property
     def duration(self) -> str:
@@ -75,7 +75,7 @@ class RunbookStep(msgspec.Struct, frozen=True):
 
     @property
     def is_by_hand(self) -> bool:
-        """Whether the release has no cmdlet for it: then its lines describe what a person does."""
+        """Return whether the release has no cmdlet for the step, so that its lines describe manual work."""
         return all(line.startswith("#") or line.startswith((BY_HAND, WORK)) for line in self.run)
 
 
@@ -88,36 +88,36 @@ class FinalNode(msgspec.Struct, frozen=True):
 
 
 class Runbook(msgspec.Struct, frozen=True):
-    """All that the script and the report tell."""
+    """The content of the script and the report."""
 
     title: str
-    """What the lab is called."""
+    """The name of the lab."""
     cluster: str
     platform: str
     has_modules: bool
     """Whether that release has the Hyper-V module and PowerShell 3: Windows Server 2012 or later."""
     needs_old_module: bool
-    """Whether it is managed by version 1.1 of that module, which later releases bring along: Windows Server 2012 R2."""
+    """Whether it is managed by version 1.1 of that module, which later releases include: Windows Server 2012 R2."""
     lab: str
     """The name of the lab's file."""
     rehearsed: str
     """The day of the rehearsal: `2026-12-24`."""
     inventory: str
-    """When the inventory was collected; empty: the lab didn't begin with one."""
+    """When the inventory was collected. Empty if the lab wasn't created from one."""
     steps: tuple[RunbookStep, ...]
     left_out: tuple[str, ...]
-    """What was asked for in the rehearsal and isn't in the runbook, with the reason."""
+    """Requests from the rehearsal that aren't in the runbook, each with the reason."""
     final_checks: tuple[str, ...]
-    """What must be so at the end, as PowerShell."""
+    """Conditions that must hold at the end, as PowerShell."""
     final_nodes: tuple[FinalNode, ...]
 
     @property
     def length(self) -> str:
-        """`1 step`, `9 steps`."""
+        """Return the length as text: `1 step`, `9 steps`."""
         return "1 step" if len(self.steps) == 1 else f"{len(self.steps)} steps"
 
     def only(self, numbers: Collection[int]) -> Runbook:
-        """The runbook with these steps alone; there may be none."""
+        """Return the runbook with only these steps, which may be none."""
         return msgspec.structs.replace(self, steps=tuple(step for step in self.steps if step.number in numbers))
 
     @property
@@ -127,5 +127,5 @@ class Runbook(msgspec.Struct, frozen=True):
 
     @property
     def seconds(self) -> float:
-        """How long its steps take one after the other."""
+        """Return the total duration of its steps."""
         return sum(step.forecast.seconds for step in self.steps)

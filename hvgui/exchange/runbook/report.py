@@ -15,7 +15,7 @@ _MOST_VMS = 12
 
 
 def runbook_html(runbook: Runbook) -> Iterator[str]:
-    """The file in pieces."""
+    """Generate the HTML file in chunks."""
     title = f"Runbook: {_text(runbook.title)}"
     yield (
         f'<!DOCTYPE html>\n<html lang="en"><head><meta charset="utf-8"><title>{title}</title><style>{STYLE}</style>'

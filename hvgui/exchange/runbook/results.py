@@ -67,7 +67,7 @@ _STATES = {
     VmState.PAUSED: ("Paused", 32768),
     VmState.SAVED: ("Saved", 32769),
 }
-"""As the Hyper-V module and as WMI of 2008 R2 have them."""
+"""VM states as the Hyper-V module and as WMI on 2008 R2 report them."""
 _LEADS_TO: dict[type[Request], VmState] = {
     **dict.fromkeys((lifecycle.StartVm, lifecycle.ResumeVm, lifecycle.ResetVm), VmState.RUNNING),
     **dict.fromkeys((lifecycle.ShutDownVm, lifecycle.TurnOffVm, lifecycle.DeleteSavedState), VmState.OFF),
@@ -86,7 +86,7 @@ _DISK_FILES = "@($vm | Get-VMHardDiskDrive | ForEach-Object { $_.Path })"
 
 
 def value_is(what: str, reading: str, expected: Expected, how: str = "") -> str:
-    """Return the check that what a PowerShell expression reads has a value. `how`: a switch of `Assert-Value`."""
+    """Return a check that a PowerShell expression has the expected value. `how` is a switch of `Assert-Value`."""
     if isinstance(expected, list):
         value = f"@({', '.join(map(quoted, expected))})"
     else:
@@ -116,8 +116,10 @@ def _new_lines(before: Iterable[str], after: Iterable[str]) -> list[str]:
 
 
 def preconditions(request: Request, cluster: Cluster) -> Iterator[str]:
-    """Yield the checks that a request meets what it met in the lab, where it could do harm otherwise. They also note
-    the values that are compared afterwards."""
+    """Yield checks that the real cluster matches the lab wherever a difference could make the request harmful.
+
+    They also record the values that are compared afterwards.
+    """
     if not is_2012(cluster):
         return
     if isinstance(request, switches.SetSwitch) and _is_rebound(request, cluster):
@@ -157,7 +159,7 @@ def _vm_preconditions(request: Request, cluster: Cluster, vm: VirtualMachine) ->
 
 
 def _unused(cluster: Cluster, disks: Iterable[VirtualDisk], but: str = "") -> Iterator[str]:
-    """Yield the checks that no VM has the files of disks. `but`: the variable with the VM that may."""
+    """Yield checks that no VM uses the files of these disks, except the VM in the variable `but`."""
     by_node: dict[NodeId | None, list[str]] = {}
     for disk in (one for one in disks if one.path and one.lun is None):
         by_node.setdefault(disk.local_node, []).append(disk.path)
@@ -184,7 +186,7 @@ def settings_set(commands: Iterable[str]) -> Iterator[str]:
 
 
 def vm_results(request: Request, old: VirtualMachine | None, before: Cluster, vm: VmId, after: Cluster) -> list[str]:
-    """Return the checks of a VM that a request has changed, created or deleted. `old`: as it was."""
+    """Return the checks of a VM that a request has changed, created or deleted. `old` is its earlier state."""
     new = after.vms.get(vm)
     if new is None:
         return [] if old is None else list(_is_gone(request, before, old))
@@ -205,7 +207,7 @@ def vm_results(request: Request, old: VirtualMachine | None, before: Cluster, vm
 
 
 def _found(cluster: Cluster, vm: VirtualMachine) -> str:
-    """Return the command that puts a VM into `$vm`. A clustered one is looked for wherever it is."""
+    """Return the command that puts a VM into `$vm`. A clustered one is searched on all nodes."""
     lookup = get_vm(cluster, vm.id) if is_2012(cluster) else vm_by_wmi(cluster, vm.id, "Msvm_ComputerSystem", "Name")
     return f"$vm = {wherever_it_is(cluster, vm.id, lookup) if vm.highly_available else lookup}{ONE}"
 
@@ -244,7 +246,7 @@ def _file_is_gone(cluster: Cluster, node: NodeId | None, path: str) -> tuple[str
 
 
 def _as_created(request: Request, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
-    """Yield the checks of a new VM. What it has brought along from an export isn't checked."""
+    """Yield the checks of a new VM. Settings that came from an export aren't checked."""
     yield value_is(f"The node of {vm.name}", "$vm.ComputerName", node_name(cluster, vm.owner))
     if isinstance(request, NewVm):
         yield from (*_processors(vm)[:1], *_memory(vm)[:1], *_disc(vm))
@@ -265,7 +267,7 @@ def _switches(cluster: Cluster, vm: VirtualMachine) -> list[str]:
 
 
 def _settings(cluster: Cluster, vm: VirtualMachine, checkpoints: list[str]) -> Iterator[str]:
-    """Yield a check for everything that Hyper-V tells of a VM."""
+    """Yield a check for every VM setting that Hyper-V reports."""
 
     def own(name: str, expected: Expected, how: str = "") -> str:
         return value_is(name, f"$vm.{name}", expected, how)
@@ -333,7 +335,7 @@ def _memory(vm: VirtualMachine) -> list[str]:
 
 
 def _disks(vm: VirtualMachine) -> Iterator[str]:
-    """Hyper-V names the files of checkpoints itself and may add a folder, so only the folder above is known."""
+    """Check only the parent folder, because Hyper-V names checkpoint files itself and may add a subfolder."""
     yield _count_is(f"disks of {vm.name}", "$vm | Get-VMHardDiskDrive", len(vm.disks))
     for disk in vm.disks:
         folder = disk.path.rpartition("\\")[0]

@@ -20,11 +20,11 @@ if ($PSVersionTable.PSVersion.Major -ge 6) {
 }"""
 
 MARK = "\ufeff"
-"""Begins the file: Windows PowerShell takes a script without it for one in the old code page."""
+"""The byte order mark. Without it, Windows PowerShell reads a script in the legacy code page."""
 
 
 def script_of(runbook: Runbook, name: str = "runbook.ps1") -> str:
-    """The whole file; `name`: what it will be called."""
+    """Return the whole script. `name` is its file name."""
     files = ("functions.ps1", "since-2012.ps1" if runbook.has_modules else "2008-r2.ps1")
     parts = [
         "\n".join(_header(runbook, name)),
@@ -49,7 +49,7 @@ def forecast_in_words(forecast: StepForecast) -> str:
 
 
 def _header(runbook: Runbook, name: str) -> Iterator[str]:
-    """What Get-Help shows. Names come from strangers: none of them may end the comment."""
+    """Write the text for Get-Help. Names are untrusted, so none of them may end the comment."""
     yield "<#"
     yield ".SYNOPSIS"
     yield f"{_said(runbook.title)}: {runbook.length} on {_said(runbook.cluster)}, as rehearsed in hvgui."
@@ -123,7 +123,7 @@ def _parameters(runbook: Runbook) -> Iterator[str]:
 
 
 def _steps(runbook: Runbook) -> Iterator[str]:
-    """The steps in a function: they come first for whoever reads the script, though they need those behind them."""
+    """Write the steps inside a function, so that readers see them before the helpers that they use."""
     yield "function Invoke-Runbook {"
     for step in runbook.steps:
         yield from (f"    {line}" for line in _step(step))
@@ -146,7 +146,7 @@ def _step(step: RunbookStep) -> Iterator[str]:
 
 
 def _call(head: str, blocks: Iterable[tuple[str, tuple[str, ...]]], end: str = "") -> Iterator[str]:
-    """The call of a step with those of its blocks that hold something."""
+    """Write the call of a step with its non-empty blocks."""
     for name, lines in blocks:
         if lines:
             yield f"{head} -{name} {{"

@@ -85,9 +85,9 @@ ONLY_SIMULATED: tuple[type[Request], ...] = (
     *(FailLun, FailPath, FailSan, RestoreLun, RestorePath, RestoreSan, SetPathSpeed, SetLinkLatency, SetSanLatency),
     *(MisconfigureNode, SetNodeRight, FailPlace, RestorePlace, SetSanFaultDomain, SetDomainController),
 )
-"""Faults and loads: a rehearsal has them, and nobody takes them to a real cluster."""
+"""Failures and loads, which are part of a rehearsal but are never applied to a real cluster."""
 LEAVES_NO_TRACE: tuple[type[Request], ...] = (CancelMaintenance, CancelRequest, DismissTip, MergeSnapshots)
-"""What ends something of the lab, or happens by itself on a real cluster: no runbook needs it."""
+"""Requests that only end something in the lab, or happen automatically on a real cluster. Runbooks omit them."""
 DRAIN, RESTART, RETURN = "drain", "restart", "return"
 """The parts of a node's maintenance that take time."""
 
@@ -96,14 +96,17 @@ _ENDS_OFFLINE = (ShutDownVm, TurnOffVm, SaveVm, DeleteSavedState)
 
 
 CHOSEN_BY_CLUSTER: tuple[type[Request], ...] = (DrainNode, PatchNodes, StopClusterService, ShutDownNode, StartCluster)
-"""After these, VMs may be on other nodes than in the rehearsal: the cluster chooses."""
+"""After these requests, VMs may be on different nodes than in the rehearsal, because the cluster places them."""
 
 
 def step_of(
     request: Request, cluster: Cluster, *, is_placed: bool = True, now_ns: int = 0, stopped: Collection[VmId] = ()
 ) -> RunbookStep:
-    """The step that a request becomes; `with_results` completes it. `cluster`: as it is before the request;
-    `is_placed`: whether its VM is sure to be on the same node in reality; `stopped`: see `checks.is_healthy`."""
+    """Return the step for a request, which `with_results` completes.
+
+    `cluster` is the state before the request. `is_placed` says whether its VM is certain to be on the same node in
+    reality. For `stopped`, see `checks.is_healthy`.
+    """
     if isinstance(request, DrainNode):
         return drain_step(cluster, request.node, stopped)
     text = request.powershell_at(cluster, now_ns)
@@ -111,7 +114,7 @@ def step_of(
         # The failure before it was only simulated, and forcing a cluster that has quorum splits it.
         text = comment(f"Only if the cluster has lost quorum, run this on that node: {text}")
     if isinstance(request, ShutDownCluster | StartCluster):
-        # The script asks the cluster before and after every command, and one that is stopped doesn't answer.
+        # The script queries the cluster before and after every command, and a stopped cluster doesn't respond.
         text = steps(comment("Run this in another window:"), *(comment(one.lstrip("# ")) for one in commands_of(text)))
     vm = _clustered(request, cluster)
     if vm is not None and not is_placed:
@@ -136,7 +139,10 @@ def step_of(
 
 
 def with_results(step: RunbookStep, request: Request, before: Cluster, after: Cluster, vm: VmId | None) -> RunbookStep:
-    """The step with the checks of what its request has changed in the lab. `vm`: the one that it is about or made."""
+    """Return the step with checks for what its request changed in the lab.
+
+    `vm` is the VM that it affects or created.
+    """
     found, needs = list(results.cluster_results(request, before, after)), step.before
     if vm is not None:
         old = before.vms.get(vm)
@@ -165,7 +171,7 @@ def _with_hosts(step: RunbookStep, cluster: Cluster) -> RunbookStep:
 
 
 def _taking_out(step: RunbookStep, request: NodeRequest, cluster: Cluster, stopped: Collection[VmId]) -> RunbookStep:
-    """The step with the checks that the cluster can do without a node that still is in it."""
+    """Return the step with checks that the cluster can do without a node that is still a member."""
     node = cluster.nodes.get(request.node)
     if node is None or not node.is_up:
         return step
@@ -176,11 +182,11 @@ def _taking_out(step: RunbookStep, request: NodeRequest, cluster: Cluster, stopp
 def maintenance_steps(
     request: PatchNodes, cluster: Cluster, stopped: Collection[VmId] = ()
 ) -> Iterator[tuple[NodeId, str, RunbookStep]]:
-    """The steps of rolling maintenance, each with its node and the part of its work that it is."""
+    """Return the steps of rolling maintenance, each with its node and its phase."""
     for node in request.meant(cluster):
         drain = drain_step(cluster, node, stopped)
         is_upgrade = isinstance(request, UpgradeNodes)
-        # A VM that can't leave its node is off while that restarts.
+        # A VM that can't leave its node is off while the node restarts.
         resting = (*stopped, *bound_vms(cluster, node))
         drained = (checks.node_is(cluster, node, "Paused"), checks.is_drained(cluster, node))
         ready = (*drained, *checks.is_healthy(cluster, resting), *checks.pool_is_repaired(cluster, is_paused=True))
@@ -198,7 +204,7 @@ def maintenance_steps(
 
 
 def _resume_step(cluster: Cluster, request: ResumeNode, resting: Collection[VmId]) -> RunbookStep:
-    """Resume a node after its maintenance. Roles that fail back are waited for until all are online again."""
+    """Resume a node after its maintenance, and wait until all roles that fail back are online again."""
     node, text = request.node, request.powershell(cluster)
     if request.failback:
         text = resume_with_failback(cluster, node, (vm for vm in cluster.vms_on(node) if vm not in resting))
@@ -210,9 +216,9 @@ def _resume_step(cluster: Cluster, request: ResumeNode, resting: Collection[VmId
 
 
 def drain_step(cluster: Cluster, node: NodeId, stopped: Collection[VmId] = ()) -> RunbookStep:
-    """Drain a node, once the cluster is healthy and the others can take what it gives away."""
+    """Drain a node once the cluster is healthy and the other nodes can host its VMs."""
     drain = f"{on_node(cluster, 'Suspend-ClusterNode', node)} -Drain -Wait"
-    # A failed drain leaves the node paused. It is drained anew, and a pool only heals with all of its nodes.
+    # A failed drain leaves the node paused. It is drained again, and a pool is only repaired with all of its nodes.
     resume = on_node(cluster, "Resume-ClusterNode", node, "-Failback NoFailback" if is_2012(cluster) else "")
     is_paused = f"({get('Get-ClusterNode', node_name(cluster, node))}).State -eq 'Paused'"
     run = steps(
@@ -252,14 +258,16 @@ def _restart_step(cluster: Cluster, node: NodeId, ready: tuple[str, ...]) -> Run
         (f"Assert-Changed {quoted(f'the boot time of {name}')} {booted}", checks.node_is(cluster, node, "Paused")),
         RESTART_MINUTES,
         hosts=(name,),
-        # With 2008 R2 the script runs on a node, so it is continued on another one when it gets there.
+        # On 2008 R2 the script runs on a node, so it has to be continued on another node when that one's turn comes.
         takes_down=name if is_2012(cluster) else "",
     )
 
 
 def _installation_step(cluster: Cluster, node: NodeId, ready: tuple[str, ...]) -> RunbookStep:
-    """Evict a drained node, and add it again once a person has installed the next release. Repeated after the
-    eviction, the step goes on from there."""
+    """Evict a drained node, and add it again once the operator has installed the next release.
+
+    If the step is repeated after the eviction, it continues from there.
+    """
     name = node_name(cluster, node)
     evict, *install = unattended(steps(*installation_of(cluster, node)))
     is_member = f"Test-Member {quoted(name)}"
@@ -280,7 +288,7 @@ def _installation_step(cluster: Cluster, node: NodeId, ready: tuple[str, ...]) -
 
 
 def _before(request: Request, cluster: Cluster, *, is_placed: bool) -> Iterator[str]:
-    """What must be so before a request is made."""
+    """Return the conditions that must hold before a request."""
     vm = _clustered(request, cluster)
     if vm is not None:
         yield checks.vm_is(cluster, vm.id, on=vm.owner if is_placed else None)
@@ -293,7 +301,7 @@ def _before(request: Request, cluster: Cluster, *, is_placed: bool) -> Iterator[
         case StartVm() if vm is not None and is_placed:
             yield checks.has_memory(cluster, vm.owner, vm.memory.settings.startup_bytes)
         case ClearQuarantine() | ForceQuorum():
-            pass  # sources disagree about the state of a quarantined node, and without quorum nobody answers
+            pass  # sources disagree on the state of a quarantined node, and without quorum there is no response
         case NodeRequest() if request.node in cluster.nodes and cluster.nodes[request.node].is_member:
             state = {NodeState.UP: "Up", NodeState.PAUSED: "Paused", NodeState.DOWN: "Down"}
             if cluster.nodes[request.node].state in state:
@@ -303,7 +311,7 @@ def _before(request: Request, cluster: Cluster, *, is_placed: bool) -> Iterator[
 
 
 def _after(request: Request, cluster: Cluster) -> Iterator[str]:
-    """What is so once a request has been carried out."""
+    """Return the conditions that hold after a request."""
     vm = _clustered(request, cluster)
     match request:
         case LiveMigrate() | QuickMigrate() | MoveVm() if vm is not None:

@@ -18,24 +18,24 @@ _ENTRY = re.compile(
 
 
 class TranscriptError(Exception):
-    """The file is no transcript of this runbook; the message is one sentence."""
+    """Raised if a file isn't a transcript of this runbook. The message is one sentence."""
 
 
 class Compared(msgspec.Struct, frozen=True):
-    """One step: what was forecast and what came of it."""
+    """One step with its forecast and its actual result."""
 
     number: int
     title: str
     forecast_seconds: float
     seconds: float | None
-    """None: it did not end."""
+    """None: it didn't finish."""
     result: str
     """`done`, `done earlier` (a repeated step found its result), `failed`, `left out`, `not finished` or `not run`."""
     message: str = ""
 
 
 def read_transcript(path: Path) -> str:
-    """The text of a transcript, whichever encoding PowerShell has written it in. Raises TranscriptError."""
+    """Return the text of a transcript in any encoding that PowerShell uses. Raises TranscriptError."""
     try:
         if path.stat().st_size > MOST_BYTES:
             raise TranscriptError(f"{path} is too large for a transcript of a runbook.")
@@ -47,9 +47,9 @@ def read_transcript(path: Path) -> str:
 
 
 def compared(runbook: Runbook, transcript: str) -> tuple[Compared, ...]:
-    """Each step of a runbook with what the transcript says of it; a step that was run again counts as it went last.
+    """Return each step of a runbook with its result in the transcript. For a repeated step, the last run counts.
 
-    Raises TranscriptError where the transcript speaks of no step.
+    Raises TranscriptError if the transcript mentions no step.
     """
     found: dict[int, tuple[str, float | None, str]] = {}
     for entry in _ENTRY.finditer(transcript):

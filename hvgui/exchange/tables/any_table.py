@@ -1,7 +1,7 @@
 """Reads any list of VMs by its columns, and asks where a value can mean several things.
 
-Few tables say in what unit a size is. Units in a cell or a heading count; else the column's values tell, since nobody
-has VMs with 4,096 GB of memory each.
+Few tables state the unit of a size. A unit in a cell or heading is used if there is one. Otherwise it is inferred from
+the column's values, since VMs don't have 4,096 GB of memory each.
 """
 
 from __future__ import annotations
@@ -58,7 +58,7 @@ _UNITS = {"bytes": 1, "KB": KIB, "MB": MIB, "GB": GIB, "TB": TIB}
 _SEVERAL_SIZES = re.compile(r"\s*(?:[;|+\n]|,\s|(?<=[Bb]),)\s*")
 _MOST_STATES_ASKED = 8
 _NUMBERS = "numbers"
-"""The subject of the question how numbers are written."""
+"""The subject of the question about the number format."""
 
 
 class OpenQuestionError(TableError):
@@ -70,7 +70,7 @@ class OpenQuestionError(TableError):
 
 
 def first_table(tables: Tables) -> SourceTable:
-    """Return the table whose headings tell the most about VMs. Raises TableError where none holds anything."""
+    """Return the table whose headings best match a VM list. Raises TableError if all tables are empty."""
     best: tuple[tuple[bool, int, int], SourceTable] | None = None
     for name in tables.names[:20]:
         table = tables.table(name, known_headings())
@@ -111,7 +111,7 @@ class _ListedRows:
         self._dynamic = table.place("DynamicMemoryEnabled", "Dynamic Memory", "DynamicMemory Enabled")
 
     def read(self) -> MachineList:
-        """Every row with a name; several rows of one VM are its disks."""
+        """Read every row that has a name. Several rows for one VM are its disks."""
         if not self._rows:
             raise TableError(
                 f"{self._title} contains no VMs because the column with their names is empty. Select another column."
@@ -156,7 +156,7 @@ class _ListedRows:
         )
 
     def _ask(self, subject: str, sentence: str, options: Sequence[str], assumed: str) -> str:
-        """Return the answer that was given, or else what is assumed. Raises TableError for one that isn't offered."""
+        """Return the given answer, or else the assumed one. Raises TableError for an answer that isn't an option."""
         given = self._answers.get(subject.casefold())
         answer = assumed if given is None else next((one for one in options if one.casefold() == given), None)
         if answer is None:
@@ -209,7 +209,7 @@ class _ListedRows:
         )
 
     def _is_assigned(self) -> bool:
-        """Return whether the column of the memory has what is assigned."""
+        """Return whether the memory column contains the assigned memory."""
         place = self._places.get(ColumnMeaning.MEMORY)
         return place is not None and "assigned" in self._table.headings[place].lower()
 
@@ -237,7 +237,7 @@ class _ListedRows:
     # Sizes
 
     def _disk_places(self) -> list[int]:
-        """Return the chosen column, with those of the other disks if it has the size of one of them."""
+        """Return the selected column, plus the other disks' columns if it holds the size of a single disk."""
         headings, first = self._table.headings, self._places.get(ColumnMeaning.DISK)
         if first is None:
             return []
@@ -248,7 +248,7 @@ class _ListedRows:
             if place in self._uses or is_total_size:
                 continue
             if is_one_disk(heading):
-                # `Disk` beside `Disk 2` is the first disk, and beside `Disk 1` it's their sum.
+                # `Disk` next to `Disk 2` is the first disk, and next to `Disk 1` it's their sum.
                 counts = is_one_disk(headings[first]) or not has_first
             elif may_be_disk(heading):
                 asked = f"Is the column '{heading}' the size of another disk?"
@@ -323,7 +323,7 @@ class _ListedRows:
 
 
 _UnitByValues = Callable[[float, float], int]
-"""The unit that the usual and the largest number of a column suggest."""
+"""Infers a unit from the typical and the largest number of a column."""
 
 
 def _memory_unit(usual: float, largest: float) -> int:
@@ -333,7 +333,7 @@ def _memory_unit(usual: float, largest: float) -> int:
 
 
 def _disk_unit(usual: float, largest: float) -> int:
-    # New dynamic disks have a few MB, so one large value says more than the usual one.
+    # New dynamic disks have a few MB, so one large value says more than the typical one.
     if largest >= 4 * GIB or usual >= GIB / 4:
         return 1
     return KIB if usual >= 16 * MIB else MIB if usual >= 8_000 else GIB

@@ -1,7 +1,7 @@
 """What the columns of a list of VMs mean, guessed from their headings.
 
-Get-VM, Virtual Machine Manager, PowerCLI and people call the same thing differently. Known headings come first; the
-others are recognized by their form.
+Get-VM, Virtual Machine Manager, PowerCLI and handwritten tables use different names for the same thing. Known headings
+come first; the others are recognized by their form.
 """
 
 from __future__ import annotations
@@ -64,7 +64,7 @@ _HEADINGS: dict[ColumnMeaning, tuple[str, ...]] = {
         "Virtual Network; VMNetwork",
     }.items()
 }
-"""Headings of each field, the surest first. A unit behind them doesn't matter."""
+"""The headings of each field, most reliable first. A trailing unit is ignored."""
 _OF = r"(?:vm|guest|total|virtual|allocated|provisioned|configured|sizes?|capacity|amount|space)"
 _DISK = r"(?:(?:v|hard)?(?:disk|drive)s?|hdds?|vhdx?s?|vmdks?|storage|festplatten?|volume)"
 _ONE_DISK = re.compile(
@@ -82,7 +82,7 @@ _LAST_RESORT = {ColumnMeaning.DISK: "size"}
 
 
 def known_headings() -> list[str]:
-    """Return the headings by which the row of headings is found."""
+    """Return the headings that identify the heading row."""
     sized = (*_HEADINGS[ColumnMeaning.MEMORY], *_HEADINGS[ColumnMeaning.DISK])
     return [
         *(name for names in _HEADINGS.values() for name in names),
@@ -91,9 +91,9 @@ def known_headings() -> list[str]:
 
 
 def guessed(headings: Sequence[str]) -> dict[ColumnMeaning, str]:
-    """Return the fields that can be told from the headings. No heading serves twice."""
+    """Return the fields that can be recognized from the headings. No heading is used twice."""
     by_key: dict[str, str] = {}
-    # A heading with a unit first: `MemoryGB` is surer than `Memory`, and `Disk GB` than `Disk`.
+    # Prefer headings with a unit: `MemoryGB` is more reliable than `Memory`, and `Disk GB` than `Disk`.
     for heading in sorted(headings, key=lambda one: unit_of(one)[1] is None):
         for form in (heading, unit_of(heading)[0]):
             if form.strip():

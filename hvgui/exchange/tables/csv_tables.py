@@ -17,7 +17,7 @@ _FILLED_LINE = re.compile(rb"[0-9A-Za-z][^\n]*\n")
 
 
 class CsvTables:
-    """One table a file, called like it without its ending."""
+    """One table per file, named after the file without its extension."""
 
     def __init__(self, path: Path) -> None:
         self.title = path.name
@@ -56,7 +56,7 @@ class CsvTables:
 
 
 def _has_too_many_rows(path: Path) -> bool:
-    """Count the lines that hold anything, without keeping them. Raises OSError."""
+    """Count the non-empty lines without storing them. Raises OSError."""
     count = 0
     with path.open("rb") as file:
         while count <= MOST_ROWS and file.tell() <= MOST_BYTES and (part := file.read(MIB)):

@@ -75,7 +75,7 @@ def hosts_in(table: SourceTable, findings: Findings) -> Iterator[ListedHost]:
 
 
 def _memory_unit(number: float) -> int:
-    """Return the unit in which a number is the memory of a server, which has from 8 GB to 6 TB."""
+    """Return the unit that makes a number a plausible server memory size, from 8 GB to 6 TB."""
     return next((unit for unit in (1, KIB, MIB) if number * unit >= 7 * GIB), GIB)
 
 

@@ -32,7 +32,7 @@ class JsonTable:
 
 
 def _cell(value: object) -> object:
-    """An object, such as a host or the value of an enumeration, counts as its name; a list as its parts."""
+    """Convert a value to a cell. An object, such as a host or an enum value, becomes its name, and a list its items."""
     if isinstance(value, dict):
         return next((value[key] for key in ("Name", "Value", "name") if isinstance(value.get(key), str)), None)
     if isinstance(value, list):

@@ -10,11 +10,11 @@ from hvgui.exchange.findings import Finding, Findings
 
 PLAUSIBLE_MEMORY_BYTES = range(32 * MIB, 2 * TIB + 1)
 PLAUSIBLE_DISK_BYTES = range(MIB * 128, 64 * TIB + 1)
-"""Of a typical VM. Beyond these, it's more likely that a unit is wrong."""
+"""The plausible range for a typical VM. Outside it, a wrong unit is more likely."""
 
 
 class ListedDisk(msgspec.Struct, frozen=True, gc=False):
-    """A disk. `used_bytes` is what of it is taken on the storage."""
+    """A disk. `used_bytes` is the space that it takes up on the storage."""
 
     size_bytes: int
     used_bytes: int
@@ -42,9 +42,9 @@ class ListedVm(msgspec.Struct, frozen=True, gc=False):
     busy_share: float | None = None
     """How much of its processors it uses (0..1)."""
     used_memory_bytes: int | None = None
-    """What its guest uses of its memory."""
+    """The memory that its guest uses."""
     is_memory_known: bool = True
-    """False: its memory is assumed or unlikely, so nobody can say whether it fits."""
+    """False: its memory is assumed or implausible, so it is unknown whether the VM fits."""
 
     @property
     def runs(self) -> bool:
@@ -53,7 +53,7 @@ class ListedVm(msgspec.Struct, frozen=True, gc=False):
 
     @property
     def disk_bytes(self) -> int:
-        """What its disks may grow to."""
+        """Return the maximum total size of its disks."""
         return sum(disk.size_bytes for disk in self.disks)
 
 
@@ -72,7 +72,7 @@ class ListedHost(msgspec.Struct, frozen=True, gc=False):
 
 
 class ListedDatastore(msgspec.Struct, frozen=True, gc=False):
-    """Storage of today's hosts."""
+    """Storage of the existing hosts."""
 
     name: str
     capacity_bytes: int
@@ -94,7 +94,7 @@ class TableQuestion(msgspec.Struct, frozen=True):
     """Something in a table that can mean several things."""
 
     subject: str
-    """What it's about, such as a heading. Answers are given by it."""
+    """What the question is about, such as a heading. Answers are keyed by it."""
     sentence: str
     options: tuple[str, ...]
     answer: str
@@ -111,7 +111,7 @@ def note_implausible(vm: ListedVm, findings: Findings) -> ListedVm:
 
 
 class MachineList(msgspec.Struct, frozen=True):
-    """All that a table says."""
+    """Everything that was read from a table."""
 
     source: str
     """The name of the file or folder."""
@@ -126,5 +126,5 @@ class MachineList(msgspec.Struct, frozen=True):
 
     @property
     def clusters(self) -> tuple[str, ...]:
-        """The clusters of its VMs by name; an empty text for those in none."""
+        """Return the names of its VMs' clusters, with an empty text for VMs outside any cluster."""
         return tuple(sorted({vm.cluster for vm in self.vms}, key=str.casefold))

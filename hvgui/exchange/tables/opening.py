@@ -21,12 +21,12 @@ from hvgui.exchange.tables.table import SourceTable, TableError, Tables, Told
 from hvgui.exchange.tables.workbook import Workbook
 
 TABLES = (FileKind.TABLE, FileKind.RVTOOLS_FOLDER)
-"""What this reads."""
+"""The kinds of files that this module reads."""
 _JSON = re.compile(rb"[\xef\xbb\xbf\xfe\xff\s]*\[?\s*\{")
 
 
 class OpenedTable(msgspec.Struct):
-    """What lies at a path: an export of RVTools, read already, or a table whose columns are to be chosen."""
+    """An opened file or folder: an RVTools export that is already read, or a table whose columns must be selected."""
 
     title: str
     machines: MachineList | None = None
@@ -34,7 +34,7 @@ class OpenedTable(msgspec.Struct):
     columns: dict[ColumnMeaning, str] = {}
     """Guessed from the headings."""
     beside: MachineList | None = None
-    """What the other sheets of such a table say: its hosts."""
+    """What the table's other sheets contain: its hosts."""
 
     def read(self, columns: Mapping[ColumnMeaning, str], answers: Answers | None = None) -> MachineList:
         """Return its VMs. Raises TableError, which is an OpenQuestionError if an answer would help."""
@@ -48,7 +48,7 @@ class OpenedTable(msgspec.Struct):
 
 
 def open_table(path: Path, told: Told = lambda _: None) -> OpenedTable:
-    """Open it; `told` gets the name of each sheet that is being read. Raises TableError."""
+    """Open a table. `told` is called with the name of each sheet as it is read. Raises TableError."""
     told(path.name)
     tables, vinfo = _tables(path)
     if is_rvtools(tables):
@@ -89,6 +89,6 @@ def _tables(path: Path) -> tuple[Tables, str]:
     if _JSON.match(head.replace(b"\0", b"")):
         return JsonTable(path), ""
     beside = CsvTables(path.parent)
-    # One of RVTools' files stands for all of its export.
+    # Opening one RVTools file opens its whole export.
     vinfo = next((sheets["vinfo"] for sheets in exports_in(beside) if path.stem in sheets.values()), "")
     return (beside, vinfo) if vinfo else (CsvTables(path), "")

@@ -1,8 +1,8 @@
 """Exports of RVTools: a workbook with a sheet a subject, or a folder with a CSV file each.
 
 Versions differ: sizes are called `MB` up to 4.0 and `MiB` later, columns come and go, and administrators add their own.
-With `-DBColumnNames`, headings begin with the name of their sheet. Nutanix Collector writes much the same sheets.
-Nothing but vInfo has to be there. VMs are matched between sheets by their ids, or else by their names.
+With `-DBColumnNames`, headings begin with the name of their sheet. Nutanix Collector writes much the same sheets. Only
+vInfo is required. VMs are matched between sheets by their ids, or else by their names.
 """
 
 from __future__ import annotations
@@ -49,11 +49,11 @@ _VCPUS = ("CPUs", "Num CPU", "vCPU", "vCPUs", "# CPU")
 _WHERE = (*_NAMES, "Host", "Cluster", "Datacenter", "Powerstate", "Template")
 _KEYS = ("VM UUID", "VM ID", "Object ID", "MOID", "UUID")
 _SOURCE = ("VI SDK UUID", "VI SDK Server")
-"""Exports of several vCenters in one file: ids such as `vm-12` are there in each."""
+"""For files with exports of several vCenters, where IDs such as `vm-12` occur in each."""
 
 
 def sheet_names(tables: Tables) -> dict[str, str]:
-    """Return RVTools' sheets among these tables: their usual names in small letters, and what they are called here."""
+    """Return the RVTools sheets among these tables: their actual names by their lowercase standard names."""
     return _sheets_among(tables.names)
 
 
@@ -67,7 +67,7 @@ def _sheets_among(names: Iterable[str]) -> dict[str, str]:
 
 
 def exports_in(tables: Tables) -> list[dict[str, str]]:
-    """Return the sheets of each export, as `sheet_names` does. Those of one export begin alike."""
+    """Return the sheets of each export, as `sheet_names` does. The sheets of one export share a prefix."""
     by_prefix: dict[str, list[str]] = {}
     for name in tables.names:
         if (match := _SHEET.fullmatch(name)) is not None:
@@ -83,7 +83,7 @@ def is_vinfo(headings: Sequence[str]) -> bool:
 
 
 def is_rvtools(tables: Tables) -> bool:
-    """Whether they are an export of RVTools."""
+    """Return whether the tables are an RVTools export."""
     return "vinfo" in sheet_names(tables)
 
 
@@ -99,7 +99,7 @@ def read_rvtools(tables: Tables, told: Told = lambda _: None, vinfo: str = "") -
     elif len(exports) > 1:
         findings.note(tables.title, f"There are {len(exports)} exports. They were read together.")
     parts = [_Export(tables, told, sheets, findings).read() for sheets in exports]
-    # An export that lies there twice, or was made on two days, must not double anything.
+    # An export that is present twice, or was made on two days, must not duplicate anything.
     vms: list[ListedVm] = []
     for part in parts:
         known = {_identity(vm) for vm in vms}
@@ -132,7 +132,7 @@ def _is_in(datastore: ListedDatastore, parts: Sequence[MachineList]) -> bool:
 
 
 class _Machine(msgspec.Struct):
-    """What the sheets say of a VM, gathered one after the other."""
+    """The values of one VM, collected sheet by sheet."""
 
     name: str
     info: dict[str, str]
@@ -157,7 +157,7 @@ class _Export:
         self._by_key: dict[str, _Machine] = {}
 
     def read(self) -> MachineList:
-        """Sheet after sheet."""
+        """Read all sheets in turn."""
         try:
             self._read_info()
             self._read_processors()
@@ -181,7 +181,7 @@ class _Export:
     # Sheets of VMs
 
     def _table(self, sheet: str, *numbers: str) -> SourceTable | None:
-        """A sheet, with what its columns of numbers are called."""
+        """Return a sheet, with the names of its numeric columns."""
         if sheet not in self._sheets:
             return None
         self._told(self._sheets[sheet])
@@ -253,7 +253,7 @@ class _Export:
             raise TableError(f"{self._tables.title}: vInfo contains no VMs. Export the VMs again with RVTools.")
 
     def _keys(self, table: SourceTable) -> Callable[[Sequence[object]], list[str]]:
-        """What tells a row's VM from all others, the surest first."""
+        """Return the keys that identify a row's VM, most reliable first."""
         places = [place for name in _KEYS if (place := table.use(name)) is not None]
         source = table.use(*_SOURCE)
 
@@ -265,7 +265,7 @@ class _Export:
         return keys
 
     def _of_vms(self, table: SourceTable) -> Iterator[tuple[_Machine, Sequence[object]]]:
-        """The rows of a sheet with the VM that each is about."""
+        """Return the rows of a sheet, each with its VM."""
         names, keys = table.use(*_NAMES), self._keys(table)
         for row in table.rows:
             machine = next((self._by_key[key] for key in keys(row) if key in self._by_key), None)
@@ -294,7 +294,7 @@ class _Export:
             machine.active_mib = _mib(table, row, active) or None
 
     def _read_disks(self) -> None:
-        """Sizes of vDisk; what is used is given for the VM as a whole, or else by the partitions in its guest."""
+        """Read disk sizes from vDisk. Used space is given for the whole VM, or else by its guest's partitions."""
         self._read_partitions()
         table = self._table("vdisk", "Capacity")
         if table is None:
@@ -354,7 +354,7 @@ class _Export:
         )
 
     def _disks(self, one: _Machine) -> tuple[ListedDisk, ...]:
-        """Those of vDisk with their parts of what the VM uses; without any, one as large as vInfo says."""
+        """Return the disks from vDisk with their shares of the used space, or else one with the size from vInfo."""
         used = _bytes(one.used_mib)
         if not one.disks:
             size = _bytes(max(one.whole_mib, one.used_mib))
@@ -391,7 +391,7 @@ class _Export:
             yield from self._hosts_of_clusters()
 
     def _hosts_of_clusters(self) -> Iterator[ListedHost]:
-        """Without vHost: alike ones, as many as vCluster counts, with their part of its processors and memory."""
+        """Without vHost, create as many identical hosts as vCluster counts, sharing its processors and memory."""
         table = self._table("vcluster", "NumHosts", "NumCpuCores", "TotalMemory")
         if table is None:
             return
@@ -412,15 +412,15 @@ class _Export:
 
 
 def _bytes(mib: float | None) -> int:
-    """Bytes of a size in RVTools' unit."""
+    """Convert a size in RVTools' unit to bytes."""
     return min(MOST_BYTES, round((mib or 0.0) * MIB))
 
 
 def _mib(table: SourceTable, row: Sequence[object], place: int | None) -> float:
-    """Return a size in RVTools' unit, also where its heading or its cell has another one."""
+    """Return a size in RVTools' unit, converting it if its heading or cell names another unit."""
     return table.size(row, place, MIB) / MIB
 
 
 def _named(name: str) -> str:
-    """A VM's name as a key; ids are never like it."""
+    """Return a key for a VM's name that can't collide with an ID."""
     return f"name {name.casefold()}" if name else ""

@@ -1,7 +1,8 @@
 """How far the cells of an Excel sheet reach, counted without keeping any.
 
-The library that reads sheets keeps one as a block from its first used cell to its last: a single stray cell in the
-last row would fill the memory. Formats without a value don't count; many sheets have them down to the end.
+The library that reads sheets stores each as a block from its first used cell to its last, so a single stray cell in the
+last row would exhaust memory. Formatted cells without a value don't count, since many sheets have them all the way
+down.
 """
 
 from __future__ import annotations
@@ -21,7 +22,7 @@ _LONGEST_ROW = 32 * MIB
 
 
 class TooLargeError(ValueError):
-    """The sheet unpacks to more than is read."""
+    """Raised if the uncompressed sheet exceeds the size limit."""
 
 
 class TooManyRowsError(ValueError):
@@ -29,8 +30,7 @@ class TooManyRowsError(ValueError):
 
 
 def last_cell(file: zipfile.ZipFile, member: str, most_bytes: int) -> tuple[int, int]:
-    """Return the last row and the last column that hold anything, counted from 1. Raises TooLargeError and
-    TooManyRowsError."""
+    """Return the last non-empty row and column, counted from 1. Raises TooLargeError and TooManyRowsError."""
     last_row = last_column = 0
     if _is_longer(file, member, most_bytes):
         raise TooManyRowsError
@@ -40,7 +40,7 @@ def last_cell(file: zipfile.ZipFile, member: str, most_bytes: int) -> tuple[int,
             first, start = start, end.end()
             if text.find(b"v>", first, start) < 0 and text.find(b"t>", first, start) < 0:
                 continue
-            # The last cell of a row is the farthest, but for files that somebody has made to deceive.
+            # The last cell of a row is the rightmost one, except in deliberately malformed files.
             places = _PLACE.finditer(text, text.rfind(b' r="', first, start), start)
             if _FAR.search(text, first, start):
                 places = _PLACE.finditer(text, first, start)

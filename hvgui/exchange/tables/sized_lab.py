@@ -47,7 +47,7 @@ _LINK = 10 * GIGABIT
 _PLACES_PER_CONTROLLER = 64
 _MOST_LIMITS_NAMED = 20
 _NAMESPACE = uuid.UUID("2f9f1b0a-64c1-4d67-9a35-5a5e0d2a3c10")
-"""Ids made up for VMs without one come from here, their places and their names."""
+"""VMs without an ID get one derived from this namespace, their position and their name."""
 _NO_FILE_NAME = re.compile(r'[<>:"/\\|?*\x00-\x1f]+')
 _WINDOWS = re.compile(r"Windows (?:Server )?(?:20\d\d(?: R2)?|NT|XP|Vista|7|8(?:\.1)?|10|11)(?!\d)")
 _BITS = re.compile(r"\s*\((?:32|64)[- ]?bit\)|^Microsoft ", re.IGNORECASE)
@@ -61,7 +61,7 @@ class SizedLab(msgspec.Struct, frozen=True):
 
 
 def sized_lab(listed: MachineList, plan: SizingPlan, sizing: Sizing | None = None) -> SizedLab:
-    """Return the plan as a cluster; VMs without room are off. Raises ValueError with a sentence."""
+    """Return the plan as a cluster. VMs that don't fit are off. Raises ValueError."""
     findings = Findings()
     record = _PlannedCluster(plan, sizing or sized(listed, plan), findings).record()
     excesses = beyond_limits(record)
@@ -85,11 +85,11 @@ class _PlannedCluster:
         self._systems: dict[str, Guest] = {}
         count = max(1, -(-len(sizing.vms) // VMS_PER_VOLUME), min(len(self._nodes), len(sizing.vms)))
         self._volumes = [[0, 0] for _ in range(count)]
-        """What each volume's disks may grow to, and what their files take."""
+        """For each volume: the maximum size of its disks, and the current size of their files."""
         self._emptiest = [(0, number) for number in range(count)]
 
     def record(self) -> ClusterRecord:
-        """Everything, put together."""
+        """Assemble the whole cluster."""
         vms = tuple(self._vm(place, vm) for place, vm in enumerate(self._sizing.vms))
         luns, volumes = self._storage()
         nodes = len(self._nodes)
@@ -152,7 +152,7 @@ class _PlannedCluster:
         )
 
     def _guid(self, place: int, vm: ListedVm) -> str:
-        """Its own id, if it has one and no other VM has it: copies of VMs share theirs."""
+        """Return the VM's own ID if it has a unique one. Copies of VMs can share an ID."""
         try:
             guid = str(uuid.UUID(vm.guid))
         except ValueError:
@@ -163,7 +163,7 @@ class _PlannedCluster:
         return guid
 
     def _guest(self, vm: ListedVm, *, runs: bool) -> tuple[GuestMemory, Load]:
-        """VMs alike share their memory's description, which keeps a large cluster small."""
+        """Return the guest. Similar VMs share one memory description, which keeps a large cluster small."""
         busy = round(vm.busy_share, 2) if vm.busy_share is not None and runs else -1.0
         used = round(vm.used_memory_bytes / vm.memory_bytes, 1) if vm.used_memory_bytes and runs else 0.0
         key = (vm.memory_bytes, busy, used)
@@ -177,7 +177,10 @@ class _PlannedCluster:
         return self._memory[key]
 
     def _system(self, text: str) -> Guest:
-        """The guest's system in Microsoft's words. Integration components come with it, or are installed on the way."""
+        """Return the guest's system under Microsoft's name.
+
+        Integration components are built in or assumed installed.
+        """
         if text not in self._systems:
             windows = _WINDOWS.search(text)
             name = windows[0] if windows is not None else _BITS.sub("", text).strip()
@@ -188,7 +191,7 @@ class _PlannedCluster:
         return self._systems[text]
 
     def _disks(self, place: int, vm: ListedVm, generation: int) -> tuple[VirtualDisk, ...]:
-        """All on the volume that holds least; a generation 1 VM starts from IDE."""
+        """Put all disks on the least used volume. A generation 1 VM boots from IDE."""
         size, number = self._emptiest[0]
         heapq.heapreplace(self._emptiest, (size + vm.disk_bytes, number))
         self._volumes[number][0] += vm.disk_bytes
@@ -216,7 +219,7 @@ class _PlannedCluster:
         return tuple(disks)
 
     def _storage(self) -> tuple[tuple[Lun, ...], tuple[Volume, ...]]:
-        """The capacity in equal parts, but none smaller than what lies on it."""
+        """Split the capacity into equal volumes, none smaller than its contents."""
         each = self._sizing.storage_bytes // len(self._volumes)
         if not self._sizing.fits_storage:
             self._findings.doubt(

@@ -24,7 +24,7 @@ from hvgui.requests.spare_capacity import left_without_node
 
 MOST_GROWTH_PERCENT = 1_000.0
 _MEMORY_STEP = 2 * MIB
-"""Hyper-V gives a VM memory in steps of this."""
+"""Hyper-V assigns memory in multiples of this."""
 _LOGICAL = 3
 """The column of logical processors in `_needs`: a VM can't have more than its node, but it doesn't use them up."""
 _HARD = [0, 2]
@@ -33,7 +33,7 @@ _Numbers = NDArray[np.float64]
 
 
 class NewNodes(msgspec.Struct, frozen=True):
-    """Servers to be bought, all alike."""
+    """Identical servers to be bought."""
 
     count: int = 4
     processor: str = "xeon-gold-6430"
@@ -43,29 +43,29 @@ class NewNodes(msgspec.Struct, frozen=True):
 
 
 class SizingPlan(msgspec.Struct, frozen=True):
-    """Which VMs are to move, and to what."""
+    """Which VMs to move, and onto what hardware."""
 
     cluster: str = "CLUSTER1"
     profile: str = "2022"
     clusters: tuple[str, ...] | None = None
-    """Today's clusters whose VMs move; None: all."""
+    """The existing clusters whose VMs move. None: all."""
     left_out: frozenset[int] = frozenset()
-    """VMs that stay, by their places in the list."""
+    """VMs that stay, by their index in the list."""
     with_off: bool = False
-    """VMs that are off move as well, and get the room to be started."""
+    """Whether VMs that are off move too, with capacity reserved to start them."""
     with_templates: bool = False
     new_nodes: NewNodes | None = None
     """None: the hosts of the list become the nodes."""
     storage_bytes: int = 0
-    """Capacity of the shared storage; 0: as much as the disks may grow to."""
+    """Capacity of the shared storage. 0: the maximum total size of the disks."""
     vcpus_per_core: float = 4.0
-    """Overcommitment: so many virtual processors share a core. 0: no limit."""
+    """Overcommitment: virtual processors per core. 0: no limit."""
     growth_percent: float = 0.0
-    """So much more memory, processors and storage the VMs are expected to need."""
+    """Expected growth of the VMs' memory, processors and storage."""
 
 
 class PlannedNode(msgspec.Struct, frozen=True):
-    """A node to be, with what it has for VMs."""
+    """A planned node, with its capacity for VMs."""
 
     name: str
     processor: Processor
@@ -75,7 +75,7 @@ class PlannedNode(msgspec.Struct, frozen=True):
 
     @property
     def memory_for_vms_bytes(self) -> int:
-        """Without what the parent partition keeps."""
+        """Return its memory without the parent partition's reserve."""
         return max(0, self.memory_bytes - usual_root_reserve_bytes(self.memory_bytes))
 
     @property
@@ -85,28 +85,28 @@ class PlannedNode(msgspec.Struct, frozen=True):
 
 
 class NodeLoss(msgspec.Struct, frozen=True):
-    """What the failure of one node would leave without a place."""
+    """The VMs that couldn't restart after the failure of one node."""
 
     node: int
     vms: tuple[int, ...]
-    """Places in `Sizing.vms`."""
+    """Indexes into `Sizing.vms`."""
 
 
 class Sizing(msgspec.Struct, frozen=True):
-    """The answer."""
+    """The result of sizing a cluster."""
 
     nodes: tuple[PlannedNode, ...]
     vms: tuple[ListedVm, ...]
-    """Those that move, as large as they will have grown."""
+    """The VMs that move, with the expected growth applied."""
     owners: tuple[int | None, ...]
-    """The node of each VM; None: none has room."""
+    """The node of each VM, or None if no node can host it."""
     losses: tuple[NodeLoss, ...]
-    """Nodes whose failure the others can't take over whole."""
+    """Nodes whose VMs can't all be restarted on the other nodes."""
     storage_bytes: int
     needed_storage_bytes: int
-    """What the disks may grow to."""
+    """The maximum total size of the disks."""
     used_storage_bytes: int
-    """What their files take now."""
+    """The current total size of their files."""
     most_vcpus: float = np.inf
     """Virtual processors that the overcommitment allows on all nodes."""
     is_storage_assumed: bool = False
@@ -114,12 +114,12 @@ class Sizing(msgspec.Struct, frozen=True):
 
     @property
     def needed_memory_bytes(self) -> int:
-        """What the VMs have when all of them run."""
+        """Return the memory that the VMs need when all of them run."""
         return sum(vm.memory_bytes for vm in self.vms if not vm.is_template)
 
     @property
     def memory_bytes(self) -> int:
-        """What all nodes have for VMs."""
+        """Return the memory that all nodes have available for VMs."""
         return sum(node.memory_for_vms_bytes for node in self.nodes)
 
     @property
@@ -154,12 +154,12 @@ class Sizing(msgspec.Struct, frozen=True):
 
     @property
     def fits(self) -> bool:
-        """Whether all VMs have a place."""
+        """Return whether every VM fits on a node."""
         return not self.homeless and self.fits_storage
 
     @property
     def unknown(self) -> tuple[int, ...]:
-        """VMs whose memory the table doesn't tell reliably."""
+        """Return the VMs for which the table gives no reliable memory size."""
         return tuple(place for place, vm in enumerate(self.vms) if not vm.is_memory_known and not vm.is_template)
 
     @property
@@ -169,7 +169,7 @@ class Sizing(msgspec.Struct, frozen=True):
 
     @property
     def n_minus_1(self) -> Literal["yes", "no", "unknown"]:
-        """N-1: whether all VMs run again whichever node fails. The window, the text and JSON all say this."""
+        """Return whether all VMs restart after any one node fails (N-1). The window, the text and JSON all use this."""
         if not self.has_spare_node or not self.fits_storage:
             return "no"
         return "unknown" if self.unknown else "yes"
@@ -203,7 +203,7 @@ class Proposal(msgspec.Struct, frozen=True):
 
 
 def chosen_vms(listed: MachineList, plan: SizingPlan) -> list[int]:
-    """Return the places of the VMs that move."""
+    """Return the indexes of the VMs that move."""
     return [
         place
         for place, vm in enumerate(listed.vms)
@@ -214,7 +214,7 @@ def chosen_vms(listed: MachineList, plan: SizingPlan) -> list[int]:
 
 
 def plan_problem(listed: MachineList, plan: SizingPlan) -> str:
-    """Return why the plan makes no sense, as a sentence; empty: it does."""
+    """Return a sentence on why the plan is invalid, or an empty text if it is valid."""
     return next(_problems(listed, plan), "")
 
 
@@ -262,8 +262,10 @@ def sized(listed: MachineList, plan: SizingPlan) -> Sizing:
 
 
 def proposed(listed: MachineList, plan: SizingPlan) -> Proposal:
-    """Return how many nodes give N-1 capacity: of the plan's new ones, or of the most common host. The plan's own
-    number doesn't matter. Raises ValueError with the sentence of `plan_problem`."""
+    """Return how many nodes give N-1 capacity, using the plan's new nodes or the most common host.
+
+    The plan's own node count is ignored. Raises ValueError with the sentence of `plan_problem`.
+    """
     problem = plan_problem(listed, plan)
     if problem:
         raise ValueError(problem)
@@ -275,7 +277,7 @@ def proposed(listed: MachineList, plan: SizingPlan) -> Proposal:
     most = PROFILES[plan.profile].limits.nodes
     if too_large:
         return Proposal(node, None, too_large)
-    # The sums give a number that is too small for sure. From there in growing steps, and then by halves.
+    # The totals give a lower bound. Search upward from there in growing steps, then bisect.
     too_few, step = max(1, int(np.ceil((needs.sum(axis=0) / np.maximum(room, 1e-9))[:_LOGICAL].max()))), 1
     enough = most + 1
     while too_few + 1 < enough:
@@ -312,7 +314,7 @@ def _sized_on(
 
 
 def _storage_of_today(listed: MachineList, plan: SizingPlan) -> int | None:
-    """Return the capacity of the datastores that the plan's hosts share. None: the table doesn't tell."""
+    """Return the capacity of the datastores that the plan's hosts share. None: the table doesn't say."""
     if plan.new_nodes is not None:
         return None
     if not listed.datastores:
@@ -329,7 +331,7 @@ def _storage_of_today(listed: MachineList, plan: SizingPlan) -> int | None:
 
 
 def _short_name(host: str) -> str:
-    """Return a host's name without its domain. An address stays whole."""
+    """Return a host's name without its domain. An address is kept as it is."""
     short = host.partition(".")[0]
     return (host if short.isdigit() else short).casefold()
 
@@ -356,16 +358,16 @@ def _needs(vms: Sequence[ListedVm], plan: SizingPlan) -> _Numbers:
 
 
 def _room(nodes: Sequence[PlannedNode], plan: SizingPlan) -> _Numbers:
-    """A row for each node, with what it has of the things in `_needs`."""
+    """Return a row for each node, with its capacity for each column of `_needs`."""
     ratio, most = plan.vcpus_per_core or np.inf, PROFILES[plan.profile].limits.running_vms_per_node
     rows = [(node.memory_for_vms_bytes, node.cores * ratio, most, node.processor.logical) for node in nodes]
     return np.array(rows, dtype=np.float64)
 
 
 def _placed(vms: Iterable[int], needs: _Numbers, room: _Numbers, whole: _Numbers) -> dict[int, int | None]:
-    """The largest first, each where the scarcer of memory and processors is left most; takes it from `room`."""
+    """Place the largest VMs first, each on the node with the most left of its scarcer resource. Updates `room`."""
     owners: dict[int, int | None] = {}
-    # Processors without a limit are the same share everywhere.
+    # Without a processor limit, the share is the same on every node.
     compared = 1 if np.isinf(whole[:, 1]).all() else 2
     share = np.maximum(whole[:, :compared], 1.0)
     for vm in sorted(vms, key=lambda place: (-needs[place, 0], place)):
@@ -384,8 +386,11 @@ def _placed(vms: Iterable[int], needs: _Numbers, room: _Numbers, whole: _Numbers
 
 
 def _losses(owners: dict[int, int | None], needs: _Numbers, room: _Numbers, whole: _Numbers) -> Iterable[NodeLoss]:
-    """Each node fails in turn, and its VMs look for a place on the others: within the overcommitment, and in the order
-    in which the cluster restarts them, which wastes more memory than the best one."""
+    """Fail each node in turn and place its VMs on the other nodes.
+
+    Placement stays within the overcommitment and follows the cluster's restart order, which wastes more memory than the
+    optimal order.
+    """
     crowd = np.bincount([node for node in owners.values() if node is not None], minlength=len(whole))
     by_node: list[list[int]] = [[] for _ in whole]
     for vm, node in owners.items():
@@ -433,7 +438,7 @@ def _hosts(listed: MachineList, plan: SizingPlan) -> list[ListedHost]:
 
 
 def _node_names(hosts: Sequence[ListedHost]) -> list[str]:
-    """Their names without the domain; hosts that are called by their address, or alike, get numbers."""
+    """Return host names without the domain. Hosts with an address for a name, or with duplicate names, get numbers."""
     short = [host.name.partition(".")[0] for host in hosts]
     usable = len({name.casefold() for name in short}) == len(short) and not any(name.isdigit() for name in short)
     return short if usable else [f"HOST{number}" for number in range(1, len(hosts) + 1)]

@@ -9,20 +9,20 @@ from typing import Protocol
 from hvgui.exchange.csv_reading import NumberStyle, heading_key
 
 Told = Callable[[str], None]
-"""Gets what is being read, every now and then; what it raises ends the reading."""
+"""Called periodically with what is being read. It can stop the reading by raising an exception."""
 LONGEST_TEXT = 256
 MOST_BYTES = 2**50
-"""Of a size in a table: more than any VM has."""
+"""Maximum for a size in a table: more than any VM has."""
 _MOST = 2.0**60
 _CONTROL = re.compile(r"[\x00-\x1f\x7f]+")
 MOST_VMS = 100_000
-"""In a table, of which a part can be chosen."""
+"""Maximum VMs per table. A subset of them can be selected."""
 MOST_ROWS = 200_000
-"""Of a sheet or a file, which can have a row for each disk."""
+"""Maximum rows per sheet or file, which can have a row for each disk."""
 _YES = "true 1 yes y x on wahr ja vrai oui verdadero sí vero verdadeiro waar sant sand tosi prawda pravda igaz истина"
 _NO = "false 0 no n off falsch nein faux non falso onwaar falskt usann falsk epätosi fałsz nepravda hamis ложь"
 _FLAGS = dict.fromkeys(_YES.split(), True) | dict.fromkeys(_NO.split(), False)
-"""Excel writes them in the language of its user."""
+"""Words for true and false. Excel writes them in the user's language."""
 _RUNNING = "running poweredon poweron on an ein started starting active up online paused true yes läuft eingeschaltet"
 _OFF = (
     "poweredoff poweroff off aus stopped saved savedstate suspended stored shutdown shutoff halted notrunning offline "
@@ -47,7 +47,7 @@ _TOTALS = re.compile(
 
 
 class TableError(Exception):
-    """No table of VMs. Its text is a sentence for people: which file, what is wrong with it, and what to do."""
+    """Raised if a file isn't a table of VMs. The message says which file, what is wrong with it and what to do."""
 
 
 class Tables(Protocol):
@@ -58,16 +58,16 @@ class Tables(Protocol):
 
     @property
     def names(self) -> tuple[str, ...]:
-        """Its tables."""
+        """Return the names of its tables."""
         ...
 
     def table(self, name: str, known: Iterable[str]) -> SourceTable | None:
-        """One of them, if it holds anything; titles above the row that has the `known` headings are left out."""
+        """Return a table unless it is empty. Title rows above the row with the `known` headings are skipped."""
         ...
 
 
 class SourceTable:
-    """One table. Its rows can be gone through once."""
+    """One table. Its rows can be iterated only once."""
 
     def __init__(
         self,
@@ -95,7 +95,7 @@ class SourceTable:
                 self._places.setdefault(heading_key(form[which]).removeprefix(prefix), place)
 
     def place(self, *names: str) -> int | None:
-        """Return the column with the first of these headings that is there, however it is written."""
+        """Return the column of the first of these headings that exists, in any spelling."""
         return next((self._places[key] for key in map(heading_key, names) if key in self._places), None)
 
     def use(self, *names: str) -> int | None:
@@ -110,7 +110,7 @@ class SourceTable:
         return None if place is None else self._units[place]
 
     def expect_numbers(self, *places: int | None, are_whole: bool = False, decimal: str = "") -> None:
-        """Find out how the numbers in these columns are written. Only a table whose rows are a list can tell."""
+        """Detect the number format of these columns. This only works for a table whose rows are a list."""
         known = [place for place in places if place is not None]
         rows = self.rows if isinstance(self.rows, list) else []
         cells = (row[place] for row in rows for place in known if place < len(row))
@@ -118,8 +118,10 @@ class SourceTable:
         self._style = NumberStyle(texts, self._separator, are_whole=are_whole, decimal=decimal)
 
     def size(self, row: Sequence[object], place: int | None, unit: int) -> int:
-        """Return the bytes in a cell, or 0. `unit` counts if neither it nor its heading has one. Raises
-        AmbiguousNumberError."""
+        """Return the bytes in a cell, or 0.
+
+        `unit` applies if neither the cell nor its heading has one. Raises AmbiguousNumberError.
+        """
         if place is None or place >= len(row):
             return 0
         return self.size_of(row[place], self._units[place] or unit) or 0
@@ -133,8 +135,10 @@ class SourceTable:
         return None if number is None else min(MOST_BYTES, round(number * unit))
 
     def number(self, row: Sequence[object], place: int | None) -> float | None:
-        """Return the number in a cell, or None where it holds none that counts or measures anything. Raises
-        AmbiguousNumberError."""
+        """Return the number in a cell, or None if it isn't a valid count or measurement.
+
+        Raises AmbiguousNumberError.
+        """
         value = self._number(row, place)
         return value if value is not None and 0 <= value < _MOST else None
 
@@ -144,7 +148,7 @@ class SourceTable:
             return float(cell)
         if not isinstance(cell, str) or not cell.strip():
             return None
-        if cell.isdecimal():  # as most are
+        if cell.isdecimal():  # the common case
             return float(cell)
         try:
             return self._style.number(cell)
@@ -155,7 +159,7 @@ class SourceTable:
 
 
 def too_many_rows(title: str) -> TableError:
-    """Return the refusal of a table that is too long."""
+    """Return the error for a table that is too long."""
     return TableError(
         f"{title} has too many rows. A table can list up to {MOST_VMS:,} VMs in {MOST_ROWS:,} rows, and a cluster has "
         "up to 8,000 VMs. Export only the VMs of one cluster."
@@ -203,5 +207,5 @@ def text_in(row: Sequence[object], place: int | None) -> str:
 
 
 def flag_in(row: Sequence[object], place: int | None) -> bool | None:
-    """Return a row's yes or no in a column, which many programs write as text; None where it is neither."""
+    """Return the Boolean in a row's column, which many programs write as text, or None if it isn't one."""
     return _FLAGS.get(text_in(row, place).casefold())

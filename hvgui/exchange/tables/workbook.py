@@ -24,12 +24,12 @@ if TYPE_CHECKING:
 Cell = TypeVar("Cell")
 MOST_BYTES = 256 * MIB
 MOST_UNPACKED_BYTES = 1024 * MIB
-"""Of one sheet, or of all its texts; an export of 8,000 VMs has some 60 MB in all."""
+"""Maximum for one sheet or for the shared strings. An export of 8,000 VMs has about 60 MB in total."""
 MOST_CELLS = 12_000_000
-"""From the first used cell to the last; vDisk of 8,000 VMs has less than a million."""
+"""Maximum from the first used cell to the last. vDisk for 8,000 VMs has less than a million."""
 _DAMAGED = (zipfile.BadZipFile, zlib.error, EOFError)
 _TITLES = 30
-"""Rows in which the headings are looked for."""
+"""Number of rows that are searched for the headings."""
 _SHEETS, _TARGETS, _TEXTS = "xl/workbook.xml", "xl/_rels/workbook.xml.rels", "xl/sharedStrings.xml"
 
 
@@ -55,7 +55,7 @@ class Workbook:
         """See Tables.table."""
         with _sentences(self.title):
             self._check_extent(name)
-            # Not before: the library reads the texts of all sheets at once.
+            # Not earlier, because the library reads the strings of all sheets at once.
             self._book = self._book or _opened(self._path)
             sheet = self._book.get_sheet_by_name(name)
         rows = _filled(sheet.iter_rows()) if sheet.start is not None else iter(())
@@ -81,7 +81,7 @@ class Workbook:
 
 
 def _filled(rows: Iterator[list[Cell]]) -> Iterator[list[object]]:
-    """Those that hold anything; most of them do in the first cell."""
+    """Return the non-empty rows. Most of them have a value in the first cell."""
     return ([*row] for row in rows if row[0] != "" or any(cell != "" for cell in row))
 
 
@@ -114,7 +114,7 @@ def _sentences(title: str) -> Iterator[None]:
     except OSError as error:
         raise TableError(f"Can't read {title}: {error.strerror or error}.") from None
     except BaseException as error:
-        # The library's own errors, and its panics, which are none of Python's usual ones.
+        # The library's own errors, and its panics, which aren't ordinary Python exceptions.
         kind = type(error)
         if kind.__name__ == "PasswordError":
             raise TableError(f"{title} is password-protected. Save it without a password.") from None

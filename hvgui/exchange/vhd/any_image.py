@@ -22,17 +22,17 @@ class Image(ABC):
     """`VHD` or `VHDX`."""
     kind: VhdType
     size_bytes: int
-    """What the guest sees."""
+    """The size that the guest sees."""
     sector_bytes: int
-    """What the guest takes for a sector."""
+    """The sector size that the guest sees."""
     unique_id: uuid.UUID
     """The disk's identity."""
     content_id: uuid.UUID
-    """What its children have written down of it."""
+    """The ID that its child disks store to identify it."""
     parent_ids: tuple[uuid.UUID, ...] = ()
-    """The content that a differencing disk builds on: any of them."""
+    """The content IDs that a differencing disk accepts for its parent."""
     parent_name: str = ""
-    """As the file tells it: a name, or a whole path of another machine."""
+    """As stored in the file: a name, or a full path on another computer."""
     block_bytes: int = 0
     """0: the disk has no blocks."""
     table_bytes: int = 0
@@ -83,35 +83,35 @@ class Image(ABC):
         return bytes(out)
 
     def data_ranges(self) -> Iterator[tuple[int, int]]:
-        """Offset and length of all that may hold anything but zeros, in order, by blocks."""
+        """Offset and length of every range that may contain nonzero data, in order, by block."""
         for offset in range(0, self.size_bytes, BLOCK_BYTES):
             length = min(BLOCK_BYTES, self.size_bytes - offset)
             if self.may_hold(offset, length):
                 yield offset, length
 
     def fill_from_parent(self, out: memoryview, offset: int) -> None:
-        """Puts what the parent shows into a buffer of zeros."""
+        """Copy the parent's data into a zeroed buffer."""
         reach = min(len(out), self.parent.size_bytes - offset) if self.parent is not None else 0
         if self.parent is not None and reach > 0:
             self.parent.fill(out[:reach], offset)
 
     def parent_may_hold(self, offset: int, length: int) -> bool:
-        """Whether anything but zeros can come from the parent."""
+        """Return whether the parent may contain nonzero data in a range."""
         if self.parent is None or offset >= self.parent.size_bytes:
             return False
         return self.parent.may_hold(offset, min(length, self.parent.size_bytes - offset))
 
     @abstractmethod
     def fill(self, out: memoryview, offset: int) -> None:
-        """Puts what is there into a buffer of zeros."""
+        """Copy the disk's data into a zeroed buffer."""
 
     @abstractmethod
     def may_hold(self, offset: int, length: int) -> bool:
-        """Whether there can be anything but zeros."""
+        """Return whether a range may contain nonzero data."""
 
     @abstractmethod
     def own_ranges(self) -> Iterator[tuple[int, int]]:
-        """Offset and length of what a differencing disk says itself, zeros included, in order and in pieces."""
+        """Offset and length of the data that a differencing disk stores itself, zeros included, in ordered chunks."""
 
     @abstractmethod
     def allocated_blocks(self) -> int:
@@ -119,7 +119,7 @@ class Image(ABC):
 
     @abstractmethod
     def parent_paths(self) -> Iterator[str]:
-        """Paths to the parent that the file tells, the relative one first."""
+        """Return the parent paths stored in the file, the relative one first."""
 
 
 has_data = sparse_files.has_data

@@ -20,12 +20,11 @@ from hvgui.exchange.vhd.parents import last_part, locator_text
 from hvgui.exchange.vhd.vhdx_checking import vhdx_damages
 
 MOST_ENTRIES = layout.MOST_BYTES // (512 * 1024)
-"""Those of the largest disk with the smallest blocks; more would ask for memory without bounds."""
+"""Enough for the largest disk with the smallest blocks. Without a limit, memory use would be unbounded."""
 
 
 def check(path: Path) -> tuple[Damage, ...]:
-    """Everything that is wrong with a file, its parents included; empty: nothing. Raises VhdError where the file can't
-    be read at all."""
+    """Return all errors in a file and its parents. Raises VhdError if the file can't be read at all."""
     return check_file(path) or tuple(_parents(path))
 
 
@@ -145,13 +144,13 @@ def _table(file: BinaryIO, footer: Footer, header: Header, size: int) -> Iterato
 def _bitmaps(
     file: BinaryIO, footer: Footer, header: Header, blocks: NDArray[np.int64], starts: NDArray[np.uint64]
 ) -> Iterator[Damage]:
-    """A bitmap must not tell of sectors beyond the disk's end."""
+    """Check that no bitmap marks sectors beyond the end of the disk."""
     last = -(-footer.size_bytes // header.block_bytes) - 1
     beyond = [(block, start) for block, start in zip(blocks.tolist(), starts.tolist(), strict=True) if block == last]
     for block, start in beyond:
         bits = np.unpackbits(np.frombuffer(_piece(file, start, header.bitmap_bytes), dtype=np.uint8))
         usable = (footer.size_bytes - block * header.block_bytes) // SECTOR_BYTES
-        # Hyper-V marks all sectors of a block that it allocates; those of a differencing disk mean something.
+        # Hyper-V marks all sectors of a block that it allocates. Only a differencing disk's marks are meaningful.
         if footer.kind is VhdType.DIFFERENCING and bits[usable:].any():
             yield Damage("bitmap", f"the bitmap of block {block:,} contains sectors beyond the end of the disk")
 
@@ -167,7 +166,7 @@ def _locators(file: BinaryIO, header: Header, size: int) -> Iterator[Damage]:
             text = locator_text(file, one)
             if not text:
                 yield Damage("locator", f"no. {number} contains an invalid path")
-            elif last_part(text).casefold() != last_part(header.parent_name).casefold():  # Windows writes whole paths
+            elif last_part(text).casefold() != last_part(header.parent_name).casefold():  # Windows writes full paths
                 yield Damage("locator", f"no. {number} names {text!r}, but the header names {header.parent_name!r}")
             readable = readable or bool(text)
         elif not one.code.isascii() or not one.code.strip().isalnum():
@@ -177,7 +176,7 @@ def _locators(file: BinaryIO, header: Header, size: int) -> Iterator[Damage]:
 
 
 def _parents(path: Path) -> list[Damage]:
-    """The whole chain can be opened, and each of its files is whole."""
+    """Check that the whole chain can be opened and that each of its files is intact."""
     try:
         with open_image(path) as image:
             chain = image.chain

@@ -9,7 +9,7 @@ from numpy.typing import NDArray
 
 _POLYNOMIAL = 0x82F6_3B78
 _LANE_BYTES = 64
-"""Pieces of this size are reckoned side by side, and put together afterwards."""
+"""Chunks of this size are computed in parallel and then combined."""
 _Words = NDArray[np.uint32]
 
 
@@ -38,7 +38,7 @@ def _table() -> _Words:
 
 @cache
 def _past_a_lane() -> tuple[list[int], ...]:
-    """What each byte of a state becomes while a lane of zeros goes by."""
+    """Return how each byte of the CRC state changes after a lane of zeros."""
     table, found = _table(), []
     for shift in (0, 8, 16, 24):
         states = np.arange(256, dtype=np.uint32) << np.uint32(shift)

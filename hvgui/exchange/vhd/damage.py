@@ -16,7 +16,7 @@ class Damage(msgspec.Struct, frozen=True):
     """`footer`, `footer copy`, `header`, `log`, `region table`, `metadata`, `block table`, `bitmap`, `locator` or
     `parent`."""
     what: str
-    """The end of a sentence."""
+    """A sentence fragment that describes the error."""
 
     def __str__(self) -> str:
         return f"{self.where}: {self.what}"

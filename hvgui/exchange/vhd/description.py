@@ -18,7 +18,7 @@ from hvgui.exchange.vhd.vhdx_image import VhdxImage
 
 
 class DiskDescription(msgspec.Struct, frozen=True):
-    """A disk's own figures, and the files of its parents, the nearest first."""
+    """A disk's properties and its parent files, nearest first."""
 
     path: str
     kind: str
@@ -27,28 +27,28 @@ class DiskDescription(msgspec.Struct, frozen=True):
     file_bytes: int
     unique_id: str
     cylinders: int
-    """Of a VHD; a VHDX has no geometry: 0."""
+    """0 for a VHDX, which has no geometry."""
     heads: int
     sectors: int
     created: str
-    """UTC; empty of a VHDX, which does not tell."""
+    """In UTC. Empty for a VHDX, which doesn't store it."""
     creator: str
     blocks: int | None
-    """None of a fixed disk."""
+    """A fixed disk has no blocks."""
     allocated: int
     block_bytes: int | None
     parents: tuple[str, ...]
     missing_parent: str
-    """Why the chain of parents can't be followed; empty: it can, or there is none."""
+    """Why the parent chain can't be followed. Empty if it can, or if there is no parent."""
     format: str = "VHD"
     """`VHD` or `VHDX`."""
     sector_bytes: int = 512
     is_open: bool = False
-    """A VHDX whose log has entries: it is in use, or its host lost power. They are read, and stay as they are."""
+    """A VHDX whose log has entries: it is in use, or its host lost power. The entries are read but not changed."""
 
 
 def describe(path: Path) -> DiskDescription:
-    """Reads what there is to say. A parent that is missing is told, not refused; raises VhdError for other damage."""
+    """Describe a disk file. A missing parent is reported in the result; other damage raises VhdError."""
     missing = ""
     with open_alone(path) as image:
         differencing = image.kind is VhdType.DIFFERENCING

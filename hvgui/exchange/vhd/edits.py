@@ -1,6 +1,6 @@
 """What Hyper-V Manager's "Edit disk" does: convert, compact, expand, merge, and giving a disk its parent again.
 
-Each writes a new file, which takes the old one's place at the end: whatever breaks off leaves the disks as they were.
+Each operation writes a new file that replaces the old one at the end, so an interruption leaves the disks unchanged.
 """
 
 from __future__ import annotations
@@ -16,12 +16,14 @@ from hvgui.exchange.vhd.layout import SECTOR_BYTES, VhdType
 from hvgui.exchange.vhd.writing import Watch, Writer, new_disk_writer, new_file, nobody, same_disk_writer
 
 _GRAIN = 128 * SECTOR_BYTES
-"""Zeros are found in pieces of this size."""
+"""Zeros are detected in chunks of this size."""
 
 
 def convert(source: Path, target: Path, kind: VhdType, *, watch: Watch = nobody, overwrite: bool = False) -> None:
-    """A fixed or dynamic disk with all that the source shows, its parents' part included. Zeros become holes. The new
-    file's name says whether it becomes a VHD or a VHDX."""
+    """Write a fixed or dynamic disk with the full content of the source, including its parents.
+
+    Zeros become holes. The new file's extension decides between VHD and VHDX.
+    """
     if kind is VhdType.DIFFERENCING:
         raise VhdError("a disk can only be converted to a fixed or a dynamic disk")
     with open_image(source) as image:
@@ -33,9 +35,11 @@ def convert(source: Path, target: Path, kind: VhdType, *, watch: Watch = nobody,
 
 
 def compact(path: Path, *, watch: Watch = nobody) -> int:
-    """Throws away the blocks of a dynamic disk that hold only zeros, and of a differencing disk those that hold
-    nothing. Gives the bytes that the file lost."""
-    # The disk is closed before the new file takes its place: Windows insists on that.
+    """Remove all-zero blocks from a dynamic disk, or empty blocks from a differencing disk.
+
+    Returns the number of bytes saved.
+    """
+    # Windows requires the disk to be closed before the new file replaces it.
     with new_file(path, overwrite=True) as file, open_image(path) as image:
         if image.kind is VhdType.FIXED:
             raise VhdError(f"can't compact {path.name} because it is a fixed disk")
@@ -50,7 +54,7 @@ def compact(path: Path, *, watch: Watch = nobody) -> int:
 
 
 def expand(path: Path, size_bytes: int, *, watch: Watch = nobody) -> None:
-    """Gives a fixed or dynamic disk more room at its end. A disk with children is not to be expanded."""
+    """Enlarge a fixed or dynamic disk. A disk with children must not be expanded."""
     with new_file(path, overwrite=True) as file, open_image(path) as image:
         if image.kind is VhdType.DIFFERENCING:
             raise VhdError(f"can't expand {path.name} because a differencing disk has the size of its parent")
@@ -64,9 +68,9 @@ def expand(path: Path, size_bytes: int, *, watch: Watch = nobody) -> None:
 
 
 def merge(path: Path, target: Path | None = None, *, watch: Watch = nobody, overwrite: bool = False) -> Path:
-    """Brings a differencing disk and its parents together: in a new dynamic disk, or (None) in the parent itself.
+    """Merge a differencing disk with its parents, into a new dynamic disk or, if `target` is None, into its parent.
 
-    Gives the file that holds it. The differencing disk stays; after merging into the parent it may be deleted.
+    Returns the merged file. The differencing disk is kept; after merging into the parent it can be deleted.
     """
     with open_image(path) as image:
         if image.parent is None:
@@ -86,8 +90,10 @@ def merge(path: Path, target: Path | None = None, *, watch: Watch = nobody, over
 
 
 def _into_parent(child: Path, place: Path, watch: Watch) -> None:
-    """The parent with its child's sectors over its own, in its own place: it keeps its identity, so other children of
-    it would show something else from then on."""
+    """Replace the parent with a copy that includes the child's sectors.
+
+    The parent keeps its identity, so the content of its other children would change.
+    """
     with new_file(place, overwrite=True) as file, open_image(child) as image:
         parent = image.parent
         if parent is None:
@@ -102,7 +108,7 @@ def _into_parent(child: Path, place: Path, watch: Watch) -> None:
 
 
 def reconnect(path: Path, parent: Path) -> None:
-    """Gives a differencing disk its parent again, which lies elsewhere now. Raises VhdError if it is another disk."""
+    """Reconnect a differencing disk to a parent that has moved. Raises VhdError if that is a different disk."""
     with new_file(path, overwrite=True) as file, open_alone(path) as child, open_image(parent) as image:
         if child.kind is not VhdType.DIFFERENCING:
             raise VhdError(f"can't reconnect {path.name} because it isn't a differencing disk")
@@ -123,7 +129,7 @@ def _not_into_itself(image: Image, target: Path) -> None:
 
 
 def _pour(image: Image, writer: Writer, watch: Watch) -> None:
-    """All that the guest sees and is not zero."""
+    """Copy all nonzero data that the guest sees."""
     for offset, length in image.data_ranges():
         watch(offset, image.size_bytes)
         data = image.read(offset, length)
@@ -133,7 +139,7 @@ def _pour(image: Image, writer: Writer, watch: Watch) -> None:
 
 
 def _not_zero(data: bytes) -> list[tuple[int, int]]:
-    """Stretches of a piece that hold anything but zeros, grain by grain."""
+    """Return the ranges of a chunk that contain nonzero data, in steps of `_GRAIN`."""
     view = np.frombuffer(data, dtype=np.uint8)
     starts = np.arange(0, len(view), _GRAIN)
     full = np.add.reduceat(view != 0, starts) > 0
@@ -148,7 +154,7 @@ def _not_zero(data: bytes) -> list[tuple[int, int]]:
 
 
 def _pour_own(image: Image, writer: Writer, watch: Watch) -> None:
-    """The sectors that the image says itself, zeros included: a differencing disk says by them what is gone."""
+    """Copy the sectors that the image stores itself. Zeros are included, because they hide the parent's data."""
     for offset, length in image.own_ranges():
         watch(offset, image.size_bytes)
         writer.write(offset, image.read(offset, length))

@@ -22,10 +22,10 @@ def check_room_for_fixed(path: Path, size_bytes: int) -> None:
 
 
 def note_on_fixed(path: Path, size_bytes: int, system: str = sys.platform) -> str:
-    """Return what to know before a fixed size disk is written to this path, or an empty text."""
+    """Return a notice to show before a fixed size disk is written to this path, or an empty text."""
     try:
         is_sparse = sparse_files.can_have_holes(path.parent)
-    except OSError:  # Writing the disk says why.
+    except OSError:  # Writing the disk will report the error.
         return ""
     if not is_sparse:
         return (

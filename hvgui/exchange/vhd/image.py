@@ -15,16 +15,16 @@ from hvgui.exchange.vhd.vhd_image import VhdImage
 from hvgui.exchange.vhd.vhdx_image import VhdxImage
 
 DEEPEST = 64
-"""A chain longer than this is nobody's: Hyper-V allows 50 snapshots."""
+"""No real chain is longer than this: Hyper-V allows 50 snapshots."""
 MOST_TABLE_BYTES = 512 * 1024 * 1024
-"""The block tables of a chain may take as much memory; of 64 disks of 2,040 GB they take half."""
+"""Maximum memory for the block tables of a chain. 64 disks of 2,040 GB need half of it."""
 
 
 def open_image(path: Path, *, within: Path | None = None) -> Image:
-    """Opens a disk with all its parents. With `within`, nothing outside of that folder is opened.
+    """Open a disk with all its parents. With `within`, nothing outside that folder is opened.
 
-    Raises VhdError with a sentence that names the file: it is no VHD or VHDX, it is damaged, a parent is missing, is
-    another disk, or the chain runs in a circle.
+    Raises VhdError, which names the file, if it isn't a VHD or VHDX or is damaged, if a parent is missing or is a
+    different disk, or if the chain has a cycle.
     """
     return _opened(path, within, (), MOST_TABLE_BYTES)
 
@@ -125,7 +125,7 @@ def _parent(child: Image, within: Path | None, children: tuple[Path, ...], table
             continue
         try:
             _allowed(path, within)
-        except VhdError as error:  # its twin in the folder may come behind
+        except VhdError as error:  # a matching file in the folder may come later
             outside = outside or error
             continue
         parent = _opened(path, within, children, table_bytes)

@@ -46,15 +46,15 @@ class Footer(msgspec.Struct, frozen=True):
 
     kind: VhdType
     size_bytes: int
-    """What the guest sees."""
+    """The size that the guest sees."""
     unique_id: uuid.UUID
     data_offset: int
-    """Where the header of a sparse disk lies."""
+    """The offset of a sparse disk's header."""
     created_seconds: int
     """Since 2000-01-01 UTC."""
     original_bytes: int
     creator: bytes = b"win "
-    """Others make QEMU take the size from the geometry."""
+    """With other creator values, QEMU takes the size from the geometry."""
     creator_version: int = 0x0006_0001
     host: bytes = b"Wi2k"
     features: int = 2
@@ -86,7 +86,7 @@ class Footer(msgspec.Struct, frozen=True):
 
 
 class Locator(msgspec.Struct, frozen=True):
-    """Where a parent's path stands in the file."""
+    """The position of a parent's path in the file."""
 
     code: bytes
     space_sectors: int
@@ -129,12 +129,12 @@ class Header(msgspec.Struct, frozen=True):
 
     @property
     def bitmap_bytes(self) -> int:
-        """What the sector bitmap before each block takes, in whole sectors."""
+        """Return the size of the sector bitmap before each block, rounded up to whole sectors."""
         return -(-(self.block_bytes // SECTOR_BYTES // 8) // SECTOR_BYTES) * SECTOR_BYTES
 
     @property
     def table_bytes(self) -> int:
-        """What the block allocation table takes, in whole sectors."""
+        """Return the size of the block allocation table, rounded up to whole sectors."""
         return -(-self.entries * 4 // SECTOR_BYTES) * SECTOR_BYTES
 
 
@@ -145,17 +145,17 @@ def with_checksum(raw: bytes, place: slice) -> bytes:
 
 
 def is_footer_intact(raw: bytes) -> bool:
-    """Whether a footer's checksum agrees."""
+    """Return whether a footer's checksum matches."""
     return with_checksum(raw, _FOOTER_CHECKSUM) == raw
 
 
 def is_header_intact(raw: bytes) -> bool:
-    """Whether a header's checksum agrees."""
+    """Return whether a header's checksum matches."""
     return with_checksum(raw, _HEADER_CHECKSUM) == raw
 
 
 def decode_footer(raw: bytes) -> Footer:
-    """A footer out of its bytes, its checksum aside. Raises VhdError with a sentence."""
+    """Decode a footer without verifying its checksum. Raises VhdError."""
     if len(raw) != FOOTER_BYTES or raw[:8] != b"conectix":
         raise VhdError("it has no footer ('conectix')")
     values = _FOOTER.unpack(raw)
@@ -179,14 +179,14 @@ def decode_footer(raw: bytes) -> Footer:
 
 
 def decode_header(raw: bytes) -> Header:
-    """A sparse disk's header out of its bytes, its checksum aside. Raises VhdError with a sentence."""
+    """Decode a sparse disk's header without verifying its checksum. Raises VhdError."""
     if len(raw) != HEADER_BYTES or raw[:8] != b"cxsparse":
         raise VhdError("the footer refers to a header ('cxsparse') that is missing")
     values = _HEADER.unpack(raw)
     if values[3] != VERSION:
         raise VhdError(f"its header's version is {values[3]:#x}, not {VERSION:#x}")
     block = values[5]
-    # Smaller blocks, which nobody makes, would ask for gigabytes of table.
+    # Smaller blocks don't occur in practice and would need gigabytes for the table.
     if not MIB // 2 <= block <= 256 * MIB or block & (block - 1):
         raise VhdError(f"its block size is {block:,} bytes, which isn't a power of two between 512 KiB and 256 MiB")
     locators = []
@@ -206,7 +206,7 @@ def decode_header(raw: bytes) -> Header:
 
 
 def geometry(size_bytes: int) -> tuple[int, int, int]:
-    """Cylinders, heads and sectors a track for a size, by the algorithm of the specification's appendix."""
+    """Cylinders, heads and sectors per track for a size, by the algorithm of the specification's appendix."""
     total = min(size_bytes // SECTOR_BYTES, 65_535 * 16 * 255)
     if total >= 65_535 * 16 * 63:
         return total // 255 // 16, 16, 255
@@ -220,12 +220,12 @@ def geometry(size_bytes: int) -> tuple[int, int, int]:
 
 
 def now_seconds() -> int:
-    """The present moment as the format counts it."""
+    """Return the current time in seconds since the format's epoch."""
     return max(0, int(time.time()) - EPOCH_SECONDS)
 
 
 def check_size(size_bytes: int) -> None:
-    """Raises VhdError where no VHD can be of such a size."""
+    """Raise VhdError if the size isn't valid for a VHD."""
     if size_bytes < SECTOR_BYTES or size_bytes % SECTOR_BYTES:
         raise VhdError(f"the size of a disk must be a multiple of 512 bytes, not {size_bytes:,} bytes")
     if size_bytes > MOST_BYTES:

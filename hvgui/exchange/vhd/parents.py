@@ -11,15 +11,18 @@ from typing import BinaryIO
 from hvgui.exchange.vhd.layout import ABSOLUTE, RELATIVE, SECTOR_BYTES, Header, Locator
 
 LONGEST_BYTES = 64 * 1024
-"""A path longer than this is none."""
+"""Longer paths are invalid."""
 _FOLDERS = ("Virtual Hard Disks", "Snapshots", "")
-"""Where the disks of an export lie, whichever place they had before."""
+"""The folders that contain an export's disks, whatever their original location."""
 _MOST_ENTRIES = 20_000
 
 
 def candidates(child: Path, texts: Iterable[str], name: str, within: Path | None = None) -> Iterator[Path]:
-    """Places in which the parent is looked for, each once: by the paths that the child tells, then by the name alone,
-    beside the child and, with `within`, in the folders of an export."""
+    """The paths to search for the parent, without duplicates.
+
+    First come the paths stored in the child, then the bare name next to the child and, with `within`, in the folders of
+    an export.
+    """
     told = [text for text in texts if text]
     names = dict.fromkeys(last_part(text) for text in (name, *told) if text)
     yielded: set[Path] = set()
@@ -43,7 +46,7 @@ def locator_paths(file: BinaryIO, header: Header) -> Iterator[str]:
 
 
 def locator_text(file: BinaryIO, locator: Locator) -> str:
-    """The path that a locator holds; empty where it holds none that can be read."""
+    """Return the path in a locator, or an empty text if it can't be read."""
     size = os.fstat(file.fileno()).st_size
     if not 0 < locator.length_bytes <= LONGEST_BYTES or locator.offset + locator.length_bytes > size:
         return ""
@@ -58,8 +61,10 @@ def locator_text(file: BinaryIO, locator: Locator) -> str:
 
 
 def _path_of(child: Path, text: str) -> Path:
-    """A path as Windows or we wrote it, seen from the child's folder. Drive letters mean nothing elsewhere: then only
-    the name counts."""
+    """Resolve a stored path relative to the child's folder.
+
+    Drive letters are meaningless on other systems, where only the file name is used.
+    """
     if "\0" in text:
         return child.parent / "?"
     if os.name != "nt" and (text[1:2] == ":" or _is_on_a_server(text)):
@@ -68,12 +73,12 @@ def _path_of(child: Path, text: str) -> Path:
 
 
 def _is_on_a_server(text: str) -> bool:
-    """Whether a path begins with two strokes: a share of a server, or a volume by its id."""
+    """Return whether a path starts with two slashes: a network share, or a volume given by its ID."""
     return text.replace("\\", "/").startswith("//")
 
 
 def _in_any_letters(folder: Path, name: str) -> Path:
-    """The file of that name; Windows takes `Base.VHD` for `base.vhd`."""
+    """Find a file by name, ignoring case as Windows does."""
     path = folder / name
     try:
         if path.exists():
@@ -88,12 +93,12 @@ def _in_any_letters(folder: Path, name: str) -> Path:
 
 
 def last_part(text: str) -> str:
-    """The file's name in a path of whatever system."""
+    """Return the file name in a path from any operating system."""
     return text.replace("\\", "/").rstrip("/").rsplit("/", 1)[-1].replace("\0", "") or "?"
 
 
 def path_texts(child: Path, parent: Path) -> tuple[str, str]:
-    """The two ways to a parent that a disk has written down: from its own folder, and in full."""
+    """Return the two parent paths that a disk stores: relative to its own folder, and absolute."""
     try:
         relative = os.path.relpath(parent.resolve(), child.resolve().parent).replace("/", "\\")
     except ValueError:  # another drive
@@ -104,8 +109,10 @@ def path_texts(child: Path, parent: Path) -> tuple[str, str]:
 def locators_for(
     child: Path, parent: Path, offset: int, *, portable: bool = False
 ) -> tuple[tuple[Locator, ...], bytes]:
-    """The two locators that Windows writes (a portable disk has the relative one only), and the bytes that stand at
-    `offset` for them."""
+    """Return the two locators that Windows writes, and their data, which goes at `offset`.
+
+    A portable disk has only the relative one.
+    """
     found, raw = [], b""
     texts = tuple(zip((RELATIVE, ABSOLUTE), path_texts(child, parent), strict=True))
     for code, text in texts[:1] if portable else texts:

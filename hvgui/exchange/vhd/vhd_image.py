@@ -20,7 +20,7 @@ Bits = NDArray[np.bool_]
 
 
 class VhdImage(Image):
-    """Fixed, dynamic or differencing."""
+    """A fixed, dynamic or differencing VHD."""
 
     format = "VHD"
     sector_bytes = SECTOR_BYTES
@@ -74,7 +74,7 @@ class VhdImage(Image):
             yield from locator_paths(self._file, self.header)
 
     def own_sectors(self, block: int) -> Bits | None:
-        """Which sectors of a block are in this very file; None where the block is not."""
+        """Return which sectors of a block are stored in this file, or None if the block isn't allocated."""
         if self.header is None or self.table[block] == UNUSED:
             return None
         if self._bits is None or self._bits[0] != block:
@@ -122,7 +122,7 @@ class VhdImage(Image):
 
 
 def runs(bits: Bits, sector_bytes: int, start: int, end: int) -> Iterator[tuple[bool, int, int]]:
-    """Stretches of bytes within a block whose sectors are all here, or all not."""
+    """Byte ranges within a block whose sectors are either all present or all absent."""
     first, last = start // sector_bytes, -(-end // sector_bytes)
     part = bits[first:last]
     edges = [0, *(np.flatnonzero(part[1:] != part[:-1]) + 1).tolist(), len(part)]

@@ -19,11 +19,11 @@ from hvgui.exchange.vhd.vhdx_log import Replayed, replayed
 from hvgui.exchange.vhd.vhdx_reading import newest_header, read_parameters
 
 MOST_ENTRIES = 2**26 + 2**14
-"""Those of 64 TB in blocks of 1 MB."""
+"""Enough for 64 TB in blocks of 1 MB."""
 
 
 class _FileWithLog:
-    """The file as its log leaves it."""
+    """The file with its log applied."""
 
     def __init__(self, file: BinaryIO) -> None:
         self._file, self.log = file, Replayed()
@@ -31,11 +31,11 @@ class _FileWithLog:
 
     @property
     def whole_size(self) -> int:
-        """What it has with its log."""
+        """Return the size of the file after its log is applied."""
         return max(self.size, self.log.file_bytes)
 
     def read(self, place: int, length: int) -> bytes:
-        """Raises VhdError beyond its end."""
+        """Read bytes. Raises VhdError beyond the end of the file."""
         if place + length > self.whole_size:
             raise VhdError(f"it is truncated: it has {self.size:,} bytes, but refers to byte {place:,}")
         self._file.seek(min(place, self.size))
@@ -48,7 +48,7 @@ def vhdx_damages(raw: BinaryIO) -> Iterator[Damage]:
     """Everything that is wrong with the structures of one file."""
     file = _FileWithLog(raw)
     try:
-        header = newest_header(file.read)  # one of the two is enough: they are written in turn, for power cuts
+        header = newest_header(file.read)  # one is enough: they are written alternately to survive power failures
     except VhdError as error:
         yield Damage("header", str(error))
         return
@@ -76,7 +76,7 @@ def vhdx_damages(raw: BinaryIO) -> Iterator[Damage]:
 
 
 def _regions(file: _FileWithLog) -> tuple[dict[uuid.UUID, Region] | None, list[Damage]]:
-    """Where the parts of the file lie, and what is wrong with the two tables that say so."""
+    """Return the file's regions, and the errors in the two region tables."""
     found, wrong = None, []
     for place in layout.REGIONS_AT:
         try:
@@ -91,7 +91,7 @@ def _regions(file: _FileWithLog) -> tuple[dict[uuid.UUID, Region] | None, list[D
 
 
 def _places(file: _FileWithLog, header: VhdxHeader, regions: dict[uuid.UUID, Region]) -> Iterator[Damage]:
-    """Each region lies in the file, on whole megabytes, and none reaches into another."""
+    """Check that each region is inside the file, is aligned to megabytes and overlaps no other."""
     parts = [("log", header.log_offset, header.log_bytes)]
     parts += [
         ("block table" if one == layout.BLOCK_TABLE else "metadata", region.offset, region.length)
@@ -142,7 +142,7 @@ def _table(
 def _bitmaps(
     told: Parameters, states: NDArray[np.int64], is_bitmap: NDArray[np.bool_], blocks: NDArray[np.int64]
 ) -> Iterator[Damage]:
-    """A block that is here in part needs its sector bitmap."""
+    """Check that every partially present block has a sector bitmap."""
     parted = blocks[(states == layout.PARTIAL) & ~is_bitmap]
     entries = parted // told.blocks_a_bitmap * (told.blocks_a_bitmap + 1) + told.blocks_a_bitmap
     missing = parted[states[np.minimum(entries, len(states) - 1)] != layout.PRESENT]

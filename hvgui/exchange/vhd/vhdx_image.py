@@ -26,7 +26,7 @@ _STATE = np.uint64(7)
 
 
 class VhdxImage(Image):
-    """Fixed, dynamic or differencing."""
+    """A fixed, dynamic or differencing VHDX."""
 
     format = "VHDX"
 
@@ -54,7 +54,7 @@ class VhdxImage(Image):
 
     @property
     def was_closed(self) -> bool:
-        """Whether its log is empty: a disk that is in use, or was cut off from power, still has entries there."""
+        """Return whether its log is empty. A disk that is in use, or that lost power, still has log entries."""
         return self.header.log_id == layout.NOBODY
 
     def fill(self, out: memoryview, offset: int) -> None:
@@ -76,7 +76,7 @@ class VhdxImage(Image):
         return any(self._has_data(block, offset, length) for block in present)
 
     def data_ranges(self) -> Iterator[tuple[int, int]]:
-        """See Image. Without a parent, blocks that are absent are leapt over: of 64 TB there are many."""
+        """See Image. Without a parent, absent blocks are skipped, because a 64 TB disk has many."""
         if self.parent is not None:
             yield from super().data_ranges()
             return
@@ -104,10 +104,10 @@ class VhdxImage(Image):
     def parent_paths(self) -> Iterator[str]:
         yield from (text for key in _PATHS if (text := self.parameters.locator.get(key, "")))
 
-    # Inside
+    # Internals
 
     def _read_table(self, region: Region) -> tuple[NDArray[np.uint8], NDArray[np.uint64], NDArray[np.uint64]]:
-        """States and places of the blocks, and the entries of their sector bitmaps."""
+        """Read the states and offsets of the blocks, and the entries of their sector bitmaps."""
         told = self.parameters
         if 8 * told.entries > region.length:
             raise VhdError(f"its block table has {region.length // 8:,} entries, but {told.entries:,} are required")
@@ -133,7 +133,7 @@ class VhdxImage(Image):
         self._log.over(out, place)
 
     def _own_sectors(self, block: int) -> Bits:
-        """Which sectors of a block are in this very file, by the bitmap that it shares with its neighbours."""
+        """Return which sectors of a block are stored in this file, from the bitmap shared with its neighbors."""
         if self._bits is None or self._bits[0] != block:
             shared, number = divmod(block, self.parameters.blocks_a_bitmap)
             entry = int(self.bitmaps[shared]) if shared < len(self.bitmaps) else 0
@@ -160,7 +160,7 @@ class VhdxImage(Image):
                     self.fill_from_parent(piece, block * self.block_bytes + start)
 
     def _has_data(self, block: int, offset: int, length: int) -> bool:
-        """Whether a block's own part of a range is more than a hole."""
+        """Return whether a block's part of a range contains data rather than a hole."""
         base = block * self.block_bytes
         start, end = max(offset, base), min(offset + length, base + self.block_bytes)
         place = int(self.places[block]) + start - base

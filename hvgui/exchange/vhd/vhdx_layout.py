@@ -17,14 +17,14 @@ SIGNATURE = b"vhdxfile"
 HEADERS_AT, HEADER_BYTES = (64 * KIB, 128 * KIB), 4 * KIB
 REGIONS_AT, REGIONS_BYTES = (192 * KIB, 256 * KIB), 64 * KIB
 FIRST_BYTES = MIB
-"""What the file's head takes: nothing else lies there."""
+"""The size of the header section, which no other structure may use."""
 MOST_BYTES = 64 * TIB
 LEAST_BLOCK, MOST_BLOCK = MIB, 256 * MIB
 SECTORS_IN_A_BITMAP = 2**23
 BITMAP_BYTES = MIB
 METADATA_TABLE_BYTES = 64 * KIB
 MOST_METADATA_BYTES = 16 * MIB
-"""Of the region that is read; Hyper-V makes one of 1 MB."""
+"""Maximum size of the metadata region that is read. Hyper-V creates one of 1 MB."""
 NOBODY = uuid.UUID(int=0)
 
 BLOCK_TABLE = uuid.UUID("2dc27766-f623-4200-9d64-115e9bfd4a08")
@@ -60,9 +60,9 @@ class VhdxHeader(msgspec.Struct, frozen=True):
     file_id: uuid.UUID
     """Changes whenever the file is written to."""
     content_id: uuid.UUID
-    """Changes whenever the guest would see something else: what differencing disks know their parent by."""
+    """Changes whenever the guest-visible content changes. Differencing disks identify their parent by it."""
     log_id: uuid.UUID = NOBODY
-    """Nobody's: the log is empty."""
+    """The null ID means that the log is empty."""
     log_bytes: int = MIB
     log_offset: int = FIRST_BYTES
 
@@ -74,7 +74,7 @@ class VhdxHeader(msgspec.Struct, frozen=True):
 
 
 class Region(msgspec.Struct, frozen=True):
-    """Where a part of the file lies."""
+    """The location of a part of the file."""
 
     offset: int
     length: int
@@ -82,18 +82,18 @@ class Region(msgspec.Struct, frozen=True):
 
 
 class Parameters(msgspec.Struct, frozen=True):
-    """What the metadata tell of the disk."""
+    """The disk's parameters from its metadata."""
 
     size_bytes: int
     block_bytes: int
     disk_id: uuid.UUID
     keeps_blocks: bool = False
-    """A fixed disk."""
+    """True for a fixed disk."""
     has_parent: bool = False
     sector_bytes: int = 512
     physical_sector_bytes: int = 4096
     locator: Mapping[str, str] = {}
-    """What is written down of the parent, by the names of the format."""
+    """The parent locator entries, with the format's key names."""
 
     @property
     def blocks(self) -> int:
@@ -102,7 +102,7 @@ class Parameters(msgspec.Struct, frozen=True):
 
     @property
     def blocks_a_bitmap(self) -> int:
-        """How many blocks share a sector bitmap, whose entry stands behind theirs in the block table."""
+        """Return how many blocks share a sector bitmap. Its entry follows theirs in the block table."""
         return SECTORS_IN_A_BITMAP * self.sector_bytes // self.block_bytes
 
     @property
@@ -123,12 +123,12 @@ def sealed(raw: bytes) -> bytes:
 
 
 def is_intact(raw: bytes) -> bool:
-    """Whether a structure's checksum agrees."""
+    """Return whether a structure's checksum matches."""
     return sealed(raw) == raw
 
 
 def decode_vhdx_header(raw: bytes) -> VhdxHeader:
-    """A header out of its bytes. Raises VhdError with the end of a sentence."""
+    """Decode a header. Raises VhdError with a sentence fragment."""
     if len(raw) != HEADER_BYTES or raw[:4] != b"head":
         raise VhdError("it has no header ('head')")
     if not is_intact(raw):
@@ -147,7 +147,7 @@ def decode_vhdx_header(raw: bytes) -> VhdxHeader:
 
 
 def region_table(regions: Mapping[uuid.UUID, Region]) -> bytes:
-    """The 64 KB that say where block table and metadata lie."""
+    """Encode the 64 KB region table, which locates the block table and the metadata."""
     raw = _REGIONS.pack(b"regi", 0, len(regions))
     for identity, one in regions.items():
         raw += _REGION.pack(identity.bytes_le, one.offset, one.length, one.is_required)
@@ -155,7 +155,7 @@ def region_table(regions: Mapping[uuid.UUID, Region]) -> bytes:
 
 
 def decode_regions(raw: bytes) -> dict[uuid.UUID, Region]:
-    """Where the parts of the file lie. Raises VhdError with the end of a sentence."""
+    """Decode a region table. Raises VhdError with a sentence fragment."""
     if len(raw) != REGIONS_BYTES or raw[:4] != b"regi":
         raise VhdError("it has no region table ('regi')")
     if not is_intact(raw):
@@ -182,7 +182,7 @@ _REGIONS_KNOWN = (BLOCK_TABLE, METADATA)
 
 
 def metadata(parameters: Parameters) -> bytes:
-    """The metadata's table, and the items behind it."""
+    """Encode the metadata table, followed by its items."""
     items = {
         FILE_PARAMETERS: struct.pack(
             "<II", parameters.block_bytes, parameters.keeps_blocks | parameters.has_parent << 1
@@ -214,7 +214,7 @@ def _locator(pairs: Mapping[str, str]) -> bytes:
 
 
 def decode_metadata(raw: bytes) -> Parameters:
-    """What the disk is, out of the metadata's region. Raises VhdError with the end of a sentence."""
+    """Decode the disk's parameters from the metadata region. Raises VhdError with a sentence fragment."""
     if len(raw) < METADATA_TABLE_BYTES or raw[:8] != b"metadata":
         raise VhdError("it has no metadata table ('metadata')")
     count = _METADATA.unpack_from(raw)[1]
@@ -260,7 +260,7 @@ def _parameters(items: dict[uuid.UUID, bytes]) -> Parameters:
 
 
 def decode_locator(raw: bytes) -> dict[str, str]:
-    """What is written down of the parent. Raises VhdError with the end of a sentence."""
+    """Decode the parent locator. Raises VhdError with a sentence fragment."""
     if len(raw) < _LOCATOR.size or raw[:16] != VHDX_PARENT.bytes_le:
         raise VhdError("it has a parent, but doesn't say which one")
     count, found = _LOCATOR.unpack_from(raw)[1], {}
@@ -277,7 +277,7 @@ def decode_locator(raw: bytes) -> dict[str, str]:
 
 
 def identity(text: str) -> uuid.UUID | None:
-    """An id as the format writes it, in braces; None: it is none."""
+    """Parse an ID in the format's notation, with braces. Returns None if it is invalid."""
     try:
         return uuid.UUID(text.strip().strip("{}"))
     except ValueError:
@@ -285,7 +285,7 @@ def identity(text: str) -> uuid.UUID | None:
 
 
 def check_vhdx_size(size_bytes: int, sector_bytes: int = 512) -> None:
-    """Raises VhdError where no VHDX can be of such a size."""
+    """Raise VhdError if the size isn't valid for a VHDX."""
     if size_bytes < sector_bytes or size_bytes % sector_bytes:
         raise VhdError(f"the size of a disk must be a multiple of {sector_bytes:,} bytes, not {size_bytes:,} bytes")
     if size_bytes > MOST_BYTES:

@@ -15,15 +15,15 @@ from hvgui.exchange.vhd.vhdx_layout import VhdxHeader, is_intact
 
 SECTOR = 4 * KIB
 MOST_LOG_BYTES = 16 * MIB
-"""Hyper-V's logs have 1 MB; what is longer is not replayed."""
+"""Longer logs aren't replayed. Hyper-V's logs have 1 MB."""
 _ENTRY = struct.Struct("<4sIIIQI4x16sQQ")
 _DESCRIPTOR = struct.Struct("<4sIQQQ")
 _MOST_READ = 16
-"""How many times the log's length is checked at most: what is left of older entries overlaps the newer ones."""
+"""Maximum bytes checked, as a multiple of the log's length. Remains of older entries overlap the newer ones."""
 
 
 class LoggedBytes(msgspec.Struct, frozen=True):
-    """What the log puts into the file."""
+    """One write that is recorded in the log."""
 
     offset: int
     length: int
@@ -42,7 +42,7 @@ class _LogEntry(msgspec.Struct, frozen=True):
 
 
 class Replayed:
-    """The file's bytes with those of its log over them."""
+    """The file's bytes with its log applied."""
 
     def __init__(self, changes: tuple[LoggedBytes, ...] = (), file_bytes: int = 0) -> None:
         self.changes = changes
@@ -52,7 +52,7 @@ class Replayed:
         self._ends = np.array([one.offset + one.length for one in changes], dtype=np.uint64)
 
     def over(self, out: memoryview, place: int) -> None:
-        """Puts what is newer over bytes that were read at a place."""
+        """Overlay the logged changes on bytes that were read at an offset."""
         if not self.changes:
             return
         touched = (self._starts < place + len(out)) & (self._ends > place)
@@ -64,7 +64,7 @@ class Replayed:
 
 
 def replayed(header: VhdxHeader, file_bytes: int, read: Callable[[int, int], bytes]) -> Replayed:
-    """What the log of a file changes, in memory. Raises VhdError where there is a log and no whole sequence in it."""
+    """Replay a file's log in memory. Raises VhdError if there is a log but no complete sequence in it."""
     if header.log_id.int == 0:
         return Replayed()
     if header.log_bytes > MOST_LOG_BYTES or header.log_bytes % MIB or not header.log_bytes:
@@ -87,7 +87,7 @@ class _Log:
         self._known: dict[int, _LogEntry | None] = {}
 
     def active(self) -> list[_LogEntry]:
-        """The newest whole sequence of entries, from its tail on; empty: there is none."""
+        """Return the newest complete sequence of entries, starting at its tail. Empty if there is none."""
         best: list[_LogEntry] = []
         start = 0
         while start < len(self._raw):
@@ -114,7 +114,7 @@ class _Log:
         return found
 
     def _entry(self, at: int) -> _LogEntry | None:
-        """An entry that is whole; None: there is none."""
+        """Return the intact entry at an offset, or None."""
         if at not in self._known:
             self._known[at] = self._read(at)
         return self._known[at]

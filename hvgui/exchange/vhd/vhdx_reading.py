@@ -10,11 +10,11 @@ from hvgui.exchange.vhd.errors import VhdError
 from hvgui.exchange.vhd.vhdx_layout import Parameters, Region, VhdxHeader
 
 Read = Callable[[int, int], bytes]
-"""Bytes of the file by their place and length; raises VhdError beyond its end."""
+"""Reads bytes by offset and length. Raises VhdError beyond the end of the file."""
 
 
 def newest_header(read: Read) -> VhdxHeader:
-    """The whole header with the higher number. Raises VhdError where neither is whole."""
+    """Return the intact header with the higher sequence number. Raises VhdError if neither is intact."""
     found: list[VhdxHeader] = []
     wrong: VhdError | None = None
     for place in layout.HEADERS_AT:
@@ -28,7 +28,7 @@ def newest_header(read: Read) -> VhdxHeader:
 
 
 def first_regions(read: Read) -> dict[uuid.UUID, Region]:
-    """Where the parts of the file lie, by the first table that is whole."""
+    """Return the file's regions from the first intact region table."""
     wrong: VhdError | None = None
     for place in layout.REGIONS_AT:
         try:
@@ -39,6 +39,6 @@ def first_regions(read: Read) -> dict[uuid.UUID, Region]:
 
 
 def read_parameters(read: Read, regions: dict[uuid.UUID, Region]) -> Parameters:
-    """What the metadata tell of the disk."""
+    """Read the disk's parameters from its metadata."""
     region = regions[layout.METADATA]
     return layout.decode_metadata(read(region.offset, min(region.length, layout.MOST_METADATA_BYTES)))

@@ -21,13 +21,13 @@ from hvgui.exchange.vhd.parents import path_texts
 from hvgui.exchange.vhd.vhdx_layout import Parameters, Region, VhdxHeader
 
 DYNAMIC_BLOCK, CHILD_BLOCK = 32 * MIB, 2 * MIB
-"""What Hyper-V takes for dynamic and for differencing disks."""
+"""Hyper-V's block sizes for dynamic and for differencing disks."""
 _METADATA_AT, _TABLE_AT = 2 * MIB, 3 * MIB
 _CREATOR = "hvgui"
 
 
 class VhdxWriter:
-    """Puts a guest's bytes into a new VHDX. Blocks come to be when something is written into them."""
+    """Writes guest data into a new VHDX. Blocks are allocated on their first write."""
 
     def __init__(self, file: BinaryIO, parameters: Parameters, content_id: uuid.UUID) -> None:
         self._file, self._parameters, self._content_id = file, parameters, content_id
@@ -79,7 +79,7 @@ class VhdxWriter:
         length = min(told.block_bytes, told.size_bytes - block * told.block_bytes)
         if not self._places[block]:
             if len(data) == length and data.count(0) == length:
-                self._states[block] = layout.ZERO  # says so without taking room
+                self._states[block] = layout.ZERO  # recorded without using space
                 return
             self._places[block] = self._end
             self._end += told.block_bytes
@@ -127,9 +127,9 @@ def vhdx_writer(
     block_bytes: int = 0,
     portable: bool = False,
 ) -> VhdxWriter:
-    """Begins a VHDX in an empty file that will lie at `path`, with Hyper-V's blocks unless others are asked for.
+    """Start a VHDX in an empty file that will end up at `path`. The block size defaults to Hyper-V's.
 
-    Raises VhdError for a size that none has, or a parent of another format.
+    Raises VhdError for an invalid size or a parent in another format.
     """
     layout.check_vhdx_size(size_bytes, sector_bytes)
     if parent is not None and parent.format != "VHDX":
@@ -149,7 +149,7 @@ def vhdx_writer(
 
 
 def _block_bytes(kind: VhdType, size_bytes: int, block: int) -> int:
-    """A fixed disk's blocks are as large as its size can be divided by: it has no room beyond its end."""
+    """Choose the block size. For a fixed disk it must divide the disk size, since there is no space beyond its end."""
     if kind is VhdType.DIFFERENCING:
         return CHILD_BLOCK
     while kind is VhdType.FIXED and block > MIB and size_bytes % block:

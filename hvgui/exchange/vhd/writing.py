@@ -29,26 +29,26 @@ from hvgui.exchange.vhd.vhdx_writing import vhdx_writer
 from hvgui.exchange.whole_file import draft_of
 
 Watch = Callable[[int, int], None]
-"""Told the bytes done and in all; may raise StoppedError."""
+"""Called with the bytes done and the total. May raise StoppedError."""
 _TABLE_AT = layout.FOOTER_BYTES + layout.HEADER_BYTES
 
 
 def nobody(_done: int, _whole: int) -> None:
-    """A watch for whom progress is nothing."""
+    """Ignore the progress."""
 
 
 class Writer(Protocol):
-    """What puts a guest's bytes into a new file."""
+    """Writes guest data into a new file."""
 
     def write(self, offset: int, data: bytes) -> None:
-        """Whole sectors, at a whole sector."""
+        """Write whole sectors at a sector-aligned offset."""
 
     def finish(self) -> None:
-        """The file is complete after this."""
+        """Complete the file."""
 
 
 class FixedWriter:
-    """A fixed disk: the bytes as they are, the footer behind them. What is not written is a hole."""
+    """Writes a fixed disk: the raw data, followed by the footer. Unwritten ranges are holes."""
 
     def __init__(self, file: BinaryIO, footer: Footer) -> None:
         self._file, self._footer = file, footer
@@ -67,7 +67,7 @@ class FixedWriter:
 
 
 class SparseWriter:
-    """A dynamic or differencing disk: blocks come to be when something is written into them."""
+    """Writes a dynamic or differencing disk. Blocks are allocated on their first write."""
 
     def __init__(self, file: BinaryIO, footer: Footer, header: Header, locators: bytes = b"") -> None:
         self._file, self._footer, self._header = file, footer, header
@@ -113,9 +113,9 @@ class SparseWriter:
 
 @contextmanager
 def new_file(path: Path, *, overwrite: bool = False) -> Iterator[BinaryIO]:
-    """A file under another name beside `path`, which takes its place when all went well and is deleted otherwise.
+    """Provide a temporary file next to `path`, which is renamed to `path` on success and deleted otherwise.
 
-    Raises VhdError where the path is taken (unless overwritten), or the folder takes no file.
+    Raises VhdError if the path exists (unless `overwrite` is set) or no file can be created in the folder.
     """
     if path.exists() and not overwrite:
         raise VhdError(f"{path} already exists")
@@ -147,7 +147,7 @@ def _take_place(draft: Path, path: Path, *, overwrite: bool) -> None:
 
 
 def footer_of(kind: VhdType, size_bytes: int, unique_id: uuid.UUID | None = None) -> Footer:
-    """A new disk's footer. Raises VhdError for a size that no VHD has."""
+    """Return a new disk's footer. Raises VhdError if the size isn't valid for a VHD."""
     layout.check_size(size_bytes)
     return Footer(
         kind=kind,
@@ -162,8 +162,10 @@ def footer_of(kind: VhdType, size_bytes: int, unique_id: uuid.UUID | None = None
 def writer_for(
     file: BinaryIO, footer: Footer, path: Path, parent: Image | None = None, *, portable: bool = False
 ) -> Writer:
-    """Begins a VHD in an empty file that will lie at `path`. A portable one names its parent by the way to it alone,
-    not by a place of this machine. Raises VhdError where the parent is no VHD."""
+    """Start a VHD in an empty file that will end up at `path`.
+
+    A portable disk stores only the relative path to its parent. Raises VhdError if the parent isn't a VHD.
+    """
     if footer.kind is VhdType.FIXED:
         check_room_for_fixed(path, footer.size_bytes)
         return FixedWriter(file, footer)
@@ -184,7 +186,7 @@ def writer_for(
 
 
 def is_vhdx_name(path: Path) -> bool:
-    """Whether a new file of this name is to be a VHDX."""
+    """Return whether a new file with this name should be a VHDX."""
     return path.suffix.lower() in (".vhdx", ".avhdx")
 
 
@@ -197,7 +199,7 @@ def new_disk_writer(
     *,
     sector_bytes: int = layout.SECTOR_BYTES,
 ) -> Writer:
-    """Begins a new disk in an empty file, VHD or VHDX by the ending of its name. Raises VhdError with a sentence."""
+    """Start a new disk in an empty file. The extension decides between VHD and VHDX. Raises VhdError."""
     if is_vhdx_name(path):
         return vhdx_writer(file, kind, size_bytes, path, parent=parent, sector_bytes=sector_bytes)
     if sector_bytes != layout.SECTOR_BYTES:
@@ -216,8 +218,11 @@ def same_disk_writer(
     size_bytes: int | None = None,
     content_id: uuid.UUID | None = None,
 ) -> Writer:
-    """Begins a disk anew in an empty file: the same one, with its identity. `content_id` is that of another VHDX whose
-    content it will show; children of a VHDX know by it whether they still fit."""
+    """Start rewriting a disk into an empty file, keeping its identity.
+
+    `content_id` is that of another VHDX whose content it will have. Children of a VHDX use this ID to check that they
+    still match.
+    """
     size = image.size_bytes if size_bytes is None else size_bytes
     if isinstance(image, VhdxImage):
         if not image.was_closed:
@@ -243,9 +248,9 @@ def same_disk_writer(
 def create(
     path: Path, kind: VhdType, size_bytes: int | None = None, parent: Path | None = None, *, overwrite: bool = False
 ) -> None:
-    """An empty disk, a VHDX where its name ends so. A differencing one takes its size from its parent.
+    """Create an empty disk, VHD or VHDX by its extension. A differencing disk takes its size from its parent.
 
-    Raises VhdError with a sentence.
+    Raises VhdError on failure.
     """
     if (kind is VhdType.DIFFERENCING) != (parent is not None):
         raise VhdError("a differencing disk requires a parent, and other disks can't have one")

@@ -19,9 +19,9 @@ class LoadsOf(enum.Enum):
     """Which loads a plan is based on."""
 
     USUAL = "usual"
-    """The means of what the guests ask for."""
+    """The guests' average demand."""
     NOW = "now"
-    """What they ask for at this second."""
+    """The guests' demand in the current second."""
 
 
 def planned(world: World, wish: Wish, loads: LoadsOf = LoadsOf.USUAL, tell: Tell = lambda _: None) -> BalancePlan:

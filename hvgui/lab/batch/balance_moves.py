@@ -25,7 +25,7 @@ class MoveOutcome(msgspec.Struct, frozen=True):
 
     move: PlannedMove
     result: str
-    """`succeeded`, `failed`, `cancelled`, `refused`, `unfinished`, or `not begun` after one that did not succeed."""
+    """`succeeded`, `failed`, `cancelled`, `refused`, `unfinished`, or `not begun` if an earlier move didn't succeed."""
     message: str = ""
     seconds: float | None = None
     blackout_seconds: float | None = None
@@ -34,8 +34,8 @@ class MoveOutcome(msgspec.Struct, frozen=True):
 def carry_out(lab: Unattended, plan: BalancePlan, watch: Watcher) -> tuple[MoveOutcome, ...]:
     """Make the plan's requests in a lab, and wait until all moves have finished.
 
-    A round in which a move does not succeed is the last: what follows may rest on it. Interrupted (KeyboardInterrupt),
-    what is under way is called off. Raises LabError where the engine fails.
+    If a move doesn't succeed, its round is the last, because later rounds may depend on it. On KeyboardInterrupt, moves
+    in progress are canceled. Raises LabError if the engine fails.
     """
     outcomes: list[MoveOutcome] = []
     for number in range(1, plan.rounds + 1):

@@ -25,7 +25,7 @@ class Present(msgspec.Struct, frozen=True):
 def present_cluster(named: str) -> Present:
     """Return the cluster with this name or from this file. A lab isn't changed.
 
-    Raises LabError or InventoryError with a sentence.
+    Raises LabError or InventoryError.
     """
     path = Path(named)
     if named in sample_names() and not path.is_file():

@@ -47,7 +47,7 @@ from hvgui.requests.snapshot_merges import CancelSnapshot
 from hvgui.requests.storage_migration import CancelStorageMigration
 
 PIECE_SECONDS = 0.1
-"""Of a rehearsal that is kept, so much work is done in one go."""
+"""How much work is done in one slice when a rehearsal is saved."""
 
 
 class Rehearsal(msgspec.Struct, frozen=True, eq=False):
@@ -61,20 +61,20 @@ class Rehearsal(msgspec.Struct, frozen=True, eq=False):
     """Events of level WARNING and above."""
     ended_at_seconds: float
     world: World
-    """As it stands at the end."""
+    """The state at the end."""
     interruptions: Interruptions = Interruptions(0, 0.0, ())
-    """Of the virtual machines that ran at the beginning."""
+    """Interruptions of the VMs that were running at the start."""
 
 
 Watcher = Callable[[int, int], None]
-"""Called about once a simulated second with the clock (ns) and the number of requests that have ended."""
+"""Called about once per simulated second with the clock (ns) and the number of requests that have ended."""
 
 
 def rehearse(scenario: Scenario, watcher: Watcher | None = None, *, lab: Path | None = None) -> Rehearsal:
     """Run a scenario to its end. The result is always the same.
 
-    With `lab`, its whole course is kept in a new lab file there: beginning, requests, events, figures and end. Raises
-    LabError where that can't be written.
+    With `lab`, the whole run is saved to a new lab file at that path: initial state, requests, events, performance data
+    and final state. Raises LabError if the file can't be written.
     """
     keeper = Keeper(None, None, time.monotonic)
     if lab is not None:
@@ -98,7 +98,7 @@ def _run(rehearsing: _Rehearsing, scenario: Scenario) -> Rehearsal:
 
 
 _ALSO_TOLD = frozenset({"tip-carried-out", "tip-withdrawn", "vm-balanced"})
-"""What the load watch does by itself: nobody has asked for it, so it stands in no other row."""
+"""Automatic actions of load balancing. No request causes them, so they appear in no other row."""
 
 
 class _Sink(Recorder):
@@ -142,10 +142,10 @@ class _Rehearsing:
         self._interruptions = InterruptionWatch(self._world.cluster.record())
         self._asked: list[Asked] = []
         self._followed: list[Asked] = []
-        """Requests whose work goes on though no task carries it out."""
+        """Requests whose work continues without a task."""
         self._makes_no_more = False
         self._is_stuck = False
-        """Nothing is under way and no request will be made any more: what waits in the queue will wait for ever."""
+        """Nothing is in progress and no more requests will be made, so queued requests would wait forever."""
 
     def wait_until(self, moment_ns: int) -> None:
         """Let time pass up to a moment."""

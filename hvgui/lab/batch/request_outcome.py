@@ -37,12 +37,12 @@ class RequestOutcome(msgspec.Struct, frozen=True, rename={"source": "from"}):
     source: str | None
     to: str | None
     node: str | None
-    """The node that a request on nodes or links is about, or else the volume, LUN, SAN, site, affinity rule or set."""
+    """The node that a request refers to, or else the volume, LUN, SAN, site, affinity rule or set."""
     result: str
-    """How its work has ended: `succeeded`, `failed`, `cancelled`, `refused` or `unfinished`."""
+    """How it ended: `succeeded`, `failed`, `cancelled`, `refused` or `unfinished`."""
     message: str
     warnings: tuple[str, ...]
-    """With which it was accepted."""
+    """The warnings with which it was accepted."""
     duration_seconds: float | None
     passes: int | None
     blackout_seconds: float | None
@@ -54,9 +54,9 @@ class RequestOutcome(msgspec.Struct, frozen=True, rename={"source": "from"}):
     at_seconds: float
     ended_at_seconds: float | None
     vms: tuple[Whereabouts, ...] | None = None
-    """Of a request on nodes or volumes: where the VMs were when its work had ended."""
+    """For a request on nodes or volumes: where the VMs were when it finished."""
     network: str | None = None
-    """The one that a live migration used."""
+    """The network that a live migration used."""
 
 
 class Asked(msgspec.Struct):
@@ -73,9 +73,9 @@ class Asked(msgspec.Struct):
     task_id: TaskId | None = None
     task: Task | None = None
     operation: TaskId | None = None
-    """What goes on where no task carries the request out."""
+    """The ongoing operation, for a request that has no task."""
     request: Request | None = None
-    """As it was asked."""
+    """The request as it was made."""
     concerned: tuple[VmId, ...] = ()
     vms: tuple[Whereabouts, ...] | None = None
     ended_ns: int | None = None
@@ -105,7 +105,7 @@ def _vm(cluster: Cluster, request: object, vm: VmId | None) -> str | None:
 
 
 def _object(cluster: Cluster, request: object) -> str | None:
-    """Return the name of what a request is about if that is no VM and no node of the lab. None: there is none."""
+    """Return the name of a request's object if that is neither a VM nor a node of the lab, and otherwise None."""
     if isinstance(request, _NAMED):
         return request.name
     if isinstance(request, PlaceRequest):

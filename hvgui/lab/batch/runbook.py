@@ -65,7 +65,7 @@ class _Lived(msgspec.Struct):
     title: str
     began_ns: int
     steps: list[tuple[NodeId | None, str, RunbookStep]]
-    """Each with its node and part where it is one of a maintenance's."""
+    """Its steps. Steps of a maintenance also have their node and phase."""
     task: TaskId | None = None
     operation: TaskId | None = None
     ended_ns: int | None = None
@@ -78,7 +78,7 @@ class _Part(msgspec.Struct):
     world: World
     commands: list[LoggedRequest]
     is_older: bool
-    """Whether another version of hvgui has simulated it, so that it may take another course now."""
+    """Whether another version of hvgui simulated it, so that a replay may turn out differently."""
 
 
 class _Open(msgspec.Struct, eq=False):
@@ -88,9 +88,9 @@ class _Open(msgspec.Struct, eq=False):
     request: Request
     before: Cluster
     vm: VmId | None
-    """The one that it is about, or that it creates."""
+    """The VM that it affects or creates."""
     of_others: set[str] = msgspec.field(default_factory=set)
-    """Checks of other requests on that VM that have ended meanwhile."""
+    """Checks of other requests on that VM that have finished in the meantime."""
 
 
 class _Witness(Recorder):
@@ -114,7 +114,7 @@ class _Witness(Recorder):
 def runbook_of(path: Path, watcher: Watcher | None = None, *, until_ns: int = 0) -> Runbook:
     """Return the runbook for the current branch, without undone requests. `until_ns`: the present time of an open lab.
 
-    Raises LabError for a file that can't be read or gone through, and where there is nothing to take home.
+    Raises LabError if the file can't be read or replayed, or if it has no requests for a runbook.
     """
     with opened(path) as connection:
         connection.execute("BEGIN")
@@ -166,7 +166,7 @@ def _runbook(parts: list[_Part], until_ns: int, watcher: Watcher | None) -> Runb
 
 
 def _parts(connection: sqlite3.Connection, line: lines.Line) -> list[_Part]:
-    """Return what another version of hvgui has simulated, if anything, and what this one has. Raises LabError."""
+    """Return the part that another version of hvgui simulated, if any, and this version's part. Raises LabError."""
     older = older_checkpoints(connection)
     starts = [_first_state(connection, line, number) for number in dict.fromkeys((0, older))]
     lasts = (starts[-1][0] if starts[-1][1] is not None else lines.NO_LIMIT, lines.NO_LIMIT)[-len(starts) :]
@@ -182,8 +182,10 @@ def _parts(connection: sqlite3.Connection, line: lines.Line) -> list[_Part]:
 
 
 def _first_state(connection: sqlite3.Connection, line: lines.Line, older: int) -> tuple[int, bytes | None]:
-    """Return the first state of a line that this version's engine has kept, and the last command that it contains;
-    `older`: the number of the last state that another version has kept."""
+    """Return the first state on a line that this version saved, and the last command that it includes.
+
+    `older` is the number of the last state that another version saved.
+    """
     for stretch in reversed(line):
         row = connection.execute(
             "SELECT command, size_bytes, world FROM checkpoint WHERE branch = ? AND number > ? AND command <= ?"
@@ -263,7 +265,7 @@ class _Past:
             self._settle()
 
     def _settle(self) -> None:
-        """Give the steps whose work has ended the checks of their results."""
+        """Add result checks to the steps that have finished."""
         cluster = self._world.cluster
         running = {one.id for one in cluster.operations.running} if self._open else set()
         for one in [one for one in self._open if one.asked.task not in cluster.tasks]:
@@ -272,7 +274,7 @@ class _Past:
             self._open.remove(one)
             node, part, step = one.asked.steps[0]
             step = with_results(step, one.request, one.before, self._as_real(one.vm), one.vm)
-            # What later requests have changed meanwhile isn't there yet when the script gets to this step.
+            # Changes that later requests made in the meantime don't exist yet when the script reaches this step.
             after = tuple(line for line in step.after if line not in one.of_others)
             one.asked.steps[0] = (node, part, replace(step, after=after))
             for other in self._open:

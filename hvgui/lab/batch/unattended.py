@@ -22,7 +22,7 @@ from hvgui.lab.running.session import Session
 from hvgui.requests.request import Request
 
 MOST_SECONDS = 30 * 86_400
-"""Of the lab's clock: what has not ended by then waits for somebody."""
+"""In lab time. Anything that hasn't finished by then is waiting for user action."""
 Watcher = Callable[[Cluster], None]
 """Called with the cluster after each turn."""
 
@@ -89,9 +89,9 @@ class Unattended:
 def unattended(path: Path) -> Iterator[Unattended]:
     """Open a lab, and save it at the end.
 
-    All is done to a copy, which takes the lab's place once it is whole: after an error, the lab is as it was.
+    All changes are made to a copy, which replaces the lab once it is complete. After an error, the lab is unchanged.
 
-    Raises LabError where it can't be read or written, or somebody else has it open.
+    Raises LabError if the lab can't be read or written, or if another program has it open.
     """
     is_older = check_header(path) < VERSION
     with lab_written_whole(path) as draft:
@@ -114,5 +114,5 @@ def _copy(path: Path, draft: Path) -> None:
             lab.backup(copy)
         except sqlite3.Error as error:
             if why_not_written(error, draft.parent) != DISK_IS_FULL:
-                raise  # what is read is damaged
+                raise  # the file is damaged
             raise LabError(f"Can't write {path} because {DISK_IS_FULL}.") from error

@@ -36,7 +36,7 @@ class BranchVerified(msgspec.Struct, frozen=True):
     events: int
     last_ns: int
     older_commands: int = 0
-    """Of another version's engine, like the two below: read and found whole, but not replayed."""
+    """This and the next two count data from another engine version, which is checked for damage but not replayed."""
     older_checkpoints: int = 0
     older_events: int = 0
 
@@ -57,10 +57,12 @@ class Verification(msgspec.Struct, frozen=True):
     """The first difference, as a sentence."""
     branches: tuple[BranchVerified, ...]
     other_numpy: str | None = None
-    """The numpy that has lived this lab too, where it is not the one at hand: then moments were compared to the
-    microsecond and figures to a billionth part, not bit by bit."""
+    """The other numpy version that has also run this lab, if any.
+
+    Times were then compared to the microsecond and values to one part in a billion, not bit by bit.
+    """
     other_engine: bool = False
-    """Whether another version's engine has lived a part of it, which can't be replayed and was not compared."""
+    """Whether another engine version simulated a part of the lab. That part can't be replayed and wasn't compared."""
 
 
 class _DifferenceError(Exception):
@@ -75,7 +77,7 @@ def verify(path: Path, watcher: Watcher | None = None) -> Verification:
     """Replay all branches of a lab and compare them. Raises LabError if the file can't be read."""
     found: list[BranchVerified] = []
     with opened(path) as connection:
-        # One view of the file from the first row to the last: the lab may be playing in a window meanwhile.
+        # Use one consistent view of the file throughout, because the lab may be running in a window at the same time.
         connection.execute("BEGIN")
         numbers = [
             (int(number), str(name))
@@ -117,7 +119,7 @@ class _Replay:
         self._to_the_bit = to_the_bit
         self._name = name
         self._is_other = False
-        """Whether the replay is in a part that another engine has lived."""
+        """Whether the replay is in a part that another engine version simulated."""
         self._line = lines.line_of(connection, branch)
         self._own = self._line[0]
         self._sink = Recorder()
@@ -202,7 +204,7 @@ class _Replay:
         return is_older_state or (command is not None and command <= older_commands(self._connection))
 
     def _kept_checkpoints(self) -> Iterator[tuple[Any, ...]]:
-        # Read one by one: a week's states together would take more memory than a lab should.
+        # Read one at a time, because a week's states together would use too much memory.
         numbers = self._connection.execute(
             "SELECT number FROM checkpoint WHERE branch = ? ORDER BY time_ns, command, number", (self._own.branch,)
         ).fetchall()
@@ -233,7 +235,7 @@ class _Replay:
         if difference is not None:
             raise _DifferenceError(f"at {format_clock(time_ns)}, {difference}")
         if not self._to_the_bit:
-            # Goes on from what is kept: so last digits do not add up over a long lab.
+            # Continue from the saved state, so that rounding differences don't accumulate over a long lab.
             self._world = checkpoint.restore(kept)
         self._checkpoints += 1
 

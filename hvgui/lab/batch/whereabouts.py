@@ -26,7 +26,7 @@ class Whereabouts(msgspec.Struct, frozen=True):
     node: str
     state: str
     reason: str = ""
-    """Why it could not leave its node; empty where it has, or had not to."""
+    """Why it couldn't leave its node. Empty if it left or didn't have to."""
 
 
 def concerned(cluster: Cluster, request: Request) -> tuple[VmId, ...]:
@@ -51,7 +51,7 @@ def whereabouts(cluster: Cluster, request: Request, vms: Sequence[VmId]) -> tupl
     """Return where these VMs are, by name. Deleted ones are left out."""
     left = request.node if isinstance(request, DrainNode | StopClusterService) else None
     if isinstance(request, PatchNodes):
-        # A plan that has ended well has no present node; one that has failed still names it first.
+        # A plan that succeeded has no current node. One that failed still names it first.
         left = next(iter(cluster.maintenance.nodes), None)
     found = []
     for vm in (cluster.vms[one] for one in vms if one in cluster.vms):

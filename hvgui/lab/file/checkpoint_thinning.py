@@ -1,7 +1,7 @@
 """Decides which saved states to keep: many of the last minutes, and fewer of earlier times.
 
-Going back to a moment costs what the engine works from the checkpoint before it. So a checkpoint goes only where the
-engine's work from its neighbour to neighbour stays below what a person waits for.
+Going back to a moment costs the engine time needed to replay from the previous checkpoint. A checkpoint is therefore
+only deleted if replaying between its neighbors stays within an acceptable waiting time.
 """
 
 from __future__ import annotations
@@ -13,17 +13,17 @@ from hvgui.cluster.units import NANOSECONDS
 from hvgui.lab.file.lived_by import older_checkpoints
 
 NEWEST = 2
-"""So many are always kept: should the newest turn out damaged, there is one before it."""
+"""This many are always kept, so that there is a fallback if the newest is damaged."""
 FINE_AGE_NS = 3_600 * NANOSECONDS
-"""Younger than this, they are kept closer together."""
+"""Checkpoints younger than this are kept closer together."""
 FINE_GAP_NS = 60 * NANOSECONDS
 LEAST_GAP_NS = 600 * NANOSECONDS
 AGE_PER_GAP = 16
-"""Of the past, one is kept for every sixteenth of its age at least: a week needs about a hundred."""
+"""The gap between checkpoints is at most a sixteenth of their age, so a week needs about a hundred."""
 MOST_WORK_SECONDS = 0.3
-"""Engine time between two checkpoints, at most: as long as it may take to replay."""
+"""Maximum engine time between two checkpoints, which limits how long a replay takes."""
 MOST_BYTES = 120 * 1024 * 1024
-"""Where a branch's checkpoints take more, they may lie further apart."""
+"""If a branch's checkpoints are larger than this in total, they may be further apart."""
 
 
 class Mark(NamedTuple):
@@ -39,7 +39,7 @@ def superfluous(checkpoints: list[Mark], most_work_seconds: float = MOST_WORK_SE
     """Return the numbers of saved states that can be deleted, with the next state and the time that replaying up to it
     takes.
 
-    The first is always kept: the beginning.
+    The first one, which is the start of the lab, is always kept.
     """
     kept = list(checkpoints)
     if not kept:
@@ -68,8 +68,10 @@ def _gap_ns(age_ns: int) -> int:
 
 
 def thin(connection: sqlite3.Connection, branch: int) -> None:
-    """Delete the saved states of a branch that aren't needed anymore. Those of another version can't be calculated
-    again, so they stay, and so does the first one behind them."""
+    """Delete the saved states of a branch that aren't needed anymore.
+
+    States from another version can't be recalculated, so they are kept, as is the first one after them.
+    """
     rows = connection.execute(
         "SELECT number, time_ns, work_seconds, length(world) FROM checkpoint WHERE branch = ? AND number > ?"
         " ORDER BY time_ns, command, number",
@@ -91,4 +93,4 @@ def _superfluous_within(marks: list[Mark], most_bytes: int) -> dict[int, tuple[i
 
 
 _GIVEN_UP = 60.0
-"""Beyond so much work from one to the next, going back would take too long: rather a large file."""
+"""With more work than this between checkpoints, going back would take too long, so a large file is preferred."""

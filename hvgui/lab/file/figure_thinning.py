@@ -1,8 +1,8 @@
 """Decides how much performance data to keep: one value per minute for a day, and fewer of earlier times.
 
-Rows that have grown too old become means over longer intervals, each standing at its interval's last moment: of the
-nodes and of every VM alike. It is done a chunk at a time while the lab goes on, also for what a lab has kept by the
-minute since long ago.
+Old rows, of nodes and of VMs, are replaced by means over longer intervals, each stamped with the end of its interval.
+This is done one chunk at a time while the lab runs. It also applies to old data that a lab still has at one-minute
+intervals.
 """
 
 from __future__ import annotations
@@ -21,9 +21,9 @@ from hvgui.lab.file.figures import Table
 
 _DAY_NS = 86_400 * NANOSECONDS
 _LEAST_ROWS = 16
-"""Fewer are not worth a chunk: what hardly changes from row to row packs well only beside its like."""
+"""Fewer rows aren't worth a chunk: slowly changing values only compress well next to similar ones."""
 THINNED_EVERY_NS = 4 * 3_600 * NANOSECONDS
-"""Of the lab's time: sooner, nothing more has come of age that makes a chunk."""
+"""In lab time. In a shorter interval, not enough rows become old enough to fill a chunk."""
 _log = logging.getLogger(__name__)
 
 
@@ -40,17 +40,17 @@ LEVELS = (
     ThinningLevel(900, 7 * _DAY_NS, 7_200),
     ThinningLevel(7_200, 60 * _DAY_NS, 43_200),
 )
-"""The last rows stay: two a day."""
+"""The rows of the last level, two per day, are kept forever."""
 
 Columns = tuple[NDArray[np.int64], tuple[NDArray[np.float64], ...]]
-"""The moments of rows, and their figures in blocks whose first axis is the row."""
+"""The times of the rows, and their values in blocks whose first axis is the row."""
 
 
 def spacing_seconds(age_ns: int) -> int:
     """Return the interval between values of this age."""
     found = history.COARSE_SECONDS
     for level in LEVELS:
-        # What has come of age waits until there is enough of it for a chunk.
+        # Old rows wait until there are enough of them for a chunk.
         if age_ns > level.age_ns:
             found = level.then_seconds
     return found
@@ -68,7 +68,10 @@ def thinned(connection: sqlite3.Connection, begin: Callable[[], None], branch: i
 def _come_of_age(
     connection: sqlite3.Connection, table: Table, branch: int, level: ThinningLevel, now_ns: int
 ) -> list[int]:
-    """The beginnings of the oldest chunks that make a chunk of the next level together; none where they don't yet."""
+    """Return the start times of the oldest chunks that together fill a chunk of the next level.
+
+    Empty if there aren't enough yet.
+    """
     rows = connection.execute(
         f"SELECT start_ns, end_ns FROM {table}"  # noqa: S608 - one of two names of ours
         " WHERE branch = ? AND step_seconds = ? AND end_ns < ? ORDER BY start_ns",
@@ -128,7 +131,7 @@ def _vms_of(columns: bytes, rows: int) -> Columns:
 
 
 class _Interval:
-    """The sum of an interval's rows so far; of each figure, how often it was known."""
+    """The running sum of an interval's rows, and how often each value was known."""
 
     def __init__(self, number: int) -> None:
         self.number = number
@@ -145,7 +148,7 @@ class _Interval:
         self._known = [_added(*pair) for pair in zip(self._known, known, strict=True)] if self._known else known
 
     def means(self) -> list[NDArray[np.float64]]:
-        """Not a number where nothing was known."""
+        """Return the means, with NaN where no value was known."""
         return [
             np.divide(total, known, out=np.full(total.shape, np.nan), where=known > 0)
             for total, known in zip(self._sums, self._known, strict=True)
@@ -153,7 +156,7 @@ class _Interval:
 
 
 def _added(one: NDArray[np.float64], other: NDArray[np.float64]) -> NDArray[np.float64]:
-    """The sum of two blocks; servers, VMs and quantities that only one of them has count as they are there."""
+    """Add two blocks. Servers, VMs and quantities that are in only one of them keep their values."""
     size = tuple(max(sides) for sides in zip(one.shape, other.shape, strict=True))
     total = np.zeros(size)
     for block in (one, other):
@@ -193,7 +196,7 @@ class _Means:
         chunk = vm_history.VmChunk()
         for one in self._intervals:
             means, owners = one.means()[0], one.last_row[0][vm_history.OWNER]
-            # Nodes have no mean. The row stands at the interval's end, so it names the owners of that moment.
+            # Owners can't be averaged. The row is stamped with the interval's end, so it has the owners at that time.
             means[vm_history.OWNER] = np.pad(owners, (0, means.shape[1] - len(owners)))
             chunk.add_row(one.end_ns, np.rint(np.nan_to_num(means)).astype(np.int32))
             if chunk.is_full:

@@ -1,7 +1,7 @@
 """Finds the finished tasks at a moment in the past.
 
-Worlds that hvgui 0.1.0 kept remember none. Their events say what each task was, when it began and ended, and in words
-how; not from which node a migration came, and nothing that a graph could be drawn from.
+States saved by hvgui 0.1.0 don't include finished tasks. Their events give each task's type, its start and end times,
+and its result as text. They don't give a migration's source node or any data for a graph.
 """
 
 from __future__ import annotations

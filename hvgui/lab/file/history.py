@@ -1,8 +1,7 @@
 """The performance data of nodes, compressed for the lab file. `vm_history` has that of VMs.
 
-Two sets of rows: fine ones, a few seconds apart, which are let go of when they are more than an hour old, and coarse
-ones, a minute apart, which stay for a day and then become fewer (see `figure_thinning`). Each row says which moment it
-is of.
+There are two sets of rows. Fine rows are a few seconds apart and are discarded after an hour. Coarse rows are a minute
+apart, and are kept for a day and then thinned (see `figure_thinning`). Each row has its own time stamp.
 
 A chunk is two zlib streams: the nodes, and then `MORE_QUANTITIES`. Chunks of older versions have only the first.
 """
@@ -23,12 +22,14 @@ from hvgui.lab.file.moments import Gathered
 from hvgui.lab.messages.frames import FigureHistory
 
 FINE_SECONDS = 30
-"""Fine rows are at most so far apart: a row costs up to 3 ms of the engine's time where there are 8,000 VMs. Where
-figures are shown anyway, they are closer."""
+"""Maximum interval between fine rows.
+
+A row costs up to 3 ms of engine time with 8,000 VMs. Rows are closer together when the data is displayed anyway.
+"""
 FINEST_SECONDS = 5
 COARSE_SECONDS = 60
 FINE_AGE_NS = 3_600 * NANOSECONDS
-"""Fine rows older than this are let go of."""
+"""Fine rows older than this are discarded."""
 CHUNK_ROWS = 120
 NODE_QUANTITIES = (
     "node_cpu_share",
@@ -36,9 +37,9 @@ NODE_QUANTITIES = (
     "node_sent_bytes_per_second",
     "node_received_bytes_per_second",
 )
-"""Columns of a sample that are kept node by node, in the order in which they lie in a chunk."""
+"""Columns of a sample that are saved per node, in their order within a chunk."""
 VM_QUANTITIES = ("vms_cpu_share", "vms_memory_bytes", "vms_memory_demand_bytes")
-"""What is kept of all VMs together."""
+"""Columns that are saved for all VMs together."""
 MORE_QUANTITIES = (
     ("node_overhead_share", "node_shadow_bytes"),
     ("lun_iops", "lun_bytes_per_second", "lun_latency_seconds"),
@@ -52,7 +53,7 @@ MORE_QUANTITIES = (
 )
 """Further columns, in blocks by their objects: the hypervisor of each node, LUNs, and volumes."""
 MOST_OBJECTS = 256
-"""Of a block, only the first objects are kept: these figures hardly compress."""
+"""Only the first objects of a block are saved, because these values compress poorly."""
 _OBJECTS = struct.Struct("<3H")
 MOST_CHUNK_BYTES = 64 * 1024 * 1024
 
@@ -89,7 +90,7 @@ class Chunk(Gathered):
         )
 
     def add_row(self, time_ns: int, nodes: Rows, vms: Rows, more: Sequence[Rows] = ()) -> None:
-        """Takes a row: (quantities, nodes), (quantities of all VMs,), and blocks of (quantities, objects)."""
+        """Add a row: (quantities, nodes), (quantities of all VMs,), and blocks of (quantities, objects)."""
         self._more.append(more or [np.zeros((len(names), 0), dtype="<f4") for names in MORE_QUANTITIES])
         self._moments.append(time_ns)
         self._nodes.append(nodes)
@@ -124,7 +125,7 @@ class Unpacked(msgspec.Struct, frozen=True, eq=False):
     vms: Rows
     """(quantities, rows)"""
     more: tuple[Rows, ...] = ()
-    """For each block of `MORE_QUANTITIES`: (quantities, rows, objects). Left out, they have no objects."""
+    """For each block of `MORE_QUANTITIES`: (quantities, rows, objects). Omitted blocks have no objects."""
 
     def __post_init__(self) -> None:
         if not self.more:
@@ -201,7 +202,7 @@ def of_version_1(columns: bytes, rows: int, start_ns: int, step_seconds: int) ->
 
 
 def _decompressed(columns: bytes) -> tuple[bytes, bytes]:
-    """Return what the first stream contains, and the bytes behind it."""
+    """Return what the first stream contains, and the bytes after it."""
     unpacker = zlib.decompressobj()
     try:
         return unpacker.decompress(columns, MOST_CHUNK_BYTES), unpacker.unused_data
@@ -231,7 +232,7 @@ def _joined(blocks: Sequence[Rows]) -> Rows:
 
 
 def _widened(rows: Rows, nodes: int) -> Rows:
-    """With a column for so many nodes; those that are not there yet, or no more, hold what is not a number."""
+    """Widen the rows to `nodes` columns. Nodes that don't exist at the time get NaN."""
     more = nodes - rows.shape[-1]
     if not more:
         return rows
@@ -254,5 +255,5 @@ def is_due(time_ns: int) -> bool:
 
 
 def is_coarse(time_ns: int) -> bool:
-    """Return whether the values of this second are kept for long."""
+    """Return whether the values of this second are kept long-term."""
     return time_ns // NANOSECONDS % COARSE_SECONDS == 0

@@ -1,9 +1,9 @@
 """Saves a running lab. If the file can't be written, the lab continues in memory with its whole history, so that it can
 be saved elsewhere.
 
-A request is committed before it is acknowledged. What time brings (events, figures, how far it came) is committed with
-the next request or once a second, whichever is first. Checkpoints are made by the work it would take to replay what
-lies behind the last one, so that opening a lab after a crash takes no longer than that.
+A request is committed before it is acknowledged. Data that results from passing time (events, performance data, the
+current time) is committed with the next request or once a second, whichever comes first. A checkpoint is made whenever
+replaying from the last one would take too much work, which limits the time to open a lab after a crash.
 """
 
 from __future__ import annotations
@@ -35,14 +35,14 @@ from hvgui.requests.request import Request
 
 COMMIT_SECONDS = 1.0
 CHECKPOINT_WORK_SECONDS = 0.2
-"""Engine time behind a checkpoint after which the next is made: what going back may have to do again."""
+"""Engine time between checkpoints, and so the most work that going back may have to repeat."""
 WORK_FOR_CHECKPOINT = 6.0
-"""Engine time for each second that a checkpoint takes to make, at least: of 8,000 VMs one takes a tenth of a second."""
+"""Minimum engine time per second spent on making a checkpoint. With 8,000 VMs, one takes a tenth of a second."""
 CHECKPOINT_SECONDS = 60.0
-"""Wall time after which one is made if anything has changed."""
+"""Wall time after which a checkpoint is made if anything has changed."""
 
 _FAILURES = (sqlite3.Error, OSError, LabError, ValueError, TypeError, OverflowError)
-"""Of the disk, and of rows that a stranger's file may hold: neither may stop the engine."""
+"""Disk errors, and errors from invalid rows in an untrusted file. Neither may stop the engine."""
 _log = logging.getLogger(__name__)
 
 
@@ -63,7 +63,7 @@ class _Rows:
         self.nodes = history.Chunk()
         self.vms = VmChunk()
         self.end_ns = -1
-        """The moment of the last row; below 0: there is none."""
+        """The time of the last row. Negative if there is none."""
 
 
 @dataclass(frozen=True)
@@ -91,7 +91,7 @@ class Keeper:
         self._file = file
         self._lock = lock
         self.path = file.path if file is not None else Path()
-        """Where the lab lies, or lay before its file failed."""
+        """The lab's path, or its last path before its file failed."""
         self._clock = clock
         self._events: list[Event] = []
         self._batch: list[_Asked] = []
@@ -102,15 +102,15 @@ class Keeper:
         self._work_behind = 0.0
         self._making: _Making | None = None
         self._thinning: Iterator[bool] | None = None
-        """Older rows of the graphs' history, on their way to fewer."""
+        """The thinning of older graph history that is in progress."""
         self._thinned_ns = 0
         self._checkpoint_cost_seconds = 0.0
         self.failure: str | None = None
-        """Why nothing is kept any more, as a sentence; told once by the session."""
+        """A sentence on why nothing is saved anymore. The session reports it once."""
         self.goes_on_in_memory = goes_on_in_memory
-        """Whether the lab goes on where its file fails. Not where the file is all that is wanted."""
+        """Whether the lab continues in memory if its file fails. False if the file is the only purpose of the run."""
         self.why_lost = ""
-        """Why the file could not be written, in words that follow "because"; empty: it could."""
+        """Why the file couldn't be written, as a clause to follow "because". Empty if it could."""
 
     @property
     def keeps(self) -> bool:
@@ -127,7 +127,7 @@ class Keeper:
         """Return whether the lab is saved to a file."""
         return self._file is not None and self._file.is_lasting
 
-    # What comes in
+    # Incoming data
 
     def event(self, event: Event) -> None:
         """Save an event with the next commit."""
@@ -180,14 +180,15 @@ class Keeper:
         self._batch.append(_Asked(time_ns, request, title, joins))
         number: list[int] = []
         if not self._attempt(lambda file: number.append(file.add_command(time_ns, request, title, joins=joins))):
-            # Where it went on in memory, the whole batch has been put into the journal there.
+            # If the lab has moved to memory, the whole batch has already been added to the journal there.
             return self._file.last_command if self._file is not None else None
         return number[0]
 
     def record(self, write: Callable[[LabFile], object]) -> bool:
         """Change the branches, and commit everything.
 
-        True: it is done, be it in memory. False: nothing is kept, or it could not be written and is not done.
+        Returns True if it was done, even if only in memory. Returns False if nothing is being saved, or if the write
+        failed.
         """
         if self._file is None or not self.commit(None):
             return False
@@ -213,12 +214,12 @@ class Keeper:
         self._kept_ns = world.now_ns
         self._begin_behind(world.now_ns)
 
-    # What is written when
+    # Deciding when to write
 
     def commit(self, now_ns: int | None) -> bool:
         """Write everything to the file. `now_ns`: the present time, or None to keep the one in the file.
 
-        False: nothing is kept.
+        Returns False if nothing is being saved.
         """
         self._committed_at = self._clock()
         if self._file is None:
@@ -243,8 +244,8 @@ class Keeper:
     def checkpoint(self, world: World) -> bool:
         """Save the present state at once. Returns whether that was possible.
 
-        Not where something is undone: then the present lies on the way to a state that is kept already, maybe before
-        the branch even begins.
+        It isn't possible while requests are undone. The present is then on the way to a state that is already saved,
+        and may even be before the start of the branch.
         """
         self._making = None
         if self._file is None:
@@ -261,12 +262,12 @@ class Keeper:
         return making
 
     def _begin_behind(self, now_ns: int) -> None:
-        """From now on, counts what lies behind a checkpoint of this moment."""
+        """Restart counting the work since the last checkpoint from this moment."""
         self._checkpoint_at = self._clock()
         self._checkpoint_ns, self._commands_behind, self._work_behind = now_ns, 0, 0.0
 
     def _go_on_making(self, making: _Making) -> bool:
-        """One piece more; the last is written. False: it could not be."""
+        """Encode the next piece, and write the checkpoint after the last one. Returns False if writing fails."""
         began = time.thread_time()
         data = next(making.pieces)
         if not data:
@@ -282,7 +283,7 @@ class Keeper:
         self._thinning, self._thinned_ns = self._file.thin_samples(now_ns), now_ns
 
     def _go_on_thinning(self, thinning: Iterator[bool]) -> None:
-        """One chunk more."""
+        """Thin the next chunk."""
         more: list[bool] = []
         if not self._attempt(lambda _: more.append(next(thinning, False))) or not more[0]:
             self._thinning = None
@@ -296,7 +297,7 @@ class Keeper:
     def move_to(self, path: Path, world: World, *, name: str, seed: int) -> None:
         """Continue in a copy of the file at another path, with the whole history.
 
-        Raises LabError; then everything stays as it was.
+        Raises LabError, in which case nothing changes.
         """
         if self._file is not None and self._file.lies_at(path):
             self.checkpoint(world)
@@ -319,7 +320,7 @@ class Keeper:
         self._leave()
 
     def _copied(self, path: Path, world: World) -> LabFile:
-        # Should the file fail over this, what went on in memory is copied.
+        # If the file fails during this, the lab is copied from memory.
         if not (self.checkpoint(world) or self.checkpoint(world)) or self._file is None:
             raise LabError(self.failure or "Can't save the lab.")
         file = self._file
@@ -354,14 +355,14 @@ class Keeper:
         file.add_checkpoint(making.time_ns, data, command=making.command, work_seconds=making.work_seconds)
 
     def _attempt(self, write: Callable[[LabFile], object]) -> bool:
-        """Whether it could be written where it was kept so far. If not, the lab has gone on in memory."""
+        """Try a write at the current location and return whether it succeeded. If not, the lab continues in memory."""
         file = self._file
         if file is None:
             return False
         try:
             write(file)
         except _FAILURES as error:
-            # A write within this one may have failed before: then the lab is in memory already, and has to stay there.
+            # A nested write may already have failed. The lab is then in memory already and has to stay there.
             if self._file is file:
                 self._give_up(file, error)
             return False
@@ -383,7 +384,7 @@ class Keeper:
         self._file, self._kept_ns = memory, -1
 
     def _remembered(self, file: LabFile) -> LabFile | None:
-        """All that the failing file has, and what was under way to it, in memory; None where that fails, too."""
+        """Copy the failing file and its pending changes into memory. Returns None if that fails too."""
         try:
             file.roll_back()
             memory = LabFile.in_memory(file.connection, file.path, branch=file.branch)
@@ -415,7 +416,7 @@ def _forget_samples(file: LabFile, step_seconds: int, end_ns: int) -> None:
 
 
 def _fresh(path: Path, world: World, *, name: str, seed: int) -> LabFile:
-    """A file that begins with the world as it is. What lay at the path is replaced once that is whole."""
+    """Create a file that starts with the current world. An existing file is replaced once the new one is complete."""
     try:
         with claimed_draft(path) as draft:
             begin_lab(draft, world, name=name, seed=seed).close()
@@ -431,7 +432,7 @@ def begin_lab(path: Path, world: World, *, name: str, seed: int) -> LabFile:
     file = LabFile.create(path, name=name, seed=seed, start_ns=world.now_ns)
     try:
         file.add_checkpoint(world.now_ns, snapshot(world))
-        # Should the log be lost or damaged one day, the lab has its beginning.
+        # This keeps the start of the lab safe if the log is ever lost or damaged.
         file.commit(into_file=True)
     except (OSError, sqlite3.Error) as error:
         file.close()

@@ -8,9 +8,9 @@ from pathlib import Path, PurePath
 from urllib.parse import quote
 
 _EXTENDED = re.compile(r"^//\?/(UNC/)?", re.IGNORECASE)
-r"""Windows' prefix for long paths, `\\?\C:\labs` and `\\?\UNC\server\share`: no URI can carry it."""
+r"""Windows' prefix for long paths, `\\?\C:\labs` and `\\?\UNC\server\share`, which a URI can't contain."""
 LOGS = ("-wal", "-shm", "-journal")
-"""What SQLite adds to a file's name for the files that it keeps beside it."""
+"""The suffixes of the extra files that SQLite keeps next to a database."""
 
 
 def real_path(path: Path) -> Path:
@@ -21,14 +21,14 @@ def real_path(path: Path) -> Path:
     path = path.absolute()
     try:
         return path.resolve() if path.is_symlink() else path
-    except (OSError, RuntimeError):  # links that lead in a circle: opening the file says so
+    except (OSError, RuntimeError):  # a symlink loop, which opening the file reports
         return path
 
 
 def address_of(path: PurePath, **options: str) -> str:
     """Return the URI with which SQLite opens a file.
 
-    SQLite takes no authority but an empty one, so a server's name belongs into the path: `file:////server/share/lab`.
+    SQLite only accepts an empty authority, so a server name goes into the path: `file:////server/share/lab`.
     """
     steps = _EXTENDED.sub(lambda found: "//" if found[1] else "", path.as_posix())
     drive = "" if steps.startswith("/") else "/"

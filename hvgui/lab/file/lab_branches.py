@@ -14,7 +14,7 @@ from hvgui.lab.file.wall_time import wall_time
 from hvgui.lab.messages.errors import LabError
 
 MOST_NAME = 100
-"""Letters of a branch's name."""
+"""Maximum length of a branch's name, in characters."""
 _log = logging.getLogger(__name__)
 
 
@@ -41,8 +41,9 @@ def free_name(connection: sqlite3.Connection, name: str, *, but: int = 0) -> str
 def part_from_undone(connection: sqlite3.Connection, branch: int, last_event: int) -> int:
     """Move undone requests to a new branch, and return the branch that continues from the present.
 
-    Where the undone commands begin on the branch itself, they move out of it. Where they begin on one of its parents,
-    others may have left that behind them: then the branch stays whole, and its name goes to the one that goes on.
+    If the undone commands start on the branch itself, they are moved out of it. If they start on one of its parents,
+    other branches may fork from it after them. The branch then stays intact, and its name passes to the branch that
+    continues.
     """
     place = lines.present_of(connection, branch)
     own = lines.clipped(lines.line_of(connection, branch), last_command=place.last_command, until_ns=place.time_ns)[0]
@@ -59,7 +60,7 @@ def part_from_undone(connection: sqlite3.Connection, branch: int, last_event: in
 
 
 def _move_out(connection: sqlite3.Connection, place: LineMoment, last_event: int, name: str) -> None:
-    """Moves what lies behind a place of a branch to a new branch that leaves it there."""
+    """Move everything after a point of a branch to a new branch that forks there."""
     branch, behind = place.branch, place.last_command
     reached_ns = lines.end_of(connection, lines.line_of(connection, branch))
     moved = add(connection, parent=branch, parent_command=behind, start_ns=place.time_ns, name=name)
@@ -104,7 +105,7 @@ def _move_events(connection: sqlite3.Connection, branch: int, moved: int, last_e
 
 
 def _move_samples(connection: sqlite3.Connection, branch: int, moved: int, time_ns: int) -> None:
-    """Chunks behind the moment move; the one that it lies within is cut in two."""
+    """Move the chunks after a time, and split the chunk that contains it."""
     for table, part_of in (("sample", history.between), ("vm_sample", vm_history.between)):
         rows = connection.execute(
             f"SELECT step_seconds, start_ns, rows, columns FROM {table}"  # noqa: S608 - names of our own tables
@@ -141,7 +142,7 @@ def _put_part(
 
 
 def delete(connection: sqlite3.Connection, branch: int) -> None:
-    """Delete a branch from which no other one begins."""
+    """Delete a branch that has no child branches."""
     for table in ("command", "event", "checkpoint", "sample", "vm_sample"):
         connection.execute(f"DELETE FROM {table} WHERE branch = ?", (branch,))  # noqa: S608 - names of our own tables
     connection.execute("DELETE FROM undo_step WHERE command NOT IN (SELECT number FROM command)")
@@ -149,7 +150,7 @@ def delete(connection: sqlite3.Connection, branch: int) -> None:
 
 
 def has_branches(connection: sqlite3.Connection, branch: int) -> bool:
-    """Return whether another branch begins from this one."""
+    """Return whether a branch has child branches."""
     return connection.execute("SELECT 1 FROM branch WHERE parent = ? LIMIT 1", (branch,)).fetchone() is not None
 
 

@@ -12,7 +12,7 @@ from hvgui.lab.file.lab_lock import LabLock
 from hvgui.lab.file.lab_schema import is_there
 
 UNUSED = ".unused"
-"""Added to the name of a log that belongs to another file: it is kept, and never applied."""
+"""The suffix for a log that belongs to another file. Such a log is kept but never applied."""
 _log = logging.getLogger(__name__)
 
 
@@ -23,12 +23,12 @@ def claimed(path: Path) -> tuple[LabLock | None, str]:
         return None, ""
     try:
         said = _without_foreign_log(path)
-        # Under another hard link, its lock and its log have other names: SQLite's own lock is on the file itself.
+        # Under another hard link, its lock and its log have different names. SQLite's own lock is on the file itself.
         if path.stat().st_nlink > 1 and is_open(path):
             lock.release()
             return None, said
     except OSError:
-        # A log of another file that can't be put aside would be applied: the lab is read without it, and not written.
+        # Another file's log that can't be moved aside would be applied, so the lab is opened read-only without it.
         lock.release()
         return None, ""
     except BaseException:
@@ -41,7 +41,7 @@ def _without_foreign_log(path: Path) -> str:
     try:
         if not has_foreign_log(path):
             return ""
-    except (sqlite3.Error, UnicodeError):  # reading it says why
+    except (sqlite3.Error, UnicodeError):  # reading the file reports the reason
         return ""
     kept: list[str] = []
     for log in logs_of(path):

@@ -1,7 +1,7 @@
 """Opens lab files for reading only, without changing anything beside them.
 
-A log that a killed session has left is read with the file, in place where SQLite can do that, else from a copy of both:
-in a folder that takes no files (a backup, a DVD), and on a network drive. A log of another lab is left out.
+A log left by a killed session is read together with the file. That happens in place if SQLite can do it, and otherwise
+from a copy of both: in a read-only folder (a backup, a DVD) and on a network drive. A log from another lab is ignored.
 """
 
 from __future__ import annotations
@@ -33,13 +33,14 @@ def connected_for_reading(path: Path) -> Iterator[sqlite3.Connection]:
             if is_foreign(alone, address):
                 address = alone
         else:
-            # Read as it lies, without the files that SQLite would make (and leave) beside a lab in WAL mode.
+            # Read the file as it is, without the extra files that SQLite would create (and leave) next to a lab in WAL
+            # mode.
             address = alone if is_in_wal_mode(path) else address_of(path, mode="ro")
         connection = until_closed.enter_context(contextlib.closing(_probed(address)))
         try:
             yield connection
         except BaseException as error:
-            # A query that was left in the middle keeps the file open, and the error keeps the query.
+            # An unfinished query keeps the file open, and the exception holds a reference to the query.
             traceback.clear_frames(error.__traceback__)
             raise
 
@@ -83,8 +84,9 @@ def _has_log(path: Path) -> bool:
 
 @contextlib.contextmanager
 def _with_log(path: Path) -> Iterator[str]:
-    """The address of a file as its log makes it."""
-    # Whoever writes a lab has the index of its log open. Without one, reading in place would make (and leave) it.
+    """Return the URI of a file with its log applied."""
+    # A program that is writing a lab has the log's index open. If there is no index, reading in place would create (and
+    # leave) one.
     if path.with_name(f"{path.name}-shm").exists() and not is_on_network(path):
         address = address_of(path, mode="ro")
         try:
@@ -110,7 +112,7 @@ def _probed(address: str) -> sqlite3.Connection:
         harden(connection)
         connection.execute("PRAGMA query_only = ON")
         connection.execute("SELECT count(*) FROM sqlite_schema").fetchone()
-    except BaseException:  # also a UnicodeDecodeError: SQLite's words may hold a damaged name
+    except BaseException:  # includes UnicodeDecodeError: SQLite's message may contain a damaged name
         connection.close()
         raise
     return connection

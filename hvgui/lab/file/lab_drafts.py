@@ -1,8 +1,8 @@
 """Writes a new lab file under a temporary name, and only replaces the old one when it is complete.
 
-A draft is called `.<lab>.<eight hex digits>.part`. Its writer holds a lock beside it, which the system takes back when
-the process ends. So whoever writes the next lab into the folder can tell what a killed process has left there, and
-removes it.
+A draft is called `.<lab>.<eight hex digits>.part`. Its writer holds a lock next to it, which the system releases when
+the process ends. The next writer of a lab in that folder can therefore recognize drafts left by a killed process, and
+removes them.
 """
 
 from __future__ import annotations
@@ -28,15 +28,16 @@ from hvgui.lab.messages.errors import ForeignFileError, LabError, NewerLabError
 _DRAFT = re.compile(r"(\..+\.[0-9a-f]{8}\.part)(?:-wal|-shm|-journal|-lock|-alive)?")
 _LOCK_OF_LAB = ".hvlab-lock"
 _NAME_BYTES = 120
-"""Of a lab's name in that of its draft: no file system takes names of more than 255 bytes."""
+"""How much of a lab's name goes into its draft's name. File systems limit names to 255 bytes."""
 
 
 @contextlib.contextmanager
 def lab_written_whole(path: Path) -> Iterator[Path]:
-    """Give a temporary path to write a lab to. It's checked and replaces the old file at the end. After an error,
-    nothing is left of it.
+    """Provide a temporary path to write a lab to.
 
-    Raises LabError: at once where somebody has the lab open, at the end where the new one is not whole.
+    It's checked and replaces the old file at the end. After an error, nothing is left of it.
+
+    Raises LabError immediately if another program has the lab open, and at the end if the new file is damaged.
     """
     target = real_path(path)
     with _locked(target, path):
@@ -65,7 +66,7 @@ def _locked(target: Path, path: Path) -> Iterator[None]:
 
 @contextlib.contextmanager
 def claimed_draft(target: Path) -> Iterator[Path]:
-    """Give a free temporary name beside a lab. It's deleted at the end."""
+    """Provide an unused temporary name next to a lab. The file is deleted at the end."""
     stem = target.name.encode("utf-8", errors="replace")[:_NAME_BYTES].decode("utf-8", errors="ignore")
     draft = target.with_name(f".{stem}.{secrets.token_hex(4)}.part")
     alive = FileLock.taken(_sign_of_life(draft))
@@ -96,7 +97,7 @@ def put_in_place(draft: Path, target: Path) -> None:
     """Move a finished lab to its place. Raises OSError."""
     sync_file(draft)
     draft.replace(target)
-    # Not before: until now they belonged to what was there. Should one stay, its mark tells that it is another's.
+    # Not earlier, because until now they belonged to the old file. If one remains, its mark shows that it is foreign.
     for log in logs_of(target):
         with contextlib.suppress(OSError):
             log.unlink(missing_ok=True)
@@ -113,7 +114,7 @@ def remove_dead_drafts(folder: Path) -> None:
         with contextlib.suppress(OSError):
             _remove_if_dead(folder / name)
     for name in names:
-        # The lock of a lab that came to nothing. Where the lab is there, whoever opens it next removes it.
+        # The lock of a lab that was never created. If the lab exists, the next program to open it removes the lock.
         lab = folder / name.removesuffix("-lock")
         if name.endswith(_LOCK_OF_LAB) and not lab.exists() and (lock := LabLock.taken(lab)) is not None:
             lock.release()
@@ -126,7 +127,7 @@ def _remove_if_dead(draft: Path) -> None:
     if alive is None:
         return
     try:
-        # hvgui 0.1 gives no sign of life, but has the file open.
+        # hvgui 0.1 holds no lock, but has the file open.
         if not (draft.exists() and is_open(draft)):
             _remove(draft)
     finally:
@@ -134,7 +135,7 @@ def _remove_if_dead(draft: Path) -> None:
 
 
 def _is_lab(draft: Path) -> bool:
-    """Also what has lost the file itself, and has its logs left."""
+    """Return whether a draft is a lab, including one of which only the logs are left."""
     if not draft.exists():
         return True
     try:

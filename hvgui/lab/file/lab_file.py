@@ -31,10 +31,10 @@ from hvgui.lab.messages.errors import LabError
 from hvgui.requests.request import Request
 
 COPY_PAGES = 256
-"""Pages a piece when a lab is copied: about 1 MB, so that nobody waits long for the file."""
+"""Pages per step when a lab is copied: about 1 MB, so that the file is never blocked for long."""
 
 _ARRANGEMENT = "arrangement"
-"""Among the facts of the lab, of which other versions of hvgui read those that they know."""
+"""A key among the lab's facts. Other versions of hvgui ignore keys that they don't know."""
 _MOST_ARRANGEMENT_LETTERS = 4 * 1024 * 1024
 
 
@@ -54,13 +54,13 @@ class LabFile:
         self.branch = branch
         self._writer = writer
         self.is_lasting = is_lasting
-        """False: it lies in memory, and is gone with the session."""
+        """False: it is in memory and disappears with the session."""
         self.connection = connection
-        """For reading, by the thread that writes."""
+        """The connection for reading, to be used by the writing thread."""
         self.last_command = 0
         """Number of the last command on the line up to the present; 0 before the first."""
         self.undone = 0
-        """The first command of the line that is undone at present; 0: none is."""
+        """The first command on the line that is currently undone. 0: none is."""
         self._place = _place(path) if is_lasting else None
         self._next_command = 1 + _number(connection, "SELECT coalesce(max(number), 0) FROM command")
         self.go_to(branch)
@@ -69,7 +69,7 @@ class LabFile:
     def create(cls, path: Path, *, name: str, seed: int, start_ns: int = 0) -> LabFile:
         """Create a lab file with an empty first branch. After an error, no file is left.
 
-        Raises LabError where the path is taken or can't be written.
+        Raises LabError if the path already exists or can't be written.
         """
         if is_there(path):
             raise LabError(f"{path} already exists. Select another name, or delete the file first.")
@@ -90,7 +90,7 @@ class LabFile:
             writer.begin()
             _note_numpy(writer.connection)
             note_engine(writer.connection)
-            # The first mark is in the file before anything else is written: no copy that was made earlier has it.
+            # Write the first mark to the file before anything else, so that no earlier copy has it.
             writer.commit(into_file=True)
             return cls(path, writer.connection, branch, writer=writer)
         except BaseException:
@@ -182,7 +182,7 @@ class LabFile:
         """Reduce old performance data step by step."""
         return thinned(self.connection, self._begin, self.branch, now_ns)
 
-    # Branches: see `lab_branches`. Whoever calls one of these commits.
+    # Branches: see `lab_branches`. The caller has to commit.
 
     def go_to(self, branch: int) -> None:
         """Continue at the end of a branch."""
@@ -245,7 +245,7 @@ class LabFile:
     def commit(self, *, into_file: bool = False) -> None:
         """Save all changes permanently. `into_file`: in the file itself, not only in its log.
 
-        Raises OSError where the file is no longer where it was: what is written then, nobody will find.
+        Raises OSError if the file has been moved or deleted, because anything written then would be lost.
         """
         if self._place is not None and not self.lies_at(self.path):
             raise OSError("it was moved, deleted, or replaced by another program")
@@ -278,7 +278,7 @@ class LabFile:
     def _copy(self, draft: Path) -> None:
         with contextlib.closing(sqlite3.connect(draft, isolation_level=None)) as copy:
             self.connection.backup(copy, pages=COPY_PAGES)
-            # A log of this lab is none of the copy's.
+            # A log of this lab doesn't belong to the copy.
             copy.execute("BEGIN")
             write_mark(copy)
             copy.execute("COMMIT")
@@ -301,7 +301,7 @@ class LabFile:
 
 
 def _place(path: Path) -> tuple[int, int]:
-    """What tells the file at a path from any other."""
+    """Return a value that uniquely identifies the file at a path."""
     status = path.stat()
     return status.st_dev, status.st_ino
 
@@ -313,7 +313,7 @@ def lived_branch(connection: sqlite3.Connection) -> int:
 
 
 def _note_numpy(connection: sqlite3.Connection) -> None:
-    """Which numpys have lived a lab: bit for bit the same future is promised for one of them alone."""
+    """Record which numpy versions have run a lab. Bit-identical results are only guaranteed for a single version."""
     row = connection.execute("SELECT value FROM lab WHERE key = 'numpy'").fetchone()
     known = str(row[0]).split() if row is not None else []
     if known and np.__version__ not in known:

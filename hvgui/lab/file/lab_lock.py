@@ -20,7 +20,7 @@ class LabLock(FileLock):
 
 
 def why_not_taken(path: Path) -> str:
-    """Return why a lab file can't be locked, as words after "because", and what to do."""
+    """Return why a lab file can't be locked, as a clause to follow "because", and what to do."""
     if not os.access(path.parent, os.W_OK):
         return "its folder can't be written. Use another folder"
     other = FileLock.taken(path.with_name(f".{secrets.token_hex(8)}-lock"))

@@ -1,6 +1,6 @@
 """Updates lab files of older versions of hvgui. The old file is kept as a backup.
 
-What is written beside a lab before it is replaced is its backup: `<lab>.before-v2` for a file of version 1.
+Before a lab is replaced, a backup is written next to it: `<lab>.before-v2` for a file of version 1.
 """
 
 from __future__ import annotations
@@ -49,8 +49,8 @@ def migrated_in_memory(connection: sqlite3.Connection, version: int) -> sqlite3.
 def migrate_file(path: Path) -> Path | None:
     """Update a lab file and return the path of its backup. None: it's up to date.
 
-    The file has been checked and nobody else has it open. It is replaced as a whole, once its backup and what takes
-    its place are on the disk. Raises LabError; then the file is as it was.
+    The file must have been checked and must not be open elsewhere. It is replaced atomically, once its backup and its
+    replacement are on disk. Raises LabError, in which case the file is unchanged.
     """
     version = check_header(path)
     if version >= VERSION:
@@ -64,7 +64,7 @@ def migrate_file(path: Path) -> Path | None:
             with contextlib.closing(sqlite3.connect(draft, isolation_level=None)) as new:
                 _migrate(old, version, new)
             sync_file(draft)
-            # Takes the log into the file: a log left beside it would be read as one of the file that replaces it.
+            # Merge the log into the file. A leftover log would be applied to the file that replaces it.
             old.execute("PRAGMA journal_mode = DELETE")
         sync_folder(path.parent)
     except (OSError, sqlite3.Error, msgspec.MsgspecError, ValueError, TypeError, OverflowError) as error:
@@ -98,7 +98,7 @@ def _copied(old: sqlite3.Connection, backup: Path) -> None:
 
 
 def _migrate(source: sqlite3.Connection, version: int, target: sqlite3.Connection) -> None:
-    """Step by step through databases in memory, the last step into the target."""
+    """Migrate step by step through in-memory databases. The last step writes to the target."""
     with contextlib.ExitStack() as between:
         for step in range(version, VERSION):
             is_last = step + 1 == VERSION
@@ -115,7 +115,7 @@ def _migrate(source: sqlite3.Connection, version: int, target: sqlite3.Connectio
 
 
 def _from_1_to_2(old: sqlite3.Connection, new: sqlite3.Connection) -> None:
-    """Version 2 knows what is undone, the words of each command, checksums, and moments in the graphs' history."""
+    """Version 2 adds the undo state, command titles, checksums, and time stamps in the graph history."""
     _copy_rows(old, new, "SELECT key, value FROM lab LIMIT 100", "INSERT INTO lab VALUES (?, ?)")
     _copy_rows(
         old,
@@ -142,7 +142,7 @@ def _copy_rows(old: sqlite3.Connection, new: sqlite3.Connection, question: str, 
 
 
 def _titled(old: sqlite3.Connection) -> Iterator[tuple[Any, ...]]:
-    """Commands with their words, as the first state of the cluster that is kept has the names."""
+    """Return the commands with titles, which use the names in the first saved state of the cluster."""
     cluster = _first_world(old).cluster
     for number, branch, time_ns, wall, request in old.execute(
         "SELECT number, branch, time_ns, wall, request FROM command ORDER BY number"
@@ -159,7 +159,7 @@ def _first_world(old: sqlite3.Connection) -> World:
 
 
 def _rechunked(old: sqlite3.Connection) -> Iterator[tuple[Any, ...]]:
-    """Version 1 kept nodes' figures alone; a chunk that makes no sense is left behind."""
+    """Convert the chunks of version 1, which only had node data. Invalid chunks are dropped."""
     for branch, start_ns, rows, columns in old.execute("SELECT branch, start_ns, rows, columns FROM sample"):
         with contextlib.suppress(ValueError):
             chunk = history.of_version_1(columns, rows, start_ns, FIRST_STEP_SECONDS)
@@ -167,7 +167,7 @@ def _rechunked(old: sqlite3.Connection) -> Iterator[tuple[Any, ...]]:
 
 
 def _from_2_to_3(old: sqlite3.Connection, new: sqlite3.Connection) -> None:
-    """Version 3 has the figures of each VM beside those of all together; of the past there are none."""
+    """Version 3 adds performance data per VM to the totals. There is none for the past."""
     _copy_tables(old, new, 2)
 
 
@@ -188,4 +188,4 @@ STEPS: dict[int, Callable[[sqlite3.Connection, sqlite3.Connection], None]] = {
     2: _from_2_to_3,
     3: _from_3_to_4,
 }
-"""What leads from each older version to the next."""
+"""The migration from each older version to the next."""

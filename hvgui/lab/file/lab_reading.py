@@ -28,9 +28,9 @@ from hvgui.requests.request import Request
 
 MOST_REQUEST_BYTES = 16 * 1024 * 1024
 OPENING_EVENTS = 1_000
-"""So many of the last events a window begins with."""
+"""How many of the latest events a window starts with."""
 _SEARCHED_EVENTS = 60_000
-"""So far back the beginning of an incident is looked for. An outage has up to five events for each VM."""
+"""How far back to search for the start of an incident. An outage has up to five events per VM."""
 _MOST_CAUSES = 100
 """Enough for the failure of a site with all nodes of a cluster."""
 
@@ -55,15 +55,18 @@ class Kept(msgspec.Struct, frozen=True):
     commands: tuple[LoggedRequest, ...]
     reached_ns: int
     events: tuple[Event, ...]
-    """The last up to that moment. Those of the moment itself may be of a command behind it: see `World.last_event`."""
+    """The last events up to that moment.
+
+    Those at the moment itself may be from a later command: see `World.last_event`.
+    """
     last_command: int = 0
     """The last command of the line up to that moment."""
     undone: int = 0
-    """The first command of the branch's line that is undone at present; 0: none is."""
+    """The first command on the branch's line that is currently undone. 0: none is."""
     checkpoint_command: int = 0
     """The last command that the checkpoint contains."""
     is_older: bool = False
-    """Whether another engine has made the checkpoint: what lies behind it may come out otherwise than it did."""
+    """Whether another engine version made the checkpoint, so that replaying from it may give different results."""
     earlier: tuple[Event, ...] = ()
     """See `Opening.earlier`. Only read for the end of a lab."""
 
@@ -97,7 +100,7 @@ class LabDescription(msgspec.Struct, frozen=True):
     name: str
     seed: int
     branch: int
-    """The branch that is lived."""
+    """The current branch."""
 
 
 def facts_of(connection: sqlite3.Connection) -> LabDescription:
@@ -111,7 +114,7 @@ def facts_of(connection: sqlite3.Connection) -> LabDescription:
 def opened(path: Path) -> Iterator[sqlite3.Connection]:
     """Open a lab file for reading. An older one is updated in memory.
 
-    Raises LabError, also for whatever the block fails with because of what the file holds. The file is left as it was.
+    Raises LabError, also for any error in the block that the file's contents cause. The file isn't changed.
     """
     check_header(path)
     with told_of(path), connected_for_reading(path) as connection:
@@ -129,7 +132,7 @@ def told_of(path: Path) -> Iterator[None]:
     """Convert any error in the block to a LabError with a sentence that names the file."""
     try:
         yield
-    except UnicodeError as error:  # also SQLite's own words, where they hold a damaged name
+    except UnicodeError as error:  # includes SQLite's own messages that contain a damaged name
         raise DamagedLabError(f"{path} is damaged: it contains names that can't be read.") from error
     except sqlite3.Error as error:
         if is_busy(error):
@@ -169,14 +172,14 @@ def kept_on(connection: sqlite3.Connection, line: Line, *, until_ns: int) -> Kep
         reached_ns=max(until_ns, last_ns),
         events=last_events(connection, line),
         checkpoint_command=command,
-        # What was undone may lie on a branch of its own, behind a state of this engine.
+        # Undone requests may be on a separate branch, after a state saved by this engine.
         is_older=number <= older_checkpoints(connection)
         or any(one.number <= older_commands(connection) for one in commands[:1]),
     )
 
 
 def _newest_checkpoint(connection: sqlite3.Connection, line: Line) -> tuple[int, int, int, bytes]:
-    """Number, moment, last command contained, and the world as bytes."""
+    """Return the newest checkpoint's number, time, last included command, and world as bytes."""
     for stretch in line:
         row = connection.execute(
             "SELECT number, time_ns, command, size_bytes, world FROM checkpoint"
@@ -237,8 +240,10 @@ def last_events(
 
 
 def earlier_events(connection: sqlite3.Connection, line: Line, last: tuple[Event, ...]) -> tuple[Event, ...]:
-    """Return the events before the last ones that the latest incidents need, oldest first. One failure in a large
-    cluster has more events than a window begins with. Raises LabError, msgspec.MsgspecError."""
+    """Return the events before the last ones that the latest incidents need, oldest first.
+
+    One failure in a large cluster has more events than a window starts with. Raises LabError, msgspec.MsgspecError.
+    """
     if len(last) < OPENING_EVENTS:
         return ()
     events: list[Event] = []

@@ -11,8 +11,8 @@
 - `vm_sample`: likewise of each VM (see `vm_history`).
 - `undo_step`: the commands that are undone together with an earlier one, because one click has sent them all.
 
-A world of the past is the newest checkpoint before that moment on its line, plus the commands behind it. So undo,
-rewind and branches need no further table. Rows of the journal and of events carry a checksum (see `row_checks`).
+A past world is the newest checkpoint before that moment on its line, plus the commands after it. Undo, rewind and
+branches therefore need no extra table. Journal and event rows carry a checksum (see `row_checks`).
 """
 
 from __future__ import annotations
@@ -24,10 +24,13 @@ from pathlib import Path
 from hvgui.lab.messages.errors import DamagedLabError, ForeignFileError, LabError, NewerLabError
 
 APPLICATION_ID = 0x4856_4C42
-"""`HVLB`: what `file` and SQLite itself read from the header."""
+"""`HVLB`, the ID that `file` and SQLite read from the header."""
 VERSION = 4
-"""`user_version` of the files written by this hvgui. It's raised, once between two releases, when the tables or the
-kinds of records in them change: an older hvgui then calls the file newer instead of damaged."""
+"""`user_version` of the files written by this hvgui.
+
+It's raised at most once per release, when the tables or the kinds of records in them change. An older hvgui then
+reports the file as newer instead of damaged.
+"""
 
 TABLES_OF_2 = (
     "CREATE TABLE lab (key TEXT PRIMARY KEY, value TEXT NOT NULL) WITHOUT ROWID",
@@ -57,7 +60,7 @@ _VM_SAMPLE = (
 )
 TABLES_OF_3 = (*TABLES_OF_2, _VM_SAMPLE)
 TABLES = (*TABLES_OF_3, "CREATE TABLE undo_step (command INTEGER PRIMARY KEY, first_command INTEGER NOT NULL)")
-"""Those of version 4."""
+"""The tables of version 4."""
 
 TABLES_OF_1 = (
     "CREATE TABLE lab (key TEXT PRIMARY KEY, value TEXT NOT NULL) WITHOUT ROWID",
@@ -169,7 +172,7 @@ def table_names(version: int) -> list[str]:
 
 
 def harden(connection: sqlite3.Connection) -> None:
-    """Make SQLite distrust the file, because it may be manipulated."""
+    """Make SQLite distrust the file, because it may have been tampered with."""
     connection.execute("PRAGMA trusted_schema = OFF")
     connection.execute("PRAGMA cell_size_check = ON")
     connection.execute("PRAGMA mmap_size = 0")

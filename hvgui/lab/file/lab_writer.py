@@ -1,8 +1,8 @@
 """Writes to a lab file, so that committed changes survive a power failure.
 
 `PRAGMA synchronous = FULL`: in WAL mode each commit then waits until the log is on the disk, so that an acknowledged
-request outlives a power cut and not only the process. NORMAL would be quicker, but commits are rare here: one a
-request (or for all requests that came at once) and one a second for what time brought about.
+request survives a power failure and not only a crash. NORMAL would be quicker, but commits are rare here: one per
+request (or for all requests that came at once) and one per second for data that results from passing time.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from hvgui.lab.file.log_marks import write_mark
 from hvgui.lab.file.network_drives import is_on_network
 
 MOST_LOG_BYTES = 4 * 1024 * 1024
-"""A longer log is taken into the file: as long as SQLite lets it grow by itself."""
+"""A longer log is merged into the file. This is the size to which SQLite lets it grow by default."""
 
 
 class LabWriter:
@@ -47,7 +47,7 @@ class LabWriter:
     def commit(self, *, into_file: bool = False) -> None:
         """End the transaction. Its changes are on the disk afterwards.
 
-        `into_file`: in the lab file itself, where that can be done at once, and not only in its log.
+        `into_file`: write them to the lab file itself, if that is possible without waiting, and not only to its log.
         """
         if not self.connection.in_transaction:
             return
@@ -57,27 +57,27 @@ class LabWriter:
             self._take_log_in()
 
     def _take_log_in(self) -> None:
-        """Writes the log into the file. Where that can't be done now, the log has everything, and it has time."""
+        """Merge the log into the file. If that isn't possible now, it can wait, because the log has everything."""
         with contextlib.suppress(sqlite3.OperationalError):
             is_busy, pages, done = self.connection.execute("PRAGMA wal_checkpoint(PASSIVE)").fetchone()
             self._is_log_over = not is_busy and pages == done
 
     def _do_without_log(self) -> None:
-        """On a network drive: SQLite's other journal. Without memory to share, a log can be read by one alone."""
+        """Use SQLite's rollback journal on a network drive. Without shared memory, only one process can read a WAL."""
         self._ask("locking_mode = EXCLUSIVE")
         if self._ask("journal_mode = DELETE") != "delete":
             raise sqlite3.OperationalError("its log can't be taken into the file")
         self._ask("locking_mode = NORMAL")
-        # With FULL, a journal that was deleted could be there again after a power cut, and undo the last commit.
+        # With FULL, a deleted journal could reappear after a power failure and undo the last commit.
         self._ask("synchronous = EXTRA")
 
     def _sync_fully(self) -> None:
         if self._has_log:
             self._ask("synchronous = FULL")
-            # SQLite would take the log in by itself, and nobody would know that it begins anew.
+            # SQLite would merge the log automatically, and we wouldn't know that it restarts.
             self._ask("wal_autocheckpoint = 0")
             self._ask("journal_size_limit = 0")
-        # On macOS, a plain fsync leaves the last writes in the drive's own memory.
+        # On macOS, a plain fsync leaves the last writes in the drive's cache.
         self._ask("fullfsync = ON")
         self._ask("checkpoint_fullfsync = ON")
 

@@ -1,7 +1,7 @@
 """Lines of history: the parts of branches that lead to a moment. A branch continues the one from which it begins.
 
-A branch shares its parent's past up to where it leaves it. So a line is a chain of stretches, the branch's own first.
-Numbers of commands rise along every line.
+A branch shares its parent's history up to the point where it forks. A line is therefore a chain of stretches, the
+branch's own first. Command numbers increase along every line.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ from hvgui.lab.messages.errors import LabError
 
 MOST_BRANCHES = 10_000
 MOST_ANCESTORS = 1_000
-"""A branch of a branch of a branch ...: so deep and no deeper."""
+"""Maximum nesting depth of branches."""
 NO_LIMIT = 2**63 - 1
 
 
@@ -23,7 +23,7 @@ class Stretch(msgspec.Struct, frozen=True):
 
     branch: int
     behind_command: int
-    """It begins behind this command of its parents'."""
+    """It starts after this command of its parents."""
     start_ns: int
     last_command: int
     until_ns: int

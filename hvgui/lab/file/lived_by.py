@@ -1,10 +1,9 @@
 """Remembers which version of the simulation made which part of a lab. Parts of another version can be shown, but not
 replayed.
 
-The lab says which generation lives it (`engine`), which is the newest checkpoint that another one has made
-(`older_until`), and which the newest command that was asked of another one (`older_command`). A world that is reckoned
-from such a checkpoint over time and commands might come out otherwise than it did then, and nobody would see it; the
-checkpoint itself is what was.
+The lab records which engine generation runs it (`engine`), the newest checkpoint made by another generation
+(`older_until`), and the newest command given to another generation (`older_command`). Replaying from such a checkpoint
+could silently give a different world than it did originally. Only the checkpoint itself is reliable.
 """
 
 from __future__ import annotations
@@ -14,7 +13,7 @@ import sqlite3
 from hvgui.engine.generation import GENERATION
 
 FACTS = {"engine": str(GENERATION)}
-"""What a new lab says."""
+"""The facts of a new lab."""
 
 
 def note_engine(connection: sqlite3.Connection) -> None:

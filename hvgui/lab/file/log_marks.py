@@ -1,8 +1,9 @@
 """Whose log it is: SQLite applies whatever `-wal` file lies beside a database, also one that a killed session has left
 of another lab, or of the same lab before a backup was copied over it.
 
-So a mark is kept in the lab and in its log. Each time the log begins anew, its first transaction writes a new mark,
-with the one before. The file alone has one of these two; if it has another, the log is not its own.
+A mark is therefore stored in both the lab and its log. Each time the log restarts, its first transaction writes a new
+mark together with the previous one. The file without its log has one of these two. If it has another, the log belongs
+to a different file.
 """
 
 from __future__ import annotations
@@ -14,7 +15,7 @@ import uuid
 from hvgui.lab.file.lab_schema import harden
 
 KEY = "log"
-"""Of the table `lab`: the mark, a space, and the mark before it."""
+"""The key in the table `lab`. Its value is the mark, a space, and the previous mark."""
 
 
 def write_mark(connection: sqlite3.Connection) -> None:
@@ -24,23 +25,23 @@ def write_mark(connection: sqlite3.Connection) -> None:
 
 
 def is_foreign(alone: str, with_log: str) -> bool:
-    """Return whether a log belongs to another file than the one beside it, given the addresses without and with the
-    log."""
+    """Return whether the log next to a file belongs to another file, given the URIs without and with the log."""
     with contextlib.ExitStack() as open_ones:
         try:
             whole = open_ones.enter_context(contextlib.closing(_connected(with_log)))
             file = open_ones.enter_context(contextlib.closing(_connected(alone)))
             own = _mark_in(file)[0]
         except (sqlite3.Error, UnicodeError):
-            return False  # what the file itself says can't be read: that is damage, and the log may be what mends it
+            return False  # the file alone can't be read: it is damaged, and the log may repair it
         try:
             marks = _mark_in(whole)
             if own != marks[0]:
-                # Somebody may have begun the log anew between the two looks: then the second look says otherwise.
+                # Another program may have restarted the log between the two reads. Reading again then gives another
+                # result.
                 return own != marks[1] and _mark_in(whole) == marks
         except (sqlite3.Error, UnicodeError):
             return _is_sound(file)
-        # Logs of hvgui 0.1 bear no mark: they show by what they make of the file.
+        # Logs of hvgui 0.1 have no mark, so they are judged by the file that results from applying them.
         return not _is_sound(whole) and _is_sound(file)
 
 
@@ -61,7 +62,7 @@ def _mark_in(connection: sqlite3.Connection) -> tuple[str, str]:
 
 
 def _is_sound(connection: sqlite3.Connection) -> bool:
-    """Whether all pages go together, and the first branch is as old as the lab."""
+    """Return whether all pages are consistent and the first branch is as old as the lab."""
     try:
         checked = connection.execute("PRAGMA quick_check(1)").fetchone()
         row = connection.execute(

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 
 class Gathered:
-    """What chunks of every kind know of their rows' moments."""
+    """The row times that every kind of chunk has."""
 
     def __init__(self) -> None:
         self._moments: list[int] = []

@@ -10,14 +10,14 @@ from pathlib import Path, PurePosixPath, PureWindowsPath
 _REMOTE = re.compile(
     r"nfs\d?|cifs|smb\w*|afpfs|webdav|ncpfs|afs|9p|ceph|glusterfs|lustre|fuse\.(sshfs|rclone|gvfsd-fuse|davfs\d?|s3fs)"
 )
-"""The kinds of file systems whose files lie on another computer."""
+"""File system types whose files are on another computer."""
 _MOUNTS = Path("/proc/self/mountinfo")
 _DRIVE_REMOTE = 4
 """What Windows' GetDriveTypeW calls a network drive."""
 
 
 def is_on_network(path: Path) -> bool:
-    """Return whether a file is on a network drive, as far as the system tells."""
+    """Return whether a file is on a network drive, as far as the system can tell."""
     if sys.platform == "win32":
         import ctypes  # noqa: PLC0415  of no use elsewhere
 
@@ -38,7 +38,7 @@ def _is_on_mounted_share(path: Path) -> bool:
         else:
             kinds = kinds_in_mountinfo(_MOUNTS.read_text("utf-8", errors="surrogateescape"))
         return is_remote(kinds, folder)
-    except (OSError, RuntimeError):  # a system without it, or links that lead in a circle
+    except (OSError, RuntimeError):  # a system without it, or a symlink loop
         return False
 
 

@@ -20,7 +20,7 @@ def write_new_lab(record: ClusterRecord, path: Path, *, seed: int, name: str) ->
 
 def write_lab_of(world: World, path: Path, *, name: str) -> None:
     """Create a lab file for a simulation. An existing one is replaced. Raises LabError without leaving a file."""
-    # A replay finishes the instant before it compares a state, so a request that was just made has to be worked out.
+    # A replay finishes the instant before it compares a state, so a request that was just made has to be processed.
     world = world.fork()
     run.advance_to(world, world.now_ns, Silent())
     with lab_written_whole(path) as draft:

@@ -1,6 +1,6 @@
 """Rows of version 1 as rows of ours, one at a time: for what can be read of a damaged file.
 
-`lab_migration` brings a whole file up to date and refuses what makes no sense; here each row stands for itself.
+`lab_migration` updates a whole file and rejects invalid data. Here, each row is converted independently.
 """
 
 from __future__ import annotations
@@ -16,12 +16,12 @@ from hvgui.lab.file.row_checks import checksum
 from hvgui.requests.catalogue import AnyRequest
 
 FIRST_STEP_SECONDS = 30
-"""Between two rows of the graphs' history in version 1."""
+"""The interval between rows of the graph history in version 1."""
 Row = tuple[Any, ...]
 
 
 def title_of(request: bytes, cluster: Cluster | None) -> str:
-    """The words of a command, as the names in a state of the cluster have it. Raises msgspec.MsgspecError."""
+    """Return a command's title, using the names in a state of the cluster. Raises msgspec.MsgspecError."""
     asked = msgspec.msgpack.decode(request, type=AnyRequest)
     if cluster is not None:
         try:
@@ -32,8 +32,10 @@ def title_of(request: bytes, cluster: Cluster | None) -> str:
 
 
 def upgrades_of_1(cluster: Cluster | None) -> dict[str, Callable[[Row], Row]]:
-    """What makes a row of ours of each table's row; `cluster`: a state of it, for names. They raise what a row without
-    sense raises."""
+    """Return the functions that convert each table's rows to the current version.
+
+    `cluster` supplies the names. The functions raise an error for an invalid row.
+    """
     return {
         "branch": lambda row: (*row[:5], 0, *row[5:]),
         "command": lambda row: _sealed((*row[:4], title_of(row[4], cluster), row[4])),

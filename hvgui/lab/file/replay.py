@@ -14,9 +14,11 @@ from hvgui.lab.file.lab_reading import Kept, LoggedRequest
 from hvgui.lab.messages.errors import DamagedLabError, JourneyCancelledError, LabError
 
 MOST_SECONDS = 8.0
-"""Of processor time: on a busy machine, a lab must not open at an earlier moment than it was left at. Checkpoints lie a
-quarter of a second of engine time apart; a file that asks for so much more has been made to. Who sees how far it has
-come, and can call it off, need not be cut short."""
+"""Measured in processor time, so that a busy machine doesn't open a lab at an earlier moment than it was left at.
+
+Checkpoints are a quarter of a second of engine time apart, so a file that needs this much has been tampered with.
+Callers that show progress and can cancel don't need the limit.
+"""
 
 
 def world_of(
@@ -29,7 +31,7 @@ def world_of(
 ) -> World:
     """Return the simulation at the last saved moment. `tell` receives the progress, 0..1.
 
-    Raises DamagedLabError where the file's parts do not go together, and whatever LabError `clock` or `tell` raise.
+    Raises DamagedLabError if the file's parts are inconsistent, and any LabError that `clock` or `tell` raise.
     """
     try:
         world = checkpoint.restore(kept.world)
@@ -56,8 +58,8 @@ def replay(
 ) -> None:
     """Make the requests in their order, and continue to the end. Raises LabError.
 
-    The instant is settled before and after each command, as the engine's loop does it: so the order of things within
-    one instant is the same.
+    The instant is settled before and after each command, as in the engine's loop, so that the order within one instant
+    is the same.
     """
     sink = Silent()
 
@@ -76,6 +78,6 @@ def replay(
             reasons = " ".join(str(problem) for problem in outcome.problems)
             raise LabError(f"command {command.number} can't have been accepted at its position: {reasons}")
         run.advance_to(world, world.now_ns, sink)
-    # Time alone may be cut short: nothing that anybody asked for is lost by it.
+    # Only the passing of time may be cut short, because that loses no request.
     if not run.advance_to(world, until_ns, sink, is_late):
         run.advance_to(world, world.now_ns, sink)

@@ -32,8 +32,10 @@ def world_as_left(path: Path) -> World:
 
 
 def go_on(keeper: Keeper, world: World, before: Kept, kept: Kept) -> str:
-    """Continue the lab with this version, and return what there is to say about it. What can't be replayed stays on its
-    branch."""
+    """Continue the lab with this version, and return a notice for the user.
+
+    What can't be replayed stays on its branch.
+    """
     if not kept.is_older:
         return ""
     words = (
@@ -53,7 +55,7 @@ def go_on(keeper: Keeper, world: World, before: Kept, kept: Kept) -> str:
 
 
 def _part(file: LabFile, kept: Kept) -> None:
-    """A branch that leaves the lived one at the kept state."""
+    """Create a branch that forks from the current one at the saved state."""
     line = lines.clipped(
         lines.line_of(file.connection, kept.branch), last_command=kept.checkpoint_command, until_ns=kept.checkpoint_ns
     )

@@ -1,8 +1,8 @@
 """Repairs damaged lab files: copies everything that can be read to a new one, and says what was lost.
 
-The damaged file is copied first and never opened for writing. What is taken over has been checked as when a lab is
-opened: rows by their checksums and types, states by restoring them. Then each branch is replayed, and ends where that
-no longer works.
+The damaged file is copied first and never opened for writing. Recovered data gets the same checks as when a lab is
+opened: rows by their checksums and types, states by restoring them. Then each branch is replayed, and ends where the
+replay fails.
 """
 
 from __future__ import annotations
@@ -39,7 +39,7 @@ from hvgui.lab.messages.errors import DamagedLabError, JourneyCancelledError, La
 from hvgui.lab.messages.frames import Salvage
 
 MOST_ROWS = 10_000_000
-"""Of one table; a damaged file may claim any number."""
+"""Maximum per table, because a damaged file may claim any number."""
 _OF_SAMPLES = "branch, step_seconds, start_ns"
 _UNREADABLE = (sqlite3.Error, UnicodeError)
 _SENSELESS = (
@@ -53,19 +53,22 @@ _SENSELESS = (
     LookupError,
 )
 MOST_SECONDS_A_BRANCH = 2.0
-"""Of replay: states lie a quarter of a second of the engine's work apart; a moment that is much further was damaged."""
+"""Maximum replay time. States are a quarter of a second of engine time apart, so a much later moment means damage."""
 _SHARE_OF_READING = 0.6
-"""Of the whole work, roughly; the rest is replaying."""
+"""The approximate share of reading in the total work. The rest is replaying."""
 Row = tuple[Any, ...]
 Tell = Callable[[float], None]
-"""Hears how far it has come, 0..1, and raises JourneyCancelledError where it is not wanted any more."""
+"""Called with the progress, 0..1. Raises JourneyCancelledError to cancel."""
 _T = TypeVar("_T")
 _log = logging.getLogger(__name__)
 
 
 def salvage(path: Path, to: Path, tell: Tell = lambda _: None) -> Salvage:
-    """See Session.salvage. Raises LabError where nothing can be read, the new file can't be written, or `tell` raises
-    one to call it off; then nothing is left behind."""
+    """See Session.salvage.
+
+    Raises LabError if nothing can be read, the new file can't be written, or `tell` raises one to cancel. No file is
+    left behind then.
+    """
     path, to = path.absolute(), to.absolute()
     if to.exists():
         raise LabError(f"{to} already exists. Select another name.")
@@ -87,7 +90,7 @@ def salvage(path: Path, to: Path, tell: Tell = lambda _: None) -> Salvage:
 
 
 def _check(path: Path) -> None:
-    """A header that says it is ours, or one that is damaged; not one of a newer hvgui."""
+    """Accept a header that is ours or is damaged, but not one from a newer hvgui."""
     try:
         check_header(path)
     except NewerLabError:
@@ -99,7 +102,7 @@ def _check(path: Path) -> None:
 
 def _salvaged(source: sqlite3.Connection, path: Path, to: Path, tell: Tell) -> Salvage:
     harden(source)
-    # What an index says is not asked: it may be what is damaged.
+    # Indexes aren't used, because they may be the damaged part.
     with contextlib.suppress(sqlite3.Error):
         source.execute("PRAGMA query_only = ON")
     found = _Found(source, path, tell)
@@ -134,7 +137,7 @@ class _Found:
         self.lost: dict[str, int] = {}
 
     def read(self) -> None:
-        """Raises LabError where there is no state of a cluster to be found."""
+        """Read all tables. Raises LabError if no state of a cluster is found."""
         version, ours = self._tables()
         self.facts = {
             str(key): str(value)
@@ -173,8 +176,7 @@ class _Found:
         return list(self._rows(ours, table, "*", check if upgrade is None else lambda row: check(upgrade(row))))
 
     def _tables(self) -> tuple[int, set[str]]:
-        """The version that the file is laid out by, and those of its tables that are of it, letter by letter: no other
-        is asked."""
+        """Return the file's layout version and the tables that match it exactly. No other table is queried."""
         try:
             there = layout(self._source)
         except _UNREADABLE as error:
@@ -184,7 +186,7 @@ class _Found:
         return version, {name for kind, name, _ in by_version[version] if kind == "table"}
 
     def _rows(self, ours: set[str], table: str, columns: str, check: Callable[[tuple[Any, ...]], _T]) -> Iterator[_T]:
-        """A table's rows that can be read and make sense: forwards up to where it fails, then backwards to there."""
+        """Return a table's readable, valid rows: forward until reading fails, then backward from the end."""
         if table not in ours:
             self.lost[table] = self.lost.get(table, 0) + 1
             return
@@ -201,7 +203,7 @@ class _Found:
                     self._tell(_SHARE_OF_READING * self._read_tables / (len(_WORDS) + 1))
                     mark = row[: len(key.split(", "))]
                     if mark in seen:
-                        # Backwards: where reading forwards had come to. Forwards: pages that lead in a circle.
+                        # Backward: the forward pass got this far. Forward: the pages form a cycle.
                         broke = not direction
                         break
                     seen.add(mark)
@@ -217,7 +219,7 @@ class _Found:
         self.lost[table] = self.lost.get(table, 0) + 1
 
     def _mend_branches(self) -> None:
-        """Branches that rows name and that are lost begin anew where the first state of them lies."""
+        """Recreate lost branches that rows refer to, each starting at its first saved state."""
         for row in self.checkpoints:
             branch, time_ns = row[1], row[2]
             if branch not in self.branches:
@@ -228,11 +230,11 @@ class _Found:
                 self.branches[number] = (number, None, 0, *row[3:])
 
     def lived(self) -> set[int]:
-        """Branches that have something of their own; the others are their parents up to a moment."""
+        """Return the branches that have data of their own. The others only repeat their parents up to some moment."""
         return {row[1] for row in (*self.command_rows, *self.checkpoints)} & self.branches.keys()
 
     def write(self, target: sqlite3.Connection) -> None:
-        """Writes what was read into an empty database."""
+        """Write the recovered data into an empty database."""
         target.execute("BEGIN")
         create_tables(target)
         lived = self.facts.get("branch", "")
@@ -254,7 +256,7 @@ class _Found:
 
 
 def _check_whole(*cells: object) -> None:
-    """SQLite puts anything into any column. Raises ValueError."""
+    """Check for integers, because SQLite allows any type in any column. Raises ValueError."""
     if not all(isinstance(cell, int) for cell in cells):
         raise ValueError("a value isn't a number")
 
@@ -314,13 +316,13 @@ _CHECKS: dict[str, Callable[[Row], Row]] = {
 
 
 def _cut_to_what_replays(draft: Path, found: _Found, path: Path, to: Path, tell: Tell) -> Salvage:
-    """Replays every branch of the new file up to its end and lets it end where that fails."""
+    """Replay every branch of the new file, and truncate it where the replay fails."""
     cut: list[str] = []
     with contextlib.closing(sqlite3.connect(draft, isolation_level=None)) as target:
         lost_commands = found.lost.get("command", 0)
         lived = sorted(found.lived())
         for place, number in enumerate(lived):
-            # In the middle of a replay, too, somebody may call it off.
+            # The user may also cancel in the middle of a replay.
             still = partial(_tell_still, tell, _SHARE_OF_READING + (1.0 - _SHARE_OF_READING) * place / len(lived))
             still(0.0)
             with contextlib.suppress(DamagedLabError):
@@ -348,8 +350,10 @@ def _tell_still(tell: Tell, fraction: float, _of_replay: float) -> None:
 
 
 def _cut(target: sqlite3.Connection, branch: int, path: Path, tell: Tell, *, is_whole: bool) -> str | None:
-    """Ends a branch where its replay fails; gives what was lost by that. Raises DamagedLabError where nothing leads to
-    it."""
+    """Truncate a branch where its replay fails, and return what was lost.
+
+    Raises DamagedLabError if the branch can't be reached at all.
+    """
     place = lines.present_of(target, branch)
     try:
         kept = kept_at(target, place)

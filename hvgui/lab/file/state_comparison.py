@@ -1,10 +1,10 @@
 """Compares two states of a simulation. The last digits may differ between versions of numpy.
 
-The same lab has the same future bit for bit with the same numpy, on every system. With another one, sums may differ in
-their last digits: moments then agree to the microsecond, and figures to a billionth part.
+With the same numpy version, a lab gives bit-identical results on every system. With another version, sums may differ in
+their last digits. Times then agree to the microsecond, and values to one part in a billion.
 
-States are compared as what they mean, not as they are written: of a checkpoint, what has its default may be left out or
-not, and one that was kept before there was some field says nothing of it.
+States are compared by meaning, not by their encoding. A checkpoint may or may not omit default values, and one that was
+saved before a field existed doesn't contain it.
 """
 
 from __future__ import annotations
@@ -21,11 +21,11 @@ from hvgui.cluster.events import Event
 from hvgui.engine.saving import checkpoint
 
 MOST_NS = 1_000
-"""Moments of two numpys agree to the microsecond."""
+"""Times from two numpy versions agree to the microsecond."""
 _SHARE = 1e-9
-"""Of a figure, by which two numpys may differ."""
+"""The relative difference that is allowed between two numpy versions."""
 _LEAST = 1e-3
-"""Figures of the engine are bytes and seconds: below a thousandth nothing can be seen."""
+"""The engine's values are bytes and seconds, so differences below a thousandth don't matter."""
 
 _NO_FIGURE = 1e-100
 
@@ -44,7 +44,7 @@ def state_difference(kept: bytes, replayed: bytes, *, to_the_bit: bool = True) -
     """Return the first difference between two saved states in words. None: there is none. Raises ValueError."""
     if kept == replayed:
         return None
-    # Through the world itself: it has worked out what the kept one has left to it.
+    # Go through a World, which calculates the values that the saved state omits.
     known = checkpoint.snapshot(checkpoint.restore(kept))
     return first_difference(checkpoint.record_of(known), checkpoint.record_of(replayed), to_the_bit=to_the_bit)
 
@@ -91,7 +91,7 @@ def _as_good_as_same(one: Any, other: Any) -> bool:
 
 
 def _columns_alike(one: bytes, other: bytes) -> bool:
-    """Columns travel as eight bytes a cell: figures, or moments."""
+    """Compare columns, which are encoded as eight bytes per cell and contain either values or times."""
     if len(one) != len(other) or len(one) % 8:
         return False
     kept, replayed = np.frombuffer(one, "<f8"), np.frombuffer(other, "<f8")
@@ -102,7 +102,7 @@ def _columns_alike(one: bytes, other: bytes) -> bool:
 
 
 def _are_figures(cells: NDArray[np.float64]) -> bool:
-    """Moments, read as figures, are all but nothing: 10**18 ns is about 1e-242."""
+    """Tell values from times, which are almost zero when read as floats: 10**18 ns is about 1e-242."""
     sizes = np.abs(cells)
     return not bool(((sizes > 0.0) & (sizes < _NO_FIGURE)).any())
 

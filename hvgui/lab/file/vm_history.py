@@ -1,11 +1,11 @@
 """The performance data of each VM, compressed for the lab file. One VM can be read without the others.
 
-A figure is kept as a whole number of its step (a thousandth of a share, a mebibyte): finer than any graph shows. Of
-each VM the rows lie one behind the other as differences from row to row, byte by byte of the same weight together:
-what hardly changes packs to almost nothing. VMs are packed in groups of `GROUP_VMS`.
+A value is stored as a whole number of steps (a thousandth of a share, a mebibyte), which is finer than any graph shows.
+Each VM's rows are stored consecutively as differences from row to row, with bytes of the same significance grouped
+together, so nearly constant values compress to almost nothing. VMs are packed in groups of `GROUP_VMS`.
 
 A chunk is: the header (below), the moments, and the groups with their sizes. A quantity that a chunk does not have,
-because it was written before there was such a one, reads as unknown.
+because it was written before that quantity existed, reads as unknown.
 """
 
 from __future__ import annotations
@@ -35,16 +35,16 @@ QUANTITIES: tuple[tuple[str, float], ...] = (
     ("vm_iops", 0.1),
     ("vm_iops_wanted", 0.1),
 )
-"""Columns of a sample that are kept VM by VM, each with the step it is kept in. New ones come at the end, and stay."""
+"""Columns of a sample that are saved per VM, each with its step. Add new ones at the end, and never remove any."""
 _MEMORY, OWNER = 2, 4
-"""Places in `QUANTITIES`. The owner is kept as its ID plus 1, so that 0 means unknown."""
+"""Indexes into `QUANTITIES`. The owner is kept as its ID plus 1, so that 0 means unknown."""
 GROUP_VMS = 64
 MOST_ROWS = 120
 _CELLS_A_CHUNK = 2**15
-"""VMs times rows: packing one takes the engine's thread some 10 ms."""
+"""VMs times rows. Packing one chunk takes about 10 ms on the engine's thread."""
 _LEAST_ROWS = 6
 _HEADER = struct.Struct("<HHI")
-"""Quantities, VMs of a group, VMs."""
+"""The numbers of quantities, of VMs per group, and of VMs."""
 _SIZE = struct.Struct("<I")
 _MOST_QUANTITIES = 64
 _MOST_CHUNK_BYTES = 64 * MIB
@@ -78,7 +78,7 @@ class VmChunk(Gathered):
         self.add_row(sample.time_ns, np.rint(np.clip(row, 0.0, 2.0**31 - 1.0)).astype(np.int32))
 
     def add_row(self, time_ns: int, steps: Whole) -> None:
-        """Takes a row: (quantities, VMs), each a whole number of its quantity's step."""
+        """Add a row: (quantities, VMs), each a whole number of its quantity's step."""
         self._moments.append(time_ns)
         self._rows.append(steps)
 
@@ -103,7 +103,7 @@ def _packed_group(steps: Whole) -> bytes:
 
 
 class _Chunk(msgspec.Struct, frozen=True, eq=False):
-    """A chunk's moments, and where its groups lie."""
+    """A chunk's times, and the positions of its groups."""
 
     moments: NDArray[np.int64]
     quantities: int

@@ -10,11 +10,11 @@ from pathlib import Path
 DISK_IS_FULL = "the disk is full"
 _FULL = (errno.ENOSPC, errno.EDQUOT)
 _ROOM_BYTES = 256 * 1024
-"""With less than this, SQLite's "disk I/O error" means that there was no room for one of its files."""
+"""With less free space than this, SQLite's "disk I/O error" means that the disk is full."""
 
 
 def why_not_written(error: Exception, folder: Path) -> str:
-    """Return the reason for an error, as words after "because"."""
+    """Return the reason for an error, as a clause to follow "because"."""
     if isinstance(error, OSError):
         if error.errno in _FULL:
             return DISK_IS_FULL

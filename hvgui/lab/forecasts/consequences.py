@@ -31,7 +31,7 @@ def consequences(before: Cluster, after: World, ended: Iterable[Task] = (), *, f
 
 
 class MaintenanceWatch:
-    """Collects the troubles in the middle of rolling maintenance, which are over again at its end."""
+    """Collects the temporary problems during rolling maintenance, which are gone by its end."""
 
     def __init__(self, before: Cluster) -> None:
         self._before = before
@@ -69,7 +69,7 @@ class MaintenanceWatch:
                 self._worst[trouble.aspect] = _at(f"While {cluster.nodes[node].name} is in maintenance", trouble)
 
     def added_to(self, at_the_end: Assessment) -> Assessment:
-        """Return the troubles at the end together with the worst one of each aspect on the way."""
+        """Return the problems at the end, together with the worst one of each aspect along the way."""
         always = (Aspect.POOL, Aspect.CLIENTS)
         lasting = tuple(one if one.aspect in always else _at("At the end", one) for one in at_the_end.statements)
         return with_statements(replace(at_the_end, statements=lasting), self._worst.values())

@@ -20,14 +20,14 @@ from hvgui.requests.node_service import DrainNode, StopClusterService
 from hvgui.requests.request import Request
 
 HORIZON_SECONDS = 86_400.0
-"""Simulated time after which a drain is given up."""
+"""Simulated time after which the forecast stops following a drain."""
 MOST_SECONDS = 8.0
-"""Processor time after which the forecast is content with what it has: 8,000 VMs take longer than one."""
+"""Processor time after which the forecast returns its partial result. 8,000 VMs take more than a second."""
 SHARE = 0.05
-"""How far durations of the model lie from measured ones at most, in 95 of 100 runs (see `forecast`)."""
+"""Maximum relative error of the model's durations in 95 of 100 measured runs (see `forecast`)."""
 _SAVED = re.compile(r" (?:is|are) saved (?=because)")
 _STOPS = re.compile(r" stops? (?=together with)")
-"""What puts the events of a stopping Cluster service into the future tense."""
+"""Replacements that put the events of a stopping Cluster service into the future tense."""
 Drain = DrainNode | StopClusterService
 
 
@@ -84,7 +84,7 @@ def _result(fork: World, begun: TaskId | None) -> str:
 
 
 def _left_behind(fork: World, request: Drain, events: Sequence[Event]) -> str:
-    """Return the words for VMs that can't leave the node. Empty: all can."""
+    """Return a text about the VMs that can't leave the node. Empty if all can."""
     codes = ("saved-on-stop", "drain-failed")
     told = [one for one in events if one.code in codes and one.node == request.node]
     if not told or isinstance(request, StopClusterService):

@@ -1,13 +1,14 @@
 """Forecasts what a request will do, by trying it on several copies of the simulation.
 
-The first run meets the same weather as the world itself will; the others meet other weather: other noise in the
-guests' loads and other places at which the cyclic writers stand. A run near the limit of convergence is a lottery of
-those places, so a forecast is a range. A handful of runs does not reach the ends of that range, and the model itself
-agrees with measured migrations to within 5 % (blackouts 15 % or 50 ms), so the range is widened by as much. It holds
-as long as nobody asks for anything else meanwhile.
+The first run has the same random values as the world itself will have. The others have different noise in the guests'
+loads and different positions of the cyclic writers. Near the limit of convergence, the result depends on those
+positions, so a forecast is a range. A handful of runs doesn't reach the ends of that range, and the model itself agrees
+with measured migrations to within 5 % (blackouts 15 % or 50 ms), so the range is widened by that much. It is valid as
+long as no other request is made in the meantime.
 
-The world travels as checkpoint bytes, cut down to what the request can touch: of 8,000 VMs those on the nodes that
-take part. Everything random is a function of the object's id, so what is left behind is missed by nobody.
+The world is passed as checkpoint bytes, reduced to what the request can affect: out of 8,000 VMs, only those on the
+nodes involved. Every random value is a function of the object's ID, so leaving out other objects doesn't change the
+result.
 """
 
 from __future__ import annotations
@@ -45,22 +46,24 @@ from hvgui.requests.shutdowns import ShutDownCluster
 
 RUNS = 5
 HORIZON_SECONDS = 86_400.0
-"""Simulated time after which a run is given up."""
+"""Simulated time after which a run is abandoned."""
 MOST_SECONDS = 2.0
-"""Processor time after which a forecast is content with what it has. A machine that has much to do takes longer over
-it, and comes to the same."""
+"""Processor time after which a forecast returns its partial result.
+
+A busy machine takes longer but gets the same result.
+"""
 MOST_SECONDS_FOLLOWED = 8.0
-"""The same for what concerns the whole cluster."""
+"""The same limit for requests that affect the whole cluster."""
 MODEL_SHARE = 0.05
-"""How far durations and bytes of the model lie from measured ones at most, in 95 of 100 runs."""
+"""Maximum relative error of the model's durations and bytes in 95 of 100 measured runs."""
 MODEL_BLACKOUT_SHARE, MODEL_BLACKOUT_SECONDS = 0.15, 0.05
-"""The same for blackouts: so much, or so long where that is more."""
+"""The same for blackouts: this share or this many seconds, whichever is more."""
 AFTERMATH_SECONDS = 60.0
-"""How long a request that begins no task is followed, to see what it does to the tasks under way."""
+"""How long a request that starts no task is followed, to see its effect on tasks in progress."""
 
 
 class ForecastRun(msgspec.Struct, frozen=True):
-    """The result of one try."""
+    """The result of one run."""
 
     accepted: bool
     problems: tuple[Problem, ...]
@@ -71,14 +74,14 @@ class ForecastRun(msgspec.Struct, frozen=True):
     ended: tuple[Task, ...]
     """All tasks that ended meanwhile."""
     message: str
-    """What the cluster said first."""
+    """The cluster's first message."""
     memory: MemoryCourse | None = None
     course: ForecastCourse | None = None
-    """Of a request that no task carries out and that is followed to its end."""
+    """The result of a request that has no task and is followed to its end."""
     followed_seconds: float = 0.0
-    """Simulated time that was looked ahead."""
+    """How much simulated time the run covered."""
     consequences: Assessment = Assessment()
-    """Of the first try only."""
+    """Only set for the first run."""
 
 
 Asked = Request | tuple[Request, ...]
@@ -106,7 +109,7 @@ def _vms_that_matter(cluster: Cluster, request: Asked) -> frozenset[VmId]:
 def _nodes_that_matter(cluster: Cluster, request: Asked) -> set[NodeId]:
     """Return the nodes of the request, and those that share tasks with them.
 
-    What is no live migration reads and writes the SAN, which all nodes share: it takes part in any case.
+    Everything except live migration reads and writes the SAN, which all nodes share, so it is always included.
     """
     requests = request if isinstance(request, tuple) else (request,)
     nodes = {node for one in requests for node in _nodes_named(cluster, one)}
@@ -157,8 +160,8 @@ def forecast(
 ) -> Forecast:
     """Try the request on copies of the simulation, which isn't changed.
 
-    The first run is always finished or followed to the horizon, or to `MOST_SECONDS`; others only as far as the time
-    lasts. `is_whole`: the simulation has all VMs, so that N-1 capacity can be checked.
+    The first run is always finished or followed to the horizon, or to `MOST_SECONDS`; further runs are made only while
+    there is time left. `is_whole`: the simulation has all VMs, so that N-1 capacity can be checked.
     """
     if drains := drains_in(request):
         return forecast_drain(world, drains, pause, clock)
@@ -173,12 +176,12 @@ def forecast(
         watch = MaintenanceWatch(world.cluster) if isinstance(request, PatchNodes) else None
         one = _run(fork, request, horizon_seconds, deadline, _watching(watch, fork, pause), clock)
         if number == 0 and one.accepted:
-            # The forecast of a single task has its own words for its clients.
+            # The forecast of a single task has its own text about clients.
             worse = consequences(world.cluster, fork, one.ended if is_followed(request) else (), failures=is_whole)
             if isinstance(request, ShutDownCluster):
                 worse = msgspec.structs.replace(worse, statements=worse.about(Aspect.POOL))  # The rest is its purpose.
             one = msgspec.structs.replace(one, consequences=worse if watch is None else watch.added_to(worse))
-        # Of tasks elsewhere a reduced world does not know what else runs beside them.
+        # A reduced world doesn't know what else is running alongside tasks on other nodes.
         one = msgspec.structs.replace(one, ended=tuple(task for task in one.ended if _takes_part(task, nodes)))
         if number == 0 or one.task is not None:
             found.append(one)
@@ -188,7 +191,7 @@ def forecast(
 
 
 def _watching(watch: MaintenanceWatch | None, fork: World, pause: Callable[[], None] | None) -> Callable[[], None]:
-    """Return what is to be called between the steps of a try."""
+    """Return the function to call between the steps of a run."""
 
     def between_steps() -> None:
         if watch is not None:
@@ -320,7 +323,7 @@ def _duration_seconds(task: Task) -> float:
 
 
 def _span(values: Sequence[float]) -> Span:
-    """Return the result of the first try, with the range of all."""
+    """Return the result of the first run, with the range of all."""
     return Span(float(values[0]), float(min(values)), float(max(values)))
 
 

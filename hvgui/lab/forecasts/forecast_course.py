@@ -32,7 +32,7 @@ class ForecastCourse(msgspec.Struct, frozen=True):
     """The result of such a request."""
 
     result: str
-    """As of a forecast: `succeeded`, `failed` or `unfinished`."""
+    """The same values as in a forecast: `succeeded`, `failed` or `unfinished`."""
     message: str
     seconds: float
     stay_offline: int = 0
@@ -82,7 +82,7 @@ def _plan(world: World, seconds: float, moved: int) -> ForecastCourse:
 
 
 def _shutdown(world: World, seconds: float, ended: Sequence[Task]) -> ForecastCourse:
-    """Return how long it takes until the power can go, and what becomes of the VMs."""
+    """Return how long it takes until the power can be turned off, and what becomes of the VMs."""
     operation = next(one for one in reversed(world.cluster.operations.ended) if one.request.startswith("shut-down"))
     if operation.state is not TaskState.SUCCEEDED:
         return ForecastCourse("failed", operation.message, seconds)
@@ -119,13 +119,13 @@ def _aftermath(world: World, request: Request, ended: Sequence[Task], since_ns: 
 
 
 def _is_storage_lost(world: World, vm: VirtualMachine) -> bool:
-    """Whether it is to run, and a SAN with its disks has failed."""
+    """Return whether the VM should be running and a SAN with its disks has failed."""
     wants_to_run = vm.state.holds_memory or vm.is_awaited
     return wants_to_run and any(not san.up for san in sans_of(world.cluster, vm))
 
 
 def _parts(world: World, back: Sequence[Task], since_ns: int) -> str:
-    """Return what the time until the last VM is running again consists of."""
+    """Return the phases that make up the time until the last VM is running again."""
     rules = world.cluster.profile.failures
     if not back or not rules.dynamic_witness:
         return ""

@@ -1,6 +1,6 @@
 """Forecasts several requests that are made at the same time, such as ten clones of a template.
 
-They share storage, links and places in queues, so that no forecast of one alone says anything of them all.
+They share storage, links and queue slots, so forecasts of the individual requests don't predict the combined result.
 """
 
 from __future__ import annotations
@@ -21,13 +21,13 @@ from hvgui.requests.problems import Problem, blockers
 from hvgui.requests.request import Request
 
 MOST_SECONDS = 8.0
-"""Processor time after which the forecast is content with what it has."""
+"""Processor time after which the forecast returns its partial result."""
 SHARE = 0.05
-"""How far durations of the model lie from measured ones at most, in 95 of 100 runs (see `forecast`)."""
+"""Maximum relative error of the model's durations in 95 of 100 measured runs (see `forecast`)."""
 
 
 class _Awaited(Recorder):
-    """Keeps what happens, and knows who has not ended yet."""
+    """Records what happens, and tracks which tasks haven't finished yet."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -35,7 +35,7 @@ class _Awaited(Recorder):
         self.left: set[TaskId] = set()
 
     def await_task(self, task: TaskId) -> None:
-        """It has begun; it may have ended as well."""
+        """Track a task that has started and may already have finished."""
         self.begun.add(task)
         if all(one.id != task for one in self.tasks):
             self.left.add(task)
@@ -46,7 +46,7 @@ class _Awaited(Recorder):
 
     @property
     def ended(self) -> tuple[Task, ...]:
-        """Those that were asked for, in the order in which they ended."""
+        """Return the requested tasks in the order in which they finished."""
         return tuple(task for task in self.tasks if task.id in self.begun)
 
 

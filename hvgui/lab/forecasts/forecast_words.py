@@ -15,7 +15,7 @@ from hvgui.requests.problems import blockers
 from hvgui.requests.request import Request
 
 SAME_SHARE = 0.15
-"""A range narrower than this, as a share of its middle, is told as one figure."""
+"""A range narrower than this share of its midpoint is shown as a single value."""
 
 _AT_ONCE_SECONDS = 0.05
 _FAILED = re.compile(r" failed(?=:| because)")

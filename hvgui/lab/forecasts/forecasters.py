@@ -1,7 +1,7 @@
 """Calculates forecasts and other long answers in separate processes, so that the window stays responsive. Without
 processes, a thread does it slowly.
 
-One forecast is worked on at a time and one waits; a newer one takes the place of the one that waits.
+One forecast is calculated at a time and one waits. A newer one replaces the waiting one.
 """
 
 from __future__ import annotations
@@ -31,15 +31,15 @@ from hvgui.lab.workers.pacing import SLICE_SECONDS, rest_seconds
 from hvgui.lab.workers.worker_process import settle_in
 
 WARM_UP_AFTER_SECONDS = 1.0
-"""The window's first second is its own; then the process is started, so that the first forecast does not wait."""
+"""The process starts after the window's first second, so that neither startup nor the first forecast has to wait."""
 
 WORKERS = 2
-"""Processes at most; the second is started only when the past or a plan is wanted while a forecast is made."""
+"""Maximum processes. The second starts only if a past state or a plan is needed while a forecast is running."""
 CLOSED = "The lab has been closed."
 
 _T = TypeVar("_T")
 Tell = Callable[[float], None]
-"""To be called often, with how far the work has come (0..1). It raises where nobody waits for it any more."""
+"""Call this often with the progress (0..1). It raises an exception if the result is no longer wanted."""
 Work = Callable[[bytes, Tell], _T]
 """A question about a world, which it gets as checkpoint bytes."""
 
@@ -72,9 +72,9 @@ class Forecasters:
         self._timer: threading.Timer | None = None
         self._is_closed = False
         self._ending: threading.Thread | None = None
-        """Ends a pool that is of no use any more."""
+        """Shuts down a pool that is no longer usable."""
         self._stop: Flag | None = None
-        """Shared with the process: set, it drops what it is working on."""
+        """Shared with the process, which abandons its current work when this is set."""
         self._courses = Courses()
 
     @property
@@ -102,7 +102,7 @@ class Forecasters:
         return answer
 
     def carry(self, function: Callable[[Kept, Path], bytes], kept: Kept, path: Path) -> Carried[bytes]:
-        """Calculate another moment of the lab beside the forecasts."""
+        """Calculate another moment of the lab alongside the forecasts."""
         try:
             executor = self._ready()
             if not self._is_ours:
@@ -120,8 +120,10 @@ class Forecasters:
         return Carried(work, partial(self._courses.fraction, place), partial(self._courses.cancel, place))
 
     def beside(self, work: Work[_T], data: bytes) -> Carried[_T]:
-        """Answer a question about a saved state beside the forecasts. If its process crashes, the future has a
-        BrokenProcessPool. Raises RuntimeError after `close`."""
+        """Answer a question about a saved state alongside the forecasts.
+
+        If its process crashes, the future has a BrokenProcessPool. Raises RuntimeError after `close`.
+        """
         try:
             executor = self._ready()
             if not self._is_ours:
@@ -156,7 +158,7 @@ class Forecasters:
         if timer is not None:
             timer.cancel()
             timer.join()
-            # The warm-up may have made it meanwhile, just before it saw that nothing is wanted any more.
+            # The warm-up may have created it in the meantime, just before it noticed the shutdown.
             executor = self._executor
         if waiting is not None:
             waiting.answer.cancel()
@@ -175,7 +177,7 @@ class Forecasters:
         self._go_on()
 
     def _go_on(self) -> None:
-        """Begins the forecast that waits, unless one is being worked on."""
+        """Start the waiting forecast, unless one is running."""
         with self._lock:
             if self._busy is not None or self._next is None or self._is_closed:
                 return
@@ -248,10 +250,12 @@ class Forecasters:
         return pause
 
     def _fall_back(self, error: BaseException) -> bool:
-        """Forecasts from now on come from a thread. False where they did before, or are no longer wanted.
+        """Use a thread for forecasts from now on.
 
-        From Python 3.12.1 on, a pool that breaks tells whoever waits for it while it holds the lock that `shutdown`
-        takes. So another thread ends it: this one may be the pool's own.
+        Returns False if that is already so, or forecasts are no longer wanted.
+
+        From Python 3.12.1 on, a broken pool notifies its waiters while it holds the lock that `shutdown` takes. The
+        current thread may be the pool's own, so another thread shuts it down.
         """
         with self._lock:
             if self._is_closed or isinstance(self._executor, ThreadPoolExecutor):
@@ -266,7 +270,7 @@ class Forecasters:
     def _warm_up(self) -> None:
         with self._lock:
             if self._executor is not None:
-                return  # somebody has asked already, and a second process would be started for nothing
+                return  # a forecast was already requested, so a second process would be wasted
         try:
             self._ready().submit(_be_warm)
         except (OSError, RuntimeError) as error:
@@ -291,7 +295,7 @@ class Duty:
 
 
 class _Process:
-    """What a forecaster's process has of its own."""
+    """The state of a forecast process."""
 
     stop: ClassVar[Flag]
     courses: ClassVar[Courses]
@@ -306,7 +310,7 @@ def _is_process(executor: Executor | None) -> bool:
 
 
 def _carried(kept: Kept, path: Path, place: int) -> bytes:
-    """In the process: the world at the end of a journey."""
+    """Restore the world at another moment. Runs in the worker process."""
     return _go(_Process.courses, kept, path, place, _drop_if_closed)
 
 
@@ -317,7 +321,7 @@ def _go(courses: Courses, kept: Kept, path: Path, place: int, pause: Callable[[]
 
 
 def _worked(work: Work[_T], data: bytes, place: int) -> _T:
-    """In the process: the answer to a question."""
+    """Answer a question. Runs in the worker process."""
     return work(data, _teller(_Process.courses, place, _drop_if_closed))
 
 
@@ -330,7 +334,7 @@ def _teller(courses: Courses, place: int, pause: Callable[[], None]) -> Tell:
 
 
 def _nobody_asks(_: float) -> None:
-    """How far it has come is of no interest to whoever lent the executor."""
+    """Ignore the progress, which the owner of a borrowed executor doesn't need."""
 
 
 def _drop_if_closed() -> None:
@@ -339,11 +343,11 @@ def _drop_if_closed() -> None:
 
 
 def _be_warm() -> None:
-    """Nothing to do: that it can be called means that everything it needs has been imported."""
+    """Do nothing. Calling it makes the process import everything that it needs."""
 
 
 def _settle_in(stop: Flag, courses: Courses) -> None:
-    """In the process: see `settle_in`."""
+    """Initialize the worker process: see `settle_in`."""
     _Process.stop, _Process.courses = stop, courses
     settle_in()
 

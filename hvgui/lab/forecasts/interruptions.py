@@ -14,7 +14,7 @@ from hvgui.engine.state.world import World
 
 
 class InterruptionWatch:
-    """Looks at a world once a second."""
+    """Checks a world for interruptions once a second."""
 
     def __init__(self, record: ClusterRecord, now_ns: int = 0) -> None:
         ran = [int(vm.id) for vm in record.vms if vm.state is VmState.RUNNING]
@@ -24,10 +24,10 @@ class InterruptionWatch:
         self._longest_seconds: Column = np.zeros(len(ran))
 
     def look(self, world: World) -> None:
-        """Some time has passed."""
+        """Check the world after some time has passed."""
         passed, self._seen_ns = in_seconds(world.now_ns - self._seen_ns), world.now_ns
         runs = world.guests.assignment()[1][self._rows] > 0.0
-        # Its processors work again while it boots, and its clients still wait.
+        # Its processors are active again while it boots, but its clients are still waiting.
         for place in np.flatnonzero((self._down_seconds > 0.0) & runs).tolist():
             runs[place] = self._is_running(world, int(self._rows[place]))
         self._down_seconds = np.where(runs, 0.0, self._down_seconds + passed)
@@ -40,12 +40,12 @@ class InterruptionWatch:
 
     @property
     def all_run(self) -> bool:
-        """Return whether all VMs that were running at the beginning were running at the last look."""
+        """Return whether all VMs that were running at the beginning were running at the last check."""
         return not self._down_seconds.any()
 
     def found(self, world: World) -> Interruptions:
-        """Return what there was to see until now."""
-        # The blackout of a live migration may fall on a look, and is shorter than a second.
+        """Return the interruptions found so far."""
+        # The blackout of a live migration may coincide with a check, although it is shorter than a second.
         interrupted = self._longest_seconds > 1.0
         down = (world.cluster.vms.get(VmId(row)) for row in self._rows[self._down_seconds > 0.0].tolist())
         return Interruptions(

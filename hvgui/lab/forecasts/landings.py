@@ -14,9 +14,9 @@ from hvgui.engine.state.world import World
 
 HORIZON_SECONDS = 86_400.0
 MOST_SECONDS = 8.0
-"""Processor time after which the forecast is content with the VMs that have landed."""
+"""Processor time after which the forecast returns only the VMs that have arrived so far."""
 _QUIET_SECONDS = 30.0
-"""Simulated time without anything in progress, after which the remaining VMs are taken to stay."""
+"""Simulated time without anything in progress, after which the remaining VMs are assumed to stay."""
 
 
 def landings(world: World, tell: Callable[[float], None] = lambda _: None) -> dict[VmId, NodeId]:

@@ -17,7 +17,7 @@ from hvgui.requests.memory import SetMemory
 from hvgui.requests.request import Request
 
 FOLLOWED_SECONDS = 60.0
-"""How far a course reaches."""
+"""How far ahead memory is forecast."""
 
 
 class CourseRecorder(Recorder):

@@ -17,7 +17,7 @@ from hvgui.lab.messages.frames import Milestones
 
 HORIZON_SECONDS = 86_400.0
 MOST_SECONDS = 4.0
-"""Processor time after which the forecast is content with what it has found."""
+"""Processor time after which the forecast returns what it has found so far."""
 _CODES = frozenset({"node-removed", "quorum-lost", "node-up", "node-waits", "node-on", "hang-recovery"})
 
 

@@ -42,7 +42,7 @@ Metric = tuple[str, int] | DiskMetric
 """The name of a column of `MetricsSample` and a row of it, such as `("vm_memory_bytes", vm.id)`, or disks."""
 
 MAX_WORK_SECONDS = 6.0
-"""Processor time after which a preview ends with what it has."""
+"""Processor time after which a preview returns its partial result."""
 _HORIZON_SECONDS = 86_400.0
 _MAX_POINTS = 600
 """A longer preview keeps every second point, then every fourth, because a sample costs more than the simulation."""
@@ -59,7 +59,7 @@ class PreviewQuestion(msgspec.Struct, frozen=True):
     seconds_after: float = 10.0
     """How long the recording continues after the requests are complete."""
     migrating: VmId | None = None
-    """A VM whose migration is recorded and followed to its end, also if it began before."""
+    """A VM whose migration is recorded and followed to its end, even if it began before."""
     then: tuple[Request, ...] = ()
     """Requests that are made when the first ones are complete, such as a change that needs a VM off."""
     assesses: bool = False
@@ -84,7 +84,7 @@ class Preview(msgspec.Struct, frozen=True, eq=False):
     vms: tuple[VirtualMachine, ...] = ()
     """The VMs of the question and all new ones, as they are at the end."""
     progress: tuple[MigrationProgress, ...] = ()
-    """Of the VM that is `migrating`, at each point."""
+    """The progress of the `migrating` VM at each point."""
     phases: tuple[tuple[Phase, int], ...] = ()
     """The phases that its task entered, with their times in nanoseconds."""
     consequences: Assessment = Assessment()

@@ -29,18 +29,21 @@ from hvgui.requests.storage_faults import FailSan, RestoreSan
 
 CUT_OFF_SECONDS, WITHOUT_STORAGE_SECONDS = 60, 90
 MOST_SECONDS = 1_800
-"""So long virtual machines are waited for."""
+"""How long to wait for VMs."""
 _LEAST_SECONDS = 30
 
 
 def compared_releases() -> tuple[Profile, ...]:
-    """Return the releases that are set beside each other."""
+    """Return the releases that are compared."""
     return tuple(profile for profile in PROFILES.values() if profile.name != TEST_LAB)
 
 
 def releases_from(data: bytes, tell: Callable[[float], None], question: MishapQuestion) -> tuple[ReleaseCourse, ...]:
-    """Return the comparison for a world as checkpoint bytes, in a process beside the window. Raises LabError if the
-    mishap can't happen to this cluster, because no release would show an interruption then."""
+    """Return the comparison for a saved state.
+
+    This runs in a separate process. Raises LabError if the failure can't happen to this cluster, because no release
+    would show an interruption then.
+    """
     world = checkpoint.restore(data)
     why = _why_impossible(world, question)
     if why:
@@ -54,8 +57,8 @@ def releases_from(data: bytes, tell: Callable[[float], None], question: MishapQu
 
 
 def course_on(record: ClusterRecord, profile: Profile, question: MishapQuestion, seed: int) -> ReleaseCourse:
-    """Return what the mishap does to the cluster if it runs this release."""
-    # Nobody else moves anything while it is looked at.
+    """Return what the failure does to the cluster if it runs this release."""
+    # Nothing else may move VMs during the comparison.
     record = replace(on_release(record, profile), load_watch=LoadWatch(), chaos=Chaos())
     world = new_world(record, seed)
     watch = InterruptionWatch(world.cluster.record())
@@ -75,7 +78,7 @@ def course_on(record: ClusterRecord, profile: Profile, question: MishapQuestion,
 
 
 class _Watched(Recorder):
-    """Lets the watch look each second."""
+    """Runs the interruption check every second."""
 
     def __init__(self, watch: InterruptionWatch) -> None:
         super().__init__()
@@ -94,7 +97,7 @@ def _why_impossible(world: World, question: MishapQuestion) -> str:
 
 
 def _requests(world: World, question: MishapQuestion) -> tuple[list[Request], list[Request], int]:
-    """What begins the mishap, what ends it, and after how many seconds."""
+    """Return the requests that start and end the failure, and the seconds between them."""
     node, sans = question.node, world.cluster.sans
     if question.mishap is Mishap.NODE_FAILS:
         return [CrashNode(node)], [], 0

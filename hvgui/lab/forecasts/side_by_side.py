@@ -24,7 +24,7 @@ from hvgui.requests.guests import SetLoad
 SECONDS = 30
 BUSY_IOPS = 3_000.0
 BUSY_BYTES_PER_SECOND = 40e6
-"""Of a guest whose drivers are compared: more than emulated devices let through."""
+"""The traffic of a guest whose drivers are compared. It exceeds what emulated devices can handle."""
 
 
 def side_by_side_from(data: bytes, tell: Callable[[float], None], question: SideQuestion) -> SideBySide:
@@ -40,7 +40,7 @@ def side_by_side(world: World, question: SideQuestion) -> SideBySide:
 
 
 class _Watcher(Recorder):
-    """Takes the figures of each second."""
+    """Records the performance data of each second."""
 
     def __init__(self, question: SideQuestion) -> None:
         super().__init__()
@@ -68,13 +68,13 @@ class _Watcher(Recorder):
         )
 
     def figures(self) -> SideFigures:
-        """Their means."""
+        """Return the means of the recorded values."""
         means = np.array(self._rows).mean(axis=0).tolist()
         return SideFigures(*means)
 
 
 def _course(fork: World, question: SideQuestion, *, has: bool) -> SideFigures:
-    # Nobody leaves the node while it is looked at.
+    # No VM may leave the node during the comparison.
     fork.cluster.put(LoadWatch())
     told = _Watcher(question)
     if question.is_busy:
@@ -93,7 +93,7 @@ def _course(fork: World, question: SideQuestion, *, has: bool) -> SideFigures:
 
 
 def _compared(fork: World, question: SideQuestion) -> list[VirtualMachine]:
-    """The guests whose load and drivers are set: all of the node's, or the one."""
+    """Return the guests whose load and drivers are set: all on the node, or the selected one."""
     vms = fork.cluster.vms
     if question.vm is not None:
         return [vms[question.vm]]

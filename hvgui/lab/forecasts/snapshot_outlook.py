@@ -29,7 +29,7 @@ from hvgui.requests.storage_room import place_of
 
 _HORIZON_SECONDS = 86_400.0
 _MOST_SECONDS = 1.0
-"""Processor time after which what is left is not waited for."""
+"""Processor time after which the forecast stops waiting for remaining work."""
 
 
 def outlook(world: World, request: Request, clock: Callable[[], float] = time.thread_time) -> SnapshotOutlook | None:
@@ -81,14 +81,14 @@ def _interrupts(vm: VirtualMachine) -> str:
 
 
 def _taken_bytes(vm: VirtualMachine) -> int:
-    """What a VM's files and those of its snapshots take."""
+    """Return the total size of a VM's files and those of its snapshots."""
     return sum(disk.file_bytes for disk in vm.disks) + sum(file_bytes(one) for one in vm.snapshots)
 
 
 def _merging(
     fork: World, vm_id: VmId, freed: int, told: Recorder, deadline: float, clock: Callable[[], float]
 ) -> SnapshotOutlook:
-    """The merges that follow, with the VM brought to rest where they wait for that."""
+    """Simulate the merges that follow, stopping the VM if they are waiting for that."""
     if not deleted(fork.cluster.vms[vm_id].snapshots):
         return SnapshotOutlook(freed_bytes=freed)
     waits = ""
@@ -102,7 +102,7 @@ def _merging(
         return SnapshotOutlook(freed_bytes=freed, merge_waits=waits)
     began_ns = fork.now_ns
     sizes: dict[int, tuple[int, int]] = {}
-    """By task, what it moves and what it frees."""
+    """By task: the bytes that it moves and frees."""
 
     def is_over() -> bool:
         task = fork.cluster.vms[vm_id].task
@@ -126,7 +126,7 @@ def _merging(
 
 
 def _bring_to_rest(fork: World, vm_id: VmId, told: Recorder) -> None:
-    """As somebody would have to for the files to be merged."""
+    """Stop the VM, as a user would have to before its files can be merged."""
     saved = fork.cluster.vms[vm_id].state is VmState.SAVED
     run.apply(fork, DeleteSavedState(vm_id) if saved else TurnOffVm(vm_id), told)
 

@@ -79,7 +79,7 @@ def _on_own_lun(record: ClusterRecord, vm: VirtualMachine) -> ClusterRecord:
 
 
 def _on_volume(record: ClusterRecord, vm: VirtualMachine) -> ClusterRecord:
-    """On a volume of the same SAN, made where there is none."""
+    """Move the VM to a volume on the same SAN, creating one if there is none."""
     san = _san_of(record, vm)
     luns = {lun.id: lun for lun in record.luns}
     there = next((volume for volume in record.volumes if luns[volume.lun].san == san), None)

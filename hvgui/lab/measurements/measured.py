@@ -56,7 +56,7 @@ _NOT_THROUGH = {
     *("timeout", "timed out", "timed-out", "timed_out", "did not converge", "not converged", "not-converged"),
     *("not_converged", "nonconverged", "non-converged", "diverged"),
 }
-"""Words for a run's end; `active` is what QEMU says of one that was still under way."""
+"""Results of runs that didn't complete. `active` is QEMU's status for one that was still in progress."""
 
 
 class MeasuredError(LabError):
@@ -80,15 +80,15 @@ class MeasuredRun(msgspec.Struct, frozen=True):
     memory_bytes: int
     zero_pages: int | None
     link_bytes_per_second: float
-    """0: nothing limited it but the pacing."""
+    """0: only the pacing limited it."""
     pace_bytes_per_second: float
-    """At which the source sends its passes; 0: as fast as it goes."""
+    """The rate at which the source sends its passes. 0: as fast as possible."""
     blackout_target_seconds: float
     working_set_bytes: int
     write_bytes_per_second: float
     pattern: WritePattern
     max_passes: int
-    """After which it was stopped by force; 0: never."""
+    """The number of passes after which it was forced to stop. 0: no limit."""
     given_up_seconds: float | None
     measured: Measured
 
@@ -125,7 +125,7 @@ def _runs(path: Path, text: str) -> Iterator[MeasuredRun]:
         raise MeasuredError(f"{path}, line {error.line}: this isn't CSV: {error}.") from None
     if not table.rows:
         raise MeasuredError(f"{path} is empty. Its first line must contain the column names.")
-    # Titles may stand above the headings; where no heading is known, the first row is told what it lacks.
+    # Title rows may precede the headings. If no heading is recognized, the error says what the first row lacks.
     first = heading_row([row.cells for row in table.rows], _NAMES) or 0
     heads = _checked_heads(path, table.rows[first].line, table.rows[first].cells)
     style = _style(table, heads, first)
@@ -136,7 +136,7 @@ def _runs(path: Path, text: str) -> Iterator[MeasuredRun]:
 
 
 def _style(table: CsvTable, heads: list[str], first: int) -> NumberStyle:
-    """How numbers are written, by the columns that hold some."""
+    """Detect the number format from the numeric columns."""
     numbers = [place for place, head in enumerate(heads) if head in _NAMES.values() and head != "run_id"]
     cells = (row.cells[place] for row in table.rows[first + 1 :] for place in numbers if place < len(row.cells))
     return NumberStyle(cells, table.separator)

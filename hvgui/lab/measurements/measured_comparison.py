@@ -1,8 +1,8 @@
 """Compares measured migrations with simulated ones, and checks whether the differences are within limits.
 
 Tolerances: the verdict (completes or not) right in every row; total time and bytes sent within 5 % in 95 % of the rows
-that completed; the blackout of rows limited by their link within 15 % or 50 ms. A row near its limit is a lottery of
-where the guest's writer stood: there the measured time has to lie in the range that the model forecasts.
+that completed; the blackout of rows limited by their link within 15 % or 50 ms. Near its limit, a row's result depends
+on the position of the guest's writer, so the measured time only has to be in the range that the model forecasts.
 """
 
 from __future__ import annotations
@@ -19,8 +19,10 @@ SHARE_WITHIN = 0.95
 BLACKOUT_TOLERANCE = 0.15
 BLACKOUT_TOLERANCE_SECONDS = 0.05
 OWN_ERROR = 0.01
-"""By how much a range is wider than the runs that were tried: the model is off by so much where nothing is a lottery,
-and between two of the phases tried lies another."""
+"""How much wider a range is than the runs that were tried.
+
+It covers the model's own error in deterministic cases, and the phases between the ones that were tried.
+"""
 _QUANTILES = (("least", 0.0), ("p5", 0.05), ("median", 0.5), ("p95", 0.95), ("greatest", 1.0))
 
 
@@ -33,8 +35,9 @@ class ComparedRow(msgspec.Struct, frozen=True):
     total_seconds_measured: float | None
     total_seconds_model: float
     total_seconds_range: tuple[float, float] | None
-    """Least and greatest over the phases of the writer and the scatter of the link, of the runs that complete, and
-    `OWN_ERROR` on either side."""
+    """Minimum and maximum of the completed runs over the writer's phases and the link's scatter, widened by `OWN_ERROR`
+    on both sides.
+    """
     sent_bytes_measured: int | None
     sent_bytes_model: int
     blackout_seconds_measured: float | None
@@ -42,7 +45,7 @@ class ComparedRow(msgspec.Struct, frozen=True):
     passes_measured: int | None
     passes_model: int
     lottery: bool
-    """The phases of the writer lead to outcomes that differ by more than the tolerance."""
+    """Whether the writer's phases lead to outcomes that differ by more than the tolerance."""
     within_tolerance: bool | None
 
 
@@ -66,11 +69,11 @@ class Summary(msgspec.Struct, frozen=True):
     """Rows whose file says whether they completed."""
     verdicts_right: int
     completed: int
-    """Rows that completed, measured and modelled."""
+    """Rows that completed in both the measurement and the model."""
     total_seconds: Errors
     sent_bytes: Errors
     blackout_seconds: Errors
-    """Of completed rows that their link limited."""
+    """For completed rows that were limited by their link."""
     lottery_rows: int
     lottery_in_range: int
     holds: bool
@@ -167,7 +170,7 @@ def _in_range(row: ComparedRow) -> bool:
 
 
 def _within(row: ComparedRow, by_link: bool) -> bool | None:
-    """Whether the row holds all that it is held to; None where nothing was measured."""
+    """Return whether the row is within all its tolerances, or None if nothing was measured."""
     if row.converged_measured is None:
         return None
     if row.converged_measured != row.converged_model:
@@ -199,7 +202,7 @@ def _errors(pairs: Sequence[tuple[float | None, float | None]], share: float, le
 
 
 def _quantile(ordered: Sequence[float], at: float) -> float:
-    """Between the two nearest values, in proportion."""
+    """Return a quantile, interpolating linearly between the two nearest values."""
     place = at * (len(ordered) - 1)
     low = int(place)
     high = min(low + 1, len(ordered) - 1)

@@ -2,8 +2,8 @@
 
 Constants of the rig on which the runs were measured (a QEMU guest over loopback), the same for every row: set-up and
 each gathering of dirty pages 2 ms, stopping the guest 3 ms, no device state, hand-over or switch worth mentioning; a
-source that paces its passes gets 1.4 GB/s in the blackout, where it does not. Nothing else is known of a row but what
-its experiment was set up with.
+source that paces its passes gets 1.4 GB/s in the blackout, where it does not. The model knows nothing about a row
+except its experiment's settings.
 """
 
 from __future__ import annotations
@@ -31,12 +31,12 @@ from hvgui.lab.measurements.measured import MeasuredRun
 from hvgui.requests.migration import LiveMigrate
 
 PHASES = 64
-"""Places in its working set at which a cyclic writer stands when the migration begins."""
+"""Positions of a cyclic writer in its working set when the migration begins."""
 SCATTER = 0.005
-"""By how much the speed of one and the same link or pacing differs from run to run on the rig."""
+"""How much the speed of the same link or pacing varies from run to run on the rig."""
 LOOPBACK_BYTES_PER_SECOND = 1.4e9
 _LONGEST_SECONDS = 3600.0
-"""To which a run is followed whose file does not say when it was given up."""
+"""How long a run is followed if its file doesn't say when it was abandoned."""
 _LONGEST_ROUND_SECONDS = 600.0
 _RIG = MigrationTimings(
     setup_seconds=0.002,
@@ -57,7 +57,7 @@ class ModelRun(msgspec.Struct, frozen=True):
     sent_bytes: int
     blackout_seconds: float | None
     passes: int
-    """Counted as the file does, which takes what is sent in the blackout for the last one."""
+    """Counted as in the file, where the data sent during the blackout is the last pass."""
 
 
 def model_runs(measured: MeasuredRun, phases: int = PHASES) -> tuple[ModelRun, ...]:
@@ -84,8 +84,10 @@ def scattered_runs(measured: MeasuredRun, phases: int = PHASES // 4) -> tuple[Mo
 
 
 def _at_phases(world: World, measured: MeasuredRun, phases: int) -> Iterator[World]:
-    """Forks in which the writer stands at other places. One that goes round has come so much further after a while;
-    where a round takes too long to wait for, other seeds put it elsewhere."""
+    """Return forks with the writer at other positions.
+
+    A cyclic writer gets there by running for a while. If a cycle takes too long for that, other seeds are used instead.
+    """
     if measured.pattern is not WritePattern.CYCLIC or measured.write_bytes_per_second <= 0.0:
         yield world.fork()
         return

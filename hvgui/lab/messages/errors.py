@@ -4,7 +4,7 @@ from __future__ import annotations
 
 
 class LabError(Exception):
-    """An error about a lab or its file, with a message for people."""
+    """An error about a lab or its file, with a message for the user."""
 
 
 class DamagedLabError(LabError):

@@ -17,7 +17,7 @@ from hvgui.cluster.tasks import EndedTask, Task
 from hvgui.requests.problems import Problem
 
 AS_FAST_AS_POSSIBLE = float("inf")
-"""The speed that has no pace: as many simulated seconds a second as the engine's share of the processor allows."""
+"""Unlimited speed: as many simulated seconds per second as the engine's share of the processor allows."""
 
 
 class Pace(msgspec.Struct, frozen=True):
@@ -25,9 +25,9 @@ class Pace(msgspec.Struct, frozen=True):
 
     playing: bool = False
     wanted_speed: float = 1.0
-    """Simulated seconds a second: 1 is real time, `AS_FAST_AS_POSSIBLE` no pace at all."""
+    """Simulated seconds per second. 1 is real time, and `AS_FAST_AS_POSSIBLE` is unlimited."""
     effective_speed: float = 0.0
-    """What was reached over the last second."""
+    """The speed that was reached over the last second."""
 
 
 class Opening(msgspec.Struct, frozen=True):
@@ -39,25 +39,25 @@ class Opening(msgspec.Struct, frozen=True):
     name: str
     """The lab's name, for the window's title."""
     ended: tuple[EndedTask, ...] = ()
-    """The last tasks that had ended by then, in the order in which they did."""
+    """The last tasks that had finished by then, in the order in which they finished."""
     earlier: tuple[Event, ...] = ()
-    """Those events before `events` that are needed to tell outages and maintenance from their beginning."""
+    """The events before `events` that are needed to describe outages and maintenance from their start."""
 
 
 class CommandMark(msgspec.Struct, frozen=True, gc=False):
     """A request on the timeline."""
 
     number: int
-    """Its number in the journal; rises along every line of history."""
+    """Its number in the journal, which increases along every line of history."""
     branch: int
-    """The branch whose journal it stands in."""
+    """The branch whose journal contains it."""
     time_ns: int
     title: str
-    """What it does, in the words of the moment it was asked: `Live migrate SQL01 to NODE2`."""
+    """What it does, with the names at the time of the request: `Live migrate SQL01 to NODE2`."""
     undone: bool = False
-    """On the line that is lived, but ahead of the present: redo brings it back."""
+    """Whether it is on the current line but after the present, so that redo restores it."""
     on_line: bool = True
-    """Whether it belongs to the line that is lived (or looked at), the parents' part included."""
+    """Whether it belongs to the current (or displayed) line, including the parents' part."""
     do: str = ""
     """The name of its request (`live-migrate`, `crash-node` ...); empty where that can't be read."""
 
@@ -69,43 +69,46 @@ class BranchMark(msgspec.Struct, frozen=True):
     name: str
     parent: int | None
     parted_ns: int
-    """The moment at which it leaves its parent; the lab's first moment where it has none."""
+    """The time at which it forks from its parent, or the start of the lab if it has no parent."""
     last_ns: int
-    """The last moment that is kept of it."""
+    """Its last saved moment."""
     commands: int
-    """Commands of its own, undone ones included, the parents' not."""
+    """Its own commands, including undone ones but not its parents'."""
 
 
 class Timeline(msgspec.Struct, frozen=True):
     """The history of the lab: requests, branches, the present, and the moment that is shown."""
 
     branch: int
-    """The branch that is lived."""
+    """The current branch."""
     branch_name: str
     present_ns: int
-    """The moment of the present as of this record; while time goes, `Frame.time_ns` is newer."""
+    """The present time when this record was made. While time passes, `Frame.time_ns` is newer."""
     looking_at_ns: int | None = None
-    """The moment of the past that is shown; None: the present is. While it is set, requests are refused (problem code
-    `in-the-past`) and time does not play."""
+    """The past moment that is shown, or None if the present is.
+
+    While it is set, requests are refused (problem code `in-the-past`) and time doesn't pass.
+    """
     looking_at_branch: int | None = None
     """The branch to whose line that moment belongs."""
     commands: tuple[CommandMark, ...] = ()
-    """Of all branches, by rising number; the newest `MOST_COMMANDS` of a long lab."""
+    """The commands of all branches, by ascending number. A long lab has only the newest `MOST_COMMANDS`."""
     commands_left_out: int = 0
-    """Older ones that are not among `commands`."""
+    """Older commands that aren't in `commands`."""
     branches: tuple[BranchMark, ...] = ()
-    """By rising id."""
+    """By ascending ID."""
     undo_title: str | None = None
-    """What `undo` would take back; None where there is nothing, or where a look at the past has to end first."""
+    """What `undo` would undo. None if there is nothing to undo, or while the past is shown."""
     redo_title: str | None = None
-    """What `redo` would bring back; None where there is nothing."""
+    """What `redo` would restore. None if there is nothing to redo."""
     older_until_ns: int = -1
-    """Up to this moment another version of hvgui has lived the line that is shown: of that time there are kept states
-    alone. -1: of none."""
+    """Up to this time, another version of hvgui simulated the displayed line, so only saved states are available. -1 if
+    there is no such part.
+    """
 
 
 MOST_COMMANDS = 5_000
-"""Commands a `Timeline` holds at most."""
+"""Maximum commands in a `Timeline`."""
 
 
 class Difference(msgspec.Struct, frozen=True):
@@ -118,10 +121,10 @@ class Difference(msgspec.Struct, frozen=True):
     what: str
     """Which property, in words: `owner node`, `state`, `memory` ..."""
     first: str
-    """Its value in the first branch, in words; empty where the object is not there."""
+    """Its value in the first branch, as text. Empty if the object doesn't exist there."""
     second: str
     sentence: str
-    """All of that for people: `SQL01 runs on NODE1 in main, on NODE2 in What if.`"""
+    """The difference as a sentence: `SQL01 runs on NODE1 in main, on NODE2 in What if.`"""
 
 
 class BranchComparison(msgspec.Struct, frozen=True):
@@ -133,23 +136,26 @@ class BranchComparison(msgspec.Struct, frozen=True):
     second_ns: int
     """The moments compared."""
     parted_ns: int
-    """Up to this moment they share their past."""
+    """The branches share their history up to this time."""
     differences: tuple[Difference, ...]
     only_in_first: tuple[CommandMark, ...]
-    """Commands that the other one's line does not have."""
+    """Commands that aren't on the other branch's line."""
     only_in_second: tuple[CommandMark, ...]
     sentences: tuple[str, ...]
-    """The comparison in words: what parts them, each difference, commands of one alone."""
+    """The comparison as text: where the branches fork, each difference, and the commands that only one has."""
 
 
 class FigureHistory(msgspec.Struct, frozen=True, eq=False):
     """Performance data of a time span for graphs. All arrays have a row for each time."""
 
     time_ns: NDArray[np.int64]
-    """(rows,) rising; a few seconds apart in the last hour, a minute apart for a day, and then the further back, the
-    further apart: means over the time since the row before."""
+    """(rows,) ascending.
+
+    Rows are a few seconds apart in the last hour, a minute apart for a day, and further apart the older they are. Those
+    older rows are means over the time since the previous row.
+    """
     node_cpu_share: NDArray[np.float32]
-    """(rows, nodes) 0..1; not a number where the server was not there, as in the three below"""
+    """(rows, nodes) 0..1; NaN while the server didn't exist, as in the next three fields"""
     node_memory_bytes: NDArray[np.float32]
     node_sent_bytes_per_second: NDArray[np.float32]
     node_received_bytes_per_second: NDArray[np.float32]
@@ -158,10 +164,11 @@ class FigureHistory(msgspec.Struct, frozen=True, eq=False):
     vms_memory_bytes: NDArray[np.float32]
     """(rows,) assigned to all VMs together"""
     vms_memory_demand_bytes: NDArray[np.float32]
-    """(rows,) wanted by all VMs together"""
+    """(rows,) total demand of all VMs"""
     more: dict[str, NDArray[np.float32]] = {}
-    """(rows, objects) of hypervisors, LUNs and volumes, by the name of the column in a `MetricsSample`; not a number
-    where it wasn't kept"""
+    """(rows, objects) of hypervisors, LUNs and volumes, by the name of the column in a `MetricsSample`; NaN where it
+    wasn't saved
+    """
 
 
 def _no_values() -> NDArray[np.float64]:
@@ -172,12 +179,12 @@ class VmFigures(msgspec.Struct, frozen=True, eq=False):
     """Performance data of one VM for a time span. All arrays have an entry for each time, which is NaN if unknown."""
 
     time_ns: NDArray[np.int64]
-    """Rising, spaced as those of `FigureHistory`."""
+    """Ascending, with the same spacing as in `FigureHistory`."""
     cpu_share: NDArray[np.float64]
     """0..1, to a thousandth"""
     cpu_wanted_share: NDArray[np.float64]
     memory_bytes: NDArray[np.float64]
-    """To a mebibyte."""
+    """To the nearest mebibyte."""
     memory_demand_bytes: NDArray[np.float64]
     owner_node: NDArray[np.float64] = msgspec.field(default_factory=_no_values)
     memory_target_bytes: NDArray[np.float64] = msgspec.field(default_factory=_no_values)
@@ -190,7 +197,7 @@ class MemoryByVm(msgspec.Struct, frozen=True, eq=False):
     """The memory that each VM had on one node over time. It includes the VMs that have left the node since."""
 
     times_seconds: NDArray[np.float64]
-    """The lab's clock, rising."""
+    """The lab's clock, ascending."""
     vms: tuple[VmId, ...]
     """By ID. A VM may have been deleted since."""
     assigned_bytes: NDArray[np.float64]
@@ -201,20 +208,20 @@ class Salvage(msgspec.Struct, frozen=True):
     """What was recovered from a damaged lab file, and what was lost."""
 
     path: Path
-    """The damaged file; it is as it was."""
+    """The damaged file, which is unchanged."""
     to: Path
     """The new lab file that holds what could be read."""
     reached_ns: int
-    """The last moment of the branch that is lived in the new file."""
+    """The last moment of the current branch in the new file."""
     commands_read: int
     commands_lost: int
-    """At least so many."""
+    """A lower bound."""
     events_read: int
     events_lost: int
     checkpoints_read: int
     checkpoints_lost: int
     sentences: tuple[str, ...]
-    """What was lost, for people; empty where everything could be read."""
+    """What was lost, as sentences for the user. Empty if everything could be read."""
 
 
 class Frame(msgspec.Struct, frozen=True, eq=False):
@@ -227,16 +234,18 @@ class Frame(msgspec.Struct, frozen=True, eq=False):
     ended_tasks: tuple[Task, ...] = ()
     """Tasks that ended, with their results."""
     samples: tuple[MetricsSample, ...] = ()
-    """Simulated seconds since the frame before, thinned to at most `SAMPLES_A_FRAME`, oldest first."""
+    """The simulated seconds since the previous frame, thinned to at most `SAMPLES_A_FRAME`, oldest first."""
     migrations: tuple[MigrationProgress, ...] = ()
-    """Migrations that run, at `time_ns`."""
+    """Migrations in progress at `time_ns`."""
     streams: tuple[StreamProgress, ...] = ()
     """Video streams of the cluster, at `time_ns`."""
     opening: Opening | None = None
-    """Where the world was replaced (undo, a look at the past, another branch): build every mirror anew from this. Then
-    the frame's changes, events, ended tasks and samples are those that came after it."""
+    """Set if the world was replaced (undo, viewing the past, another branch): rebuild every mirror from it.
+
+    The frame's changes, events, ended tasks and samples are then those that came after it.
+    """
     timeline: Timeline | None = None
-    """The timeline, where it has changed since the frame before."""
+    """The timeline, if it has changed since the previous frame."""
 
 
 SAMPLES_A_FRAME = 60
@@ -283,31 +292,31 @@ class MemoryCourse(msgspec.Struct, frozen=True, eq=False):
     vms: tuple[VmId, ...]
     assigned_bytes: NDArray[np.float64]
     demand_bytes: NDArray[np.float64]
-    """Of the VM that the request is about."""
+    """The demand of the VM that the request refers to."""
 
 
 class SnapshotOutlook(msgspec.Struct, frozen=True):
     """How much a request on snapshots writes and frees, and the merging afterwards."""
 
     written_bytes: int = 0
-    """Memory, onto the disk."""
+    """Memory that is written to disk."""
     freed_bytes: int = 0
-    """At once."""
+    """Space that is freed immediately."""
     place: str = ""
-    """Where the memory goes; empty: on a node's own disk, or nowhere."""
+    """Where the memory is saved. Empty if it goes to a node's local disk or isn't saved."""
     free_bytes: int = 0
-    """What is free there then."""
+    """The free space there afterwards."""
     merge_waits: str = ""
     """What the merging waits for, as a sentence; empty: nothing."""
     merge_bytes: int = 0
-    """What it moves."""
+    """The bytes that the merge moves."""
     merge_freed_bytes: int = 0
     merge_seconds: float | None = None
-    """None: nothing is merged, or that has no end within a day."""
+    """None if nothing is merged, or if the merge doesn't finish within a day."""
     rests: str = ""
-    """How the VM rests once a snapshot has been applied, as a sentence; empty: none is."""
+    """A sentence on the VM's state after a snapshot is applied. Empty if none is applied."""
     interrupts: str = ""
-    """What its clients notice of that, as a sentence; empty: nothing."""
+    """A sentence on what its clients notice. Empty if they notice nothing."""
 
 
 class Forecast(msgspec.Struct, frozen=True):
@@ -331,14 +340,14 @@ class Forecast(msgspec.Struct, frozen=True):
     seconds_of_work: float = 0.0
     """Processor time that the forecast took."""
     memory: MemoryCourse | None = None
-    """Who gives and who gets memory, where the request moves some."""
+    """Which VMs release and receive memory, if the request changes that."""
     snapshots: SnapshotOutlook | None = None
-    """What becomes of files, where the request is one on snapshots."""
+    """What happens to the files, for a request on snapshots."""
     looked_ahead_seconds: float = 0.0
-    """Simulated time that was looked ahead; of one that is unfinished, how long it takes at least."""
+    """How much simulated time the forecast covered. For an unfinished request, this is its minimum duration."""
     stay_offline: int = 0
     """VMs that don't run again after a failure."""
     consequences: Assessment = Assessment()
     """What the request makes worse, what was assumed and what wasn't checked. `message` ends with its warning."""
     is_of_cluster: bool = False
-    """It's about a drain, maintenance or a failure, not about single VMs."""
+    """Whether it's about a drain, maintenance or a failure rather than individual VMs."""

@@ -38,7 +38,7 @@ CAUSES = frozenset(
 """Codes of the events with which an outage begins."""
 _ON_NODE = frozenset({"node-down", "service-hangs", "service-crashed", "heartbeats-lost"})
 _REMOVALS = frozenset({"node-removed", "node-isolated", "quorum-lost"})
-"""The cluster goes on without a node. If no failure explains that, it is a cause itself."""
+"""The cluster continues without a node. If no failure explains that, the removal is a cause itself."""
 _OF_LOST_NODE = frozenset(
     {
         "hang-recovery",
@@ -139,12 +139,12 @@ NEEDED_CODES = frozenset(
 _TOGETHER_NS = nanoseconds(15.0)
 """Failures that follow each other within this time are one outage."""
 _EFFECT_NS = nanoseconds(65.0)
-"""A VM that stops within this time after a failure is put down to it. A guest waits 60 seconds for its disks."""
+"""A VM that stops within this time after a failure is attributed to it. A guest waits 60 seconds for its disks."""
 _DETECTION_NS = nanoseconds(300.0)
 """No heartbeat settings take longer to notice a failure."""
 _MOST_EVENTS = 200_000
 _MOST_TASKS = 1_000
-"""A saved state remembers so many finished tasks."""
+"""How many finished tasks a saved state includes."""
 
 
 @dataclass(eq=False)
@@ -165,7 +165,7 @@ class Outage(Incident):
     nodes: set[NodeId] = field(default_factory=set)
     """Nodes that failed or were removed."""
     absent: set[NodeId] = field(default_factory=set)
-    """Those of them that haven't joined again."""
+    """The nodes among them that haven't rejoined."""
     lost_quorum: bool = False
     waiting: dict[VmId, int] = field(default_factory=dict)
     """VMs that haven't recovered yet, and since when."""
@@ -239,7 +239,7 @@ class IncidentLog:
         self.of_event: dict[int, Incident] = {}
         """The incident that each event belongs to, by serial."""
         self.revision = 0
-        """Grows whenever an incident changes."""
+        """Increases whenever an incident changes."""
         self._of_task: dict[TaskId, Incident] = {}
 
     @classmethod
@@ -247,7 +247,7 @@ class IncidentLog:
         """Return the incidents of a moment, from the events and finished tasks up to it."""
         log, tasks = cls(), tuple(ended)
         log.take(cluster, events, tasks)
-        # A lab can begin in the middle of an incident, and the first event of a long one may be out of reach.
+        # A lab can begin in the middle of an incident, and the first event of a long one may be too far back.
         if cluster.maintenance.present is not None and (log.maintenance is None or log.maintenance.ending):
             log._take(_assumed("maintenance-began", cluster.maintenance.began_ns), {})
         for node in cluster.nodes.values():

@@ -20,7 +20,7 @@ _Facts = dict[str, str]
 _NOBODY = "unknown"
 _WORDS = {"vm": "VM"}
 MOST_SENTENCES = 500
-"""So many differences are told in words; the records hold all."""
+"""How many differences are described in sentences. The records contain all of them."""
 
 
 def compared(draft: BranchComparison, first: bytes, second: bytes) -> BranchComparison:

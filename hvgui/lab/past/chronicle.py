@@ -13,7 +13,7 @@ from hvgui.lab.file.lived_by import older_checkpoints
 from hvgui.lab.messages.frames import MOST_COMMANDS, BranchMark, CommandMark, Timeline
 
 MOST_TITLE = 300
-"""Letters of a command's words: the file may be a stranger's."""
+"""Maximum length of a command's title, because the file may be untrusted."""
 
 
 class _Step(msgspec.Struct, frozen=True):
@@ -92,7 +92,7 @@ class Chronicle:
 
 
 def _older_until_ns(lab: LabFile, line: Line) -> int:
-    """The moment of the last state of a line that another engine has kept; -1: there is none."""
+    """Return the time of the last state on a line that another engine version saved, or -1 if there is none."""
     last, found = older_checkpoints(lab.connection), -1
     for stretch in line if last else ():
         row = lab.connection.execute(
@@ -161,7 +161,7 @@ def _marks(lab: LabFile, lived: Line, shown: Line) -> list[CommandMark]:
 
 
 class _Named(msgspec.Struct):
-    """Of a request, its name alone."""
+    """A request of which only the name is decoded."""
 
     do: str = ""
 
@@ -170,7 +170,7 @@ _NAMES = msgspec.msgpack.Decoder(_Named)
 
 
 def _name_of(request: object) -> str:
-    """The name of a request in the journal; empty where it makes no sense (replay says why)."""
+    """Return the name of a request in the journal, or an empty text if it is invalid (replay reports why)."""
     if not isinstance(request, bytes) or len(request) > MOST_REQUEST_BYTES:
         return ""
     try:

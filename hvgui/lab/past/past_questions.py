@@ -41,7 +41,7 @@ def side(lab: LabFile, branch: int, time_ns: int | None) -> LineMoment:
 
 
 def draft_of(lab: LabFile, first: LineMoment, second: LineMoment) -> BranchComparison:
-    """Return a comparison with what the journal tells, without the clusters."""
+    """Return a comparison with only the journal's information, without the clusters."""
     marks = {mark.id: mark for mark in branch_marks(lab)}
     commands = [
         marks_of(lab, lines.clipped(lines.line_of(lab.connection, one.branch), last_command=one.last_command))
@@ -62,7 +62,7 @@ def draft_of(lab: LabFile, first: LineMoment, second: LineMoment) -> BranchCompa
 
 
 def _parted_ns(lab: LabFile, first: LineMoment, second: LineMoment) -> int:
-    """Up to which moment two lines are one."""
+    """Return the time up to which two lines are identical."""
     one, other = (
         {stretch.branch: stretch.until_ns for stretch in lines.line_of(lab.connection, place.branch)}
         for place in (first, second)
@@ -94,7 +94,7 @@ def packed_up_to(
     """Return the compressed performance data between two times. Raises LabError."""
     line = lines.clipped(lines.line_of(lab.connection, place.branch), until_ns=place.time_ns)
     if place.branch == lab.branch and line[0].branch == lab.branch:
-        # How far the present has come is noted once a second only.
+        # The present time is only recorded once a second.
         reached_ns = max(line[0].until_ns, present_ns)
         line = (replace(line[0], until_ns=min(place.time_ns, reached_ns)), *line[1:])
     return packed_between(lab.connection, line, from_ns, to_ns, table)

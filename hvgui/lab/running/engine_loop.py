@@ -1,7 +1,7 @@
 """The loop of the simulation's thread: reads requests, lets time pass, sends changes to the window, and saves the lab.
 
-The loop owns the world: nobody else touches it. It knows no thread, and no clock but the one it is given, so that the
-same turns can be taken by a test as fast as they come.
+The loop owns the world, and nothing else touches it. It has no thread of its own and uses only the clock that it is
+given, so a test can run the same turns without waiting.
 """
 
 from __future__ import annotations
@@ -33,10 +33,10 @@ from hvgui.requests.problems import Problem, blockers
 from hvgui.requests.request import Request
 
 FAR_NS = 7 * 86_400 * NANOSECONDS
-"""As far as a slice without pace may go: its time is up long before."""
+"""The time limit of a slice at unlimited speed. The slice's wall time runs out long before."""
 MOST_STREAMS_A_FRAME = 256
 PROGRESS_SHARE = 0.05
-"""Progress may take this share of the wall time: of a thousand migrations it is not worked out for every frame."""
+"""Maximum share of the wall time for progress. With a thousand migrations, it isn't calculated for every frame."""
 _T = TypeVar("_T")
 _log = logging.getLogger(__name__)
 
@@ -59,10 +59,11 @@ class EngineLoop:
         work_clock: Callable[[], float] | None = None,
         others: Callable[[], float] | None = None,
     ) -> None:
-        """`work_clock` tells the thread's own processor time: who had to wait for a processor need not rest for it.
-        `others` tells that of the thread that has to stay smooth beside it: see `Share`.
+        """`work_clock` returns this thread's processor time, so that waiting for a processor doesn't count as work.
 
-        `carrier` replays the past somewhere else, and `wake` is called (on any thread) when a turn is due by that.
+        `others` returns that of the thread that has to stay responsive: see `Share`.
+
+        `carrier` replays the past elsewhere, and `wake` is called (on any thread) when its result makes a turn due.
         """
         self.world = world
         self.keeper = keeper
@@ -84,15 +85,18 @@ class EngineLoop:
         self._skip_to_ns: int | None = None
         """While stepping: the moment to reach. None: the next event."""
         self.is_amid = False
-        """Whether the present instant is not over: much may happen at one, and others are heard in between."""
+        """Whether the current instant is unfinished.
+
+        A lot can happen in one instant, and messages are handled in between.
+        """
         self.asked_ns = -1
         """The moment of the last request that was accepted."""
         self._undo_step: object = None
-        """That of the last request that was accepted, as long as no other state has been shown since."""
+        """The undo step of the last accepted request, unless another state has been shown since."""
         self._own_events = 0
         self.past = TimeTravel(self, carrier, wake)
 
-    # What others ask for: each of these is posted, and carried out by `turn`
+    # Calls from other threads: each is posted, and then run by `turn`
 
     def post(self, message: Callable[[], None]) -> None:
         """Leave a message for the loop. Any thread may call this."""
@@ -104,7 +108,7 @@ class EngineLoop:
         if problem is not None:
             resolved(answer, Receipt(False, (problem,)))
             return
-        # Should the engine fail over it, this is the answer.
+        # This is the answer if the request crashes the engine.
         self._batch.append((answer, Receipt(False, (STOPPED,))))
         self._batch[-1] = (answer, self._apply(request, undo_step))
 
@@ -119,7 +123,7 @@ class EngineLoop:
         self.settle()
         stopped_by = blockers(request.check(self.world.cluster))
         if stopped_by:
-            # Not asked of the world itself: that would count its refusal as an event, which no replay could repeat.
+            # Don't pass it to the world, which would record the refusal as an event that no replay could repeat.
             text = f"Refused: {request.title(self.world.cluster)}. {stopped_by[0]}"
             self._own_event("request-refused", text, Level.WARNING)
             return Receipt(False, stopped_by)
@@ -146,7 +150,7 @@ class EngineLoop:
             self._pacer.play(self._clock(), self.world.now_ns)
 
     def _may_go_on(self) -> bool:
-        """Whether time may go; what is undone is left to a branch of its own first."""
+        """Return whether time may pass. Undone requests are first moved to a separate branch."""
         if self.has_crashed:
             return False
         if self.past.past is not None:
@@ -302,7 +306,7 @@ class EngineLoop:
         self.is_amid = False
 
     def _settle_until(self, deadline: float) -> None:
-        """As much of that as there is time for; the rest follows in the next turns."""
+        """Settle the instant until the deadline. The rest follows in the next turns."""
         clock = self._clock
         self.is_amid = not run.advance_to(self.world, self.world.now_ns, self._telling, lambda: clock() >= deadline)
 
@@ -341,7 +345,8 @@ class EngineLoop:
             return None
         now = self._clock()
         if self._share.is_short:
-            # Not less than a moment, whatever has been kept and told since the slice: others have waited meanwhile.
+            # Always pause briefly, whatever was saved and sent since the slice, because other threads have been
+            # waiting.
             return max(GLANCE_SECONDS, self._share.left(now))
         return max(0.0, self._share.left(now), rest_seconds(0.0) - (now - began))
 
@@ -368,6 +373,6 @@ class EngineLoop:
         self._outbox.publish(self.world.now_ns, self._pacer.pace(), self.world.cluster.drain_changes())
 
     def _own_event(self, code: str, message: str, level: Level = Level.ERROR) -> None:
-        """An event of the session itself. Serials below 0, so that they never meet the world's own."""
+        """Create an event of the session itself. Its serial is negative, so it never collides with the world's."""
         self._own_events += 1
         self._outbox.event(Event(-self._own_events, self.world.now_ns, level, code, message))

@@ -1,7 +1,7 @@
 """Answers questions that take seconds, such as a load balancing plan, in a separate process.
 
-A fork of the world is taken on the engine thread, which takes no time worth mentioning; it is encoded bit by bit on a
-thread beside the window, and the question is worked out in a process. Of each kind only the newest is answered.
+The world is forked on the engine thread, which takes negligible time. The fork is encoded piece by piece on a
+background thread, and the question is answered in a process. Only the newest question of each kind is answered.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ class LongQuestions(Generic[_T]):
     """Questions of one type. A newer one cancels the one before. Any thread may call it."""
 
     def __init__(self, forecasters: Forecasters, encoder: Executor) -> None:
-        """`encoder`: a thread on which worlds become bytes."""
+        """`encoder` is the thread that encodes worlds as bytes."""
         self._forecasters, self._encoder = forecasters, encoder
         self._newest = NewestOnly()
         self._lock = threading.Lock()
@@ -43,7 +43,7 @@ class LongQuestions(Generic[_T]):
     def ask(self, fork: Future[World], work: Work[_T]) -> Future[_T]:
         """Ask a question about a state that is passed later.
 
-        The future can be cancelled at any time, also while it is being worked on. It may hold a LabError.
+        The future can be canceled at any time, even while it is running. It may hold a LabError.
         """
         answer: Future[_T] = Future()
         self._newest.offer(answer)
@@ -58,7 +58,7 @@ class LongQuestions(Generic[_T]):
         self._tried(answer, lambda: self._encoder.submit(self._send, fork.result(), work, answer))
 
     def _send(self, world: World, work: Work[_T], answer: Future[_T]) -> None:
-        """On the encoder's thread."""
+        """Encode the world and submit the question. Runs on the encoder's thread."""
         duty, data = Duty(), b""
         try:
             for data in checkpoint.in_pieces(world):  # noqa: B007 - the last piece is the whole

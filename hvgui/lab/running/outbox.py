@@ -1,8 +1,8 @@
 """Collects what the simulation sends to the window, until the window reads it.
 
-Net changes replace each other by record, progress is the newest, samples are thinned; events and ended tasks are kept
-one and all, however long nobody drains. The lock is held only for dictionary updates and swaps, never while a frame is
-built, so neither side waits for the other.
+Net changes replace each other by record, progress is the newest, samples are thinned; events and ended tasks are all
+kept, however long the outbox isn't drained. The lock is held only for dictionary updates and swaps, never while a frame
+is built, so neither side waits for the other.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from hvgui.lab.messages.frames import SAMPLES_A_FRAME, Frame, Opening, Pace, Tim
 
 
 class _Pending:
-    """What has come since the last drain."""
+    """Everything that has arrived since the last drain."""
 
     def __init__(self) -> None:
         self.changes = NetChanges()
@@ -31,7 +31,7 @@ class _Pending:
         self.timeline: Timeline | None = None
 
     def takes_next(self) -> bool:
-        """Every first sample, then every second, every fourth ... so that what is kept stays evenly spread."""
+        """Take every sample at first, then every second, every fourth and so on, to keep them evenly spaced."""
         self.skipped += 1
         if self.skipped < self.stride:
             return False

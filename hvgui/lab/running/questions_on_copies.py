@@ -44,7 +44,7 @@ class QuestionsOnCopies(ABC):
         self._cases: LongQuestions[WhatIfOutcome] = LongQuestions(forecasters, reader)
         self._milestones: LongQuestions[Milestones] = LongQuestions(forecasters, reader)
         self._waiting: set[Future[Any]] = set()
-        """Answers that somebody waits for."""
+        """Answers that callers are waiting for."""
 
     @abstractmethod
     def _forked(self) -> Future[World]:
@@ -66,7 +66,7 @@ class QuestionsOnCopies(ABC):
         return self._studies.begin(self._forked(), cases, like)
 
     def try_case(self, case: WhatIfCase) -> Future[WhatIfOutcome]:
-        """Return the result of one case, beside any analysis. A newer call cancels an older one."""
+        """Return the result of one case, independently of any analysis. A newer call cancels an older one."""
         return self._long(self._cases, partial(tried_from, case=case))
 
     def room_left(self, like: VmId | None = None) -> Future[RoomLeft | None]:

@@ -66,7 +66,7 @@ class Session(QuestionsOnCopies):
     name: str
     is_read_only: bool
     notice: str
-    """What is to be said of the lab as it has been opened, as sentences; empty: nothing."""
+    """Sentences to show the user when the lab is opened. Empty if there are none."""
 
     def __init__(
         self,
@@ -110,7 +110,7 @@ class Session(QuestionsOnCopies):
     def new(cls, record: ClusterRecord, *, seed: int = 1, name: str = "", path: Path | None = None) -> Session:
         """Create a lab for a cluster. Without a path, its file is stored in hvgui's data folder.
 
-        Raises LabError where no file can be written.
+        Raises LabError if no file can be written.
         """
         name = name or record.name
         world = new_world(record, seed)
@@ -178,7 +178,7 @@ class Session(QuestionsOnCopies):
 
     @property
     def why_lost(self) -> str:
-        """Return why the lab file can't be written anymore, as words after "because". Empty: it can."""
+        """Return why the lab file can't be written anymore, as a clause to follow "because". Empty: it can."""
         return self._loop.keeper.why_lost
 
     def start(self) -> None:
@@ -232,8 +232,10 @@ class Session(QuestionsOnCopies):
         self._post(self._loop.step)
 
     def skip_to(self, time_ns: int | None) -> None:
-        """Continue to a moment as fast as possible, or with None to the next event. From there, time passes or stands
-        as it did before. A request or `pause` ends it early."""
+        """Continue to a moment as fast as possible, or with None to the next event.
+
+        From there, time runs or stays paused as before. A request or `pause` ends it early.
+        """
         self._post(partial(self._loop.skip_to, time_ns))
 
     def drain(self) -> tuple[Frame, ...]:
@@ -256,7 +258,7 @@ class Session(QuestionsOnCopies):
         return answer
 
     def _forked(self) -> Future[World]:
-        """A fork of the world that is shown, to be had from the engine thread."""
+        """Request a fork of the displayed world from the engine thread."""
         fork: Future[World] = Future()
         self._post(partial(self._loop.answer, World.fork, fork), fork)
         return fork
@@ -289,7 +291,7 @@ class Session(QuestionsOnCopies):
             self._loop.keeper.record(lambda file: file.keep_arrangement(text))
 
     def _close_loop(self) -> None:
-        """What was arranged just before the lab is closed is kept as well."""
+        """Close the loop, also saving any arrangement that was made just before."""
         self._write_arrangement()
         self._loop.close()
 
@@ -298,8 +300,8 @@ class Session(QuestionsOnCopies):
     def undo(self) -> Future[Receipt]:
         """Return to the moment before the last request, or before all of its undo step. Time stops.
 
-        Refused (`nothing-to-undo`, `in-the-past`, `read-only`, `nothing-kept`) with the reason. Whoever then lets time
-        pass or asks for something leaves what was undone to a branch of its own.
+        Refused (`nothing-to-undo`, `in-the-past`, `read-only`, `nothing-kept`) with the reason. If time passes or a
+        request is made after an undo, the undone requests move to a separate branch.
         """
         return self._asked(self._loop.past.undo)
 
@@ -389,9 +391,11 @@ class Session(QuestionsOnCopies):
 
     @staticmethod
     def salvage(path: Path, to: Path, tell: Callable[[float], None] = lambda _: None) -> Salvage:
-        """Reads what can be read of a damaged lab file into a new one, and says what was lost. Slow: call it on a
-        thread. `tell` hears how far it has come (0..1), and may raise JourneyCancelledError to call it off. Raises
-        LabError where nothing can be read. Never changes the damaged file."""
+        """Recover the readable parts of a damaged lab file into a new file, and report what was lost.
+
+        This is slow, so call it on a thread. `tell` is called with the progress (0..1) and may raise
+        JourneyCancelledError to cancel. Raises LabError if nothing can be read. The damaged file is never changed.
+        """
         return salvage(path, to, tell)
 
     def _asked(self, step: Callable[[Future[_T]], None]) -> Future[_T]:
@@ -442,7 +446,7 @@ class Session(QuestionsOnCopies):
             answer.cancel()
 
     def _run(self) -> None:
-        """The engine thread: a turn, then a rest that a message cuts short."""
+        """Run the engine thread: take a turn, then wait until the next one is due or a message arrives."""
         self._loop.post(self._loop.begin)
         while not self._closing.is_set():
             rest = self._loop.turn()

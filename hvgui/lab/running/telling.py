@@ -13,9 +13,9 @@ from hvgui.lab.file.keeper import Keeper
 from hvgui.lab.running.outbox import Outbox
 
 SAMPLE_SECONDS = 0.03
-"""Least wall time between two of the seconds whose figures are shown."""
+"""Minimum wall time between two samples that are shown."""
 SAMPLE_SHARE = 0.03
-"""Figures may take this share of the wall time: with 8,000 VMs one second's cost up to 4 ms."""
+"""Maximum share of the wall time for samples. With 8,000 VMs, one sample costs up to 4 ms."""
 
 
 class Telling:
@@ -29,7 +29,7 @@ class Telling:
         self.notable = 0
         """Events and ended tasks so far."""
         self.has_skipped = False
-        """Whether the figures of the last second weren't sent to the window."""
+        """Whether the performance data of the last second wasn't sent to the window."""
 
     def event(self, event: Event) -> None:
         """See Sink.event."""

@@ -1,8 +1,8 @@
 """Undo, redo, branches and looking at the past: restores other moments of an open lab.
 
-Every journey has the same course: the journal says which checkpoint and which commands lead to the place; whoever
-carries it (a process beside the window) replays them; the loop, which hears nothing meanwhile, puts the world that
-comes back in the place of its own, or beside it where the past is only looked at.
+Every move in time works the same way. The journal says which checkpoint and commands lead to the target, and a
+background process replays them. The loop handles no messages in the meantime. It then replaces its own world with the
+result, or keeps both if the past is only being viewed.
 """
 
 from __future__ import annotations
@@ -62,7 +62,7 @@ if TYPE_CHECKING:
 
 _T = TypeVar("_T")
 Carrier = Callable[[Callable[[Kept, Path], bytes], Kept, Path], Carried[bytes]]
-"""Carries a journey out somewhere else: calls the function with the arguments behind it."""
+"""Restores a moment elsewhere, by calling the function with the arguments that follow it."""
 
 _log = logging.getLogger(__name__)
 
@@ -104,7 +104,7 @@ class TimeTravel:
         self._journey: _Journey | None = None
         self._chronicle = Chronicle()
         self.past: World | None = None
-        """The world of the past that is looked at; the loop's own is the present."""
+        """The past world that is being viewed. The loop's own world is the present."""
         self._looking: LineMoment | None = None
         self._is_news = False
 
@@ -155,7 +155,7 @@ class TimeTravel:
         self._loop.keeper.record(lambda file: file.part(world.last_event))
         self._settle_down(world)
 
-    # What is asked for
+    # Requests from the user
 
     def ask(self, step: Callable[[Future[_T]], None], answer: Future[_T]) -> None:
         """Do one of the steps below, and answer with the reason if it fails."""
@@ -263,7 +263,7 @@ class TimeTravel:
             answered(answer, Receipt(True))
             return
         place = lines.present_of(lab.connection, branch)
-        # A branch of another version continues as its lab does when it's opened: this version goes the last stretch.
+        # A branch from another version continues like a lab that is being opened: this version replays the last part.
         is_older = bool(older_checkpoints(lab.connection)) and kept_at(lab.connection, place).is_older
         self._leave_present()
         land = partial(self._land_on_branch, branch=branch, is_older=is_older, answer=answer)
@@ -325,7 +325,7 @@ class TimeTravel:
             place = self._looking or LineMoment(lab.branch, NO_LIMIT, self._loop.world.now_ns)
         resolved(answer, packed_up_to(lab, place, from_ns, to_ns, present_ns=self._loop.world.now_ns, table=table))
 
-    # The journey
+    # Restoring another moment
 
     def arrive(self) -> None:
         """Switch to the restored moment, if it's ready."""
@@ -368,7 +368,7 @@ class TimeTravel:
     def _land(
         self, world: World, write: Callable[[LabFile], object], answer: Future[Receipt], *, is_older: bool = False
     ) -> None:
-        """The world is the present from now on, if that can be noted in the lab."""
+        """Make the world the present, if that can be recorded in the lab."""
         if not self._loop.keeper.record(write):
             answered(answer, Receipt(False, (NOTHING_KEPT,)))
             return
@@ -380,7 +380,7 @@ class TimeTravel:
         answered(answer, Receipt(True))
 
     def _land_in_past(self, world: World, *, place: LineMoment, answer: Future[None]) -> None:
-        # Of a file that asks for more time than anybody waits for, the world may have come less far.
+        # If the file needs an unreasonably long replay, the world may have stopped at an earlier time.
         self.past, self._looking = world, replace(place, time_ns=world.now_ns)
         self._show(world)
         resolved(answer, None)
@@ -390,14 +390,14 @@ class TimeTravel:
         self.past = self._looking = None
 
     def _settle_down(self, world: World) -> None:
-        """The present is from now on a place where the lab's file has just begun another stretch."""
+        """Make the present the point where the lab file has just started a new stretch."""
         self._loop.keeper.begin_at(world)
         self._loop.keeper.checkpoint(world)
         self._become(world)
         self._read()
 
     def _show(self, world: World) -> None:
-        """Tells whoever watches that another world is there now."""
+        """Notify observers that the world has been replaced."""
         self._read()
         events, earlier = self._events(world)
         ended = finished_tasks(world, events)
@@ -418,14 +418,14 @@ class TimeTravel:
             _log.warning("events can't be read: %s", error)
             return (), ()
 
-    # What stands in the way
+    # Preconditions
 
     @property
     def _lab(self) -> LabFile | None:
         return self._loop.keeper.lab
 
     def _changeable(self, answer: Future[Receipt]) -> LabFile | None:
-        """The lab, if its past may be rearranged; otherwise the answer says why not."""
+        """Return the lab if its history may be changed. Otherwise answer with the reason."""
         lab = self._lab
         problem = STOPPED if self._loop.has_crashed else READ_ONLY if self._loop.is_read_only else NOTHING_KEPT
         if lab is None or self._loop.has_crashed or self._loop.is_read_only:
@@ -434,20 +434,21 @@ class TimeTravel:
         return lab
 
     def _leave_present(self, *, pause: bool = True) -> None:
-        """Keeps the present, so that it is there to come back to."""
+        """Save the present, so that it can be returned to."""
         if pause:
             self._loop.pause()
         if self.past is not None:
             return
         if pause and self._loop.is_amid and self._loop.world.now_ns > self._loop.asked_ns:
-            # Nobody need wait for the end of an instant that is left: it is lived again when time goes on from there.
+            # There is no need to finish an instant that is being left: it is simulated again when time continues from
+            # there.
             self._loop.keeper.commit(self._loop.world.now_ns - 1)
             return
         self._loop.settle()
         self._loop.keeper.keep_present(self._loop.world)
 
     def _place_at(self, lab: LabFile, time_ns: int, branch: int) -> LineMoment | None:
-        """The place of a moment on a branch's line; None for the present."""
+        """Return the position of a moment on a branch's line, or None for the present."""
         present_ns = self._loop.world.now_ns
         if branch == lab.branch and not lab.undone and time_ns >= present_ns:
             return None
@@ -465,7 +466,7 @@ class TimeTravel:
         answered(answer, Receipt(True))
 
     def _read(self) -> None:
-        """Reads the past for the timeline; what can't be read of it must not stop the lab."""
+        """Read the history for the timeline. Unreadable parts must not stop the lab."""
         self._is_news = True
         try:
             with told_of(self._loop.keeper.path):
@@ -480,7 +481,7 @@ def _end(lab: LabFile, branch: int) -> LineMoment:
 
 
 def _as_kept(lab: LabFile, place: LineMoment) -> LineMoment:
-    """The place itself; of what another engine has lived, the newest kept state up to it."""
+    """Return the position itself or, in a part that another engine simulated, the newest saved state up to it."""
     if not older_checkpoints(lab.connection):
         return place
     kept = kept_at(lab.connection, place)

@@ -17,8 +17,9 @@ from hvgui.requests.request import Request, vm_name
 
 
 def with_present_ids(timed: TimedRequest, cluster: Cluster) -> tuple[TimedRequest, VirtualMachine | Lun | None]:
-    """Return the request with the IDs that VMs and LUNs have which earlier requests have created, and one of them that
-    doesn't exist. Their IDs are others than foreseen if a request before them was refused."""
+    """Return the request with the actual IDs of the VMs and LUNs that earlier requests created, and any of them that
+    doesn't exist. The IDs differ from the expected ones if an earlier request was refused.
+    """
     changed: dict[str, object] = {}
     for one in timed.made:
         present = _present(one, cluster)
@@ -29,7 +30,7 @@ def with_present_ids(timed: TimedRequest, cluster: Cluster) -> tuple[TimedReques
             if before == one.id:
                 changed[field] = present
             elif isinstance(before, tuple):
-                # Written anew from the names, so that no ID is replaced twice.
+                # Rebuilt from the names, so that no ID is replaced twice.
                 several = changed.setdefault(field, list(before))
                 if isinstance(several, list):
                     several[before.index(one.id)] = present

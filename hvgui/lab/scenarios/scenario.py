@@ -20,8 +20,8 @@
     queue = true                    # wait for a free place instead of being refused (default false)
 
 Sizes: "4 GB", "512 MiB" (powers of 1024) or bytes. Rates: "1 Gbit/s", "125 MB/s" (powers of 1000), "64 MiB/s" or bytes
-a second. Durations: "250 ms", "30s", "5 min", "2h" or seconds. Names are taken without regard to case; `*` and `?`
-stand for any characters.
+per second. Durations: "250 ms", "30s", "5 min", "2h" or seconds. Names are case-insensitive; `*` and `?` stand for any
+characters.
 
 **Requests** (`do`, and what it takes besides `at`)
 
@@ -153,28 +153,29 @@ inventory, it adds one. All but `name` (and, for a new one, `node` and `memory`)
 - new ones only: `disk` its size, `storage` "shared volume" (default), "share" (SMB 3), "lun" (one of its own) or
   "local"; `san` the name of the SAN that it is on
 
-**[[node]]** `name`, `memory`, `root_reserve`, `live_migrations` (at once), `site`, `rack`, `chassis`, `state` up,
-paused or down, `vote` false (an administrator has removed it), `processor` a name of the catalogue ("2 x xeon-e5540",
-"opteron-2356") or a table of `model`, `vendor`, `sockets`, `cores_per_socket`, `threads_per_core`, `features`,
-`slat`. For VMs it has `gpu_count` GPUs called `gpu_name`, each with `gpu_partitions` (0: VMs get whole ones). How it
-is set up, for validation: `domain`, `system_drive`, `hardware_virtualisation`, `system`, `service_pack`, `option`
-"full" or "core", `architecture`, `updates`, `unsigned_drivers`, `stopped_services` (lists),
-`cluster_service_automatic`, `memory_dump`, `firewall_open`.
+**[[node]]** `name`, `memory`, `root_reserve`, `live_migrations` (simultaneous), `site`, `rack`, `chassis`, `state` up,
+paused or down, `vote` false (an administrator has removed it), `processor` a name from the catalog ("2 x xeon-e5540",
+"opteron-2356") or a table of `model`, `vendor`, `sockets`, `cores_per_socket`, `threads_per_core`, `features`, `slat`.
+For VMs it has `gpu_count` GPUs called `gpu_name`, each with `gpu_partitions` (0: VMs get whole ones). How it is set up,
+for validation: `domain`, `system_drive`, `hardware_virtualisation`, `system`, `service_pack`, `option` "full" or
+"core", `architecture`, `updates`, `unsigned_drivers`, `stopped_services` (lists), `cluster_service_automatic`,
+`memory_dump`, `firewall_open`.
 
 **[[network]]** `name`, `role` "cluster and client", "cluster only" or "none", `gateway`, `metric`, `address`
 ("10.0.0.0/16").
 
 **[[link]]** `node` and `network` (names or patterns; left out: all), `speed` (nominal: TCP gets 94.1 % of it) or
-`payload` (what TCP gets), `latency` (one way; a migration has `in_flight` bytes on its way at most, so that it gets
-no more than `in_flight` a round trip), `up`, `address`.
+`payload` (what TCP gets), `latency` (one way; a migration has at most `in_flight` bytes in transit, so it sends no more
+than that per round trip), `up`, `address`.
 
 **[[san]]** `name`, `speed`, `iops`, `latency`, `up`, `persistent_reservations`; `site` and `rack` that it fails with
 (left out: it survives the loss of any site).
 
-All three add with `new = true`, or without sample and inventory. A cluster written down whole has, unless it says
-otherwise, one network "LAN" at one gigabit and a SAN of 400 MB/s with one Cluster Shared Volume.
+All three tables add an object with `new = true`, or without sample and inventory. A cluster that is defined from
+scratch has, unless it says otherwise, one network "LAN" at one gigabit and a SAN of 400 MB/s with one Cluster Shared
+Volume.
 
-**[profile]** `base` a platform ("2012 R2"; default: the cluster's own), and over it:
+**[profile]** `base` a platform ("2012 R2"; default: the cluster's own), and overrides of its values:
 
 - how passes end: `stop` "hyper-v" (after `max_passes`, when the rest fits, or when passes no longer shrink) or
   "threshold" (when the rest fits bandwidth x `blackout_target`; `max_passes` 0 is no limit); `max_passes`,
@@ -242,16 +243,16 @@ class Scenario(msgspec.Struct, frozen=True):
     seed: int
     record: ClusterRecord
     requests: tuple[TimedRequest, ...]
-    """By their moments."""
+    """Sorted by time."""
     end: End
     end_ns: int
-    """The moment of the end, or with REQUESTS and IDLE the last moment to which they are waited for."""
+    """The end time or, with REQUESTS and IDLE, the latest time to wait until."""
 
 
 def read_scenario(path: Path, platform: Profile | None = None) -> Scenario:
     """Read a scenario. Raises ScenarioError with file, line and table if anything is wrong.
 
-    `platform` takes the place of the one that the scenario names.
+    `platform` overrides the platform that the scenario names.
     """
     root = read_toml(path)
     seed = root.whole("seed", 0, 2**63 - 1)
@@ -279,7 +280,7 @@ def _base(root: Table, seed: int) -> ClusterRecord | None:
 
 
 def _imported(root: Table, inventory: str) -> ClusterRecord:
-    """The cluster of an inventory beside the scenario. What was doubtful in it is told by `hvgui inventory`."""
+    """Read the cluster from an inventory next to the scenario. `hvgui inventory` reports its findings."""
     try:
         return read_inventory(root.path.parent / inventory).record
     except (InventoryError, ValueError) as error:

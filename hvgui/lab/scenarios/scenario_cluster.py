@@ -1,8 +1,8 @@
 """Reads the cluster of a scenario: a sample or an inventory with changes, or a whole one.
 
-A table whose name (or pattern) means something that is there overrides it. In a scenario without sample and inventory,
-and with `new = true`, it adds. What the written cluster leaves out is the least that works: a network "LAN" at one
-gigabit, a SAN of 400 MB/s with one Cluster Shared Volume that holds a disk of every VM.
+A table whose name (or pattern) matches an existing object overrides it. With `new = true`, or in a scenario without a
+sample or inventory, the table adds an object. Omitted parts of a cluster get minimal defaults: a network "LAN" at one
+gigabit, and a SAN of 400 MB/s with one Cluster Shared Volume that holds a disk of every VM.
 """
 
 from __future__ import annotations
@@ -34,7 +34,7 @@ from hvgui.lab.scenarios.scenario_vms import read_vms
 from hvgui.requests.gpu_checks import gpu_problems
 
 _MOST_OF_A_KIND = 64
-"""Nodes, as in the largest cluster; also networks and SANs."""
+"""Maximum nodes, as in the largest cluster. It also applies to networks and SANs."""
 _PAYLOAD_LEAST = 1_000.0
 _PAYLOAD_MOST = 1e12
 
@@ -44,9 +44,9 @@ R = TypeVar("R", Node, Network, San)
 def read_cluster(root: Table, base: ClusterRecord | None, seed: int, platform: Profile | None = None) -> ClusterRecord:
     """Return the cluster with everything that the scenario changes. `base` None: there is none yet.
 
-    The scenario is written for its own platform. `platform` takes its place once everything has been read.
+    The scenario is written for its own platform. `platform` replaces that once everything has been read.
 
-    Raises ScenarioError for what does not exist, contradicts itself, or does not fit.
+    Raises ScenarioError for unknown objects, contradictions, and VMs or disks that don't fit.
     """
     record = base or ClusterRecord(name=root.text("title") or "Cluster")
     record = on_release(record, read_profile(root, record.profile))
@@ -84,7 +84,7 @@ def _on_dead_nodes(record: ClusterRecord) -> Iterator[str]:
 
 
 def _without_gpus(record: ClusterRecord) -> Iterator[str]:
-    """Running VMs with more of a GPU than their node has."""
+    """Return the running VMs that need more GPU capacity than their node has."""
     running = [vm for vm in record.vms if vm.devices and vm.state.holds_memory]
     if not running:
         return
@@ -138,7 +138,7 @@ def _node(table: Table, number: int, before: Node | None) -> Node:
 
 
 def _processor(table: Table, before: Processor) -> Processor:
-    """`processor` as the name of one that hvgui knows, or as a table over its `model` or the one before."""
+    """Read `processor`: a known name, or a table that overrides its `model` or the previous processor."""
     if not table.is_table("processor"):
         return table.choice("processor", PROCESSORS) or before
     inner = table.needed("processor", table.table("processor"))
@@ -168,7 +168,7 @@ def _san(table: Table, number: int, before: San | None) -> San:
 
 
 def _read_links(root: Table, record: ClusterRecord) -> tuple[Link, ...]:
-    """Every node tied to every network that it is tied to already, or that is new, with the scenario's changes."""
+    """Connect every node to its existing networks and to new ones, and apply the scenario's changes."""
     links = {link.key: link for link in record.links}
     tied_nodes, tied_networks = {key[0] for key in links}, {key[1] for key in links}
     for node in record.nodes:

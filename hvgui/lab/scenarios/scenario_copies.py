@@ -25,7 +25,7 @@ from hvgui.requests.templates import RenameVm
 
 
 def _guid(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> str:
-    """Written, or drawn from the names: the same scenario makes the same VM."""
+    """Return the given ID, or derive one from the names, so that the same scenario creates the same VM."""
     written = table.text("guid")
     if written is not None:
         return written
@@ -34,7 +34,7 @@ def _guid(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> str
 
 
 def _machine(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> VirtualMachine:
-    """What lies in `folder`, beside the scenario, as it would come into the cluster as it begins."""
+    """Read the VM in `folder`, next to the scenario, as it would be imported into the initial cluster."""
     folder = table.needed("folder", table.text("folder"))
     found = _found(table, folder)
     volume = table.text("volume")

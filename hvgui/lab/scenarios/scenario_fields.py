@@ -98,7 +98,7 @@ _RANGES: dict[str, tuple[float, float]] = {
     "vcpus": (1, 2048),
     "weight": (0, 10_000),
 }
-"""Of numbers, by key; others are 0 or more."""
+"""Valid ranges of numbers, by key. Other numbers must be 0 or more."""
 _NAMED = {
     NodeId: ("node", "nodes"),
     NetworkId: ("network", "networks"),
@@ -107,7 +107,7 @@ _NAMED = {
     VmId: ("VM", "vms"),
     VolumeId: ("Cluster Shared Volume", "volumes"),
 }
-"""What an id is of, and where a cluster has its records."""
+"""The kind of object that an ID refers to, and where a cluster stores those records."""
 _WORDS: dict[type[Enum], Mapping[str, Enum]] = {
     NetworkRole: {role.name.lower().replace("_", " "): role for role in NetworkRole},
     NodeState: {state.value: state for state in (NodeState.UP, NodeState.PAUSED, NodeState.DOWN)},
@@ -121,11 +121,11 @@ _WORDS: dict[type[Enum], Mapping[str, Enum]] = {
     },
     VmState: {state.value: state for state in (VmState.RUNNING, VmState.OFF, VmState.SAVED, VmState.PAUSED)},
 }
-"""How a choice is written, where that is not by its value or not all of them can be written."""
+"""The spelling of choices that aren't written by value, or of which only some values are allowed."""
 
 
 def key_of(name: str) -> str:
-    """Return the key under which a field is written: its name without the unit, but for a few."""
+    """Return a field's key in a scenario. With a few exceptions, that is its name without the unit."""
     if name in _OTHER_KEYS:
         return _OTHER_KEYS[name]
     return next((name.removesuffix(unit) for unit in _UNITS if name.endswith(unit)), name)

@@ -69,7 +69,7 @@ def _settings(table: Table, before: MemorySettings | None) -> MemorySettings:
 
 
 def _positive(table: Table, key: str, size: int) -> int:
-    """Memory in whole pages, and at least a MB of it."""
+    """Read a memory size, in whole pages and at least 1 MB."""
     if size < 1024 * 1024:
         raise table.error(f"'{key}' is {format_bytes(size)}, but a virtual machine needs at least 1 MB.", key)
     return size // PAGE_BYTES * PAGE_BYTES
@@ -95,7 +95,7 @@ def _check_room(table: Table, regions: tuple[MemoryRegion, ...], memory_bytes: i
 
 
 def _resized(before: GuestMemory, memory_bytes: int) -> tuple[MemoryRegion, ...]:
-    """Regions that keep their share of the memory; what they write stays."""
+    """Resize the regions to keep their share of the memory. Their write rates don't change."""
     ratio = memory_bytes / before.settings.startup_bytes
     if ratio == 1.0:
         return before.regions

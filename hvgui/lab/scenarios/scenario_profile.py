@@ -1,6 +1,6 @@
 """Reads the platform of a scenario: `profile = "2012 R2"`, or a `[profile]` table that changes one.
 
-The keys are the fields of the profile's own records, so whatever a profile knows can be overridden.
+The keys are the fields of the profile's records, so every value of a profile can be overridden.
 """
 
 from __future__ import annotations
@@ -53,7 +53,7 @@ def _overridden(table: Table, record: R, **parts: msgspec.Struct) -> R:
 
 
 def _plain_fields(record: msgspec.Struct) -> list[str]:
-    """The record's own fields: neither records within it nor its name."""
+    """Return the record's own fields, excluding nested records and its name."""
     names = (name for name in record.__struct_fields__ if name != "name")
     return [name for name in names if not isinstance(getattr(record, name), msgspec.Struct)]
 

@@ -49,7 +49,7 @@ class TimedRequest(msgspec.Struct, frozen=True):
 def read_requests(root: Table, record: ClusterRecord) -> tuple[TimedRequest, ...]:
     """Return all requests by time. Later ones can name VMs, servers and LUNs that earlier ones create.
 
-    Raises ScenarioError for what does not exist.
+    Raises ScenarioError for unknown objects.
     """
     found: list[TimedRequest] = []
     vms, luns = {vm.id for vm in record.vms}, {lun.id for lun in record.luns}
@@ -100,7 +100,7 @@ def _is_about_vm(kind: type[Request], table: Table) -> bool:
 
 
 def _vms(table: Table, record: ClusterRecord) -> tuple[VirtualMachine, ...]:
-    """The VMs that `vm` means, less those that are not on `from` (where it is given) when the rehearsal begins."""
+    """Return the VMs that `vm` matches. With `from`, only those on that node when the rehearsal begins."""
     name = table.needed("vm", table.text("vm"))
     found = matching(table, "vm", name, "VM", record.vms)
     source = table.text("from")
@@ -128,7 +128,7 @@ def _made(kind: type[Request], table: Table, record: ClusterRecord, vm: VirtualM
 
 
 def _queues(table: Table, record: ClusterRecord, _vm: VirtualMachine | None) -> bool:
-    """A migration that the nodes have no place for waits, if it says so, or by itself where Windows has a queue."""
+    """Return whether a migration waits when the nodes are busy: if it says so, or by default if Windows has a queue."""
     asked = table.flag("queue")
     return record.profile.features.queues_live_migrations if asked is None else asked
 
@@ -141,7 +141,7 @@ _STAYING = {
     "start_delay_seconds": "start_delay_seconds",
     "vcpus": "vcpus",
 }
-"""Settings that stay as the VM has them where they are not written, by the requests' fields."""
+"""Settings that keep the VM's current value if they are omitted, by request field."""
 READERS: dict[str, Reader] = {
     "bytes_per_second": lambda table, _record, _vm: link_speed(table),
     "clients": lambda table, _record, vm: read_clients(table, Clients() if vm is None else vm.clients),
@@ -155,4 +155,4 @@ READERS: dict[str, Reader] = {
     **SERVER_READERS,
     **STORAGE_READERS,
 }
-"""Fields of requests that are more than their type says; all others are read by that."""
+"""Readers for request fields that need special handling. All other fields are read by their type."""

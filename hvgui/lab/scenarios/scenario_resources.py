@@ -14,7 +14,7 @@ from hvgui.lab.scenarios.scenario_fields import with_written
 from hvgui.lab.scenarios.scenario_table import Table
 
 Reader = Callable[[Table, ClusterRecord, VirtualMachine | None], object]
-"""How a field of a request is read that is more than its type says."""
+"""Reads a request field that needs more than its type's default handling."""
 
 
 def _settings(table: Table, _record: ClusterRecord, vm: VirtualMachine | None) -> MemorySettings | None:
@@ -41,7 +41,10 @@ def read_scheduling(table: Table, before: Scheduling) -> Scheduling:
 
 
 def _switch(table: Table, record: ClusterRecord, _vm: VirtualMachine | None) -> str | None:
-    """A virtual switch as it is called. One that there isn't may have been added when the moment comes."""
+    """Read the name of a virtual switch.
+
+    Unknown names are allowed, because the switch may be added before the request.
+    """
     text = table.text("switch")
     names = [*(switch.name for switch in record.switches), *(network.name for network in record.networks)]
     return text and next((name for name in names if name.casefold() == text.casefold()), text)

@@ -23,7 +23,7 @@ class NamedSnapshot(msgspec.Struct, frozen=True):
     vm: VmId
     name: str
     request: OnSnapshot
-    """With no snapshot's number in it yet."""
+    """The request, still without a snapshot number."""
 
     def resolved(self, cluster: Cluster) -> OnSnapshot | None:
         """Return the request with the number of the snapshot. None: the VM has no snapshot with this name.
@@ -37,7 +37,7 @@ class NamedSnapshot(msgspec.Struct, frozen=True):
         return msgspec.structs.replace(self.request, snapshot=found[-1]) if found else None
 
     def why_not(self, cluster: Cluster) -> str:
-        """Return that there is no such snapshot, and which ones exist."""
+        """Return a message that there is no such snapshot, listing the existing ones."""
         vm = cluster.vms.get(self.vm)
         names = [f"'{one.name}'" for one in shown(vm.snapshots if vm is not None else ())]
         there = f"it has {', '.join(names[-5:])}" if names else "it has none"

@@ -25,7 +25,7 @@ _VOLUME = re.compile(r"volume\d{1,6}", re.IGNORECASE)
 
 
 def _volume(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> VolumeId | None:
-    """A volume that is there, or one that an `add-csv` of the scenario will have made by then."""
+    """Return an existing volume, or one that an `add-csv` of the scenario will have created by then."""
     name = table.text("volume")
     if name is None:
         return None
@@ -36,7 +36,7 @@ def _volume(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> V
 
 
 def _volume_to_come(record: ClusterRecord, name: str) -> VolumeId:
-    """Ids are handed out in order, and names from the lowest free number on."""
+    """Predict a future volume. IDs are assigned in order, and names use the lowest free number."""
     taken = {volume.name.casefold() for volume in record.volumes}
     number = int(name[len("volume") :])
     before = sum(f"volume{one}" not in taken for one in range(1, number))

@@ -1,6 +1,6 @@
 """Reads TOML tables. Every error names its file, line and table.
 
-A `Table` remembers which keys were asked for; `close` then complains of the others and suggests the nearest.
+A `Table` remembers which keys were read. `close` then reports the others and suggests the most similar key.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ _MOST_LISTED = 60
 _MOST_WITH_NEAREST = 20
 """If there are more choices than this, only the most similar one is named."""
 LONGEST_SECONDS = 100 * 365 * 86_400.0
-"""A hundred years: beyond this a duration is a slip of the pen."""
+"""A hundred years. A longer duration must be a typo."""
 
 T = TypeVar("T")
 
@@ -111,7 +111,7 @@ class Table:
         self._source = source
         self._number = number
         self._inner = inner
-        """What leads from the written table to this one, for example `regions 2`; its first word is a key."""
+        """The path from the written table to this nested one, for example `regions 2`. Its first word is a key."""
         self._asked: dict[str, None] = {}
 
     @property
@@ -211,7 +211,7 @@ class Table:
         return float(value)
 
     def numbers(self, key: str) -> tuple[float, ...] | None:
-        """Return a list of numbers from 0 on."""
+        """Return a list of non-negative numbers."""
         value = self._value(key)
         if value is None:
             return None
@@ -252,7 +252,7 @@ class Table:
             raise self._wrong(key, self._values[key], "a duration of up to a hundred years")
         return seconds
 
-    # Tables within
+    # Nested tables
 
     def table(self, key: str) -> Table | None:
         """Return a table."""
@@ -333,7 +333,7 @@ def nearest(name: str, names: Iterable[str]) -> str:
 
 
 def _short(value: object) -> str:
-    """A value as it may stand in a sentence: one line, not too long."""
+    """Shorten a value to one line for use in a sentence."""
     try:
         text = f"'{value}'" if isinstance(value, str) else _as_toml(value)
     except ValueError:
@@ -343,11 +343,11 @@ def _short(value: object) -> str:
 
 
 def _as_toml(value: object) -> str:
-    """A value as its author wrote it, which is not always as Python would."""
+    """Format a value as TOML, the way its author wrote it, rather than as Python would."""
     return str(value).lower() if isinstance(value, bool | float) else str(value)
 
 
 def _lower(sentence: str) -> str:
-    """A sentence of somebody else's as the end of ours."""
+    """Adapt another component's message for use at the end of our sentence."""
     text = sentence.strip().rstrip(".")
     return text[:1].lower() + text[1:]

@@ -49,9 +49,9 @@ _PLAIN = (
     "checkpoints",
     "move_type",
 )
-"""Fields of a VM that are written as their type says."""
+"""Fields of a VM that are read by their type."""
 _LOCAL_MACS = 0x02155D000000
-"""Locally administered, so that a new VM's address is none of a host's pool."""
+"""Locally administered, so that a new VM's address isn't in any host's pool."""
 
 
 def read_vms(root: Table, record: ClusterRecord, *, adding: bool, seed: int) -> ClusterRecord:
@@ -88,7 +88,10 @@ class _Draft:
         self._volumes = list(record.volumes)
 
     def record(self) -> ClusterRecord:
-        """The cluster with all that was read; running guests have seen what their owner's processor offers now."""
+        """Return the cluster with everything that was read.
+
+        Running guests get their owner's current processor features.
+        """
         vms = tuple(self._booted(vm) for vm in self._vms.values())
         files = memory_files(self._record.profile, vms)
         files.subtract(memory_files(self._record.profile, self._before.values()))
@@ -97,18 +100,18 @@ class _Draft:
 
     @staticmethod
     def _with_memory_files(volume: Volume, more_bytes: int) -> Volume:
-        """The volume with what the scenario has changed of the memory files, larger by that where they wouldn't fit."""
+        """Return the volume with the scenario's changes to memory files, enlarged by that much if they wouldn't fit."""
         used = max(0, volume.used_bytes + more_bytes)
         size = volume.size_bytes + (more_bytes if used > volume.size_bytes else 0)
         return msgspec.structs.replace(volume, used_bytes=used, size_bytes=size)
 
     def change(self, table: Table, name: str) -> None:
-        """Overrides every VM that the name or pattern means."""
+        """Override every VM that the name or pattern matches."""
         for vm in matching(table, "name", name, "VM", tuple(self._vms.values())):
             self._vms[vm.id] = self._changed(table, vm)
 
     def add(self, table: Table, name: str) -> None:
-        """A new VM with one disk."""
+        """Add a new VM with one disk."""
         if not name.strip() or is_pattern(name):
             raise table.error(f"'{shown(name)}' isn't a valid name for a new virtual machine.", "name")
         if name.casefold() in self._names:
@@ -154,7 +157,7 @@ class _Draft:
         )
 
     def _booted(self, vm: VirtualMachine) -> VirtualMachine:
-        """A guest that the scenario has moved, or whose node it has changed, booted where it is now."""
+        """Treat a guest as booted on its current node if the scenario has moved it or changed that node."""
         before = self._before.get(vm.id)
         node = self._nodes[vm.owner]
         if not vm.state.holds_memory:
@@ -198,7 +201,7 @@ class _Draft:
         return the_one(table, "san", name, "SAN", self._record.sans).id if name else None
 
     def _volume(self, owner: Node, san: SanId | None, *, is_share: bool) -> VolumeId:
-        """The first Cluster Shared Volume or SMB 3 share of the SAN; made where there is none."""
+        """Return the first Cluster Shared Volume or SMB 3 share of the SAN, creating one if there is none."""
         fitting = (volume for volume in self._volumes if bool(volume.share) == is_share)
         sans = {lun.id: lun.san for lun in self._luns}
         found = next((one for one in fitting if san in (None, sans[one.lun])), None)
@@ -217,7 +220,7 @@ class _Draft:
 
     @staticmethod
     def _filled(volume: Volume, size: int) -> Volume:
-        """The volume with one more disk on it, grown where it would not hold that."""
+        """Return the volume with one more disk on it, enlarged if necessary."""
         used = volume.used_bytes + size
         return msgspec.structs.replace(volume, used_bytes=used, size_bytes=max(volume.size_bytes, used))
 
@@ -242,7 +245,7 @@ def _check_version(table: Table, vm: VirtualMachine, profile: Profile) -> None:
 
 
 def _devices(table: Table, vm: VirtualMachine, profile: Profile) -> tuple[HostDevice, ...]:
-    """`gpu`: the VM has one of its node's, whole or a part of it."""
+    """Read `gpu`, which gives the VM a GPU of its node, either whole or as a partition."""
     kind = table.choice("gpu", {one.value: one for one in DeviceKind})
     if kind is None:
         return vm.devices

@@ -13,7 +13,7 @@ _FLAGS = {"true": True, "yes": True, "false": False, "no": False}
 class TypedTable(Table):
     """Values from the command line. Their type depends on the key: `12` can be a number, or the name of a VM.
 
-    Commas part the entries of a list, and semicolons lists of lists. Tables are written as in a scenario.
+    Commas separate the entries of a list, and semicolons separate nested lists. Tables are written as in a scenario.
     """
 
     def __init__(self, values: Mapping[str, object], header: str, source: ScenarioText) -> None:

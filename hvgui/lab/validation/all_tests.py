@@ -34,7 +34,7 @@ BY_ID = {test.id: test for test in ALL_TESTS}
 def chosen_tests(names: Iterable[str]) -> tuple[ValidationTest, ...]:
     """Return the tests with these IDs or categories, such as `network.speed`, `network` or `System Configuration`.
 
-    Raises ValueError naming what comes nearest where there is no such test.
+    Raises ValueError for an unknown test, and suggests the most similar one.
     """
     wanted: set[str] = set()
     for name in names:
@@ -48,7 +48,7 @@ def chosen_tests(names: Iterable[str]) -> tuple[ValidationTest, ...]:
 
 
 def _meant(name: str) -> set[str]:
-    # Titles were written with an s before.
+    # Titles used to have the British spelling with an s.
     key = name.strip().lower().replace("hardware virtualisation", "hardware virtualization")
     return {
         test.id

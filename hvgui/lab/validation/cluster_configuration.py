@@ -102,7 +102,7 @@ def _lost(subject: Subject) -> Iterator[ValidationFinding]:
 
 
 def _quorum(subject: Subject) -> Iterator[ValidationFinding]:
-    """Whether the cluster has its majority at this moment, and whether the model suits the number of nodes."""
+    """Check that the cluster currently has quorum, and that the model suits the number of nodes."""
     cluster = subject.cluster
     now = standing(cluster)
     if not now.active:
@@ -152,7 +152,7 @@ def _witness_is_missing(subject: Subject, model: QuorumModel) -> bool:
 
 
 def _volumes(subject: Subject) -> Iterator[ValidationFinding]:
-    """What somebody has set, `Validate CSV Settings` tells; this is what comes of it at the moment."""
+    """Check the current state of the volumes. `Validate CSV Settings` covers their settings."""
     for volume in subject.each(subject.cluster.volumes.values()):
         state = volume_state(subject.cluster, volume)
         if state is volume.state:
@@ -163,7 +163,7 @@ def _volumes(subject: Subject) -> Iterator[ValidationFinding]:
 
 
 def _names(subject: Subject) -> Iterator[ValidationFinding]:
-    """Two VMs of one name are told apart by nobody but the cluster."""
+    """Check for VMs with the same name, which only the cluster can tell apart."""
     names: dict[str, list[str]] = {}
     for vm in subject.each(subject.cluster.vms.values()):
         names.setdefault(vm.name.casefold(), []).append(vm.name)

@@ -18,9 +18,9 @@ from hvgui.lab.validation.table import ValidationTest, everybody_answers, severa
 MOST_ROUND_TRIP_SECONDS = 0.5
 """Microsoft's requirement for the networks of a cluster: an answer within half a second."""
 ADVISED_ROUND_TRIP_SECONDS = 0.005
-"""Ours: beyond this a live migration's passes, and redirected input and output, feel the way there and back."""
+"""Our own limit. Beyond it, the round trip slows down live migration passes and redirected I/O."""
 MOST_LOST_SHARE = 0.01
-"""Ours: more lost heartbeats than that mean that something is damaged."""
+"""Our own limit. More lost heartbeats than this mean that something is damaged."""
 _FEW = 100 * 125_000.0
 """100 Mbit/s."""
 _ROLES = {
@@ -83,7 +83,7 @@ def _configuration(subject: Subject) -> Iterator[ValidationFinding]:
 
 
 def _storage_traffic(subject: Subject) -> Iterator[ValidationFinding]:
-    """iSCSI beside the cluster's own traffic works, and both are slower for it."""
+    """Check for iSCSI on a network with cluster traffic. That works, but slows down both."""
     for san in subject.cluster.sans.values():
         if san.network is not None:
             name = subject.cluster.networks[san.network].name
@@ -169,18 +169,21 @@ def _address(text: str) -> ipaddress.IPv4Address | ipaddress.IPv6Address | None:
 
 
 def _subnet(text: str) -> ipaddress.IPv4Network | ipaddress.IPv6Network | None:
-    """None for an address without a mask, too: it says nothing about who is inside."""
+    """Return an address's subnet, or None if it is invalid or has no mask."""
     try:
         return ipaddress.ip_network(text, strict=False) if "/" in text else None
     except ValueError:
         return None
 
 
-# Ways between nodes
+# Paths between nodes
 
 
 def _communication(subject: Subject) -> Iterator[ValidationFinding]:
-    """Heartbeats between each two nodes: no way is a failure; one way, or heartbeats that get lost, a warning."""
+    """Check heartbeats between each pair of nodes.
+
+    No path is a failure; a single path or lost heartbeats, a warning.
+    """
     cluster = subject.cluster
     for one, other in subject.each(combinations(subject.nodes, 2)):
         ways = [network.name for network in subject.networks if are_joined(cluster, network.id, one.id, other.id)]
@@ -209,7 +212,7 @@ def _communication(subject: Subject) -> Iterator[ValidationFinding]:
 
 
 def _latency(subject: Subject) -> Iterator[ValidationFinding]:
-    """The way there and back between the two slowest nodes of each network."""
+    """Check the round trip time between the two slowest nodes of each network."""
     for network in subject.networks:
         links = [found for node in subject.nodes if (found := subject.link(node.id, network.id))]
         slowest = sorted(links, key=lambda link: -link.latency_seconds)[:2]

@@ -23,7 +23,7 @@ from hvgui.lab.validation.subject import Subject, failed
 from hvgui.lab.validation.table import ValidationTest
 
 MOST_FINDINGS = 200
-"""Of one test; what is beyond is counted."""
+"""Maximum per test. Further findings are only counted."""
 
 
 class ValidationCalledOffError(Exception):
@@ -37,7 +37,7 @@ class Plan(msgspec.Struct, frozen=True):
     take_offline: frozenset[LunId] = frozenset()
     """LUNs in use that tests of disks may take offline."""
     is_formed: bool = True
-    """False: servers that are to become a cluster."""
+    """False: the servers aren't a cluster yet."""
     lab_time_ns: int = 0
 
 
@@ -99,7 +99,7 @@ def _run(test: ValidationTest, subject: Subject) -> ValidationResult:
 
 
 def _bounded(test: ValidationTest, subject: Subject) -> Iterator[ValidationFinding]:
-    """The first findings, and how many more there are, at the gravest of their verdicts."""
+    """Return the first findings, plus one that counts the rest and has the most serious of their verdicts."""
     beyond, worst = 0, Verdict.SUCCESS
     for number, finding in enumerate(test.check(subject)):
         if number < MOST_FINDINGS:

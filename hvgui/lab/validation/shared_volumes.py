@@ -15,7 +15,7 @@ from hvgui.lab.validation.subject import Subject, failed, named, warned
 from hvgui.lab.validation.table import ValidationTest, shared_volumes
 
 LOW_SHARE = 0.1
-"""Ours: a volume with less than a tenth of it free is low on space, unless that is still a lot."""
+"""Our own limit. A volume with less than a tenth free is low on space, unless that is still a lot."""
 ENOUGH_BYTES = 200 * GIB
 FULL_BYTES = GIB
 """Below this its VMs are about to be paused."""
@@ -38,12 +38,12 @@ def _volumes(subject: Subject) -> Listing:
 
 
 def _shared(cluster: Cluster) -> list[Volume]:
-    """Volumes that are no file shares."""
+    """Return the volumes that aren't file shares."""
     return [volume for volume in cluster.volumes.values() if not volume.share]
 
 
 def _settings(subject: Subject) -> Iterator[ValidationFinding]:
-    """What Cluster Shared Volumes ask of nodes and disks."""
+    """Check the requirements of Cluster Shared Volumes for nodes and disks."""
     drives = {node.system_drive.upper() for node in subject.nodes}
     if len(drives) > 1:
         yield failed(
@@ -86,7 +86,7 @@ def _volume_settings(subject: Subject, volume: Volume) -> Iterator[ValidationFin
 
 
 def _networks(subject: Subject) -> Iterator[ValidationFinding]:
-    """Redirected input and output needs a network from every node to every coordinator."""
+    """Check that every node has a network to every coordinator, which redirected I/O needs."""
     name = subject.cluster.name
     if not redirection_networks(subject.cluster):
         text = "No network that allows cluster communication can be used for redirected access."

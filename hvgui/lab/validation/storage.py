@@ -1,7 +1,7 @@
 """Tests of disks: access from all nodes, failover and free space.
 
-As in the real wizard, tests that work on a disk itself skip those that are online and in use, unless the person who
-validates has chosen to take them offline. Nothing is really taken offline: the tests work on a copy of the cluster.
+As in the real wizard, tests that work on a disk itself skip those that are online and in use, unless the user has
+chosen to take them offline. Nothing is really taken offline: the tests work on a copy of the cluster.
 """
 
 from __future__ import annotations
@@ -27,12 +27,12 @@ from hvgui.lab.validation.table import (
 )
 
 ADVISED_LATENCY_SECONDS = 0.02
-"""Ours: what a guest's database still takes for a disk."""
+"""Our own limit: the highest disk latency that a guest's database tolerates."""
 MOST_LATENCY_SECONDS = 1.0
 LEAST_WITNESS_BYTES = 512 * MIB
 """Microsoft's advice for a disk witness."""
 LEAST_DISK_BYTES = 64 * MIB
-"""Below this a disk holds no file system worth the name; ours."""
+"""Our own limit. A smaller disk can't hold a useful file system."""
 
 
 def _disks(subject: Subject) -> Listing:
@@ -148,7 +148,7 @@ def _latency(subject: Subject) -> Iterator[ValidationFinding]:
 
 
 def _arbitration(subject: Subject) -> Iterator[ValidationFinding]:
-    """Each node defends and takes the disk."""
+    """Check that each node can defend the disk and take it over."""
     yield from _skipped(subject)
     for lun in subject.each(subject.tested_disks):
         without = [node.name for node in subject.nodes if not reaches_lun(subject.cluster, node.id, lun)]
@@ -163,7 +163,7 @@ def _arbitration(subject: Subject) -> Iterator[ValidationFinding]:
 
 
 def _failover(subject: Subject) -> Iterator[ValidationFinding]:
-    """A disk can go from its owner to another node, and to how many."""
+    """Check whether a disk can fail over from its owner, and to how many nodes."""
     yield from _skipped(subject)
     for lun in subject.each(subject.tested_disks):
         heirs = [
@@ -178,7 +178,7 @@ def _failover(subject: Subject) -> Iterator[ValidationFinding]:
 
 
 def _simultaneous(subject: Subject) -> Iterator[ValidationFinding]:
-    """All disks of one owner go to another node at once, as they do when the owner dies."""
+    """Check that all disks of one owner can move to another node at once, as they do when the owner fails."""
     yield from _skipped(subject)
     owned: defaultdict[int, list[Lun]] = defaultdict(list)
     for lun in subject.tested_disks:
@@ -247,7 +247,7 @@ def _witness(subject: Subject) -> Iterator[ValidationFinding]:
 
 
 def _outside(subject: Subject) -> Iterator[ValidationFinding]:
-    """A witness that isn't storage of the cluster: a share, or a blob in the cloud."""
+    """Check a witness outside the cluster's storage: a file share or a cloud blob."""
     settings = subject.cluster.quorum
     name = settings.witness_share or "the file share witness"
     if model_of(subject.cluster) is QuorumModel.NODE_AND_CLOUD:

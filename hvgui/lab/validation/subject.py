@@ -18,7 +18,7 @@ from hvgui.exchange.generated import Platform
 
 T = TypeVar("T")
 _BETWEEN_BREATHS = 64
-"""Items that a test goes through before it draws breath."""
+"""How many items a test processes before it pauses."""
 
 
 class Subject:
@@ -35,7 +35,7 @@ class Subject:
         self.cluster = cluster
         self.take_offline = take_offline
         self.is_formed = is_formed
-        """False: these are servers that are to become a cluster."""
+        """False: the servers aren't a cluster yet."""
         self._breathe = breathe
 
     def each(self, items: Iterable[T]) -> Iterator[T]:
@@ -75,7 +75,7 @@ class Subject:
     def in_use(self) -> frozenset[LunId]:
         """Return the LUNs in use. They are only tested with permission.
 
-        Before there is a cluster nobody uses a disk.
+        No disk is in use before the cluster exists.
         """
         if not self.is_formed:
             return frozenset()

@@ -17,14 +17,14 @@ from hvgui.lab.validation.subject import Subject, failed, named, warned
 from hvgui.lab.validation.table import Check, Need, ValidationTest, nothing, several_nodes
 
 _WORKGROUPS_FROM, _LIVE_WORKGROUPS_FROM = 9, 12
-"""Functional levels from which a cluster needs no domain (2016), and from which its VMs live-migrate then (2025)."""
+"""The functional levels from which a cluster needs no domain (2016), and can live migrate VMs without one (2025)."""
 _Say = Callable[[str, str, str], ValidationFinding]
 
 
 def _alike(
     what: str, value: Callable[[Subject, Node], str], remedy: str, say: _Say = failed
 ) -> Callable[[Subject], Iterator[ValidationFinding]]:
-    """A check that every node has the same; those that are fewest are named first."""
+    """Return a check that all nodes have the same value. The smallest group is named first."""
 
     def check(subject: Subject) -> Iterator[ValidationFinding]:
         groups: defaultdict[str, list[str]] = defaultdict(list)
@@ -40,7 +40,7 @@ def _alike(
 
 
 def _versions(subject: Subject) -> Iterator[ValidationFinding]:
-    """Two releases that follow each other are a rolling upgrade in progress."""
+    """Check the Windows versions. Two consecutive releases mean that a rolling upgrade is in progress."""
     profile = capabilities(subject.cluster.profile)
     releases = {capabilities(release_of(subject.cluster, node.id)).functional_level for node in subject.nodes}
     if profile.features.rolling_upgrade and releases == {profile.functional_level, profile.functional_level + 1}:
@@ -141,7 +141,7 @@ def _virtualisation(subject: Subject) -> Iterator[ValidationFinding]:
 
 
 def _features(subject: Subject) -> Iterator[ValidationFinding]:
-    """What a node lacks of what others of its make offer: a VM that booted there can't come here."""
+    """Check for features that a node lacks but others of its vendor have. A VM booted on those can't move to it."""
     for vendor in dict.fromkeys(node.processor.vendor for node in subject.nodes):
         here = [node for node in subject.nodes if node.processor.vendor == vendor]
         offered = dict.fromkeys(feature for node in here for feature in node.processor.features)

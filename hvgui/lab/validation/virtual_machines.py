@@ -41,7 +41,7 @@ def _owners(subject: Subject) -> Iterator[ValidationFinding]:
 
 
 def _storage(subject: Subject) -> Iterator[ValidationFinding]:
-    """A clustered VM whose disk lies on a node itself stays where it is, or is lost with the node."""
+    """Check for clustered VMs with disks on a node's local storage. They can't move, and fail with the node."""
     for vm in subject.each(subject.clustered_vms):
         local = [disk.name for disk in vm.disks if disk.local_node is not None]
         if local:
@@ -63,7 +63,7 @@ def _storage(subject: Subject) -> Iterator[ValidationFinding]:
 
 
 def _networks(subject: Subject) -> Iterator[ValidationFinding]:
-    """A VM's network must be there wherever the VM may go."""
+    """Check that a VM's network is available on every node that the VM may move to."""
     cluster = subject.cluster
     missing: dict[NetworkId, set[NodeId]] = {
         network: {node.id for node in subject.nodes if (node.id, network) not in cluster.links}
@@ -115,7 +115,7 @@ def _components(subject: Subject) -> Iterator[ValidationFinding]:
 
 
 def _spare_memory(subject: Subject) -> Iterator[ValidationFinding]:
-    """For each node: whether the others hold its VMs if it dies (N + 1)."""
+    """Check for each node that the others can host its VMs if it fails (N + 1)."""
     for node in subject.each(subject.nodes):
         left = _homeless(subject, node)
         if left:
@@ -129,7 +129,10 @@ def _spare_memory(subject: Subject) -> Iterator[ValidationFinding]:
 
 
 def _homeless(subject: Subject, lost: Node) -> list[VirtualMachine]:
-    """The node's running VMs that no other node would hold: the largest are placed first, each where most is free."""
+    """Return the node's running VMs that fit nowhere else.
+
+    The largest go first, each to the node with the most free.
+    """
     cluster = subject.cluster
     free = {
         node.id: cluster.free_bytes_on(node.id)
@@ -150,7 +153,7 @@ def _homeless(subject: Subject, lost: Node) -> list[VirtualMachine]:
 
 
 def _hosts(subject: Subject) -> Iterator[ValidationFinding]:
-    """Running VMs whose owner may not own them: they go the next time somebody looks."""
+    """Check for running VMs on a node that isn't a possible owner. They move at the next check."""
     for vm in subject.each(subject.clustered_vms):
         if vm.possible_owners is not None and vm.owner not in vm.possible_owners and vm.possible_owners:
             text = f"{vm.name} is on {subject.name(vm.owner)}, which isn't one of its possible owners."

@@ -17,7 +17,7 @@ _MOST_TOLD = 3
 
 
 def with_trials(cluster: Cluster, present: Assessment, outcomes: Sequence[WhatIfOutcome]) -> Assessment:
-    """Return the assessment with the simulated answers where it had none, or other ones."""
+    """Return the assessment with the simulated answers where its own are missing or different."""
     alone = {
         cluster.nodes[one.case.nodes[0]].name: _result(cluster, one)
         for one in outcomes
@@ -50,7 +50,7 @@ def _result(cluster: Cluster, outcome: WhatIfOutcome) -> LossResult:
 
 
 def present_warnings(present: Assessment) -> Iterator[str]:
-    """Return the troubles that the cluster has now, besides those that the conclusion of an analysis tells."""
+    """Return the cluster's current problems, except those that the conclusion of an analysis mentions."""
     troubles = present.without(Aspect.N_MINUS_1, Aspect.SITES, Aspect.POOL).troubles
     yield from (one.sentence for one in troubles[:_MOST_TOLD])
     if len(troubles) > _MOST_TOLD:

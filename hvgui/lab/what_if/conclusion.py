@@ -53,7 +53,7 @@ def _losses(outcomes: Sequence[WhatIfOutcome], count: int) -> list[WhatIfOutcome
 
 
 def _all_well(cluster: str, good: str, crashes: Sequence[WhatIfOutcome], survives: int, up: int) -> str:
-    """Nothing that was tried ended badly; not everything may have been."""
+    """Return the conclusion if no trial ended badly. Not every case may have been tried."""
     more = max(len(one.case.nodes) for one in crashes)
     if more <= survives:
         return f"{good}."

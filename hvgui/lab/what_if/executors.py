@@ -16,7 +16,7 @@ from hvgui.lab.messages.errors import LabError
 from hvgui.lab.workers.worker_process import pool_size
 
 SCHEDULER_SECONDS = 10.0
-"""So long a scheduler has to answer."""
+"""How long to wait for a scheduler to respond."""
 
 
 @contextmanager
@@ -24,7 +24,7 @@ def workers(wanted: int | None = None, scheduler: str = "") -> Iterator[Executor
     """Return what runs the analysis. None: this process does. `wanted`: the number of processes, by default one for
     each processor.
 
-    Raises LabError with a sentence where the scheduler can't be used.
+    Raises LabError if the scheduler can't be used.
     """
     if scheduler:
         with _dask(scheduler) as executor:
@@ -42,7 +42,7 @@ def workers(wanted: int | None = None, scheduler: str = "") -> Iterator[Executor
 
 
 def _settle_in() -> None:
-    """In a worker: Ctrl+C is for who has asked."""
+    """Make a worker ignore Ctrl+C, which the parent process handles."""
     signal.signal(signal.SIGINT, signal.SIG_IGN)
 
 

@@ -1,7 +1,7 @@
 """Runs what-if analyses for the window, one at a time, and returns each result as soon as it's there.
 
-The processes belong to one study and end with it: between studies they would only hold memory. Where none can be had,
-a thread that keeps to the engine's duty tries what is left.
+The processes belong to one study and end with it, because between studies they would only use memory. If no process is
+available, a thread runs the remaining trials, pausing as the engine does.
 """
 
 from __future__ import annotations
@@ -35,7 +35,7 @@ from hvgui.lab.what_if.trial import tried
 from hvgui.lab.workers.worker_process import pool_size, settle_in, stand_back
 
 MOST_WORKERS = 8
-"""Each holds a world of its own."""
+"""Each worker holds its own copy of the world."""
 _log = logging.getLogger(__name__)
 
 
@@ -49,16 +49,16 @@ class Study:
     def __init__(self, cases: Sequence[WhatIfCase], like: VmId | None) -> None:
         self.cases, self.like = tuple(cases), like
         self.answer: Future[WhatIfReport] = Future()
-        """The report; of a study that was called off, what had been tried by then. It may hold a LabError."""
+        """The report. If the study was canceled, it has the results up to then. It may hold a LabError."""
         self.time_ns: int | None = None
-        """The moment of the lab's clock at which everything is tried; None: the world has not been seen yet."""
+        """The lab time at which all trials start. None until the world has been received."""
         self.cluster: Cluster | None = None
-        """The cluster as it is at that moment, for names; not to be changed."""
+        """The cluster at that time, for names. It must not be changed."""
         self.is_called_off = False
         self.took: list[tuple[WhatIfCase, float]] = []
-        """What has been tried and how long each trial took (s), where it was tried."""
+        """The finished trials, with the seconds that each took in its worker."""
         self.workers = 1
-        """Trials that are worked on at a time."""
+        """How many trials run at the same time."""
         self._news: deque[WhatIfOutcome] = deque()
         self._outcomes: dict[int, WhatIfOutcome] = {}
         self._room: RoomLeft | None = None
@@ -81,7 +81,7 @@ class Study:
         self.is_called_off = True
         self._came.put(None)
 
-    # For who works it out
+    # For the thread that runs the study
 
     @property
     def left(self) -> dict[int, WhatIfCase]:
@@ -90,32 +90,32 @@ class Study:
 
     @property
     def has_room(self) -> bool:
-        """Whether the room left has been worked out."""
+        """Return whether the remaining capacity has been calculated."""
         return self._room is not None
 
     def take_room(self, room: RoomLeft | None) -> None:
-        """The room left is known."""
+        """Record the remaining capacity."""
         self._room = room
 
     def time(self, number: int, seconds: float) -> None:
-        """How long a trial took; said before its outcome."""
+        """Record how long a trial took. Call it before `take`."""
         self.took.append((self.cases[number], seconds))
 
     def take(self, number: int, outcome: WhatIfOutcome) -> None:
-        """A trial has ended."""
+        """Record the outcome of a trial."""
         self._outcomes[number] = outcome
         self._news.append(outcome)
 
     def hear(self, future: Future[Any]) -> None:
-        """A worker's future is done."""
+        """Queue a worker's finished future."""
         self._came.put(future)
 
     def wait(self) -> Future[Any] | None:
-        """The next future that is done; None: it has been called off."""
+        """Return the next finished future, or None if the study was canceled."""
         return self._came.get()
 
     def end(self, world: World) -> None:
-        """Answers with what there is."""
+        """Answer with the results so far."""
         outcomes = [self._outcomes[number] for number in sorted(self._outcomes)]
         report = report_of(world.cluster, world.now_ns, outcomes, len(self.cases), self._room, assess_world(world))
         resolved(self.answer, report)
@@ -166,7 +166,7 @@ class Studies:
             failed(study.answer, error if isinstance(error, Exception) else LabError(str(error)))
 
     def _work(self, world: World, study: Study) -> None:
-        """On the study's thread."""
+        """Run the study. This runs on the study's thread."""
         try:
             data = _encoded(world, study)
             if data is not None:
@@ -185,7 +185,7 @@ class Studies:
 
 
 def _encoded(world: World, study: Study) -> bytes | None:
-    """The world as bytes, made with rests in between; None: called off meanwhile."""
+    """Encode the world as bytes, pausing in between. Returns None if the study is canceled in the meantime."""
     duty, data = Duty(), b""
     for data in checkpoint.in_pieces(world):  # noqa: B007 - the last piece is the whole
         if study.is_called_off:
@@ -201,7 +201,7 @@ def _in_processes(world: World, data: bytes, study: Study, workers: int) -> None
     study.workers = workers
     try:
         _map(pool, study)
-        # Who asked need not wait until the processes have ended.
+        # The caller doesn't have to wait until the processes have ended.
         study.end(world)
     finally:
         stop.value = True
@@ -209,7 +209,7 @@ def _in_processes(world: World, data: bytes, study: Study, workers: int) -> None
 
 
 def _map(pool: ProcessPoolExecutor, study: Study) -> None:
-    """Hands everything out and takes what comes, until nothing is left or it is called off."""
+    """Submit all trials and collect their results, until none are left or the study is canceled."""
     numbers: dict[Future[tuple[WhatIfOutcome, float]], int] = {}
     waiting = len(study.left) + 1
     room = pool.submit(_room, study.like)
@@ -232,7 +232,7 @@ def _map(pool: ProcessPoolExecutor, study: Study) -> None:
 
 
 def _in_thread(world: World, study: Study) -> None:
-    """What is left, on this thread, as the engine works: in slices with rests."""
+    """Run the remaining trials on this thread, in slices with pauses like the engine."""
     duty, study.workers = Duty(), 1
 
     def pause() -> None:
@@ -253,7 +253,7 @@ def _in_thread(world: World, study: Study) -> None:
 
 
 class _Worker:
-    """What a worker's process has of its own."""
+    """The state of a worker process."""
 
     stop: ClassVar[Flag]
     world: ClassVar[World]

@@ -1,6 +1,6 @@
 """Runs the cases of a what-if analysis, in one or many processes.
 
-The world travels as checkpoint bytes, in every case, so that the results are the same wherever they are worked out.
+The world is always passed as checkpoint bytes, so that the results are the same wherever they are calculated.
 """
 
 from __future__ import annotations
@@ -34,10 +34,10 @@ _PLACES = (
 )
 _KINDS = {what: kind for kind, what in _PLACES}
 CHUNK = 4
-"""Trials that are handed out together: enough that handing over the world costs little, few enough to share out."""
+"""Trials per batch: enough to make passing the world cheap, and few enough to spread the work evenly."""
 
 Watcher = Callable[[int, int], bool]
-"""Called with how many trials are done and how many there are; False calls the study off."""
+"""Called with the numbers of finished and total trials. Returning False cancels the study."""
 
 
 def cases_of(
@@ -87,7 +87,7 @@ def study(
     """Return the results of all cases, without changing the simulation. `like`: also find out how many more VMs like
     this one fit.
 
-    Raises what the executor raises where its workers fail.
+    If workers fail, the executor's exception is raised.
     """
     data = checkpoint.snapshot(world)
     told = watch or (lambda _done, _whole: True)
@@ -114,7 +114,7 @@ def _inline(data: bytes, chunks: Sequence[tuple[WhatIfCase, ...]], watch: Watche
 def _mapped(
     data: bytes, chunks: Sequence[tuple[WhatIfCase, ...]], executor: Executor, watch: Watcher, whole: int
 ) -> list[WhatIfOutcome]:
-    """In the order of the cases, whoever is done first."""
+    """Return the outcomes in the order of the cases, whichever finishes first."""
     futures: list[Future[tuple[WhatIfOutcome, ...]]] = [executor.submit(examine, data, chunk) for chunk in chunks]
     done = 0
     try:
@@ -167,7 +167,7 @@ def _of_failures(
 
 
 def _of_places(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> str:
-    """Whether the cluster survives the loss of each site, rack and chassis, and who has its storage there."""
+    """Describe whether the cluster survives the loss of each site, rack and chassis, and which VMs are stored there."""
     told, stored = "", dict[VmId, str]()
     for kind, what in _PLACES:
         tried = [one for one in outcomes if one.case.kind is kind]
@@ -189,7 +189,7 @@ def _of_places(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> str:
 
 
 def _of_unclustered(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> str:
-    """VMs that no other node takes, whatever room there is."""
+    """Describe the VMs that can't move to another node, regardless of capacity."""
     vms = sorted({fate.vm for one in outcomes for fate in one.stays_down if not fate.is_clustered})
     if not vms:
         return ""
@@ -198,7 +198,7 @@ def _of_unclustered(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> str:
 
 
 def _of_saving(cluster: Cluster) -> str:
-    """Nodes that are off, and would be on again in such a case."""
+    """Describe the nodes that are off but would be turned on in such a case."""
     names = [node.name for node in cluster.nodes.values() if node.saves_power]
     if not names:
         return ""

@@ -38,15 +38,15 @@ from hvgui.requests.request import Request
 from hvgui.requests.storage_faults import FailSan
 
 MOST_SECONDS = 4 * 3600.0
-"""Simulated time after which a trial is given up."""
+"""Simulated time after which a trial is abandoned."""
 LEAST_SECONDS = 12.0
-"""So long a crash is followed at least: the cluster notices it by then."""
+"""Minimum time to follow a crash. The cluster has noticed it by then."""
 LOAD_SECONDS = 60.0
-"""How long more load is looked at."""
+"""How long a higher load is simulated."""
 Pause = Callable[[], None]
-"""Called between the steps of a trial: it may sleep, and may raise to call the trial off."""
+"""Called between the steps of a trial. It may sleep, or raise an exception to cancel the trial."""
 STARVED = 0.98
-"""A guest that gets less than this share of the processor time that it wants gets too little."""
+"""A guest is starved if it gets less than this share of its processor demand."""
 
 
 def examine(data: bytes, cases: tuple[WhatIfCase, ...]) -> tuple[WhatIfOutcome, ...]:
@@ -66,13 +66,13 @@ def _restored(data: bytes) -> World:
 
 
 def _on() -> None:
-    """No rest."""
+    """Continue without a pause."""
 
 
 def tried(world: World, case: WhatIfCase, pause: Pause = _on) -> WhatIfOutcome:
     """Return the result of one case, without changing the simulation."""
     fork = world.fork()
-    # Nobody balances and nothing else breaks meanwhile: what is asked is what the cluster does after this one blow.
+    # Turn off balancing and other failures, to see only how the cluster reacts to this one failure.
     fork.cluster.put(world.cluster.load_watch.only_limits)
     fork.cluster.put(Tips())
     run.apply(fork, StopChaos(), Silent())
@@ -82,13 +82,13 @@ def tried(world: World, case: WhatIfCase, pause: Pause = _on) -> WhatIfOutcome:
 
 
 def _begun(world: World, request: Request, sink: Silent) -> str:
-    """Asks; gives why that was refused, or nothing."""
+    """Make a request, and return the reason if it is refused."""
     outcome = run.apply(world, request, sink)
     return "" if outcome.accepted else str(blockers(outcome.problems)[0])
 
 
 def _follow(world: World, seconds: float, sink: Silent, pause: Pause, is_over: Callable[[], bool]) -> None:
-    """Lets time go until it is over, or for so long."""
+    """Let time pass until `is_over`, or for at most `seconds`."""
 
     def asked() -> bool:
         pause()
@@ -98,7 +98,7 @@ def _follow(world: World, seconds: float, sink: Silent, pause: Pause, is_over: C
 
 
 def _assessed(outcome: WhatIfOutcome, before: Cluster, after: World) -> WhatIfOutcome:
-    """Return an outcome with the state that it leaves. Its fates already tell of VMs, clients and quorum."""
+    """Return an outcome with the state that it leaves. Its fates already cover VMs, clients and quorum."""
     shares = node_cpu_shares(after)
     worse = worsened(before, after.cluster, shares, failures=False)
     overloads = assess(after.cluster, shares, failures=False).about(Aspect.MEMORY, Aspect.PROCESSORS)
@@ -113,7 +113,7 @@ def _assessed(outcome: WhatIfOutcome, before: Cluster, after: World) -> WhatIfOu
 
 
 class _Losses(Silent):
-    """Follows who is lost and who comes back."""
+    """Tracks which VMs fail and which recover."""
 
     def __init__(self, world: World, case: WhatIfCase) -> None:
         self.since: dict[VmId, int] = {}
@@ -141,12 +141,12 @@ class _Losses(Silent):
         works = works or run.starts_in_order(world)
         waits = all(world.cluster.vms[vm].pending for vm in world.lost if vm in world.cluster.vms)
         waits = waits and all(node.isolated_since_ns is None for node in world.cluster.nodes.values())
-        # Who waits may be waiting for a node that has just been switched on for it, or for the memory of one who is
-        # paused without its disks and will be given up.
+        # A VM may be waiting for a node that has just been turned on for it, or for the memory of a VM that is paused
+        # without its disks and will fail.
         waits = waits and not (world.joining and world.lost)
         self.is_over = not works and waits
         if self.is_over and self._sans and world.stopped:
-            # Looked at once: thousands of VMs may wait for half an hour.
+            # Checked only once, because thousands of VMs may wait for half an hour.
             self._awaits_memory = self._awaits_memory or self._may_start(world.cluster)
             self.is_over = not self._awaits_memory
 
@@ -182,7 +182,7 @@ def _crash(world: World, case: WhatIfCase, pause: Pause) -> WhatIfOutcome:
 
 def _fate(before: Cluster, after: Cluster, vm: VmId, sink: _Losses) -> VmFate:
     was, now = before.vms[vm], after.vms[vm]
-    # A guest that has lost its memory knows of no connection any more.
+    # A guest that has lost its memory has also lost all its connections.
     connections = was.clients.connections
     streams = int(was.clients.video is not None)
     if now.state is VmState.RUNNING and vm in sink.back:

@@ -1,7 +1,7 @@
 """The progress of calculations in other processes, and how to cancel them.
 
-A process can't be asked while it works. So both sides share a few cells of memory: into one the traveller writes how
-far it has come, in the other it reads that it is wanted no more.
+A busy process can't answer queries, so both sides share a few cells of memory. The worker writes its progress into one,
+and reads from the other whether it has been canceled.
 """
 
 from __future__ import annotations
@@ -15,12 +15,12 @@ from typing import Generic, Protocol, TypeVar
 from hvgui.lab.messages.errors import JourneyCancelledError
 
 _PLACES = 8
-"""Journeys at once: two processes, and some that wait."""
+"""Maximum simultaneous calculations: two running, and some waiting."""
 _T = TypeVar("_T")
 
 
 class _Cells(Protocol):
-    """`RawArray` of numbers or truth values."""
+    """`RawArray` of numbers or Booleans."""
 
     def __getitem__(self, place: int) -> float: ...
 

@@ -4,12 +4,13 @@ The engine works in slices of at most 4 ms and rests for three times as long. Me
 beside a window freezes it for seconds, because each call from Qt into Python waits for the interpreter's lock; with
 4 ms of work and 12 ms of real sleep, 99 of 100 of the window's turns are less than 9 ms late.
 
-The long rest is there for the window, which most of the time waits for its user. So the engine, as long as it has more
-to do, rests for a moment only, and looks whether the main thread has done much in it: if not, it goes on. Whoever has
-waited for the interpreter's lock works in that moment, and has the rest until it is done, up to the whole of it.
+The long pause is for the window, which is idle most of the time. So while the engine has more to do, it pauses only
+briefly and checks whether the main thread did much work in that time. If not, it continues. A thread that was waiting
+for the interpreter lock runs during the brief pause, which is then extended until that thread is done, up to the full
+length.
 
-The pace decides only *when* the engine may go on and how far, never what happens: that depends on the simulated clock
-alone.
+The pace decides only *when* the engine may continue and how far, never what happens: that depends on the simulated
+clock alone.
 """
 
 from __future__ import annotations
@@ -26,17 +27,17 @@ from hvgui.lab.messages.frames import Pace
 SLICE_SECONDS = 0.004
 REST_SECONDS = 0.012
 REST_FOR_WORK = 3.0
-"""After a slice that took longer than it should, the rest grows with it."""
+"""After a slice that took too long, the pause grows in proportion."""
 GLANCE_SECONDS = 0.001
-"""So short is the rest after which it is looked whether the main thread has worked."""
+"""The brief pause after which the engine checks whether the main thread has worked."""
 IDLE_SHARE = 0.3
-"""Less work than this share of such a moment, and it waits."""
+"""The main thread counts as idle if it works for less than this share of a brief pause."""
 NEXT_GLANCE_SECONDS = 0.003
-"""Where it has worked, the next look comes so much later."""
+"""If it has worked, the next check comes this much later."""
 FORGIVEN_SECONDS = 0.25
-"""Falling behind the pace by more than this is not caught up in a rush later."""
+"""If the simulation falls behind by more than this, it doesn't try to catch up."""
 MEASURED_SECONDS = 1.0
-"""Over so long the effective speed is measured."""
+"""The period over which the effective speed is measured."""
 
 
 class Pacer:
@@ -144,7 +145,7 @@ class Share:
 
     @property
     def is_short(self) -> bool:
-        """Whether the main thread is looked at before the whole rest is over."""
+        """Return whether the main thread is checked before the full pause is over."""
         return self._glance_at < self._whole_at
 
 

@@ -15,7 +15,7 @@ _NICER = 10
 _BELOW_NORMAL = 0x00004000
 """`BELOW_NORMAL_PRIORITY_CLASS` of Windows."""
 MOST_ON_WINDOWS = 61
-"""`ProcessPoolExecutor` refuses more there: Windows waits for 64 handles at once."""
+"""`ProcessPoolExecutor` refuses more on Windows, which can wait for only 64 handles at once."""
 
 
 def pool_size(wanted: int) -> int:
@@ -40,7 +40,7 @@ def settle_in() -> None:
 def stand_back() -> None:
     """Give this process a lower priority than the window."""
     if sys.platform == "win32":
-        # Without these types a handle is cut down to 32 bits, and names no process.
+        # Without these types, a handle is truncated to 32 bits and becomes invalid.
         kernel = ctypes.WinDLL("kernel32")
         kernel.GetCurrentProcess.argtypes = ()
         kernel.GetCurrentProcess.restype = wintypes.HANDLE
