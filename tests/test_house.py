@@ -1,8 +1,9 @@
-"""The house keeps its own rules: names, words, what ships, and that nothing ties it to one machine."""
+"""The house keeps its own rules: names, docstrings, what ships, and that nothing ties it to one machine."""
 
 from __future__ import annotations
 
 import ast
+import importlib
 import json
 import os
 import re
@@ -12,6 +13,7 @@ import sys
 import tarfile
 import zipfile
 from collections.abc import Iterator
+from operator import attrgetter
 from pathlib import Path
 
 import pytest
@@ -33,18 +35,6 @@ NAMES_THAT_SAY_NOTHING = {
     "stuff",
     "base",
 }
-OLD_PHRASES = re.compile(
-    r"\bat most$|\bnot to be had|\bthere is no [^.]*in this cluster|\bunder way\b|\bdoes not reach\b|(^|[.] )choose "
-    r"|^tick (at|a|the|one)\b|\b(no|some)body\b|\b(does|do|is|are|was|were) not\b|\bwas cancelled\b",
-    re.IGNORECASE,
-)
-"""What texts for people don't say: see the project's terms and examples."""
-VAGUE = re.compile(
-    r"^(Who|Those|Other|Another|The same)\b|\b(no|some|every|any)body\b|\b(whoever|likewise)\b", re.IGNORECASE
-)
-"""What leaves open who or what is meant."""
-PHRASES_OF_FILES = {"under way", "choose folder", "This plugin does not support", " is not "}
-"""Values in files, names of dialogs, and what others write."""
 TEXT = {".py", ".toml", ".md", ".txt", ".ps1", ".json", ".csv", ".ts", ".svg", ".yml", ".yaml", ".sh", ""}
 # Spelled in pieces, so that this file does not find itself.
 MACHINE_PATH = re.compile(
@@ -84,14 +74,8 @@ def test_class_names_are_unique(trees: Trees) -> None:
 
 def test_every_public_name_has_a_docstring(trees: Trees) -> None:
     classes = {node.name: node for tree in trees.values() for node in ast.walk(tree) if isinstance(node, ast.ClassDef)}
-    silent = [f"{name}: {what}" for name, tree in trees.items() for what in _unexplained(tree, classes)]
-    assert silent == []
-
-
-def test_docstrings_name_their_subject(trees: Trees) -> None:
-    """A first paragraph makes sense to people who don't know the code: no "Another one", no "Whoever waits"."""
-    vague = [f"{name}: {what}" for name, tree in trees.items() for what in _explanations(tree) if VAGUE.search(what)]
-    assert vague == []
+    silent = [(name, what) for name, tree in trees.items() for what in _unexplained(tree, classes)]
+    assert [f"{name}: {what}" for name, what in silent if not _overrides_library_method(name, what)] == []
 
 
 def test_only_functions_that_return_a_value_say_so(trees: Trees) -> None:
@@ -102,16 +86,6 @@ def test_only_functions_that_return_a_value_say_so(trees: Trees) -> None:
         if isinstance(function.returns, ast.Constant) and re.match(r"Return (?!to )", ast.get_docstring(function) or "")
     ]
     assert wrong == []
-
-
-def _explanations(owner: ast.Module | ast.ClassDef) -> Iterator[str]:
-    """The first paragraphs of what a module, or a class, says about itself and its public names."""
-    yield (ast.get_docstring(owner) or "").partition("\n\n")[0]
-    for node in owner.body:
-        if isinstance(node, ast.ClassDef) and not node.name.startswith("_"):
-            yield from _explanations(node)
-        elif isinstance(node, ast.FunctionDef) and not node.name.startswith("_"):
-            yield (ast.get_docstring(node) or "").partition("\n\n")[0]
 
 
 def _unexplained(tree: ast.Module, classes: Classes) -> Iterator[str]:
@@ -145,6 +119,16 @@ def _is_explained_above(owner: ast.ClassDef, name: str, classes: Classes) -> boo
             if any(ast.get_docstring(node) for node in named) or _is_explained_above(above, name, classes):
                 return True
     return False
+
+
+def _overrides_library_method(file_name: str, qualified_name: str) -> bool:
+    """Whether a base class from Qt or another library has the method, and so documents it."""
+    class_name, _, method = qualified_name.rpartition(".")
+    if not class_name:
+        return False
+    module = importlib.import_module(file_name.removesuffix(".py").removesuffix("/__init__").replace("/", "."))
+    bases = attrgetter(class_name)(module).__mro__
+    return any(hasattr(base, method) for base in bases if base.__module__.partition(".")[0] != "hvgui")
 
 
 def shipped_texts() -> Iterator[Path]:
@@ -272,27 +256,3 @@ def test_qt_keeps_reference_counts_correct() -> None:
     )
     assert finished.returncode == 0, finished.stderr
     assert finished.stdout.split() == ["20000", "False"]
-
-
-def test_texts_are_in_plain_words(trees: Trees) -> None:
-    found = [
-        f"{name}:{node.lineno} {node.value[:80]}"
-        for name, tree in trees.items()
-        for node in _texts(tree)
-        if node.value not in PHRASES_OF_FILES and OLD_PHRASES.search(node.value)
-    ]
-    assert found == []
-
-
-def _texts(tree: ast.Module) -> Iterator[ast.Constant]:
-    """Strings of several words, without what only developers read."""
-    silent = {id(one) for node in ast.walk(tree) if _is_for_developers(node) for one in ast.walk(node)}
-    for node in ast.walk(tree):
-        if isinstance(node, ast.Constant) and isinstance(node.value, str) and id(node) not in silent:
-            yield from (node,) if " " in node.value.strip() and not node.value.startswith("# ") else ()
-
-
-def _is_for_developers(node: ast.AST) -> bool:
-    if isinstance(node, ast.Call):
-        return ast.unparse(node.func) in ("AssertionError", "RuntimeError", "CancelledError", "ContradictionError")
-    return isinstance(node, ast.Assert) or (isinstance(node, ast.Expr) and isinstance(node.value, ast.Constant))

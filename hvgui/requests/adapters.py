@@ -72,7 +72,6 @@ class SetAdapter(FreeVmRequest, frozen=True, tag="set-adapter"):
             yield Problem("vm-not-off", text, "Shut it down first.")
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         by_hand = f"Open the settings of its network adapter no. {self.adapter + 1}."
         if self.switch is not None:
             by_hand += f" Connect it to {self.switch}." if self.switch else " Disconnect it."
@@ -140,7 +139,6 @@ class AddAdapter(FreeVmRequest, frozen=True, tag="add-adapter"):
             yield no_mac(cluster, vm, 1)
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         add = f"Add-VMNetworkAdapter -Name {quoted(self.name)}"
         if self.switch:
             add += f" -SwitchName {quoted(self.switch)}"
@@ -171,7 +169,6 @@ class RemoveAdapter(FreeVmRequest, frozen=True, tag="remove-adapter"):
         yield from _while_running(cluster, vm, "remove a network adapter from")
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         if not is_2012(cluster):
             step = f"Open the settings of its network adapter no. {self.adapter + 1} and remove it."
             return in_hyper_v_manager(cluster, self.vm, step)

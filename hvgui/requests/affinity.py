@@ -38,7 +38,6 @@ class AddAffinityRule(Request, frozen=True, tag="add-affinity-rule"):
     """Cluster Shared Volumes whose coordinator the rule is about as well."""
 
     def title(self, cluster: Cluster) -> str:
-        """See Request.title."""
         return _TITLES[self.kind].format(members=_members(cluster, self.vms, self.volumes))
 
     def rule(self) -> AffinityRule:
@@ -46,7 +45,6 @@ class AddAffinityRule(Request, frozen=True, tag="add-affinity-rule"):
         return AffinityRule(self.name, self.kind, tuple(dict.fromkeys(self.vms)), tuple(dict.fromkeys(self.volumes)))
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        """See Request.check."""
         return tuple(self._problems(cluster))
 
     def _problems(self, cluster: Cluster) -> Iterator[Problem]:
@@ -80,7 +78,6 @@ class SetAffinityRule(Request, frozen=True, tag="set-affinity-rule"):
     enabled: bool | None = None
 
     def title(self, cluster: Cluster) -> str:
-        """See Request.title."""
         del cluster
         if self.enabled is None or (self.kind, self.vms, self.volumes) != (None, None, None):
             return f"Change the affinity rule {self.name[:100]}"
@@ -97,7 +94,6 @@ class SetAffinityRule(Request, frozen=True, tag="set-affinity-rule"):
         )
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        """See Request.check."""
         before = _named(cluster, self.name)
         if before is None:
             return (_no_such_rule(self.name),)
@@ -105,7 +101,6 @@ class SetAffinityRule(Request, frozen=True, tag="set-affinity-rule"):
         return () if is_switched_only else tuple(_rule_problems(cluster, self.rule(before)))
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         if not capabilities(cluster.profile).features.affinity_rules:
             return _no_rules_comment(cluster)
         before = _named(cluster, self.name) or AffinityRule(self.name, AffinityKind.SAME_NODE, ())
@@ -125,16 +120,13 @@ class RemoveAffinityRule(Request, frozen=True, tag="remove-affinity-rule"):
     name: str
 
     def title(self, cluster: Cluster) -> str:
-        """See Request.title."""
         del cluster
         return f"Remove the affinity rule {self.name[:100]}"
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        """See Request.check."""
         return () if _named(cluster, self.name) is not None else (_no_such_rule(self.name),)
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         if not capabilities(cluster.profile).features.affinity_rules:
             return _no_rules_comment(cluster)
         return f"{_found(self.name)} | Remove-ClusterAffinityRule"
@@ -146,16 +138,13 @@ class SetAntiAffinity(Request, frozen=True, tag="set-anti-affinity"):
     enforced: bool
 
     def title(self, cluster: Cluster) -> str:
-        """See Request.title."""
         return f"{'Enforce' if self.enforced else 'Stop enforcing'} anti-affinity in {cluster.name}"
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        """See Request.check."""
         del cluster
         return ()
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         del cluster
         return f"(Get-Cluster).ClusterEnforcedAntiAffinity = {int(self.enforced)}"
 

@@ -24,7 +24,6 @@ class SetAutoBalancer(Request, frozen=True, tag="set-auto-balancer"):
     level: BalancerLevel | None = None
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        """See Request.check."""
         if not capabilities(cluster.profile).features.auto_balancing:
             text = f"Windows Server {cluster.profile.title} doesn't support VM load balancing."
             return (Problem("no-balancer", text, "Use recommendations or a plan: Balance in the Cluster menu."),)
@@ -34,7 +33,6 @@ class SetAutoBalancer(Request, frozen=True, tag="set-auto-balancer"):
         return ()
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         if not capabilities(cluster.profile).features.auto_balancing:
             return comment(f"Windows Server {cluster.profile.title} has no VM load balancing.")
         return steps(

@@ -45,7 +45,6 @@ class SetAutomaticActions(Request, frozen=True, tag="set-automatic-actions"):
     stop: StopAction = StopAction.SAVE
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        """See Request.check."""
         vm = cluster.vms.get(self.vm)
         if vm is None:
             return (Problem("no-such-vm", f"{vm_name(cluster, self.vm)} wasn't found in this cluster."),)
@@ -72,7 +71,6 @@ class SetAutomaticActions(Request, frozen=True, tag="set-automatic-actions"):
             yield warning("no-shutdown-service", text, "Turn on the shutdown integration service.")
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         start, stop = START_IN_POWERSHELL[self.start], STOP_IN_POWERSHELL[self.stop]
         vm = cluster.vms.get(self.vm)
         if vm is not None and vm.highly_available:

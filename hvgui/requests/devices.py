@@ -33,7 +33,6 @@ class AssignDevice(FreeVmRequest, frozen=True, tag="assign-device"):
     kind: DeviceKind = DeviceKind.ASSIGNED
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
-        """See FreeVmRequest.problems_of."""
         level, release = capabilities(cluster.profile).functional_level, f"Windows Server {cluster.profile.title}"
         is_partition = self.kind is DeviceKind.PARTITION
         if level < first_level_of(self.kind, is_clustered=False):
@@ -72,7 +71,6 @@ class AssignDevice(FreeVmRequest, frozen=True, tag="assign-device"):
             yield older_version(cluster, vm, "a GPU partition", GPU_PARTITION_VERSION)
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         vm = cluster.vms.get(self.vm)
         if vm is None or capabilities(cluster.profile).functional_level < _FIRST_LEVEL:
             return comment(f"Assign {self.device} with Add-VMAssignableDevice on the host.")
@@ -109,7 +107,6 @@ class ReleaseDevices(FreeVmRequest, frozen=True, tag="release-devices"):
     title_text = "Take its host's devices from {vm}"
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
-        """See FreeVmRequest.problems_of."""
         if not vm.devices:
             yield Problem("no-devices", f"{vm.name} has no device of its host.")
         elif vm.state is not VmState.OFF:
@@ -117,7 +114,6 @@ class ReleaseDevices(FreeVmRequest, frozen=True, tag="release-devices"):
             yield Problem("vm-not-off", text, "Shut it down first.")
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         if capabilities(cluster.profile).functional_level < _FIRST_LEVEL:
             return comment("Take the devices away with Remove-VMAssignableDevice on the host.")
         # Windows Server 2016 has no cmdlets for partitions.

@@ -84,7 +84,6 @@ class AddDisks(HardwareRequest, frozen=True, tag="add-disks"):
         return tuple(dict.fromkeys((*plan.problems, *(_format_problems(plan) if self.format else ()))))
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         vm = cluster.vms.get(self.vm)
         if vm is None:
             return comment(f"There is no {vm_name(cluster, self.vm)}.")
@@ -275,7 +274,6 @@ class AddController(HardwareRequest, frozen=True, tag="add-controller"):
         return _controller_problems(cluster, vm, 1)
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         return on_vm(cluster, self.vm, "Add-VMScsiController", "Open its settings and add a SCSI controller.")
 
 
@@ -297,7 +295,6 @@ class RemoveController(HardwareRequest, frozen=True, tag="remove-controller"):
         return (Problem("controller-in-use", text, "Remove these disks first."),)
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         vm = cluster.vms.get(self.vm)
         last = 0 if vm is None else max(0, vm.scsi_controller_count - 1)
         remove = f"Get-VMScsiController -ControllerNumber {last} | Remove-VMScsiController"
@@ -347,7 +344,6 @@ class DeleteDetachedDisk(Request, frozen=True, tag="delete-disk-file"):
         return (warning("data-loss", f"All data on {detached.disk.name} ({size}) will be permanently deleted."),)
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         detached = cluster.detached_disks.get(self.key)
         lun = None if detached is None or detached.disk.lun is None else cluster.luns.get(detached.disk.lun)
         node = self.key[0] if lun is None else lun.owner

@@ -30,14 +30,12 @@ class SetDvdDrive(FreeVmRequest, frozen=True, tag="set-dvd-drive"):
     leaves_files: ClassVar[bool] = True
 
     def title(self, cluster: Cluster) -> str:
-        """See Request.title."""
         name = vm_name(cluster, self.vm)
         if not self.path:
             return f"Eject the disc of {name}"
         return f"Insert {DvdImage(self.path).file_name[:100]} in {name}"
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
-        """See FreeVmRequest.problems_of."""
         if vm.state is VmState.SAVED:
             text = f"Can't change the DVD drive of {vm.name} because it is saved."
             yield Problem("wrong-state", text, "Start it, or delete its saved state.")
@@ -60,7 +58,6 @@ class SetDvdDrive(FreeVmRequest, frozen=True, tag="set-dvd-drive"):
             )
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         path = quoted(self.path) if self.path else "$null"
         by_hand = f"In its settings, insert {self.path} in the DVD drive." if self.path else "Eject its disc."
         return on_vm(cluster, self.vm, f"Get-VMDvdDrive | Set-VMDvdDrive -Path {path}", by_hand)

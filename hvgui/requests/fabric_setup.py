@@ -55,7 +55,6 @@ class SetNetworkRole(Request, frozen=True, tag="set-network-role"):
         return ()
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         return f"({get('Get-ClusterNetwork', network_name(cluster, self.network))}).Role = {int(self.role)}"
 
 

@@ -54,7 +54,6 @@ class SetOwners(_PolicyRequest, frozen=True, tag="set-owners"):
     """None: every node."""
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
-        """See _PolicyRequest.problems_of."""
         named = [*self.preferred, *(self.possible or ())]
         unknown = [node for node in named if node not in cluster.nodes]
         if unknown:
@@ -108,7 +107,6 @@ class SetFailoverPolicy(_PolicyRequest, frozen=True, tag="set-failover-policy"):
     priority: Priority = Priority.MEDIUM
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
-        """See _PolicyRequest.problems_of."""
         policy = self.policy
         if policy.most_failures is not None and not 0 <= policy.most_failures <= 1_000_000:
             yield Problem("failures", "The maximum number of failures must be between 0 and 1,000,000.")
@@ -157,7 +155,6 @@ class SetMoveType(_PolicyRequest, frozen=True, tag="set-move-type"):
         return f"Set the move type of {vm_name(cluster, self.vm)} to {label(self.move_type)}"
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
-        """See _PolicyRequest.problems_of."""
         if not is_2012(cluster):
             text = f"Virtual machines have no move type on Windows Server {cluster.profile.title}."
             yield Problem("no-move-type", text, "Use a cluster of Windows Server 2012 R2 or later.")
@@ -166,7 +163,6 @@ class SetMoveType(_PolicyRequest, frozen=True, tag="set-move-type"):
             yield warning("saved-by-drain", text, "Raise its priority, or change the cluster's migration settings.")
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         if not is_2012(cluster):
             return comment(f"Virtual machines have no move type on Windows Server {cluster.profile.title}.")
         value = MOVE_TYPES[self.move_type]

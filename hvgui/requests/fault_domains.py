@@ -49,12 +49,10 @@ class SetFaultDomain(NodeRequest, frozen=True, tag="set-fault-domain"):
     chassis: str = ""
 
     def title(self, cluster: Cluster) -> str:
-        """See Request.title."""
         where = ", ".join(filter(None, (self.site, self.rack, self.chassis))) or "no site"
         return f"Set the site and rack of {node_name(cluster, self.node)} to {where}"
 
     def node_problems(self, cluster: Cluster, state: NodeState) -> tuple[Problem, ...]:
-        """See NodeRequest.node_problems."""
         wrong = (
             *_release_problems(cluster),
             *_name_problems("site", self.site),
@@ -75,7 +73,6 @@ class SetFaultDomain(NodeRequest, frozen=True, tag="set-fault-domain"):
         return (Problem("chassis-elsewhere", text, "Enter another chassis, or the same site and rack."),)
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         if not cluster.profile.failures.preferred_site:
             return _lacking(cluster)
         nodes = cluster.nodes.values()
@@ -117,12 +114,10 @@ class SetSanFaultDomain(SanRequest, frozen=True, tag="set-san-fault-domain"):
     cmdlet = "# A cluster doesn't know the site of {san}. It uses the site of the node that coordinates a volume."
 
     def title(self, cluster: Cluster) -> str:
-        """See Request.title."""
         where = ", ".join(filter(None, (self.site, self.rack))) or "no site"
         return f"Set the site and rack of {san_name(cluster, self.san)} to {where}"
 
     def san_problems(self, cluster: Cluster, san: San) -> tuple[Problem, ...]:
-        """See SanRequest.san_problems."""
         wrong = (*_release_problems(cluster), *_name_problems("site", self.site), *_name_problems("rack", self.rack))
         return wrong or _rack_problems(list(cluster.nodes.values()), self.site, self.rack)
 
@@ -141,12 +136,10 @@ class SetPreferredSite(Request, frozen=True, tag="set-preferred-site"):
     """Only for this VM; None: for the cluster."""
 
     def title(self, cluster: Cluster) -> str:
-        """See Request.title."""
         whose = cluster.name if self.vm is None else vm_name(cluster, self.vm)
         return f"Set the preferred site of {whose} to {self.site or 'none'}"
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        """See Request.check."""
         if self.vm is not None and self.vm not in cluster.vms:
             return (Problem("no-such-vm", f"{vm_name(cluster, self.vm)} wasn't found in this cluster."),)
         wrong = _release_problems(cluster)
@@ -158,7 +151,6 @@ class SetPreferredSite(Request, frozen=True, tag="set-preferred-site"):
         return (Problem("no-such-site", text, there),)
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         if not cluster.profile.failures.preferred_site:
             return _lacking(cluster)
         whose = "Get-Cluster" if self.vm is None else get_role(cluster, self.vm)

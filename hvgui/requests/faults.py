@@ -107,7 +107,6 @@ class NodeRequest(Request, frozen=True):
         raise NotImplementedError
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         if self.cmdlet.startswith("# "):
             return super().powershell(cluster)
         command, _, more = self.cmdlet.partition(" ")
@@ -183,7 +182,6 @@ class ResumeNode(NodeRequest, frozen=True, tag="resume-node"):
         return f"{super().title(cluster)}{' and fail roles back' if self.failback else ''}"
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         if not self.failback:
             return super().powershell(cluster)
         return resume_with_failback(cluster, self.node, drained_vms(cluster, self.node))

@@ -27,11 +27,9 @@ class SetGpus(NodeRequest, frozen=True, tag="set-gpus"):
     """Parts into which each one is divided; 0: VMs get them whole."""
 
     def title(self, cluster: Cluster) -> str:
-        """See Request.title."""
         return f"Set the GPUs of {node_name(cluster, self.node)}"
 
     def node_problems(self, cluster: Cluster, state: NodeState) -> tuple[Problem, ...]:
-        """See NodeRequest.node_problems."""
         return tuple(self._problems(cluster))
 
     def _problems(self, cluster: Cluster) -> Iterator[Problem]:
@@ -59,7 +57,6 @@ class SetGpus(NodeRequest, frozen=True, tag="set-gpus"):
             yield Problem("gpu-in-use", text, "Shut it down first.")
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         name = node_name(cluster, self.node)
         if not self.partitions:
             return comment(f"Install the GPUs in {name}.")

@@ -35,7 +35,6 @@ class SetGroupSet(Request, frozen=True, tag="set-group-set"):
     """Start it before all sets that aren't global."""
 
     def title(self, cluster: Cluster) -> str:
-        """See Request.title."""
         del cluster
         return f"Start the VMs of set {self.name[:100]} in order"
 
@@ -52,7 +51,6 @@ class SetGroupSet(Request, frozen=True, tag="set-group-set"):
         )
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        """See Request.check."""
         return tuple(self._problems(cluster))
 
     def _problems(self, cluster: Cluster) -> Iterator[Problem]:
@@ -80,7 +78,6 @@ class SetGroupSet(Request, frozen=True, tag="set-group-set"):
             yield Problem("count", text, "Enter a lower number, or 0 for all.")
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         if not capabilities(cluster.profile).features.group_sets:
             return comment(f"Windows Server {cluster.profile.title} doesn't support sets of virtual machines.")
         sets, found = cluster.group_sets, f"Get-ClusterGroupSet | {where_name_is(self.name)}"
@@ -126,18 +123,15 @@ class RemoveGroupSet(Request, frozen=True, tag="remove-group-set"):
     name: str
 
     def title(self, cluster: Cluster) -> str:
-        """See Request.title."""
         del cluster
         return f"Remove set {self.name[:100]}"
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        """See Request.check."""
         if cluster.group_sets.named(self.name) is None:
             return (Problem("no-such-set", f"There is no set named {self.name[:100]}."),)
         return ()
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         if not capabilities(cluster.profile).features.group_sets:
             return comment(f"Windows Server {cluster.profile.title} doesn't support sets of virtual machines.")
         return f"Get-ClusterGroupSet | {where_name_is(self.name)} | Remove-ClusterGroupSet"

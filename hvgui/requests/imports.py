@@ -193,7 +193,6 @@ class RecordExport(Request, frozen=True, tag="record-export"):
     title_text = "Export {vm}"
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        """See Request.check."""
         if self.vm not in cluster.vms:
             return (Problem("no-such-vm", f"{vm_name(cluster, self.vm)} wasn't found in this cluster."),)
         return ()

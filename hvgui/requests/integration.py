@@ -77,7 +77,6 @@ class SetIntegrationServices(FreeVmRequest, frozen=True, tag="set-integration-se
     leaves_files: ClassVar[bool] = True
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
-        """See FreeVmRequest.problems_of."""
         del cluster
         if len(set(self.off)) < len(self.off):
             yield Problem("twice", "A service is listed twice.", "List each service once.")

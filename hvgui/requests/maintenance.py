@@ -179,7 +179,6 @@ class CancelMaintenance(Request, frozen=True, tag="cancel-maintenance"):
         return (Problem("no-plan", "No maintenance is in progress."),)
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         node = cluster.maintenance.present
         stop = comment("Press Ctrl+C where the loop over the nodes runs. Then resume the node that is paused.")
         return stop if node is None else steps(stop, on_node(cluster, "Resume-ClusterNode", node))

@@ -45,7 +45,6 @@ class SetMemory(FreeVmRequest, frozen=True, tag="set-memory"):
         return found or (*_while_it_runs(cluster, vm, self.settings), *_notes(cluster, vm, self.settings))
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         settings = self.settings
         startup, least, most = (
             size // MIB for size in (settings.startup_bytes, settings.least_bytes, settings.most_bytes)

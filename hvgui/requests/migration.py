@@ -114,7 +114,6 @@ class QuickMigrate(Request, frozen=True, tag="quick-migrate"):
         )
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         node = _target(cluster, self.to, ignores=self.ignore_affinity_rules)
         if is_2012(cluster):
             return on_role(cluster, self.vm, "Move-ClusterVirtualMachineRole", f"{node} -MigrationType Quick")
@@ -166,7 +165,6 @@ class MoveVm(Request, frozen=True, tag="move"):
         return without_affinity_rules(start_problems(cluster, replace(vm, owner=self.to)))
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         vm, node = cluster.vms.get(self.vm), _target(cluster, self.to, ignores=self.ignore_affinity_rules)
         if vm is not None and not vm.state.holds_memory:
             move = on_role(cluster, self.vm, "Move-ClusterGroup", node)
@@ -198,7 +196,6 @@ class CancelMigration(CancelRequest, frozen=True, tag="cancel-migration"):
         return () if task.can_cancel else (_past_cancelling(name, task),)
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         task = cluster.tasks.get(self.task)
         if task is None:
             return comment("This migration has already ended.")

@@ -35,7 +35,6 @@ class SetMigrationSettings(Request, frozen=True, tag="set-migration"):
     """For live migration, in this order; empty: all, in the usual order."""
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        """See Request.check."""
         return tuple(self._problems(cluster))
 
     def _problems(self, cluster: Cluster) -> Iterator[Problem]:

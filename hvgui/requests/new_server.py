@@ -273,7 +273,6 @@ class NewServer(Request, frozen=True, tag="new-server"):
             yield warning("name-of-guest", text, "Enter another name.")
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         name = one_line(self.name)
         joins = bool(self.in_domain and cluster.domain)
         later = is_2012(cluster)

@@ -57,12 +57,10 @@ class NewVm(Request, frozen=True, tag="new-vm"):
     """The image of the disc that it is installed from, as its node sees it; empty: its DVD drive is empty."""
 
     def title(self, cluster: Cluster) -> str:
-        """See Request.title."""
         del cluster
         return f"Create {self.name[:100]}"
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        """See Request.check."""
         if self.node not in cluster.nodes:
             return (Problem("no-such-node", f"Node {self.node} wasn't found in this cluster."),)
         found = [*self._own_problems(cluster)]

@@ -20,7 +20,6 @@ class SetNotes(Request, frozen=True, tag="set-notes"):
     notes: str = ""
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        """See Request.check."""
         if self.vm not in cluster.vms:
             return (Problem("no-such-vm", f"{vm_name(cluster, self.vm)} wasn't found in this cluster."),)
         if len(self.notes) > LONGEST_NOTES:
@@ -29,6 +28,5 @@ class SetNotes(Request, frozen=True, tag="set-notes"):
         return ()
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         by_hand = f"In its settings under Name, write these notes: {self.notes}"
         return on_vm(cluster, self.vm, f"Set-VM -Notes {quoted(self.notes)}", by_hand)

@@ -31,13 +31,11 @@ class PlaceRequest(Request, frozen=True):
         return FaultDomain(self.site, self.rack, self.chassis)
 
     def names(self, cluster: Cluster) -> dict[str, str]:
-        """See Request.names."""
         place = self.place
         within = f" in {self.site}" if self.site and place.name != self.site else ""
         return {**super().names(cluster), "place": f"the {place.kind} {place.name}{within}"}
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        """See Request.check."""
         place, name = self.place, self.names(cluster)["place"]
         if not place.name:
             text = "No site, rack or chassis was given."
@@ -69,13 +67,11 @@ class FailPlace(PlaceRequest, frozen=True, tag="fail-fault-domain"):
     title_text = "Simulate failure of {place}"
 
     def parts(self, cluster: Cluster) -> tuple[Request, ...]:
-        """See PlaceRequest.parts."""
         sans = (FailSan(san) for san in sans_in(cluster, self.place))
         witness = (FailWitnessShare(),) if has_witness(cluster, self.place) else ()
         return _possible(cluster, (*(CrashNode(node) for node in nodes_in(cluster, self.place)), *sans, *witness))
 
     def place_problems(self, cluster: Cluster, name: str) -> tuple[Problem, ...]:
-        """See PlaceRequest.place_problems."""
         if not self.parts(cluster):
             return (Problem("failed-already", f"All servers and storage systems in {name} have already failed."),)
         nodes, sans = nodes_in(cluster, self.place), [cluster.sans[san] for san in sans_in(cluster, self.place)]
@@ -98,7 +94,6 @@ class FailPlace(PlaceRequest, frozen=True, tag="fail-fault-domain"):
             yield warning("witness-without-site", text, "Set its site in the quorum settings.")
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         names = self.names(cluster)["place"]
         nodes = node_names(cluster, nodes_in(cluster, self.place))
         return comment(f"No cmdlet lets {names} fail. Turn off its servers{f': {nodes}' if nodes else ''}.")
@@ -110,18 +105,15 @@ class RestorePlace(PlaceRequest, frozen=True, tag="restore-fault-domain"):
     title_text = "Restore {place}"
 
     def parts(self, cluster: Cluster) -> tuple[Request, ...]:
-        """See PlaceRequest.parts."""
         nodes = (PowerOnNode(node) for node in nodes_in(cluster, self.place))
         witness = (RestoreWitnessShare(),) if has_witness(cluster, self.place) else ()
         return _possible(cluster, (*(RestoreSan(san) for san in sans_in(cluster, self.place)), *witness, *nodes))
 
     def place_problems(self, cluster: Cluster, name: str) -> tuple[Problem, ...]:
-        """See PlaceRequest.place_problems."""
         if self.parts(cluster):
             return ()
         return (Problem("up-already", f"All servers and storage systems in {name} are already on."),)
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         nodes = node_names(cluster, nodes_in(cluster, self.place))
         return comment(f"Turn on the storage systems first, then the servers{f': {nodes}' if nodes else ''}.")

@@ -90,7 +90,6 @@ class SetProcessors(FreeVmRequest, frozen=True, tag="set-processors"):
             yield from reserve_problems(cluster, vm, self.vcpus, self.scheduling)
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         asked = self.scheduling
         command = (
             f"Set-VMProcessor -Count {self.vcpus} -RelativeWeight {asked.weight} -Reserve {asked.reserve_percent}"

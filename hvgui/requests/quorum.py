@@ -251,7 +251,6 @@ class SetNodeVote(NodeRequest, frozen=True, tag="set-node-vote"):
         return ()
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         if not cluster.profile.failures.dynamic_witness:
             return comment(f"Windows Server {cluster.profile.title} has no nodes without a vote.")
         return f"({get('Get-ClusterNode', node_name(cluster, self.node))}).NodeWeight = {int(self.votes)}"
@@ -287,6 +286,5 @@ class ForceQuorum(NodeRequest, frozen=True, tag="force-quorum"):
         )
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         force = "-ForceQuorum" if is_2012(cluster) else "-FixQuorum"
         return f"Start-ClusterNode -Name {quoted(node_name(cluster, self.node))} {force}"

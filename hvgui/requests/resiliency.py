@@ -41,7 +41,6 @@ class SetResiliency(Request, frozen=True, tag="set-resiliency"):
     resiliency: ResiliencySettings
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        """See Request.check."""
         return isolation_problems(cluster) or tuple(self._problems())
 
     def _problems(self) -> Iterator[Problem]:
@@ -58,7 +57,6 @@ class SetResiliency(Request, frozen=True, tag="set-resiliency"):
             yield Problem("range", text, "Enter 0 to quarantine no node.")
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         if not cluster.profile.failures.isolates:
             return _lacking(cluster)
         asked = self.resiliency
@@ -92,7 +90,6 @@ class SetVmResiliency(Request, frozen=True, tag="set-vm-resiliency"):
     """Without its disks; 0: it isn't paused, and its guest gives up its disks. None: as before."""
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        """See Request.check."""
         vm = cluster.vms.get(self.vm)
         if vm is None:
             return (Problem("no-such-vm", f"{vm_name(cluster, self.vm)} wasn't found in this cluster."),)
@@ -105,7 +102,6 @@ class SetVmResiliency(Request, frozen=True, tag="set-vm-resiliency"):
         return isolation_problems(cluster)
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         if not cluster.profile.failures.isolates:
             return _lacking(cluster)
         found, vm = [], cluster.vms.get(self.vm)
@@ -124,13 +120,11 @@ class ClearQuarantine(NodeRequest, frozen=True, tag="clear-quarantine"):
     title_text = "Clear the quarantine of {node}"
 
     def node_problems(self, cluster: Cluster, state: NodeState) -> tuple[Problem, ...]:
-        """See NodeRequest.node_problems."""
         if cluster.nodes[self.node].quarantined_until_ns is not None:
             return ()
         return (Problem("not-quarantined", f"{node_name(cluster, self.node)} isn't quarantined."),)
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         if not cluster.profile.failures.isolates:
             return _lacking(cluster)
         return on_node(cluster, "Start-ClusterNode", self.node, "-ClearQuarantine")

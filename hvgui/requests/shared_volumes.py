@@ -34,7 +34,6 @@ class EnableSharedVolumes(Request, frozen=True, tag="enable-csv"):
         return ()
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         if is_2012(cluster):
             return comment("Cluster Shared Volumes are always enabled from Windows Server 2012 on.")
         return "(Get-Cluster).EnableSharedVolumes = 'Enabled/NoticeRead'"
@@ -52,7 +51,6 @@ class AddSharedVolume(LunRequest, frozen=True, tag="add-csv"):
         return (*available_problems(cluster, lun), *_presented(cluster, lun), *_upgrade_warnings(cluster))
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         return on("Add-ClusterSharedVolume", "Get-ClusterResource", lun_name(cluster, self.lun))
 
 
@@ -121,7 +119,6 @@ class AddFileShare(LunRequest, frozen=True, tag="add-file-share"):
     """Its name on the server; empty: that of the LUN."""
 
     def title(self, cluster: Cluster) -> str:
-        """See Request.title."""
         return f"Share {lun_name(cluster, self.lun)} as {self.path(cluster)}"
 
     def path(self, cluster: Cluster) -> str:
@@ -129,7 +126,6 @@ class AddFileShare(LunRequest, frozen=True, tag="add-file-share"):
         return f"\\\\{self.server}\\{self.share or lun_name(cluster, self.lun).replace(' ', '')}"
 
     def lun_problems(self, cluster: Cluster, lun: Lun) -> tuple[Problem, ...]:
-        """See LunRequest.lun_problems."""
         if not cluster.profile.failures.file_shares:
             text = f"Windows Server {cluster.profile.title} can't store VMs on file shares."
             return (Problem("no-file-shares", text, "Use a cluster of Windows Server 2012 R2 or later."),)
@@ -142,7 +138,6 @@ class AddFileShare(LunRequest, frozen=True, tag="add-file-share"):
         return available_problems(cluster, lun)
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         return comment(f"On the file server {self.server}, share a folder of {lun_name(cluster, self.lun)} with SMB.")
 
 

@@ -48,7 +48,6 @@ class ShutDownNode(NodeRequest, frozen=True, tag="shut-down-node"):
         return (*found, warning("not-clustered", f"{text} until {node.name} is powered on."))
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         is_in = self.node in cluster.nodes and cluster.nodes[self.node].is_up
         stop = on_node(cluster, "Stop-ClusterNode", self.node) if is_in else ""
         return steps(stop, f"Stop-Computer -ComputerName {quoted(node_name(cluster, self.node))} -Force")
@@ -133,7 +132,6 @@ class StartCluster(Request, frozen=True, tag="start-cluster"):
         return shutdown_problems(cluster)
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         off = [node for node in members(cluster) if not cluster.nodes[node].has_power]
         turn_on = comment(f"Turn on {node_names(cluster, off)}.") if off else ""
         return steps(turn_on, "Start-Cluster")

@@ -148,7 +148,6 @@ class TakeSnapshot(FreeVmRequest, frozen=True, tag="take-snapshot"):
         yield from room_problems(cluster, vm, memory)
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         by_hand = f"Select Snapshot, and call it {self.name}." if self.name.strip() else "Select Snapshot."
         return on_vm(cluster, self.vm, _checkpoint(cluster, self.vm, self.name), by_hand)
 
@@ -265,11 +264,9 @@ class ApplySnapshot(OneSnapshot, frozen=True, tag="apply-snapshot"):
         yield from _comes_back_otherwise(cluster, vm, one)
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         return self._commands(cluster, "")
 
     def powershell_at(self, cluster: Cluster, now_ns: int) -> str:
-        """See Request.powershell_at."""
         return self._commands(cluster, default_name(vm_name(cluster, self.vm), now_ns))
 
     def _commands(self, cluster: Cluster, name: str) -> str:
@@ -367,7 +364,6 @@ class RenameSnapshot(OneSnapshot, frozen=True, tag="rename-snapshot"):
             yield Problem("name", text)
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         command = f"Rename-VMSnapshot -NewName {quoted(self.name.strip())}"
         return self.in_powershell(cluster, command, f"Rename it to {self.name}.")
 
@@ -407,7 +403,6 @@ class DeleteSnapshot(OneSnapshot, frozen=True, tag="delete-snapshot"):
             yield warning("merge-needs-room", text, short.remedy)
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         more = " -IncludeAllChildSnapshots" if self.subtree else ""
         by_hand = "Select Delete Snapshot Subtree." if self.subtree else "Select Delete Snapshot."
         return self.in_powershell(cluster, f"Remove-VMSnapshot{more}", by_hand)

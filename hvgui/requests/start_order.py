@@ -37,7 +37,6 @@ class SetStartOrder(FreeVmRequest, frozen=True, tag="set-start-order"):
     leaves_files: ClassVar[bool] = True
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
-        """See FreeVmRequest.problems_of."""
         del cluster
         devices = start_order_of(vm.generation, ())
         if len(self.order) != len(devices) or set(self.order) != set(devices):
@@ -52,7 +51,6 @@ class SetStartOrder(FreeVmRequest, frozen=True, tag="set-start-order"):
             yield warning("starts-slower", f"{vm.name} tries to start from the network before it starts from its disk.")
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         vm = cluster.vms.get(self.vm)
         names = ", ".join(label(one) for one in self.order)
         by_hand = f"In its settings under BIOS, set this startup order: {names}."

@@ -60,7 +60,6 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
     the files go to this node's own disks; that can be the node where the VM is."""
 
     def title(self, cluster: Cluster) -> str:
-        """See Request.title."""
         name, vm = vm_name(cluster, self.vm), cluster.vms.get(self.vm)
         if self.to is not None and (vm is None or self.takes_vm(vm)):
             return f"Move {name} and its storage to {node_name(cluster, self.to)}"
@@ -78,7 +77,6 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
         return self.to not in (None, vm.owner)
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
-        """See FreeVmRequest.problems_of."""
         found = [*self._impossible(cluster, vm)]
         yield from found
         if found:
@@ -159,7 +157,6 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
             yield Problem("no-room", text, "Free space there, or select another place.")
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         vm = cluster.vms.get(self.vm)
         if vm is None or not storage_migration_limit(cluster):
             return comment(f"Windows Server {cluster.profile.title} has no storage migration.")
@@ -185,7 +182,6 @@ class CancelStorageMigration(CancelRequest, frozen=True, tag="cancel-storage"):
     over = "That storage migration is no longer in progress."
 
     def title(self, cluster: Cluster) -> str:
-        """See Request.title."""
         task = cluster.tasks.get(self.task)
         return f"Cancel moving the storage of {vm_name(cluster, task.vm)}" if task else "Cancel a storage migration"
 

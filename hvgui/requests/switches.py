@@ -91,7 +91,6 @@ class AddSwitch(Request, frozen=True, tag="add-switch"):
             yield Problem("name-taken", text, "Enter another name, or use the same settings.")
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         make, nodes = f"New-VMSwitch -Name {quoted(self.name)}", self._on(cluster)
         if not is_2012(cluster):
             step = f"add the virtual network {self.name} ({_kind_in_words(cluster, self.made(cluster))})"
@@ -157,7 +156,6 @@ class SetSwitch(Request, frozen=True, tag="set-switch"):
             yield warning("switch-stays-inside", text, "Connect them to an external switch.")
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         before = switch_named(cluster, self.switch)
         if before is None:
             return comment(f"There is no virtual switch {self.switch}.")
@@ -222,7 +220,6 @@ class RemoveSwitch(Request, frozen=True, tag="remove-switch"):
             yield warning("switch-in-use", text)
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         before = switch_named(cluster, self.switch)
         nodes = self.nodes or tuple(node for node in cluster.nodes if before is None or before.is_on(node))
         if not is_2012(cluster):

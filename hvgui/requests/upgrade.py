@@ -30,7 +30,6 @@ class UpgradeNodes(PatchNodes, frozen=True, tag="upgrade-nodes"):
     """Not possible: the node is evicted, so the cluster forgets which VMs it had."""
 
     def title(self, cluster: Cluster) -> str:
-        """See Request.title."""
         release = _next(cluster)
         names = node_names(cluster, self.nodes) if self.nodes else "all nodes"
         return f"Upgrade {names} to {f'Windows Server {release.name}' if release is not None else 'the next release'}"
@@ -42,7 +41,6 @@ class UpgradeNodes(PatchNodes, frozen=True, tag="upgrade-nodes"):
         return tuple(node.id for node in cluster.nodes.values() if node.is_up and not has_next(cluster, node.id))
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        """See Request.check."""
         found, release = self._found_at_once(cluster), _next(cluster)
         if release is None or blockers(found):
             return found
@@ -102,7 +100,6 @@ class UpgradeNodes(PatchNodes, frozen=True, tag="upgrade-nodes"):
             yield warning("old-vm-version", text, one if len(old) == 1 else several)
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         if _next(cluster) is None:
             return comment(f"Windows Server {cluster.profile.title} doesn't support rolling upgrades.")
         found: list[str] = []
@@ -117,7 +114,6 @@ class UpdateFunctionalLevel(Request, frozen=True, tag="update-functional-level")
     title_text = "Update the cluster functional level"
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        """See Request.check."""
         return tuple(self._problems(cluster))
 
     def _problems(self, cluster: Cluster) -> Iterator[Problem]:
@@ -143,7 +139,6 @@ class UpdateFunctionalLevel(Request, frozen=True, tag="update-functional-level")
         yield warning("no-way-back", text)
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         if _next(cluster) is None or capabilities(cluster.profile).functional_level < 8:
             return comment(f"Windows Server {cluster.profile.title} has no later functional level.")
         return "Update-ClusterFunctionalLevel -Force"

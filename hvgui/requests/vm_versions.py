@@ -38,7 +38,6 @@ class UpdateVmVersion(FreeVmRequest, frozen=True, tag="update-vm-version"):
     leaves_files: ClassVar[bool] = True
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
-        """See FreeVmRequest.problems_of."""
         newest = cluster.profile.vm_version
         if not newest:
             text = f"Virtual machines on Windows Server {cluster.profile.title} have no configuration version."
@@ -57,7 +56,6 @@ class UpdateVmVersion(FreeVmRequest, frozen=True, tag="update-vm-version"):
             yield warning("no-way-back", text)
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         if not capabilities(cluster.profile).features.balancing:
             return comment(f"Windows Server {cluster.profile.title} can't update configuration versions.")
         return f"{get_vm(cluster, self.vm)} | Update-VMVersion -Force"
@@ -81,7 +79,6 @@ class SetCheckpointType(FreeVmRequest, frozen=True, tag="set-checkpoint-type"):
     leaves_files: ClassVar[bool] = True
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
-        """See FreeVmRequest.problems_of."""
         if not capabilities(cluster.profile).features.production_checkpoints:
             text = f"Windows Server {cluster.profile.title} has standard checkpoints only."
             yield Problem(
@@ -95,7 +92,6 @@ class SetCheckpointType(FreeVmRequest, frozen=True, tag="set-checkpoint-type"):
             yield not_for_controllers(vm)
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         if not capabilities(cluster.profile).features.production_checkpoints:
             return comment(f"Windows Server {cluster.profile.title} has standard checkpoints only.")
         return f"{get_vm(cluster, self.vm)} | Set-VM -CheckpointType {CHECKPOINTS_IN_POWERSHELL[self.checkpoints]}"
@@ -112,7 +108,6 @@ class SetDomainController(FreeVmRequest, frozen=True, tag="set-domain-controller
     leaves_files: ClassVar[bool] = True
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
-        """See FreeVmRequest.problems_of."""
         has_others = cluster.profile.features.production_checkpoints
         if self.is_domain_controller and has_others and checkpoint_type(cluster, vm) is CheckpointType.STANDARD:
             yield not_for_controllers(vm)

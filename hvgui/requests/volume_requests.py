@@ -56,7 +56,6 @@ class VolumeRequest(Request, frozen=True):
         return quoted(self.names(cluster)["resource"])
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         command, _, more = self.cmdlet.partition(" ")
         return on(command, "Get-ClusterSharedVolume", self.names(cluster)["resource"], more)
 
@@ -85,7 +84,6 @@ class MoveCoordinator(VolumeRequest, frozen=True, tag="move-coordinator"):
         return (*_coordinator_problems(cluster, volume, node.id), *coordinator_problems(cluster, volume.id, node.id))
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell."""
         node = f"-Node {quoted(node_name(cluster, self.to))}"
         return on("Move-ClusterSharedVolume", "Get-ClusterSharedVolume", self.names(cluster)["resource"], node)
 

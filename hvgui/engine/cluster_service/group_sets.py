@@ -115,7 +115,6 @@ class GroupSetDue(AgendaEntry, frozen=True, gc=False, tag="group-set"):
     at_ns: int
 
     def counts(self, world: World) -> bool:
-        """See AgendaEntry.counts."""
         return world.sets_looked_at_ns == self.at_ns
 
 

@@ -145,7 +145,6 @@ class LiveMigration(Procedure, frozen=True, kw_only=True, tag="live-migration"):
 
     @property
     def new_files(self) -> tuple[VirtualDisk, ...]:
-        """See Procedure.new_files."""
         return () if self.files is None or self.step is LiveStep.ARP else tuple(file for _, file in self.files.files)
 
     def new_files_lost(self, world: World, cause: str) -> None:

@@ -33,7 +33,6 @@ class Creation(ImportProcedure, frozen=True, kw_only=True, tag="new-vm"):
     done: ClassVar[str] = "created"
 
     def saying(self, disk: VirtualDisk) -> str:
-        """See FileWriting.saying."""
         return f"{disk.name} is being written"
 
 

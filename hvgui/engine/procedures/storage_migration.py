@@ -59,7 +59,6 @@ class StorageMigration(FileWriting, frozen=True, kw_only=True, tag="storage-migr
     waits: bool = False
 
     def saying(self, disk: VirtualDisk) -> str:
-        """See FileWriting.saying."""
         return f"{disk.name} is being copied"
 
     def way(self, world: World, disk: VirtualDisk) -> tuple[int, int] | None:
@@ -74,7 +73,6 @@ class StorageMigration(FileWriting, frozen=True, kw_only=True, tag="storage-migr
         return _narrow_place(world, read), _narrow_place(world, written)
 
     def touched(self, world: World, disk: VirtualDisk) -> tuple[VirtualDisk, ...]:
-        """See FileWriting.touched."""
         return disk, self._original(world, disk)
 
     def most_rate(self, world: World, disk: VirtualDisk) -> float:
@@ -98,7 +96,6 @@ class StorageMigration(FileWriting, frozen=True, kw_only=True, tag="storage-migr
         return next((one for one in every if one.key == key), disk)
 
     def complete(self, world: World) -> None:
-        """See FileWriting.complete."""
         before = world.cluster.vms[self.vm]
         if self.target != self.source and before.state is not VmState.OFF:
             _follow(world, self)
@@ -111,29 +108,24 @@ class StorageMigration(FileWriting, frozen=True, kw_only=True, tag="storage-migr
         storage_sites.look_at(world, self.vm)
 
     def cancel(self, world: World) -> None:
-        """See Procedure.cancel."""
         _fail(world, self, "was canceled", TaskState.CANCELLED)
 
     def node_lost(self, world: World, node: NodeId) -> None:
-        """See Procedure.node_lost."""
         record = world.cluster.nodes[node]
         if node == self.source and world.cluster.vms[self.vm].state.holds_memory:
             register.lose_vm(world, self.vm)
         _fail(world, self, f"failed because {record.name} {record.fate}")
 
     def link_lost(self, world: World, key: LinkKey) -> None:
-        """See Procedure.link_lost."""
         node, network = key
         if network == self.network and node in (self.source, self.target):
             names = f"{node_name(world.cluster, node)} lost its link to {world.cluster.networks[network].name}"
             _fail(world, self, f"failed because {names}")
 
     def storage_lost(self, world: World, cause: str) -> None:
-        """See Procedure.storage_lost."""
         _fail(world, self, f"failed: {cause}")
 
     def turned_off(self, world: World) -> None:
-        """See Procedure.turned_off."""
         register.stop_vm(world, world.cluster.vms[self.vm], VmState.OFF)
         _fail(world, self, "was canceled because the VM was turned off", TaskState.CANCELLED)
 

@@ -66,11 +66,9 @@ class CablesPage(FormPage):
         return self._told.draft.known is None
 
     def why_not(self) -> str:
-        """See Page.why_not."""
         return self._told.blocked()
 
     def applied_to(self, record: NewServer) -> NewServer:
-        """See FormPage.applied_to."""
         links = [ServerLink(one, speed.value) for one, (is_there, speed) in self.networks.items() if is_there.value]
         paths = [ServerPath(one, speed.value) for one, (is_there, speed) in self.sans.items() if is_there.value]
         return replace(record, links=tuple(links), paths=tuple(paths))

@@ -60,11 +60,9 @@ class JoinValidationPage(ValidationProgressPage):
         self._offer = offer
 
     def is_wanted(self) -> bool:
-        """See Page.is_wanted."""
         return self._offer.is_wanted() and self._offer.validates.value
 
     def ended_in_words(self) -> str:
-        """See ValidationProgressPage.ended_in_words."""
         return " ".join((super().ended_in_words(), *map(str, self.failures[:1])))
 
 
@@ -90,7 +88,6 @@ class ProgressPage(Page):
         self.column.addWidget(self.tree, 1)
 
     def entered(self) -> None:
-        """See Page.entered."""
         bridge, cluster_view = self._context.bridge, self._context.cluster_view
         if bridge is None or cluster_view is None or self.node is not None:
             return

@@ -118,7 +118,6 @@ class HardwarePage(FormPage):
         return self._told.draft.known is None
 
     def why_not(self) -> str:
-        """See Page.why_not."""
         return self._told.blocked()
 
     @property

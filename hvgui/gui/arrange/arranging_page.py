@@ -47,10 +47,8 @@ class ArrangingPage(FormPage):
         return dialog
 
     def why_not(self) -> str:
-        """See Page.why_not."""
         return self._wrong()
 
     def pressed(self) -> bool:
-        """See Page.pressed."""
         self._arrange()
         return True

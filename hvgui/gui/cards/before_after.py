@@ -73,7 +73,6 @@ class ChangeCards(CardsView):
         return lay_out(self._picture(self.change, [], is_after=False), QSizeF(self.size()), self.inks.line)
 
     def ground(self) -> QColor:
-        """See CardsCanvas."""
         return QColor(self.inks.scheme.window)
 
     def mark(self, vms: tuple[VmId, ...], *, keeps_selection: bool = False) -> None:
@@ -87,7 +86,6 @@ class ChangeCards(CardsView):
             self.cursor_moved.emit(rect)
 
     def describe(self, ref: Ref) -> tuple[str, ...]:
-        """See CardsView."""
         own = () if self.change is None else tuple(self.change.words.get(ref, "").splitlines())
         return own if own and ref.kind is Kind.NODE else (*super().describe(ref), *own)
 
@@ -146,7 +144,6 @@ class _ColourKey(QWidget):
         self.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
 
     def paintEvent(self, event: QPaintEvent) -> None:
-        """See QWidget."""
         change, inks = self._cards.change, self._cards.inks
         if change is None:
             return

@@ -183,7 +183,6 @@ class CardsCanvas(QWidget):
     # Qt functions
 
     def paintEvent(self, event: QPaintEvent) -> None:
-        """See QWidget."""
         painter = QPainter(self)
         painter.drawPixmap(0, 0, self._ground_picture())
         self._paint_cards(painter)

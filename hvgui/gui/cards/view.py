@@ -105,7 +105,6 @@ class CardsView(CardsCanvas):
         return tuple(ref for ref in self.selected if ref.kind is Kind.VM)
 
     def laid_out(self) -> None:
-        """See CardsCanvas."""
         self._selected_rects = None
         self.spoken.renew_soon()
         if self._pointed is not None:
@@ -228,7 +227,6 @@ class CardsView(CardsCanvas):
             self.opened.emit(ref)
 
     def leaveEvent(self, event: QEvent) -> None:
-        """See QWidget."""
         super().leaveEvent(event)
         self._point_at(None)
 

@@ -44,7 +44,6 @@ class Opens:
     place: Place
 
     def __call__(self, context: CommandContext) -> None:
-        """See Command.run."""
         opened = context.parent.findChild(named(self.dialog)) if self.place is Place.ONCE else None
         dialog = opened or self.made(context)
         if dialog is None:

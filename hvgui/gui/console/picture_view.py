@@ -28,7 +28,6 @@ class PictureView(QWidget):
         self.video: PlayedVideo | None = None
 
     def sizeHint(self) -> QSize:
-        """See QWidget."""
         return SIZE.toSize()
 
     def show_screen(self, screen: GuestScreen, desktop: Desktop) -> None:

@@ -69,7 +69,6 @@ class IdentityTable(QWidget):
         return QRect(left, row * self._row_height(), width, self._row_height())
 
     def paintEvent(self, _event: QPaintEvent) -> None:
-        """See QWidget."""
         scheme, painter, bold = colours(), QPainter(self), QFont(self.font())
         bold.setWeight(QFont.Weight.DemiBold)
         lines = (("", *self._titles), *((caption, *values) for caption, values in self.rows.items()))

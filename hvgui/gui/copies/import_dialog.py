@@ -154,7 +154,6 @@ class ImportDialog(LiveDialog):
             self.command.show_commands(form.source.reading.powershell)
 
     def recheck(self, *_: object) -> None:
-        """See LiveDialog.recheck."""
         form, runs = self.form, self.runs
         form.next_text, form.reason = self._verb(), ""
         if runs is None:
@@ -165,7 +164,6 @@ class ImportDialog(LiveDialog):
 
     @property
     def is_working(self) -> bool:
-        """See LiveDialog.is_working."""
         return self.runs is not None and not self.runs.are_complete
 
     def _why_not(self) -> str:
@@ -262,7 +260,6 @@ class ImportDialog(LiveDialog):
     # Drawing
 
     def redraw(self) -> None:
-        """See LiveDialog.redraw."""
         form, runs, cluster = self.form, self._run_list(), self.bridge.cluster
         is_complete = self.runs is not None and self.runs.are_complete
         if is_complete != self._was_complete:

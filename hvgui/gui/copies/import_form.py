@@ -479,12 +479,10 @@ class ImportForm(FormPage):
     # See Page
 
     def why_not(self) -> str:
-        """See Page.why_not."""
         return self.reason
 
     @property
     def is_waiting(self) -> bool:
-        """See Page.is_waiting."""
         return self.is_stale or (self.source is not None and self.source.is_reading)
 
     def first_field(self) -> QWidget | None:
@@ -495,7 +493,6 @@ class ImportForm(FormPage):
         return self.name.control
 
     def rest(self) -> None:
-        """See Page.rest."""
         self.is_locked = True
         self._plan_timer.stop()
         self._planning.stop()

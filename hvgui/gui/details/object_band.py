@@ -60,7 +60,6 @@ class StepMeter(QWidget):
         self.update()
 
     def sizeHint(self) -> QSize:
-        """See QWidget."""
         words = self.fontMetrics().height() + _WORDS_BELOW if any(step.title for step in self._steps) else 0
         return QSize(200, _BAR + words)
 
@@ -81,7 +80,6 @@ class StepMeter(QWidget):
         return bold
 
     def paintEvent(self, event: QPaintEvent) -> None:
-        """See QWidget."""
         scheme, painter = colours(), QPainter(self)
         painter.setRenderHint(QPainter.RenderHint.Antialiasing)
         left, bold = 0.0, self._bold()
@@ -207,7 +205,6 @@ class ObjectBand(QFrame):
             self._show(shown)
 
     def resizeEvent(self, event: QResizeEvent) -> None:
-        """See QWidget."""
         super().resizeEvent(event)
         if event.oldSize().width() != event.size().width():
             self._text.setMinimumHeight(0)

@@ -65,7 +65,6 @@ class TrendGraph(QWidget):
         self.update()
 
     def paintEvent(self, event: QPaintEvent) -> None:
-        """See QWidget."""
         if len(self._values) < 2:
             return
         scheme, painter = colours(), QPainter(self)

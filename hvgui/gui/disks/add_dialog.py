@@ -170,7 +170,6 @@ class AddDiskDialog(LiveDialog):
             super()._take_world(opening)
 
     def recheck(self, *_: object) -> None:
-        """See LiveDialog.recheck."""
         super().recheck()
         self.form.setEnabled(not self.is_working)
         if self.form.is_sent and not self.is_working:
@@ -181,7 +180,6 @@ class AddDiskDialog(LiveDialog):
     # The pictures
 
     def redraw(self) -> None:
-        """See LiveDialog.redraw."""
         if self._vm_id not in self.bridge.cluster.vms:
             return
         cluster, form, vm = self.bridge.cluster, self.form, self.form.vm

@@ -162,7 +162,6 @@ class AddDisksPage(RequestPage):
         return request_for(self.context.cluster, self.vm, self.drafts, formats=formats)
 
     def pressed(self) -> bool:
-        """See Page.pressed."""
         super().pressed()
         self.is_sent = True
         self.advise(())
@@ -174,7 +173,6 @@ class AddDisksPage(RequestPage):
         super()._take_change()
 
     def recheck(self) -> None:
-        """See RequestPage.recheck."""
         if self._vm_id not in self.context.cluster.vms:
             return
         if self.is_sent:

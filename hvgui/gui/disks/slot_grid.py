@@ -116,7 +116,6 @@ class SlotGrid(QWidget):
         return QSize(caption_width(self) + 20 * _LEAST_COLUMNS, max(0, len(self._rows) * self._step - _GAP))
 
     def minimumSizeHint(self) -> QSize:
-        """See QWidget."""
         return self.sizeHint()
 
     # Painting

@@ -55,7 +55,6 @@ class DisksTab(QWidget):
             command.run(self._context_of(command, *self._subject))
 
     def showEvent(self, event: QShowEvent) -> None:
-        """See QWidget."""
         super().showEvent(event)
         if self._subject is not None:
             self.judge(*self._subject)

@@ -174,7 +174,6 @@ class EventModel(NewestFirst):
 
     @property
     def name(self) -> str:
-        """See TableModel.name."""
         return "events"
 
     @property
@@ -196,7 +195,6 @@ class EventModel(NewestFirst):
                 yield from reversed(group.events) if group.is_open else ()
 
     def record(self, row: Event | EventGroup) -> Event:
-        """See TableModel.record."""
         return row.summary if isinstance(row, EventGroup) else row
 
     def cell(self, index: Index) -> Cell | None:
@@ -287,11 +285,9 @@ class EventModel(NewestFirst):
 
     @property
     def is_filtered(self) -> bool:
-        """See TableModel.is_filtered."""
         return bool(self._filter) or self._level is not Level.INFORMATION or self._about is not None
 
     def passes(self, row: Event) -> bool:
-        """See TableModel.passes."""
         if row.level < self._level:
             return False
         if self._about is not None and not any(is_about(row, ref, name) for ref, name in self._about):

@@ -32,7 +32,6 @@ class DeletablePage(RequestPage):
         super().__init__(context, title, rows, requests, name=name, verb=verb, about=about, shows_commands=True)
 
     def in_dialog(self, parent: QWidget | None = None) -> PageDialog:
-        """See RequestPage.in_dialog."""
         dialog = super().in_dialog(parent)
         if self._removal is not None:
             dialog.buttons.add(tr("&Delete"), "delete", self.delete, left=True)

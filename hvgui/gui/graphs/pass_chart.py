@@ -75,7 +75,6 @@ class PassChart(QWidget):
         self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Expanding)
 
     def sizeHint(self) -> QSize:
-        """See QWidget."""
         return QSize(480, 250)
 
     def show_passes(self, bars: tuple[PassBar, ...]) -> None:
@@ -87,7 +86,6 @@ class PassChart(QWidget):
             self.update()
 
     def paintEvent(self, event: QPaintEvent) -> None:
-        """See QWidget."""
         painter = QPainter(self)
         if not self.bars:
             painter.setPen(QColor(colours().muted))

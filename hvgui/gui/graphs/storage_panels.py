@@ -69,7 +69,6 @@ class LunPanel(LunsPanel):
         self.lun = lun
 
     def luns(self) -> list[LunId]:
-        """See LunsPanel.luns."""
         return [self.lun]
 
 
@@ -81,7 +80,6 @@ class SanPanel(LunsPanel):
         self.san = san
 
     def luns(self) -> list[LunId]:
-        """See LunsPanel.luns."""
         return [lun.id for lun in self.bridge.cluster.luns.values() if lun.san == self.san]
 
 

@@ -15,7 +15,6 @@ class Button(QPushButton):
     """Has room for its text when it is the main button, which is drawn bold. Qt measures the normal font."""
 
     def sizeHint(self) -> QSize:
-        """See QWidget."""
         size = super().sizeHint()
         if not self.isDefault():
             return size
@@ -33,7 +32,6 @@ class Button(QPushButton):
             super().keyPressEvent(event)
 
     def minimumSizeHint(self) -> QSize:
-        """See QWidget."""
         return self.sizeHint()
 
 

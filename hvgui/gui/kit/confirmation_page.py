@@ -48,7 +48,6 @@ class ConfirmationPage(Page):
         self.column.addWidget(self.commands)
 
     def entered(self) -> None:
-        """See Page.entered."""
         decided = self._decided()
         self.list.clear()
         self.list.addItems(list(decided.lines))
@@ -58,5 +57,4 @@ class ConfirmationPage(Page):
         self.commands.setVisible(bool(decided.commands))
 
     def why_not(self) -> str:
-        """See Page.why_not."""
         return self._blocked()

@@ -107,12 +107,10 @@ class PagedForm(Page):
         return True
 
     def rest(self) -> None:
-        """See Page.rest."""
         for form in self.forms.values():
             form.page.rest()
 
     def first_field(self) -> QWidget:
-        """See Page.first_field."""
         return self.rows
 
     def _changed(self) -> dict[str, RequestPage]:

@@ -110,7 +110,6 @@ class QuantityField(QLineEdit):
         self._follow()
 
     def resizeEvent(self, event: QResizeEvent) -> None:
-        """See QWidget."""
         super().resizeEvent(event)
         self._place()
 

@@ -175,11 +175,9 @@ class RequestPage(FormPage):
     # See Page
 
     def why_not(self) -> str:
-        """See Page.why_not."""
         return self._reason
 
     def rest(self) -> None:
-        """See Page.rest."""
         self._checking.stop()
         if self.forecast is not None:
             self.forecast.drop()

@@ -25,11 +25,9 @@ class _Bar(QWidget):
         self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Fixed)
 
     def sizeHint(self) -> QSize:
-        """See QWidget."""
         return QSize(200, _HEIGHT)
 
     def paintEvent(self, event: QPaintEvent) -> None:
-        """See QWidget."""
         scheme, painter, left = colours(), QPainter(self), 0.0
         painter.fillRect(self.rect(), QColor(scheme.border))
         for share, color in zip(self.shares, (scheme.muted, scheme.accent), strict=True):

@@ -47,7 +47,6 @@ class StepList(QWidget):
         return QSize(200, max(_ROW, self.fontMetrics().height() + 8) * len(self._steps))
 
     def paintEvent(self, event: QPaintEvent) -> None:
-        """See QWidget."""
         if not self._steps:
             return
         scheme, painter = colours(), QPainter(self)

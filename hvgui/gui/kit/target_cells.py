@@ -34,7 +34,6 @@ class TargetDelegate(QStyledItemDelegate):
         return QSize(width, 2 * _AIR + option.fontMetrics.height() + (_GAP + height if note else 0))
 
     def paint(self, painter: QPainter, option: QStyleOptionViewItem, index: Index) -> None:
-        """See QStyledItemDelegate."""
         scheme, area = colours(), QRect(option.rect)
         area.setRight(self._view.viewport().width() - 1)
         is_chosen = bool(option.state & QStyle.StateFlag.State_Selected)

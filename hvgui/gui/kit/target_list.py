@@ -132,7 +132,6 @@ class TargetList(QTreeWidget):
         self.scheduleDelayedItemsLayout()
 
     def paintEvent(self, event: QPaintEvent) -> None:
-        """See QWidget."""
         super().paintEvent(event)
         paint_focus_line(self)
 

@@ -61,7 +61,6 @@ class ValidationProgressPage(Page):
         self.work.broke.connect(self._say_broken)
 
     def entered(self) -> None:
-        """See Page.entered."""
         build, plan, lab = self._prepare()
         self.done, self._broke = None, ""
         self.tree.clear()
@@ -124,18 +123,15 @@ class ValidationProgressPage(Page):
         self.work.stop()
 
     def first_field(self) -> QWidget:
-        """See Page.first_field."""
         return self.stop
 
     def why_not(self) -> str:
-        """See Page.why_not."""
         if self._broke:
             return self._broke
         return "" if self.done is not None else tr("The tests are running. Wait until they finish, or cancel them.")
 
     @property
     def is_waiting(self) -> bool:
-        """See Page.is_waiting."""
         return self.done is None and not self._broke
 
     def left(self) -> bool:
@@ -146,7 +142,6 @@ class ValidationProgressPage(Page):
         return True
 
     def rest(self) -> None:
-        """See Page.rest."""
         self.work.close()
 
 

@@ -35,11 +35,9 @@ class _Telling(Paced):
         self._channel = channel
 
     def begins(self, test: ValidationTest, number: int) -> None:
-        """See Watcher.begins."""
         self._channel.news.append(test)
 
     def ended(self, result: ValidationResult) -> None:
-        """See Watcher.ended."""
         self._channel.news.append(result)
 
     def rest(self) -> None:

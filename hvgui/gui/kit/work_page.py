@@ -51,7 +51,6 @@ class WorkPage(FormPage):
         return ""
 
     def pressed(self) -> bool:
-        """See Page.pressed."""
         work = self._meant()
         self.told.setText("")
         self.bar.setValue(0)
@@ -69,12 +68,10 @@ class WorkPage(FormPage):
     # See Page
 
     def why_not(self) -> str:
-        """See Page.why_not."""
         return tr("The operation is in progress.") if self.work.is_busy else self._reason
 
     @property
     def is_waiting(self) -> bool:
-        """See Page.is_waiting."""
         return self.work.is_busy
 
     def left(self) -> bool:
@@ -84,5 +81,4 @@ class WorkPage(FormPage):
         return not is_busy
 
     def rest(self) -> None:
-        """See Page.rest."""
         self.work.close()

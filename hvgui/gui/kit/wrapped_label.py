@@ -35,13 +35,11 @@ class WrappedLabel(Label):
         self.setWordWrap(True)
 
     def setText(self, text: str) -> None:
-        """See QLabel."""
         if text != self.text():
             super().setText(text)
             self._fit()
 
     def resizeEvent(self, event: QResizeEvent) -> None:
-        """See QWidget."""
         super().resizeEvent(event)
         if event.oldSize().width() != event.size().width():
             self._fit()

@@ -16,7 +16,6 @@ class CommandMenu(QMenu):
         self.setToolTipsVisible(True)
 
     def keyPressEvent(self, event: QKeyEvent) -> None:
-        """See QWidget."""
         found = self._next_entry(event.text().casefold()) if event.text().isalnum() else None
         if found is None:
             super().keyPressEvent(event)

@@ -31,7 +31,6 @@ class ApplicationStyle(QProxyStyle):
         super().__init__("fusion")
 
     def polish(self, what: QWidget | QApplication | QPalette) -> None:  # type: ignore[override]  # three overloads
-        """See QStyle."""
         if isinstance(what, QLabel):
             draw_as_text(what)
         elif isinstance(what, QAbstractSpinBox):

@@ -24,7 +24,6 @@ class _CutCells(QStyledItemDelegate):
         option: QStyleOptionViewItem,
         index: QModelIndex | QPersistentModelIndex,
     ) -> bool:
-        """See QAbstractItemDelegate."""
         text = index.data(Qt.ItemDataRole.DisplayRole)
         is_tip = event.type() is QEvent.Type.ToolTip and not index.data(Qt.ItemDataRole.ToolTipRole)
         if is_tip and isinstance(text, str) and self.sizeHint(option, index).width() > option.rect.width():

@@ -75,7 +75,6 @@ class RichTip(QLabel):
         return super().eventFilter(watched, event)
 
     def hideEvent(self, event: QHideEvent) -> None:
-        """See QWidget."""
         self._end.stop()
         for widget in self._watched:
             widget.removeEventFilter(self)

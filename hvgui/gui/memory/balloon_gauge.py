@@ -72,7 +72,6 @@ class BalloonGauge(QWidget):
         return QRectF(0.5, top, self.width() - 1.0, bottom - top)
 
     def paintEvent(self, event: QPaintEvent) -> None:
-        """See QWidget."""
         del event
         shares, scheme = self.shares, colours()
         assigned = shares.assigned_bytes

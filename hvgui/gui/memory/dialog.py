@@ -282,7 +282,6 @@ class MemoryForm(FormPage):
         return " " if self.draft is None else ""
 
     def pressed(self) -> bool:
-        """See Page.pressed."""
         draft = self.draft
         if draft is None:
             return False
@@ -297,7 +296,6 @@ class MemoryForm(FormPage):
         return True
 
     def rest(self) -> None:
-        """See Page.rest."""
         self.trial.rest()
 
 
@@ -316,11 +314,9 @@ class DynamicMemoryDialog(LiveDialog):
 
     @property
     def is_working(self) -> bool:
-        """See LiveDialog.is_working."""
         return restart_of(self.bridge, self.vm) is not None
 
     def redraw(self) -> None:
-        """See LiveDialog."""
         if self.vm not in self.bridge.cluster.vms:
             return
         form, restart = self.form, restart_of(self.bridge, self.vm)

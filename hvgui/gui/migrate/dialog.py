@@ -94,7 +94,6 @@ class MigrateDialog(LiveDialog):
 
     @property
     def is_working(self) -> bool:
-        """See LiveDialog.is_working."""
         return self.runs is not None and not self.runs.are_over
 
     # The buttons
@@ -153,7 +152,6 @@ class MigrateDialog(LiveDialog):
         ]
 
     def recheck(self, *_: object) -> None:
-        """See LiveDialog.recheck."""
         count, whole, is_stopped = self.page.startable_count, len(self._vms), self.page.is_stopped
         some = tr("&Migrate {count} of {whole}", count=count, whole=whole)
         self.page.next_text = tr("&Migrate") if count in (0, whole) else some
@@ -245,7 +243,6 @@ class MigrateDialog(LiveDialog):
     # What is shown
 
     def redraw(self) -> None:
-        """See LiveDialog.redraw."""
         self._take_preview()
         self._watch(self.page.vm)
         self._name_it()

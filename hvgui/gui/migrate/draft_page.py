@@ -251,11 +251,9 @@ class DraftPage(Page):
 
     @property
     def is_waiting(self) -> bool:
-        """See Page.is_waiting."""
         return not self._planned
 
     def first_field(self) -> QWidget:
-        """See Page.first_field."""
         return self.form.targets
 
     # Forecasts

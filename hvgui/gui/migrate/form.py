@@ -43,13 +43,11 @@ class _FittedTargets(TargetList):
         self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Fixed)
 
     def sizeHint(self) -> QSize:
-        """See QWidget."""
         rows = range(min(self.topLevelItemCount(), 6))
         height = sum(self.sizeHintForRow(row) for row in rows) + 2 * self.frameWidth()
         return QSize(200, min(height, self._max_height))
 
     def show_rows(self, rows: list[TargetRow], chosen: NodeId | None) -> None:
-        """See TargetList.show_rows."""
         super().show_rows(rows, chosen)
         self.updateGeometry()
 

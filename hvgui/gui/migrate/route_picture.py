@@ -59,7 +59,6 @@ class RoutePicture(QWidget):
             self.update()
 
     def paintEvent(self, _event: QPaintEvent) -> None:
-        """See QWidget."""
         if not self.legs:
             return
         painter = QPainter(self)

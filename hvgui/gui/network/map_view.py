@@ -97,7 +97,6 @@ class NetworkMap(PaintedChart):
         return whole
 
     def paint(self, painter: QPainter, sight: QRegion) -> None:
-        """See MapPainter."""
         MapPainter(painter, self._cluster_view, self.places, self.traffic).paint(
             QRectF(sight.boundingRect()), self.current
         )

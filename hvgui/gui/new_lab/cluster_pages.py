@@ -92,13 +92,11 @@ class DomainPage(PlanPage):
         return self._why_none() or ("" if self.controller.value else tr("There is no domain controller in the lab."))
 
     def show_record(self, record: LabPlan) -> None:
-        """See FormPage.show_record."""
         with self.filling():
             self.joins.value = bool(record.domain)
         super().show_record(record)
 
     def applied_to(self, record: LabPlan) -> LabPlan:
-        """See FormPage.applied_to."""
         return super().applied_to(record) if self.joins.value else replace(record, domain="", domain_controller=False)
 
 
@@ -126,7 +124,6 @@ class NodesPage(PlanPage):
         )
 
     def follow(self, plan: LabPlan) -> None:
-        """See PlanPage.follow."""
         if self._profile != plan.profile:
             self._profile = plan.profile
             self.refresh()

@@ -99,7 +99,6 @@ class LabNetworksPage(PlanPage):
         self.tell()
 
     def refresh(self) -> None:
-        """See FormPage.refresh."""
         super().refresh()
         if hasattr(self, "add"):
             most = len(self.rows) >= MOST_NETWORKS
@@ -107,7 +106,6 @@ class LabNetworksPage(PlanPage):
             self.add.setToolTip(tr("The maximum is {most} networks.", most=MOST_NETWORKS) if most else "")
 
     def show_record(self, record: LabPlan) -> None:
-        """See FormPage.show_record."""
         with self.filling():
             while self.rows:
                 self.remove(self.rows[0])
@@ -116,7 +114,6 @@ class LabNetworksPage(PlanPage):
         self.refresh()
 
     def applied_to(self, record: LabPlan) -> LabPlan:
-        """See FormPage.applied_to."""
         return replace(record, networks=tuple(row.plan for row in self.rows))
 
 
@@ -165,7 +162,6 @@ class StoragePage(PlanPage):
         return "" if self.shared.value else tr("Cluster Shared Volumes are turned off, so each VM has a dedicated LUN.")
 
     def follow(self, plan: LabPlan) -> None:
-        """See PlanPage.follow."""
         if self._sites != plan.sites:
             self._sites = plan.sites
             self.refresh()

@@ -77,14 +77,12 @@ class MachinesPage(PlanPage):
         self._add_up()
 
     def show_record(self, record: LabPlan) -> None:
-        """See FormPage.show_record."""
         self._put(record.machines)
         with self.filling():
             self.video.value = record.video
         self.refresh()
 
     def applied_to(self, record: LabPlan) -> LabPlan:
-        """See FormPage.applied_to."""
         groups = tuple(VmGroup(kind, field.value) for kind, field in self.counts.items() if field.value)
         return replace(record, machines=groups, video=self.counts[_SERVER].value > 0 and self.video.value)
 

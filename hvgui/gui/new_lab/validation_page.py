@@ -21,7 +21,6 @@ class LabValidationPage(ValidationProgressPage):
         self.about = tr("The wizard validates the planned servers before it creates the cluster.")
 
     def why_not(self) -> str:
-        """See Page.why_not."""
         reason = super().why_not()
         if reason or self.done is None:
             return reason

@@ -56,7 +56,6 @@ class LabCards(CardsView):
         self.show_picture(self.lab.picture())
 
     def describe(self, ref: Ref) -> tuple[str, ...]:
-        """See CardsView."""
         return self.lab.describe(ref)
 
     def selection_changed(self) -> None:
@@ -128,7 +127,6 @@ class LabCards(CardsView):
         event.setAccepted(target is not None and bool(self.drops.plan(target).requests))
 
     def dragLeaveEvent(self, event: QDragLeaveEvent) -> None:
-        """See QWidget."""
         self._end_drag()
 
     def dropEvent(self, event: QDropEvent) -> None:

@@ -69,7 +69,6 @@ class SmallGraph(QAbstractButton):
             self.update()
 
     def paintEvent(self, event: QPaintEvent) -> None:
-        """See QWidget."""
         inks, painter, whole = Inks(colours(), self.font()), QPainter(self), QRectF(self.rect())
         painter.setRenderHint(QPainter.RenderHint.Antialiasing)
         box(painter, whole, 6, inks.card, inks.accent if self.hasFocus() else inks.border, 1 + self.hasFocus())

@@ -151,7 +151,6 @@ class VerdictLine(QWidget):
             self.followed.emit(action.data())
 
     def sizeHint(self) -> QSize:
-        """See QWidget."""
         return QSize(0, self.fontMetrics().height() + 12)
 
     def resizeEvent(self, event: QResizeEvent) -> None:
@@ -196,7 +195,6 @@ class ColourKey(QWidget):
         self.update()
 
     def paintEvent(self, event: QPaintEvent) -> None:
-        """See QWidget."""
         inks, painter = Inks(colours(), self.font()), QPainter(self)
         painter.setRenderHint(QPainter.RenderHint.Antialiasing)
         edge, top, left = inks.border if inks.is_contrast else None, self.height() // 2 - 5, 0

@@ -57,7 +57,6 @@ class PairBars(QWidget):
         return QSize(460, self.sizeHint().height())
 
     def paintEvent(self, event: QPaintEvent) -> None:
-        """See QWidget."""
         del event
         painter, scheme = QPainter(self), colours()
         painter.setRenderHint(QPainter.RenderHint.Antialiasing)

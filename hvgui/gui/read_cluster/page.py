@@ -95,7 +95,6 @@ class ReadClusterPage(WorkPage):
         self.work.progressed.connect(lambda _: self.told.setText(self._reading.step))
 
     def refresh(self) -> None:
-        """See FormPage.refresh."""
         try:
             self._line.show_commands((command_line(self.cluster.value),))
         except InventoryError:

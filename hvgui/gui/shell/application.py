@@ -47,7 +47,6 @@ class QtApplication(QApplication):
     """Emitted with the path of the file to open."""
 
     def event(self, event: QEvent) -> bool:
-        """See QApplication."""
         if isinstance(event, QFileOpenEvent) and event.file():
             self.file_wanted.emit(event.file())
             return True

@@ -127,11 +127,9 @@ class PaletteModel(QAbstractListModel):
         return self._shown[row] if 0 <= row < len(self._shown) else None
 
     def rowCount(self, parent: Index = QModelIndex()) -> int:  # noqa: B008  Qt's signature
-        """See QAbstractItemModel."""
         return 0 if parent.isValid() else len(self._shown)
 
     def data(self, index: Index, role: int = int(Qt.ItemDataRole.DisplayRole)) -> object:
-        """See QAbstractItemModel."""
         entry = self.entry(index.row())
         if entry is None:
             return None

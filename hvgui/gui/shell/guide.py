@@ -63,7 +63,6 @@ class GuidePage(QTextBrowser):
         self._heading = heading if self._again.isActive() else ""
 
     def loadResource(self, kind: int, name: QUrl | str) -> object:
-        """See QTextBrowser."""
         if kind != QTextDocument.ResourceType.ImageResource.value or self._path is None:
             return super().loadResource(kind, name)
         image = QImage(str(self._path.parent / (name if isinstance(name, str) else name.path())))

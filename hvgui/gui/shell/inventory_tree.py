@@ -173,7 +173,6 @@ class Tree(QTreeView):
             super().keyPressEvent(event)
 
     def paintEvent(self, event: QPaintEvent) -> None:
-        """See QWidget."""
         super().paintEvent(event)
         paint_focus_line(self)
 

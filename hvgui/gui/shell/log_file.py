@@ -67,7 +67,6 @@ class _Lately(logging.Handler):
         self.lines: deque[str] = deque(maxlen=_LATELY)
 
     def emit(self, record: logging.LogRecord) -> None:
-        """See Handler."""
         self.lines.append(self.format(record))
 
 

@@ -38,7 +38,6 @@ class FindBox(QPushButton):
         self._choose_words()
 
     def changeEvent(self, event: QEvent) -> None:
-        """See QWidget."""
         super().changeEvent(event)
         if event.type() in (QEvent.Type.FontChange, QEvent.Type.StyleChange):
             self._choose_words()

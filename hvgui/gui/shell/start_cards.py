@@ -34,7 +34,6 @@ class StartCard(Button):
         return self.rect().contains(place)
 
     def paintEvent(self, event: QPaintEvent) -> None:
-        """See QWidget."""
         inks, painter = Inks(colours(), self.font()), QPainter(self)
         painter.setRenderHint(QPainter.RenderHint.Antialiasing)
         ground = QColor(inks.scheme.blue_band if self.isDown() else inks.scheme.base)
@@ -61,11 +60,9 @@ class OfferCard(StartCard):
         self.setAccessibleDescription(about)
 
     def sizeHint(self) -> QSize:
-        """See QWidget."""
         return QSize(0, 2 * self.line + 2 * _PADDING)
 
     def paint_contents(self, painter: QPainter, inks: Inks) -> None:
-        """See StartCard."""
         painter.drawPixmap(QPointF(16, (self.height() - _ICON) // 2), pixmap(self._drawing, "accent", _ICON))
         row = QRectF(30 + _ICON, _PADDING, self.width() - 38 - _ICON, self.line)
         write(painter, row, self.text(), inks.bold, inks.text, LEFT)
@@ -96,11 +93,9 @@ class SampleCard(StartCard):
         self.update()
 
     def sizeHint(self) -> QSize:
-        """See QWidget."""
         return QSize(0, _PICTURE_HEIGHT + 3 * (self.line + 3) + 2 * _PADDING + 8)
 
     def paint_contents(self, painter: QPainter, inks: Inks) -> None:
-        """See StartCard."""
         if self.nodes:
             painter.drawPixmap(_PADDING, _PADDING, self._drawn(inks))
         step = self.line + 3
@@ -130,13 +125,11 @@ class RecentRow(QStyledItemDelegate):
     """Draws the first line of a row in bold, and the second one muted."""
 
     def sizeHint(self, option: QStyleOptionViewItem, index: QModelIndex | QPersistentModelIndex) -> QSize:
-        """See QStyledItemDelegate."""
         return QSize(0, 2 * option.fontMetrics.height() + 14)
 
     def paint(
         self, painter: QPainter, option: QStyleOptionViewItem, index: QModelIndex | QPersistentModelIndex
     ) -> None:
-        """See QStyledItemDelegate."""
         inks, rect = Inks(colours(), option.font), QRectF(option.rect)
         is_there = bool(option.state & QStyle.StateFlag.State_Enabled)
         has_focus = bool(option.state & QStyle.StateFlag.State_HasFocus)

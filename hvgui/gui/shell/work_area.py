@@ -107,7 +107,6 @@ class WorkArea(QWidget):
         return self._across.minimumSizeHint()
 
     def eventFilter(self, watched: QObject, event: QEvent) -> bool:
-        """See above."""
         if event.type() is QEvent.Type.MouseButtonDblClick:
             self.fit_tree()
             return True

@@ -140,7 +140,6 @@ class InventoryModel(QAbstractItemModel):
     # QAbstractItemModel
 
     def index(self, row: int, column: int, parent: Index = QModelIndex()) -> QModelIndex:  # noqa: B008  Qt's signature
-        """See QAbstractItemModel."""
         if column not in (0, 1) or row < 0:
             return QModelIndex()
         if not parent.isValid():
@@ -149,20 +148,17 @@ class InventoryModel(QAbstractItemModel):
         return self.createIndex(row, column, children[row]) if row < len(children) else QModelIndex()
 
     def parent(self, index: Index = QModelIndex()) -> QModelIndex:  # type: ignore[override]  # noqa: B008  two of Qt's overloads
-        """See QAbstractItemModel."""
         if not index.isValid():
             return QModelIndex()
         key = self._branches.parent_of(index.internalId())
         return QModelIndex() if key is None else self.index_of(key)
 
     def rowCount(self, parent: Index = QModelIndex()) -> int:  # noqa: B008  Qt's signature
-        """See QAbstractItemModel."""
         if not parent.isValid():
             return 1
         return len(self._branches.children(parent.internalId())) if parent.column() == 0 else 0
 
     def hasChildren(self, parent: Index = QModelIndex()) -> bool:  # noqa: B008  Qt's signature
-        """See QAbstractItemModel."""
         return self.rowCount(parent) > 0
 
     def columnCount(self, parent: Index = QModelIndex()) -> int:  # noqa: B008  Qt's signature
@@ -170,13 +166,11 @@ class InventoryModel(QAbstractItemModel):
         return 2
 
     def headerData(self, section: int, orientation: Qt.Orientation, role: int = _DISPLAY) -> object:
-        """See QAbstractItemModel."""
         if orientation is Qt.Orientation.Horizontal and role == _DISPLAY:
             return (tr("Name"), tr("State"))[section] if section in (0, 1) else None
         return None
 
     def data(self, index: Index, role: int = _DISPLAY) -> object:
-        """See QAbstractItemModel."""
         if role not in (_DISPLAY, _DECORATION, _FOREGROUND, _TOOL_TIP, _ACCESSIBLE, REF_ROLE) or not index.isValid():
             return None
         ref = ref_of(index.internalId())
@@ -231,7 +225,6 @@ class InventoryModel(QAbstractItemModel):
     # Drag and drop
 
     def mimeTypes(self) -> list[str]:
-        """See QAbstractItemModel."""
         return [VMS_MIME, FOLDERS_MIME]
 
     def mimeData(self, indexes: list[QModelIndex]) -> QMimeData:  # type: ignore[override]  # Qt's stub says Sequence
@@ -239,11 +232,9 @@ class InventoryModel(QAbstractItemModel):
         return refs_as_mime(ref_of(index.internalId()) for index in indexes if index.column() == 0)
 
     def supportedDragActions(self) -> Qt.DropAction:
-        """See QAbstractItemModel."""
         return Qt.DropAction.MoveAction | Qt.DropAction.CopyAction
 
     def supportedDropActions(self) -> Qt.DropAction:
-        """See QAbstractItemModel."""
         return Qt.DropAction.MoveAction | Qt.DropAction.CopyAction
 
     def canDropMimeData(self, data: QMimeData, action: Qt.DropAction, row: int, column: int, parent: Index) -> bool:

@@ -34,7 +34,6 @@ class NewestFirst(TableModel):
         return reversed(self.known.values())
 
     def source(self) -> Iterable[Any]:
-        """See TableModel.source."""
         return self.newest() if self._held is None else self._held
 
     @property

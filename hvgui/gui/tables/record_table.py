@@ -39,11 +39,9 @@ class RecordTable(TableModel):
 
     @property
     def name(self) -> str:
-        """See TableModel.name."""
         return f"table {self.kind.id}"
 
     def source(self) -> Iterable[Ref]:
-        """See TableModel.source."""
         return self._scope(self._cluster_view)
 
     def record(self, row: Ref) -> Any:

@@ -202,17 +202,14 @@ class TableModel(QAbstractTableModel):
     # QAbstractTableModel
 
     def index(self, row: int, column: int, parent: Index = QModelIndex()) -> QModelIndex:  # noqa: B008  Qt's signature
-        """See QAbstractItemModel."""
         if parent.isValid() or not (0 <= row < len(self._rows) and 0 <= column < len(self.columns)):
             return QModelIndex()
         return self.createIndex(row, column)
 
     def rowCount(self, parent: Index = QModelIndex()) -> int:  # noqa: B008  Qt's signature
-        """See QAbstractItemModel."""
         return 0 if parent.isValid() else len(self._rows)
 
     def columnCount(self, parent: Index = QModelIndex()) -> int:  # noqa: B008  Qt's signature
-        """See QAbstractItemModel."""
         return 0 if parent.isValid() else len(self.columns)
 
     def headerData(self, section: int, orientation: Qt.Orientation, role: int = _DISPLAY) -> object:

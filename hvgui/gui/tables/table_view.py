@@ -223,12 +223,10 @@ class TableView(QTreeView):
             self.setColumnHidden(number, not shown)
 
     def showEvent(self, event: QShowEvent) -> None:
-        """See QWidget."""
         super().showEvent(event)
         self._use_room()
 
     def resizeEvent(self, event: QResizeEvent) -> None:
-        """See QWidget."""
         super().resizeEvent(event)
         self._use_room()
 

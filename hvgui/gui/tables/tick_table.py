@@ -23,7 +23,6 @@ class TickTable(TableModel):
         self.may_tick = True
 
     def data(self, index: Index, role: int = int(Qt.ItemDataRole.DisplayRole)) -> object:
-        """See TableModel.data."""
         has_tick = self.may_tick and index.isValid() and self.columns[index.column()].has_tick
         if role == _TICK:
             return Qt.CheckState.Checked if has_tick else None
@@ -41,7 +40,6 @@ class TickTable(TableModel):
         return True
 
     def flags(self, index: Index) -> Qt.ItemFlag:
-        """See QAbstractItemModel."""
         flags = super().flags(index)
         has_tick = self.may_tick and index.isValid() and self.columns[index.column()].has_tick
         return flags | Qt.ItemFlag.ItemIsUserCheckable if has_tick else flags

@@ -33,17 +33,14 @@ class TaskModel(NewestFirst):
 
     @property
     def name(self) -> str:
-        """See TableModel.name."""
         return "tasks"
 
     def newest(self) -> Iterable[Ref]:
-        """See NewestFirst.newest."""
         newest = [(task, row.task.state.has_ended) for task, row in reversed(self._tasks.items())]
         under_way = (task for task, has_ended in newest if not has_ended)
         return (Ref(Kind.TASK, task) for task in chain(under_way, (task for task, has_ended in newest if has_ended)))
 
     def record(self, row: Ref) -> TaskRow | None:
-        """See TableModel.record."""
         return self._tasks.get(row.task)
 
     def task_of(self, ref: Ref) -> Task | Operation | None:

@@ -99,22 +99,18 @@ class TestsPage(Page):
             leaf.setCheckState(0, _CHECKED if leaf.data(0, _TEST) in ids else _UNCHECKED)
 
     def entered(self) -> None:
-        """See Page.entered."""
         self.tree.setCurrentItem(self._leaves[0])
 
     def _explain(self, item: QTreeWidgetItem | None) -> None:
         self.explained.setText(item.toolTip(0) if item is not None else "")
 
     def is_wanted(self) -> bool:
-        """See Page.is_wanted."""
         return not self._options.runs_all.value
 
     def why_not(self) -> str:
-        """See Page.why_not."""
         return "" if self.tests else tr("No tests are selected. Select at least one.")
 
     def first_field(self) -> QWidget:
-        """See Page.first_field."""
         return self.tree
 
 
@@ -151,7 +147,6 @@ class DisksPage(FormPage):
         return frozenset(self.ticked.value) if self.is_wanted() else frozenset()
 
     def is_wanted(self) -> bool:
-        """See Page.is_wanted."""
         return bool(self._in_use) and any(test.is_of_disks for test in self._tests.tests)
 
 

@@ -71,7 +71,6 @@ class ValidationSummaryPage(Page):
         return self._running.done.report if self._running.done is not None else None
 
     def entered(self) -> None:
-        """See Page.entered."""
         done = self._running.done
         if done is None:
             return

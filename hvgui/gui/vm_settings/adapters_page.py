@@ -122,7 +122,6 @@ class AdaptersPage(SettingsPage):
         self.build_anew()
 
     def shape(self) -> object:
-        """See SettingsPage.shape."""
         return tuple(one.mac for one in self.subject.first.adapters), tuple(self.switches())
 
     def switches(self) -> dict[str, str]:
@@ -133,7 +132,6 @@ class AdaptersPage(SettingsPage):
         return {"": tr("Not connected")} | {name: name for name in names}
 
     def build(self) -> None:
-        """See SettingsPage.build."""
         self.adapters = tuple(
             AdapterSettings(self, one, place) for place, one in enumerate(self.subject.first.adapters)
         )
@@ -173,7 +171,6 @@ class AdaptersPage(SettingsPage):
         return self.adds, self.new_switch, self.is_legacy
 
     def asks(self, vm: VirtualMachine) -> Iterator[Request]:
-        """See SettingsPage.asks."""
         for one in reversed(self.adapters):
             yield from one.asks(vm)
         if self.adds.is_changed:

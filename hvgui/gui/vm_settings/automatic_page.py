@@ -102,5 +102,4 @@ class AutomaticPage(SettingsPage):
         return tr(words, vm=vm.name)
 
     def asks(self, vm: VirtualMachine) -> Iterator[SetAutomaticActions]:
-        """See SettingsPage.asks."""
         yield SetAutomaticActions(vm.id, self.start.of(vm), self.delay.of(vm), self.stop.of(vm))

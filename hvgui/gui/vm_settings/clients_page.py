@@ -72,6 +72,5 @@ class ClientsPage(SettingsPage):
         self.card(tr("Video stream"), self.streams, self.rate, self.buffer)
 
     def asks(self, vm: VirtualMachine) -> Iterator[SetClients]:
-        """See SettingsPage.asks."""
         stream = VideoStream(self.rate.of(vm), self.buffer.of(vm)) if self.streams.of(vm) else None
         yield SetClients(vm.id, Clients(self.connections.of(vm), self.guest_cluster.of(vm), stream))

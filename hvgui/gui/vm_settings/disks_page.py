@@ -44,16 +44,13 @@ class AttachedDisksPage(SettingsPage):
         self.build_anew()
 
     def shape(self) -> object:
-        """See SettingsPage.shape."""
         return tuple((disk.slot, disk.path, disk.name) for disk in self.subject.first.disks)
 
     def build_anew(self) -> None:
-        """See SettingsPage.build_anew."""
         self.grid = None
         super().build_anew()
 
     def build(self) -> None:
-        """See SettingsPage.build."""
         vm = self.subject.first
         self.removals = {in_words(disk.slot): (disk, self._removal(disk)) for disk in vm.disks}
         buttons = CommandButtons(self.subject, by_id(COMMANDS, "vm.add-disk", "vm.disk-management"))

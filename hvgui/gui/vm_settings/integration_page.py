@@ -68,5 +68,4 @@ class IntegrationPage(SettingsPage):
         return "\n".join(f"{caption}: {words}" for caption, words in integration_rows(self.subject.first))
 
     def asks(self, vm: VirtualMachine) -> Iterator[SetIntegrationServices]:
-        """See SettingsPage.asks."""
         yield SetIntegrationServices(vm.id, tuple(one for one, setting in self.services.items() if not setting.of(vm)))

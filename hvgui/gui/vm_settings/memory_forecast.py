@@ -81,7 +81,6 @@ class MemoryForecast(QWidget):
         self.pressure.show_curves((curve,), chart.now_seconds, limits=(LimitLine(1.0, tr("Just enough")),))
 
     def showEvent(self, event: QShowEvent) -> None:
-        """See QWidget."""
         super().showEvent(event)
         self.redraw()
 

@@ -142,7 +142,6 @@ class MemoryPage(SettingsPage):
         )
 
     def asks(self, vm: VirtualMachine) -> Iterator[SetMemory]:
-        """See SettingsPage.asks."""
         yield SetMemory(vm.id, self.wanted(vm))
 
     def judged(self, problems: Sequence[Problem]) -> None:
@@ -153,6 +152,5 @@ class MemoryPage(SettingsPage):
             self.forecast.show_settings(self.wanted(self.subject.first) if can_be else None)
 
     def rest(self) -> None:
-        """See Page.rest."""
         if self.forecast is not None:
             self.forecast.rest()

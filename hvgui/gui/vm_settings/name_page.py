@@ -67,7 +67,6 @@ class NamePage(SettingsPage):
         self.now(*((self.name,) if subject.is_one else ()), self.tags, self.notes)
 
     def asks(self, vm: VirtualMachine) -> Iterator[Request]:
-        """See SettingsPage.asks."""
         if self.name.is_changed:
             yield RenameVm(vm.id, self.name.field.value)
         if self.notes.is_changed and self.notes.field.value != vm.notes:

@@ -61,7 +61,6 @@ class SettingsPage(FormPage):
         self.add_rows((*((Label(title, role="group"),) if title else ()), card))
 
     def refresh(self) -> None:
-        """See FormPage.refresh."""
         super().refresh()
         if hasattr(self, "_locked"):
             for locked in self._locked:

@@ -99,6 +99,5 @@ class ProcessorPage(SettingsPage):
         return processor_ratio(self.subject.cluster, vm, self.vcpus.of(vm))
 
     def asks(self, vm: VirtualMachine) -> Iterator[SetProcessors]:
-        """See SettingsPage.asks."""
         claims = Scheduling(self.weight.of(vm), self.reserve.of(vm), self.limit.of(vm))
         yield SetProcessors(vm.id, self.vcpus.of(vm), claims, self.compatibility.of(vm), self.minimum.of(vm))

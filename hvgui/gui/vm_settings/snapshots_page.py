@@ -74,7 +74,6 @@ class SnapshotsPage(SettingsPage):
         return next((str(one) for one in found if one.code in ("no-production", "vm-version")), "")
 
     def asks(self, vm: VirtualMachine) -> Iterator[Request]:
-        """See SettingsPage.asks."""
         if self.kind.is_changed:
             yield SetCheckpointType(vm.id, self.kind.of(vm))
         if self.controller.is_changed:

@@ -101,5 +101,4 @@ class StartOrderPage(SettingsPage):
         self.off(self.order)
 
     def asks(self, vm: VirtualMachine) -> Iterator[SetStartOrder]:
-        """See SettingsPage.asks."""
         yield SetStartOrder(vm.id, self.order.field.value)

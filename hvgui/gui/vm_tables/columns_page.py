@@ -81,11 +81,9 @@ class ColumnsPage(FormPage):
         return self._listed
 
     def why_not(self) -> str:
-        """See Page.why_not."""
         return self._problem if self.listed is None else ""
 
     def first_field(self) -> QWidget:
-        """See Page.first_field."""
         return super().first_field() or self.reading.uses
 
     def keep(self) -> None:

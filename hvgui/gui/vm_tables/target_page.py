@@ -83,7 +83,6 @@ class TargetPage(FormPage):
         return self.source.value == "new"
 
     def entered(self) -> None:
-        """See Page.entered."""
         self._answer()
 
     @property
@@ -104,7 +103,6 @@ class TargetPage(FormPage):
         )
 
     def why_not(self) -> str:
-        """See Page.why_not."""
         unread = next((why for field in self.fields if (why := field.why_unread())), "")
         listed = self._listed()
         return unread or (plan_problem(listed, self.plan) if listed is not None else "")

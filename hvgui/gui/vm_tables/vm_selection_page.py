@@ -110,13 +110,11 @@ class VmSelectionPage(FormPage):
         return group is not None and group.checkState(0) is not _UNCHECKED
 
     def why_not(self) -> str:
-        """See Page.why_not."""
         if self._shown is None or any(row.checkState(0) is _CHECKED and not row.isHidden() for row in self._rows()):
             return ""
         return tr("Select at least one VM.")
 
     def first_field(self) -> QWidget:
-        """See Page.first_field."""
         return self.tree
 
 

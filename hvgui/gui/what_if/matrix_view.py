@@ -127,7 +127,6 @@ class MatrixPicture(PaintedChart):
         return (max if is_on == is_far else min)(tried, default=None)
 
     def paint(self, painter: QPainter, sight: QRegion) -> None:
-        """See MatrixPainter."""
         if self._cluster is None:
             return
         made = MatrixPainter(painter, self.places, self.rows, self._cluster, colours())

@@ -44,7 +44,6 @@ class ReleaseBars(QWidget):
         return QSize(480, self.sizeHint().height())
 
     def paintEvent(self, event: QPaintEvent) -> None:
-        """See QWidget."""
         del event
         painter, scheme = QPainter(self), colours()
         painter.setRenderHint(QPainter.RenderHint.Antialiasing)

@@ -21,47 +21,38 @@ class TypedTable(Table):
         super().__init__(self._typed, header, source)
 
     def texts(self, key: str) -> tuple[str, ...] | None:
-        """See Table.texts."""
         self._understand(key, _parts)
         return super().texts(key)
 
     def text_lists(self, key: str) -> tuple[tuple[str, ...], ...] | None:
-        """See Table.text_lists."""
         self._understand(key, lambda text: [_parts(one) for one in text.split(";")])
         return super().text_lists(key)
 
     def flag(self, key: str) -> bool | None:
-        """See Table.flag."""
         self._understand(key, lambda text: _FLAGS[text.lower()])
         return super().flag(key)
 
     def whole(self, key: str, least: int = 0, most: int = 2**31) -> int | None:
-        """See Table.whole."""
         self._understand(key, int)
         return super().whole(key, least, most)
 
     def number(self, key: str, least: float = 0.0, most: float = 1e15) -> float | None:
-        """See Table.number."""
         self._understand(key, float)
         return super().number(key, least, most)
 
     def numbers(self, key: str) -> tuple[float, ...] | None:
-        """See Table.numbers."""
         self._understand(key, lambda text: [float(one) for one in _parts(text)])
         return super().numbers(key)
 
     def is_table(self, key: str) -> bool:
-        """See Table.is_table."""
         self._understand(key, _table)
         return super().is_table(key)
 
     def table(self, key: str) -> Table | None:
-        """See Table.table."""
         self._understand(key, _table)
         return super().table(key)
 
     def tables(self, key: str) -> tuple[Table, ...]:
-        """See Table.tables."""
         self._understand(key, _table)
         return super().tables(key)
 
