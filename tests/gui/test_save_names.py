@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from pathlib import Path
 
 import pytest
@@ -47,13 +48,15 @@ def test_chosen_file_type_sets_the_extension(qtbot: QtBot, tmp_path: Path) -> No
 
 @pytest.mark.parametrize("is_replaced", [True, False])
 def test_file_that_gets_the_name_is_not_replaced_unasked(qtbot: QtBot, tmp_path: Path, *, is_replaced: bool) -> None:
-    (tmp_path / "<b>load 1.5.png").write_text("precious")
+    # Both look like HTML to Qt. Windows allows no "<" in the name of a file.
+    name = "&lt;load 1.5" if sys.platform == "win32" else "<b>load 1.5"
+    (tmp_path / f"{name}.png").write_text("precious")
     one = Named(qtbot)
-    one.dialog.fileSelected.emit(str(tmp_path / "<b>load 1.5"))
+    one.dialog.fileSelected.emit(str(tmp_path / name))
     question = one.question
     assert question is not None
-    assert question.text() == "<b>load 1.5.png already exists. Do you want to replace it?"
+    assert question.text() == f"{name}.png already exists. Do you want to replace it?"
     assert one.paths == []
     buttons = {button.text(): button for button in question.findChildren(QPushButton)}
     buttons["Replace" if is_replaced else "Cancel"].click()
-    assert one.paths == ([str(tmp_path / "<b>load 1.5.png")] if is_replaced else [])
+    assert one.paths == ([str(tmp_path / f"{name}.png")] if is_replaced else [])

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from pathlib import Path
 
 import pytest
@@ -107,5 +108,7 @@ def test_a_place_that_can_not_even_be_looked_at_gets_a_sentence(
     assert cli.main([str(endless)]) == BAD_INPUT
     assert cli.main(["rehearse", "x" * 300]) == BAD_INPUT
     lines = capsys.readouterr().err.splitlines()
-    assert len(lines) == 4 and all("name too long" in line for line in lines)
+    assert len(lines) == 4 and all(line.startswith("hvgui: ") and "xxxxx" in line for line in lines)
+    if sys.platform != "win32":  # The reason is in the system's words, and Wine only says that there is no such file.
+        assert all("name too long" in line for line in lines)
     assert list(tmp_path.iterdir()) == []

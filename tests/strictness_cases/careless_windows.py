@@ -100,14 +100,19 @@ def test_neat_collector_is_off(qapp):
     assert not gc.isenabled()
 
 
+def _settings():
+    """In a file, like those of hvgui. Qt's default on Windows is the registry, which no private home covers."""
+    return QSettings(QSettings.Format.IniFormat, QSettings.Scope.UserScope, "hvgui-tests", "strictness")
+
+
 def test_neat_settings_written(qapp):
-    settings = QSettings("hvgui-tests", "strictness")
+    settings = _settings()
     settings.setValue("left", 1)
     settings.sync()
 
 
 def test_neat_settings_gone(qapp):
-    assert QSettings("hvgui-tests", "strictness").value("left") is None
+    assert _settings().value("left") is None
 
 
 def test_careless_window(qapp):

@@ -287,7 +287,10 @@ def test_processes_give_the_same_result() -> None:
 
 
 DASK = """
-import multiprocessing, sys
+import multiprocessing, sys, time
+if sys.platform == "win32":
+    # Dask waits until it reads the same time five times. Windows' clock ticks 64 times a second, Wine's never repeats.
+    time.time = lambda: time.time_ns() // 15_625_000 / 64
 from distributed import Client, LocalCluster
 sys.path[:0] = {paths!r}
 from test_what_if import everything, study
