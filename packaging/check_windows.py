@@ -6,6 +6,7 @@
     packaging/check_windows.py --tests ...  only pytest, with these arguments
     packaging/check_windows.py --installer  only freeze, install, use and uninstall
 
+A part that fails doesn't stop the others. The summary at the end counts the tests and says why some were skipped.
 The exit code is 0 if everything passed, 1 if something failed, and 2 if Wine can't be set up here.
 """
 
@@ -16,6 +17,8 @@ import shutil
 import subprocess
 import sys
 import time
+import xml.etree.ElementTree as ET
+from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -24,14 +27,24 @@ from groundwork.telling import TOP, SetupError, heading, say
 from shipping import project, windows_installer
 from wine import Wine, why_not
 
-_SHORT_TESTS = (
+Parts = dict[str, Callable[[], str | None]]
+"""Checks by their names. Each returns details for the summary, if it has any, or raises SetupError."""
+
+SHORT_TESTS = (
     "tests/lab/test_lab_file.py",
     "tests/exchange/test_sparse_files.py",
     "tests/exchange/test_export.py",
 )
-_DIALOG_STORIES = ("test_migrate_stories.py", "test_add_disk.py", "test_dynamic_memory_dialog.py", "test_imports.py")
+DIALOG_STORIES = (
+    "tests/stories/test_migrate_stories.py",
+    "tests/stories/test_add_disk.py",
+    "tests/stories/test_dynamic_memory_dialog.py",
+    "tests/stories/test_imports.py",
+)
 """The other stories would double the time."""
-_TEST_SECONDS = 7_200
+_LONG_SECONDS = 4 * 3_600
+"""For the tests and for freezing. Limits only end what hangs: a busy machine must not reach them."""
+_WAIT_SECONDS = 900
 _SOURCE = ("python", "-m", "hvgui")
 _INSTALLED = r"C:\Program folder\hvgui"
 _CONSOLE = (rf"{_INSTALLED}\hvgui-console.exe",)
@@ -51,7 +64,7 @@ request = [
 
 
 def main() -> int:
-    """Run the checks in turn. The first failure ends them with a sentence."""
+    """Run the checks in turn and return the exit code."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--folder", type=Path, default=TOP / "build" / "wine", help="where Wine's files are kept")
     part = parser.add_mutually_exclusive_group()
@@ -67,35 +80,75 @@ def main() -> int:
     except SetupError as problem:
         print(f"The Windows build can't be checked here: {problem}", file=sys.stderr)
         return 2
-    try:
-        if wanted.tests is not None:
-            run_tests(wine, *wanted.tests)
-            return 0
-        if not wanted.installer:
-            use(wine, _SOURCE)
-            exchange_labs(wine)
-            run_tests(wine, *(_SHORT_TESTS if wanted.short else _other_stories_ignored()))
-        if not wanted.short:
-            check_installer(wine)
-    except SetupError as problem:
-        print(f"FAILED under Wine: {problem}", file=sys.stderr)
-        return 1
-    finally:
-        wine.stop()
-    say("The Windows build passed under Wine.")
-    return 0
+    return 0 if run_parts(_parts(wine, wanted), wine.stop) else 1
 
 
-def run_tests(wine: Wine, *arguments: str) -> None:
-    """Run pytest. It lists each skipped test with its reason."""
+def _parts(wine: Wine, wanted: argparse.Namespace) -> Parts:
+    if wanted.tests is not None:
+        return {"Tests": lambda: run_tests(wine, *wanted.tests)}
+    from_source: Parts = {
+        "Migrate, export and import from the source": lambda: use(wine, _SOURCE),
+        "Labs between Windows and Linux": lambda: exchange_labs(wine),
+        "Tests": lambda: run_tests(wine, *(SHORT_TESTS if wanted.short else other_stories_ignored())),
+    }
+    installed: Parts = {"Freeze, install, use, upgrade and uninstall": lambda: check_installer(wine)}
+    return ({} if wanted.installer else from_source) | ({} if wanted.short else installed)
+
+
+def run_parts(parts: Parts, clean_up: Callable[[], None]) -> bool:
+    """Run all parts, even after a failure, and print one summary. Returns whether all passed."""
+    lines, has_passed = [], True
+    for name, part in parts.items():
+        began = time.monotonic()
+        try:
+            verdict, details = "passed", part() or ""
+        except (SetupError, OSError) as problem:
+            verdict, details, has_passed = "FAILED", str(problem), False
+        finally:
+            clean_up()
+        lines.append(f"{name}: {verdict} in {(time.monotonic() - began) / 60:.1f} min")
+        lines += [f"    {line}" for line in details.splitlines()]
+    heading("Summary")
+    say("\n".join((*lines, f"The Windows build {'passed' if has_passed else 'FAILED'} under Wine.")))
+    return has_passed
+
+
+def run_tests(wine: Wine, *arguments: str) -> str:
+    """Run pytest and return its counts with the reasons for skipping. Raises SetupError with them if it fails."""
     heading("Tests under Wine")
-    command = ("python", "-m", "pytest", "-q", "--color=no", "-n", "2", "--dist", "loadfile", *arguments)
-    wine.run(*command, folder=wine.project, seconds=_TEST_SECONDS, shown=True)
+    report = wine.drive / "tests.xml"
+    report.unlink(missing_ok=True)
+    command = ("python", "-m", "pytest", "-q", "--color=no", "-n", "2", "--dist", "loadfile", "--durations=15", "-rfE")
+    command_line = (*command, r"--junitxml=C:\tests.xml", *arguments)
+    try:
+        wine.run(*command_line, folder=wine.project, seconds=_LONG_SECONDS, shown=True)
+    except SetupError as problem:
+        if not report.exists():
+            raise
+        raise SetupError(summary_of(report)) from problem
+    return summary_of(report)
 
 
-def _other_stories_ignored() -> list[str]:
-    names = sorted(path.name for path in (TOP / "tests" / "stories").glob("test_*.py"))
-    return [f"--ignore=tests/stories/{name}" for name in names if name not in _DIALOG_STORIES]
+def summary_of(report: Path) -> str:
+    """Return the counts in a JUnit report of pytest, the failed tests, and how many were skipped for each reason."""
+    passed, failed, skipped = 0, dict[str, None](), Counter[str]()
+    for case in ET.parse(report).iter("testcase"):  # noqa: S314  our own pytest has just written it
+        if case.find("failure") is not None or case.find("error") is not None:
+            failed[f"{case.get('classname')}::{case.get('name')}"] = None
+        elif (skip := case.find("skipped")) is not None:
+            skipped[skip.get("message", "")] += 1
+        else:
+            passed += 1
+    lines = [f"{passed:,} passed, {len(failed):,} failed, {skipped.total():,} skipped"]
+    lines += [f"failed: {name}" for name in failed]
+    lines += [f"{count:,} skipped: {reason}" for reason, count in skipped.most_common()]
+    return "\n".join(lines)
+
+
+def other_stories_ignored() -> list[str]:
+    """Return the options of pytest that leave out all stories but those of the four main dialogs."""
+    stories = sorted(path.relative_to(TOP).as_posix() for path in (TOP / "tests" / "stories").rglob("test_*.py"))
+    return [f"--ignore={story}" for story in stories if story not in DIALOG_STORIES]
 
 
 def use(wine: Wine, program: tuple[str, ...]) -> None:
@@ -129,7 +182,7 @@ def exchange_labs(wine: Wine) -> None:
 def check_installer(wine: Wine) -> None:
     """Freeze the program, and follow it from its installation to its removal."""
     heading("Freezing")
-    wine.run("python", "packaging/build.py", "frozen", folder=wine.project, seconds=3_600, shown=True)
+    wine.run("python", "packaging/build.py", "frozen", folder=wine.project, seconds=_LONG_SECONDS, shown=True)
     build, place = wine.project / "build", wine.drive / "Program folder" / "hvgui"
     # This Wine can't run the usual 32-bit installer.
     setup = windows_installer.compiled(
@@ -202,7 +255,7 @@ def _empty(folder: Path) -> Path:
 
 
 def _wait(has_happened: Callable[[], bool], failure: str) -> None:
-    deadline = time.monotonic() + 120
+    deadline = time.monotonic() + _WAIT_SECONDS
     while not has_happened():
         _expect(time.monotonic() < deadline, failure)
         time.sleep(0.5)

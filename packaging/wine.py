@@ -78,7 +78,7 @@ class Wine:
         *command: str,
         folder: Path | None = None,
         codes: Sequence[int] = (0,),
-        seconds: float = 600,
+        seconds: float = 1_800,
         shown: bool = False,
     ) -> str:
         """Run a program and return its output. Raises SetupError if it ends with another exit code, or not in time."""
