@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import sys
+
 from hvgui.cli.exits import WELL, BadInputError
 from hvgui.cli.labs import record_of
 from hvgui.cli.options import Options
@@ -11,7 +13,7 @@ from hvgui.cluster.machines import VirtualMachine
 from hvgui.cluster.one_line import one_line
 from hvgui.cluster.units import format_bytes
 from hvgui.exchange.export.plan import ExportPlan, plan_export
-from hvgui.exchange.export.writing import export_vm
+from hvgui.exchange.export.writing import export_vm, note_on_space
 from hvgui.exchange.vhd.errors import VhdError
 
 
@@ -22,7 +24,11 @@ def export(options: Options) -> int:
     cluster = Cluster(record_of(options.lab))
     vm = _meant(cluster, options.vm)
     try:
-        plan = plan_export(cluster, vm.id, configuration_only=options.configuration_only)
+        plan = plan_export(
+            cluster, vm.id, configuration_only=options.configuration_only, dynamic_disks=options.dynamic_disks
+        )
+        if note := note_on_space(plan, options.into):
+            sys.stderr.write(f"hvgui: {note}\n")
         with progress(f"Exporting {vm.name}") as shown:
             folder = export_vm(plan, options.into, watch=lambda done, whole: shown.reached(done, whole, _far(done)))
     except VhdError as error:
@@ -32,7 +38,8 @@ def export(options: Options) -> int:
         say_json(_for_programs(plan, str(folder)))
     else:
         disks = f"{len(plan.disks)} disk file{'s' if len(plan.disks) != 1 else ''}"
-        say(f"{vm.name} was exported to {folder}: {disks}, {format_bytes(plan.shown_bytes)} in total.")
+        size = "empty" if plan.disks and not plan.shown_bytes else f"{format_bytes(plan.shown_bytes)} in total"
+        say(f"{vm.name} was exported to {folder}: {disks}, {size}.")
     return WELL
 
 

@@ -30,6 +30,9 @@ def export_parser() -> CommandParser:
     parser.add_argument("vm", metavar="VM", help="the name or unique ID of the virtual machine")
     parser.add_argument("--into", type=Path, required=True, metavar="DIR", help="the folder to create the export in")
     parser.add_argument("--configuration-only", action="store_true", help="export without disks and saved memory")
+    parser.add_argument(
+        "--dynamic-disks", action="store_true", help="export empty dynamic disks, which are small even on FAT and exFAT"
+    )
     parser.add_argument("--json", action="store_true", help="print JSON instead of text")
     return parser
 

@@ -42,7 +42,7 @@ commands without a window:
                                simulate failures, drains and higher load, and check N-1 capacity
   hvgui vhd info|create|convert|check|merge|compact|expand|reconnect FILE ...
                                create, inspect, repair and change virtual hard disks (VHD)
-  hvgui export LAB.hvlab VM --into DIR [--configuration-only] [--json]
+  hvgui export LAB.hvlab VM --into DIR [--configuration-only] [--dynamic-disks] [--json]
                                export a virtual machine that is off or saved to a folder with VHD files
   hvgui import FOLDER|FILE [LAB.hvlab] [--look] [--restore] [--count N] ...
                                import virtual machines from an export, an OVF file or another hypervisor's list
@@ -81,6 +81,7 @@ class Options(argparse.Namespace):
     vm: str
     into: Path
     configuration_only: bool
+    dynamic_disks: bool
     look: bool
     restore: bool
     in_place: bool

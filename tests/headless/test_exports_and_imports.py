@@ -9,21 +9,25 @@ import subprocess
 import sys
 import time
 from pathlib import Path
+from types import SimpleNamespace
 
 import pytest
+from msgspec.structs import replace
 
 from hvgui.cli import main
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.guest_identity import identity_of
 from hvgui.cluster.ids import NodeId, VmId
 from hvgui.cluster.machines import VmState
-from hvgui.cluster.units import MIB
+from hvgui.cluster.storage import DiskKind
+from hvgui.cluster.units import GIB, MIB
+from hvgui.exchange import sparse_files
 from hvgui.lab.batch.unattended import Unattended, unattended
 from hvgui.lab.batch.verification import verify
 from hvgui.lab.running.session import Session
 from hvgui.requests.templates import DeleteVm
 from import_folders import hyper_v_export, ovf_text, vm_at_rest
-from storage_labs import storage_record
+from storage_labs import busy_guest, storage_record
 
 VM = VmId(0)
 
@@ -272,3 +276,28 @@ def judge(lab: Path, *, is_there: bool | None = None) -> None:
             assert (vm.state, vm.task, len(vm.disks)) == (VmState.SAVED, None, 2)
             assert [disk.file_bytes for disk in vm.disks] == [64 * MIB, 64 * MIB + 512]
     assert verify(lab).agrees
+
+
+@pytest.mark.parametrize("ending", ["vhd", "vhdx"])
+def test_drive_without_holes_is_announced_and_dynamic_disks_fit(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch, ending: str
+) -> None:
+    vm, lab = replace(busy_guest(0), state=VmState.OFF, assigned_bytes=0), tmp_path / "fixed.hvlab"
+    path = f"{vm.disks[0].path.rpartition('.')[0]}.{ending}"
+    disk = replace(vm.disks[0], kind=DiskKind.FIXED, size_bytes=2 * GIB, file_bytes=2 * GIB, path=path)
+    Session.new(storage_record(replace(vm, disks=(disk,))), seed=1, path=lab).close()
+    assert run("ask", lab, "take-snapshot", "vm=VM00", "name=one") == 0
+    monkeypatch.setattr(sparse_files, "can_have_holes", lambda _: False)
+    monkeypatch.setattr("shutil.disk_usage", lambda _: SimpleNamespace(free=GIB))
+    assert run("export", lab, "VM00", "--into", tmp_path) == 2
+    note = capsys.readouterr().err.splitlines()[0]
+    assert "will take about 2" in note
+    assert "export empty dynamic disks (--dynamic-disks)" in note
+    assert run("export", lab, "VM00", "--into", tmp_path, "--dynamic-disks") == 0
+    assert capsys.readouterr().err == ""
+    files = list((tmp_path / "VM00").rglob(f"*{ending}"))
+    assert len(files) == 2
+    assert all(file.stat().st_size <= 5 * MIB for file in files)
+    assert run("import", tmp_path / "VM00", lab, "--name", "Copy") == 0
+    (copy,) = (one for one in cluster_of(lab).vms.values() if one.name == "Copy")
+    assert [(one.kind, one.size_bytes) for one in copy.snapshots[0].disks] == [(DiskKind.DYNAMIC, 2 * GIB)]

@@ -16,6 +16,7 @@ from hvgui.cluster.ids import VmId
 from hvgui.cluster.machines import VirtualMachine, VmState
 from hvgui.cluster.records import ClusterRecord
 from hvgui.cluster.units import GIB
+from hvgui.exchange import sparse_files
 from hvgui.exchange.vhd.description import describe
 from hvgui.gui.copies import export_page, exports
 from hvgui.gui.copies.export_page import ExportPage
@@ -181,4 +182,25 @@ def test_snapshot_of_a_running_vm_is_exported(qtbot: QtBot, furnished: Furnish, 
     chain = describe(into / "VM00 - patched" / "Snapshots" / "system0_0001.avhd")
     assert chain.size_bytes == 40 * GIB
     assert vms[VmId(0)].state is VmState.RUNNING
+    press(qtbot, page, "cancel")
+
+
+def test_drive_without_holes_gets_the_true_size_and_dynamic_disks_are_offered(
+    qtbot: QtBot, furnished: Furnish, into: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(sparse_files, "can_have_holes", lambda folder: folder != into)
+    monkeypatch.setattr(export_page, "_free_bytes", lambda _folder: 50 * GIB)
+    page = _open(qtbot, furnished(storage_record(_off(0))), 0)
+    assert not page.dynamic_disks.isVisible()
+    page.folder.value = into
+    assert page.dynamic_disks.isVisible()
+    assert "takes about 10 GB. This drive can't store sparse files" in words(page, "export about")
+    monkeypatch.setattr(export_page, "_free_bytes", lambda _folder: GIB)
+    page.recheck()
+    assert "about 10 GB is needed" in words(page, "problems")
+    assert "select Empty dynamic disks" in words(page, "problems")
+    assert not main_button(page).isEnabled()
+    page.dynamic_disks.value = True
+    _go(qtbot, page)
+    assert 0 < sum(path.stat().st_size for path in into.rglob("*.vhd*")) < GIB / 100
     press(qtbot, page, "cancel")

@@ -14,7 +14,7 @@ from hvgui.cluster.machines import VirtualMachine, VmState
 from hvgui.cluster.releases import version_of
 from hvgui.cluster.storage import DiskKind, VirtualDisk
 from hvgui.exchange.export.configuration import Surroundings
-from hvgui.exchange.export.content import PIECE_BYTES, blocks_of, whole_size
+from hvgui.exchange.export.content import PIECE_BYTES, blocks_of, mark_of, whole_size
 from hvgui.exchange.export.kept_machine import encoded, file_key, kept_machine
 from hvgui.exchange.vhd.errors import VhdError
 from hvgui.exchange.vhd.layout import BLOCK_BYTES, MOST_BYTES
@@ -27,6 +27,8 @@ _NOT_IN_NAMES = re.compile(r'[<>:"/\\|?*\x00-\x1f]')
 _NAME_BYTES = 200
 """File systems allow 255 bytes; the rest is reserved for the extension."""
 _CONFIGURATION_BYTES = 64 * 1024
+_TABLES_BYTES = 4 * 1024 * 1024
+"""Headers, log and tables of a disk file, as a VHDX has them. A VHD needs less."""
 _RESERVED = re.compile(r"(con|prn|aux|nul|com\d|lpt\d)(\..*)?", re.IGNORECASE)
 
 
@@ -54,8 +56,19 @@ class ExportPlan(msgspec.Struct, frozen=True):
     written_bytes: int
     """Bytes that are actually written. The rest are holes."""
 
+    @property
+    def has_disk_data(self) -> bool:
+        """Whether the disk files would be smaller as empty dynamic disks."""
+        return any(one.disk.file_bytes or one.disk.kind is DiskKind.FIXED for one in self.disks)
 
-def plan_export(cluster: Cluster, vm_id: VmId, *, configuration_only: bool = False) -> ExportPlan:
+    def needed_bytes(self, *, has_holes: bool) -> int:
+        """Return about how much space the export takes on a drive that can or can't store sparse files."""
+        return self.written_bytes + (0 if has_holes else self.shown_bytes + len(self.disks) * _TABLES_BYTES)
+
+
+def plan_export(
+    cluster: Cluster, vm_id: VmId, *, configuration_only: bool = False, dynamic_disks: bool = False
+) -> ExportPlan:
     """Return what exporting a VM will write.
 
     Raises VhdError if it can't be exported in its current state. A running VM is exported without its memory, so it is
@@ -70,6 +83,9 @@ def plan_export(cluster: Cluster, vm_id: VmId, *, configuration_only: bool = Fal
     vm = replace(vm, version=version_of(cluster, vm))
     if vm.state.holds_memory:
         vm = replace(vm, state=VmState.OFF, assigned_bytes=0, saved_bytes=0, seen_features=(), booted_vendor="")
+    if dynamic_disks:
+        snapshots = tuple(replace(one, disks=_emptied(one.disks, vm.guid)) for one in vm.snapshots)
+        vm = replace(vm, disks=_emptied(vm.disks, vm.guid), snapshots=snapshots)
     disks = () if configuration_only else _disks(vm)
     places = {file_key(one.disk): one.place for one in disks}
     shown = sum(one.disk.size_bytes if one.disk.kind is DiskKind.FIXED else one.disk.file_bytes for one in disks)
@@ -87,6 +103,21 @@ def plan_export(cluster: Cluster, vm_id: VmId, *, configuration_only: bool = Fal
         configuration_only=configuration_only,
         shown_bytes=shown + (0 if configuration_only else memories),
         written_bytes=sum(_written_bytes(one.disk) for one in disks) + _CONFIGURATION_BYTES * (1 + len(vm.snapshots)),
+    )
+
+
+def _emptied(disks: tuple[VirtualDisk, ...], guid: str) -> tuple[VirtualDisk, ...]:
+    """Return the disks as files that grow and have no blocks yet. With its blocks, a dynamic disk would be no smaller
+    than a fixed one. They get marks of their own, because their files differ from the full ones."""
+    return tuple(
+        replace(
+            disk,
+            kind=DiskKind.DYNAMIC if disk.kind is DiskKind.FIXED else disk.kind,
+            file_bytes=0,
+            rewritten_bytes=0,
+            origin=f"empty {mark_of(disk, guid)}",
+        )
+        for disk in disks
     )
 
 

@@ -58,7 +58,7 @@ def _check_place(into: Path, target: Path) -> None:
 
 def _check_room(plan: ExportPlan, into: Path) -> None:
     has_holes, free = sparse_files.can_have_holes(into), shutil.disk_usage(into).free
-    needed = plan.written_bytes if has_holes else plan.shown_bytes + plan.written_bytes
+    needed = plan.needed_bytes(has_holes=has_holes)
     if needed <= free:
         return
     text = f"there isn't enough space in {into}: {format_bytes(free)} is available"
@@ -66,9 +66,33 @@ def _check_room(plan: ExportPlan, into: Path) -> None:
     if not has_holes:
         text += (
             f", because its drive can't store sparse files. On an NTFS drive, the export takes "
-            f"{format_bytes(plan.written_bytes)}. Select another folder, or export only the configuration"
+            f"{format_bytes(plan.written_bytes)}. Select another folder, or export {_smaller(plan)}"
         )
     raise VhdError(text)
+
+
+def _smaller(plan: ExportPlan) -> str:
+    """Return the kind of export that takes less space."""
+    return "empty dynamic disks (--dynamic-disks)" if plan.has_disk_data else "only the configuration"
+
+
+def note_on_space(plan: ExportPlan, into: Path) -> str:
+    """Return what to know before an export takes its full size on a drive, or an empty text."""
+    if not plan.shown_bytes or keeps_holes(into):
+        return ""
+    needed = format_bytes(plan.needed_bytes(has_holes=False))
+    return (
+        f"The export will take about {needed} because its drive can't store sparse files. "
+        f"To save space, export {_smaller(plan)}."
+    )
+
+
+def keeps_holes(into: Path) -> bool:
+    """Return False if the folder is known to be on a drive without sparse files."""
+    try:
+        return sparse_files.can_have_holes(into)
+    except OSError:  # Writing the export says why.
+        return True
 
 
 def _fill(plan: ExportPlan, draft: Path, watch: Watch) -> None:

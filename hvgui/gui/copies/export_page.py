@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import os
 import shutil
 import time
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 
 from PySide6.QtWidgets import QTreeWidgetItem
@@ -13,7 +14,8 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.ids import VmId
 from hvgui.cluster.snapshots import by_id
 from hvgui.cluster.units import format_bytes, format_seconds
-from hvgui.exchange.export.plan import target_of
+from hvgui.exchange.export.plan import ExportPlan, target_of
+from hvgui.exchange.export.writing import keeps_holes
 from hvgui.exchange.vhd.errors import VhdError
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.copies.exports import Results, ToExport, cluster_as_of, planned_exports, remember_export, work_of
@@ -52,19 +54,26 @@ class ExportPage(WorkPage):
         self._to_look_at: dict[VmId, None] = {}
         self._looking: Slices | None = None
         self._begun_seconds = 0.0
+        self._holes_by_folder: dict[Path, bool] = {}
         self._recorded: set[VmId] = set()
         self._snapshot_name = by_id(context.cluster.vms[vms[0]].snapshots)[snapshot].name if snapshot else ""
         folder = remembered_text(_FOLDER, str(Path.home()))
         self.folder = path_field("export folder", tr("&Folder"), folder, asks=Asks.FOLDER)
         words = tr("&Configuration only, without disks and memory")
         self.configuration_only = tick("configuration only", words, False)
+        self.dynamic_disks = tick(
+            "dynamic disks",
+            tr("Empty &dynamic disks, without the simulated data"),
+            False,
+            shown=lambda: not self._has_holes() and not self.configuration_only.value,
+        )
         titles = (tr("Virtual machine"), tr("Size"), tr("Size on disk"), tr("Result"))
         self.list = listing("exports", tr("Virtual machines to export"), titles, widths=(170,))
         self.about_it = WrappedLabel(role="muted", name="export about")
         name = self._cluster().vms[vms[0]].name
         super().__init__(
             tr("Export {vm}", vm=name) if len(vms) == 1 else tr("Export {count} virtual machines", count=len(vms)),
-            (self.folder, self.configuration_only, self.list, self.about_it),
+            (self.folder, self.configuration_only, self.dynamic_disks, self.list, self.about_it),
             self._work,
             name="export vm",
             verb=tr("&Export"),
@@ -116,6 +125,26 @@ class ExportPage(WorkPage):
 
     # Plan
 
+    def _has_holes(self) -> bool:
+        """Return whether the folder can store sparse files. Each is tried once, because that creates a file."""
+        into = self.folder.value
+        if into is None or not os.path.isdir(into):  # noqa: PTH112  Path's raises for names that are too long
+            return True
+        if into not in self._holes_by_folder:
+            self._holes_by_folder[into] = keeps_holes(into)
+        return self._holes_by_folder[into]
+
+    def _needed_bytes(self, plans: Iterable[ExportPlan]) -> int:
+        has_holes = self._has_holes()
+        return sum(plan.needed_bytes(has_holes=has_holes) for plan in plans)
+
+    def _without_holes(self, plans: Iterable[ExportPlan]) -> str:
+        """Return why the export is so large and what makes it smaller, to be added to other sentences."""
+        large = [] if self._has_holes() else [plan for plan in plans if plan.shown_bytes]
+        if any(plan.has_disk_data for plan in large):
+            return " " + tr("This drive can't store sparse files. To save space, select Empty dynamic disks.")
+        return " " + tr("This drive can't store sparse files, so saved memory takes its full size.") if large else ""
+
     def find_reason(self) -> str:
         """See WorkPage.find_reason: the files of a few VMs are checked at a time."""
         self._to_look_at = dict.fromkeys(self._vms)
@@ -131,13 +160,14 @@ class ExportPage(WorkPage):
         """Check one VM per step, and then determine the result for all."""
         into, cluster = self.folder.value or Path("?"), self._cluster()
         is_there, only = into.is_dir(), self.configuration_only.value
+        folder, dynamic = into if is_there else None, self.dynamic_disks.value and not self._has_holes()
         while self._to_look_at:
             vm = next(iter(self._to_look_at))
             del self._to_look_at[vm]
             if vm in self._results.folders:
                 self._show_row(self._planned[vm])
                 continue
-            for one in planned_exports(cluster, (vm,), into if is_there else None, configuration_only=only):
+            for one in planned_exports(cluster, (vm,), folder, configuration_only=only, dynamic_disks=dynamic):
                 self._planned[vm] = one
                 self._show_row(one)
             yield
@@ -157,14 +187,14 @@ class ExportPage(WorkPage):
             return next(
                 (one.reason for one in self._planned.values()), tr("None of the virtual machines can be exported.")
             )
-        needed, free = sum(plan.written_bytes for plan in ready), _free_bytes(into)
+        needed, free = self._needed_bytes(ready), _free_bytes(into)
         if free is not None and needed > free:
             return tr(
                 "There isn't enough space in {folder}: {free} is available, and about {needed} is needed.",
                 folder=str(into),
                 free=format_bytes(free),
                 needed=format_bytes(needed),
-            )
+            ) + self._without_holes(ready)
         return ""
 
     def _what(self, into: Path) -> str:
@@ -181,6 +211,13 @@ class ExportPage(WorkPage):
             shown=format_bytes(sum(plan.shown_bytes for plan in ready)),
             written=format_bytes(sum(plan.written_bytes for plan in ready)),
         )
+        if not self._has_holes():
+            words = tr(
+                "Exports {files} to {folder}. The export takes about {needed}.",
+                folder=folder,
+                files=counted(files, "{count} disk file", "{count} disk files"),
+                needed=format_bytes(self._needed_bytes(ready)),
+            ) + self._without_holes(ready)
         if not files:
             words = tr("Exports the configuration to {folder}, without disks and memory.", folder=folder)
         vms = self._cluster().vms
@@ -204,7 +241,7 @@ class ExportPage(WorkPage):
             self.list.addTopLevelItem(row)
         result = self._results.sentences.get(one.vm) or one.reason
         shown = format_bytes(one.plan.shown_bytes) if one.plan is not None else "–"
-        written = format_bytes(one.plan.written_bytes) if one.plan is not None else "–"
+        written = format_bytes(self._needed_bytes([one.plan])) if one.plan is not None else "–"
         for column, text in enumerate((one.name, shown, written, result or tr("Ready"))):
             row.setText(column, text)
         bad = one.vm in self._results.failed or (one.plan is None and one.vm not in self._results.sentences)

@@ -47,16 +47,16 @@ class Results:
 
 
 def planned_exports(
-    cluster: Cluster, vms: Sequence[VmId], into: Path | None, *, configuration_only: bool
+    cluster: Cluster, vms: Sequence[VmId], into: Path | None, *, configuration_only: bool, dynamic_disks: bool
 ) -> tuple[ToExport, ...]:
     """Plan the exports, with the reason for those that aren't possible. `into` is None if no folder is selected."""
-    return tuple(_planned(cluster, vm, into, configuration_only) for vm in vms if vm in cluster.vms)
+    return tuple(_planned(cluster, vm, into, configuration_only, dynamic_disks) for vm in vms if vm in cluster.vms)
 
 
-def _planned(cluster: Cluster, vm: VmId, into: Path | None, configuration_only: bool) -> ToExport:
+def _planned(cluster: Cluster, vm: VmId, into: Path | None, configuration_only: bool, dynamic_disks: bool) -> ToExport:
     name = cluster.vms[vm].name
     try:
-        plan = plan_export(cluster, vm, configuration_only=configuration_only)
+        plan = plan_export(cluster, vm, configuration_only=configuration_only, dynamic_disks=dynamic_disks)
     except VhdError as error:
         return ToExport(vm, name, reason=sentence_of(error))
     if into is not None and target_of(plan, into).exists():
