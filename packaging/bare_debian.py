@@ -1,6 +1,6 @@
 """A Debian with nothing but its base system, in a chroot: built, shown what of this machine it may see, used, left.
 
-For those checks that need a machine on which nobody has installed anything yet. Needs root and debootstrap.
+For checks that need a machine with nothing installed yet. Needs root and debootstrap.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 
 
 def options(about: str | None) -> argparse.ArgumentParser:
-    """A command's options that say where the chroot is and what it may see; `about` is the command's docstring."""
+    """Return a parser with the options for the chroot's location and access. `about` is the command's docstring."""
     parser = argparse.ArgumentParser(description=about, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--suite", default="bookworm")
     parser.add_argument("--mirror")
@@ -27,7 +27,7 @@ def options(about: str | None) -> argparse.ArgumentParser:
 
 
 def build(root: Path, suite: str, mirror: str | None, include: str = "python3,ca-certificates") -> None:
-    """The smallest Debian, by default with python3 and what makes https work."""
+    """Build a minimal Debian, by default with python3 and HTTPS support."""
     more = [f"--include={include}"] if include else []
     command = ["debootstrap", "--variant=minbase", *more, suite, str(root)]
     subprocess.run([*command, mirror] if mirror else command, check=True, stdout=subprocess.DEVNULL)
@@ -35,7 +35,7 @@ def build(root: Path, suite: str, mirror: str | None, include: str = "python3,ca
 
 @contextlib.contextmanager
 def mounted(root: Path, paths: list[Path]) -> Iterator[None]:
-    """The kernel's file systems and the named paths, visible in the chroot as long as it is used."""
+    """Mount the kernel's file systems and the given paths in the chroot while it is in use."""
     done: list[Path] = []
     try:
         for path in [Path("/proc"), Path("/dev"), *paths, Path("/etc/resolv.conf"), Path("/etc/hosts")]:
@@ -45,7 +45,7 @@ def mounted(root: Path, paths: list[Path]) -> Iterator[None]:
             _make_room(place, like=path)
             subprocess.run(["mount", "--rbind", str(path), str(place)], check=True)
             done.append(place)
-            # What is unmounted in here must not go away out there.
+            # Unmounting inside the chroot must not propagate to the host.
             subprocess.run(["mount", "--make-rslave", str(place)], check=True)
         yield
     finally:

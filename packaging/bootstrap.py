@@ -4,11 +4,11 @@ python3 packaging/bootstrap.py run [ARGUMENTS OF hvgui]      the window
 python3 packaging/bootstrap.py test [ARGUMENTS OF pytest]    every test, mypy, ruff and the import contracts
 python3 packaging/bootstrap.py prepare [run|test]            only what the other two need
 
-What is installed goes to .venv at the top of the project, or to $HVGUI_VENV. On Debian and Ubuntu missing
-system libraries are installed by apt. The exit code is 0 unless something failed.
+Packages are installed in .venv at the top of the project, or in $HVGUI_VENV. On Debian and Ubuntu missing system
+libraries are installed by apt. The exit code is 0 unless something failed.
 """
 
-# This file keeps to a syntax that old Pythons can read, so that they can say what is missing.
+# This file uses only syntax that old Python versions can parse, so that they can report what is missing.
 import sys
 
 OLDEST_PYTHON = (3, 11)
@@ -17,7 +17,7 @@ NEWEST_PYTHON = (3, 14)
 
 
 def main():  # type: () -> int
-    """Check the Python first, then hand over to the rest, which is written for a new one."""
+    """Check the Python version, then hand over to the code that needs a recent one."""
     have, oldest, newest = (".".join(map(str, one)) for one in (sys.version_info[:2], OLDEST_PYTHON, NEWEST_PYTHON))
     if sys.version_info < OLDEST_PYTHON:
         sys.stderr.write("hvgui needs Python " + oldest + " or newer; this is Python " + have + ".\n")

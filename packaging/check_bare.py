@@ -2,9 +2,9 @@
 
     python3 packaging/check_bare.py [--folder FOLDER] [--keep] [--bind PATH ...] [--set NAME=VALUE ...]
 
-Builds a chroot, copies what git knows of this checkout into it (as it lies on disk), runs both commands in it twice
-and tells how long each took. How this machine reaches a Debian mirror and a package index is its own affair: paths to
-show inside the chroot are named with --bind, variables with --set, a mirror with --mirror.
+Builds a chroot, copies the files of this checkout that git tracks into it (as they are on disk), runs both commands
+twice and reports how long each took. Access to a Debian mirror and a package index depends on the machine: use --bind
+for paths to mount in the chroot, --set for variables and --mirror for a mirror.
 """
 
 from __future__ import annotations
@@ -26,7 +26,7 @@ INSIDE = "/hvgui"
 
 @dataclass(frozen=True)
 class Tried:
-    """One command tried in the chroot."""
+    """The result of one command in the chroot."""
 
     command: str
     exit_code: int
@@ -35,9 +35,9 @@ class Tried:
 
 
 def main() -> int:
-    """Build, try, tell; returns 0 if every command succeeded."""
+    """Build the chroot, run the commands and report. Returns 0 if every command succeeded."""
     wanted = options(__doc__).parse_args()
-    signal.signal(signal.SIGTERM, lambda *_: sys.exit("stopped"))  # so that what is mounted goes again
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit("stopped"))  # so that everything gets unmounted
     root = Path(wanted.folder or tempfile.mkdtemp(prefix="hvgui-bare-", dir="/var/tmp"))
     if not (root / "usr/bin/python3").exists():
         build(root, wanted.suite, wanted.mirror)
@@ -53,7 +53,7 @@ def main() -> int:
 
 
 def copy_checkout(root: Path) -> None:
-    """What git tracks or would track, so that no environment or cache of this machine comes along."""
+    """Copy the files that git tracks or would track, which excludes this machine's environments and caches."""
     listed = ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"]
     names = subprocess.run(listed, cwd=TOP, check=True, capture_output=True).stdout.decode().split("\0")
     target = root / INSIDE.lstrip("/")

@@ -2,10 +2,10 @@
 
     python3 packaging/check_deb.py PARCEL.deb [--folder FOLDER] [--keep] [--pictures FOLDER] [--bind PATH ...] ...
 
-In a bare chroot: installs it with apt, lets it try itself out as an ordinary user, opens its window on a virtual
-screen (Xvfb, openbox, xdotool, scrot), migrates a virtual machine from its menu, opens the lab that came of it by
-the command of the menu entry, removes the package, and looks for leftovers. How this machine reaches
-a Debian mirror is its own affair, as with check_bare.py.
+In a bare chroot, this installs the package with apt, runs its self-test as an ordinary user, opens its window on a
+virtual screen (Xvfb, openbox, xdotool, scrot), migrates a virtual machine from the menu, opens the resulting lab with
+the menu entry's command, removes the package, and looks for leftovers. Access to a Debian mirror is configured as for
+check_bare.py.
 """
 
 from __future__ import annotations
@@ -30,11 +30,11 @@ _MIGRATION_SECONDS = 120.0
 
 
 class CheckError(Exception):
-    """Something does not hold; the text says what."""
+    """Raised if a check fails. The message says which."""
 
 
 def main() -> int:
-    """Every check in turn; the first that fails ends it with its sentence."""
+    """Run the checks in turn, and stop with a message at the first failure."""
     wanted = _arguments()
     root = Path(wanted.folder or tempfile.mkdtemp(prefix="hvgui-deb-", dir="/var/tmp"))
     if not (root / "usr/bin/apt-get").exists():
@@ -54,14 +54,14 @@ def main() -> int:
 
 
 class Chroot:
-    """Commands in it, as root or as an ordinary user."""
+    """Runs commands in the chroot, as root or as an ordinary user."""
 
     def __init__(self, root: Path, variables: list[str]) -> None:
         self.root = root
         self._variables = [f"PATH={PATH}", "LANG=C.UTF-8", "DEBIAN_FRONTEND=noninteractive", *variables]
 
     def command(self, words: str, *, user: str = "root", display: str = "") -> list[str]:
-        """A shell's words as a command of this machine."""
+        """Return the host command that runs a shell command line in the chroot."""
         home = f"HOME=/{_HOME}" if user == _USER else "HOME=/root"
         shown = [f"DISPLAY={display}"] if display else []
         inside = (
@@ -70,7 +70,7 @@ class Chroot:
         return [*inside, "env", "-i", *self._variables, home, *shown, "sh", "-c", f"cd / && {words}"]
 
     def run(self, words: str, *, user: str = "root") -> str:
-        """Its output. Raises CheckError where it fails."""
+        """Run a command and return its output. Raises CheckError if it fails."""
         ended = subprocess.run(
             self.command(words, user=user), capture_output=True, text=True, check=False, stdin=subprocess.DEVNULL
         )
@@ -79,13 +79,13 @@ class Chroot:
         return ended.stdout
 
     def files(self) -> set[str]:
-        """What lies in it, the package system's own books apart."""
+        """Return all files in the chroot, except the package manager's own records."""
         found = self.run(f"find {' '.join(_PLACES)} 2>/dev/null || true")
         return {line for line in found.splitlines() if "__pycache__" not in line}
 
 
 def check(chroot: Chroot, parcel: Path, pictures: Path) -> None:
-    """The whole tale. Raises CheckError or ScreenError."""
+    """Run the whole check. Raises CheckError or ScreenError."""
     pictures.mkdir(parents=True, exist_ok=True)
     chroot.run(f"id {_USER} >/dev/null 2>&1 || useradd --create-home {_USER}")
     chroot.run("apt-get update && apt-get purge -y hvgui 2>/dev/null; apt-get autoremove -y --purge")
@@ -115,7 +115,7 @@ def _migrate_by_menu(chroot: Chroot, screen: Screen, pictures: Path) -> None:
         window.fill()
         screen.settle()
         screen.picture(pictures / "1-window.png")
-        # By keyboard, because the places of things change with the window.
+        # Use the keyboard, because positions change with the window's layout.
         screen.keys("ctrl+k")
         screen.type("FS01")
         screen.settle()
@@ -166,7 +166,7 @@ def _lab(chroot: Chroot) -> Path:
 
 
 def _event_codes(chroot: Chroot) -> list[str]:
-    """The codes of what the lab keeps as having happened so far."""
+    """Return the codes of the events that the lab has saved so far."""
     with contextlib.closing(sqlite3.connect(f"file:{_lab(chroot)}?mode=ro", uri=True)) as lab:
         return [str(row[0]) for row in lab.execute("SELECT code FROM event")]
 

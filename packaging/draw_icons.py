@@ -2,7 +2,7 @@
 
     PYTHON packaging/draw_icons.py FOLDER        with a Python that has PySide6; packaging/build.py calls it
 
-The drawings are resources/desktop/*.svg; nothing else of the icons is kept.
+The sources are resources/desktop/*.svg. No generated icon files are committed.
 """
 
 from __future__ import annotations
@@ -19,14 +19,14 @@ from PySide6.QtSvg import QSvgRenderer
 from shipping.picture_files import icns, ico
 
 SIZES = (16, 22, 24, 32, 48, 64, 128, 256, 512)
-"""Those of the icon theme specification that desktops use, in pixels."""
+"""The sizes from the icon theme specification that desktops use, in pixels."""
 _ICO_SIZES = (16, 24, 32, 48, 64, 128, 256)
 _ICNS_SIZES = (16, 32, 64, 128, 256, 512, 1024)
 _DRAWINGS = Path(__file__).resolve().parents[1] / "resources" / "desktop"
 
 
 def main() -> int:
-    """Draws both icons."""
+    """Draw both icons."""
     folder = Path(sys.argv[1])
     folder.mkdir(parents=True, exist_ok=True)
     application = QGuiApplication(sys.argv[:1])
@@ -42,7 +42,7 @@ def main() -> int:
 
 
 def drawn(renderer: QSvgRenderer, size: int) -> bytes:
-    """A PNG of so many pixels a side."""
+    """Return a square PNG of the given size in pixels."""
     picture = QImage(size, size, QImage.Format.Format_ARGB32)
     picture.fill(0)
     painter = QPainter(picture)

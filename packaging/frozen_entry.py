@@ -14,7 +14,7 @@ _BAD_INPUT, _WARNING_ICON = 2, 0x30
 
 
 def _run_without_console(main: Callable[[], int]) -> int:
-    """The window program of Windows has no output. Why it couldn't start is shown in a message box."""
+    """Run the windowed program on Windows, which has no console. Startup errors are shown in a message box."""
     errors = io.StringIO()
     with Path(os.devnull).open("w", encoding="utf-8") as nowhere:
         sys.stdout, sys.stderr = sys.stdout or nowhere, errors
@@ -25,7 +25,7 @@ def _run_without_console(main: Callable[[], int]) -> int:
 
 
 if __name__ == "__main__":
-    # A process for forecasts is this program once more: it goes no further than this line.
+    # A forecast process runs this same program, and never gets past this line.
     multiprocessing.freeze_support()
     from hvgui.cli import main
 

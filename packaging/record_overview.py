@@ -26,11 +26,11 @@ from hvgui.gui.tables.inventory_model import vms_as_mime
 
 _VM, _TARGET = "RDS05", "HOST3"
 _SPEED, _FASTER = 2.0, 4.0
-"""The speed of the lab, and how much faster the animation plays. So a busy computer gets enough frames, too."""
+"""The speed of the lab, and how much faster the animation plays. This gives enough frames even on a busy computer."""
 _FRAME_SECONDS = 0.22
 _MOST_BYTES = 2_000_000
 _UNCHANGED = 255
-"""The transparent entry of the palette, for pixels that are as in the frame before."""
+"""The transparent entry of the palette, for pixels that are unchanged from the previous frame."""
 
 
 class Recording(Stage):
@@ -45,7 +45,7 @@ class Recording(Stage):
         panes.activity.toggle()
         bridge.session.set_speed(20.0)
         bridge.session.play()
-        self._wait(lambda: bridge.time_ns > 120_000_000_000)  # so that the graphs have a past
+        self._wait(lambda: bridge.time_ns > 120_000_000_000)  # so that the graphs have some history
         bridge.session.set_speed(_SPEED)
         cards = panes.details.overview.cards
         vm = next(one.id for one in bridge.cluster.vms.values() if one.name == _VM)
@@ -98,7 +98,7 @@ def write_animation(still: QImage, frames: list[tuple[float, QImage]], path: Pat
     written = [Image.fromarray(one) for one in (*whole[:2], *changes)]
     for one in written:
         one.putpalette(colours.astype(np.uint8).tobytes().ljust(768, b"\0"))
-    # A pause of the recording is no pause of the animation.
+    # A pause in the recording must not pause the animation.
     gaps = [min(2 * _FRAME_SECONDS, end - begin) / _FASTER for (begin, _), (end, _) in pairwise(frames)]
     written[0].save(
         path,
@@ -113,7 +113,10 @@ def write_animation(still: QImage, frames: list[tuple[float, QImage]], path: Pat
 
 
 def _nearest(pixels: np.ndarray, colours: np.ndarray) -> np.ndarray:
-    """Return the nearest entry of the palette for each pixel. The search is exact, so that pale grounds stay apart."""
+    """Return the nearest entry of the palette for each pixel.
+
+    The search is exact, so that pale backgrounds stay distinct.
+    """
     packed = pixels.astype(np.int32) @ np.array([1 << 16, 1 << 8, 1], dtype=np.int32)
     is_used = np.zeros(1 << 24, dtype=bool)
     is_used[packed] = True

@@ -2,8 +2,8 @@
 
     PYTHON packaging/take_guide_pictures.py [--into FOLDER]        with a Python that has hvgui; needs no screen
 
-It plays a short tale on the article's lab, and on the small business, and takes a picture at each step. They belong in
-resources/guide/images. The animation there comes from record_overview.py.
+It plays a short scene on the two-node test lab and the small business sample, and takes a picture at each step. They
+belong in resources/guide/images. The animation there comes from record_overview.py.
 """
 
 from __future__ import annotations
@@ -45,7 +45,7 @@ _VM = VmId(0)
 
 
 def run(stage: type[Stage], description: str | None) -> int:
-    """Play a scene in a window that nobody sees, with settings of its own."""
+    """Play a scene in an offscreen window with separate settings."""
     parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--into", type=Path, default=TOP / "resources" / "guide" / "images")
     into: Path = parser.parse_args().into
@@ -72,7 +72,7 @@ def _has_reached(dialog: DynamicMemoryDialog, seconds: float) -> bool:
 
 
 class Stage:
-    """The program, and the means to wait for it."""
+    """The running program, with helpers that wait for it."""
 
     def __init__(self, app: Application, into: Path, folder: Path) -> None:
         self._app, self._into, self._folder = app, into, folder
@@ -103,7 +103,7 @@ class Stage:
             self._turn()
 
     def _rest(self, milliseconds: int) -> None:
-        """Lets graphs and forecasts come to rest; only how a picture looks hangs on it."""
+        """Wait for graphs and forecasts to settle. Only the look of a picture depends on this."""
         deadline = QDeadlineTimer(milliseconds)
         while not deadline.hasExpired():
             self._turn()
@@ -114,10 +114,10 @@ class Stage:
 
 
 class Tale(Stage):
-    """From the first page to the result of a migration, and a plan."""
+    """The scene from the first page to the result of a migration, followed by a plan."""
 
     def play(self) -> None:
-        """Each step takes its picture."""
+        """Play the scene and take a picture at each step."""
         window = self._app.window
         self._app.open_first(None)
         window.show()
@@ -146,7 +146,7 @@ class Tale(Stage):
         self._app.window.services.ask_migration((_VM,), TaskKind.LIVE_MIGRATION, None)
         dialog = self._app.window.findChild(MigrateDialog)
         assert dialog is not None  # noqa: S101
-        dialog.resize(960, 648)  # as on a usual screen; the one that nobody sees is smaller
+        dialog.resize(960, 648)  # the size of a typical screen; the offscreen one is smaller
         self._wait(lambda: dialog.page.forecast is not None and dialog.forecast.is_current)
         self._rest(1200)
         session.set_speed(4.0)
@@ -161,7 +161,7 @@ class Tale(Stage):
         dialog.close()
 
     def _take_memory(self) -> None:
-        """A guest of the test lab needs much, then less, and is about to get a larger buffer."""
+        """Show a guest of the test lab whose demand rises and falls, and that is about to get a larger buffer."""
         window, (panes, bridge) = self._app.window, self.open_sample("article-lab")
         vm = next(one for one in bridge.cluster.vms.values() if one.name == "APP01")
         panes.reveal(vm_ref(vm.id))
@@ -182,7 +182,7 @@ class Tale(Stage):
         dialog.close()
 
     def _take_add_disk(self, session: Session) -> None:
-        """While the guest formats the disk."""
+        """Show the dialog while the guest formats the disk."""
         assert self._app.window.panes is not None  # noqa: S101
         self._app.window.panes.reveal(vm_ref(_VM))
         session.set_speed(30.0)
@@ -209,7 +209,7 @@ class Tale(Stage):
         vm = next(one.id for one in bridge.cluster.vms.values() if one.name == "TEST01")
         (self._folder / "Exports").mkdir()
         export_vm(plan_export(bridge.cluster, vm), self._folder / "Exports")
-        # At a higher speed, the graph's past would have few points.
+        # At a higher speed, the graph's history would have few points.
         bridge.session.set_speed(30.0)
         bridge.session.play()
         until_ns = bridge.time_ns + 120_000_000_000
@@ -229,7 +229,7 @@ class Tale(Stage):
         dialog.close()
 
     def _take_plan(self) -> None:
-        """A node of the small business that is to give away all its VMs."""
+        """Show a plan that empties one node of the small business sample."""
         window, (_, bridge) = self._app.window, self.open_sample("small-business")
         window.registry.actions["cluster.optimize"].trigger()
         plan = window.findChild(PlanWindow)

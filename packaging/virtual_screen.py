@@ -17,7 +17,7 @@ _LOOK_SECONDS = 0.1
 
 
 class ScreenError(Exception):
-    """What should be on the screen is not; the text says what."""
+    """Raised if something expected isn't on the screen. The message says what."""
 
 
 class Window:
@@ -28,15 +28,15 @@ class Window:
         self._id = ""
 
     def wait_for_title(self, part: str) -> None:
-        """Until a window with this in its title is in sight. Raises ScreenError."""
+        """Wait until a window with this text in its title is visible. Raises ScreenError."""
         self._id = self._found(part)
 
     def wait_for_other(self, part: str) -> None:
-        """Until a further window of it, a dialog, is in sight. Raises ScreenError."""
+        """Wait until another window of the program, a dialog, is visible. Raises ScreenError."""
         self._found(part)
 
     def fill(self) -> None:
-        """Over the whole screen, whatever its own wish."""
+        """Resize the window to fill the screen, whatever size it prefers."""
         self._screen.tool("windowmove", self._id, "0", "0")
         self._screen.tool("windowsize", "--sync", self._id, *(str(one) for one in self._screen.size))
 
@@ -58,27 +58,27 @@ class Screen:
         self._env = os.environ | {"DISPLAY": self.display}
 
     def tool(self, *words: str, check: bool = True) -> str:
-        """What xdotool answers."""
+        """Run xdotool and return its output."""
         done = subprocess.run(["xdotool", *words], env=self._env, check=False, capture_output=True, text=True)
         if check and done.returncode != 0:
             raise ScreenError(f"xdotool {words[0]}: {done.stderr.strip()}")
         return done.stdout.strip()
 
     def click(self, across: int, down: int, button: int = 1) -> None:
-        """With a mouse that is seen to move there first."""
+        """Move the mouse to a position, then click."""
         self.tool("mousemove", "--sync", str(across), str(down))
         self.tool("click", str(button))
 
     def keys(self, *names: str) -> None:
-        """Presses them, one after the other."""
+        """Press the keys one after the other."""
         self.tool("key", "--delay", "150", *names)
 
     def type(self, text: str) -> None:
-        """Letter by letter."""
+        """Type a text character by character."""
         self.tool("type", "--delay", "80", text)
 
     def wait(self, seconds: float, look: Callable[[], object], otherwise: str = "it did not come") -> str:
-        """Until `look` gives something; that as text. Raises ScreenError after so long."""
+        """Wait until `look` returns a value, and return it as text. Raises ScreenError after `seconds`."""
         deadline = time.monotonic() + seconds
         while time.monotonic() < deadline:
             seen = look()
@@ -88,7 +88,7 @@ class Screen:
         raise ScreenError(f"{otherwise} within {seconds:.0f} s.")
 
     def settle(self) -> None:
-        """Until two looks at the screen, half a second apart, are the same, or five seconds have gone by."""
+        """Wait until two screenshots taken half a second apart are the same, for at most five seconds."""
         deadline, before = time.monotonic() + 5, b""
         while time.monotonic() < deadline:
             seen = subprocess.run(
@@ -100,12 +100,12 @@ class Screen:
             time.sleep(0.5)
 
     def picture(self, path: Path) -> None:
-        """A screenshot."""
+        """Take a screenshot."""
         subprocess.run(["scrot", "-o", str(path)], env=self._env, check=True)
 
     @contextlib.contextmanager
     def program(self, command: Sequence[str]) -> Iterator[Window]:
-        """Runs a program on it; told to end, it has to within half a minute."""
+        """Run a program on the screen. When asked to quit, it has to do so within 30 seconds."""
         process = subprocess.Popen(command, env=self._env)
         try:
             yield Window(self, process)
@@ -120,7 +120,7 @@ class Screen:
 
 @contextlib.contextmanager
 def virtual_screen(size: tuple[int, int]) -> Iterator[Screen]:
-    """A screen of so many pixels, as long as it is used. Raises ScreenError where a tool for it is missing."""
+    """Provide a virtual screen of the given size in pixels. Raises ScreenError if a required tool is missing."""
     missing = [tool for tool in _TOOLS if shutil.which(tool) is None]
     if missing:
         raise ScreenError(f"{', '.join(missing)} is missing; on Debian: apt install xvfb openbox xdotool scrot.")

@@ -207,7 +207,7 @@ def _tool(*command: object) -> str:
 
 
 def _requirements() -> list[str]:
-    """Return what hvgui and its tests need. pip decides markers for Linux, so it isn't told of Windows' own needs."""
+    """Return what hvgui and its tests need. pip evaluates markers for Linux, so it misses Windows-only dependencies."""
     project = tomllib.loads((TOP / "pyproject.toml").read_text(encoding="utf-8"))["project"]
     testing = [one for one in project["optional-dependencies"]["test"] if not one.startswith(_CHECKERS)]
     return [*project["dependencies"], *(one for one in testing if "linux" not in one), "colorama", "editables"]

@@ -16,7 +16,7 @@ STANDS_IN_FOR = ("PySide6.QtOpenGL", "PySide6.QtOpenGLWidgets")
 
 
 class WithoutOpenGL(MetaPathFinder, Loader):
-    """Finds the two modules, with the one name in them that pyqtgraph derives a class from and never makes."""
+    """Provides the two modules, with the one class that pyqtgraph subclasses but never instantiates."""
 
     def find_spec(self, name: str, path: Sequence[str] | None, target: ModuleType | None = None) -> ModuleSpec | None:
         """See MetaPathFinder."""

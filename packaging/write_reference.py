@@ -2,7 +2,7 @@
 
     PYTHON packaging/write_reference.py        with a Python that has hvgui
 
-Each stands between `<!-- NAME -->` and `<!-- end of NAME -->` in a page of resources/guide; the rest of the page is
+Each table is between `<!-- NAME -->` and `<!-- end of NAME -->` in a page of resources/guide; the rest of the page is
 written by hand. A test fails while a page differs from what this writes.
 """
 
@@ -26,7 +26,7 @@ TABLES = {
 
 
 def with_tables(page: str) -> str:
-    """Return the text of a page with its generated tables as they are today."""
+    """Return the text of a page with its generated tables up to date."""
     for name, write in TABLES.items():
         begin, end = f"<!-- {name} -->\n", f"<!-- end of {name} -->"
         if begin in page:
@@ -36,7 +36,7 @@ def with_tables(page: str) -> str:
 
 
 def main() -> int:
-    """Write every page anew."""
+    """Regenerate every page."""
     for path in sorted(GUIDE.glob("*.md")):
         written = path.read_text(encoding="utf-8")
         page = with_tables(written)

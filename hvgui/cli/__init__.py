@@ -1,7 +1,7 @@
 """The command line of hvgui. Without a command, it opens the window.
 
-Nothing of Qt, numpy or the other rooms is imported before a command needs it: `hvgui --help` answers at once and on a
-machine that lacks them.
+Qt, numpy and the other packages aren't imported until a command needs them, so `hvgui --help` responds immediately and
+works without them.
 """
 
 from __future__ import annotations

@@ -101,7 +101,7 @@ def _wait(lab: Unattended, tasks: dict[int, AskedOutcome], operations: dict[Task
 
     with progress("Waiting") as shown:
         lab.wait_until(lambda: ended() >= whole, lambda _: shown.reached(ended(), whole, format_clock(lab.now_ns)))
-        # A VM that was created may start yet.
+        # A VM that was created may still have to start.
         mine = {lab.ended[TaskId(task)].vm for task in tasks if TaskId(task) in lab.ended}
         lab.wait_until(lambda: not any(one.vm in mine for one in lab.cluster.tasks.values()), lambda _: None)
     for task, outcome in tasks.items():

@@ -7,7 +7,7 @@ import textwrap
 from collections.abc import Callable
 
 ParserOf = Callable[[str, str, str], argparse.ArgumentParser]
-"""Makes a parser of a command's name, what it does, and what its help ends with."""
+"""Creates a parser from a command's name, description and epilog."""
 
 
 def balance_parser(parser_of: ParserOf, exit_codes: str) -> argparse.ArgumentParser:

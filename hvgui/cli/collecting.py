@@ -54,8 +54,7 @@ def _collected(cluster: str, path: Path) -> Path:
 
 
 def _replaced(collected: Path, path: Path, key_path: Path | None) -> bytes:
-    """Return the inventory with replaced names. The file that lists them is written first, so that it can't be
-    missing."""
+    """Return the inventory with replaced names. The key file is written first, so that it can't be missing."""
     place = key_path or key_beside(path)
     content, key = anonymized(collected, read_key(place) if place.exists() else None)
     with written_whole(place) as beside:

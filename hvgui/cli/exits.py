@@ -28,7 +28,7 @@ class BadInputError(Exception):
 
 
 class OutputError(Exception):
-    """Writing to standard output failed for another reason than a closed pipe."""
+    """Writing to standard output failed for a reason other than a closed pipe."""
 
 
 def let_go_of_output() -> None:

@@ -48,7 +48,7 @@ def _far(done: int) -> str:
 
 
 def _meant(cluster: Cluster, name: str) -> VirtualMachine:
-    """Return the VM with this unique ID or name, in upper or lower case."""
+    """Return the VM with this unique ID or name, ignoring case."""
     found = [vm for vm in cluster.vms.values() if vm.guid.lower() == name.lower()]
     found = found or [vm for vm in cluster.vms.values() if vm.name.casefold() == name.casefold()]
     if len(found) > 1:

@@ -139,7 +139,7 @@ def _problems(problems: Sequence[Problem], indent: str) -> Iterator[str]:
     yield from (f"{indent}{words[problem.severity]:<10} {problem}" for problem in problems)
 
 
-# Into a lab
+# Importing into a lab
 
 
 def _import(options: Options, path: Path) -> int:

@@ -43,7 +43,7 @@ def take_inventory(options: Options) -> int:
 
 
 def _kind(file: Path) -> FileKind:
-    """Return the type of the file. Raises BadInputError if hvgui can't read it, or another command does."""
+    """Return the type of the file. Raises BadInputError if hvgui can't read it, or if it is for another command."""
     try:
         kind = what_is(file)
     except UnknownFileError as error:

@@ -36,7 +36,7 @@ _READ: dict[str, tuple[str, Callable[[str], Any]]] = {
     "sites": ("sites", int),
     "seed": ("seed", int),
 }
-"""What a text on the command line sets, and how it is read."""
+"""The field that each text option sets, and its parser."""
 _FLAGS = {
     "no_domain_controller": "domain_controller",
     "no_hardware_virtualisation": "hardware_virtualisation",

@@ -161,7 +161,7 @@ _PARSERS: dict[str, Callable[[], argparse.ArgumentParser]] = {
     "whatif": lambda: whatif_parser(CommandParser, EXIT_CODES),
 }
 COMMANDS = tuple(_PARSERS)
-"""What works without a window."""
+"""The commands that work without a window."""
 
 
 def parser_of(command: str) -> argparse.ArgumentParser:

@@ -12,7 +12,7 @@ def check_output(path: Path, *, overwrite: bool) -> None:
     """Check that the file can be written and wouldn't replace another one by mistake. Raises BadInputError."""
     try:
         _check(path, overwrite=overwrite)
-    except OSError as error:  # a folder on the way that nobody may look into, a name too long for the disk
+    except OSError as error:  # a parent folder that can't be accessed, or a name that is too long
         raise BadInputError(f"Can't write {path}: {(error.strerror or str(error)).lower()}.") from None
 
 

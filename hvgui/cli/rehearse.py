@@ -217,7 +217,7 @@ def _shown(value: T | None, form: Callable[[T], str]) -> str:
 
 
 def _remarks(outcomes: Sequence[RequestOutcome]) -> list[str]:
-    """Return why a request failed, or where its VMs are, and its warnings. What several requests share is said once."""
+    """Return why a request failed, or where its VMs are, and its warnings. Shared remarks appear only once."""
     shared: dict[str, list[RequestOutcome]] = {}
     for outcome in outcomes:
         for sentence in outcome.warnings:

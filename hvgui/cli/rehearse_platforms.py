@@ -24,7 +24,10 @@ _RELEASE = re.compile(r"Windows Server 20\d\d( R2)?( SP1)?")
 
 
 def run_on_each(path: Path) -> list[Run]:
-    """Returns the rehearsal of the scenario on each platform. Raises ScenarioError where one can't have its cluster."""
+    """Return the rehearsal of the scenario on each platform.
+
+    Raises ScenarioError if one doesn't support its cluster.
+    """
     releases = compared_releases()
     scenarios = [(profile, read_scenario(path, profile)) for profile in releases]
     found: list[Run] = []
@@ -36,12 +39,12 @@ def run_on_each(path: Path) -> list[Run]:
 
 
 def platforms_for_programs(runs: list[Run], of_one: Callable[[Rehearsal], dict[str, object]]) -> dict[str, object]:
-    """Returns what `--json` prints; `of_one` gives the keys of a single rehearsal."""
+    """Return what `--json` prints. `of_one` returns the keys of a single rehearsal."""
     return {"platforms": [{"platform": profile.name, **of_one(rehearsal)} for profile, rehearsal in runs]}
 
 
 def platforms_for_people(runs: list[Run], title_of: Callable[[RequestOutcome], str]) -> list[str]:
-    """Returns the lines of both tables (what VMs went through, and how each request ended) and what was different."""
+    """Return the lines of both tables (the effects on VMs, and the result of each request) and of the differences."""
     first = runs[0][1]
     lines = [f"{first.title} (seed {first.seed})", "", *table(_HEADS, [_row(*one) for one in runs])]
     if not first.requests:
@@ -58,14 +61,16 @@ def platforms_for_people(runs: list[Run], title_of: Callable[[RequestOutcome], s
 
 
 def _typical(runs: list[Run], number: int) -> RequestOutcome:
-    """Returns the outcome that names the objects of a request: that of the newest release which accepted it."""
+    """Return the outcome that names a request's objects: that of the newest release that accepted it."""
     outcomes = [rehearsal.requests[number] for _, rehearsal in reversed(runs)]
     return next((one for one in outcomes if one.result != REFUSED), outcomes[0])
 
 
 def _differences(runs: list[Run], title_of: Callable[[RequestOutcome], str]) -> list[str]:
-    """Returns why requests didn't succeed, and the incidents that not every release has, below the releases that have
-    them. Of incidents of the same kind, the first stands for all."""
+    """Return why requests failed, and the incidents that only some releases have, grouped by those releases.
+
+    Only the first incident of each kind is listed.
+    """
     found: dict[tuple[int | str, str], tuple[float, str, list[str]]] = {}
     for profile, rehearsal in runs:
         for number, asked in enumerate(rehearsal.requests):

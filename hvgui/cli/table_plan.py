@@ -24,7 +24,7 @@ from hvgui.exchange.tables.table import TableError
 
 _MOST_NAMED = 5
 _MOST_UNUSED = 12
-"""Columns named for one sheet; --json names all."""
+"""Maximum columns listed per sheet. --json lists all."""
 
 
 class TablePlan(NamedTuple):
@@ -122,7 +122,7 @@ def _plan(options: Options, listed: MachineList) -> SizingPlan:
 
 
 def _clusters(patterns: Sequence[str] | None, listed: MachineList) -> tuple[str, ...] | None:
-    """Return the clusters in the table that match a pattern, in upper or lower case."""
+    """Return the clusters in the table that match a pattern, ignoring case."""
     if patterns is None:
         return None
     found = []

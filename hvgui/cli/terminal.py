@@ -16,7 +16,7 @@ from hvgui.cli.exits import OutputError
 from hvgui.cluster.one_line import one_line
 
 _QUIET_SECONDS = 2.0
-"""Where there is no terminal: seconds between two lines that say how far the work is."""
+"""Seconds between progress lines when there is no terminal."""
 
 
 def say(text: str) -> None:

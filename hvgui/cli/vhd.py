@@ -133,7 +133,7 @@ def _check(options: Options) -> int:
 
 
 def _something_else(path: Path) -> str:
-    """Return what a file is that isn't a VHD or VHDX, and what to do with it. Empty: it may be a damaged disk."""
+    """Return what a file is if it isn't a VHD or VHDX, and what to do with it. Empty: it may be a damaged disk."""
     try:
         with path.open("rb") as file:
             kind = disk_kind(file.read(512), b"")

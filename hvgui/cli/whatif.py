@@ -25,7 +25,7 @@ from hvgui.simulation import Lab
 from hvgui.simulation.answers import WHAT_IF_HEADS, what_if_row
 
 _MOST_TOLD = 12
-"""VMs named for one trial; --json names all."""
+"""Maximum VMs listed per trial. --json lists all."""
 
 
 def what_if(options: Options) -> int:

@@ -8,7 +8,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 ParserOf = Callable[[str, str, str], argparse.ArgumentParser]
-"""Makes a parser of a command's name, what it does, and what its help ends with."""
+"""Creates a parser from a command's name, description and epilog."""
 
 
 def whatif_parser(parser_of: ParserOf, exit_codes: str) -> argparse.ArgumentParser:

@@ -16,8 +16,7 @@ OLDEST_WINDOWS_BUILD = 17763
 def open_window(opened: str | None) -> int:
     """Show the window with a lab, an inventory or a sample until it's closed. None: the welcome page.
 
-    Raises BadInputError where there is no display, with the command that does without, and where there is nothing of
-    that name.
+    Raises BadInputError if there is no display (suggesting a command that needs none), or if the name matches nothing.
     """
     if opened is not None:
         check_opened(opened)

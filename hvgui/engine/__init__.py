@@ -1,15 +1,15 @@
 """The simulation itself: a running cluster as a value that can be copied, with its clock, physics and procedures.
 
 For callers: `run` (apply, advance_to, step, next_notable_ns, is_quiet), `settling` (a world from a cluster),
-`state/world` (fork), `state/sink` (who is told), `figures`, `saving/checkpoint` (bytes and back). `hvgui.simulation`
-wraps all of it.
+`state/world` (fork), `state/sink` (who is notified), `figures`, `saving/checkpoint` (bytes and back).
+`hvgui.simulation` wraps all of it.
 
 The folders, from the ground up: `physics` (formulas) - `state` (the world as a value) - `storage` - `cluster_service`
 (membership, quorum, failover) - `procedures` (what happens in which order) - `handlers` (what each request sets in
 motion) - `balancing`, `figures`, `saving` - `upkeep` (what goes on by itself). Each uses only those before it.
 
-A reader who follows a request: `run.apply` -> `handlers` -> `procedures` -> `state/register` (records, columns and
-streams kept right) -> `run.advance_to` (agenda and flows move it on) -> the sink.
+To follow a request: `run.apply` -> `handlers` -> `procedures` -> `state/register` (records, columns and streams kept
+consistent) -> `run.advance_to` (agenda and flows advance it) -> the sink.
 
 Codes of events; they never change their meaning
 ------------------------------------------------

@@ -1,10 +1,10 @@
 """Dynamic memory over time: each second, nodes compare the demands of their guests and move memory between them.
 
-At every instant what is assigned on a node, what is held for VMs on their way and the root's reserve fit its physical
-memory: within a second memory is taken first, and only what is free then is given. VMs that are busy (a migration, a
-save) keep what they have. At constant demand all is at rest two seconds after the longest way has been gone at each
-of the two rates (see `physics.balloon`): down for those who give, then up for those who get. Whoever starts on a node
-that is short, or is brought back there, waits here until the others have given way.
+At every instant, a node's assigned memory, the memory reserved for incoming VMs and the root's reserve fit into its
+physical memory. Within a second, memory is removed first, and only what is free then is added. Busy VMs (migrating,
+saving) keep what they have. At constant demand, everything settles two seconds after the largest change has completed
+at each of the two rates (see `physics.balloon`): first down for VMs that release memory, then up for those that receive
+it. A VM that starts or restarts on a node that is short of memory waits here until others have released enough.
 """
 
 from __future__ import annotations
@@ -43,7 +43,7 @@ def tick(world: World) -> None:
 
 
 def _passes(world: World) -> bool:
-    """Return whether no memory changes in this second, as was calculated ahead. Only take in the demand then."""
+    """Return whether the look-ahead found that no memory changes in this second. If so, only record the demand."""
     memory, tick = world.memory, world.guests.tick
     holds_for = (world.guests.curve_changes, world.cluster.memory_changes)
     outlook = memory.outlook
@@ -136,7 +136,7 @@ def _set_moving(
     """Mark the VMs whose memory is changing."""
     memory = world.memory
     begins = (np.abs(gap) > memory.band) | (lacks & (gap > 0.0))
-    # Nearly always no node is short of memory, and nothing need be asked of each.
+    # Usually no node is short of memory, so the nodes don't have to be checked one by one.
     begins |= steady & ~node.restless(steady)[node.owner] if node.short.any() else steady
     if (node.free < 0.0).any():
         begins |= (node.free < 0.0)[node.owner] & (gap < 0.0)

@@ -2,6 +2,7 @@
 with."""
 
 GENERATION = 3
-"""Raised, once between two releases, as soon as anything makes the same world go another way: a formula, the order of a
-procedure, a check that accepts or refuses what it did not. 0 is every engine of before there was this number. What
-another generation has lived is shown from the states that it kept, and never reckoned again."""
+"""Raised, at most once per release, whenever a change makes the same world develop differently: a formula, the order of
+a procedure, or a check that accepts or refuses something new. 0 stands for all engines from before this number existed.
+History from another generation is shown from its saved states and never recalculated.
+"""

@@ -78,7 +78,7 @@ AnyAnswer = TypeVar("AnyAnswer", LabAssessment, LabForecast, LabWhatIf, LabBalan
 
 
 def with_summary(kind: type[AnyAnswer], record: msgspec.Struct, summary: PrintedAnswer) -> AnyAnswer:
-    """The record, as one that prints like that."""
+    """Return the record as an object that prints as `summary`."""
     return kind(**{name: getattr(record, name) for name in record.__struct_fields__}, summary=summary)
 
 
@@ -100,7 +100,7 @@ def what_if_summary(cluster: Cluster, report: WhatIfReport) -> PrintedAnswer:
 
 
 def what_if_row(cluster: Cluster, one: WhatIfOutcome) -> tuple[str, ...]:
-    """One trial, below `WHAT_IF_HEADS`."""
+    """Return one trial as a row for `WHAT_IF_HEADS`."""
     if one.refused:
         return (case_title(one, cluster), "refused", "", "", "", "", "")
     return (

@@ -7,13 +7,13 @@ from hvgui.requests.problems import Problem
 
 
 class WrongRequestError(LabError, LookupError):
-    """A request that names something that isn't there, or has a value that makes no sense. Nothing has changed."""
+    """A request refers to something that doesn't exist, or has an invalid value. Nothing has changed."""
 
-    __str__ = Exception.__str__  # a LookupError's own puts quotes around the sentence
+    __str__ = Exception.__str__  # LookupError's own version would put quotes around the sentence
 
 
 class RefusedError(LabError):
-    """The cluster refuses a request. Nothing has changed. `problems` says why, and what clears each."""
+    """The cluster refuses a request. Nothing has changed. `problems` says why, and how to fix each."""
 
     def __init__(self, problems: tuple[Problem, ...]) -> None:
         super().__init__(" ".join(str(problem) for problem in problems))

@@ -11,12 +11,12 @@ from hvgui.cluster.units import NANOSECONDS
 
 Columns = dict[str, NDArray[np.float64]]
 MOST_VALUES = 4_000_000
-"""Values that are kept of a lab (32 MB). Beyond that, every other moment is dropped and the steps double."""
+"""Maximum values stored per lab (32 MB). Beyond that, every other sample is dropped and the interval doubles."""
 _FIRST_STEP_SECONDS = 10
 
 
 class Figures:
-    """Processors, memory, network and storage of nodes and VMs, every ten seconds; for a long course, in larger steps.
+    """Processor, memory, network and storage use of nodes and VMs, every ten seconds (less often in long runs).
 
     >>> from hvgui import Lab
     >>> lab = Lab.sample("article-lab")
@@ -31,15 +31,15 @@ class Figures:
 
     @property
     def times_seconds(self) -> NDArray[np.float64]:
-        """The moments, on the lab's clock."""
+        """The sample times, on the lab's clock."""
         return np.array([sample.time_ns for sample in self._samples], dtype=np.float64) / NANOSECONDS
 
     def node(self, name: str) -> Columns:
-        """The figures of a node by name: cpu_share, memory_bytes, sent_bytes_per_second ..."""
+        """Return a node's metrics by name: cpu_share, memory_bytes, sent_bytes_per_second ..."""
         return self._of("node_", self._node_ids[name])
 
     def vm(self, name: str) -> Columns:
-        """The figures of a VM by name: cpu_share, memory_bytes, memory_demand_bytes, iops ..."""
+        """Return a VM's metrics by name: cpu_share, memory_bytes, memory_demand_bytes, iops ..."""
         return self._of("vm_", self._vm_ids[name])
 
     def _of(self, prefix: str, row: int) -> Columns:
@@ -47,7 +47,7 @@ class Figures:
         return {name.removeprefix(prefix): self._column(name, row) for name in fields}
 
     def _column(self, field: str, row: int) -> NDArray[np.float64]:
-        """One value for each moment; not a number where the object wasn't there yet."""
+        """Return one value per sample, with NaN where the object didn't exist yet."""
         columns = (getattr(sample, field) for sample in self._samples)
         return np.array([column[row] if row < len(column) else np.nan for column in columns], dtype=np.float64)
 
@@ -58,7 +58,7 @@ class Figures:
 
 
 class FiguresKeeper:
-    """Keeps samples while a lab runs, within a bound."""
+    """Stores a limited number of samples while a lab runs."""
 
     def __init__(self) -> None:
         self.samples: list[MetricsSample] = []

@@ -69,9 +69,9 @@ class Lab(Verbs, Questions):
 
     def _set_up(self, world: World, recorder: _Recorder) -> None:
         self.world = world
-        """The engine's own record of everything. To read; change it through requests."""
+        """The engine's complete state. Read it freely, but change it only through requests."""
         self.warnings: tuple[Problem, ...] = ()
-        """What the last request was accepted with: warnings that didn't stop it."""
+        """The warnings with which the last request was accepted."""
         self._told = recorder
 
     @classmethod
@@ -80,7 +80,7 @@ class Lab(Verbs, Questions):
         lab._set_up(world, recorder)
         return lab
 
-    # Making one
+    # Creating a lab
 
     @classmethod
     def sample(cls, name: str, seed: int = 1) -> Lab:
@@ -91,9 +91,9 @@ class Lab(Verbs, Questions):
     def new(
         cls, nodes: int = 2, vms: int = 8, platform: str = "2022", memory: str | int = 256 * 2**30, seed: int = 1
     ) -> Lab:
-        """Return a new cluster with a usual mix of VMs. `platform` is a release such as "2012 R2", `memory` per node.
+        """Return a new cluster with a typical mix of VMs. `platform` is a release such as "2012 R2", `memory` per node.
 
-        Raises ValueError with a sentence if such a cluster can't exist.
+        Raises ValueError if such a cluster can't exist.
         """
         plan = replace(LARGER, nodes=nodes, machines=mixed(vms), profile=platform, seed=seed)
         return cls(lab_record(replace(plan, memory_bytes=parse_bytes(memory))), seed)
@@ -110,7 +110,7 @@ class Lab(Verbs, Questions):
 
     @classmethod
     def load(cls, named: str | Path) -> Lab:
-        """Return the cluster of a lab file, a scenario, an inventory or a sample, whichever the name means.
+        """Return the cluster of a lab file, a scenario, an inventory or a sample, whichever the name refers to.
 
         A scenario gives its cluster and its seed. Its requests aren't made. Raises LabError or InventoryError.
         """
@@ -126,11 +126,11 @@ class Lab(Verbs, Questions):
         return cls(present_cluster(str(named)).cluster.record())
 
     def fork(self, seed: int | None = None) -> Lab:
-        """Return an independent copy. With another seed, loads vary in another way from here on."""
+        """Return an independent copy. With another seed, loads vary differently from here on."""
         return self._of(self.world.fork() if seed is None else self.world.fork(seed), self._told.fork())
 
     def save(self, path: str | Path, name: str = "") -> None:
-        """Write the cluster as it is to a new lab file, which the window opens. Raises LabError."""
+        """Write the current cluster to a new lab file that the window can open. Raises LabError."""
         write_lab_of(self.world, Path(path), name=name or self.world.cluster.name)
 
     # Time
@@ -148,7 +148,7 @@ class Lab(Verbs, Questions):
         run.advance_to(self.world, self.world.now_ns + nanoseconds(span), self._told)
 
     def run_until(self, clock: str) -> None:
-        """Let time pass until the lab's clock shows a time of day, such as "03:00"; tomorrow's if today's is over."""
+        """Let time pass until the lab's clock next shows a time of day, such as "03:00"."""
         found = _CLOCK.fullmatch(clock.strip())
         if found is None or int(found[1]) > 23 or int(found[2]) > 59 or int(found[3] or 0) > 59:
             raise ValueError(f"'{clock}' isn't a time of day. Use a format such as 03:00 or 03:00:30.")
@@ -163,18 +163,19 @@ class Lab(Verbs, Questions):
             if self.world.now_ns >= last_ns:
                 raise TimeoutError(f"Something is still in progress after {at_most_hours:g} hours: {self.tasks[-1:]!r}")
             run.advance_to(self.world, last_ns, self._told, lambda: run.is_quiet(self.world))
-            # Whatever else belongs to that instant happens, too.
+            # Finish everything else that happens at that instant.
             run.advance_to(self.world, self.world.now_ns, self._told)
 
     def step(self) -> None:
         """Go to the next moment at which something happens."""
         run.step(self.world, self._told)
 
-    # Asking for something
+    # Requests
 
     def ask(self, request: Request | str, **values: object) -> LabTask | LabOperation | None:
-        """Ask the cluster for something. Return the task of a VM, or the operation on nodes or storage, that carries it
-        out; None if it takes no time.
+        """Make a request.
+
+        Returns the VM task, or the node or storage operation, that carries it out, or None if it takes no time.
 
         A request is one of `hvgui.requests`, or the name and keys of a scenario's request:
 
@@ -192,9 +193,9 @@ class Lab(Verbs, Questions):
         return self._ask(asked[0])
 
     def ask_each(self, request: str, **values: object) -> list[LabTask | LabOperation | None]:
-        """Ask for something for each VM that a pattern means: `lab.ask_each("live-migrate", vm="SQL*", to="HV02")`.
+        """Make a request for each VM that matches a pattern: `lab.ask_each("live-migrate", vm="SQL*", to="HV02")`.
 
-        Raises RefusedError for the first that is refused; those before it stay asked.
+        Raises RefusedError at the first refusal. Earlier requests stay in effect.
         """
         return [self._ask(one) for one in requests_named(self.world.cluster, request, values)]
 
@@ -219,11 +220,11 @@ class Lab(Verbs, Questions):
             return None if operation is None else LabOperation(self, operation)
         return None if outcome.task is None else LabTask(self, outcome.task)
 
-    # Looking at it
+    # Inspecting the lab
 
     @property
     def vms(self) -> Records[LabVm]:
-        """The virtual machines as they are."""
+        """The virtual machines in their current state."""
         return self._listed(self.world.cluster.vms.values())
 
     def _listed(self, vms: Iterable[VirtualMachine]) -> Records[LabVm]:
@@ -238,7 +239,7 @@ class Lab(Verbs, Questions):
 
     @property
     def nodes(self) -> Records[LabNode]:
-        """The nodes as they are."""
+        """The nodes in their current state."""
         cluster = self.world.cluster
         columns = {
             "name": lambda node: node.name,
@@ -313,7 +314,7 @@ class Lab(Verbs, Questions):
         return self._told
 
     def task_record(self, task: TaskId) -> Task:
-        """Everything that is known of a task."""
+        """Return the full record of a task."""
         return self._told.ended.get(task) or self.world.cluster.tasks[task]
 
     def __repr__(self) -> str:
@@ -325,7 +326,7 @@ class Lab(Verbs, Questions):
 
 
 class _Recorder(Recorder):
-    """Keeps what happens in a lab, and its figures."""
+    """Records the events and performance data of a lab."""
 
     def __init__(self) -> None:
         super().__init__()

@@ -30,7 +30,7 @@ class LabVm(VirtualMachine, frozen=True, gc=True, dict=True):
 
     @property
     def node(self) -> LabNode:
-        """The node that runs it, or would."""
+        """The node that it runs on, or would run on."""
         node: LabNode = self.__dict__["node"]
         return node
 
@@ -51,18 +51,18 @@ class LabVolume(Volume, frozen=True):
 
 
 def lab_node(node: Node) -> LabNode:
-    """Return a node as a lab gives it."""
+    """Return a node in the form that a `Lab` returns."""
     return LabNode(*astuple(node))
 
 
 def lab_vm(vm: VirtualMachine, node: Node) -> LabVm:
-    """Return a VM as a lab gives it."""
+    """Return a VM in the form that a `Lab` returns."""
     linked = LabVm(*astuple(vm))
     linked.__dict__["node"] = lab_node(node)
     return linked
 
 
 def lab_volume(volume: Volume, coordinator: Node) -> LabVolume:
-    """Return a volume as a lab gives it."""
+    """Return a volume in the form that a `Lab` returns."""
     values = dict(zip(volume.__struct_fields__, astuple(volume), strict=True))
     return LabVolume(**values | {"coordinator": lab_node(coordinator)})

@@ -18,13 +18,15 @@ from hvgui.simulation.errors import WrongRequestError
 def requests_named(
     cluster: Cluster, request: Request | str, values: Mapping[str, object], kind: type[Table] = Table
 ) -> list[Request]:
-    """The requests that are meant: one, or one for each VM where `vm` is a pattern. `kind`: TypedTable where all values
-    are texts. Raises WrongRequestError."""
+    """Return the named request, or one per VM if `vm` is a pattern.
+
+    `kind` is TypedTable if all values are text. Raises WrongRequestError.
+    """
     if isinstance(request, Request):
         if values:
             raise TypeError("An existing request can't have additional values.")
         return [request]
-    # `from` is a word of Python's own.
+    # `from` is a Python keyword.
     given = {key.rstrip("_"): _plain(value) for key, value in values.items() if value is not None}
     table = kind({"do": request, **given}, "", ScenarioText(Path(request), ""))
     try:
@@ -41,7 +43,7 @@ def requests_named(
 
 
 def _plain(value: object) -> object:
-    """A record as its name, a number of numpy as one of Python, lists likewise; the rest as it is."""
+    """Convert records to their names and numpy numbers to Python numbers, also inside lists."""
     if isinstance(value, list | tuple | np.ndarray):
         return [_plain(one) for one in value]
     if isinstance(value, np.generic):

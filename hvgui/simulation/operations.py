@@ -27,7 +27,7 @@ class LabOperation(WorkInProgress):
 
     @property
     def record(self) -> Operation:
-        """Everything that is known of the operation at this moment."""
+        """The full current record of the operation."""
         self._last = self._lab.world.cluster.operations.found(self._last.id) or self._last
         return self._last
 

@@ -8,13 +8,13 @@ from html import escape
 from hvgui.cluster.one_line import one_line
 
 MOST_ROWS = 20
-"""Rows that are printed of a longer list."""
+"""Maximum rows printed for a long list."""
 
 Rows = Sequence[Sequence[str]]
 
 
 def as_text(heads: Sequence[str], rows: Rows, whole: int) -> str:
-    """A table of columns that are as wide as they need to be."""
+    """Return a table as text, with columns sized to their contents."""
     if not rows:
         return "(none)"
     lines = [[one_line(cell) for cell in row] for row in (heads, *rows)]

@@ -76,9 +76,9 @@ class Questions:
     ) -> LabWhatIf:
         """Return what the failure of each node would do (with `nodes=2` of each pair, too), each drain, and more load.
 
-        `like`: the VM of which the report says how many more there is room for. `processes`: 0 works in this one, None
-        in as many as the machine has processors. `scheduler`: the address of a Dask scheduler, whose workers do it.
-        `watch`: called with how many trials are done and how many there are; False calls it off.
+        `like`: the report says how many more VMs like this one fit. `processes`: 0 works in this process, and None uses
+        one per processor. `scheduler`: the address of a Dask scheduler whose workers run the trials. `watch`: called
+        with the numbers of finished and total trials; returning False cancels.
         """
         cluster = self.world.cluster
         cases = cases_of(cluster, nodes, drains=not crashes_only, load=not crashes_only)

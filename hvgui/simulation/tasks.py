@@ -24,7 +24,7 @@ class LabTask(WorkInProgress):
 
     @property
     def record(self) -> Task:
-        """Everything that is known of the task at this moment."""
+        """The full current record of the task."""
         return self._lab.task_record(self.id)
 
     @property
@@ -71,6 +71,6 @@ TASK_HEADS = ("task", "VM", "node", "state", "duration", "message")
 
 
 def task_records(tasks: Iterable[LabTask]) -> Records[LabTask]:
-    """These as a list that prints as one table."""
+    """Return the tasks as a list that prints as one table."""
     columns = {head: lambda task, place=place: task.row()[place] for place, head in enumerate(TASK_HEADS)}
     return Records("task", tasks, columns)

@@ -17,7 +17,7 @@ OneNode = str | Node
 
 
 class Verbs(ABC):
-    """Each method asks at once and returns before anything has moved: time passes with `run` and its kin.
+    """Each method makes its request and returns immediately. Time only passes with `run` and related methods.
 
     All raise RefusedError with the reasons if the cluster refuses, and WrongRequestError for a name that doesn't exist.
     """
@@ -41,7 +41,7 @@ class Verbs(ABC):
     # Virtual machines
 
     def live_migrate(self, vm: Vm, to: OneNode, *, queue: bool = True) -> LabTask:
-        """Move a running VM to another node while its clients go on working. `queue`: wait if the nodes are busy."""
+        """Move a running VM to another node while its clients keep working. `queue`: wait if the nodes are busy."""
         return self._task("live-migrate", vm=vm, to=to, queue=queue)
 
     def quick_migrate(self, vm: Vm, to: OneNode) -> LabTask:
@@ -77,7 +77,7 @@ class Verbs(ABC):
         self.ask("resume", vm=vm)
 
     def take_snapshot(self, vm: Vm, name: str) -> LabTask | None:
-        """Take a snapshot of a VM. None: it's there already, because no memory had to be saved."""
+        """Take a snapshot of a VM. Returns None if it is complete at once because no memory had to be saved."""
         task = self.ask("take-snapshot", vm=vm, name=name)
         return task if isinstance(task, LabTask) else None
 
@@ -109,11 +109,11 @@ class Verbs(ABC):
         return self._operation("drain-node", node=node)
 
     def pause_node(self, node: OneNode) -> None:
-        """Let a node take no more VMs. Those that it has stay."""
+        """Pause a node, so that it accepts no more VMs. Its current VMs stay."""
         self.ask("pause-node", node=node)
 
     def resume_node(self, node: OneNode) -> None:
-        """Let a paused or drained node take VMs again."""
+        """Let a paused or drained node accept VMs again."""
         self.ask("resume-node", node=node)
 
     def crash(self, node: OneNode) -> None:
@@ -121,7 +121,7 @@ class Verbs(ABC):
         self.ask("crash-node", node=node)
 
     def power_on(self, node: OneNode) -> LabOperation:
-        """Power on a node that is down. It has succeeded when the node has joined the cluster."""
+        """Power on a node that is down. The operation succeeds when the node has joined the cluster."""
         return self._operation("power-on-node", node=node)
 
     # Networks and storage
@@ -135,11 +135,11 @@ class Verbs(ABC):
         self.ask("restore-link", node=node, network=network)
 
     def set_link_speed(self, node: OneNode, network: str, speed: str) -> None:
-        """Give a link another speed, such as "10 Gbit/s"."""
+        """Set the speed of a link, such as "10 Gbit/s"."""
         self.ask("set-link-speed", node=node, network=network, speed=speed)
 
     def fail_san(self, san: str) -> None:
-        """Let a SAN fail. VMs on it pause."""
+        """Simulate the failure of a SAN. VMs on it pause."""
         self.ask("fail-san", san=san)
 
     def restore_san(self, san: str) -> None:

@@ -22,7 +22,7 @@ class WorkInProgress(ABC):
     @property
     @abstractmethod
     def record(self) -> Task | Operation:
-        """Everything that is known of it at this moment."""
+        """Its full current record."""
 
     @property
     def state(self) -> str:

@@ -13,12 +13,12 @@ from groundwork.libraries import Library, has_display, needed_for_tests, needed_
 from groundwork.telling import TOP, SetupError, heading, on_a_terminal, say, spelled
 
 MOST_PROCESSES = 4
-"""That run tests beside each other: windows wait for clocks, and a machine full of them is late."""
+"""Maximum parallel test processes. GUI tests wait for timers, which fire late on an overloaded machine."""
 REHEARSAL = ("rehearse", "resources/scenarios/article-experiment.toml")
 
 
 def main(arguments: list[str], usage: str) -> int:
-    """Carry out one command; returns the exit code: 0 well, 1 something failed, 2 it could not be tried."""
+    """Run one command and return the exit code: 0 for success, 1 if something failed, 2 if it couldn't be run."""
     if not arguments or arguments[0] in {"help", "-h", "--help"}:
         print(usage)
         return 0 if arguments else 2
@@ -43,13 +43,13 @@ def _prepare_only(arguments: list[str]) -> int:
 
 
 def prepare(extra: str, *, with_libraries: bool = True) -> Environment:
-    """Provide system libraries and the environment, whatever of it is missing."""
+    """Install any missing system libraries and set up the environment."""
     chosen = environment.chosen()
     ready = chosen.has(extra)
     libraries: tuple[Library, ...] = ()
     if with_libraries:
         libraries = needed_for_tests() if extra else needed_for_window()
-    # Logs of apt must outlive the environment, which pip's set-up may make anew.
+    # apt's logs must outlive the environment, which the pip setup may recreate.
     system_packages.provide(libraries, TOP / "build" / "set-up-logs", venv=not ready)
     if not ready:
         chosen.install(extra)
@@ -57,7 +57,7 @@ def prepare(extra: str, *, with_libraries: bool = True) -> Environment:
 
 
 def run(arguments: list[str]) -> int:
-    """Open the window; without a display say so and offer the rehearsal. With arguments, hvgui decides."""
+    """Open the window. Without a display, say so and suggest a rehearsal. With arguments, hvgui decides."""
     if has_display() or arguments:
         chosen = prepare("", with_libraries=has_display())
         return _hand_over([str(chosen.python), "-m", "hvgui", *arguments])
@@ -74,7 +74,7 @@ def run(arguments: list[str]) -> int:
 
 
 def test(arguments: list[str]) -> int:
-    """Run every check to its end, pytest last: its closing line closes the output."""
+    """Run all checks, with pytest last so that its summary ends the output."""
     chosen = prepare("test")
     python = str(chosen.python)
     checks = {
@@ -90,7 +90,7 @@ def test(arguments: list[str]) -> int:
     failed = [title for title, command in checks.items() if not _passes(title, command)]
     if failed:
         say(f"\nFAILED: {', '.join(failed)} (see above). The tests follow; the whole run counts as failed.")
-    # A file's tests stay together, so that what they share is made once.
+    # Keep a file's tests together, so that shared fixtures are built once.
     spread = ["-n", str(_processes()), "--dist", "loadfile"]
     if not _passes("pytest", [python, "-m", "pytest", *spread, *arguments]):
         failed.append("pytest")
@@ -98,7 +98,7 @@ def test(arguments: list[str]) -> int:
 
 
 def _processes() -> int:
-    """One process a core, and no more than the files are worth; 0 is pytest's own process."""
+    """Return one process per core, but no more than the files justify. 0 means pytest's own process."""
     cores = os.cpu_count() or 1
     return min(MOST_PROCESSES, cores) if cores > 1 else 0
 
@@ -109,7 +109,7 @@ def _passes(title: str, command: list[str]) -> bool:
 
 
 def _hand_over(command: list[str], folder: Path | None = None) -> int:
-    """Become the program where the system can, so that signals and the exit code are its own."""
+    """Replace this process with the program if possible, so that signals and the exit code are its own."""
     if folder is not None:
         os.chdir(folder)
     if os.name == "posix":

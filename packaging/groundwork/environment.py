@@ -24,12 +24,12 @@ class Environment:
 
     @property
     def programs(self) -> Path:
-        """Where its programs lie."""
+        """The folder with its executables."""
         return self.folder / ("Scripts" if sys.platform == "win32" else "bin")
 
     @property
     def python(self) -> Path:
-        """Its Python."""
+        """Its Python interpreter."""
         return self.programs / ("python.exe" if sys.platform == "win32" else "python")
 
     @property
@@ -42,7 +42,7 @@ class Environment:
         return self.folder / "hvgui-set-up.json"
 
     def has(self, extra: str) -> bool:
-        """Whether hvgui as it stands now, with `extra` ('' for none), was installed here completely."""
+        """Return whether the current hvgui, with `extra` ('' for none), is completely installed here."""
         try:
             stamp = json.loads(self._stamp.read_text(encoding="utf-8"))
         except (OSError, ValueError):
@@ -51,7 +51,7 @@ class Environment:
         return complete and self._is_whole() and (not extra or extra in stamp.get("extras", []))
 
     def install(self, extra: str) -> None:
-        """Make the environment if need be, and install hvgui with `extra` into it. Raises SetupError."""
+        """Create the environment if necessary, and install hvgui with `extra` into it. Raises SetupError."""
         if not self._is_whole():
             self._make()
         target = f".[{extra}]" if extra else "."
@@ -70,7 +70,7 @@ class Environment:
         self._stamp.write_text(json.dumps(stamp), encoding="utf-8")
 
     def _is_whole(self) -> bool:
-        """Whether its Python is there and is still the version that it was made with."""
+        """Return whether its Python exists and still has the version that it was created with."""
         try:
             lines = (self.folder / "pyvenv.cfg").read_text(encoding="utf-8").splitlines()
         except OSError:
@@ -100,7 +100,7 @@ def chosen() -> Environment:
 
 
 def _state() -> str:
-    """Changes when what must be installed changes, and when the checkout has been moved elsewhere."""
+    """Return a fingerprint that changes when the requirements change or the checkout is moved."""
     digest = hashlib.sha256(str(TOP).encode())
     for file in (TOP / "pyproject.toml", CONSTRAINTS):
         digest.update(file.read_bytes())

@@ -49,19 +49,19 @@ def has_display() -> bool:
 
 
 def needed_for_tests() -> tuple[Library, ...]:
-    """What Qt needs to draw without a screen."""
+    """Return the libraries that Qt needs to draw without a screen."""
     return FOR_QT if sys.platform.startswith("linux") else ()
 
 
 def needed_for_window() -> tuple[Library, ...]:
-    """What Qt needs to draw on the display that this session has."""
+    """Return the libraries that Qt needs to draw on this session's display."""
     on_x = FOR_X if os.environ.get("DISPLAY") else ()
     on_wayland = FOR_WAYLAND if os.environ.get("WAYLAND_DISPLAY") else ()
     return (*FOR_QT, *on_x, *on_wayland) if sys.platform.startswith("linux") else ()
 
 
 def missing(libraries: tuple[Library, ...]) -> list[Library]:
-    """Those that the dynamic loader does not find."""
+    """Return the libraries that the dynamic loader can't find."""
     return [library for library in libraries if not _loads(library.file)]
 
 

@@ -16,9 +16,9 @@ _SHOWN = ("Setting up", "Get:", "E:", "Err:")
 
 
 def provide(libraries: tuple[Library, ...], log_folder: Path, *, venv: bool) -> None:
-    """Install the libraries that are missing, and Python's venv package if `venv` is asked for and it lacks.
+    """Install the missing libraries and, with `venv`, Python's venv package if it is missing.
 
-    Does nothing, and needs no rights, when nothing is missing. Raises SetupError where it cannot install.
+    Does nothing, and needs no privileges, if nothing is missing. Raises SetupError if it can't install.
     """
     lacking = missing(libraries)
     # Debian splits ensurepip off into a package of its own.
@@ -60,7 +60,7 @@ def _apt_install(packages: list[str], log_folder: Path) -> None:
 
 
 def _rights(install: list[str]) -> list[str]:
-    """What comes before apt-get so that it may install: nothing for root, else sudo."""
+    """Return the prefix that gives apt-get the privileges to install: nothing for root, otherwise sudo."""
     if os.name != "posix" or os.geteuid() == 0:
         return []
     if shutil.which("sudo") is None:
@@ -68,7 +68,7 @@ def _rights(install: list[str]) -> list[str]:
             f"System packages are missing, and installing them takes an administrator: '{spelled(install)}'. "
             "Run that as root, then run this again."
         )
-    # Where nobody can type a password sudo must not wait for one.
+    # If no password can be typed, sudo must not wait for one.
     return ["sudo"] if on_a_terminal() else ["sudo", "-n"]
 
 

@@ -16,17 +16,17 @@ class SetupError(Exception):
 
 
 def say(line: str) -> None:
-    """One line of progress."""
+    """Print one line of progress."""
     print(line, flush=True)
 
 
 def heading(title: str) -> None:
-    """The start of a part of the output."""
+    """Print the heading of a section of the output."""
     print(f"\n== {title} ==", flush=True)
 
 
 def on_a_terminal() -> bool:
-    """Whether a person can be asked."""
+    """Return whether the user can be prompted."""
     return sys.stdin is not None and sys.stdin.isatty() and sys.stdout.isatty()
 
 
@@ -36,9 +36,9 @@ def spelled(command: Sequence[object]) -> str:
 
 
 def run_with_progress(command: Sequence[str], shown: Sequence[str], log: Path, env: dict[str, str]) -> str | None:
-    """Run a talkative command, show the lines that start with one of `shown`, keep all of them in `log`.
+    """Run a verbose command, show the lines that start with one of `shown`, and write all lines to `log`.
 
-    Returns None when it succeeded, else its first complaint: those that follow tend to be about the first.
+    Returns None on success, and otherwise its first error, since later ones usually follow from it.
     """
     log.parent.mkdir(parents=True, exist_ok=True)
     reason = None

@@ -48,6 +48,6 @@ def _sentences(text: str | None) -> str:
 
 
 def _notes(epilog: str | None) -> str:
-    """What the help says beside options and exit codes, without this machine's folders."""
+    """Return the help text other than options and exit codes, without this machine's paths."""
     notes = (epilog or "").replace(EXIT_CODES, "").strip("\n")
     return re.sub(rf",? in {re.escape(str(shipped_folder()))}\S*", "", notes)

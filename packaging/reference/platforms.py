@@ -37,7 +37,7 @@ _LABELS = {
     "vcpus_per_first_generation_vm": "Virtual processors per VM of generation 1, if fewer",
     "memory_per_first_generation_vm_bytes": "Memory per VM of generation 1, if less",
 }
-"""Names that fields only hint at."""
+"""Labels for fields whose names aren't clear enough."""
 _WORDS = {
     "vcpus": "virtual processors",
     "vhd": "virtual hard disk",

@@ -35,7 +35,7 @@ _TABLES = {
     "paths": "a list of `{ san, speed }`",
     "video": "true, false or a table of `rate` and `buffer`",
 }
-"""Keys that are looked at before it is known what they hold."""
+"""Keys that are checked before their type is known."""
 _AFTER_THE_FOLDER = {
     "restore": "true or false",
     "node": "a node",
@@ -44,7 +44,7 @@ _AFTER_THE_FOLDER = {
     "name": "text",
     "generalised": "true or false",
 }
-"""What `import-vm` takes besides its folder, which has to be there before the others are read."""
+"""The keys of `import-vm` other than its folder, which has to exist before they are read."""
 
 
 class Questions(Table):
@@ -146,7 +146,7 @@ def _range(least: float, most: float) -> str:
 
 
 def keys_of(kind: type[Request]) -> dict[str, tuple[str, bool]]:
-    """Return the keys that a request takes: how each is written, and whether it must be."""
+    """Return the keys that a request takes, each with its format and whether it is required."""
     if issubclass(kind, CancelRequest):
         return {"vm": ("a VM or a pattern", True)}
     record = sample("article-lab")

@@ -20,7 +20,7 @@ exec "$here/usr/lib/hvgui/hvgui" "$@"
 
 
 def build(folder: Path) -> Path:
-    """Builds it into a folder and gives its path. Raises SetupError."""
+    """Build the AppImage into a folder and return its path. Raises SetupError."""
     tree = lay_out(freezing.BUILD / "AppDir")
     folder.mkdir(parents=True, exist_ok=True)
     made = folder / f"hvgui-{project.version()}-{platform.machine()}.AppImage"
@@ -37,7 +37,7 @@ def build(folder: Path) -> Path:
 
 
 def lay_out(tree: Path) -> Path:
-    """The folder that an AppImage is made of: the Linux tree, with what its start needs at the top."""
+    """Lay out the folder for an AppImage: the Linux tree, with the launcher files at the top."""
     shutil.rmtree(tree, ignore_errors=True)
     usr = linux_tree.lay_out(tree / "usr")
     run = tree / "AppRun"

@@ -16,7 +16,7 @@ DIST = TOP / "dist"
 
 
 def main(arguments: list[str], usage: str) -> int:
-    """Build every goal that is named; returns the exit code: 0 well, 1 something failed, 2 it can't be built here."""
+    """Build every named goal and return the exit code: 0 for success, 1 for failure, 2 if it can't be built here."""
     wanted = _arguments(arguments, usage)
     if wanted.list:
         for goal in GOALS.values():
@@ -64,7 +64,7 @@ def _build(goal: Goal) -> int:
 
 
 def _told(made: Path) -> str:
-    """Where it is and how big; a file gets its checksum beside it."""
+    """Describe a result's path and size. A file also gets a checksum file next to it."""
     if made.is_dir():
         return f"{made.relative_to(TOP)}: {size_of(made) / 1e6:.1f} MB"
     digest = hashlib.sha256(made.read_bytes()).hexdigest()
@@ -73,5 +73,5 @@ def _told(made: Path) -> str:
 
 
 def size_of(folder: Path) -> int:
-    """Bytes of all files in a folder; a link counts nothing."""
+    """Return the total size of the files in a folder, in bytes. Links don't count."""
     return sum(path.stat().st_size for path in folder.rglob("*") if path.is_file() and not path.is_symlink())

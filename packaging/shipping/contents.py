@@ -17,15 +17,15 @@ def own_modules() -> tuple[str, ...]:
 
 
 EXCLUDED_MODULES = (
-    # What PySide6 and pyqtgraph would take if they found it.
+    # Optional imports of PySide6 and pyqtgraph.
     "PyQt5", "PyQt6", "PySide2", "IPython", "matplotlib", "scipy", "cupy", "numba", "pandas", "PIL", "h5py", "OpenGL",
     "PySide6.QtOpenGL", "PySide6.QtOpenGLWidgets", "PySide6.QtNetwork", "PySide6.QtPrintSupport", "PySide6.QtQml",
     "PySide6.QtQuick", "PySide6.QtSql", "PySide6.QtUiTools", "PySide6.QtDesigner", "PySide6.QtDBus",
     "pyqtgraph.examples", "pyqtgraph.opengl", "pyqtgraph.jupyter", "pyqtgraph.flowchart", "pyqtgraph.console",
     "pyqtgraph.canvas", "pyqtgraph.dockarea",
-    # What rich takes for coloured source text, of which hvgui shows none.
+    # rich's dependencies for syntax highlighting, which hvgui doesn't use.
     "pygments", "markdown_it", "mdurl", "rich.markdown", "rich.syntax", "rich.traceback",
-    # Tools of development.
+    # Development tools.
     "pytest", "_pytest", "hypothesis", "mypy", "ruff", "setuptools", "pip", "wheel", "pkg_resources", "PyInstaller",
     "numpy.f2py", "numpy.distutils", "numpy.testing", "numpy._core.tests", "distutils",
     # Parts of Python that a cluster manager has no use for.
@@ -55,32 +55,35 @@ _QT_PLUGINS = {
         "imageformats/libqsvg.dylib", "styles/libqmacstyle.dylib",
     }),
 }  # fmt: skip
-"""Qt's plugins that hvgui uses, by system. All others are left out, and with them what only they need."""
+"""Qt's plugins that hvgui uses, by system. All others are left out, along with libraries that only they need."""
 
 _OF_PYTHON = re.compile(r"lib(python3\.\d+|sqlite3|ffi|expat|z|mpdec)[.-]")
-"""What Python itself is linked with goes along: other distributions have other versions of it. Every other library
-that is found in the folders of a Linux system stays out: copies of a desktop's libraries would tie the program to the
-machine it was built on and quarrel with the drivers of the one it runs on. The .deb depends on them by name."""
+"""Libraries that Python itself links to are bundled, because other distributions have other versions.
+
+Every other library from a Linux system's folders is left out: copies of desktop libraries would tie the program to the
+build machine and conflict with the drivers of the machine it runs on. The .deb depends on them by name.
+"""
 
 _QT_LIBRARIES_UNUSED = re.compile(
     r"(lib)?Qt6?(Qml|Quick|QuickControls|Designer|Sql|Test|Help|Concurrent|PrintSupport|UiTools|Network"
     r"|VirtualKeyboard|Pdf|EglFs|EglFSDeviceIntegration|WaylandEglCompositor|WaylandCompositor|Labs|ShaderTools)"
 )
-"""Qt's libraries that come along with plugins which are left out."""
+"""Qt libraries that are only pulled in by excluded plugins."""
 
 _NEVER = re.compile(
     r"(^|/)(opengl32sw\.dll|d3dcompiler_47\.dll|libqeglfs.*|translations/.*|qt_.*\.qm|qtbase_.*\.qm"
     r"|pyqtgraph/(colors/maps/.*\.(?:csv|hex|txt)|icons/.*\.(?:png|svg)|examples/.*)|.*\.pyi|.*/tests/.*|[^/]*\.dist-info/(?!METADATA$).*)$"
 )
-"""Files of bundled parts that nothing here reads: Qt's own words in languages that hvgui does not speak, software
-rendering of 3D, example data, and all of a package's papers but its version; the licences are in our own resources."""
+"""Unused files of bundled components: Qt's translations for languages that hvgui doesn't support, the software 3D
+renderer, example data, and all package metadata except the version. The licenses are in our own resources.
+"""
 
 
 def is_wanted(place: str, source: str, system: str) -> bool:
     """Whether a file goes into the frozen program.
 
-    `place` is where it would lie in the program, `source` where it comes from on the machine that builds, `system` one
-    of `linux`, `win32`, `darwin`.
+    `place` is its path in the program, `source` its path on the build machine, `system` one of `linux`, `win32`,
+    `darwin`.
     """
     path = PurePosixPath(place.replace("\\", "/"))
     text = str(path)
@@ -94,7 +97,7 @@ def is_wanted(place: str, source: str, system: str) -> bool:
 
 
 def _is_of_the_system(name: str, source: str) -> bool:
-    """Whether it is a library of the Linux that the program is built on, and not one of Python's or of its packages."""
+    """Return whether a library belongs to the Linux build system rather than to Python or its packages."""
     if ".so" not in name or "site-packages" in source or "lib-dynload" in source:
         return False
     return _OF_PYTHON.match(name) is None

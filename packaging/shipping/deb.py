@@ -63,7 +63,7 @@ hvgui: unstripped-binary-or-object
 
 
 def build(folder: Path) -> Path:
-    """Builds it into a folder and gives its path. Raises SetupError."""
+    """Build the Debian package into a folder and return its path. Raises SetupError."""
     tree = freezing.BUILD / "deb"
     shutil.rmtree(tree, ignore_errors=True)
     usr = linux_tree.lay_out(tree / "usr")
@@ -84,12 +84,12 @@ def build(folder: Path) -> Path:
 
 
 def architecture() -> str:
-    """As Debian calls this machine's."""
+    """Return Debian's name for this machine's architecture."""
     return ARCHITECTURES.get(platform.machine(), platform.machine())
 
 
 def control(installed_kib: int) -> str:
-    """The control file. A description's lines begin with a blank."""
+    """The control file. A description's lines begin with a space."""
     return (
         f"Package: hvgui\nVersion: {project.version()}\nArchitecture: {architecture()}\n"
         f"Maintainer: {project.MAINTAINER}\nInstalled-Size: {installed_kib}\n"
@@ -127,7 +127,7 @@ def _control(tree: Path) -> None:
 
 
 def _permit(tree: Path) -> None:
-    """Everybody may read; what is run, or is a folder, everybody may run or enter."""
+    """Make everything world-readable, and programs and folders world-executable."""
     for path in tree.rglob("*"):
         if not path.is_symlink():
             runs = path.is_dir() or (path.name == "hvgui" and path.parent.name == "hvgui")

@@ -19,7 +19,7 @@ from shipping.project import dependencies, version
 
 BUILD = TOP / "build"
 FROZEN = BUILD / "frozen" / "hvgui"
-"""The folder of the frozen program; on macOS its bundle lies beside it."""
+"""The folder of the frozen program. On macOS, its bundle is next to it."""
 SMOKE_SECONDS = 300
 _ENVIRONMENT = BUILD / "freeze-environment"
 _PINS = (TOP / "packaging" / "constraints.txt", TOP / "packaging" / "freeze-requirements.txt")
@@ -27,12 +27,12 @@ _IS_WINDOWS = sys.platform == "win32"
 
 
 class NotHereError(SetupError):
-    """This machine lacks what freezing takes; the message says what brings it."""
+    """Raised if this machine lacks something that freezing needs. The message says how to install it."""
 
 
 @cache
 def frozen() -> Path:
-    """Build it, strip it and let it try itself out; once for all parcels. Gives its folder.
+    """Build, strip and smoke-test the program, once for all packages. Returns its folder.
 
     Raises SetupError.
     """
@@ -52,14 +52,14 @@ def frozen() -> Path:
 
 
 def program() -> Path:
-    """The frozen program's own file; the one with a terminal on Windows."""
+    """Return the frozen executable. On Windows, this is the console version."""
     if sys.platform == "darwin":
         return FROZEN.parent / "hvgui.app" / "Contents" / "MacOS" / "hvgui"
     return FROZEN / ("hvgui-console.exe" if _IS_WINDOWS else "hvgui")
 
 
 def why_not() -> str:
-    """Why this Python can't be frozen, and what clears it; empty if it can."""
+    """Return why this Python can't be frozen and how to fix that, or an empty text if it can."""
     if not sys.platform.startswith("linux"):
         return ""
     name = f"libpython{sys.version_info.major}.{sys.version_info.minor}"
@@ -74,7 +74,7 @@ def why_not() -> str:
 
 
 def environment() -> Path:
-    """The Python of an environment that holds the pins and nothing else; made anew when they change."""
+    """Return the Python of an environment with only the pinned packages. It is recreated when they change."""
     python = _ENVIRONMENT / ("Scripts/python.exe" if _IS_WINDOWS else "bin/python")
     stamp = _ENVIRONMENT / "hvgui-pins"
     wanted = hashlib.sha256(b"".join(path.read_bytes() for path in _PINS) + repr(dependencies()).encode()).hexdigest()
@@ -95,7 +95,7 @@ def environment() -> Path:
 
 
 def _strip() -> None:
-    """Takes the debugger's tables out of Python's own libraries. numpy's and Qt's must stay as they are."""
+    """Strip debug symbols from Python's own libraries. Those of numpy and Qt must stay unchanged."""
     if not sys.platform.startswith("linux"):
         return
     inside = FROZEN / "_internal"
@@ -104,7 +104,7 @@ def _strip() -> None:
 
 
 def smoke(door: Path) -> None:
-    """Lets a program try itself out: from another folder, without anything of this environment. Raises SetupError."""
+    """Run a program's self-test from another folder, isolated from this environment. Raises SetupError."""
     say("The frozen program tries itself out")
     nothing = BUILD / "smoke home"
     shutil.rmtree(nothing, ignore_errors=True)

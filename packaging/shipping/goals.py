@@ -16,14 +16,14 @@ SYSTEMS = {"linux": "Linux", "win32": "Windows", "darwin": "macOS"}
 
 @dataclass(frozen=True)
 class Goal:
-    """One thing to build. `build` takes the folder it goes to and gives its path; it raises SetupError."""
+    """One build target. `build` takes the output folder and returns the result's path, or raises SetupError."""
 
     name: str
     what: str
     build: Callable[[Path], Path]
     systems: tuple[str, ...]
     tools: tuple[tuple[str, str], ...] = ()
-    """Programs it takes, each with where to get it."""
+    """The programs that it needs, each with where to get it."""
 
 
 _FREEZING = (("strip", "apt install binutils"),) if sys.platform.startswith("linux") else ()
@@ -68,7 +68,7 @@ GOALS = {
 
 
 def why_not(goal: Goal) -> str:
-    """Why it can't be built on this machine, and what clears it; empty if it can."""
+    """Return why a goal can't be built on this machine and how to fix that, or an empty text if it can."""
     if sys.platform not in goal.systems:
         needed = " or ".join(SYSTEMS[one] for one in goal.systems)
         here = SYSTEMS.get(sys.platform, platform.system())

@@ -17,8 +17,11 @@ FOLDER = TOP / "resources" / "licences"
 
 @dataclass(frozen=True)
 class Part:
-    """Something that hvgui is made of. `files`: where it lies in the Debian package, if by itself; `source`: the
-    archives of its source code, where its licence asks for them."""
+    """A component of hvgui.
+
+    `files` is its location in the Debian package, if it has its own. `source` lists the archives of its source code, if
+    its license requires them.
+    """
 
     name: str
     what: str
@@ -47,7 +50,7 @@ def debian_copyright() -> str:
     for part in parts():
         name = _short_name(part)
         texts[name] = part.text
-        # What has no place of its own is packed into the program's file, together with hvgui's modules.
+        # Components without their own files are packed into the executable, together with hvgui's modules.
         files = "\n ".join(part.files or (f"usr/lib/hvgui/hvgui:{part.name}",))
         comment = "".join(f" {address}\n" for address in part.source.split())
         comment = comment and f"Comment: The source code is available at\n{comment}"
@@ -57,12 +60,12 @@ def debian_copyright() -> str:
 
 
 def _short_name(part: Part) -> str:
-    """Two parts under the same kind of licence have texts of their own, which need names of their own."""
+    """Return a unique license name, because two components with the same kind of license have different texts."""
     return f"{part.licence.partition(' ')[0]}~{Path(part.text).stem}"
 
 
 def _indented(text: str) -> str:
-    """The text as the format wants it. GPL and LGPL lie on every Debian and are only named; the rest is told."""
+    """Indent a text as the format requires. GPL and LGPL ship with Debian and are only named; others are quoted."""
     if text == "lgpl-3.txt":
         return " On Debian systems the full text is in /usr/share/common-licenses/LGPL-3.\n"
     whole = (FOLDER / text).read_text(encoding="utf-8")

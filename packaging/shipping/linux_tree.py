@@ -23,7 +23,7 @@ SIZES = (16, 22, 24, 32, 48, 64, 128, 256, 512)
 
 
 def lay_out(prefix: Path) -> Path:
-    """Freezes the program if need be and lays it out under a prefix such as TREE/usr; gives the prefix."""
+    """Freeze the program if necessary, lay it out under a prefix such as TREE/usr, and return the prefix."""
     frozen = freezing.frozen()
     prefix.mkdir(parents=True)
     shutil.copytree(frozen, prefix / "lib" / "hvgui", symlinks=True)
@@ -34,7 +34,7 @@ def lay_out(prefix: Path) -> Path:
 
 
 def share(folder: Path, icons: Path, help_text: str) -> None:
-    """Everything but the program itself, into a folder as /usr/share is one."""
+    """Write everything except the program itself into a folder with the layout of /usr/share."""
     _copy(DESKTOP / "hvgui.desktop", folder / "applications" / "hvgui.desktop")
     _copy(METAINFO, folder / "metainfo" / METAINFO.name)
     _copy(DESKTOP / "hvgui-mime.xml", folder / "mime" / "packages" / "hvgui.xml")
@@ -51,7 +51,7 @@ def share(folder: Path, icons: Path, help_text: str) -> None:
 
 
 def released() -> str:
-    """The day of the newest release as the metainfo names it, YYYY-MM-DD."""
+    """Return the date of the newest release in the metainfo, as YYYY-MM-DD."""
     found = re.search(r'<release version="[^"]+" date="(\d{4}-\d{2}-\d{2})"', METAINFO.read_text(encoding="utf-8"))
     return found.group(1) if found else datetime.date.today().isoformat()
 

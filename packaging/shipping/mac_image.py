@@ -13,7 +13,7 @@ from shipping import freezing, project
 
 
 def build(folder: Path) -> Path:
-    """Builds it into a folder and gives its path. Raises SetupError."""
+    """Build the disk image into a folder and return its path. Raises SetupError."""
     freezing.frozen()
     stage = freezing.BUILD / "dmg"
     shutil.rmtree(stage, ignore_errors=True)

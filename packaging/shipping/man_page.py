@@ -41,7 +41,7 @@ The hvgui authors; MIT licence. Help, About hvgui lists the licences of all its 
 
 def manual(help_text: str, description: str, version: str, date: str) -> str:
     """The page in troff; `date` as YYYY-MM-DD."""
-    # The usage stands in the synopsis already.
+    # The usage is already in the synopsis.
     told = re.sub(r"\Ausage:.*?\n\n", "", help_text, flags=re.DOTALL)
     lines = [piece for line in told.splitlines() for piece in _folded(line)]
     text = "\n".join(_escaped(line) for line in lines).strip("\n")
@@ -49,7 +49,7 @@ def manual(help_text: str, description: str, version: str, date: str) -> str:
 
 
 def _folded(line: str) -> list[str]:
-    """A line no wider than a terminal, its continuation under its last column of text."""
+    """Wrap a line to terminal width, indenting the continuation to its last column of text."""
     if len(line) <= _WIDTH:
         return [line]
     columns = [found.end() for found in re.finditer(r" {2,}", line)]
@@ -58,6 +58,6 @@ def _folded(line: str) -> list[str]:
 
 
 def _escaped(line: str) -> str:
-    """Nothing in it is an order to troff."""
+    """Escape a line so that troff interprets nothing in it."""
     text = line.replace("\\", "\\e").replace("-", "\\-")
     return f"\\&{text}" if text.startswith((".", "'")) else text

@@ -1,7 +1,7 @@
 """Files of icons that hold one picture in several sizes, as Windows and macOS want them; each picture is a PNG.
 
-ICO: Microsoft, "Icons" (directory of 16 bytes an entry; PNG entries since Windows Vista). ICNS: a sequence of chunks
-of four letters, a length that counts the head, and the data (Apple's `icns` types ic04 ... ic14).
+ICO: Microsoft, "Icons" (directory of 16 bytes per entry; PNG entries since Windows Vista). ICNS: a sequence of chunks
+of four letters, a length that includes the header, and the data (Apple's `icns` types ic04 ... ic14).
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ _ICNS_TYPES = {
 
 
 def ico(pictures: Mapping[int, bytes]) -> bytes:
-    """An ICO file of PNGs by their side in pixels, 1 to 256."""
+    """Return an ICO file from PNGs keyed by their size in pixels, 1 to 256."""
     heads, place = b"", 6 + 16 * len(pictures)
     for size, data in sorted(pictures.items()):
         side = size % 256  # 256 is written as 0
@@ -31,7 +31,7 @@ def ico(pictures: Mapping[int, bytes]) -> bytes:
 
 
 def icns(pictures: Mapping[int, bytes]) -> bytes:
-    """An ICNS file of PNGs by their side in pixels: 16, 32, 64, 128, 256, 512, 1024."""
+    """Return an ICNS file from PNGs keyed by their size in pixels: 16, 32, 64, 128, 256, 512, 1024."""
     chunks = b"".join(
         kind + struct.pack(">I", 8 + len(data)) + data
         for size, data in sorted(pictures.items())

@@ -9,7 +9,7 @@ from groundwork.telling import TOP, SetupError
 
 
 def drawn(python: Path, folder: Path) -> Path:
-    """Draws them into a folder and gives it. Raises SetupError."""
+    """Draw the icons into a folder and return it. Raises SetupError."""
     command = [str(python), str(TOP / "packaging" / "draw_icons.py"), str(folder)]
     made = subprocess.run(command, check=False, capture_output=True, text=True)
     if made.returncode != 0:

@@ -18,7 +18,7 @@ MAINTAINER = "The hvgui authors <hvgui@users.noreply.github.com>"
 
 
 def version() -> str:
-    """As `hvgui --version` tells it."""
+    """Return the version that `hvgui --version` prints."""
     text = (TOP / "hvgui" / "__init__.py").read_text(encoding="utf-8")
     found = re.search(r'^__version__ = "([^"]+)"', text, re.MULTILINE)
     if found is None:

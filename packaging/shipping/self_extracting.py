@@ -16,7 +16,7 @@ _SCRIPTS = TOP / "packaging" / "linux"
 
 
 def build(folder: Path) -> Path:
-    """Builds it into a folder and gives its path. Raises SetupError."""
+    """Build the installer into a folder and return its path. Raises SetupError."""
     tree = freezing.BUILD / "run"
     shutil.rmtree(tree, ignore_errors=True)
     linux_tree.lay_out(tree / "hvgui")

@@ -12,7 +12,7 @@ from shipping import freezing, project
 
 
 def build(folder: Path) -> Path:
-    """Builds it into a folder and gives its path. Raises SetupError."""
+    """Build the wheel into a folder and return its path. Raises SetupError."""
     python = freezing.environment()
     folder.mkdir(parents=True, exist_ok=True)
     command = [str(python), "-m", "pip", "wheel", "--no-deps", "--disable-pip-version-check", "-w", str(folder)]

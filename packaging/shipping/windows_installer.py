@@ -14,14 +14,17 @@ SCRIPT = TOP / "packaging" / "windows" / "hvgui.nsi"
 
 
 def build(folder: Path) -> Path:
-    """Freezes the program and builds the installer into a folder. Raises SetupError."""
+    """Freeze the program and build the installer into a folder. Raises SetupError."""
     frozen = freezing.frozen()
     folder.mkdir(parents=True, exist_ok=True)
     return compiled(frozen, freezing.BUILD / "icons", folder / f"hvgui-{project.version()}-setup.exe")
 
 
 def compiled(payload: Path, icons: Path, made: Path, *options: str) -> Path:
-    """The installer around any payload that holds a hvgui.exe, with more options for makensis. Raises SetupError."""
+    """Build an installer for any payload that contains hvgui.exe, with extra options for makensis.
+
+    Raises SetupError.
+    """
     size_kib = -(-sum(path.stat().st_size for path in payload.rglob("*") if path.is_file()) // 1024)
     packed = subprocess.run(
         [*_command(), *options, *definitions(payload, icons, made, size_kib), str(SCRIPT)],
@@ -35,7 +38,7 @@ def compiled(payload: Path, icons: Path, made: Path, *options: str) -> Path:
 
 
 def definitions(payload: Path, icons: Path, made: Path, size_kib: int) -> list[str]:
-    """What the script is told; in the manner of this system's makensis."""
+    """Return the definitions for the script, in the syntax of this system's makensis."""
     told = {
         "VERSION": project.version(),
         "PAYLOAD": str(payload.absolute()),
@@ -48,5 +51,5 @@ def definitions(payload: Path, icons: Path, made: Path, size_kib: int) -> list[s
 
 
 def _command() -> list[str]:
-    """Warnings are errors; the script is UTF-8."""
+    """Return the makensis command, with warnings as errors and UTF-8 input."""
     return ["makensis", "-V2", "-WX", "-INPUTCHARSET", "UTF8"] if os.name != "nt" else ["makensis", "-V2", "-WX"]

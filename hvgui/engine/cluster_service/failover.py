@@ -1,11 +1,11 @@
 """Restarts VMs after a failure: in which order, on which nodes, and which have to wait.
 
-VMs that are lost (critical), or were interrupted while they were off or saved for a moment, stand in `world.lost`. They
-are looked at when something has become free, storage has changed, or the membership has: by priority, then in the order
-of their ids. Whoever finds no node waits, its record
-says why, and it starts by itself as soon as a node takes it. A VM whose node is dead waits until the cluster knows
-that, and nothing is done without quorum. From 2012 on a node takes a VM, too, for which others with dynamic memory have
-to give way first; its memory is held once it is free, and never before.
+VMs that have failed (critical), or were interrupted while temporarily off or saved, are listed in `world.lost`. They
+are examined when capacity becomes free or storage or membership changes: by priority, then by ID. A VM that finds no
+node waits, with the reason in its record, and starts automatically as soon as a node can host it. A VM on a failed node
+waits until the cluster detects the failure, and nothing happens without quorum. From 2012 on, a node also accepts a VM
+for which others with dynamic memory have to release memory first. Its memory is reserved once it is free, and never
+before.
 """
 
 from __future__ import annotations
@@ -36,9 +36,9 @@ if TYPE_CHECKING:
 
 HOUR_SECONDS = 3600.0
 MOST_AT_ONCE = 250
-"""VMs that set out in one step; the others follow in the next, at the same instant."""
+"""Maximum VMs that start failing over in one step. The others follow in the next step, at the same instant."""
 RETRY_SECONDS = HOUR_SECONDS
-"""After so long a group that was left failed is tried again (Windows: `RetryPeriodOnFailure`, by default an hour)."""
+"""The delay before a failed group is retried (Windows: `RetryPeriodOnFailure`, one hour by default)."""
 
 
 def place_lost(world: World, freed: Iterable[NodeId] = (), *, anywhere: bool = False) -> None:
@@ -56,7 +56,7 @@ def place_lost(world: World, freed: Iterable[NodeId] = (), *, anywhere: bool = F
     if not world.lost:
         world.hopeful = {}
         return
-    # A node that has gone gives all its memory back with the last of its VMs, and is of use to nobody.
+    # A failed node frees all its memory with its last VM, but no VM can use it.
     able = [node for node in freed if cluster.nodes[node].is_up]
     room = max((rooms.free(node) + rooms.given_up(node) for node in able), default=0)
     hopeful, world.hopeful = world.hopeful | _waiting_at_home(world, freed), {}
@@ -111,7 +111,7 @@ def _bring_back(world: World, vm: VirtualMachine, rooms: Rooms, order: group_set
     group = moving_group(world.cluster, vm)
     if any(_unknown_yet(world, one) for one in group):
         return ()
-    # Who is not to start needs no room, and must keep nobody else from starting.
+    # A VM that won't be started needs no capacity, and must not keep others from starting.
     for one in group:
         if _stays_off(one) and not one.starts_again:
             _leave_off(world, one)
@@ -128,7 +128,7 @@ def _bring_back(world: World, vm: VirtualMachine, rooms: Rooms, order: group_set
             wait(world, one, in_turn_later)
         elif found.node is None:
             why = found.why.replace(going[0].name, one.name, 1)
-            # Asked once for each state of affairs: whoever waits is looked at often.
+            # Computed once per state, because waiting VMs are examined often.
             if one.pending != why and len(going) == 1 and preemption.make_room(world, one, rooms):
                 why = f"{one.name} waits until VMs of lower priority are saved."
             wait(world, one, why)
@@ -149,7 +149,7 @@ def _as_many_as_fit(
     others wait for memory there. Smaller groups wait until a node can host all of them."""
     largest_bytes = max(node.memory_for_vms_bytes for node in world.cluster.nodes.values())
     if sum(one.memory_bytes for one in group) <= largest_bytes:
-        return group, none_fits  # A node may still get the room for all of them.
+        return group, none_fits  # A node may still get enough capacity for all of them.
     if place(world.cluster, group[:1], world.missing, rooms).node is None:
         return group, none_fits
     ranked = [group[0], *sorted(group[1:], key=lambda one: (-one.priority, one.id))]
@@ -180,8 +180,10 @@ def wait(world: World, vm: VirtualMachine, why: str) -> None:
 
 
 def _is_put_aside(world: World, vm: VirtualMachine) -> bool:
-    """Return whether a VM was saved because the Cluster service of its node is about to stop. Once it has, the VM says
-    what it waits for."""
+    """Return whether a VM was saved because the Cluster service of its node is about to stop.
+
+    Once it has stopped, the VM's record says what it is waiting for.
+    """
     drain = world.drains.get(vm.owner)
     stops = drain is not None and drain.kind in (DrainKind.STOP_SERVICE, DrainKind.QUARANTINE)
     return stops and vm.state is VmState.SAVED and world.cluster.profile.failures.drains_on_stop

@@ -12,7 +12,8 @@ READING    its saved state is read, if it has one  fails, the state stays on the
 STARTING   the VM boots                           fails, VM lost, and placed anew; likewise. Turned off: it is off
 =========  =====================================  =====================================================================
 
-A VM that starts where it was needs no moving. What becomes of its old node means nothing to it, nor does a cut link.
+A VM that restarts on the same node doesn't have to move. It isn't affected by what happens to its old node, or by a
+failed link.
 """
 
 from __future__ import annotations
@@ -42,7 +43,7 @@ if TYPE_CHECKING:
 
 
 LOOK_SECONDS = 120.0
-"""How often a VM that waits for memory asks whether there is any to be had still."""
+"""How often a VM that is waiting for memory checks whether it can still get any."""
 
 
 class FailoverStep(enum.Enum):
@@ -60,7 +61,7 @@ class Failover(Procedure, frozen=True, kw_only=True, tag="failover"):
 
     step: FailoverStep = FailoverStep.MOVING
     flow: int | None = None
-    """Over which its saved state is read."""
+    """The flow that reads its saved state."""
 
     def timer(self, world: World) -> None:
         if self.step is FailoverStep.WAITING:
@@ -82,7 +83,7 @@ class Failover(Procedure, frozen=True, kw_only=True, tag="failover"):
         _arrive(world, self)
 
     def room_made(self, world: World) -> None:
-        """See Procedure.room_made: the memory is held from now on, if nothing else has come in the way."""
+        """See Procedure.room_made. The memory is reserved from now on, unless something else prevents the start."""
         vm = world.cluster.vms[self.vm]
         others = lacking_bytes(world.cluster, (vm,), self.target)
         why = refusal(world.cluster, (vm,), self.target, could_give_bytes=others)

@@ -25,8 +25,10 @@ _STARTING = (VmState.STARTING, VmState.RESTORING)
 
 
 class StartOrder:
-    """Says which failed VMs have to wait for other sets, at one look at all of them. Each set is examined once, however
-    many VMs wait for it."""
+    """Determines which failed VMs have to wait for other sets, in one pass over all of them.
+
+    Each set is examined once, however many VMs wait for it.
+    """
 
     def __init__(self, world: World) -> None:
         self._world = world
@@ -38,8 +40,10 @@ class StartOrder:
         return {vm: one for one in self._world.cluster.group_sets.sets for vm in one.vms}
 
     def turn(self, vm: VmId) -> int:
-        """Return how many sets with failed VMs, one after the other, are before that of a VM. They are looked at first:
-        only then it's known which of their VMs find no node now."""
+        """Return the length of the chain of sets with failed VMs that start before a VM's set.
+
+        Those sets are examined first, because only then is it known which of their VMs can't be placed.
+        """
         own = self._set_of.get(vm)
         return 0 if own is None else self._turn_of(own)
 
@@ -68,14 +72,14 @@ class StartOrder:
 
 
 def look_soon(world: World) -> None:
-    """Plan to look at the waiting VMs again. One look serves all of them."""
+    """Schedule another check of the waiting VMs. One check covers all of them."""
     if world.sets_looked_at_ns <= world.now_ns:
         world.sets_looked_at_ns = world.now_ns + nanoseconds(_LOOKS_EVERY_SECONDS)
         world.agenda.add(world.sets_looked_at_ns, Class.NODE, GroupSetDue(world.sets_looked_at_ns))
 
 
 def holds_up(world: World, vm: VirtualMachine) -> bool:
-    """Return whether a VM has to wait for the sets before its own, although a person starts it."""
+    """Return whether a VM has to wait for the sets before its own, even though a user starts it."""
     return vm.highly_available and not all(_has_started(world, one) for one in world.cluster.group_sets.before(vm.id))
 
 
@@ -83,7 +87,7 @@ def _has_started(world: World, one: GroupSet) -> bool:
     """Return whether a set has started, and its delay has passed. VMs for which there is no node don't count."""
     vms = [world.cluster.vms[vm] for vm in one.vms if vm in world.cluster.vms]
     wanted = [vm for vm in vms if vm.state.holds_memory or _is_to_start(world, vm)]
-    # A VM that was paused since is online for the cluster.
+    # A VM that has been paused since then still counts as online for the cluster.
     running = sum(vm.state.holds_memory and vm.state not in _STARTING for vm in wanted)
     begun = sum(vm.state.holds_memory for vm in wanted)
     far = begun if one.startup is StartupSetting.DELAY else running
@@ -99,7 +103,7 @@ def _has_started(world: World, one: GroupSet) -> bool:
 
 
 def _is_to_start(world: World, vm: VirtualMachine) -> bool:
-    """Return whether a VM is about to start, after a failure or because somebody wants it."""
+    """Return whether a VM is about to start, after a failure or on request."""
     task = None if vm.task is None else world.cluster.tasks[vm.task]
     return (vm.is_awaited and not _finds_no_node(world, vm)) or (task is not None and task.kind is TaskKind.START)
 
@@ -143,7 +147,7 @@ def _set_group_set(world: World, request: SetGroupSet) -> None:
 def _remove_group_set(world: World, request: RemoveGroupSet) -> None:
     name = request.name.casefold()
     left = (one for one in world.cluster.group_sets.sets if one.name.casefold() != name)
-    # Nobody waits for it, nor for another one that is called like it later.
+    # No set waits for it anymore, or for a later set with the same name.
     kept = tuple(replace(one, after=tuple(each for each in one.after if each.casefold() != name)) for one in left)
     world.cluster.put(GroupSets(kept))
     world.unplaced = bool(world.lost)

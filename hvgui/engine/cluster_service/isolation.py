@@ -8,8 +8,8 @@ service, which has crashed             members of the cluster reach a Cluster Sh
 without power                          they are lost, but the others can't know that: nobody starts them yet
 =====================================  ============================================================================
 
-A node that is back in time has its VMs as they were. Otherwise they start on other nodes, and those that an isolated
-node still has are turned off at that moment, so that none runs twice.
+If a node returns in time, its VMs continue as they were. Otherwise they start on other nodes, and any that the isolated
+node still has are turned off at that moment, so that no VM runs twice.
 """
 
 from __future__ import annotations
@@ -39,7 +39,7 @@ if TYPE_CHECKING:
 
 
 class IsolationDue(AgendaEntry, frozen=True, gc=False, tag="isolation"):
-    """VMs have been with an isolated node for as long as they may. Counts only during the same isolation."""
+    """Time when VMs have been on an isolated node for as long as allowed. It only counts for the same isolation."""
 
     node: NodeId
     since_ns: int
@@ -50,8 +50,10 @@ class IsolationDue(AgendaEntry, frozen=True, gc=False, tag="isolation"):
 
 
 def applies(cluster: Cluster, node: NodeId, *, cause_is_known: bool) -> bool:
-    """Whether the node is isolated if the others no longer hear it; otherwise they take it for down. So they do with a
-    node that has no clustered VMs, because there is nothing to wait for."""
+    """Return whether the node becomes isolated, rather than down, when the others lose communication with it.
+
+    A node without clustered VMs is considered down, because there is nothing to wait for.
+    """
     is_isolated = cause_is_known or cluster.resiliency.level is ResiliencyLevel.ALWAYS
     return is_isolated and any(_periods(cluster, node))
 
@@ -72,7 +74,7 @@ def resumes_paused(world: World, node: NodeId) -> bool:
 
 
 def begin(world: World, node: NodeId) -> None:
-    """The others no longer hear a node: it is isolated, and its VMs stay with it."""
+    """Isolate a node that the others have lost communication with. Its VMs stay on it."""
     cluster, record = world.cluster, world.cluster.nodes[node]
     is_alive = hearing.is_alive(cluster, node)
     if is_alive:
@@ -95,7 +97,7 @@ def begin(world: World, node: NodeId) -> None:
 
 
 def settle_in(world: World) -> None:
-    """A world begins: isolations of its record begin anew."""
+    """Restart the isolations in the cluster's record when a world is created."""
     for node in list(world.cluster.nodes.values()):
         if node.isolated_since_ns is not None:
             world.cluster.put(replace(node, isolated_since_ns=world.now_ns))
@@ -103,14 +105,14 @@ def settle_in(world: World) -> None:
 
 
 def look_again(world: World) -> None:
-    """Periods have been changed: they count for nodes that are isolated already."""
+    """Apply changed periods to nodes that are already isolated."""
     for node in world.cluster.nodes.values():
         if node.isolated_since_ns is not None:
             world.agenda.add(world.now_ns, Class.NODE, IsolationDue(node.id, node.isolated_since_ns))
 
 
 def _plan(world: World, node: NodeId, from_ns: int) -> None:
-    """The next moment at which VMs of an isolated node may start elsewhere."""
+    """Schedule the next moment at which VMs of an isolated node may start elsewhere."""
     since_ns = world.cluster.nodes[node].isolated_since_ns or 0
     later = [one for one in _ends(world.cluster, node, since_ns) if one >= from_ns]
     if later:
@@ -123,8 +125,10 @@ def _ends(cluster: Cluster, node: NodeId, since_ns: int) -> list[int]:
 
 
 def _break_off(world: World, node: NodeId) -> None:
-    """Whatever goes on between an isolated node and another one fails. What concerns the node alone is left to itself:
-    it fails where it needs a disk."""
+    """Fail all tasks between an isolated node and other nodes.
+
+    Tasks on the node alone continue, and fail only if they need a disk.
+    """
     for task in sorted(task.id for task in world.cluster.tasks_on(node)):
         procedure = world.procedures.get(task)
         if procedure is None or procedure.source == procedure.target:
@@ -143,7 +147,7 @@ def _break_off(world: World, node: NodeId) -> None:
 
 @handles(IsolationDue)
 def due(world: World, entry: IsolationDue) -> None:
-    """The time of some VMs is over, or that of all: the others start them now."""
+    """Start VMs on other nodes because their isolation period is over."""
     cluster, node = world.cluster, entry.node
     over = [vm for vm in cluster.vms_on(node) if (stays_until_ns(cluster, cluster.vms[vm]) or 0) <= world.now_ns]
     unmonitored = [vm for vm in over if is_unmonitored(cluster, cluster.vms[vm])]
@@ -173,7 +177,7 @@ def due(world: World, entry: IsolationDue) -> None:
 
 
 def end(world: World, node: NodeId) -> None:
-    """An isolated node has joined again: its VMs run on where they were."""
+    """End the isolation of a node that has rejoined. Its VMs continue where they were."""
     record = world.cluster.nodes[node]
     if record.isolated_since_ns is None:
         return

@@ -24,7 +24,7 @@ def break_off(world: World, node: NodeId, *, clustered_only: bool = False) -> No
         procedure.node_lost(world, node)
         vm = world.cluster.vms.get(procedure.vm)
         if vm is not None and node == procedure.target != vm.owner and node in vm.preferred_owners:
-            # It was on its way to where it belongs.
+            # It was moving back to its home node.
             register.keep_vm(world, replace(vm, fails_back_to=node))
 
 
@@ -39,7 +39,8 @@ def lose_vms(
             world.storage_changed[volume.lun] = None
     for vm in sorted(cluster.vms_on(node) if among is None else among):
         record = cluster.vms[vm]
-        # Who still has a task is in its hands: a hand-over that no longer needs the source, a saved state.
+        # A VM that still has a task is handled by that task: a handover that no longer needs the source, or a saved
+        # state.
         if not record.state.holds_memory or record.task is not None or (clustered_only and not record.highly_available):
             if record.state.holds_memory and record.task is None:
                 world.suspects[vm] = None

@@ -1,7 +1,8 @@
 """Membership: which nodes are removed because of missed heartbeats, which lose quorum, and which join again.
 
-What is true of a node at once (dead, out of hearing) the cluster knows later: `missing` says since when its heartbeats
-are missed, and an agenda entry is when that has lasted long enough. No entry is ever made for a heartbeat that arrives.
+The cluster learns of a node's failure or loss of communication only after a delay. `missing` records since when its
+heartbeats have been missed, and an agenda entry fires when that has lasted long enough. Heartbeats that arrive never
+create entries.
 
 =====================================  ============================================================================
 What happens                           What follows
@@ -57,8 +58,9 @@ if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
 REJOIN_SECONDS = 15.0
-"""From hearing the others again to being one of them: the service starts anew and the database is brought up to date;
-an estimate."""
+"""Estimated time from regaining communication to being a member again: the service restarts and the database is
+updated.
+"""
 
 
 class NodeDue(AgendaEntry, frozen=True, gc=False, tag="node"):
@@ -204,7 +206,7 @@ def silence_due(world: World, entry: SilenceDue) -> None:
         silence.end(world, node)
     cluster = world.cluster
     if standing(cluster).by_tie:
-        settle_votes(world)  # Once the other half is gone, nothing would say that this one has won.
+        settle_votes(world)  # Once the other half is gone, nothing would show that this half has won.
     active = standing(cluster).active
     isolated = [
         node
@@ -229,7 +231,7 @@ def _is_half_heard(cluster: Cluster, node: NodeId, active: Collection[NodeId]) -
 
 
 def leave_out(world: World, node: NodeId, *, cause_is_known: bool) -> None:
-    """The others go on at once without a node that has power: it is isolated, or its clustered VMs stop."""
+    """Continue immediately without a node that still has power. It is isolated, or its clustered VMs stop."""
     cluster = world.cluster
     isolates = isolation.applies(cluster, node, cause_is_known=cause_is_known)
     if not isolates:
@@ -308,7 +310,7 @@ def leave_storage(world: World, node: NodeId) -> None:
             world.tell("lun-moved", f"{cluster.nodes[to].name} is the new owner of {lun.name}", node=to)
 
 
-# Coming back
+# Rejoining
 
 
 def _let_join(world: World, alive: list[NodeId], now: Standing) -> None:
@@ -343,7 +345,7 @@ def _who_may_join(world: World, wanting: list[NodeId], alive: list[NodeId], now:
             return []
         return [node for node in wanting if all(hearing.hears(cluster, node, one) for one in now.active)]
     able = standing_among(cluster, wanting, is_running=False).active
-    # Forced to start, a node goes by the configuration that it has.
+    # A node that is forced to start uses its own copy of the configuration.
     is_forced = not set(able).isdisjoint(cluster.quorum.forced)
     return list(able) if is_forced or knows_configuration(cluster, able) else []
 
@@ -382,7 +384,7 @@ def node_due(world: World, entry: NodeDue) -> None:
 
 
 def tell_if_waiting(world: World, node: NodeId) -> None:
-    """Report whom a node waits for whose Cluster service has just been started, unless it can join."""
+    """Report which nodes a node with a newly started Cluster service is waiting for, unless it can join."""
     cluster = world.cluster
     alive = [one for one in cluster.nodes if hearing.is_alive(cluster, one)]
     if node not in _who_may_join(world, _isolated(cluster), alive, standing_among(cluster, alive)):
@@ -418,7 +420,7 @@ def _join(world: World, node: NodeId) -> None:
     handovers.spread_soon(world)
 
 
-# Heartbeats that get lost
+# Lost heartbeats
 
 
 def _draw_losses(world: World, now: Standing) -> None:
@@ -441,14 +443,14 @@ def _draw_losses(world: World, now: Standing) -> None:
 
 
 def _distance_of_losses(cluster: Cluster, node: NodeId) -> Distance:
-    """Return which settings count for heartbeats that get lost. On 2008 R2 hvgui always takes those of one subnet."""
+    """Return which settings apply to lost heartbeats. On 2008 R2, hvgui always uses the same-subnet settings."""
     if not cluster.profile.failures.dynamic_witness:
         return Distance.SAME_SUBNET
     return hearing.distance_of(cluster, node)
 
 
 _LONGEST_SECONDS = 10.0 * 365 * 86_400
-"""What would take longer is never."""
+"""Anything that would take longer is treated as never happening."""
 
 
 def _loss_shares(world: World, now: Standing) -> dict[NodeId, float]:

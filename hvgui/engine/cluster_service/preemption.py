@@ -2,7 +2,7 @@
 failure.
 
 They are saved, start again as soon as a node can host them, and never make a VM of their own priority wait. A VM waits
-until those that give way for it are saved; then it is placed like any other.
+until the VMs that make room for it are saved; then it is placed like any other.
 """
 
 from __future__ import annotations
@@ -35,7 +35,7 @@ def make_room(world: World, vm: VirtualMachine, rooms: Rooms) -> bool:
     for place, node in enumerate(candidates(cluster, (vm,))):
         if node in world.missing or (node != vm.owner and rooms.unwilling(node)):
             continue
-        # More may become free than the VM needs for which others are being saved: the rest is for this one.
+        # Saving other VMs may free more than the VM that they are saved for needs. This VM can use the rest.
         lacks = vm.memory_bytes - rooms.free(node) + min(0, _promised(world, node))
         giving = _who_gives_way(cluster, vm, node, lacks)
         is_coming = lacks <= 0 and bool(_to_spare(world, node))
@@ -58,8 +58,9 @@ def make_room(world: World, vm: VirtualMachine, rooms: Rooms) -> bool:
 
 
 def hold_room(world: World, rooms: Rooms) -> None:
-    """Keep the free memory of nodes for the VMs for which others are being saved there, so that no less important VM
-    takes it meanwhile. What is still to become free can't be given away yet."""
+    """Reserve the free memory of nodes for the VMs that others are being saved for, so that no less important VM takes
+    it in the meantime. Memory that isn't free yet can't be assigned anyway.
+    """
     nodes = {world.cluster.vms[one].owner for one in world.preempted}
     rooms.hold({node: max(0, _promised(world, node)) for node in nodes})
 

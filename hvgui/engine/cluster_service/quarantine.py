@@ -1,7 +1,7 @@
 """Quarantine: a node that the others have lost too often within an hour is kept out of the cluster for a while.
 
-As soon as the others hear it again it gives its running VMs away by live migration; then its cluster service stops. It
-starts again by itself when the time is over, or when somebody clears the quarantine.
+As soon as it can communicate with the others again, it live migrates its running VMs away, and then its Cluster service
+stops. The service restarts automatically when the period is over, or when a user clears the quarantine.
 """
 
 from __future__ import annotations
@@ -27,7 +27,7 @@ if TYPE_CHECKING:
 
 
 class QuarantineDue(AgendaEntry, frozen=True, gc=False, tag="quarantine"):
-    """A quarantine is over. Counts only while it is the same one."""
+    """Time when a quarantine ends. It only counts for the same quarantine."""
 
     node: NodeId
     until_ns: int
@@ -38,7 +38,7 @@ class QuarantineDue(AgendaEntry, frozen=True, gc=False, tag="quarantine"):
 
 
 def settle_in(world: World) -> None:
-    """A world begins: quarantines of its record begin anew, and failures before it don't count."""
+    """Restart the quarantines in the cluster's record when a world is created. Earlier failures don't count."""
     until_ns = world.now_ns + nanoseconds(world.cluster.resiliency.quarantine_seconds)
     for node in list(world.cluster.nodes.values()):
         if node.quarantined_until_ns is not None:
@@ -49,7 +49,7 @@ def settle_in(world: World) -> None:
 
 
 def count(world: World, node: NodeId) -> None:
-    """The others have lost a node. That counts, whether or not it is isolated, and may be one time too many."""
+    """Count a loss of communication with a node, isolated or not. Too many of them put it in quarantine."""
     cluster, settings, record = world.cluster, world.cluster.resiliency, world.cluster.nodes[node]
     if not cluster.profile.failures.isolates:
         return
@@ -84,7 +84,7 @@ def has_vms_to_give_away(cluster: Cluster, node: NodeId) -> bool:
 
 
 def turn_away(world: World, node: NodeId) -> None:
-    """A quarantined node without running VMs tries to join: its Cluster service stops again."""
+    """Stop the Cluster service of a quarantined node that tries to join and has no running VMs."""
     _tell_tried(world, node, "")
     record = replace(world.cluster.nodes[node], state=NodeState.DOWN, service=ServiceState.STOPPED)
     world.cluster.put(replace(record, is_unnoticed=False, isolated_since_ns=None))
@@ -93,7 +93,7 @@ def turn_away(world: World, node: NodeId) -> None:
 
 
 def give_away(world: World, node: NodeId) -> None:
-    """A quarantined node is heard again: it takes part for as long as its VMs need to leave it."""
+    """Let a quarantined node that communicates again join for as long as its VMs need to leave it."""
     _tell_tried(world, node, ". Its VMs move to other nodes")
     record = world.cluster.nodes[node]
     was_paused = record.state is NodeState.PAUSED
@@ -113,7 +113,7 @@ def _tell_tried(world: World, node: NodeId, then: str) -> None:
 
 @handles(QuarantineDue)
 def due(world: World, entry: QuarantineDue) -> None:
-    """The time is over: the node may join again."""
+    """End a quarantine, so that the node may join again."""
     _release(world, entry.node, f"The quarantine of {world.cluster.nodes[entry.node].name} is over")
 
 

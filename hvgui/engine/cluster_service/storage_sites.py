@@ -36,7 +36,7 @@ class FollowDue(AgendaEntry, frozen=True, gc=False, tag="follow-storage"):
 
 
 def is_away(world: World, vm_id: VmId) -> bool:
-    """Return whether a clustered VM runs in another site than that of its storage, from 2016 on."""
+    """Return whether a clustered VM runs in a different site from its storage, from 2016 on."""
     cluster, vm = world.cluster, world.cluster.vms[vm_id]
     if not (cluster.profile.failures.preferred_site and vm.highly_available and vm.state is VmState.RUNNING):
         return False
@@ -60,6 +60,6 @@ def look_later(world: World, vm: VmId) -> None:
 
 
 def node_takes_vms(world: World) -> None:
-    """Let VMs try again that had found no node in the site of their storage, because a node takes VMs again."""
+    """Retry VMs that found no node in the site of their storage, because a node accepts VMs again."""
     for vm in [vm.id for vm in world.cluster.vms.values() if vm.follows_storage_ns == WAITS_FOR_NODE]:
         look_later(world, vm)

@@ -67,7 +67,7 @@ def _copy_rates(world: World, vms: int) -> Column:
 
 
 def node_cpu_shares(world: World) -> dict[NodeId, float]:
-    """Return the processor use of each node. A guest that has started within this second counts with what it wants."""
+    """Return the processor use of each node. A guest that has started within this second counts with its demand."""
     guests, nodes = world.guests, world.cluster.nodes
     owner, active, vcpus, _ = guests.assignment()
     wanted = np.minimum(guests.wanted_now(Use.CPU, world.cluster, world.seed), 1.0) * vcpus
@@ -109,7 +109,7 @@ def _link_rates(world: World) -> tuple[Column, Column]:
     sharing = world.flows.sharing
     for row, flows in sharing.members.items():
         if world.rows.node_of(row) is not None:
-            # A link's sending side has the even row, its receiving side the odd one behind it.
+            # A link's sending side has the even row, its receiving side the odd one after it.
             columns[row % 2, row // 2] += sum(sharing.rates[flow] for flow in flows)
     return columns[0], columns[1]
 

@@ -6,7 +6,7 @@ from hvgui.engine.physics import precopy
 from hvgui.engine.physics.precopy import Precopy, StepKind
 
 MORE_THAN_NOW = 1.1
-"""The long end of the range: the guest works a tenth more than now, or than usual where it now does less."""
+"""For the upper end of the range, the guest's load is a tenth above its current or usual load, whichever is higher."""
 _MOST_FLOWS = 100
 
 
@@ -15,7 +15,8 @@ def seconds_left(
 ) -> tuple[float | None, float | None]:
     """Return the shortest and longest remaining time: if the guest stops changing its memory, and if it continues.
 
-    `pace` is the guest's work a second. None: it does not end as things are (no bandwidth, or passes without end).
+    `pace` is the guest's work per second. Returns None if the migration can't finish as things are (no bandwidth, or
+    endless passes).
     """
     if bytes_per_second <= 0.0:
         return None, None

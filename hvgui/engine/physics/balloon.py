@@ -1,10 +1,10 @@
 """The formulas of dynamic memory for all VMs at once: how much each one should have, and how fast that changes.
 
-A guest asks for demand x (1 + buffer), within its limits. Where a node is short of what its guests ask for, each keeps
-its minimum, and what is left is shared by weight: guest i gets its minimum and min(1, L x weight) of what it asks
-beyond it, with the one L that uses up what there is (weighted max-min, by "water filling"; Bertsekas and Gallager,
-*Data Networks*, 6.5.2). Memory is added by hot-add and taken by the balloon, both at a finite rate; the rates are
-estimates of ours. A guest that is heard to want a little more or less is left alone: see `BAND_SHARE`.
+A guest asks for demand x (1 + buffer), within its limits. If a node has less than its guests ask for, each keeps its
+minimum, and what is left is shared by weight: guest i gets its minimum and min(1, L x weight) of what it asks beyond
+it, with the one L that uses up the available memory (weighted max-min, by "water filling"; Bertsekas and Gallager,
+*Data Networks*, 6.5.2). Memory is added by hot-add and taken by the balloon, both at a finite rate; the rates are our
+own estimates. Small changes in a guest's demand are ignored: see `BAND_SHARE`.
 """
 
 from __future__ import annotations
@@ -19,11 +19,11 @@ Column = NDArray[np.float64]
 Rows = NDArray[np.int64]
 
 BALLOON_BYTES_PER_SECOND = 128.0 * MIB
-"""How fast the balloon in a guest finds memory to give back."""
+"""How fast the balloon in a guest reclaims memory."""
 BAND_SHARE, BAND_BYTES = 0.05, 16.0 * MIB
-"""A demand that fluctuates moves memory only once the target is further away than this, whichever is more."""
+"""A fluctuating demand moves memory only if the target differs by more than the larger of these two."""
 AVERAGED_SHARE = 0.05
-"""What one second counts in the average of a demand that fluctuates."""
+"""The weight of one second in the moving average of a fluctuating demand."""
 
 
 def water_fill(need: Column, weight: Column, room: float) -> Column:
@@ -36,7 +36,7 @@ def water_fill(need: Column, weight: Column, room: float) -> Column:
     order = np.argsort(-heavy, kind="stable")
     needs, weights = need[order], heavy[order]
     done = np.concatenate(([0.0], np.cumsum(needs)[:-1]))
-    # From the back, so that the last sums are exact where all before are satisfied.
+    # Sum from the end, so that the last sums are exact when all earlier guests are satisfied.
     rest = np.cumsum((needs * weights)[::-1])[::-1]
     with np.errstate(divide="ignore", invalid="ignore", over="ignore"):
         level = np.where(rest > 0.0, (room - done) / rest, np.inf)

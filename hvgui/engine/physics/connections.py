@@ -11,7 +11,7 @@ from hvgui.cluster.clients import Clients
 from hvgui.cluster.profiles import Profile
 
 CLIENT_EXTRA_SECONDS = 0.04
-"""What a client sees beyond the blackout: the middle of the measured 6 to 75 ms."""
+"""The interruption that a client sees in addition to the blackout: the middle of the measured 6 to 75 ms."""
 
 
 def client_gap_seconds(blackout_seconds: float) -> float:

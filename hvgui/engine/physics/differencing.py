@@ -3,7 +3,7 @@
 The guest's writes go anywhere into the hot part of that data (`cluster.differencing`), a write touches one block, and
 the first one into a block takes the whole block of the file. Of N blocks n writes leave N exp(-n / N) untouched: the
 chance that one stays so is (1 - 1/N)^n (the saturation of `dirtying.unique_random`, in blocks). So the file grows fast
-at first, ever more slowly later, and by rewriting never beyond the hot part.
+at first and then ever more slowly, and rewriting never makes it larger than the hot part.
 """
 
 from __future__ import annotations

@@ -23,7 +23,7 @@ class DirtySpan(msgspec.Struct, frozen=True, array_like=True, gc=False):
     end_page: float
     share: float
     page_bytes: float
-    """Bytes on the wire for a dirty page of this span, on the mean: zero pages are nearly free."""
+    """Average bytes on the wire per dirty page of this span. Zero pages are nearly free."""
 
 
 DirtySet = tuple[DirtySpan, ...]
@@ -32,8 +32,11 @@ DirtySet = tuple[DirtySpan, ...]
 EMPTY: DirtySet = ()
 
 SLIVER_PAGES = 1e-6
-"""What differs by less lies at the same place. A sender that has sent everything stands exactly where the writer goes
-on; a rounding error must not put the first page of the next pass at the end of its walk."""
+"""Positions closer than this count as equal.
+
+A sender that has sent everything is exactly where the writer continues, and a rounding error must not put the first
+page of the next pass at the end of its walk.
+"""
 
 
 def page_count(spans: Iterable[DirtySpan]) -> float:
@@ -106,7 +109,7 @@ def union(older: DirtySet, newer: DirtySet) -> DirtySet:
     """Return the pages that have changed in either set. If both have a share, these are independent: 1 - (1 - a)(1 -
     b).
 
-    A page in both counts with the newer set's bytes: it has been written since, so a zero page is one no longer.
+    A page in both counts with the newer set's bytes: it has been written since, so it is no longer a zero page.
     """
     if not older or not newer:
         return older or newer

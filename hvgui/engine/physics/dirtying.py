@@ -1,9 +1,9 @@
 """How fast a guest changes its memory: how many different pages in a given time, and where they are.
 
 What a migration has to send again is not what the guest writes but the *distinct* pages that it writes. A writer that
-goes through W bytes in turn at r bytes a second dirties min(W, r t) in t seconds; one that writes anywhere dirties
-W (1 - exp(-r t / W)): the chance that a page stays untouched by n writes into N pages is (1 - 1/N)^n = exp(-n/N) for
-large N. Measured on 78 migrations, total times within 5 % are 73 with this saturation and 25 without.
+goes through W bytes in turn at r bytes per second dirties min(W, r t) in t seconds; one that writes anywhere dirties W
+(1 - exp(-r t / W)): the chance that a page stays untouched by n writes into N pages is (1 - 1/N)^n = exp(-n/N) for
+large N. Of 78 measured migrations, the total time is within 5 % for 73 with this saturation, and for 25 without it.
 
 Time here is always *work seconds*: the integral of delivered over usual processor time, so that a guest that starves
 for CPU dirties less.

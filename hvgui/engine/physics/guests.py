@@ -1,7 +1,7 @@
 """The needs of all guests at once, calculated from their load curves.
 
-A curve's value is a pure function of (curve, VM id, seed, whole second), so a block of seconds can be worked out ahead
-and thrown away again.
+A curve's value is a pure function of (curve, VM id, seed, whole second), so a block of seconds can be calculated ahead
+and discarded.
 """
 
 from __future__ import annotations
@@ -40,8 +40,8 @@ class Use(enum.Enum):
 class Curves:
     """The load curves of all VMs for one resource. Row i belongs to the VM with ID i. They never change.
 
-    What is not random is the same for all VMs with the same curve, of which even a large cluster has a few dozen: it is
-    worked out once a curve and dealt to the VMs.
+    The non-random part is the same for all VMs with the same curve, and even a large cluster has only a few dozen
+    curves. It is calculated once per curve and copied to the VMs.
     """
 
     def __init__(self, use: Use, curves: Sequence[LoadCurve], usual: Sequence[float] | None = None) -> None:
@@ -52,7 +52,7 @@ class Curves:
         self._calm = _Calm(list(kinds))
         means = [curve.usual for curve in curves] if usual is None else usual
         self.usual = np.array(means, dtype=np.float64)
-        """What counts as usual: the mean of each curve, or what was given."""
+        """The usual load: the mean of each curve, or the given value."""
         self._bursty = np.array([row for row, one in enumerate(curves) if one.kind is CurveKind.BURSTY], dtype=np.int64)
         bursty = [curves[row] for row in self._bursty.tolist()]
         self._swing = np.array([curve.swing for curve in bursty], dtype=np.float64)
@@ -84,7 +84,7 @@ class Curves:
         if not rows.size:
             return
         first, last = (np.floor(second / self._period).astype(np.int64) for second in (seconds[0], seconds[-1]))
-        # One draw a span, not one a second: most spans are longer than the block.
+        # Draw once per span, not per second, because most spans are longer than the block.
         most = int((last - first).max()) + 1
         drawn = uniform_at(seed, self.use.burst, rows[np.newaxis, :], first + np.arange(most)[:, np.newaxis])
         bursts = self._swing * (drawn < self._burst_share)

@@ -1,9 +1,9 @@
 """Estimates the duration of live migrations for many VMs at once, without simulating them.
 
-The pre-copy of `precopy` with what it needs no place in memory for: each pass sends what was dirtied in the one before,
-the distinct pages of so much work (`dirtying`: min(W, r t) or W (1 - exp(-r t / W))). With the HYPER_V rule a pass
-sends its whole set, so that this is the very course that `precopy` takes; with the THRESHOLD rule, where the rest of a
-walk joins the next set, the two are taken to overlap as chance would have it.
+This is the pre-copy of `precopy` without page positions. Each pass sends what was dirtied during the previous one: the
+distinct pages of that much work (`dirtying`: min(W, r t) or W (1 - exp(-r t / W))). With the HYPER_V rule, a pass sends
+its whole set, so the result is exactly that of `precopy`. With the THRESHOLD rule, where the rest of a walk joins the
+next set, the two are assumed to overlap randomly.
 """
 
 from __future__ import annotations
@@ -22,14 +22,14 @@ from hvgui.cluster.units import PAGE_BYTES
 Column = NDArray[np.float64]
 
 _MOST_PASSES = 200
-"""A migration that has not come to its end by then never does: its blackout is that of the last pass."""
+"""A migration that hasn't finished after this many passes never does. Its blackout is that of the last pass."""
 
 
 class Predicted(msgspec.Struct, frozen=True, eq=False):
     """The forecasts, with a row for each migration."""
 
     seconds: Column
-    """From the set-up to the switches' learning; infinite where no network carries anything."""
+    """From setup until the switches have learned the new port. Infinite if no network is available."""
     blackout_seconds: Column
     passes: Column
     sent_bytes: Column
@@ -39,7 +39,7 @@ class GuestMemoryColumns(msgspec.Struct, frozen=True, eq=False):
     """The memory of guests as a table: a row for each guest, a column for each region that it writes to."""
 
     first_bytes: Column
-    """On the wire in the first pass, zero pages at their own price."""
+    """Bytes on the wire in the first pass, with zero pages at their reduced size."""
     size: Column
     rate: Column
     cyclic: NDArray[np.bool_]
@@ -90,7 +90,7 @@ def predicted(
 ) -> Predicted:
     """Return the forecasts of migrations with a constant speed and the usual load.
 
-    `handover_seconds`: what handing over the storage takes of each; the profile's by default.
+    `handover_seconds` is the storage handover time of each migration. It defaults to the profile's.
     """
     line = np.maximum(bytes_per_second, 0.0)
     if timings.stream_bytes_per_second > 0.0:
@@ -122,13 +122,13 @@ class _Course:
         self.seconds, self.sent, self.passes = np.zeros(rows), np.zeros(rows), np.zeros(rows)
         self.rest = np.zeros(rows)
         self.wire_share = (PAGE_BYTES + timings.page_overhead_bytes) / PAGE_BYTES / timings.busy_compression
-        """Bytes on the wire for a byte of memory that was written."""
+        """Bytes on the wire per byte of written memory."""
         self._threshold = speed * rule.blackout_target_seconds * timings.busy_compression
 
     def run(self) -> None:
         """Calculate passes until every migration has reached its switchover."""
         wire = self.guests.first_bytes.copy()
-        # Idle pages shrink more than written ones: that is no smaller memory.
+        # Idle pages compress better than written ones, which doesn't make the memory smaller.
         size = wire / self.wire_share * (self.timings.idle_compression / self.timings.busy_compression)
         going = np.ones(len(wire), dtype=np.bool_)
         limit = min(self.rule.max_passes or _MOST_PASSES, _MOST_PASSES)

@@ -45,8 +45,8 @@ As QEMU 7.2 does it (`migration/ram.c`, `ram_save_pending`, `find_dirty_block`; 
 - Sockets and switches take the first `in_flight_bytes` at once, so that the sender is ahead of the link by so much
   all the way, and they drain in the blackout. Where the passes are capped below the link, nothing piles up.
 
-A run near the limit is a lottery of where the cyclic writer stands when the sender passes: `phases` (0..1 a writer)
-are an input, and a forecast tries several.
+Near the limit, the result depends on where the cyclic writer is when the sender passes. `phases` (0..1 per writer) are
+therefore an input, and a forecast tries several.
 """
 
 from __future__ import annotations
@@ -72,18 +72,18 @@ from hvgui.engine.physics.dirtying import (
 )
 
 LOOK_SECONDS = 0.05
-"""A sender at work looks at the rest so often (`MAX_WAIT` of QEMU's `ram.c`)."""
+"""How often a busy sender checks the remaining data (`MAX_WAIT` of QEMU's `ram.c`)."""
 PACED_LOOK_SECONDS = 0.1
-"""A sender that is capped looks once a pacing window (`BUFFER_DELAY` of QEMU's `migration.c`)."""
+"""A rate-limited sender checks once per pacing window (`BUFFER_DELAY` of QEMU's `migration.c`)."""
 LOG_PASSES = 200
-"""So many finished passes a state remembers: one that never converges must not grow without end."""
+"""How many finished passes a state keeps, so that a migration that never converges doesn't grow without bound."""
 
 
 class StepKind(enum.Enum):
     """What follows when the data of a step has been sent."""
 
     MORE = "more"
-    """The same pass goes on: with the bandwidth as it is now, the rest does not fit yet."""
+    """The same pass continues, because the rest doesn't fit yet at the current bandwidth."""
     AGAIN = "again"
     """The next pass."""
     STOP = "stop"
@@ -96,7 +96,7 @@ class StopReason(enum.Enum):
     FITS = "fits"
     """The rest fits the blackout target."""
     PASSES = "passes"
-    """As many passes as the rule allows."""
+    """The rule's maximum number of passes was reached."""
     NOT_SHRINKING = "not shrinking"
     """A pass left about as much as the one before."""
 
@@ -109,15 +109,15 @@ class PassRecord(msgspec.Struct, frozen=True, gc=False):
     set_bytes: int
     """Dirty memory when it began."""
     sent_bytes: int
-    """On the wire."""
+    """Bytes sent on the wire."""
     unsent_bytes: int
-    """Memory that its walk did not come to."""
+    """Memory that its walk didn't reach."""
     dirtied_bytes: int
     """Distinct memory written meanwhile."""
     rest_bytes: int
     """Dirty memory at its end: unsent and dirtied together, each page once."""
     work_seconds: float
-    """What the guest worked meanwhile, in seconds of its usual load."""
+    """The guest's work during the pass, in seconds at its usual load."""
     bandwidth_bytes_per_second: float
 
 
@@ -128,7 +128,7 @@ class Blackout(msgspec.Struct, frozen=True, gc=False):
     rest_pages: float
     rest_wire_bytes: int
     in_flight_bytes: int
-    """Sent before, but still in sockets and switches."""
+    """Data that was sent earlier but is still in sockets and switches."""
     device_state_bytes: int
     stop_seconds: float
     storage_handover_seconds: float
@@ -158,9 +158,9 @@ class Course(msgspec.Struct, frozen=True, gc=False):
     rule: PassRule
     timings: MigrationTimings
     lead_bytes: float
-    """By how much the sender is ahead of the link: what sockets and switches hold."""
+    """How far the sender is ahead of the link: the data buffered in sockets and switches."""
     look_seconds: float
-    """THRESHOLD: how often the sender looks whether the rest fits."""
+    """For THRESHOLD: how often the sender checks whether the rest fits."""
     zero_pages: float = 0.0
     """Pages that the first pass only announces, because they contain nothing but zeros."""
 
@@ -183,7 +183,7 @@ class Precopy(msgspec.Struct, frozen=True, gc=False):
     walk: tuple[DirtySpan, ...]
     """What is to be sent, as of the last gathering, in the order of the walk."""
     phases: tuple[float, ...]
-    """Where each writer stood at the last gathering."""
+    """The position of each writer at the last gathering."""
     planned_bytes: float
     """Wire bytes of this pass until it may end."""
     flow_bytes: float
@@ -192,7 +192,7 @@ class Precopy(msgspec.Struct, frozen=True, gc=False):
     """The guest's work since the last gathering."""
     pass_number: int = 1
     sent_before_bytes: float = 0.0
-    """On the wire in the passes before this one."""
+    """Bytes sent on the wire in earlier passes."""
     log: tuple[PassRecord, ...] = ()
     """The last `LOG_PASSES` finished passes, oldest first."""
 
@@ -218,9 +218,9 @@ def begin(
 ) -> Precopy:
     """Begin the first pass, which sends all of the guest's memory.
 
-    `phases` holds one number (0..1) for each writer (see `writers_of`): where it stands as the pass begins.
-    `bandwidth_bytes_per_second` is what the passes may expect, `line_bytes_per_second` what the link gives without
-    the cap.
+    `phases` holds one number (0..1) for each writer (see `writers_of`): its position when the pass begins.
+    `bandwidth_bytes_per_second` is what the passes may expect, `line_bytes_per_second` what the link gives without the
+    cap.
     """
     memory_pages = assigned_bytes / PAGE_BYTES
     cap = timings.bandwidth_cap_bytes_per_second
@@ -285,7 +285,7 @@ def threshold_bytes(course: Course, bandwidth_bytes_per_second: float) -> float:
     """Return the amount of changed memory below which the guest is paused: what can be sent, after compression, within
     the blackout target."""
     fits_bytes = bandwidth_bytes_per_second * course.rule.blackout_target_seconds * course.timings.busy_compression
-    # Less than a page is nothing: even a blackout target of no time at all is then met.
+    # Less than a page counts as nothing, so that even a blackout target of zero can be met.
     return max(PAGE_BYTES, fits_bytes)
 
 

@@ -1,7 +1,7 @@
 """Shares the processors of a node among its guests, if they need more than it has.
 
-Reserves come first: each guest gets what it wants up to its reserve. What is left is shared by relative weight, as
-memory is (see `balloon.water_fill`); with equal weights that is in proportion to the wishes. Limits cap the wishes.
+Reserves come first: each guest gets its demand up to its reserve. What is left is shared by relative weight, as memory
+is (see `balloon.water_fill`); with equal weights that is in proportion to demand. Limits cap the demand.
 
 Second level address translation costs about 2 % of the processors' time; without it the hypervisor keeps shadow page
 tables, which costs about 10 % (figures of the article and of Microsoft's R2 material).
@@ -35,7 +35,7 @@ class Claims(msgspec.Struct, frozen=True, eq=False):
 
     weight: NDArray[np.float64]
     reserve: NDArray[np.float64]
-    """Processors' worth of time."""
+    """The reserved processor time, in logical processors."""
 
 
 def share_out(
@@ -46,8 +46,8 @@ def share_out(
 ) -> NDArray[np.float64]:
     """Return how many processors every VM gets. Without claims, all have the same weight.
 
-    `wanted` has a row a tick and a column a VM, `owner` the node of each VM, `capacities` what each node has. Sums run
-    in the order of the VMs, so a row's result does not depend on the rows beside it.
+    `wanted` has a row per tick and a column per VM, `owner` the node of each VM, `capacities` the capacity of each
+    node. Sums run in the order of the VMs, so a row's result does not depend on the other rows.
     """
     nodes = len(capacities)
     factors = np.empty((len(wanted), nodes))
@@ -74,5 +74,5 @@ def _claimed(
     total = float(first.sum())
     if total > capacity:
         return first * (capacity / total)
-    # Weights are handed on as percentages: water filling takes none below 1.
+    # Weights are passed as percentages, because water filling accepts none below 1.
     return first + water_fill(wants - first, 100.0 * weight, capacity - total)

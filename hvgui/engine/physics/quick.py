@@ -4,7 +4,7 @@ restored there.
 All of it is blackout. Measured on eight runs (`measured_quick_migrations.csv`): bytes / write rate + flush + bytes /
 read rate + about 0.1 s. The two rates are those of the storage path, which others may use at the same time; so the
 engine takes `state_bytes` and the fixed parts from here and lets flows decide the rest, and `blackout_seconds` is for
-a path of one's own.
+an unshared path.
 """
 
 from __future__ import annotations

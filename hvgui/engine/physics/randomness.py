@@ -1,6 +1,6 @@
 """Random values that only depend on the seed, the purpose, the object and a number. So a lab always runs the same way.
 
-Forks and replays meet the same weather, and an object's values do not depend on how many other objects there are.
+Forks and replays get the same random values, and an object's values do not depend on how many other objects there are.
 `uniform_rows` gives many values in a row (numpy's Philox 4x64, keyed by seed and stream; Salmon et al., "Parallel
 random numbers: as easy as 1, 2, 3", 2011). `uniform_at` gives scattered ones by hashing the four numbers with the
 finaliser of SplitMix64 (Steele, Lea and Flood, "Fast splittable pseudorandom number generators", 2014).
@@ -50,7 +50,7 @@ def uniform_rows(
     counter, key = [0, first_tick, 0, 0], [seed % _WORD, int(stream)]
     philox = np.random.Philox(key=0)  # each row sets its own; here, numpy would round the key of a negative seed
     generator = np.random.Generator(philox)
-    # Moving the one generator's counter costs a tenth of making a new one, and half of that with lists, not arrays.
+    # Moving one generator's counter costs a tenth of creating a new one, and half of that with lists instead of arrays.
     state: Any = {**philox.state, "state": {"counter": counter, "key": key}, "buffer": [0, 0, 0, 0]}
     for row in values:
         philox.state = state

@@ -1,16 +1,16 @@
 """Shares network links fairly among data transfers (flows), and updates the speeds when transfers begin and end.
 
 An allocation is max-min fair when no flow's rate can be raised without lowering that of another which has no more:
-every flow below its own cap has a *bottleneck*, a full link on which nobody gets more than it does (Bertsekas and
+every flow below its own cap has a *bottleneck*, a full link on which no flow gets more than it does (Bertsekas and
 Gallager, *Data Networks*, 2nd ed., 6.5.2). Seen from the links: each full link has a level, and a flow's rate is the
 least of its cap and the levels of its links. A link's level follows from the limits that its flows meet elsewhere, by
 pouring its capacity over them until it is full. Levels that agree with each other in this way *are* the max-min
 allocation: every flow then has its bottleneck.
 
-So after a change only the links concerned are poured again, lowest level first, and whoever meets a new limit by that,
-until nothing moves any more. A change travels only from lower to higher levels, so it dies out within a few dozen
-links however large the network is. Where much changes at once, all is solved afresh, in numpy, freezing every
-locally least link in each pass (`progressive_filling`).
+After a change, only the affected links are poured again, lowest level first, followed by any link whose flows meet a
+new limit as a result, until nothing changes. A change spreads only from lower to higher levels, so it dies out within a
+few dozen links however large the network is. If a lot changes at once, everything is solved from scratch in numpy,
+freezing every locally minimal link in each pass (`progressive_filling`).
 """
 
 from __future__ import annotations
@@ -22,9 +22,9 @@ import numpy as np
 from numpy.typing import NDArray
 
 SAME = 1e-12
-"""Relative difference below which a level counts as unmoved."""
+"""Relative difference below which a level counts as unchanged."""
 _AFRESH_FROM_LINKS = 48
-"""So many links changed at once are solved afresh together with all others."""
+"""If this many links change at once, all links are solved from scratch."""
 
 FlowLinks = tuple[int, ...]
 _NOBODY: dict[int, int] = {}
@@ -38,8 +38,10 @@ class Sharing:
     def __init__(self, capacities: list[float]) -> None:
         self.capacities = capacities
         self.levels: list[float] = [inf] * (len(capacities) + 1)
-        """What a link grants at most; `inf`: it is not full. The last entry is no link: the other end of flows over
-        one link only, which never limits."""
+        """The maximum rate that a link grants, or `inf` if it isn't full.
+
+        The last entry is a dummy that never limits: the other end of flows that use only one link.
+        """
         self.members: dict[int, dict[int, int]] = {}
         """Flows of each link that has any, each with its other link."""
         self.links_of: dict[int, FlowLinks] = {}
@@ -180,7 +182,7 @@ class Sharing:
                 return False
             levels[link] = new
             least = min(old, new)
-            # Who has less than that from elsewhere never met this link's level, before or after.
+            # Flows with a lower limit elsewhere never reach this link's level, before or after the change.
             for flow, other in members.get(link, _NOBODY).items():
                 if levels[other] > least and caps[flow] > least:
                     moved[flow] = None
@@ -228,9 +230,9 @@ def progressive_filling(
 ) -> NDArray[np.float64]:
     """Return the speed that each link allows its flows, calculated from the beginning. Infinite: the link isn't full.
 
-    In each pass every link that offers the least of all that its flows meet is frozen at its fair share, and every
-    flow whose cap is no more than its links offer is frozen at its cap: both are final, because offers only grow
-    from pass to pass.
+    In each pass, every link that is the tightest limit for all its flows is frozen at its fair share, and every flow
+    whose cap is no more than its links offer is frozen at its cap. Both are final, because offers only grow from pass
+    to pass.
     """
     levels = np.full(len(capacities), inf)
     left = capacities.copy()

@@ -1,9 +1,8 @@
 """The disk access of all guests at once: what they need, what SANs and paths allow, and how long an operation takes.
 
-Disks serve what waits in their queues in the order in which it came, so under contention everybody gets the same share
-of what he wants (a first-come-first-served queue is blind to who asks). Time of one operation: L = base / (1 - u), the
-mean time in an M/M/1 queue at utilisation u (Kleinrock, *Queueing Systems*, vol. 1, 3.2), bounded where a real queue is
-full and its initiators hold back.
+Disks serve their queues first come, first served, so under contention every guest gets the same share of its demand.
+The time of one operation is L = base / (1 - u), the mean time in an M/M/1 queue at utilization u (Kleinrock, *Queueing
+Systems*, vol. 1, 3.2). It is capped at the point where a real queue is full and its initiators hold back.
 """
 
 from __future__ import annotations
@@ -30,7 +29,7 @@ class StorageLayout(msgspec.Struct, frozen=True, eq=False):
     vm: Rows
     lun: Rows
     share: Column
-    """Part of the VM's operations that go there; what goes to nodes' own disks has no entry."""
+    """The share of the VM's operations that go there. Operations on nodes' local disks have no entry."""
     bytes_per_io: Column
     """By VM."""
     san: Rows
@@ -38,7 +37,7 @@ class StorageLayout(msgspec.Struct, frozen=True, eq=False):
     volume: Rows
     """By LUN: the volume that it carries, or -1."""
     coordinator: Rows
-    """By LUN: the node that serves what is redirected."""
+    """By LUN: the node that serves redirected I/O."""
     way: NDArray[np.int8]
     """By node and LUN: NO_WAY, DIRECT or REDIRECTED."""
     path_bytes_per_second: Column
@@ -68,7 +67,7 @@ class Served(msgspec.Struct, frozen=True, eq=False):
     """What the guests get, and how busy the storage is."""
 
     part: Column
-    """By entry: the part of what is wanted that is served, 0..1."""
+    """By entry: the share of the demand that is served, 0..1."""
     utilisation: Column
     """By SAN, 0..1."""
 
@@ -88,8 +87,8 @@ def serve(
 ) -> Served:
     """Return what the guests get when SANs and paths are shared.
 
-    `taken_on_...` is what saved states and new disks take at the moment (bytes a second), `network_part` by entry what
-    the cluster network lets through of what is redirected (1 for the others).
+    `taken_on_...` is the current traffic of saved states and new disks (bytes per second). `network_part` is, by entry,
+    the share of redirected I/O that the cluster network can carry (1 for other entries).
     """
     sans = len(layout.san_iops)
     san = layout.san[layout.lun]

@@ -1,8 +1,9 @@
 """A client that plays a video from a VM. Its buffer hides short interruptions.
 
-While the film plays, the buffer (in seconds of film) changes by delivered / bit rate - 1 a second; while it stalls, by
-delivered / bit rate. A full buffer takes no more than the bit rate. A stall begins when the buffer is empty and ends
-when a quarter of it is filled again, as players do so as not to stutter. Between two edges all is a straight line.
+While the video plays, the buffer (in seconds of video) changes by delivered / bit rate - 1 per second. While it stalls,
+the buffer changes by delivered / bit rate. A full buffer takes no more than the bit rate. A stall begins when the
+buffer is empty and ends when it is a quarter full again, as real players do to avoid stuttering. Between two edges,
+everything is linear.
 """
 
 from __future__ import annotations
@@ -17,16 +18,16 @@ from hvgui.cluster.clients import VideoStream
 from hvgui.cluster.units import NANOSECONDS
 
 RESUME_SHARE = 0.25
-"""Share of the buffer with which a stalled player goes on."""
+"""The share of the buffer at which a stalled player resumes."""
 
 
 class Mode(enum.Enum):
     """Whether the client is playing, buffering or has stopped."""
 
     WAITING = "waiting"
-    """Nothing has been delivered since it was asked for."""
+    """Nothing has been delivered since the video was requested."""
     OPENING = "opening"
-    """It fills its buffer for the first time: nobody calls that a stall."""
+    """It is filling its buffer for the first time, which doesn't count as a stall."""
     PLAYING = "playing"
     STALLED = "stalled"
 

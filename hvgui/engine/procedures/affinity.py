@@ -22,7 +22,7 @@ if TYPE_CHECKING:
 
 
 def take_along(world: World, request: LiveMigrate | QuickMigrate | MoveVm, task: TaskId) -> None:
-    """A VM has set out for another node: those that belong there with it follow, unless rules are to be ignored."""
+    """Move the VMs that must stay together with a VM that has started moving, unless rules are to be ignored."""
     if not world.cluster.affinity.rules:
         return
     if request.ignore_affinity_rules:
@@ -54,10 +54,10 @@ def _companions(world: World, request: LiveMigrate | QuickMigrate | MoveVm) -> l
 
 
 def _follow(world: World, other: VmId, request: LiveMigrate | QuickMigrate | MoveVm) -> None:
-    """Live where that is possible, else by quick migration."""
+    """Move a VM by live migration if possible, and otherwise by quick migration."""
     vm = world.cluster.vms[other]
     if vm.task is not None:
-        return  # It has been taken along by another one meanwhile.
+        return  # Another VM has taken it along in the meantime.
     live = LiveMigrate(other, request.to, queue=True)
     problems = blockers(live.check(world.cluster))
     if not problems:
@@ -97,7 +97,7 @@ def _remove_rule(world: World, request: RemoveAffinityRule) -> None:
 
 
 def _keep(world: World, rules: tuple[AffinityRule, ...]) -> None:
-    """Other rules hold: a VM that one of them kept off may find a node, and coordinators follow."""
+    """Apply new rules. A VM that an old rule kept off may now find a node, and coordinators follow."""
     world.cluster.put(replace(world.cluster.affinity, rules=rules))
     world.unplaced = bool(world.lost)
     for rule in rules:

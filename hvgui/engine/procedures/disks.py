@@ -1,7 +1,7 @@
 """Adds disks to VMs and removes them.
 
-Files are made first (a fixed disk is written from end to end, at what the storage gives), then all disks are attached
-at once: nobody ever sees a part of them.
+Files are created first (a fixed disk is written in full, as fast as the storage allows). Then all disks are attached at
+once, so a partial result is never visible.
 
 =========  ==========================================  ========================================================
 Step       What happens                                Cancel; node dead; VM's or new disks' storage lost;
@@ -15,8 +15,8 @@ FORMAT     if requested, the guest initializes and     the same. The disks stay 
            formats one blank disk after the other      formatted yet stay blank
 =========  ==========================================  ========================================================
 
-What the request was allowed for is looked at once more before the disks are attached: should a place, a file or the
-room be gone by then, it fails and says so.
+The request's conditions are checked again before the disks are attached. If a location, a file or the free space is
+gone by then, the task fails and says why.
 """
 
 from __future__ import annotations
@@ -49,7 +49,7 @@ if TYPE_CHECKING:
 
 
 FORMAT_BYTES_PER_SECOND = 8.0 * MIB
-"""How fast a quick format writes its many small blocks. An estimate, by which it takes 8 s."""
+"""How fast a quick format writes its many small blocks. An estimate that gives 8 s."""
 
 
 class AddDisksProcedure(FileWriting, frozen=True, kw_only=True, tag="add-disks"):
@@ -149,7 +149,7 @@ def _title(world: World, procedure: AddDisksProcedure) -> str:
     return f"Adding {what} to {world.cluster.vms[procedure.vm].name}"
 
 
-# At once
+# Immediate changes
 
 
 def attach(world: World, vm_id: VmId, plan: DiskPlan) -> None:

@@ -45,7 +45,7 @@ def _set_policy(world: World, request: SetFailoverPolicy) -> None:
         is_failed=False,
     )
     if vm.starts_again and request.priority is Priority.NO_AUTO_START:
-        # It is off or saved, and that is what is wanted of it from now on.
+        # It is off or saved, and that is its desired state from now on.
         changed = replace(changed, starts_again=False, pending="")
     register.keep_vm(world, changed)
     if changed.is_awaited:

@@ -64,11 +64,11 @@ def _set_link(world: World, link: Link) -> None:
     world.cluster.put(link)
     world.regroup = True
     if world.stopped or world.redirected or world.layout is None or world.layout.is_redirected:
-        # The way to a coordinator may have gone, or come back, with the link.
+        # The path to a coordinator may have been lost or restored with the link.
         world.storage_changed.update(dict.fromkeys(volume.lun for volume in world.cluster.volumes.values()))
     for san in world.cluster.sans.values():
         if san.network == link.network:
-            # iSCSI goes over it: disks are out of reach, or back, with the link.
+            # iSCSI uses this link, so access to disks is lost or restored with it.
             world.layout = None
             world.storage_changed.update(
                 dict.fromkeys(lun.id for lun in world.cluster.luns.values() if lun.san == san.id)

@@ -25,7 +25,7 @@ class FileWriting(Procedure, frozen=True, kw_only=True):
     """The state of writing several files. Number `written` is in progress."""
 
     files: tuple[VirtualDisk, ...]
-    """What has to be written from end to end, in this order."""
+    """The files that have to be written in full, in order."""
     written: int = 0
     flow: int | None = None
 
@@ -121,7 +121,7 @@ def stop_writing(world: World, cause: str, *, volume: VolumeId | None = None, lu
 
 
 def lun_taken(world: World, procedure: Procedure) -> str:
-    """Return why a LUN can't take the new files anymore, as the end of a sentence. Empty: it can."""
+    """Return why a LUN can't take the new files anymore, as a sentence fragment. Empty: it can."""
     cluster = world.cluster
     for lun in (cluster.luns[file.lun] for file in procedure.new_files if file.lun is not None):
         others = [cluster.vms[vm] for vm in cluster.vms_on_lun(lun.id) if vm != procedure.vm]

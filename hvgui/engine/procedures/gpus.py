@@ -44,5 +44,5 @@ def _set_gpus(world: World, request: SetGpus) -> None:
     world.cluster.put(node)
     text = f"{node.name} has {request.count} x {name} for VMs" if has_some else f"{node.name} has no GPU for VMs"
     world.tell("gpus-set", text, node=node.id)
-    # Somebody may have waited for one.
+    # Another VM may be waiting for one.
     world.unplaced = True

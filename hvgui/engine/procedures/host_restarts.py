@@ -1,7 +1,8 @@
 """What happens to VMs that aren't clustered when their node is restarted: they're saved or stopped first, and started
 again afterwards, as their automatic actions say.
 
-The plan of maintenance keeps who is to be started, also after its end: whoever can't start yet does once it can.
+The maintenance plan remembers which VMs to start, even after it has ended. A VM that can't start yet starts as soon as
+it can.
 """
 
 from __future__ import annotations
@@ -89,10 +90,10 @@ def _is_still_to_start(world: World, vm_id: VmId) -> bool:
         failover.wait(world, vm, f"{vm.name} can't start: {problems[0].message}")
         return True
     if vm.automatic.delay_seconds:
-        # Its start goes the way of failovers, which knows of delays.
+        # It is started through the failover procedure, which handles delays.
         register.start_again(world, vm_id)
         return False
-    # It is kept until it runs: its start may wait for memory that nobody gives.
+    # Keep it until it runs, because its start may wait for memory that never becomes free.
     lifecycle_requests.start(world, vm_id)
     return True
 

@@ -1,7 +1,7 @@
 """Adds imported and cloned VMs to the cluster, and deletes VMs.
 
-The VM stands in the cluster from the first moment, off and held by its task, so that its name, its ids and the room of
-its files are its own; if the task does not succeed, it goes again with all of that.
+The VM is in the cluster from the start, off and locked by its task, which reserves its name, its IDs and the space for
+its files. If the task doesn't succeed, the VM is removed and all of that is released.
 
 =========  ==========================================  ========================================================
 Step       What happens                                Cancel; node dead; original's or new files' storage lost
@@ -11,7 +11,7 @@ COPYING    its files are copied, one after the other   cancelled; fails; fails. 
            started if that was asked for
 =========  ==========================================  ========================================================
 
-A clone's original is held by no task; what changes of it meanwhile does not concern the copy.
+A clone's original isn't locked by any task. Changes to it in the meantime don't affect the copy.
 """
 
 from __future__ import annotations
@@ -57,7 +57,7 @@ class ImportProcedure(FileWriting, frozen=True, kw_only=True, tag="import-vm"):
     """The copying of a new VM's files."""
 
     reads_too: bool = False
-    """They are read from the same storage that they are written to: twice the bytes go over it."""
+    """Whether the files are read from the storage that they are written to, which doubles its traffic."""
     then_start: bool = False
 
     done: ClassVar[str] = "added to the cluster"

@@ -16,10 +16,10 @@ Save           WRITING memory            fails, VM lost; refused
 Save           FLUSHING                  fails, VM lost; refused
 =============  ========================  =======================================================================
 
-The VM's disks lost: a start ends (one that waits for memory when its turn comes), the VM off, or its saved state still
-there, and starts again once its disks are back; shutting down and saving end, and the VM stands still (paused-critical)
-until then. A cut link does nothing to any of them. What starts again is started by the cluster (`failover`), as any VM
-that was lost.
+If the VM loses its disks, a start ends (one that is waiting for memory ends when its turn comes). The VM is left off or
+with its saved state, and starts again once its disks are back. A shutdown or save ends too, and the VM is paused
+(paused-critical) until then. A failed link affects none of them. Restarts are done by the cluster (`failover`), as for
+any failed VM.
 """
 
 from __future__ import annotations
@@ -45,7 +45,7 @@ if TYPE_CHECKING:
 
 
 MOST_WAIT_SECONDS = 120.0
-"""A start for which nobody gives way is given up."""
+"""A start is abandoned if no VM releases memory for it within this time."""
 
 
 class StartStep(enum.Enum):
@@ -92,7 +92,7 @@ class Start(Procedure, frozen=True, kw_only=True, tag="start"):
         self.room_made(world)
 
     def room_made(self, world: World) -> None:
-        """See Procedure.room_made: everything else is looked at again."""
+        """See Procedure.room_made. All other conditions are checked again."""
         vm = world.cluster.vms[self.vm]
         problems = blockers(start_problems(world.cluster, vm))
         if problems:
@@ -174,7 +174,7 @@ def start(world: World, procedure: Start, vm: VirtualMachine) -> None:
 
 
 def _in_turn(world: World, procedure: Start) -> None:
-    """Start a VM once the sets before its own have started. It waits on while its node starts as many VMs as it may."""
+    """Start a VM once the earlier sets have started. It keeps waiting while its node is at its limit of starts."""
     vm = world.cluster.vms[procedure.vm]
     if vm.state is VmState.OFF and not boots.has_place(world, vm.owner):
         return

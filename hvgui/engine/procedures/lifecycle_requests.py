@@ -113,7 +113,7 @@ def _reset(world: World, request: ResetVm) -> None:
     there = register.power_on(world, world.cluster.vms[vm.id], VmState.RUNNING)
     lacks = -world.cluster.free_bytes_on(vm.owner)
     if lacks > 0:
-        # Smart paging lends it on the disk until others have given way.
+        # Smart paging provides the memory from disk until other VMs have released some.
         register.keep_vm(world, replace(there, assigned_bytes=there.assigned_bytes - lacks))
     world.suspects[vm.id] = None
     world.tell("reset", f"{vm.name} was reset", Level.WARNING, vm=vm.id, node=vm.owner)

@@ -16,11 +16,12 @@ ARP       VM runs on the target; the switches    refused; goes on; goes on; succ
           learn its new port                     the target
 ========  =====================================  ==============================================================
 
-The VM's disks lost at the source: QUEUED it waits on, in ARP the VM has left already; else it fails, and the VM stands
-still at the source. Disks lost at the target alone count at the hand-over: it fails, and the VM resumes at the source.
+If the VM loses its disks at the source: in QUEUED it keeps waiting, and in ARP the VM has already left. In any other
+step the migration fails, and the VM is paused at the source. Disks lost only at the target matter at the handover: the
+migration fails, and the VM resumes at the source.
 
-Success is the target's resume and nothing else: if the target cannot open the disks at that moment, the VM resumes at
-the source. Until then the source keeps everything it needs to go on.
+A migration succeeds only when the target resumes the VM. If the target can't open the disks at that moment, the VM
+resumes at the source. Until then, the source keeps everything that it needs to continue.
 """
 
 from __future__ import annotations
@@ -59,7 +60,7 @@ if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
 TARGET_DEATH_PAUSE_SECONDS = 0.012
-"""How long the guest stood when the target of a measured migration was killed in mid-copy."""
+"""How long the guest was paused when the target of a measured migration was killed during copying."""
 HANDOVER_CROSSINGS = 3
 """Ways between the nodes after the last byte: it arrives; the target says so; the source lets go of the disks."""
 
@@ -73,7 +74,7 @@ class LiveMigration(Procedure, frozen=True, kw_only=True, tag="live-migration"):
     """Its row among the flows, from the first pass to the last byte of the blackout."""
     copy: Precopy | None = None
     work_mark: float = 0.0
-    """The VM's work when it was last taken over into `copy`."""
+    """The VM's work when it was last added to `copy`."""
     pass_started_ns: int = 0
     halted_ns: int = 0
     ready_ns: int = 0
@@ -81,14 +82,14 @@ class LiveMigration(Procedure, frozen=True, kw_only=True, tag="live-migration"):
     cores: float = 0.0
     """Processors of the source that compress its memory."""
     most_cores: float | None = None
-    """As many as may, which is settled when copying begins; 0: memory is sent as it is."""
+    """The maximum for `cores`, decided when copying begins. 0: memory is sent uncompressed."""
     files: Relocation | None = None
-    """Copies of the VM's files that the target has; None: both nodes reach them."""
+    """The target's copies of the VM's files. None: both nodes can access the same files."""
     passes: tuple[MemoryPass, ...] = ()
-    """Those that are finished; of a migration without end the last `LOG_PASSES`."""
+    """The finished passes. A migration that doesn't converge keeps only the last `LOG_PASSES`."""
     blackout: Blackout | None = None
     is_optional: bool = False
-    """Begun by the cluster itself: given up, instead of waiting in the queue, once its target can't take the VM."""
+    """Whether the cluster started it. If so, it is canceled instead of queued when its target can't host the VM."""
 
     def timer(self, world: World) -> None:
         match self.step:
@@ -152,7 +153,7 @@ class LiveMigration(Procedure, frozen=True, kw_only=True, tag="live-migration"):
         fail(world, self, f"{title(world, self)} failed: {cause}")
 
     def guest_gave_up(self, world: World) -> None:
-        """See Procedure.guest_gave_up: who waits in the queue waits for nothing any more."""
+        """See Procedure.guest_gave_up. A queued migration has nothing left to wait for."""
         if self.step is LiveStep.QUEUED:
             fail(
                 world,
@@ -180,7 +181,7 @@ class LiveMigration(Procedure, frozen=True, kw_only=True, tag="live-migration"):
             fail(world, self, f"{title(world, self)} failed: {gone}{where_left(world, self)}")
 
 
-# The way of a live migration, step by step
+# The steps of a live migration
 
 
 def set_up(world: World, procedure: LiveMigration) -> None:
@@ -215,7 +216,7 @@ def _join(world: World, procedure: LiveMigration) -> None:
 
 
 def _with_cores(world: World, procedure: LiveMigration) -> LiveMigration:
-    """Settle whether memory is compressed. Guests come first, so a busy source sends it as it is."""
+    """Decide whether memory is compressed. Guests have priority, so a busy source sends it uncompressed."""
     if not live_rates.most_cores(world, procedure):
         return procedure
     vm, idle = world.cluster.vms[procedure.vm], world.guests.idle_processors(procedure.source)
@@ -254,8 +255,7 @@ def _copy(world: World, procedure: LiveMigration) -> None:
 
 
 def _writer_phases(world: World, vm: VirtualMachine) -> tuple[float, ...]:
-    """Return where the guest is in each memory region: a random position at the beginning, and further with each
-    work."""
+    """Return the guest's position in each memory region, which starts at random and advances with its work."""
     writers = dirtying.place_writers(vm.memory.regions, vm.assigned_bytes / PAGE_BYTES)
     if not writers:
         return ()
@@ -392,7 +392,7 @@ def _gone(world: World, node: NodeId) -> str:
     return f"{world.cluster.nodes[node].name} {world.cluster.nodes[node].fate}"
 
 
-# Parts that a step is sure to have
+# Parts that a step is guaranteed to have
 
 
 def _links(world: World, procedure: LiveMigration) -> tuple[int, int]:
@@ -439,7 +439,7 @@ def follow_files(world: World, begun: Procedure, network: NetworkId, files: Relo
 
 
 def _wait(world: World, procedure: LiveMigration) -> None:
-    """It starts when both nodes have a place."""
+    """Queue the migration until both nodes have a free slot."""
     world.procedures[procedure.task] = procedure
     world.waiting[procedure.task] = None
     text = f"{title(world, procedure)} is queued"

@@ -91,7 +91,7 @@ def _blackout_bytes(procedure: LiveMigration) -> int:
     return blackout.rest_wire_bytes + blackout.device_state_bytes
 
 
-# Words
+# Messages
 
 REASONS = {
     StopReason.PASSES: "the maximum number of passes was reached",

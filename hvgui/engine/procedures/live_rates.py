@@ -25,9 +25,9 @@ def path_seconds(world: World, procedure: LiveMigration) -> float:
 def most_rate(world: World, procedure: LiveMigration) -> float:
     """Return the maximum speed at which the source can send.
 
-    No more is on its way at once than sockets and switches hold, and room comes back with the answer, a round trip
-    later (window / round-trip time, as for any TCP connection); a single stream and compression keep processors busy;
-    SMB has a limit for the node.
+    Data in transit is limited to what sockets and switches can buffer, and buffer space is freed by the acknowledgment
+    a round trip later (window / round-trip time, as for any TCP connection). A single stream and compression are
+    limited by the processors, and SMB has a limit per node.
     """
     vm = world.cluster.vms[procedure.vm]
     timings, round_trip = migration_timings(world.cluster, vm), 2.0 * path_seconds(world, procedure)
@@ -45,7 +45,7 @@ def most_rate(world: World, procedure: LiveMigration) -> float:
 
 
 def most_cores(world: World, procedure: LiveMigration) -> float:
-    """Return how many processors of the source may compress memory. 0: it's sent as it is."""
+    """Return how many processors of the source may compress memory. 0: it's sent uncompressed."""
     if procedure.most_cores is not None:
         return procedure.most_cores
     vm = world.cluster.vms[procedure.vm]

@@ -6,8 +6,11 @@ import enum
 
 
 class LiveStep(enum.Enum):
-    """See the table of `live`. JOINING: the instant between SETUP and COPYING; the flow is open, its rate not known.
-    STUNNED: the target died in mid-copy, and the guest stands at the source for a moment before it runs on there."""
+    """See the table in `live`.
+
+    JOINING is the instant between SETUP and COPYING, when the flow is open but its rate isn't known yet. STUNNED means
+    that the target failed during copying, and the guest pauses briefly before it continues on the source.
+    """
 
     QUEUED = "queued"
     SETUP = "setup"

@@ -1,7 +1,8 @@
 """VMs that share a LUN have to move together: the LUN changes its owner when all of them are stopped.
 
-Who is saved (or shut down) first waits for the others; the last one lets all of them go on at the same instant, so that
-the LUN moves once. Should one of them not come to rest, none goes: whoever waits stays where it is, saved or off.
+The first VM to be saved (or shut down) waits for the others. When the last one is done, all continue at the same
+instant, so that the LUN moves only once. If one of them can't be stopped, none moves, and the waiting VMs stay where
+they are, saved or off.
 """
 
 from __future__ import annotations
@@ -38,7 +39,7 @@ def let_go(world: World, procedure: Procedure) -> None:
 def break_up(world: World, procedure: Procedure, why: str) -> None:
     """End the migrations of the whole group, because one VM can't move."""
     for task in procedure.group:
-        # Whoever ends takes others with it: each is asked as it is by then.
+        # Ending one migration can end others, so each is checked in its current state.
         one = world.procedures.get(task)
         if one is not None and one.waits_for_group:
             one.group_broken(world, why)

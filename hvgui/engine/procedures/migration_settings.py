@@ -20,10 +20,10 @@ def _set_migration(world: World, request: SetMigrationSettings) -> None:
     changed = {name: value for name, value in msgspec.structs.asdict(request).items() if value is not None}
     world.cluster.put(replace(world.cluster.migration, **changed))
     if request.networks is not None:
-        # The order is the cluster's: what VMs have of 2008 R2, where each had its own, no longer counts.
+        # The cluster's order applies. Orders that VMs have from 2008 R2, where each had its own, no longer count.
         for vm in [one for one in world.cluster.vms.values() if one.migration_networks]:
             world.cluster.put(replace(vm, migration_networks=()))
-    # Who waits for a place may have one now.
+    # Queued migrations may have a free slot now.
     world.freed = dict.fromkeys(world.cluster.nodes)
     for node in sorted(world.cluster.nodes):
         start_next(world, node)

@@ -9,12 +9,13 @@ MOVING         the group goes to the target   goes on; fails, the VM stays where
 STARTING       the VM boots on the target     goes on; fails, VM lost
 =============  =============================  ==============================================================
 
-The VM's disks lost: in SHUTTING_DOWN it fails, and the VM stands still at the source (paused-critical); in MOVING it
-goes on, and fails if the target can't reach them then; in STARTING it fails, the VM off at the target.
+If the VM loses its disks: in SHUTTING_DOWN the move fails, and the VM is paused at the source (paused-critical). In
+MOVING it continues, and fails if the target can't access them then. In STARTING it fails, and the VM is off at the
+target.
 
-Whoever was to run at the end and is off, or saved, as it fails is started again by the cluster (`failover`).
+If the move fails and leaves a VM off or saved that should be running, the cluster restarts it (`failover`).
 
-A guest without integration components can't be asked to shut down and is turned off. A cut link does nothing.
+A guest without integration components can't be asked to shut down and is turned off. A failed link has no effect.
 """
 
 from __future__ import annotations
@@ -58,7 +59,7 @@ class Move(Procedure, frozen=True, kw_only=True, tag="move"):
 
     step: MoveStep
     starts: bool
-    """Whether it is to run on the target: it ran, or its node died under it."""
+    """Whether it should run on the target, because it was running or its node failed."""
     ran: bool
     """Whether clients could reach it as the move began."""
 

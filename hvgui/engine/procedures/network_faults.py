@@ -38,7 +38,7 @@ Groups = tuple[tuple[NodeId, ...], ...]
 
 
 def partition(world: World, network: NetworkId | None, groups: Groups) -> None:
-    """Switches separate groups of nodes; migrations between them break off."""
+    """Split a network into groups of nodes. Migrations between the groups fail."""
     for one in networks_meant(world.cluster, network):
         _set_network(world, replace(one, partition=groups))
     names = [", ".join(world.cluster.nodes[node].name for node in group) for group in groups]
@@ -60,7 +60,7 @@ def partition(world: World, network: NetworkId | None, groups: Groups) -> None:
 
 
 def heal(world: World, network: NetworkId | None) -> None:
-    """The switches work again."""
+    """End the partition of a network."""
     for one in networks_meant(world.cluster, network):
         _set_network(world, replace(one, partition=()))
     world.tell("network-healed", f"The partition of {network_name(world.cluster, network)} has ended")
@@ -71,12 +71,12 @@ def _set_network(world: World, network: Network) -> None:
     world.cluster.put(network)
     world.regroup = True
     world.layout = None
-    # The way to a coordinator may have gone, or come back.
+    # The path to a coordinator may have been lost or restored.
     world.storage_changed.update(dict.fromkeys(volume.lun for volume in world.cluster.volumes.values()))
 
 
 def set_heartbeat_loss(world: World, network: NetworkId, node: NodeId | None, share: float) -> None:
-    """Heartbeats get lost, on a network or over one link."""
+    """Set the share of heartbeats that are lost, on a network or on one link."""
     cluster = world.cluster
     where = cluster.networks[network].name
     if node is None:
@@ -90,7 +90,7 @@ def set_heartbeat_loss(world: World, network: NetworkId, node: NodeId | None, sh
 
 
 def set_share(world: World, *, up: bool) -> None:
-    """The server of the file share witness goes down, or answers again."""
+    """Fail or restore the server of the file share witness."""
     world.cluster.put(replace(world.cluster.quorum, share_up=up))
     world.regroup = True
     if up:
@@ -117,7 +117,7 @@ def set_quorum(world: World, settings: QuorumSettings) -> None:
 
 
 def force_quorum(world: World, node: NodeId) -> None:
-    """A node starts as the cluster, whatever the votes."""
+    """Force a node to start the cluster, regardless of votes."""
     cluster = world.cluster
     cluster.put(replace(cluster.quorum, forced=(node,)))
     record = replace(cluster.nodes[node], state=NodeState.ISOLATED, service=ServiceState.RUNNING)

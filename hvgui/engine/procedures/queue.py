@@ -1,7 +1,7 @@
 """The queue of live migrations: the oldest one starts as soon as both nodes can run another one.
 
-If something else is in its way then, such as too little memory, it fails from 2012 on, whose queue only waits for nodes
-that are busy. On 2008 R2, where hvgui adds the queue, it keeps its place until it can start.
+If something else prevents it then, such as a lack of memory, it fails from 2012 on, where the queue only waits for busy
+nodes. On 2008 R2, where hvgui adds the queue, it keeps its place until it can start.
 """
 
 from __future__ import annotations
@@ -90,7 +90,7 @@ def _start(world: World, task: Task) -> bool:
         if procedure.is_optional:
             fail(world, procedure, f"{title(world, procedure)} was given up: {why}", TaskState.CANCELLED)
         elif cluster.profile.functional_level:
-            # Windows' own queue, from 2012 on, only waits for a place.
+            # Windows' own queue, from 2012 on, only waits for a free slot.
             fail(world, procedure, f"{title(world, procedure)} failed: {why}")
         else:
             _wait_on(world, task, why)

@@ -1,7 +1,7 @@
 """Quick migration: the VM's state is saved to the shared disk, the VM moves, and its state is restored on the target.
 
-The VM is out of reach from the first byte written until it runs again: blackout = bytes / write rate + flush +
-owner's change + bytes / read rate + a fixed rest (`physics.quick`).
+The VM is unavailable from the first byte written until it runs again: blackout = bytes / write rate + flush + owner
+change + bytes / read rate + a fixed overhead (`physics.quick`).
 
 =========  ========================================  ==========================================================
 Step       What happens                              Source dead; target dead (no cancel: nothing runs any more)
@@ -15,13 +15,14 @@ STARTING   the target starts the processors; an ARP  goes on; fails, VM lost
            packet tells the switches
 =========  ========================================  ==========================================================
 
-Whoever is saved as it fails ran before, and nobody wanted it to stop: the cluster starts it again from that state,
-where it is or on another node (`failover`).
+A VM that is in the saved state when the migration fails was running before and wasn't meant to stop. The cluster
+restarts it from that state, on the same node or another one (`failover`).
 
-The VM's disks lost: in SAVING and FLUSHING it fails, and the VM stands still at the source (paused-critical); in MOVING
-it goes on, and fails if the target can't reach them then, the VM saved at the source; in READING and STARTING it fails,
-the VM saved at the target. A cut link does nothing to it, unless its state goes over the network to a volume's
-coordinator: then a way that is lost counts as lost disks, and another way is taken at once where there is one.
+If the VM loses its disks: in SAVING and FLUSHING the migration fails, and the VM is paused at the source
+(paused-critical). In MOVING it continues, and fails if the target can't access them then, leaving the VM saved at the
+source. In READING and STARTING it fails, leaving the VM saved at the target. A failed link has no effect, unless the
+state goes over the network to a volume's coordinator. Then another path is used immediately if there is one, and
+otherwise the lost path counts as lost disks.
 """
 
 from __future__ import annotations

@@ -42,6 +42,6 @@ def _set_vm(world: World, request: SetVmResiliency) -> None:
     register.keep_vm(world, vm)
     watch.plan_end(world, vm)
     if vm.id in world.stopped:
-        # It runs on without its disks, and may have to be paused from now on.
+        # It is still running without its disks, and may have to be paused from now on.
         world.suspects[vm.id] = None
     isolation.look_again(world)

@@ -61,7 +61,7 @@ def set_memory(world: World, request: SetMemory) -> None:
         world.freed[vm.owner] = None
     changed = resized(vm, request.settings)
     register.keep_vm(world, changed)
-    # It may give more than before for somebody who waits.
+    # It may now be able to release more memory for a waiting VM.
     world.unplaced = bool(world.lost)
     if changed.load != vm.load:
         world.guests.forget_curves()

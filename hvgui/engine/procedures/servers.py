@@ -1,8 +1,8 @@
 """Adds servers to the lab and removes them.
 
-Rows are always those that the records themselves would be given (see `LinkRows`): a world that has grown and one that
-is read back from its checkpoint are the same, bit for bit. Whatever is under way keeps its rows' order, its rates and
-its moments: nothing of it changes because an idle server has come.
+Rows always match those that a fresh world would assign to the same records (see `LinkRows`), so a world that has grown
+is bit-identical to one restored from its checkpoint. Work in progress keeps its row order, rates and times. Adding an
+idle server changes none of that.
 """
 
 from __future__ import annotations
@@ -53,7 +53,7 @@ def take_away(world: World, request: RemoveServer) -> None:
         moments.pop(node, None)
     _follow(world)
     world.watch.narrow(max(world.cluster.nodes, default=-1) + 1)
-    # What is said of VMs that can't start names every server there is.
+    # The reasons why VMs can't start list every existing server.
     world.unplaced = True
     world.tell("server-left", f"The server {name} was removed from the lab")
 

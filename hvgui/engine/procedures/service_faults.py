@@ -29,12 +29,12 @@ if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
 HANG_SECONDS = 60.0
-"""`ClusSvcHangTimeout`: after so long without a sign of life from the cluster service the kernel stops the node."""
+"""`ClusSvcHangTimeout`: the kernel stops the node if the Cluster service doesn't respond for this long."""
 
 
 @handles(HangClusterService)
 def _hang(world: World, request: HangClusterService) -> None:
-    """A cluster service answers nobody; the kernel gives it a minute."""
+    """Make a Cluster service stop responding. The kernel waits for a minute."""
     node = request.node
     record = replace(world.cluster.nodes[node], service=ServiceState.HUNG)
     world.cluster.put(record)
@@ -44,7 +44,7 @@ def _hang(world: World, request: HangClusterService) -> None:
 
 
 class HangDue(AgendaEntry, frozen=True, gc=False, tag="hang"):
-    """A cluster service has hung for as long as the kernel allows. Counts only while it hangs since the same moment."""
+    """Time when a Cluster service has hung for as long as the kernel allows. It only counts for the same hang."""
 
     node: NodeId
     since_ns: int
@@ -56,7 +56,7 @@ class HangDue(AgendaEntry, frozen=True, gc=False, tag="hang"):
 
 @handles(HangDue)
 def hung_long_enough(world: World, entry: HangDue) -> None:
-    """The kernel stops the node (stop error 0x9E, USER_MODE_HEALTH_MONITOR), and it starts again by itself."""
+    """Stop the node with stop error 0x9E (USER_MODE_HEALTH_MONITOR). It restarts automatically."""
     node = entry.node
     name = world.cluster.nodes[node].name
     text = (
@@ -70,7 +70,7 @@ def hung_long_enough(world: World, entry: HangDue) -> None:
 
 @handles(CrashClusterService)
 def _crash(world: World, request: CrashClusterService) -> None:
-    """The network driver of the node tells the others that the service is gone: nobody waits for heartbeats."""
+    """Crash a Cluster service. The node's network driver notifies the others, so they don't wait for heartbeats."""
     node = request.node
     name = world.cluster.nodes[node].name
     restart_seconds = world.cluster.profile.failures.service_restart_seconds
@@ -86,7 +86,7 @@ def _crash(world: World, request: CrashClusterService) -> None:
 
 
 class RestartDue(AgendaEntry, frozen=True, gc=False, tag="service-restart"):
-    """Windows starts a crashed cluster service again. Counts only for the same crash."""
+    """Time for Windows to restart a crashed Cluster service. It only counts for the same crash."""
 
     node: NodeId
     since_ns: int
@@ -97,5 +97,5 @@ class RestartDue(AgendaEntry, frozen=True, gc=False, tag="service-restart"):
 
 @handles(RestartDue)
 def restart(world: World, entry: RestartDue) -> None:
-    """The service looks for the others, and the node joins."""
+    """Restart the service, which looks for the other nodes and joins them."""
     nodes.start_service(world, entry.node)

@@ -9,8 +9,8 @@ DRAIN    clustered VMs leave; the Cluster service stops
 WINDOWS  Windows shuts down                               likewise, unless the servers are to keep running
 =======  ===============================================  =============================================================
 
-A VM that can't be stopped fails with its node. Those that were stopped start again as soon as they can, also if the
-shutdown comes to nothing because the node fails or is resumed.
+A VM that can't be stopped fails with its node. Those that were stopped start again as soon as they can, even if the
+shutdown is abandoned because the node fails or is resumed.
 """
 
 from __future__ import annotations
@@ -60,7 +60,7 @@ def _start_cluster(world: World, request: StartCluster) -> None:
     parts = request.parts(world.cluster)
     for node in world.cluster.nodes.values():
         if node.is_member and node.service is ServiceState.STOPPED and node.quarantined_until_ns is None:
-            # All of them look for each other from the first moment, so that none says that it waits.
+            # All nodes look for each other from the start, so that none reports that it is waiting.
             world.cluster.put(replace(node, state=NodeState.ISOLATED, service=ServiceState.RUNNING))
     for part in parts:
         HANDLERS[type(part)](world, part)
@@ -111,7 +111,7 @@ def _is_stopped_by(shutdown: Shutdown, vm: VirtualMachine) -> bool:
 
 
 def _stop_vms(world: World, shutdown: Shutdown) -> None:
-    """Stop the VMs that are free for it, and go on to the next step once none is busy."""
+    """Stop the VMs that aren't busy, and continue with the next step once none is busy."""
     cluster, stopped, is_busy = world.cluster, dict.fromkeys(shutdown.stopped), False
     for vm_id in [vm for node in _nodes(world, shutdown) for vm in cluster.vms_on(node)]:
         vm = cluster.vms[vm_id]
@@ -164,7 +164,7 @@ def _fate_of_vms(world: World, shutdown: Shutdown) -> str:
 
 
 def _stop_cluster(world: World, shutdown: Shutdown) -> None:
-    """Stop the Cluster service on all nodes at once. Nobody is left to take over votes, volumes or VMs."""
+    """Stop the Cluster service on all nodes at once. No node is left to take over votes, volumes or VMs."""
     cluster = world.cluster
     for node in members(cluster):
         record = cluster.nodes[node]
@@ -198,7 +198,7 @@ def _stop_windows(world: World, shutdown: Shutdown) -> None:
 
 @handles(WindowsDue)
 def _windows_down(world: World, entry: WindowsDue) -> None:
-    """Turn the servers off, even those whose Cluster service somebody has started meanwhile."""
+    """Turn the servers off, even those whose Cluster service was started in the meantime."""
     cluster, shutdown = world.cluster, world.shutdowns[entry.key]
     for node in [one for one in _nodes(world, shutdown) if cluster.nodes[one].has_power]:
         if cluster.nodes[node].state is not NodeState.DOWN:

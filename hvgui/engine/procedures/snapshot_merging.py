@@ -10,8 +10,8 @@ Merge      MERGING one file into the one below it         put off until asked fo
                                                           VM is free again. Both files are as they were
 =========  =============================================  =====================================================
 
-It begins by itself: in a VM that is off, from 2012 on in one that runs. The lower file grows while the upper one is
-still there; without room for that it waits, and says so once.
+Merging starts automatically when the VM is off or, from 2012 on, also while it runs. The parent file grows while the
+child still exists. If there isn't enough space for that, the merge waits and reports it once.
 """
 
 from __future__ import annotations
@@ -89,7 +89,7 @@ def give_way(world: World, request: Request) -> None:
     vm = world.cluster.vms.get(getattr(request, "vm", VmId(-1)))
     if vm is None or not vm.snapshots:
         return
-    # What is asked may have to do with when the next merge begins.
+    # The request may affect when the next merge begins.
     world.suspects[vm.id] = None
     procedure = world.procedures.get(vm.task) if vm.task is not None else None
     if isinstance(procedure, MergeProcedure) and not (isinstance(request, FreeVmRequest) and request.leaves_files):
@@ -113,7 +113,7 @@ def _mark(world: World, vm_id: VmId, snapshot: int, **marks: bool) -> None:
     register.keep_vm(world, replace(vm, snapshots=tree))
 
 
-# When it begins
+# Starting a merge
 
 
 def concerned(world: World) -> tuple[VmId, ...]:
@@ -181,7 +181,7 @@ def _begin(world: World, vm: VirtualMachine, merging: Merging) -> TaskId:
     return task
 
 
-# What it leaves
+# The result of a merge
 
 
 def _merged(world: World, procedure: MergeProcedure) -> None:

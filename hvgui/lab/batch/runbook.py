@@ -211,7 +211,7 @@ class _Past:
         self._real = frozenset(first.vms) if first.collected else frozenset()
         """VMs whose IDs are those of the real cluster."""
         self._placed = {vm.id: vm.owner for vm in first.vms.values()}
-        """Where VMs are on the real cluster, as far as that is sure: they began there, or a step has moved them."""
+        """The nodes of VMs on the real cluster, if certain: they started there, or a step moved them there."""
         self._were_running = {
             vm.id for vm in (*first.vms.values(), *world.cluster.vms.values()) if vm.state not in _RESTING
         }

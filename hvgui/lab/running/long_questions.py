@@ -91,7 +91,7 @@ class LongQuestions(Generic[_T]):
     def _tried(answer: Future[_T], step: Callable[[], object]) -> None:
         try:
             step()
-        except (OSError, RuntimeError) as error:  # the lab is being closed, or no process and no thread can be had
+        except (OSError, RuntimeError) as error:  # the lab is being closed, or no process or thread is available
             failed(answer, LabError(f"The calculation failed: {error}."))
 
 

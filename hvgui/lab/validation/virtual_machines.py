@@ -153,7 +153,7 @@ def _homeless(subject: Subject, lost: Node) -> list[VirtualMachine]:
 
 
 def _hosts(subject: Subject) -> Iterator[ValidationFinding]:
-    """Check for running VMs on a node that isn't a possible owner. They move at the next check."""
+    """Check for running VMs on a node that isn't a possible owner."""
     for vm in subject.each(subject.clustered_vms):
         if vm.possible_owners is not None and vm.owner not in vm.possible_owners and vm.possible_owners:
             text = f"{vm.name} is on {subject.name(vm.owner)}, which isn't one of its possible owners."
