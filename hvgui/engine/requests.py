@@ -51,7 +51,7 @@ if TYPE_CHECKING:
 def begin(world: World, request: Request) -> TaskId | None:
     """Begin to carry out a request whose check has passed. Returns its task if it takes time."""
     snapshot_merging.give_way(world, request)
-    # What several requests have in common may have one handler.
+    # Several requests may share the handler of their base class.
     handler = next(HANDLERS[kind] for kind in type(request).__mro__ if kind in HANDLERS)
     task: TaskId | None = handler(world, request)
     if isinstance(request, LiveMigrate | QuickMigrate | MoveVm) and task is not None:

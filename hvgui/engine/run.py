@@ -3,9 +3,9 @@
 The result never depends on how the time is sliced: one call to the end and a thousand calls of a millisecond give the
 same events at the same nanoseconds.
 
-Things happen in one total order. Of those at one instant: first the flows that end (by row), then the agenda's
-entries (by class, then serial), last the whole second. Whatever changes rates is gathered and worked out once an
-instant, before time goes on.
+Things happen in one total order. Of those at one instant: first the flows that end (by row), then the agenda's entries
+(by class, then serial), and finally the whole second. Rate changes are collected and calculated once per instant,
+before time advances.
 """
 
 from __future__ import annotations
@@ -52,11 +52,11 @@ class Outcome(msgspec.Struct, frozen=True):
 
     accepted: bool
     problems: tuple[Problem, ...] = ()
-    """Blockers where it was refused, else the warnings it was accepted with."""
+    """The blockers if it was refused, and otherwise the warnings that it was accepted with."""
     task: TaskId | None = None
-    """The task that carries it out, where that takes time."""
+    """The task that carries it out, if that takes time."""
     operation: TaskId | None = None
-    """Where no task does: what goes on after the request was accepted; see `Cluster.operations`."""
+    """The operation that continues after a request without a task was accepted. See `Cluster.operations`."""
 
 
 def apply(world: World, request: Request, sink: Sink, should_stop: Callable[[], bool] | None = None) -> Outcome:
@@ -86,7 +86,7 @@ def next_event_ns(world: World) -> int:
 def next_notable_ns(world: World) -> int | None:
     """Return when something happens next, apart from passing seconds. None: nothing is in progress.
 
-    It is the present one while the consequences of a request are still to be worked out.
+    It is the present time while the consequences of a request are still being processed.
     """
     if not world.flows.sharing.is_settled:
         return world.now_ns
@@ -101,9 +101,9 @@ def next_notable_ns(world: World) -> int | None:
 def advance_to(world: World, until_ns: int, sink: Sink, should_stop: Callable[[], bool] | None = None) -> bool:
     """Let time pass up to and including `until_ns`.
 
-    `should_stop` is asked between entries, and between the steps in which the consequences of a large one are worked
-    out; when it says so, the world stays at the last one and the answer is False: call again with the same `until_ns`
-    to go on. True: `until_ns` has been reached.
+    `should_stop` is called between entries, and between the steps that process the consequences of a large one. If it
+    returns True, the world stays at the last entry and the result is False: call again with the same `until_ns` to
+    continue. The result is True once `until_ns` has been reached.
     """
     heap, flows = world.agenda.heap, world.flows
     if world.finishing and not _finish_entry(world, sink, should_stop):
@@ -194,8 +194,10 @@ def _flow_ended(world: World, row: int) -> None:
 
 
 _TOGETHER = (storage_watch.DiskDue, handovers.LunDue, membership.NodeDue, ProcedureDue, handovers.VolumeDue)
-"""What comes to many at one instant when a SAN fails, or a building has power again: its consequences are worked out
-once for all of them. Each for itself would look at the whole cluster."""
+"""Entries that occur in large numbers at one instant, when a SAN fails or a building gets its power back.
+
+Their consequences are processed once for all of them, because each would otherwise examine the whole cluster.
+"""
 
 
 def _is_one_of_many(heap: list[Item], moment: int, entry: AgendaEntry) -> bool:

@@ -47,7 +47,7 @@ def new_world(record: ClusterRecord, seed: int = 0) -> World:
     )
     world.lost = failover.lost_vms(world)
     if any(vm.starts_again for vm in vms):
-        # Whoever begins from a checkpoint of this moment places them as well.
+        # A run that starts from a checkpoint of this moment places them too.
         world.storage_changed = dict.fromkeys(world.cluster.luns)
     for vm in vms:
         if vm.is_failed:

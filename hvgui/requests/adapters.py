@@ -26,10 +26,10 @@ from hvgui.requests.vm_versions import older_version
 LEGACY_ADAPTERS = 4
 """The maximum of legacy adapters per VM."""
 _OLDER_MOST = 8
-"""Of others in a VM with an older configuration version."""
+"""The maximum of other adapters in a VM with an older configuration version."""
 HIGHEST_VLAN = 4094
 _KEEP_MAC = "ForEach-Object { $_ | Set-VMNetworkAdapter -StaticMacAddress $_.MacAddress }"
-"""The address that the real adapter has may be another than in the lab."""
+"""The real adapter's address may differ from the one in the lab."""
 _DYNAMIC_MAC = "Set-VMNetworkAdapter -DynamicMacAddress"
 _AT_REST = (VmState.OFF, VmState.CRITICAL)
 
@@ -38,7 +38,7 @@ class SetAdapter(FreeVmRequest, frozen=True, tag="set-adapter"):
     """Connect a VM's network adapter to another virtual switch, disconnect it, or change its settings."""
 
     adapter: int = 0
-    """Its place among the VM's adapters, from 0."""
+    """Its index among the VM's adapters, from 0."""
     switch: str | None = None
     """The name of the switch; empty: disconnect the adapter; None: leave it where it is."""
     vlan: int | None = None
@@ -156,7 +156,7 @@ class RemoveAdapter(FreeVmRequest, frozen=True, tag="remove-adapter"):
     """Remove a network adapter from a VM."""
 
     adapter: int = 0
-    """Its place among the VM's adapters, from 0."""
+    """Its index among the VM's adapters, from 0."""
 
     title_text = "Remove a network adapter from {vm}"
 
@@ -181,7 +181,7 @@ def no_adapter(vm: VirtualMachine, adapter: int) -> Problem:
 
 
 def changes_adapters_while_running(profile: Profile, vm: VirtualMachine) -> bool:
-    """Return whether adapters come and go while the VM runs: generation 2, from 2016 on."""
+    """Return whether adapters can be added and removed while the VM runs: generation 2, from 2016 on."""
     # 2016 is also the first release that balances VMs between nodes.
     return vm.generation == 2 and profile.features.balancing
 

@@ -35,7 +35,7 @@ class AddAffinityRule(Request, frozen=True, tag="add-affinity-rule"):
     kind: AffinityKind
     vms: tuple[VmId, ...]
     volumes: tuple[VolumeId, ...] = ()
-    """Cluster Shared Volumes whose coordinator the rule is about as well."""
+    """Cluster Shared Volumes whose coordinator the rule also applies to."""
 
     def title(self, cluster: Cluster) -> str:
         return _TITLES[self.kind].format(members=_members(cluster, self.vms, self.volumes))
@@ -133,7 +133,7 @@ class RemoveAffinityRule(Request, frozen=True, tag="remove-affinity-rule"):
 
 
 class SetAntiAffinity(Request, frozen=True, tag="set-anti-affinity"):
-    """Say whether VMs with the same anti-affinity class are always kept apart, or only if possible."""
+    """Set whether VMs with the same anti-affinity class are always kept apart, or only if possible."""
 
     enforced: bool
 
@@ -174,7 +174,7 @@ def _no_rules_comment(cluster: Cluster) -> str:
 
 
 def _rule_problems(cluster: Cluster, rule: AffinityRule) -> Iterator[Problem]:
-    """What is wrong with a rule's members, and what they can't do together."""
+    """Check a rule's members, and whether they can satisfy it together."""
     unknown = next((vm for vm in rule.vms if vm not in cluster.vms), None)
     if unknown is not None:
         yield Problem("no-such-vm", f"There is no {vm_name(cluster, unknown)} in this cluster.")
@@ -209,7 +209,7 @@ def _rule_problems(cluster: Cluster, rule: AffinityRule) -> Iterator[Problem]:
 
 
 def _contradicted(cluster: Cluster, rule: AffinityRule) -> tuple[AffinityRule, list[VmId]] | None:
-    """A rule that can't hold together with this one, and the VMs that both name."""
+    """Return a rule that contradicts this one, and the VMs that both name."""
     for other in cluster.affinity.rules:
         if not other.enabled or other.name.casefold() == rule.name.casefold():
             continue

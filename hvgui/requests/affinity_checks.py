@@ -16,7 +16,7 @@ from hvgui.requests.problems import Problem, warning
 
 
 class Conflict(msgspec.Struct, frozen=True):
-    """A rule that a VM would break on a node, and the VM or the volume because of which it would."""
+    """A rule that a VM would break on a node, and the VM or volume that causes the conflict."""
 
     rule: AffinityRule
     other: VmId | None
@@ -34,7 +34,7 @@ def affinity_conflict(cluster: Cluster, vm: VirtualMachine, to: NodeId, *, alone
 
 
 def _against(cluster: Cluster, rule: AffinityRule, vm: VirtualMachine, to: NodeId, *, alone: bool) -> Conflict | None:
-    """The first of the rule's other running VMs, or of its volumes, that is where it must not be."""
+    """Return the first of the rule's other running VMs or volumes that is in a forbidden location."""
     domains = _domains(cluster, rule)
     for one in rule.vms:
         if one == vm.id or not _runs(cluster, one):
@@ -44,7 +44,7 @@ def _against(cluster: Cluster, rule: AffinityRule, vm: VirtualMachine, to: NodeI
             if place == domains[to]:
                 return Conflict(rule, one)
         elif place != domains[to] and (alone or place != domains[vm.owner]):
-            # Those that are still where the VM is come along.
+            # VMs that are still on the VM's node move with it.
             return Conflict(rule, one)
     if not rule.kind.keeps_apart or vm.id not in rule.vms:
         # A coordinator moves without an interruption, so it always comes along.
@@ -139,7 +139,7 @@ def affinity_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple
 
 
 def without_affinity_rules(found: tuple[Problem, ...]) -> tuple[Problem, ...]:
-    """Return the problems of a migration but those of affinity rules."""
+    """Return the problems of a migration except those of affinity rules."""
     return tuple(one for one in found if one.code != "affinity")
 
 

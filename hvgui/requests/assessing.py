@@ -81,7 +81,8 @@ def worsened(
     before: Cluster, after: Cluster, cpu_shares: CpuShares | None = None, *, failures: bool = True
 ) -> Assessment:
     """Return the assessment of `after` with only the troubles that are new or greater. `cpu_shares`: those of `after`.
-    Processors only count where a node has more to do, because loads also change by themselves."""
+    Processors only count where a node has a higher load, because loads also change by themselves.
+    """
     now = assess(after, cpu_shares, failures=failures)
     found = [one for one in now.troubles if one.forecast]
     if not found:
@@ -101,7 +102,7 @@ def worsened(
 
     worse = [one for one in found if is_worse(one)]
     aspects = {one.aspect for one in worse}
-    # Without a vote to spare no node can fail, and where no node can, it goes without saying that no site can.
+    # Without a spare vote no node can fail, and if no node can fail, no site can either.
     implied = [Aspect.N_MINUS_1] * (Aspect.QUORUM in aspects)
     implied += [Aspect.SITES] * bool(aspects & {Aspect.QUORUM, Aspect.N_MINUS_1})
     return replace(now, statements=tuple(worse)).without(*implied)
@@ -242,7 +243,7 @@ def lost_clients(cluster: Cluster, ended: Iterable[Task]) -> tuple[Statement, ..
         vm, result = cluster.vms.get(task.vm), task.result
         if vm is None:
             continue
-        # A guest that has restarted knows none of its connections.
+        # A guest that has restarted has lost all its connections.
         has_restarted = task.kind is TaskKind.FAILOVER and (vm.clients.connections or vm.clients.video is not None)
         if has_restarted or (result is not None and (result.connections_lost or result.streams_stalled)):
             vms[vm.id] = None

@@ -33,8 +33,9 @@ def _starts_kept(vm: VirtualMachine) -> tuple[tuple[StartAction, float], ...]:
 
 
 class SetAutomaticActions(Request, frozen=True, tag="set-automatic-actions"):
-    """Set what happens to a VM when its node starts or shuts down. Of a clustered VM only the stop action can be set,
-    which decides whether it reserves a memory file."""
+    """Set what happens to a VM when its node starts or shuts down. For a clustered VM, only the stop action can be set,
+    which decides whether it reserves a memory file.
+    """
 
     title_text = "Set the automatic start and stop of {vm}"
 

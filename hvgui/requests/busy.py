@@ -13,7 +13,7 @@ from hvgui.requests.problems import Problem
 def held_by(cluster: Cluster, vm: VirtualMachine) -> TaskId | None:
     """Return the task that uses a VM, so that other requests have to wait. None: the VM is free.
 
-    Merging files of deleted snapshots gives way to whatever is asked, and goes on afterwards.
+    Merging the files of deleted snapshots yields to any request, and continues afterwards.
     """
     task = cluster.tasks.get(vm.task) if vm.task is not None else None
     return None if task is not None and task.kind is TaskKind.MERGE else vm.task

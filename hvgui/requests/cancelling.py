@@ -18,7 +18,7 @@ class CancelRequest(Request, frozen=True):
 
     cancels: ClassVar[frozenset[TaskKind]] = frozenset()
     over: ClassVar[str] = ""
-    """What is said where no such task is under way."""
+    """The message if no such task is in progress."""
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
         task = cluster.tasks.get(self.task)

@@ -8,7 +8,7 @@ from hvgui.requests.problems import Problem, warning
 from hvgui.requests.request import Request
 
 MOST_AN_HOUR = 3_600.0
-"""Faults an hour at most: one a second."""
+"""Maximum failures per hour: one per second."""
 _SHORTEST_SECONDS, _LONGEST_SECONDS = 1.0, 7 * 86_400.0
 
 
@@ -22,7 +22,7 @@ class StartChaos(Request, frozen=True, tag="start-chaos"):
     kinds: tuple[FaultKind, ...] = ()
     """Empty: all kinds."""
     chaos_seed: int = 0
-    """Another seed is another course of faults."""
+    """A different seed gives a different sequence of failures."""
     mended_after_seconds: float = 300.0
     """On average."""
 

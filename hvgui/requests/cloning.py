@@ -45,12 +45,12 @@ class CloneVm(FreeVmRequest, frozen=True, tag="clone-vm"):
 
     name: str
     guid: str
-    """The unique id of the new VM; whoever asks draws it, so that a replay makes the same one."""
+    """The unique ID of the new VM. The caller generates it, so that a replay creates the same VM."""
     to: NodeId | None = None
     """The new VM's node; None: the owner of the original."""
     volume: VolumeId | None = None
     lun: LunId | None = None
-    """Where the disks go; neither: where those of the original are."""
+    """Where the disks go. If neither is given, they go where the original's disks are."""
     generalised: bool = False
     """The guest gets a computer name and a SID of its own (sysprep); else it has those of the original."""
     then_start: bool = False

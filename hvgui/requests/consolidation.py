@@ -17,11 +17,11 @@ class Room(msgspec.Struct, frozen=True):
     static: int
     dynamic: int
     static_bytes: int
-    """What one needs that has to have at any hour what it wants at its busiest."""
+    """The memory that one VM needs with static memory, which must cover its peak demand."""
     dynamic_bytes: int
-    """What one has at its usual demand."""
+    """The memory that one VM has with dynamic memory at its usual demand."""
     bound_by: str
-    """What keeps more from fitting with dynamic memory: `memory`, `virtual processors` or `VMs`."""
+    """The limiting resource with dynamic memory: `memory`, `virtual processors` or `VMs`."""
 
 
 def room_for(cluster: Cluster, node: NodeId, kind: VirtualMachine) -> Room:
@@ -42,7 +42,7 @@ def sizes_of(kind: VirtualMachine) -> tuple[int, int]:
     """Return the memory that a VM of this kind needs when it's static, and usually has when it's dynamic, in bytes."""
     settings = kind.memory.settings
     if not settings.dynamic:
-        # What it would be given if it were dynamic: between half of what it has and that.
+        # What it would get with dynamic memory: between half and all of its current memory.
         settings = MemorySettings(
             settings.startup_bytes, settings.startup_bytes // 2, settings.startup_bytes, dynamic=True
         )

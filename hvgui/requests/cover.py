@@ -1,8 +1,8 @@
 """Checks N-1 capacity for one more VM: whether the other nodes could still host all VMs after any one node fails.
 
-A quick test that never errs on the hopeful side decides nearly always: the others hold at least as many VMs of the
-node's largest size as it has clustered VMs. Where it fails, they are placed one by one, largest first, each where it
-leaves the least room, and where that fails where there is most. Memory alone counts here; balancing looks at more.
+A quick test that is never too optimistic decides almost every case: the other nodes can host at least as many VMs of
+the node's largest size as it has clustered VMs. If that test fails, the VMs are placed one by one, largest first, using
+best fit and then, if that fails, the node with the most free memory. Only memory counts here. Balancing considers more.
 """
 
 from __future__ import annotations
@@ -17,7 +17,7 @@ from hvgui.cluster.ids import NodeId
 from hvgui.cluster.machines import VirtualMachine
 
 _MOST_LOOKED_AT = 400
-"""So many doubtful cases of a cluster are placed one by one; of more it is taken that nothing is lost."""
+"""Maximum doubtful cases per cluster that are placed one by one. Further cases are assumed to lose nothing."""
 _Column = NDArray[np.float64]
 
 

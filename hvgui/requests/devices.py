@@ -29,7 +29,7 @@ class AssignDevice(FreeVmRequest, frozen=True, tag="assign-device"):
     title_text = "Give {vm} a device of its node"
 
     device: str = "GPU"
-    """What people call it."""
+    """Its display name."""
     kind: DeviceKind = DeviceKind.ASSIGNED
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:

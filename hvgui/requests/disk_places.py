@@ -13,7 +13,7 @@ from hvgui.requests.problems import Problem
 
 IDE_CONTROLLERS = 2
 IDE_PLACES = 2
-"""Of each IDE controller; the startup disk stands on one of them."""
+"""Locations per IDE controller. The startup disk uses one of them."""
 
 
 def in_words(slot: Slot) -> str:

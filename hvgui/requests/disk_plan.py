@@ -39,7 +39,7 @@ from hvgui.requests.shared_volumes import available_problems
 from hvgui.requests.storage_names import lun_name, volume_name
 
 Home = tuple[VolumeId | None, LunId | None]
-"""Where a disk's file lies: on a volume, or on a LUN of its own; neither: on the node's own disk."""
+"""The location of a disk's file: a volume or a dedicated LUN. If neither is set, it is on the node's local disk."""
 
 
 class DiskPlan:
@@ -195,7 +195,7 @@ class DiskPlan:
             found.append(self._no_way(disk))
         return (None, found) if found else (disk, [])
 
-    # What stands in the way
+    # Problems
 
     def _name_problems(self, new: NewDisk) -> Iterator[Problem]:
         name = new.name

@@ -142,7 +142,7 @@ def _attach(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk, wanted: tup
         by_hand = f"In its settings, add the physical hard disk {disk.name} at {in_words(disk.slot)}."
         if not is_2012(cluster):
             return in_hyper_v_manager(cluster, vm.id, by_hand)
-        # Names of LUNs are the SAN's: Windows knows a disk by the number that it has on that node.
+        # LUN names belong to the SAN. Windows identifies a disk by its number on that node.
         find = f"On {node_name(cluster, vm.owner)}, Get-Disk shows the number of {disk.name}. Write it in place of N:"
         return steps(comment(find), comment(f"{get_vm(cluster, vm.id)} | {add} -DiskNumber N"))
     if disk.lun is not None:

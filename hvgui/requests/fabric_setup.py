@@ -22,13 +22,13 @@ from hvgui.requests.storage_losses import loss_warnings, vms_above, vms_on_san
 from hvgui.requests.storage_names import lun_name, san_name
 
 MOST_LATENCY_SECONDS = 10.0
-"""Longer than anything waits."""
+"""Longer than any timeout."""
 ROLES = {
     NetworkRole.NONE: "no cluster communication",
     NetworkRole.CLUSTER_ONLY: "cluster communication only",
     NetworkRole.CLUSTER_AND_CLIENT: "cluster communication and client access",
 }
-"""What a network of each role carries, in sentences."""
+"""A description of the traffic that each network role allows."""
 
 
 class SetNetworkRole(Request, frozen=True, tag="set-network-role"):
@@ -123,7 +123,7 @@ class SetSanLatency(SanRequest, frozen=True, tag="set-san-latency"):
     cmdlet = "# No cmdlet changes the latency of {san}."
 
     latency_seconds: float
-    """Of an operation while nobody else asks."""
+    """The latency of one operation on an idle system."""
 
     def title(self, cluster: Cluster) -> str:
         return f"Set the latency of {san_name(cluster, self.san)} to {format_seconds(self.latency_seconds)}"
@@ -187,7 +187,7 @@ class PresentLun(LunRequest, frozen=True, tag="present-lun"):
     cmdlet = "# In the management of the SAN, present {lun} to the nodes. Then run Update-HostStorageCache on each."
 
     nodes: tuple[NodeId, ...] | None = None
-    """None: all of them, those to come as well."""
+    """None: all nodes, including future ones."""
 
     def title(self, cluster: Cluster) -> str:
         whom = "all nodes" if self.nodes is None else node_names(cluster, self.nodes) or "no node"

@@ -18,7 +18,7 @@ from hvgui.requests.request import Request, node_name, vm_name
 
 _DAY_HOURS = 24
 _USUAL_THRESHOLD = 4_294_967_295
-"""What the cluster takes for "one failure less than there are nodes"."""
+"""The value that the cluster interprets as "number of nodes minus one"."""
 MOVE_TYPES = {MoveType.LIVE: 4_294_967_295, MoveType.QUICK: 1}
 """The values of `DefaultMoveType`."""
 _LONGEST_HOURS = 10_000.0
@@ -123,8 +123,9 @@ class SetFailoverPolicy(_PolicyRequest, frozen=True, tag="set-failover-policy"):
             yield warning("no-preferred-owner", text, "Select at least one preferred owner.")
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell. The period has whole hours, and the threshold that stands for "one less than there
-        are nodes" is the largest number."""
+        """See Request.powershell. The period is in whole hours, and the threshold for "number of nodes minus one" is
+        the largest number.
+        """
         policy, name = self.policy, role_name(cluster, self.vm)
         most = _USUAL_THRESHOLD if policy.most_failures is None else policy.most_failures
         between = policy.failback is Failback.BETWEEN_HOURS

@@ -42,7 +42,7 @@ def site_problems(cluster: Cluster, site: str) -> tuple[Problem, ...]:
 
 
 class SetFaultDomain(NodeRequest, frozen=True, tag="set-fault-domain"):
-    """Say in which site, rack and chassis a node stands."""
+    """Set the site, rack and chassis of a node."""
 
     site: str = ""
     rack: str = ""
@@ -77,7 +77,7 @@ class SetFaultDomain(NodeRequest, frozen=True, tag="set-fault-domain"):
             return _lacking(cluster)
         nodes = cluster.nodes.values()
         lines, parent = [], ""
-        # Each with the domain that it is in so far.
+        # Each with its current parent domain.
         for kind, name, known in (
             ("Site", self.site, {one.site: "" for one in nodes}),
             ("Rack", self.rack, {one.rack: one.site for one in nodes}),
@@ -106,7 +106,7 @@ def _rack_problems(others: Sequence[Node | San], site: str, rack: str) -> tuple[
 
 
 class SetSanFaultDomain(SanRequest, frozen=True, tag="set-san-fault-domain"):
-    """Say with which site and rack a storage system fails."""
+    """Set the site and rack that a storage system fails with."""
 
     site: str = ""
     """Empty: it is outside of all sites or mirrored between them, and survives the loss of each."""
@@ -123,12 +123,12 @@ class SetSanFaultDomain(SanRequest, frozen=True, tag="set-san-fault-domain"):
 
 
 def sites_of(cluster: Cluster) -> tuple[str, ...]:
-    """Return the sites in which nodes of the cluster stand, by name."""
+    """Return the sites that contain nodes of the cluster, by name."""
     return tuple(sorted({node.site for node in cluster.nodes.values() if node.site and node.is_member}))
 
 
 class SetPreferredSite(Request, frozen=True, tag="set-preferred-site"):
-    """Say which site continues when a cluster is split into halves, and where VMs start first after a failure."""
+    """Set which site continues when a cluster is split in half, and where VMs start first after a failure."""
 
     site: str = ""
     """Empty: none is preferred."""

@@ -210,7 +210,7 @@ def drained_vms(cluster: Cluster, node: NodeId) -> tuple[VmId, ...]:
 
 
 def resume_with_failback(cluster: Cluster, node: NodeId, vms: Iterable[VmId]) -> str:
-    """Return the commands that resume a node and move its VMs back. Before 2012, the cluster doesn't know which."""
+    """Return the commands that resume a node and move its VMs back. Before 2012, the cluster doesn't track them."""
     if is_2012(cluster):
         return on_node(cluster, "Resume-ClusterNode", node, "-Failback Immediate")
     to = f"-Node {quoted(node_name(cluster, node))}"

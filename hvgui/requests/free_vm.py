@@ -19,7 +19,7 @@ class FreeVmRequest(Request, frozen=True):
     vm: VmId
 
     leaves_files: ClassVar[bool] = False
-    """Whether files of snapshots may go on being merged beside it: it touches no disk and begins no task."""
+    """Whether snapshot files may keep merging during this request, because it touches no disk and starts no task."""
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
         vm = cluster.vms.get(self.vm)

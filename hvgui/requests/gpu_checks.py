@@ -1,7 +1,7 @@
 """Whether a node has a graphics processor free for a VM.
 
 VMs get GPUs whole (Discrete Device Assignment) or in parts (GPU partitions), never both from the same node. Until GPUs
-are entered for a node of the cluster, every node is taken to have enough.
+are entered for a node of the cluster, every node is assumed to have enough.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from hvgui.requests.problems import Problem
 
 
 def gpu_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[Problem]:
-    """Whether a node has free what a VM uses of its node's GPUs."""
+    """Check that a node has enough free GPU capacity for a VM."""
     if not vm.devices or not any(node.gpu_count for node in cluster.nodes.values()):
         return
     node = cluster.nodes[to]
@@ -31,14 +31,14 @@ def gpu_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[P
 
 
 def has_gpus_for(cluster: Cluster, vm: VirtualMachine, node: Node) -> bool:
-    """Return whether a node has what a VM uses of GPUs at all, free or not."""
+    """Return whether a node has the GPUs that a VM needs, whether or not they are free."""
     if not vm.devices or not any(one.gpu_count for one in cluster.nodes.values()):
         return True
     return all(_count(vm.devices, kind) <= _there(node, kind) for kind in {one.kind for one in vm.devices})
 
 
 def other_gpu_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[Problem]:
-    """Whether the GPUs of a node are the same, so that a VM with a part of one can move there while it runs."""
+    """Check that a node has the same GPUs, so that a VM with a GPU partition can be live migrated to it."""
     here, there = cluster.nodes[vm.owner], cluster.nodes[to]
     same = (here.gpu_name, here.gpu_partitions) == (there.gpu_name, there.gpu_partitions)
     if same or not there.gpu_count or not _count(vm.devices, DeviceKind.PARTITION):
@@ -54,7 +54,7 @@ def _there(node: Node, kind: DeviceKind) -> int:
 
 
 def _in_use(cluster: Cluster, vm: VirtualMachine, node: NodeId, kind: DeviceKind) -> int:
-    """What others use on a node, or are on their way with."""
+    """Return what other VMs use on a node, including incoming VMs."""
     there = dict.fromkeys((*cluster.vms_on(node), *(task.vm for task in cluster.tasks_on(node))))
     others = (cluster.vms[one] for one in there if one != vm.id and one in cluster.vms)
     return sum(

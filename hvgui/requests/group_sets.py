@@ -169,7 +169,7 @@ def starts_first(cluster: Cluster, vm: VirtualMachine) -> tuple[VmId, ...]:
     if not cluster.group_sets.sets or not vm.highly_available:
         return ()
     sets = list(cluster.group_sets.before(vm.id))
-    for one in sets:  # It grows meanwhile.
+    for one in sets:  # The list grows during the loop.
         sets.extend(before for before in cluster.group_sets.before_set(one) if before not in sets)
     found = dict.fromkeys(each for one in sets for each in one.vms if each in cluster.vms)
     return tuple(each for each in found if _can_start(cluster.vms[each]))

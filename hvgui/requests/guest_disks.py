@@ -28,7 +28,7 @@ from hvgui.requests.request import Request, vm_name
 
 FILE_SYSTEMS = ("NTFS", "FAT32", "exFAT")
 FAT32_MOST_BYTES = 32 * 1024 * MIB
-"""What Disk Management formats with FAT32 at the most."""
+"""The largest volume that Disk Management formats with FAT32."""
 _FOLDER = re.compile(r'[A-Z]:(\\[^<>:"/\\|?*]+)+', re.IGNORECASE)
 
 

@@ -60,7 +60,9 @@ def device_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
 
 
 def restarts_to_move(vm: VirtualMachine) -> bool:
-    """Return whether a VM can only be shut down and started elsewhere, because it has a device of its node alone."""
+    """Return whether a VM can only be shut down and started elsewhere, because it has exclusive use of a device of its
+    node.
+    """
     return any(one.kind is DeviceKind.ASSIGNED for one in vm.devices)
 
 

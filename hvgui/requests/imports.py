@@ -43,10 +43,11 @@ class ImportVm(Request, frozen=True, tag="import-vm"):
     """Import an exported VM, as a copy with a new unique ID or with its own one."""
 
     machine: VirtualMachine
-    """The VM as it will be: name, guid, owner, and disks (its snapshots' as well) at their places. Its `id` means
-    nothing: the cluster gives it one. Adapters without a MAC address get one of the owner's pool."""
+    """The VM as it will be: name, guid, owner, and disks (its snapshots' as well) at their locations. Its `id` means
+    nothing: the cluster gives it one. Adapters without a MAC address get one from the owner's pool.
+    """
     copies: bool = True
-    """Files are copied to their places, which takes the storage's time; False: they lie there already."""
+    """Whether the files are copied to their locations, which takes time. False: they are already there."""
     then_start: bool = False
     """The VM is started once its files are complete."""
 
@@ -131,8 +132,9 @@ def copied_to(folder: str) -> str:
 
 
 def settled(cluster: Cluster, machine: VirtualMachine, *, moves_disks: bool = True) -> str:
-    """Return the commands that finish the imported VM in `$new`: disks that belong elsewhere than in its folder go
-    there, and it gets its role."""
+    """Return the commands that finish the imported VM in `$new`. They move disks that belong outside its folder, and
+    create its role.
+    """
     folder = home_folder(cluster, machine).lower()
     found = []
     for disk in machine.disks if moves_disks else ():
@@ -186,7 +188,7 @@ class RecordExport(Request, frozen=True, tag="record-export"):
 
     vm: VmId
     folder: str
-    """The folder in which the export has created that of the VM."""
+    """The folder in which the export created the VM's folder."""
     snapshot_name: str = ""
     """The name of the snapshot that was exported; empty: the VM as it is."""
 

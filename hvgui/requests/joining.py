@@ -15,7 +15,7 @@ _FORCE = "or force the cluster to start"
 
 
 def why_it_waits(cluster: Cluster, node: NodeId) -> str:
-    """Return whom a node outside the cluster waits for and what helps, as sentences."""
+    """Return sentences on which nodes a node outside the cluster is waiting for, and what would help."""
     if cluster.nodes[node].service is ServiceState.CRASHED:
         return f"The Cluster service of {cluster.nodes[node].name} has crashed and restarts automatically."
     reason = _reason(cluster, node)
@@ -24,7 +24,7 @@ def why_it_waits(cluster: Cluster, node: NodeId) -> str:
 
 
 def _reason(cluster: Cluster, node: NodeId) -> str:
-    """Return what follows "because", and the remedy. Empty: nothing is in the way, and it joins in a moment."""
+    """Return a clause to follow "because", and the remedy. Empty if nothing prevents the node from joining shortly."""
     if lacks_domain(cluster, cluster.nodes[node]):
         return "it isn't joined to the cluster's domain. Join it to the domain."
     alive = [one for one in members(cluster) if is_alive(cluster, one)]
@@ -56,7 +56,7 @@ def _reason(cluster: Cluster, node: NodeId) -> str:
 
 
 def _get(cluster: Cluster, wanted: list[NodeId], started: list[NodeId]) -> str:
-    """Return what brings these nodes, to begin a sentence with it."""
+    """Return the action that brings these nodes back, as the start of a sentence."""
     stopped = [one for one in wanted if one not in started]
     if stopped:
         return f"Start {node_names(cluster, stopped, _MOST_NAMED)}"

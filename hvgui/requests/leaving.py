@@ -27,14 +27,14 @@ from hvgui.requests.request import node_name, node_names
 from hvgui.requests.start_checks import dvd_problems, switch_problems
 
 MOST_NAMED = 3
-"""VMs whose reasons are told one by one."""
+"""Maximum VMs whose reasons are listed individually."""
 
 
 class Stay(msgspec.Struct, frozen=True):
     """Why a VM can't leave its node, and what to do."""
 
     reason: str
-    """What follows "because", without a full stop."""
+    """A clause to follow "because", without a period."""
     remedy: str = ""
 
 
@@ -232,7 +232,7 @@ _CLAUSES = {
     "too-many-vms": ("{nodes} can't run more virtual machines", "{nodes} can't run more virtual machines"),
     "too-many-vcpus": ("{nodes} can't run more virtual machines", "{nodes} can't run more virtual machines"),
 }
-"""By the code of the problem, of one node and of several."""
+"""Clauses by problem code, for one node and for several."""
 _OTHERWISE = ("{nodes} can't host it", "{nodes} can't host it")
 
 

@@ -40,12 +40,12 @@ class VmRequest(Request, frozen=True):
 
     verb: ClassVar[str]
     of_vm: ClassVar[str] = ""
-    """What of the VM the verb is about, with `of`; empty: the VM itself."""
+    """The part of the VM that the verb refers to, with `of`. Empty: the VM itself."""
     allowed: ClassVar[tuple[VmState, ...]]
     wmi_state: ClassVar[int] = 0
-    """The state that WMI is asked for where there is no cmdlet."""
+    """The state to request through WMI if there is no cmdlet."""
     from_states: ClassVar[tuple[VmState, ...]] = ()
-    """States from which one comes to an allowed one by starting or resuming the VM."""
+    """States from which starting or resuming the VM leads to an allowed state."""
 
     def title(self, cluster: Cluster) -> str:
         return f"{self.verb} {vm_name(cluster, self.vm)}"
@@ -108,7 +108,7 @@ class StartVm(VmRequest, frozen=True, tag="start"):
     wmi_state = 2
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
-        """See Request.check. The cluster may have begun with it already, for a VM of a later set."""
+        """See Request.check. The cluster may already be starting it, for a VM of a later set."""
         vm = cluster.vms.get(self.vm)
         if vm is not None and is_started_for_others(cluster, vm):
             return (warning("starts-already", f"{vm.name} is already being started."),)
@@ -233,7 +233,7 @@ class ResumeVm(VmRequest, frozen=True, tag="resume"):
         return super().fits(vm) or vm.lacks_room
 
     def further_problems(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
-        """There must be room by then, and the disks must be there."""
+        """Check that there is free space again and that the disks are accessible."""
         if vm.lacks_room:
             lost = any(not disk_access(cluster, vm.owner, disk).is_there for disk in needed_disks(cluster, vm))
             why = "it can't access its disks" if lost else without_room(cluster, vm)

@@ -26,7 +26,7 @@ from hvgui.requests.start_checks import switch_problems
 from hvgui.requests.storage_names import lun_name, volume_name
 
 LONGEST_NAME = 100
-"""Letters of a VM's name, as Hyper-V Manager takes them."""
+"""Maximum length of a VM's name, as in Hyper-V Manager."""
 _NOT_IN_NAMES = '<>:"/\\|?*'
 _ARRIVES = (VmState.OFF, VmState.SAVED)
 Home = tuple[VolumeId | None, LunId | None]
@@ -153,7 +153,7 @@ def all_disks(machine: VirtualMachine) -> Iterator[VirtualDisk]:
     yield from machine.disks
 
 
-# Who it is
+# Identity
 
 
 def _identity_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Problem]:
@@ -213,7 +213,7 @@ def no_mac(cluster: Cluster, machine: VirtualMachine, wanted: int) -> Problem:
     return Problem("no-mac", text, "Select another node, or assign static addresses to the adapters.")
 
 
-# Where it lies
+# Storage
 
 
 def _file_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Problem]:

@@ -24,7 +24,7 @@ UNTIL_RESTARTED = f"-Wait -For PowerShell -Timeout {60 * RESTART_MINUTES} -Error
 """The parameters of Restart-Computer that wait for it."""
 _LONGEST_SECONDS = 7 * 86_400.0
 _PER_NODE = ("cannot-leave", "anti-affinity-conflict", "restarted-by-drain", "hosts-overridden")
-"""Warnings of each drain that name VMs which stay or are interrupted."""
+"""Warnings of each drain that name VMs that stay or are interrupted."""
 
 
 class PatchNodes(Request, frozen=True, tag="patch-nodes"):

@@ -154,7 +154,7 @@ def resizes_while_running(cluster: Cluster, vm: VirtualMachine) -> bool:
 
 
 def why_not_resized(cluster: Cluster, vm: VirtualMachine) -> Problem | None:
-    """What of a running VM with fixed memory prevents that it gets more or less; None: nothing but its release."""
+    """Return what prevents resizing a running VM's fixed memory. None: nothing, apart from the release."""
     if not cluster.profile.features.resizes_running_memory:
         return None
     text = f"Can't change the memory of {vm.name} while it's running because"

@@ -34,7 +34,7 @@ from hvgui.requests.start_checks import start_problems
 from hvgui.requests.storage_room import save_room_problems, slow_storage_problems
 
 OF_THE_VM = frozenset({"no-such-vm", "busy", "not-clustered", "not-running", "in-between"})
-"""Codes of problems that a VM has with every node: who looks for a node for it need not ask the others."""
+"""Codes of problems that a VM has on every node, so a search for a node can stop at the first one."""
 
 _SAVE, _SHUT_DOWN = 1, 2
 """Values of OfflineAction: what happens to a VM whose role is taken offline."""
@@ -50,7 +50,7 @@ class LiveMigrate(Request, frozen=True, tag="live-migrate"):
     network: NetworkId | None = None
     """None: the first of the cluster's order that connects both nodes."""
     queue: bool = False
-    """Wait for a free place instead of being refused while a node is busy (our extension before 2012)."""
+    """Wait for a free slot instead of being refused while a node is busy (our extension before 2012)."""
     ignore_affinity_rules: bool = False
     """Break affinity rules with this one migration, and take no other VM along."""
 
@@ -126,7 +126,7 @@ class MoveVm(Request, frozen=True, tag="move"):
     vm: VmId
     to: NodeId
     then_start: bool = False
-    """Start a VM there that is off."""
+    """Whether to start a VM that is off after the move."""
     ignore_affinity_rules: bool = False
     """See LiveMigrate."""
 
@@ -141,7 +141,7 @@ class MoveVm(Request, frozen=True, tag="move"):
             return found
         vm = cluster.vms[self.vm]
         runs = vm.state in (VmState.RUNNING, VmState.CRITICAL)
-        # It boots there: what a balloon has taken from it meanwhile it has again.
+        # It boots there, so it needs the memory that ballooning has taken from it again.
         booted = replace(vm, assigned_bytes=0, saved_bytes=0) if runs else vm
         found = (
             *_must_stand_still_or_run(vm),
@@ -161,7 +161,7 @@ class MoveVm(Request, frozen=True, tag="move"):
         if vm.state is not VmState.OFF:
             text = f"Can't start {vm.name} on another node because it is {label(vm.state)}."
             return (Problem("wrong-state", text, "Move it, or start it on its current node."),)
-        # Whether rules allow it there has been asked already.
+        # The rules for that node have already been checked.
         return without_affinity_rules(start_problems(cluster, replace(vm, owner=self.to)))
 
     def powershell(self, cluster: Cluster) -> str:
@@ -203,7 +203,7 @@ class CancelMigration(CancelRequest, frozen=True, tag="cancel-migration"):
 
 
 def _target(cluster: Cluster, to: NodeId, *, ignores: bool) -> str:
-    """The parameters of a cmdlet that say where a role goes, and whatever affinity rules say."""
+    """Return the cmdlet parameters for a role's target node and for ignoring affinity rules."""
     more = " -IgnoreAffinityRule" if ignores and capabilities(cluster.profile).features.affinity_rules else ""
     return f"-Node {quoted(node_name(cluster, to))}{more}"
 

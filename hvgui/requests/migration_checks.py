@@ -228,7 +228,7 @@ def apart_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Pr
 def network_order(cluster: Cluster, vm: VirtualMachine) -> tuple[Network, ...]:
     """Return the networks for live migration, in the order in which they are tried.
 
-    The VM's own order where it has one, else the order that the cluster is set to, else the usual one.
+    This is the VM's own order if it has one, or else the cluster's configured order, or else the default order.
     """
     order = vm.migration_networks or cluster.migration.networks
     return tuple(cluster.networks[one] for one in order if one in cluster.networks) or usual_networks(cluster)
@@ -237,9 +237,9 @@ def network_order(cluster: Cluster, vm: VirtualMachine) -> tuple[Network, ...]:
 def usual_networks(cluster: Cluster) -> tuple[Network, ...]:
     """Return the networks for live migration in their default order.
 
-    Those without a gateway come first and the cluster's own (the one with the lowest metric, which carries redirected
-    I/O of shared volumes) last; networks of no role never. Where metrics are the same, the faster network comes first
-    from 2012 on.
+    Networks without a gateway come first, and the cluster's own network (the one with the lowest metric, which carries
+    redirected I/O of shared volumes) comes last. Networks without a role are never used. From 2012 on, the faster
+    network comes first if the metrics are equal.
     """
     usable = [network for network in cluster.networks.values() if network.role is not NetworkRole.NONE]
     own = min(usable, key=lambda network: (network.metric, network.id), default=None)

@@ -17,7 +17,7 @@ from hvgui.requests.request import Request
 
 MOST_AT_ONCE = 1000
 MOST_PRIORITY = 3001
-"""As `MoveTypeThreshold`: with it, VMs of every priority are quick-migrated."""
+"""With this value as `MoveTypeThreshold`, VMs of every priority are quick-migrated."""
 _OPTIONS = {Transport.TCP_IP: "TCPIP", Transport.COMPRESSION: "Compression", Transport.SMB: "SMB"}
 
 

@@ -145,7 +145,7 @@ WORDS: dict[Misconfiguration, _Words] = {
         "Set-VMHost -ComputerName {node} -UseAnyNetworkForMigration $true",
     ),
 }
-"""The words of each. `{when}` says from when the firmware's settings count."""
+"""The texts of each misconfiguration. `{when}` says when firmware settings take effect."""
 
 
 class MisconfigureNode(NodeRequest, frozen=True, tag="misconfigure-node"):

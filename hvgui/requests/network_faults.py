@@ -22,7 +22,7 @@ from hvgui.requests.request import Request, node_name
 from hvgui.requests.storage_names import vm_names
 
 _MOST_NAMED = 6
-"""Of more nodes a title gives the number."""
+"""With more nodes than this, a title gives only their number."""
 
 
 def network_name(cluster: Cluster, network: NetworkId | None) -> str:
@@ -93,7 +93,7 @@ class HealNetwork(Request, frozen=True, tag="heal-network"):
     """Restore a partitioned network."""
 
     network: NetworkId | None = None
-    """None: of every network that carries cluster traffic."""
+    """None: every network that carries cluster traffic."""
 
     def title(self, cluster: Cluster) -> str:
         return f"End the partition of {network_name(cluster, self.network)}"
@@ -179,7 +179,7 @@ class CrashClusterService(NodeRequest, frozen=True, tag="crash-cluster-service")
         return (Problem("not-up", text, "Bring the node up first."),)
 
     def _effects(self, cluster: Cluster) -> Iterator[Problem]:
-        """What becomes of its clustered VMs meanwhile."""
+        """Describe what happens to its clustered VMs in the meantime."""
         there = [cluster.vms[vm] for vm in sorted(cluster.vms_on(self.node))]
         vms = [vm for vm in there if vm.highly_available and vm.state is VmState.RUNNING]
         if not cluster.profile.failures.isolates:

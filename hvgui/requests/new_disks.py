@@ -28,14 +28,14 @@ class NewDisk(msgspec.Struct, frozen=True, omit_defaults=True, tag_field="is", t
     name: str
     """File name without extension."""
     size_bytes: int = 0
-    """Differencing: 0, it has its parent's."""
+    """0 for a differencing disk, which has its parent's size."""
     volume: VolumeId | None = None
     lun: LunId | None = None
     local_node: NodeId | None = None
     parent: str = ""
     """Path of the disk that a differencing one builds on."""
     slot: Slot | None = None
-    """None: the next free place."""
+    """None: the next free location."""
     shared: bool = False
     """Other VMs can attach it as well."""
 
@@ -57,7 +57,7 @@ class PassThroughDisk(msgspec.Struct, frozen=True, omit_defaults=True, tag_field
 
 
 DiskToAdd = NewDisk | ExistingDisk | PassThroughDisk
-"""One disk that is to be attached, whichever kind it is of."""
+"""One disk to attach, of any kind."""
 
 
 def extension(cluster: Cluster) -> str:
@@ -68,9 +68,9 @@ def extension(cluster: Cluster) -> str:
 def first_file_bytes(kind: DiskKind, size_bytes: int) -> int:
     """Return the size of a new disk's file.
 
-    Fixed: all of it and a footer (512 bytes). Otherwise, by Microsoft's VHD specification: footer copy, 1,024 bytes of
-    dynamic header, four bytes a block of 2 MiB padded to whole sectors, footer; a differencing disk has three locators
-    of a sector each besides.
+    A fixed disk has its full size plus a footer (512 bytes). Otherwise, by Microsoft's VHD specification: footer copy,
+    1,024 bytes of dynamic header, four bytes per 2 MiB block padded to whole sectors, footer. A differencing disk also
+    has three locators of one sector each.
     """
     if kind is DiskKind.FIXED:
         return size_bytes + 512

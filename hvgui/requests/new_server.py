@@ -34,7 +34,7 @@ from hvgui.requests.processors import MOST_SOCKETS
 from hvgui.requests.request import Request, node_name
 
 MOST_SERVERS = 128
-"""In a lab, members or not: twice the nodes of the largest cluster."""
+"""Maximum servers in a lab, members or not: twice the nodes of the largest cluster."""
 _LEAST_SPEED, _MOST_SPEED = 1_000.0, 1e12
 
 
@@ -56,14 +56,14 @@ class ServerPath(msgspec.Struct, frozen=True):
 class NewServer(Request, frozen=True, tag="new-server"):
     """Add a server to the lab. It joins the cluster only when you add it as a node.
 
-    What is not said is as with the node that it is like: hardware, Windows, links and paths.
+    Anything that isn't specified is copied from the node `like`: hardware, Windows, links and paths.
     """
 
     name: str
     memory_bytes: int = 0
-    """0: as much as the node that it is like."""
+    """0: the same as the node `like`."""
     model: str = ""
-    """Of its processors: a key of the catalogue; empty: those of the node that it is like."""
+    """The processor model, as a key of the catalog. Empty: the same as the node `like`."""
     sockets: int = 0
     """0: as many as usual for the model."""
     like: NodeId | None = None
@@ -72,14 +72,14 @@ class NewServer(Request, frozen=True, tag="new-server"):
     """Whether it has joined the cluster's domain."""
     has_power: bool = True
     links: tuple[ServerLink, ...] | None = None
-    """None: those of the node that it is like, at the same speeds."""
+    """None: the same links and speeds as the node `like`."""
     paths: tuple[ServerPath, ...] | None = None
-    """None: likewise. SANs that are not named it is not connected to."""
+    """None: the same paths as the node `like`. It isn't connected to SANs that aren't listed."""
     uses_slat: bool = True
     hardware_virtualisation: bool = True
-    """Whether it is switched on in the firmware, where the processor has it."""
+    """Whether it is turned on in the firmware, if the processor supports it."""
 
-    # What it will be
+    # The resulting records
 
     def id_in(self, cluster: Cluster) -> NodeId:
         """Return the ID that the server would get in this cluster."""
@@ -176,7 +176,7 @@ class NewServer(Request, frozen=True, tag="new-server"):
             elif wanted[san.id]:
                 yield StoragePath(node, san.id, wanted[san.id])
 
-    # What stands in the way
+    # Problems
 
     def title(self, cluster: Cluster) -> str:
         return f"Create the server {self._shown}"

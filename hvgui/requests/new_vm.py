@@ -26,7 +26,7 @@ from hvgui.requests.start_checks import start_problems
 from hvgui.requests.storage_names import lun_name
 
 LEAST_MEMORY_BYTES = 8 * MIB
-"""The least that Hyper-V gives a VM."""
+"""The minimum memory that Hyper-V allows for a VM."""
 
 
 class NewVm(Request, frozen=True, tag="new-vm"):
@@ -34,27 +34,27 @@ class NewVm(Request, frozen=True, tag="new-vm"):
 
     name: str
     guid: str
-    """The unique id of the new VM; whoever asks draws it, so that a replay makes the same one."""
+    """The unique ID of the new VM. The caller generates it, so that a replay creates the same VM."""
     node: NodeId
     memory_bytes: int = GIB
     vcpus: int = 1
     generation: int = 1
     system: str = ""
-    """The guest's operating system, taken to be installed; empty: that of `Guest`."""
+    """The guest's operating system, which is assumed to be installed. Empty: the default of `Guest`."""
     network: NetworkId | None = None
     """None: the adapter isn't connected."""
     size_bytes: int = 60 * GIB
-    """Of its disk; 0: it gets none."""
+    """The size of its disk. 0: it gets no disk."""
     is_fixed: bool = False
     """Whether the disk's file is written in full at once."""
     volume: VolumeId | None = None
     lun: LunId | None = None
-    """Where the disk goes; neither: onto the node's own disk. Then the VM isn't clustered."""
+    """Where the disk goes. If neither is given, it goes to the node's local disk, and the VM isn't clustered."""
     then_start: bool = False
     switch: str = ""
     """The virtual switch that its adapter is connected to; empty: the one that leads to `network`."""
     iso: str = ""
-    """The image of the disc that it is installed from, as its node sees it; empty: its DVD drive is empty."""
+    """The path of the installation image on its node. Empty: its DVD drive is empty."""
 
     def title(self, cluster: Cluster) -> str:
         del cluster
@@ -117,7 +117,7 @@ class NewVm(Request, frozen=True, tag="new-vm"):
         is_there = self.volume is None or self.volume in cluster.volumes
         disk = new_machine(cluster, self).disks[0].path if self.size_bytes and is_there else ""
         create = f"New-VM -Name {name} -MemoryStartupBytes {self.memory_bytes} -Generation {self.generation}"
-        # The configuration goes where the disk does: whoever takes the VM over needs both.
+        # The configuration is stored with the disk, because a node that takes over the VM needs both.
         create += f" -Path {quoted(_root_of(disk))} -VHDPath {quoted(disk)}" if disk else " -NoVHD"
         if not disk and self.volume is not None and is_there:
             create += f" -Path {quoted(cluster.volumes[self.volume].path)}"

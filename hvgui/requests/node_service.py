@@ -27,8 +27,9 @@ from hvgui.requests.storage_names import vm_names
 
 VM_RESOURCES = "Get-ClusterResource | Where-Object { $_.ResourceType -eq 'Virtual Machine' }"
 VMS_LEAVE = VM_RESOURCES + " | ForEach-Object { Move-ClusterVirtualMachineRole -InputObject $_.OwnerGroup }"
-"""What live-migrates the VMs of the node that is piped into it, to wherever the cluster likes. A node has other roles
-as well."""
+"""The commands that live migrate the VMs of the piped-in node to nodes that the cluster chooses. A node has other roles
+as well.
+"""
 
 
 class DrainNode(NodeRequest, frozen=True, tag="drain-node"):
@@ -163,7 +164,7 @@ def saved_problems(cluster: Cluster, vms: Sequence[VmId]) -> Iterator[Problem]:
 
 
 def _restart_problems(cluster: Cluster, node: NodeId, stays: Mapping[VmId, Stay]) -> Iterator[Problem]:
-    """A warning of VMs that are shut down and started elsewhere, because they have a device of the node alone."""
+    """Warn of VMs that are shut down and started elsewhere, because they have exclusive use of a device of the node."""
     vms = [vm.id for vm in still_there(cluster, node) if vm.id not in stays and restarts_to_move(vm)]
     if vms:
         one = len(vms) == 1

@@ -1,10 +1,10 @@
 """Decides which node restarts VMs after a failure, and explains why the other nodes can't.
 
-The order is that of 2008 R2: the node that has them, if it can; preferred owners in their order; then whoever has the
-fewest VMs. From 2016 on the nodes in the site of the VM's storage come first among these, then those in its preferred
-site, in the cluster's, and in its own. Nodes with the memory free come before those
-on which, from 2012 on, others would give way. Soft anti-affinity is MSCS's own (`AntiAffinityClassNames`): nodes that
-host a VM with a class in common are skipped; if only such are left, it is ignored.
+The order is that of 2008 R2: the current owner if possible, then the preferred owners in their order, then the node
+with the fewest VMs. From 2016 on, nodes in the site of the VM's storage come first among these, followed by those in
+its preferred site, the cluster's preferred site, and its current site. Nodes with enough free memory come before those
+on which, from 2012 on, other VMs would have to release some. Soft anti-affinity is MSCS's own
+(`AntiAffinityClassNames`): nodes that host a VM with a class in common are skipped, unless no other node is left.
 """
 
 from __future__ import annotations
@@ -56,7 +56,7 @@ _OF_THE_VM = frozenset(
         _TOO_SMALL,
     )
 )
-"""Reasons that need not hold for another VM of the same memory and owners."""
+"""Reasons that may not apply to another VM with the same memory and owners."""
 _RULE = "affinity rule "
 _NO_HEARTBEATS, _NO_OWNER, _NO_VIRTUALISATION = "no heartbeats", "not a possible owner", "no hardware virtualization"
 _RULES = {
@@ -164,7 +164,7 @@ class Placement(msgspec.Struct, frozen=True):
 
     node: NodeId | None
     why: str = ""
-    """Without a node: what stands in the way at each one, as a sentence."""
+    """If there is no node: a sentence on what prevents each node from hosting the VMs."""
 
 
 def moving_group(cluster: Cluster, vm: VirtualMachine) -> tuple[VirtualMachine, ...]:

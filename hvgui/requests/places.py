@@ -1,7 +1,7 @@
 """Rates every node as the host of a VM with stars, for a start, a migration, an import or new VMs.
 
-What blocks a node is what the request itself would be refused for; what decides the stars is what would be left there
-(see `targets`). VMs that come one after the other are placed in turn: those before count as if they ran.
+A node is blocked by whatever would make the request itself fail. Its stars depend on the capacity that would be left
+(see `targets`). Several VMs are placed in turn, and the earlier ones count as running.
 """
 
 from __future__ import annotations
@@ -141,7 +141,7 @@ class Places:
             node, stars, problems, explanation, scarcest.resource.value, left, lefts, uncovered, policy=self.policy
         )
 
-    # What would be left
+    # Remaining capacity
 
     def _main(self, machine: VirtualMachine, node: NodeId) -> list[Left]:
         record = self._cluster.nodes[node]

@@ -26,7 +26,7 @@ from hvgui.cluster.storage import Slot
 from hvgui.requests.storage_names import name_or
 
 _SINGLE_QUOTES = re.compile("['\u2018\u2019\u201a\u201b]")
-"""PowerShell takes typographic quotes for ordinary ones (about_Quoting_Rules)."""
+"""PowerShell treats typographic quotes as ordinary ones (about_Quoting_Rules)."""
 _PATTERN = re.compile(r"[*?\[\]`]")
 _GUID = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}", re.IGNORECASE)
 _MERGE_HOURS = 12
@@ -196,7 +196,7 @@ def vm_by_wmi(cluster: Cluster, vm: VmId, kind: str, key: str) -> str:
         condition = f'{key}="{machine.guid}"'
         return f"({found} -Filter {quoted(condition)})"
     if key != "Name":
-        # A part of a VM says only the ID of its VM.
+        # A part of a VM only has the ID of its VM.
         return (
             f"({found} | Where-Object {{ $_.{key} -eq {vm_by_wmi(cluster, vm, 'Msvm_ComputerSystem', 'Name')}.Name }})"
         )
@@ -255,8 +255,9 @@ def _until_merged(vm: str) -> str:
 
 
 def without_checkpoints(variable: str) -> str:
-    """Return the commands that delete all checkpoints of the VM in a variable, also those that the lab doesn't know,
-    and wait until their files are merged."""
+    """Return the commands that delete all checkpoints of the VM in a variable, including those that the lab doesn't
+    know, and wait until their files are merged.
+    """
     again = f"Get-VM -Id {variable}.Id -ComputerName {variable}.ComputerName"
     unmerged = f"{again} | Get-VMHardDiskDrive | Where-Object {{ $_.Path -like '*.avhd*' }}"
     return steps(

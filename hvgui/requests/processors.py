@@ -23,7 +23,7 @@ from hvgui.requests.storage_names import vm_names
 from hvgui.requests.vm_versions import older_version
 
 MOST_SOCKETS = 8
-"""Sockets that a server of the catalogue has at most."""
+"""Maximum sockets of a server in the catalog."""
 _AT_REST = (VmState.OFF, VmState.CRITICAL)
 
 
@@ -36,8 +36,9 @@ class SetProcessors(FreeVmRequest, frozen=True, tag="set-processors"):
     scheduling: Scheduling = Scheduling()
     compatibility: bool = False
     minimum_features: bool = False
-    """With compatibility: only what all processors of the manufacturer have, instead of what the nodes have in common.
-    Before 2025 there is nothing else."""
+    """With compatibility: use only the features of all the manufacturer's processors, instead of those that the nodes
+    have in common. Before 2025, this is the only mode.
+    """
 
     leaves_files: ClassVar[bool] = True
 
@@ -115,7 +116,7 @@ class ReplaceProcessors(Request, frozen=True, tag="replace-processors"):
     """Its key in the catalogue."""
     sockets: int
     uses_slat: bool = True
-    """Whether SLAT is used where the model has it; switched off in the firmware otherwise."""
+    """Whether SLAT is used if the model has it. Otherwise it is turned off in the firmware."""
 
     def processor(self) -> Processor:
         """Return the new processors. Raises KeyError if the model is unknown."""

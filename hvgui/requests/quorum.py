@@ -44,11 +44,11 @@ class SetQuorum(Request, frozen=True, tag="set-quorum"):
 
     quorum_model: QuorumModel
     lun: LunId | None = None
-    """The disk witness, where the model has one; None: the one there is."""
+    """The disk witness, if the model has one. None: the current one."""
     witness_share: str = ""
     """The file share witness, `\\\\server\\share`, where the model has one."""
     share_network: NetworkId | None = None
-    """The network over which the share or the cloud is reached; None: any for clients."""
+    """The network used to access the share or the cloud. None: any client network."""
     cloud_account: str = ""
     """The storage account of the cloud witness, where the model has one."""
     witness_site: str = ""

@@ -25,7 +25,7 @@ class Request(msgspec.Struct, frozen=True, tag_field="do"):
     cmdlet: ClassVar[str]
     """Its PowerShell, in which names are quoted; or, after `# `, why there is none."""
     acts_over_time: ClassVar[bool] = False
-    """Whether its consequences come as time passes, although no task or operation carries it out."""
+    """Whether its effects unfold over time, although no task or operation carries it out."""
 
     def title(self, cluster: Cluster) -> str:
         """Return what the request does, for menus, tasks and undo: `Live migrate SQL01 to NODE2`."""

@@ -22,7 +22,7 @@ LONGEST_PAUSE_SECONDS = 86_400
 
 
 def isolation_problems(cluster: Cluster) -> tuple[Problem, ...]:
-    """Whether the release knows isolated nodes at all."""
+    """Check that the release supports isolated nodes."""
     if cluster.profile.failures.isolates:
         return ()
     text = f"Windows Server {cluster.profile.title} doesn't support compute resiliency."
@@ -85,7 +85,7 @@ class SetVmResiliency(Request, frozen=True, tag="set-vm-resiliency"):
 
     vm: VmId
     resiliency_seconds: float | None = None
-    """On an isolated node; 0: as long as the cluster says, None: as before."""
+    """How long it stays on an isolated node. 0: the cluster's setting. None: unchanged."""
     storage_pause_seconds: float | None = None
     """Without its disks; 0: it isn't paused, and its guest gives up its disks. None: as before."""
 

@@ -1,9 +1,9 @@
 """Checks many VMs that are created together, such as 200 clones for a class. Each one is checked as if the earlier ones
 existed.
 
-What machines of one make have in common is asked once; what each takes away from the next (its name, its id, its files,
-addresses of its owner's pool, room) is kept count of. The verdicts are those that the requests' own checks
-would give one after the other.
+Checks that VMs of the same kind have in common are run once. The resources that each VM uses up (its name, its ID, its
+files, addresses from its owner's pool, space) are tracked. The results are the same as if the requests' own checks ran
+one after the other.
 """
 
 from __future__ import annotations
@@ -41,7 +41,7 @@ _OF_OWNER = frozenset({"no-such-node", "node-down"})
 _MANY = "too-many-vms"
 _OF_ONE = _OF_OWNER | {"name", "name-taken", "id-taken", "file-exists", "no-mac", "no-room", "overcommitted", _MANY}
 _OF_ONE |= {"lun-use", "no-way", "no-switch", "not-generalised"}
-"""Codes of problems that are asked here for each machine; the others hold for all of one make."""
+"""Codes of problems that are checked here for each VM. The others apply to all VMs of the same kind."""
 
 
 class Arrivals:
@@ -59,7 +59,7 @@ class Arrivals:
         self._lun_owners: dict[Home, NodeId] = {}
         """A dedicated LUN goes to the node of the first VM on it."""
         self.count = 0
-        """How many have come."""
+        """How many VMs have been added."""
 
     def add(self, machine: VirtualMachine) -> tuple[Problem, ...]:
         """Return the problems of a VM. If nothing prevents it, the next ones are checked as if it existed."""
@@ -77,7 +77,7 @@ class Arrivals:
         if found is None:
             whole = tuple(machine_problems(self._cluster, machine))
             found = tuple(one for one in whole if one.code not in _OF_ONE)
-            # Where name or owner won't do, the check has not looked any further.
+            # If the name or owner is invalid, the check has stopped there.
             if not any(one.code in _OF_OWNER | {"name", "name-taken"} for one in whole):
                 self._common[make] = found
         return found

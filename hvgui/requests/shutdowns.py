@@ -21,7 +21,7 @@ from hvgui.requests.storage_names import vm_names
 
 
 def shutdown_problems(cluster: Cluster, node: NodeId | None = None) -> tuple[Problem, ...]:
-    """Check that neither the cluster nor that node is being shut down. Without a node: nor any."""
+    """Check that neither the cluster nor the node is being shut down. Without a node, all nodes are checked."""
     for one in cluster.operations.running:
         if one.request == "shut-down-cluster" or (one.request == "shut-down-node" and node in (None, one.node)):
             return (Problem("shutting-down", f"{one.subject} is being shut down.", "Wait until that has finished."),)
@@ -58,7 +58,7 @@ class ShutDownCluster(Request, frozen=True, tag="shut-down-cluster"):
     again with the cluster."""
 
     stop_action: StopAction = StopAction.SAVE
-    """What becomes of the clustered VMs. The others stop as their own settings say."""
+    """What happens to the clustered VMs. The others stop according to their own settings."""
     power_off: bool = True
     """False: the servers keep running, with the VMs that aren't clustered."""
 

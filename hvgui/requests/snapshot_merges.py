@@ -31,7 +31,7 @@ class Merging(msgspec.Struct, frozen=True):
 
     lower: Snapshot
     pairs: tuple[tuple[VirtualDisk, VirtualDisk], ...]
-    """Each file above with what becomes of the two; one that builds on nothing of the snapshot's stays itself."""
+    """Each child file with the result of merging it. A file that isn't based on the snapshot stays unchanged."""
 
     @property
     def moved_bytes(self) -> int:

@@ -38,7 +38,7 @@ from hvgui.requests.storage_room import place_of
 from hvgui.requests.vm_versions import can_prepare, checkpoint_type, not_for_controllers, takes_disks_alone
 
 LONGEST_NAME = 100
-"""Letters of a snapshot's name."""
+"""Maximum length of a snapshot's name."""
 _MOVING = (VmState.RUNNING, VmState.PAUSED)
 _TAKES = (VmState.OFF, VmState.SAVED, VmState.RUNNING, VmState.PAUSED)
 _GOES_BACK = (*_TAKES, VmState.PAUSED_CRITICAL, VmState.CRITICAL)
@@ -168,13 +168,15 @@ def _checkpoint(cluster: Cluster, vm: VmId, name: str) -> str:
 
 
 def _turned_off(cluster: Cluster, vm: VmId) -> str:
-    """Return the command that turns a VM off if it runs, so that it rests after a snapshot is applied, as in a lab."""
+    """Return the command that turns a running VM off, so that it stays stopped after a snapshot is applied, as in a
+    lab.
+    """
     machine = cluster.vms.get(vm)
     return f"{get_vm(cluster, vm)} | Stop-VM -TurnOff" if machine is not None and machine.state.holds_memory else ""
 
 
 def _memory_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
-    """What speaks against keeping the memory of a running VM."""
+    """Return what prevents saving the memory of a running VM."""
     if vm.guest.is_domain_controller and cluster.profile.features.production_checkpoints:
         yield not_for_controllers(vm)
     if restarts_to_move(vm):
@@ -237,7 +239,7 @@ class ApplySnapshot(OneSnapshot, frozen=True, tag="apply-snapshot"):
     is taken first."""
 
     takes_first: bool = False
-    """Take a snapshot of the VM as it is now before."""
+    """Whether to take a snapshot of the current state first."""
 
     def title(self, cluster: Cluster) -> str:
         first = "Take a snapshot and apply" if self.takes_first else "Apply"
@@ -278,8 +280,9 @@ class ApplySnapshot(OneSnapshot, frozen=True, tag="apply-snapshot"):
 
 
 def rest_after(one: Snapshot) -> str:
-    """Return the VM's state after a snapshot has been applied, as the end of a sentence. Hyper-V doesn't start the VM
-    by itself on any release (`ApplyVirtualSystemSnapshot`)."""
+    """Return the VM's state after a snapshot has been applied, as a sentence fragment. Hyper-V doesn't start the VM by
+    itself on any release (`ApplyVirtualSystemSnapshot`).
+    """
     if one.memory_bytes:
         return "will be saved. Start it to continue."
     return "will be off. Start it to continue."

@@ -1,7 +1,8 @@
 """Finds out whether a cluster sustains the loss of a node, a site or a rack, without simulating it.
 
-Sums decide nearly always, and only where the order of restarts can't matter. Otherwise the VMs are placed one by one
-on a copy, by the function that places them after a real failure. So the answer is that of What if, or `unknown`.
+Totals decide almost every case, and are only used if the order of restarts can't matter. Otherwise the VMs are placed
+one by one on a copy, by the function that places them after a real failure. The answer is therefore the same as that of
+What if, or `unknown`.
 """
 
 from __future__ import annotations

@@ -32,7 +32,7 @@ class SetStartOrder(FreeVmRequest, frozen=True, tag="set-start-order"):
     title_text = "Change the start order of {vm}"
 
     order: tuple[StartDevice, ...]
-    """All that the VM has, the first one first."""
+    """All of the VM's devices, in boot order."""
 
     leaves_files: ClassVar[bool] = True
 

@@ -56,7 +56,7 @@ def worst_access(cluster: Cluster, vm: VirtualMachine) -> Access:
 
 
 def lost_disk(cluster: Cluster, node: NodeId, disk: VirtualDisk) -> str:
-    """Return why a node can't access a disk, as the end of a sentence. Empty: it can."""
+    """Return why a node can't access a disk, as a sentence fragment. Empty: it can."""
     if disk_access(cluster, node, disk).is_there:
         return ""
     if disk.volume is not None:
@@ -88,7 +88,7 @@ def changed_access(
     """Return the VMs in memory whose access to storage would change if the cluster's records were changed like this."""
     then = _changed(cluster, records)
     found: dict[Access, list[VmId]] = {}
-    # Thousands of VMs stand on few nodes and few volumes: each way is looked at once.
+    # Thousands of VMs share a few nodes and volumes, so each path is checked only once.
     known: dict[object, tuple[Access, Access]] = {}
     for vm in vms:
         machine = cluster.vms[vm]

@@ -40,9 +40,9 @@ class Relocation(msgspec.Struct, frozen=True):
     """A VM's files with their new locations."""
 
     files: tuple[tuple[DiskKey, VirtualDisk], ...]
-    """By what each file is now: the same file in its new place."""
+    """The new location of each file, by its current record."""
     memory_bytes: int = 0
-    """Saved memory of snapshots, which lies beside the files."""
+    """The saved memory of snapshots, which is stored next to the files."""
 
     @property
     def size_bytes(self) -> int:
@@ -187,14 +187,14 @@ class CancelStorageMigration(CancelRequest, frozen=True, tag="cancel-storage"):
 
 
 def _way_to_run(vm: VirtualMachine) -> str:
-    """Return what lets a VM run again that is neither running nor off."""
+    """Return the action that gets a VM running again if it is neither running nor off."""
     if vm.state is VmState.PAUSED_CRITICAL:
         return "Free some space, then resume it." if vm.lacks_room else "Restore its storage first."
     return "Resume it first." if vm.state is VmState.PAUSED else "Start it first."
 
 
 def _authentication(cluster: Cluster, vm: VirtualMachine) -> str:
-    """Return how the hosts trust each other, which a VM that isn't clustered needs for its way."""
+    """Check the authentication between the hosts, which a VM that isn't clustered needs to migrate."""
     if capabilities(cluster.profile).functional_level >= _WITH_CREDENTIAL_GUARD:
         return "The hosts need Kerberos constrained delegation, because Credential Guard blocks CredSSP."
     return f"Run this on {node_name(cluster, vm.owner)}, or set up Kerberos constrained delegation between the hosts."
@@ -211,7 +211,7 @@ def busy_nodes(cluster: Cluster, source: NodeId, target: NodeId) -> list[NodeId]
 
 
 def _shared_disks(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
-    """A virtual disk that guests of several VMs share, as clusters inside them do, stays where it is."""
+    """Check for virtual disks that several VMs share, as in guest clusters. These can't be moved."""
     alone = next((disk for disk in vm.disks if disk.shared and not others_with(cluster, disk, vm.id)), None)
     if alone is not None:
         text = f"Can't move the storage of {vm.name} because {alone.name} is a shared disk."

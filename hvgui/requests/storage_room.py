@@ -13,11 +13,11 @@ from hvgui.cluster.units import MIB, format_bytes, format_seconds
 from hvgui.requests.problems import Problem, warning
 
 CRITICAL_FREE_BYTES = 200 * MIB
-"""Less room than this on a volume, and Hyper-V up to 2012 R2 pauses the VMs whose disks grow on it."""
+"""With less free space than this, Hyper-V up to 2012 R2 pauses the VMs whose disks grow on the volume."""
 BLOCK_BYTES = 32 * MIB
-"""By so much a VHDX of dynamic size grows at a time."""
+"""The increment by which a dynamic VHDX grows."""
 LOW_SHARE = 0.1
-"""Less free than this share of a volume or LUN, and a warning says so."""
+"""A volume or LUN with less than this share free causes a warning."""
 GROWING = (DiskKind.DYNAMIC, DiskKind.DIFFERENCING)
 
 
@@ -33,8 +33,9 @@ def place_of(cluster: Cluster, disk: VirtualDisk) -> tuple[str, int, int] | None
 
 
 def full(cluster: Cluster, vm: VirtualMachine) -> str:
-    """Return which location is too full for the VM's disks to grow, so that it stays paused, as the end of a sentence.
-    Empty: none. From 2016 on, that lasts until the VM is resumed."""
+    """Return which location is too full for the VM's disks to grow, so that it stays paused, as a sentence fragment.
+    Empty: none. From 2016 on, that lasts until the VM is resumed.
+    """
     if vm.lacks_room:
         return without_room(cluster, vm) or "its disks had no room to grow"
     if not cluster.profile.failures.full_volume_pauses_all:
@@ -44,7 +45,7 @@ def full(cluster: Cluster, vm: VirtualMachine) -> str:
 
 
 def without_room(cluster: Cluster, vm: VirtualMachine) -> str:
-    """Return where a disk of the VM finds no room to grow, as the end of a sentence; empty: nowhere."""
+    """Return where a disk of the VM has no space to grow, as a sentence fragment. Empty if all have space."""
     place = _place_below(cluster, vm, BLOCK_BYTES)
     return f"{place} has no room for its disks to grow" if place else ""
 

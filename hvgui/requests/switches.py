@@ -34,7 +34,7 @@ LONGEST_SWITCH_NAME = 100
 LARGEST_TEAM = 8
 """Physical adapters in Switch Embedded Teaming."""
 _VIRTUAL_ADAPTERS = ("vEthernet", "Hyper-V Virtual")
-"""How names and descriptions of a host's adapters on a virtual switch begin."""
+"""The prefixes of the names and descriptions of a host's adapters on a virtual switch."""
 
 
 class AddSwitch(Request, frozen=True, tag="add-switch"):
@@ -227,7 +227,7 @@ class RemoveSwitch(Request, frozen=True, tag="remove-switch"):
         return _on_each(cluster, nodes, f"{get_switch(self.switch, '$node')} | Remove-VMSwitch -Force")
 
 
-# What stands in the way
+# Problems
 
 
 def _no_switch(name: str) -> Problem:

@@ -1,8 +1,9 @@
 """A node as a possible host of a VM: its rating in stars, what decides it, and what prevents it.
 
-A rating of our own (SCVMM's formula is not published): what would be left on the node once the VM is there, the
-scarcest of memory, processor time, virtual processors, network and disk deciding. To spread, five stars are for half of
-it free and more; to pack, five stars are for the node that is fullest afterwards, as long as a tenth stays free.
+This is our own rating, since SCVMM's formula isn't published. It is based on what the node would have left with the VM,
+and the scarcest of memory, processor time, virtual processors, network and disk decides. When spreading, a node with at
+least half free gets five stars. When packing, the node that is fullest afterwards gets five stars, as long as a tenth
+stays free.
 """
 
 from __future__ import annotations
@@ -17,13 +18,13 @@ from hvgui.cluster.units import format_bytes, format_rate
 from hvgui.requests.problems import Problem, blockers
 
 HEADROOM = 0.1
-"""To pack, a node that would be left with less gets one star at most."""
+"""When packing, a node that would have less than this left gets at most one star."""
 APART_STARS = 2.0
-"""Stars that a node loses where somebody is whom the VM is to be kept apart from."""
+"""Stars that a node loses if it hosts a VM that this VM should be kept apart from."""
 COVER_STARS = 1.0
-"""Stars that it loses where the others could no longer take over from some node once the VM is there."""
+"""Stars that a node loses if hosting the VM would cost some node its N-1 capacity."""
 LEAST_STARS = 0.5
-"""What a node gets at least that takes the VM."""
+"""Minimum stars for a node that can host the VM."""
 
 
 class Purpose(enum.Enum):
@@ -82,15 +83,15 @@ class Target(msgspec.Struct, frozen=True):
     stars: float
     problems: tuple[Problem, ...]
     explanation: str
-    """A sentence without its full stop: of what is left; where it is not suitable, the refusal."""
+    """A sentence without its period: what would be left or, if the node isn't suitable, the refusal."""
     resource: str = ""
-    """What decides: a resource's name; where it is not suitable, the blocker's code."""
+    """The name of the deciding resource or, if the node isn't suitable, the blocker's code."""
     left: float = 0.0
     """Share of it that would be left, 0..1."""
     lefts: tuple[Left, ...] = ()
     """Every resource that counts, the one that decides first."""
     uncovered: tuple[NodeId, ...] = ()
-    """Nodes from which the others could not take over any more with the VM there, though they could without it."""
+    """Nodes that would lose their N-1 capacity with the VM on this node."""
     policy: Policy = Policy.SPREAD
 
     @property

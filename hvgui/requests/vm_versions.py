@@ -135,7 +135,7 @@ def takes_disks_alone(cluster: Cluster, vm: VirtualMachine) -> bool:
 
 
 def not_for_controllers(vm: VirtualMachine) -> Problem:
-    """Return the warning that a domain controller must not go back to a memory of its past."""
+    """Return the warning that a domain controller must not be restored to an earlier memory state."""
     text = f"Only production checkpoints are supported for {vm.name} because it's a domain controller."
     return warning("domain-controller", text, "Select production checkpoints.")
 

@@ -24,7 +24,7 @@ class VolumeRequest(Request, frozen=True):
     """The base of requests on one volume."""
 
     needs_csv: ClassVar[bool] = True
-    """Whether it means nothing for an SMB 3 share."""
+    """Whether it doesn't apply to an SMB 3 share."""
 
     volume: VolumeId
 

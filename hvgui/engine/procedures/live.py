@@ -62,7 +62,7 @@ if TYPE_CHECKING:
 TARGET_DEATH_PAUSE_SECONDS = 0.012
 """How long the guest was paused when the target of a measured migration was killed during copying."""
 HANDOVER_CROSSINGS = 3
-"""Ways between the nodes after the last byte: it arrives; the target says so; the source lets go of the disks."""
+"""Trips between the nodes after the last byte: it arrives, the target confirms, the source releases the disks."""
 
 
 class LiveMigration(Procedure, frozen=True, kw_only=True, tag="live-migration"):

@@ -11,8 +11,8 @@ Take and apply  WRITING, as above                              as above; nothing
 (at once)       frozen, and the other snapshot applied         -
 ==============  =============================================  ======================================================
 
-Going back is done at once: the VM comes to rest, its newest files go, and it stands above the snapshot's. Should the
-room for the memory be gone once it is written, nothing is frozen.
+Applying a snapshot takes no time: the VM stops, its newest files are deleted, and it gets new ones based on the
+snapshot's. If the space for the memory is gone by the time it has been written, no snapshot is taken.
 """
 
 from __future__ import annotations
@@ -62,7 +62,7 @@ class TakeSnapshotProcedure(Procedure, frozen=True, kw_only=True, tag="take-snap
     then_apply: int = 0
     """The snapshot that is applied afterwards; 0: none."""
     size_bytes: int = 0
-    """What is written; 0 in labs of older versions."""
+    """The bytes to write. 0 in labs of older versions."""
 
     def timer(self, world: World) -> None:
         _taken(world, self)
@@ -142,7 +142,7 @@ def take(world: World, vm_id: VmId, name: str, then_apply: int = 0) -> TaskId | 
 def _taken(world: World, procedure: TakeSnapshotProcedure) -> None:
     """Finish a snapshot after the memory has been saved."""
     vm = world.cluster.vms[procedure.vm]
-    # Whatever has become of the VM: one that stands still for want of room would need none by its state.
+    # Regardless of the VM's current state: one that is paused for lack of space would seem to need none.
     no_room = blockers(tuple(room_problems(world.cluster, vm, procedure.memory_bytes)))
     if no_room:
         _end(world, procedure, TaskState.FAILED, f"failed: {no_room[0].message}")
@@ -201,7 +201,7 @@ def _held(vm: VirtualMachine) -> HeldSettings:
     )
 
 
-# Going back
+# Applying snapshots
 
 
 def apply(world: World, vm_id: VmId, snapshot_id: int) -> str:
@@ -217,7 +217,7 @@ def apply(world: World, vm_id: VmId, snapshot_id: int) -> str:
     for disk in vm.disks:
         snapshot_files.occupy(world, disk, -disk.file_bytes)
     number = vm.last_snapshot + 1
-    # The demand is a share of the startup memory: it stays what it is in bytes.
+    # The demand is a share of the startup memory, so rescale it to stay the same in bytes.
     load = with_demand(vm.load, vm.memory.settings.startup_bytes / one.memory.settings.startup_bytes)
     if load != vm.load:
         world.guests.forget_curves()
@@ -235,7 +235,7 @@ def apply(world: World, vm_id: VmId, snapshot_id: int) -> str:
         current_snapshot=one.id,
         last_snapshot=number,
     )
-    # Nothing builds any more on a deleted snapshot on which it stood.
+    # If it was based on a deleted snapshot, nothing depends on that snapshot anymore.
     register.keep_vm(world, _with_settings(world.cluster, _without_leaves(world, back), one.held))
     world.layout = None
     world.suspects[vm_id] = None
@@ -248,7 +248,7 @@ def _with_settings(cluster: Cluster, vm: VirtualMachine, held: HeldSettings | No
     """Return the VM with the settings in the snapshot. Older snapshots contain none."""
     if held is None:
         return vm
-    # A copy's snapshots of before the copy do not know whose copy it is.
+    # A copy's snapshots from before the copy don't record its original.
     guest = replace(held.guest, identity=held.guest.identity or vm.guest.identity)
     return replace(
         vm,

@@ -10,8 +10,8 @@ COPYING    every block is read and written once; new   cancelled; fails, VM lost
            deleted
 =========  ==========================================  ==========================================================
 
-With another node as target (shared-nothing live migration) the files go over the network, and an ordinary live
-migration follows, at whose end the VM uses the copies. Until then the source keeps everything. A VM that is off just
+With another node as the target (shared-nothing live migration), the files go over the network. An ordinary live
+migration follows, after which the VM uses the copies. Until then, the source keeps everything. A VM that is off simply
 belongs to the target once its files are there.
 """
 
@@ -55,14 +55,14 @@ class StorageMigration(FileWriting, frozen=True, kw_only=True, tag="storage-migr
 
     going: Relocation
     network: NetworkId | None = None
-    """Which carries the files to another node; None: both places are reached from the VM's own."""
+    """The network that carries the files to another node. None: the VM's own node can access both locations."""
     waits: bool = False
 
     def saying(self, disk: VirtualDisk) -> str:
         return f"{disk.name} is being copied"
 
     def way(self, world: World, disk: VirtualDisk) -> tuple[int, int] | None:
-        """See FileWriting.way: the narrow place on the side that is read, and that on the side that is written."""
+        """See FileWriting.way: the bottleneck on the reading side and the one on the writing side."""
         if self.network is not None:
             up, down = world.rows.up((self.source, self.network)), world.rows.down((self.target, self.network))
             return None if up is None or down is None else (up, down)

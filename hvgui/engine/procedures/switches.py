@@ -30,7 +30,7 @@ def add_switch(world: World, request: AddSwitch) -> None:
 
 @handles(SetSwitch)
 def set_switch(world: World, request: SetSwitch) -> None:
-    """Change a switch on all nodes that have it. VMs stay connected, also after it was renamed."""
+    """Change a switch on all nodes that have it. VMs stay connected, even after it was renamed."""
     before = switch_named(world.cluster, request.switch)
     if before is None:
         return
@@ -59,14 +59,14 @@ def _put(world: World, switch: VirtualSwitch, name: str) -> None:
     cluster = world.cluster
     network = None if switch.network is None else cluster.networks[switch.network]
     if network is not None and network.name not in {switch.name, *(one.name for one in every_switch(cluster))}:
-        # Nobody has used the network's own switch, and its adapter is taken now.
+        # The network's default switch was never used, and its adapter is taken now.
         cluster.put(VirtualSwitch(network.name, network=network.id, nodes=()))
     cluster.put(switch)
     for vm in list(cluster.vms.values()):
         changed = _reconnected(world, vm, name, switch.name)
         if changed != vm:
             register.keep_vm(world, changed)
-    # Somebody who waits may find a node now.
+    # A waiting VM may find a node now.
     world.unplaced = bool(world.lost)
 
 

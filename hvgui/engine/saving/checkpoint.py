@@ -1,8 +1,8 @@
 """Saves a simulation as bytes (MessagePack) and loads it. Damaged or manipulated data is refused.
 
-Numpy columns travel as little-endian bytes whose length is checked against what they belong to; what can be worked
-out again (seconds ahead, curves, sums) does not travel at all. Whoever changes what travels reads `checkpoint_formats`
-first: labs of today have to open for good.
+Numpy columns are stored as little-endian bytes whose length is checked against the records that they belong to.
+Anything that can be recalculated (look-ahead seconds, curves, sums) isn't stored. Read `checkpoint_formats` before you
+change what is stored, because existing labs must always remain readable.
 """
 
 from __future__ import annotations
@@ -43,9 +43,9 @@ from hvgui.engine.state.procedure import Procedure
 from hvgui.engine.state.world import PlainState, World
 
 FORMAT = formats.FORMAT
-"""Of the checkpoints that this hvgui writes; `checkpoint_formats` says when and how it is raised."""
+"""The checkpoint format that this hvgui writes. `checkpoint_formats` says when and how to raise it."""
 MOST_BYTES = 2**30
-"""A checkpoint larger than this is not one of ours."""
+"""A larger checkpoint can't have been written by hvgui."""
 
 if TYPE_CHECKING:
     AnyEntry = AgendaEntry
@@ -60,7 +60,7 @@ class _Flow(msgspec.Struct, frozen=True, array_like=True):
     owner: int
     links: FlowLinks
     cap: float | None
-    """None: no cap (MessagePack's infinity is not everybody's)."""
+    """None: no cap. Infinity isn't portable in MessagePack."""
 
 
 class _Columns(msgspec.Struct, frozen=True, kw_only=True):
@@ -84,13 +84,12 @@ class _Columns(msgspec.Struct, frozen=True, kw_only=True):
     redirected: list[tuple[NodeId, VolumeId, int]] = []
     """Node, volume, row of the flow."""
     memory_average: bytes = b""
-    """Empty in checkpoints of before dynamic memory, as are the two below."""
+    """Empty in checkpoints from before dynamic memory, as are the next two fields."""
     memory_before: bytes = b""
     memory_visible: bytes = b""
     memory_moving: list[VmId] = []
     storage_capacities: dict[int, float] = {}
-    """Of SANs' and paths' rows over which something goes, and of links that iSCSI shares: what guests leave of them at
-    the moment."""
+    """The capacity that guests currently leave on busy SANs and paths, and on links that iSCSI shares."""
     watch: WatchRecord | None = None
     ended: list[EndedTask] = []
 
@@ -105,7 +104,7 @@ def _written(field: msgspec.structs.FieldInfo) -> tuple[str, Any, Any]:
 _PLAIN = [_written(field) for field in msgspec.structs.fields(PlainState)]
 _SETS = {name for name, _, default in _PLAIN if default == []}
 _WorldRecord: Any = msgspec.defstruct("_WorldRecord", _PLAIN, bases=(_Columns,), frozen=True, kw_only=True)
-"""Everything that a world is, as plain data."""
+"""The complete state of a world, as plain data."""
 
 
 _ENCODER = msgspec.msgpack.Encoder()
@@ -142,7 +141,7 @@ def _record(world: World, cluster: ClusterRecord) -> _Columns:
         **plain | {name: list(plain[name]) for name in _SETS},
         format=formats.FORMAT,
         cluster=cluster,
-        # Without what no longer means anything: whether that has been thrown away yet depends on who has looked.
+        # Omit stale entries, because whether they have been discarded yet depends on what has been queried.
         agenda=sorted((item for item in world.agenda.heap if item[3].counts(world)), key=lambda item: item[:3]),
         agenda_serial=world.agenda.serial,
         procedures=list(world.procedures.values()),

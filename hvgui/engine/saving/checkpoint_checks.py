@@ -1,7 +1,7 @@
 """Checks whether loaded data makes sense: every reference must exist, and every number must be valid.
 
-A checkpoint may come from a stranger's file. What passes here can be run; what can't is refused with a sentence, before
-anything is built from it.
+A checkpoint may come from an untrusted file. Data that passes these checks can be run. Anything else is refused with a
+message before any object is built from it.
 """
 
 from __future__ import annotations
@@ -43,7 +43,7 @@ class FlowRecord(Protocol):
 
 
 class ContradictionError(ValueError):
-    """What is wrong with the data, as a sentence."""
+    """Raised for inconsistent data. The message is a sentence."""
 
     def __init__(self, what: str) -> None:
         super().__init__(f"The checkpoint contradicts itself: {what}.")
@@ -111,7 +111,7 @@ def check_figures(cluster: ClusterRecord) -> None:
     parts = (profile.timings, profile.pass_rule)
     figures = [value for part in parts for value in msgspec.structs.astuple(part) if isinstance(value, int | float)]
     figures += [profile.tcp_timeout_seconds, profile.guest_cluster_timeout_seconds]
-    # A comparison with what is no number is false as well.
+    # A comparison with NaN is false too.
     if not all(0 <= figure < _MOST_FIGURE for figure in figures):
         raise ContradictionError("a value of its profile is out of range")
     for vm in cluster.vms:
@@ -186,7 +186,7 @@ def check_storage(cluster: ClusterRecord, plain: PlainState, redirected: Iterabl
     _all_in("a task that boots a VM", plain.boots, {task.id for task in cluster.tasks})
     on_nodes = Counter(node for node, _ in plain.boots.values())
     from_sans = Counter(san for _, san in plain.boots.values())
-    # A Counter takes what it lacks for 0, as both sides may have it.
+    # A Counter treats missing keys as 0, and either side may omit them.
     if on_nodes != Counter(plain.boots_on) or from_sans != Counter(plain.boots_from):
         raise ContradictionError("the VMs that boot are counted wrongly")
     _all_in("a volume that moves", plain.volume_moves, volumes)

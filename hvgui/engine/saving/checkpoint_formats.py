@@ -1,8 +1,8 @@
 """Converts data of older versions of hvgui to the present format, step by step.
 
-A field that has a default can be added without any of this: where an older checkpoint does not have it, the default
-stands. Whatever else changes what a checkpoint holds needs a step (a field gets another name, another type or another
-meaning, or one comes that has no default), or no lab of today would open any more:
+A field with a default can be added without any of this, because older checkpoints simply get the default. Any other
+change to a checkpoint's contents (a field's name, type or meaning, or a new field without a default) needs a step, or
+existing labs would no longer open:
 
 1. Raise `FORMAT` by one.
 2. Write what turns a checkpoint of the format before into one of the new. It gets the whole checkpoint as plain data:
@@ -21,13 +21,13 @@ from typing import Any
 import msgspec
 
 FORMAT = 1
-"""Of the checkpoints that this hvgui writes."""
+"""The checkpoint format that this hvgui writes."""
 
 Plain = dict[str, Any]
 """A checkpoint as plain data."""
 
 STEPS: dict[int, Callable[[Plain], None]] = {}
-"""What leads from each older format to the next."""
+"""The conversion from each older format to the next."""
 
 
 class _Headed(msgspec.Struct):

@@ -17,9 +17,9 @@ from hvgui.engine.storage import io as storage_io
 def narrowed(world: World, vms: AbstractSet[VmId]) -> World:
     """Return a copy with only these VMs, and those with a video stream or a task, because they share the links.
 
-    Everything random depends on an object's own id alone, so what is left goes on exactly as in the whole world as
-    long as the nodes of these VMs keep all of theirs. What the others read
-    and write stays as much as it is now. Meant to be taken as a checkpoint.
+    Every random value depends only on an object's own ID, so the remaining VMs behave exactly as in the whole world, as
+    long as their nodes keep all their VMs. The disk traffic of the other VMs stays at its current level. The result is
+    meant to be saved as a checkpoint.
     """
     needed = {*vms, *world.streams, *world.halted, *world.unreachable}
     needed.update(procedure.vm for procedure in world.procedures.values())
@@ -31,7 +31,7 @@ def narrowed(world: World, vms: AbstractSet[VmId]) -> World:
     record = world.cluster.record()
     whole = storage_io.background_of(world)
     left_in = tuple(vm for vm in record.vms if vm.id in needed)
-    # Who knows only some of the VMs has nothing to say about the nodes' loads.
+    # With only some of the VMs, the nodes' loads can't be measured.
     unwatched = record.load_watch.only_limits
     copy.cluster = Cluster(replace(record, vms=left_in, last_vm_id=-1, load_watch=unwatched, tips=Tips()))
     copy.watch, copy.ended = LoadColumns(), {}

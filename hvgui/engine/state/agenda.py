@@ -16,11 +16,11 @@ class Class(enum.IntEnum):
     """The order of events at the same moment. Finished data transfers come before all of these."""
 
     STEP = 1
-    """A procedure's own clock."""
+    """A procedure's own timer."""
     NODE = 2
     STREAM = 3
     SETTLED = 4
-    """What needs the rates that follow from all the instant's changes; they are worked out before it."""
+    """Entries that need the rates that result from all changes of the instant. The rates are calculated first."""
 
 
 class AgendaEntry(msgspec.Struct, frozen=True, gc=False):

@@ -1,8 +1,9 @@
 """Starting VMs slow each other down: from 2012 on, they share the processors and disks of their node.
 
-A VM that boots alone takes the platform's `boot_seconds`. Among others it takes as many times longer as those that boot
-on its node want more processors, or those that boot from its SAN more operations a second, than there are. That is
-worked out when it begins: the first of a storm is back soon, the last when the work of all has been done.
+A VM that boots alone takes the platform's `boot_seconds`. With other VMs, that time is multiplied by the factor by
+which the booting VMs' demand exceeds their node's processors or their SAN's operations per second. The factor is
+calculated when the boot begins, so the first VM of a boot storm is back soon, and the last one when the work of all is
+done.
 """
 
 from __future__ import annotations

@@ -16,9 +16,9 @@ if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
 MOST_ENDED = 1_000
-"""So many of the last are remembered, however large the cluster: as many as the window lists."""
+"""How many finished tasks are remembered, regardless of cluster size. The window lists the same number."""
 WITH_PASSES = 6
-"""Of each VM, so many migrations keep their passes, from which their graphs are drawn: passes take the most room."""
+"""How many migrations per VM keep their passes for graphs. Passes take the most space."""
 _MOST_NS = 2**62
 
 

@@ -1,8 +1,8 @@
 """Data transfers (flows): how much each still has to send, how fast, and which one finishes first.
 
-A flow's row holds (remaining, rate, since) and moves only when its rate changes: in between, what is left is a
-straight line. Rates come from `physics.sharing`. A flow may be *parked*: it keeps its share of the links and carries
-nothing in particular (a migration between two passes, a video stream).
+A flow's row holds (remaining, rate, since) and is only updated when its rate changes. In between, the remainder falls
+linearly. Rates come from `physics.sharing`. A flow may be *parked*: it keeps its share of the links but has no specific
+amount to send (a migration between two passes, a video stream).
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from hvgui.cluster.units import NANOSECONDS
 from hvgui.engine.physics.sharing import FlowLinks, Sharing
 
 NEVER = 2**63 - 1
-"""A moment that does not come."""
+"""A time that is never reached."""
 _FIRST_ROWS = 16
 
 
@@ -33,10 +33,12 @@ class Flows:
         """Bytes still to carry at `since_ns`; inf while parked."""
         self.rate: NDArray[np.float64] = np.zeros(_FIRST_ROWS)
         self.since_ns: NDArray[np.int64] = np.zeros(_FIRST_ROWS, dtype=np.int64)
-        """May lie ahead: the flow then starts to carry at that moment."""
+        """May be in the future, in which case the flow starts sending at that time."""
         self.end_ns: NDArray[np.int64] = np.full(_FIRST_ROWS, NEVER, dtype=np.int64)
         self.owners: dict[int, int] = {}
-        """Who hears of a flow's end: a task's id, ~id of the VM whose stream it is, or what stands for redirection."""
+        """What is notified when a flow ends: a task's ID, ~ID of the VM for a stream, or a number for redirected
+        access.
+        """
         self._free: list[int] = []
         self._used = 0
         self._first: tuple[int, int] | None = None
@@ -96,7 +98,7 @@ class Flows:
             self.end_ns = np.concatenate([self.end_ns, np.full(row, NEVER, dtype=np.int64)])
         return row
 
-    # Carrying
+    # Sending
 
     def carry(self, row: int, size_bytes: float, from_ns: int) -> None:
         """Give a flow something to send."""

@@ -1,8 +1,8 @@
 """The processor time of all guests, second by second: what they need, what they get, and how much work they have done.
 
-Shares are dealt afresh at every whole second and hold until the next; what changes in between (a VM that starts, or
-has arrived on another node) counts from the next second on. As long as nothing changes, many seconds are worked out
-at once; that is only a store of what would be found second by second, thrown away at every change, and never saved.
+Shares are recalculated at every whole second and apply until the next. A change in between (a VM that starts or arrives
+on another node) counts from the next second on. As long as nothing changes, many seconds are calculated at once. That
+is only a cache of the second-by-second results, which is discarded at every change and never saved.
 """
 
 from __future__ import annotations
@@ -29,13 +29,15 @@ from hvgui.engine.physics.processors import Claims, capacity, overhead, share_ou
 
 Column = NDArray[np.float64]
 _FEW = 32
-"""Of so few VMs a whole block of seconds costs hardly more than one second."""
+"""With this few VMs, a whole block of seconds costs hardly more than one second."""
 _MINUTES_AHEAD = 32
-"""So many minutes' growth of their disks is worked out at once: it is looked at once a minute."""
+"""Minutes of disk growth that are calculated at once. Growth is checked once a minute."""
 _VALUES_AHEAD = 2**17
-"""About so many wishes are worked out in one go: enough to hide numpy's overhead, little enough for a short slice."""
+"""Roughly how many demand values are calculated at once: enough to hide numpy's overhead, but few enough for a short
+slice.
+"""
 _SHARES_AHEAD = 2**15
-"""Likewise for shares, which every change throws away."""
+"""The same for shares, which are discarded at every change."""
 _NO_LOAD = Load(cpu=LoadCurve())
 _SETTINGS = ("_active", "_vcpus", "_assigned", "_reserve", "_emulated")
 _ZEROS = (*_SETTINGS, "delivered", "pace", "work")
@@ -86,11 +88,11 @@ class Guests:
     def __init__(self, cluster: Cluster) -> None:
         rows = cluster.vm_rows
         self.tick = -1
-        """The whole second whose shares hold now."""
+        """The whole second whose shares currently apply."""
         self.delivered: Column = np.zeros(rows)
-        """Processors' worth of time that each VM gets."""
+        """The processor time that each VM gets, in logical processors."""
         self.pace: Column = np.zeros(rows)
-        """Delivered as a share of the usual: seconds of work a second."""
+        """Delivered processor time as a share of the usual: seconds of work per second."""
         self.work: Column = np.zeros(rows)
         """Seconds of work done up to the beginning of `tick`."""
         self._owner = np.zeros(rows, dtype=np.int64)
@@ -107,7 +109,7 @@ class Guests:
         self._seconds: dict[Use, tuple[range, Column]] = {}
         self._wanted_from = -1
         self.curve_changes = 0
-        """Grows whenever guests may want something else than was worked out before."""
+        """Increases whenever the guests' demands may differ from those calculated before."""
         self._ahead: _Ahead | None = None
         self._span = 1
         self.follow_nodes(cluster)
@@ -122,7 +124,7 @@ class Guests:
         copy._assigned, copy._weight, copy._limit = self._assigned.copy(), self._weight.copy(), self._limit.copy()
         copy._reserve, copy._emulated = self._reserve.copy(), self._emulated.copy()
         copy._with_drivers = self._with_drivers.copy()
-        # Shared, so that of many forks only the first reads the curves; who forgets them begins a new store.
+        # Shared, so that only the first of many forks reads the curves. A fork that discards them starts a new cache.
         copy._capacities, copy._curves = self._capacities, self._curves
         copy._logical, copy._translation = self._logical, self._translation
         copy._burden = self._burden
@@ -131,7 +133,7 @@ class Guests:
         copy._ahead, copy._span = self._ahead, self._span
         return copy
 
-    # What changes from outside
+    # External changes
 
     def follow(self, vm: VirtualMachine, *, stands_still: bool = False) -> None:
         """Take a changed VM into account. `stands_still`: it doesn't work, whatever its state."""
@@ -182,7 +184,7 @@ class Guests:
     def follow_nodes(self, cluster: Cluster) -> None:
         """Take added or removed servers into account."""
         nodes = max(cluster.nodes, default=-1) + 1
-        # Of ids that are no nodes: anything that can be divided by.
+        # IDs that aren't nodes get any nonzero value, to allow division.
         self._capacities: Column = np.ones(nodes)
         self._logical: Column = np.ones(nodes)
         self._translation: Column = np.zeros(nodes)
@@ -306,7 +308,7 @@ class Guests:
         """Return what each node has left besides emulating devices."""
         left = self._capacities
         if self._burden.any():
-            # Hyper-V lets VMs have the processors first: its own work gets half of them at most.
+            # Hyper-V gives VMs priority on the processors. Its own work gets at most half of them.
             left = left - np.minimum(self._burden, left / 2.0)
         if not self._emulated.any():
             return left
@@ -324,8 +326,8 @@ class Guests:
         tick = max(0, self.tick)
         block = self._wanted.get(use) if tick - tick % self._most() == self._wanted_from else None
         if block is None and (use is Use.GROWTH or (use is not Use.CPU and len(self._owner) > _FEW)):
-            # Looked at now and then only: a whole block of seconds would be worked out for the sake of one. But then by
-            # everybody who begins to write in it.
+            # This is rarely needed, so a whole block of seconds would be calculated for just one. But when it is, every
+            # VM that starts writing in that second needs it.
             known = self._seconds.get(use)
             if known is None or tick not in known[0]:
                 minutes = _MINUTES_AHEAD if use is Use.GROWTH and len(self._owner) <= _FEW else 1

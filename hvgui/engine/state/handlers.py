@@ -14,8 +14,11 @@ K = TypeVar("K", bound=msgspec.Struct)
 R = TypeVar("R")
 
 HANDLERS: dict[type[msgspec.Struct], Callable[[World, Any], Any]] = {}
-"""By kind. A handler of a request gets a world in which its check is passed, and returns the task that carries it out,
-if there is one."""
+"""Handlers by kind.
+
+A request's handler gets a world in which its check has passed, and returns the task that carries it out, if there is
+one.
+"""
 
 
 def handles(kind: type[K]) -> Callable[[Callable[[World, K], R]], Callable[[World, K], R]]:

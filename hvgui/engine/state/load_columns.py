@@ -15,14 +15,14 @@ RESOURCES = 4
 
 
 class SamplesAhead(NamedTuple):
-    """Samples to come, calculated at once. They hold as long as their basis stays the same, and are never saved."""
+    """Future samples, calculated at once. They are valid while their basis stays the same, and are never saved."""
 
     basis: tuple[int | bytes, ...]
     """Everything that they were calculated from."""
     ticks: range
     """Their seconds."""
     sums: Column
-    """By sample, resource and node: what its VMs want."""
+    """By sample, resource and node: the demand of its VMs."""
     wants: Column
     """By sample, resource and VM."""
 
@@ -38,9 +38,9 @@ class LoadColumns:
         self.filled: NDArray[np.int64] = np.zeros(nodes, dtype=np.int64)
         """By node: samples that count; fewer than `WINDOW_SAMPLES` after something has changed there."""
         self.held: NDArray[np.int64] = np.zeros((RESOURCES, nodes), dtype=np.int64)
-        """By resource and node: samples since the mean has gone above its limit."""
+        """By resource and node: the number of samples since the mean exceeded its limit."""
         self.vm_means: Column = np.zeros((RESOURCES, vms))
-        """By resource and VM, in its own unit: the mean of what it wanted, older seconds counting less and less."""
+        """By resource and VM, in its own unit: the moving average of its demand, in which older seconds count less."""
         self.last_tip = 0
         self.scale: tuple[tuple[object, ...], Column] = ((), np.zeros((RESOURCES, 0)))
         """By resource and node: one unit as a share of the node, behind the records that it was worked out from."""
@@ -82,7 +82,7 @@ class LoadColumns:
 
     def narrow(self, nodes: int) -> None:
         """Discard the data of removed servers."""
-        # In one piece, as they are read back: sums over views may run in another order.
+        # Keep the arrays contiguous, as they are when restored, because sums over views may run in another order.
         self.samples = np.ascontiguousarray(self.samples[:, :, :nodes])
         self.filled, self.held = self.filled[:nodes].copy(), np.ascontiguousarray(self.held[:, :nodes])
 

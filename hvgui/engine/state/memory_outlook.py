@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from hvgui.engine.state.memory_columns import MemoryColumns
 
 _FIRST_SECONDS = 8
-"""So far the first look reaches after memory has moved; each further one reaches twice as far."""
+"""The length of the first look-ahead after memory has moved. Each further one is twice as long."""
 
 
 class CalmSeconds:
@@ -36,7 +36,7 @@ class CalmSeconds:
         self.span = _FIRST_SECONDS
 
     def reaches(self, tick: int) -> bool:
-        """Return whether it covers this second. Behind its rows, memory is expected to change."""
+        """Return whether it covers this second. After its last row, memory is expected to change."""
         return tick <= self._last_tick
 
     def follow(self, before: CalmSeconds | None) -> None:
@@ -47,8 +47,8 @@ class CalmSeconds:
     def look(self, memory: MemoryColumns, demand: Column, free: dict[NodeId, int], *, is_still: bool) -> bool:
         """Keep these seconds' demands, up to the first second in which memory changes.
 
-        `free`: the memory left on each node. `is_still`: in the last second neither memory nor a demand changed, so no
-        memory changes as long as the demands stay. Return whether that is still so at the end.
+        `free`: the memory left on each node. `is_still`: neither memory nor any demand changed in the last second, so
+        no memory changes as long as the demands stay the same. Returns whether that is still so at the end.
         """
         if is_still and (demand == memory.before).all():
             self._keep(demand, demand, len(demand))

@@ -17,10 +17,10 @@ add-node, force-quorum                   waits for the others is still at it
 delete-snapshot                          its files are merged, or wait for what only a person can do
 =======================================  ==============================================================================
 
-Looked at whenever everything of an instant has happened; why a drain has failed is told by `drains`, which knows.
+Operations are checked at the end of every instant. `drains` reports why a drain has failed.
 
-The requests in `AT_ONCE` leave an operation that has already ended, so that the task list shows them even where they
-took no time.
+The requests in `AT_ONCE` leave an operation that has already ended, so that the task list shows them even if they took
+no time.
 """
 
 from __future__ import annotations
@@ -149,7 +149,7 @@ def _failed_back(world: World, operation: Operation) -> End | None:
 
 
 def _shut_down(_world: World, _operation: Operation) -> End | None:
-    """`shutdowns` ends these, because it knows how."""
+    """Leave the operation running. `shutdowns` ends it, because it knows the result."""
     return None
 
 
@@ -264,7 +264,7 @@ def _owned(world: World, operation: Operation, name: str, owner: NodeId | None) 
 
 
 _FOR_A_PERSON = frozenset({"not-off", "branches", "put-off"})
-"""Why files are not merged that only somebody's doing changes; for the rest the merge waits by itself."""
+"""Reasons for unmerged files that only a user can fix. For other reasons, the merge waits automatically."""
 
 
 def _merged(world: World, operation: Operation) -> End | None:
@@ -323,7 +323,7 @@ ENDINGS: dict[str, Callable[[World, Operation], End | None]] = {
     "move-lun": _lun_moved,
     "delete-snapshot": _merged,
 }
-"""By the request's name; None: it is not over."""
+"""By request name: a function that returns the result, or None if the operation isn't finished."""
 
 AT_ONCE = {
     "take-snapshot": "snapshot-taken",
@@ -332,4 +332,4 @@ AT_ONCE = {
     "add-disks": "disks-added",
     "record-export": "vm-exported",
 }
-"""By the request's name, the code of the event that tells its result. An error means that it failed."""
+"""By the request's name, the code of the event that reports its result. An error means that it failed."""

@@ -60,7 +60,7 @@ def _take_along(world: World, vm: VirtualMachine, other: VirtualMachine) -> None
     if other.id != vm.id and other.owner != vm.owner and not other.state.holds_memory and other.task is None:
         register.keep_vm(world, replace(other, owner=vm.owner))
         if other.id in world.lost:
-            # Its new node may have room where the one before had none.
+            # Its new node may have capacity that the previous one lacked.
             world.hopeful[other.id] = None
 
 

@@ -25,7 +25,7 @@ if TYPE_CHECKING:
 class Procedure(msgspec.Struct, frozen=True, kw_only=True, gc=False):
     """Something that takes time. Each method is called when something happens, and does nothing by default.
 
-    A method changes the world: it puts the procedure's next record in the place of this one, or ends its task.
+    A method changes the world: it replaces the procedure's record with the next one, or ends its task.
     """
 
     task: TaskId
@@ -34,17 +34,17 @@ class Procedure(msgspec.Struct, frozen=True, kw_only=True, gc=False):
     target: NodeId
     started_ns: int
     stalls_before: Before = Before()
-    """The stalls of the VM's stream as it began."""
+    """The stalls of the VM's stream when the procedure began."""
     stamp: int = 0
-    """Counts the clocks set: an older one no longer counts."""
+    """Counts the timers that were set, so that older ones can be ignored."""
 
     group: tuple[TaskId, ...] = ()
-    """Tasks of the VMs that share a LUN with it and go along."""
+    """The tasks of the VMs that share a LUN with it and move with it."""
     ignores_rules: bool = False
-    """Whether it breaks affinity rules: a person has said so."""
+    """Whether a user has allowed it to break affinity rules."""
 
     writes_elsewhere: ClassVar[bool] = False
-    """Whether it may write where none of the VM's disks is."""
+    """Whether it may write to a location that has none of the VM's disks."""
 
     @property
     def new_files(self) -> tuple[VirtualDisk, ...]:
@@ -52,11 +52,11 @@ class Procedure(msgspec.Struct, frozen=True, kw_only=True, gc=False):
         return ()
 
     def new_files_lost(self, world: World, cause: str) -> None:
-        """The place of its new files is put to another use."""
+        """The location of its new files is being repurposed."""
         self.storage_lost(world, cause)
 
     def elsewhere_lost(self, world: World) -> str:
-        """Return why another location isn't accessible, as the end of a sentence. Empty: it is."""
+        """Return why another location isn't accessible, as a sentence fragment. Empty: it is."""
         del world
         return ""
 

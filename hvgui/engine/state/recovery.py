@@ -18,7 +18,7 @@ if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
 PATIENCE_NS = 60 * NANOSECONDS
-"""A stall that lasts longer than this after a migration is no longer put down to it."""
+"""A stall that lasts longer than this after a migration is no longer attributed to it."""
 
 
 class RecoveryDue(AgendaEntry, frozen=True, gc=False, tag="recovery"):
@@ -69,7 +69,7 @@ def due(world: World, entry: RecoveryDue) -> None:
 def _tell(world: World, recovery: Recovery) -> None:
     task, now = recovery.task, before(world, recovery.task.vm)
     if task.result is not None:
-        # A stream that somebody has taken away meanwhile has no stalls any more.
+        # A stream that was removed in the meantime has no stalls.
         stalled = max(0.0, now.stall_seconds - recovery.before.stall_seconds)
         result = msgspec.structs.replace(task.result, streams_stalled=int(stalled > 0.0), stall_seconds=stalled)
         task = msgspec.structs.replace(task, result=result)

@@ -48,7 +48,7 @@ def keep_vm(world: World, vm: VirtualMachine) -> None:
 
 
 def _call_coordinators(world: World, vm: VirtualMachine) -> None:
-    """A VM runs on another node: volumes that affinity rules name with it are looked at, unless it was to go alone."""
+    """Recheck the volumes that share an affinity rule with a VM that has moved, unless it was meant to move alone."""
     procedure = world.procedures.get(vm.task) if vm.task is not None else None
     if procedure is not None and procedure.ignores_rules:
         return
@@ -86,7 +86,7 @@ def remove_vm(world: World, vm: VmId) -> None:
     world.stopped.pop(vm, None)
     world.suspects.pop(vm, None)
     world.homeless.pop(vm, None)
-    # Those that are being saved to make room for it start again for their own sake.
+    # VMs that are being saved to make room for it will restart anyway.
     world.preempted.update({one: one for one, to in world.preempted.items() if to == vm})
     volume_space.follow_memory_file(world, world.cluster.vms[vm], None)
     world.uncounted_bytes.pop(vm, None)
@@ -125,7 +125,7 @@ def _follow(world: World, vm: VirtualMachine) -> None:
     world.guests.follow(vm, stands_still=vm.id in world.halted)
     world.memory.follow(world.cluster, vm, stands_still=vm.id in world.halted)
     if world.lost and not took_part and world.memory.parts[vm.id]:
-        # It can give way from now on for somebody who waits.
+        # From now on, it can release memory for a waiting VM.
         world.freed[vm.owner] = None
     if vm.clients.video is not None or vm.id in world.streams:
         streams.follow(world, vm)
@@ -159,7 +159,7 @@ def stop_vm(world: World, vm: VirtualMachine, state: VmState) -> None:
     """Turn off or save a VM, and release its memory."""
     world.stopped.pop(vm.id, None)
     if vm.snapshots:
-        # Files of deleted snapshots may be merged now, whoever has put that off.
+        # Files of deleted snapshots may be merged now, even if that was postponed.
         world.suspects[vm.id] = None
         vm = replace(vm, snapshots=taken_up_again(vm.snapshots))
     seen: tuple[str, ...] = vm.seen_features if state is VmState.SAVED else ()
@@ -240,7 +240,7 @@ def open_task(
             reserved_bytes=reserved_bytes,
         )
     )
-    # Whoever is taken elsewhere on purpose is not taken back.
+    # A VM that is moved on purpose doesn't fail back.
     home = None if kind.is_migration else vm.fails_back_to
     follows = None if kind.is_migration else vm.follows_storage_ns
     keep_vm(world, replace(vm, task=task, fails_back_to=home, follows_storage_ns=follows))

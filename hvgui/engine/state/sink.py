@@ -20,8 +20,8 @@ class Sink(Protocol):
     def task_ended(self, task: Task) -> None:
         """A task has finished. Its record has the result.
 
-        The cluster lets go of a task at once; where a video stream still stalls at that moment the record comes
-        when it plays again (or after a minute), so that the stall is counted to its end.
+        The cluster removes a task immediately. If a video stream is still stalled at that moment, the record is
+        delivered when it plays again (or after a minute), so that the whole stall is counted.
         """
 
     def tick(self, world: World) -> None:

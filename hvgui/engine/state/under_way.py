@@ -19,7 +19,7 @@ class Stream(msgspec.Struct, frozen=True, gc=False):
     flow: int | None = None
     link: int | None = None
     stamp: int = 0
-    """Counts the edges planned: an older plan no longer holds."""
+    """Counts the scheduled edges, so that older ones can be ignored."""
 
 
 class Before(msgspec.Struct, frozen=True, gc=False):
@@ -54,7 +54,7 @@ class Drain(msgspec.Struct, frozen=True, gc=False):
 
     kind: DrainKind
     tries: tuple[tuple[VmId, int], ...] = ()
-    """How often each VM has set out."""
+    """How often each VM's migration has been attempted."""
     targets: tuple[tuple[VmId, NodeId], ...] = ()
     """SAVE_POWER: where each VM goes."""
 
@@ -64,7 +64,7 @@ class Return(msgspec.Struct, frozen=True, gc=False):
 
     vms: tuple[VmId, ...]
     waiting: tuple[VmId, ...]
-    """Those that haven't set out yet."""
+    """The VMs that haven't started moving yet."""
 
 
 class ShutdownStep(enum.Enum):
@@ -82,10 +82,10 @@ class Shutdown(msgspec.Struct, frozen=True, gc=False):
     node: NodeId | None = None
     """None: the whole cluster."""
     action: StopAction = StopAction.SAVE
-    """What becomes of clustered VMs when the whole cluster stops."""
+    """What happens to clustered VMs when the whole cluster stops."""
     powers_off: bool = True
     step: ShutdownStep = ShutdownStep.VMS
     stopped: tuple[VmId, ...] = ()
     """VMs that ran and were stopped for it."""
     note: str = ""
-    """What became of the VMs, as sentences."""
+    """What happened to the VMs, as sentences."""

@@ -31,7 +31,7 @@ def follow_memory_file(world: World, before: VirtualMachine | None, after: Virtu
         _count(world, was_on, -counted, may_help=True)
         counted = 0
     if after is None or after.state is not VmState.CRITICAL or was_on != is_on:
-        # Dynamic Memory changes thousands of files a second: who waits for room isn't asked each time.
+        # Dynamic Memory changes thousands of files per second, so VMs that wait for space aren't rechecked each time.
         has_stopped = after is None or not after.state.holds_memory or not new
         counted += _count(world, is_on, new - counted, may_help=has_stopped)
     if counted != new:
@@ -39,7 +39,7 @@ def follow_memory_file(world: World, before: VirtualMachine | None, after: Virtu
 
 
 def _count(world: World, volume_id: VolumeId | None, more_bytes: int, *, may_help: bool) -> int:
-    """Use more of a volume, as far as there is room, or less. Returns by how much that has changed it."""
+    """Change the used space of a volume, limited by its free space. Returns the actual change."""
     volume = None if volume_id is None else world.cluster.volumes.get(volume_id)
     if volume is None or not more_bytes:
         return more_bytes

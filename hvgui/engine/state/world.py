@@ -38,59 +38,59 @@ class PlainState(msgspec.Struct, kw_only=True, eq=False):
     """Id of the last task."""
     streams: dict[VmId, Stream] = {}
     recoveries: dict[TaskId, Recovery] = {}
-    """Ended migrations whose stream still stalls."""
+    """Finished migrations whose stream is still stalled."""
     halted: dict[VmId, None] = {}
-    """VMs in a blackout: their processors stand still, whatever the record's state says."""
+    """VMs in a blackout. Their processors are stopped, whatever the record's state says."""
     unreachable: dict[VmId, None] = {}
     """VMs that no client reaches because of a migration."""
     joining: dict[NodeId, int] = {}
-    """Nodes that boot, with the moment at which somebody pressed the button."""
+    """Nodes that are booting, with the time at which they were powered on."""
     stopped: dict[VmId, int] = {}
-    """VMs that have lost a disk, with the moment since which they wait for it."""
+    """VMs that have lost a disk, with the time at which they started waiting for it."""
     volume_moves: dict[VolumeId, int] = {}
-    """Volumes whose coordination moves, with the moment at which that began."""
+    """Volumes whose coordinator is moving, with the start time."""
     lun_moves: dict[LunId, int] = {}
-    """Likewise LUNs that change their owner."""
+    """LUNs whose owner is changing, with the start time."""
     storage_changed: dict[LunId, None] = {}
-    """LUNs to which something has happened at this instant: whoever uses them is looked at; then it is empty."""
+    """LUNs that have changed at this instant. The VMs that use them are examined, and then this is cleared."""
     suspects: dict[VmId, None] = {}
-    """VMs that are looked at likewise."""
+    """Further VMs to examine in the same way."""
     background: dict[SanId, float] = {}
-    """Input and output (bytes a second) of guests that were cut away from this world; see `narrowing`."""
+    """Disk traffic (bytes per second) of guests that were removed from this world; see `narrowing`."""
     missing: dict[NodeId, int] = {}
-    """Nodes whose heartbeats are missed, with the moment since which they are; see `membership`."""
+    """Nodes whose heartbeats are being missed, with the start time; see `membership`."""
     lossy: dict[NodeId, tuple[float, int]] = {}
-    """Nodes whose heartbeats get lost at random: with which probability, and the moment since which it is that."""
+    """Nodes that lose heartbeats at random, with the probability and the time since which it applies."""
     hung: dict[NodeId, int] = {}
-    """Nodes whose cluster service hangs, with the moment since which it does."""
+    """Nodes whose Cluster service hangs, with the start time."""
     drains: dict[NodeId, Drain] = {}
-    """Nodes that give their VMs away; see `drains`."""
+    """Nodes that are being drained; see `drains`."""
     sets_since: dict[str, int] = {}
-    """Sets of VMs for which others wait: since when they are far enough (-1: they aren't); see `group_sets`."""
+    """Sets of VMs that others wait for, with the time since which they are ready (-1: not ready); see `group_sets`."""
     sets_looked_at_ns: int = -1
-    """When these are looked at next."""
+    """When these sets are checked next."""
     homeless: dict[VmId, None] = {}
-    """Failed VMs for which no node was found when they were last looked at; see `failover`."""
+    """Failed VMs for which the last check found no node; see `failover`."""
     boots: dict[TaskId, tuple[NodeId, SanId]] = {}
-    """VMs that boot, by their tasks: on which node, and from which SAN (-1: from none)."""
+    """Booting VMs by task: their node and their SAN (-1: none)."""
     boots_on: dict[NodeId, int] = {}
-    """How many of them there are on each node."""
+    """The number of booting VMs on each node."""
     boots_from: dict[SanId, int] = {}
-    """Likewise from each SAN."""
+    """The number of VMs that are booting from each SAN."""
     preempted: dict[VmId, VmId] = {}
-    """VMs that are saved to make room, and for whom; see `preemption`."""
+    """VMs that are being saved to make room, each with the VM that needs it; see `preemption`."""
     balanced: dict[NodeId, None] = {}
-    """Nodes that took VMs when `auto_balancer` last looked."""
+    """Nodes that accepted VMs at the last check of `auto_balancer`."""
     failback_ns: int = -1
-    """When it was asked to look who may go back to a preferred owner; -1: nobody waits for that. See `failback`."""
+    """The scheduled time of the next failback check. -1: no VM is waiting for one. See `failback`."""
     uncounted_bytes: dict[VmId, int] = {}
-    """By how much a VM's memory file is smaller on its volume than its record says, as where that was full."""
+    """How much smaller a VM's memory file is on its volume than its record says, for example if the volume was full."""
     macs_from: dict[VmId, NodeId] = {}
-    """VMs that have changed their node since they started: the node on which that was."""
+    """VMs that have moved since they started, with the node on which they started."""
     returns: dict[NodeId, Return] = {}
     """Resumed nodes whose VMs move back; see `returns`."""
     unplugged: dict[NodeId, None] = {}
-    """Nodes on which a protected network has failed, and the cluster hasn't looked yet; see `protected_networks`."""
+    """Nodes on which a protected network has failed since the cluster's last check; see `protected_networks`."""
     cut_off: dict[VmId, None] = {}
     """VMs that wait for their turn to leave such a node."""
     shutdowns: dict[int, Shutdown] = {}
@@ -103,7 +103,7 @@ class World(PlainState, kw_only=True, eq=False):
     Read `cluster` (records by id; `drain_changes()` gives the net change), `now_ns` (the clock), `seed`.
     Change it only through `run.apply` and `run.advance_to`. Figures come from `observe`.
 
-    What stands here is kept by `checkpoint` in a form of its own, or worked out again.
+    The fields declared here are saved by `checkpoint` in a special form, or recalculated.
     """
 
     cluster: Cluster = msgspec.field(default_factory=lambda: Cluster(ClusterRecord()))
@@ -113,34 +113,34 @@ class World(PlainState, kw_only=True, eq=False):
     memory: MemoryColumns = msgspec.field(default_factory=lambda: MemoryColumns(Cluster(ClusterRecord())))
     agenda: Agenda = msgspec.field(default_factory=Agenda)
     watch: LoadColumns = msgspec.field(default_factory=LoadColumns)
-    """What the load watch has seen; empty while it is off."""
+    """The measurements of load balancing. Empty while it is off."""
     procedures: dict[TaskId, Procedure] = {}
     ended: dict[TaskId, EndedTask] = {}
     """The last tasks that have ended, oldest first; see `ended_tasks`."""
     drawn: dict[VmId, tuple[TaskId, ...]] = {}
-    """Those of them that still have the passes of a VM's memory, from which graphs are drawn."""
+    """The ended tasks that still have their memory passes, from which graphs are drawn."""
     waiting: dict[TaskId, None] = {}
     """Live migrations in the queue."""
     short: dict[TaskId, None] = {}
-    """Starts that wait until others have given way; see `dynamic_memory`."""
+    """Starts that are waiting for other VMs to release memory; see `dynamic_memory`."""
     redirected: dict[RedirectionKey, int] = {}
     """The flow of what each node reads and writes through a volume's coordinator."""
     layout: StorageLayout | None = None
-    """Which guest's input and output goes where; None: it has to be read from the records again."""
+    """Where each guest's disk traffic goes. None: it has to be rebuilt from the records."""
     freed: dict[NodeId, None] = {}
-    """Nodes on which something has become free at this instant: whoever waits is looked at; then it is empty."""
+    """Nodes on which capacity has become free at this instant. Waiting VMs are examined, and then this is cleared."""
     finishing: bool = False
-    """The consequences of what has happened last are being worked out; False between calls of `run` that are whole."""
+    """Whether the consequences of the last event are still being processed. False after a completed call of `run`."""
     regroup: bool = False
-    """Something has happened to who hears whom at this instant."""
+    """Whether connectivity between nodes has changed at this instant."""
     lost: dict[VmId, None] = {}
-    """VMs that are lost and to be brought back; see `failover`."""
+    """Failed VMs that have to be restarted; see `failover`."""
     hopeful: dict[VmId, None] = {}
-    """Those of them to which something has happened at this instant, to themselves or to their storage."""
+    """The failed VMs whose state or storage has changed at this instant."""
     unplaced: bool = False
-    """Something has happened at this instant that may let any lost VM start."""
+    """Whether something has happened at this instant that may let any failed VM start."""
     news: list[Event | Task] = []
-    """What has happened and not been told to the sink yet; empty between calls of `run`."""
+    """Events that haven't been passed to the sink yet. Empty between calls of `run`."""
 
     def fork(self, seed: int | None = None) -> World:
         """Return an independent copy. With another seed, its future differs."""
@@ -177,4 +177,4 @@ class World(PlainState, kw_only=True, eq=False):
 
 _DICTS = [field.name for field in msgspec.structs.fields(World) if get_origin(field.type) is dict]
 _FORKED = [field.name for field in msgspec.structs.fields(World) if hasattr(field.type, "fork")]
-"""What a fork has of its own; the rest is never written to, or put in its place whole."""
+"""The fields that a fork copies. The others are never modified, or are only replaced as a whole."""

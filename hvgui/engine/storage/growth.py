@@ -1,8 +1,8 @@
 """Dynamically expanding and differencing disks grow by what their guests write. This is calculated once per simulated
 minute.
 
-A file never gets larger than its disk. A volume that is nearly full is warned of; before it is full, those whose disks
-grow there are paused (see `storage_watch`), so that no write is lost.
+A file never grows larger than its disk. A nearly full volume causes a warning. Before it is full, the VMs whose disks
+grow on it are paused (see `storage_watch`), so that no write is lost.
 """
 
 from __future__ import annotations
@@ -30,8 +30,10 @@ if TYPE_CHECKING:
 
 BOOKED_EVERY_SECONDS = 60
 FEW_VMS = 1_000
-"""In larger labs a tenth of the VMs is booked each minute, for ten minutes at once: nobody reads thousands of files'
-sizes every minute, and everybody who follows the lab would have to take them in."""
+"""In larger labs, a tenth of the VMs is updated each minute, for ten minutes at once.
+
+Users don't need thousands of file sizes every minute, and every observer of the lab would have to process them.
+"""
 
 
 def tick(world: World) -> None:
@@ -84,7 +86,7 @@ def _grow(world: World, vm: VirtualMachine, new_bytes_per_second: float, seconds
         if disk.volume is not None:
             occupy(world, disk.volume, grown)
         else:
-            # What is left on a LUN follows from the records: the next disk finds this one's growth there.
+            # A LUN's free space is derived from the records, so the next disk sees this one's growth.
             register.keep_vm(world, changed)
             if disk.lun is not None:
                 _watch_lun(world, disk.lun, grown)
@@ -133,7 +135,7 @@ def occupy(world: World, volume_id: VolumeId, more_bytes: int) -> None:
     world.cluster.put(replace(volume, used_bytes=used))
     before, after = volume.size_bytes - volume.used_bytes, volume.size_bytes - used
     if (before < CRITICAL_FREE_BYTES) != (after < CRITICAL_FREE_BYTES) or more_bytes < 0:
-        # Somebody may have waited for the room.
+        # A VM may be waiting for the space.
         world.storage_changed[volume.lun] = None
     warn_if_low(world, volume.name, volume.size_bytes, before, after)
 

@@ -39,8 +39,10 @@ if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
 COORDINATOR_MOVE_SECONDS = 1.0
-"""How long a volume's input and output waits while its metadata change hands: an estimate, of the order of what event
-5120 ("paused state") is seen to last."""
+"""How long a volume's I/O is paused while its coordinator changes.
+
+This is an estimate, based on the observed duration of event 5120 ("paused state").
+"""
 
 
 class VolumeDue(AgendaEntry, frozen=True, gc=False, tag="volume"):

@@ -1,9 +1,9 @@
 """The disk access of guests over time, and how it shares the network and the storage with other transfers.
 
-Direct input and output needs no flow a guest: who saves a state or writes a new disk finds the SAN's and the path's
-bandwidth lessened by what the guests want, but never below half of it (the two kinds share as two parties would).
-What goes through a coordinator is one flow for each node and volume over the cluster network, capped at what the
-guests want: it shares the links with migrations and streams as everybody does.
+Direct I/O needs no flow per guest. A task that saves a state or writes a new disk gets the bandwidth of the SAN and the
+path minus the guests' demand, but never less than half (the two kinds of traffic share it as two equal parties).
+Redirected I/O is one flow per node and volume over the cluster network, capped at the guests' demand. It shares the
+links with migrations and streams like any other flow.
 """
 
 from __future__ import annotations
@@ -30,11 +30,11 @@ if TYPE_CHECKING:
     from hvgui.engine.state.world import RedirectionKey, World
 
 LEAST_PART = 0.5
-"""What saved states and new disks get at least of a SAN or path that guests would fill."""
+"""The minimum share that saved states and new disks get of a SAN or path that guests would fill."""
 _READ_SHARE = Load().disk_read_share
-"""Of what guests' disks carry over a network; the rest is written."""
+"""The share of reads in guests' disk traffic over a network. The rest is writes."""
 FOLLOWED_WITHIN = 0.02
-"""A redirected flow follows what its guests want once that differs by more than this part."""
+"""A redirected flow is updated once its guests' demand differs by more than this share."""
 
 
 def tick(world: World) -> None:
@@ -58,7 +58,7 @@ def share(world: World) -> None:
     want = wanted_now(world, layout)
     sans = len(layout.san_iops)
     on_paths = storage.summed(want.path, want.bytes_per_second, len(layout.path_bytes_per_second))
-    # Summed node by node: a server more, with nothing on its paths, must not change the last digit.
+    # Summed node by node, so that an additional idle server doesn't change the last digit.
     on_sans = storage.summed(np.arange(len(on_paths)) % sans, on_paths, sans)
     for number, san in enumerate(sorted(world.cluster.sans)):
         if san not in busy:
@@ -123,7 +123,7 @@ def background_of(world: World) -> dict[SanId, float]:
     }
 
 
-# Redirected input and output
+# Redirected I/O
 
 
 def _follow_redirection(world: World, layout: StorageLayout) -> None:
@@ -161,7 +161,7 @@ def _redirected_wants(layout: StorageLayout, want: Wanted) -> dict[RedirectionKe
     }
 
 
-# Figures
+# Performance data
 
 
 class IoFigures(msgspec.Struct, frozen=True, eq=False):

@@ -57,7 +57,7 @@ def detach_lost(world: World, vm: VirtualMachine) -> None:
 
 @handles(SharedDisksDue)
 def look_for_detached(world: World, entry: SharedDisksDue) -> None:
-    """Attach the shared disks again that are available, and look for the others later."""
+    """Reattach the shared disks that are available, and check the others again later."""
     vm = world.cluster.vms[entry.vm]
     detached = [disk for disk in vm.disks if disk.away]
     back = [disk for disk in detached if not lost_disk(world.cluster, vm.owner, disk)]

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
 LOCAL_DISK_BYTES_PER_SECOND = 100_000_000.0
-"""What a node's own disk takes, for VMs without shared storage: a SATA disk of 2009, written in one go."""
+"""The write speed of a node's local disk, for VMs without shared storage: sequential writes to a 2009 SATA disk."""
 
 
 def plan(cluster: Cluster, vm: VirtualMachine) -> QuickPlan:

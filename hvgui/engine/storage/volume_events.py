@@ -34,7 +34,7 @@ def volumes_on(cluster: Cluster, san: SanId) -> list[Volume]:
 
 
 def tell_redirected(world: World, node: NodeId, volumes: Sequence[Volume]) -> None:
-    """A node has lost its path to the storage: it reaches volumes through their coordinators from now on."""
+    """Report that a node has lost its storage path, and now accesses volumes through their coordinators."""
     cluster = world.cluster
     longer = [one for one in volumes if one.state is VolumeState.DIRECT]
     longer = [one for one in longer if volume_access(cluster, node, one) is Access.REDIRECTED]

@@ -14,7 +14,7 @@ it has a disk that grows               takes. From 2016 on see `growth`: a VM th
 coordinator or owner just changing     it runs on; reads and writes wait for that moment
 =====================================  ============================================================================
 
-What that does to a VM with something under way stands in the tables of the procedures.
+The tables of the procedures describe the effect on a VM with a task in progress.
 """
 
 from __future__ import annotations
@@ -47,7 +47,7 @@ if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
 MOST_AT_ONCE = 500
-"""VMs that are looked at in one step; the others follow in the next, at the same instant."""
+"""Maximum VMs examined in one step. The others follow in the next step, at the same instant."""
 _Home = tuple[NodeId, VolumeId | None, LunId | None]
 
 
@@ -107,7 +107,7 @@ def _end_ns(world: World, vm: VirtualMachine) -> int:
 
 
 def plan_end(world: World, vm: VirtualMachine) -> None:
-    """Plan the moment at which a VM without its disks fails; nothing where it has them."""
+    """Schedule the time at which a VM without its disks fails. Does nothing if it has them."""
     if vm.id in world.stopped:
         world.agenda.add(max(world.now_ns, _end_ns(world, vm)), Class.NODE, DiskDue(vm.id, world.stopped[vm.id]))
 
@@ -123,7 +123,7 @@ def _look_at(world: World, vm_id: VmId, known: dict[_Home, str]) -> None:
         else:
             procedure.storage_changed(world)
         if vm_id not in world.cluster.vms:
-            return  # what was being imported goes with its storage
+            return  # a VM that was being imported is lost with its storage
         vm = world.cluster.vms[vm_id]
     if not vm.state.holds_memory or vm_id in world.halted:
         return
