@@ -60,7 +60,7 @@ def first_draft(cluster: Cluster) -> AddDraft:
 
 
 def like(cluster: Cluster, server: NewServer) -> NewServer:
-    """Return the server with open values filled in from the node that it is modeled on."""
+    """Return the server with unset values filled in from the node that it is modeled on."""
     template = server.template(cluster)
     return replace(
         server,
@@ -72,7 +72,7 @@ def like(cluster: Cluster, server: NewServer) -> NewServer:
 
 
 def next_name(cluster: Cluster) -> str:
-    """Return the name that continues those of the nodes: NODE3 after NODE1 and NODE2."""
+    """Return the next name in the nodes' sequence: NODE3 after NODE1 and NODE2."""
     taken = {node.name.lower() for node in cluster.nodes.values()} | {cluster.name.lower()}
     found = [one for node in cluster.nodes.values() if (one := _NUMBER.fullmatch(node.name)) is not None]
     stem, digits = max(((one[1], one[2]) for one in found), key=lambda pair: int(pair[1]), default=("NODE", "0"))
@@ -84,7 +84,7 @@ def next_name(cluster: Cluster) -> str:
 
 
 def brought_in(draft: AddDraft, cluster: Cluster) -> Cluster:
-    """Return the cluster with the server beside it."""
+    """Return the cluster with the server added to the lab, but not joined."""
     copy = cluster.fork()
     if draft.known is None:
         for record in draft.server.records(cluster):

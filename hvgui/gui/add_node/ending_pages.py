@@ -104,7 +104,7 @@ class ProgressPage(Page):
         self.follow()
 
     def rest(self) -> None:
-        """See Page.rest: requests that haven't been sent are sent now."""
+        """Send any requests that haven't been sent yet."""
         while self._waiting and not self._is_refused:
             self._send_next()
 

@@ -76,7 +76,7 @@ def _of_node(node: Node) -> tuple[str, bool, bool, int]:
 
 
 def told(differences: tuple[str, ...]) -> str:
-    """Return the differences as one text, with the first ones listed."""
+    """Summarize the differences, listing the first few."""
     more = len(differences) - MOST_SAID
     said = list(differences[:MOST_SAID])
     if more > 0:

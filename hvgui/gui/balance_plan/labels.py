@@ -32,7 +32,7 @@ def score_explained() -> str:
 
 
 def verdict(cluster: Cluster, plan: BalancePlan) -> tuple[str, str]:
-    """Describe the plan and the troubles that it leaves, with its tone."""
+    """Describe the plan and the problems that remain, and return the tone."""
     words, tone = plan.assessment.added_to(*_achieved(cluster, plan))
     return words, "warning" if plan.assessment.troubles else tone
 
@@ -145,22 +145,22 @@ def covered(nodes: Sequence[NodeBalance], is_covered: Callable[[NodeBalance], bo
 
 
 def memory_before(node: NodeBalance) -> float:
-    """For `span`."""
+    """Return a node's memory usage before the plan, for `span`."""
     return node.memory_before
 
 
 def memory_after(node: NodeBalance) -> float:
-    """For `span`."""
+    """Return a node's memory usage after the plan, for `span`."""
     return node.memory_after
 
 
 def processor_before(node: NodeBalance) -> float:
-    """For `span`."""
+    """Return a node's processor usage before the plan, for `span`."""
     return node.processor_before
 
 
 def processor_after(node: NodeBalance) -> float:
-    """For `span`."""
+    """Return a node's processor usage after the plan, for `span`."""
     return node.processor_after
 
 

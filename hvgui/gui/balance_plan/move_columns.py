@@ -142,7 +142,7 @@ MOVE_FIELDS: Fields = {
     "took_seconds": lambda _, run: _plain(_took(run)),
     "blackout_was_seconds": lambda _, run: _plain(_blackout(run)),
 }
-"""Return plain values for other programs: names, bytes and seconds."""
+"""Plain values for export to other programs: names, bytes and seconds."""
 
 
 def taken_seconds(runs: Sequence[MoveRun]) -> float | None:

@@ -23,7 +23,7 @@ from hvgui.gui.model.wording import node_name
 
 
 def change_of(cluster: Cluster, plan: BalancePlan) -> ClusterChange:
-    """Return what a plan changes. It keeps today's records, so that "before" stays while the plan runs."""
+    """Return what a plan changes. It keeps the current records, so that "before" doesn't change while the plan runs."""
     last = {move.vm: move.target for move in plan.moves}
     targets = {vm: node for vm, node in last.items() if vm in cluster.vms and node in cluster.nodes}
     words = {node_ref(one.node): node_words(node_name(cluster, one.node), one) for one in plan.nodes}
@@ -75,6 +75,6 @@ def save_nodes(cards: ChangeCards, plan: BalancePlan | None, path: Path) -> None
 
 
 def _paint(cards: ChangeCards, painter: QPainter) -> None:
-    """Paint the cards anew, so that an SVG file has shapes and text instead of the widget's pixels."""
+    """Repaint the cards, so that an SVG file contains shapes and text instead of the widget's pixels."""
     painter.fillRect(cards.rect(), cards.inks.page)
     paint_cards(painter, cards.placed, cards.inks)

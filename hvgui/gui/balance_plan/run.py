@@ -220,7 +220,7 @@ class PlanRun(QObject):
             self._present_ns, self._branch = self._bridge.time_ns, self._present_branch
 
     def _take_world(self, opening: Opening) -> None:
-        """Handle a change to another moment. Looking at the past changes nothing; another present ends the plan."""
+        """Handle a jump to another moment. Viewing the past changes nothing; a different present ends the plan."""
         if self._is_past or not self.has_begun or self.standing in (PlanStanding.FAILED, PlanStanding.DONE):
             return
         is_same = opening.time_ns >= self._present_ns and self._branch in (None, self._present_branch)
@@ -238,7 +238,7 @@ class PlanRun(QObject):
             self._rest(PlanStanding.FAILED, crash.message)
 
     def _has_lost_any(self) -> bool:
-        """Return whether a current move is unknown, because it was undone when it was requested."""
+        """Return whether the task of a current move is missing because its request was undone."""
         tasks = self._bridge.cluster.tasks
         return any(run.task not in tasks for run in self.of_round(self.round) if not run.is_over)
 

@@ -47,7 +47,7 @@ class PlanSheet(QWidget):
     unticked = Signal(object)
     """Emitted with VMs that should stay on their nodes."""
     emptied = Signal(object)
-    """Emitted with a node that should be emptied, or no longer."""
+    """Emitted with a node to add to or remove from the nodes to empty."""
     reveal_wanted = Signal(object)
     """Emitted with a Ref to show in the main window."""
     said = Signal(str, str)

@@ -204,7 +204,7 @@ class PlanWindow(OwnWindow):
             self.run.run_next()
 
     def _stop(self) -> None:
-        """Complete current moves at the first click, and cancel them at the second."""
+        """Let current moves finish on the first click, and cancel them on the second."""
         if self.run is None:
             return
         if self.run.standing is PlanStanding.STOPPING:

@@ -144,7 +144,7 @@ class WishForm(FormPage):
         self.panel.setVisible(shown)
 
     def refresh(self) -> None:
-        """See FormPage.refresh. The selected options are summarized beside the first row."""
+        """Refresh the form and summarize the selected options beside the first row."""
         super().refresh()
         packs, parts = self.policy.value is Policy.PACK, []
         if self.most.value and not packs:

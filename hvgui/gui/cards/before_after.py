@@ -35,15 +35,15 @@ class ClusterChange:
 
     nodes: Mapping[NodeId, Node]
     vms: Mapping[VmId, VirtualMachine]
-    """Both as they are before."""
+    """The nodes and VMs before the change."""
     targets: Mapping[VmId, NodeId]
-    """Where the VMs that move will be."""
+    """The target nodes of the VMs that move."""
     dress: Callable[[NodeCard, bool], NodeCard]
-    """Adds its figures and state to the card of a node. The second argument is whether it's the one afterwards."""
+    """Adds values and state to a node's card. The second argument is whether the card shows the state afterwards."""
     troubles: Mapping[VmId, tuple[str, str]] = field(default_factory=dict)
-    """The state and tone of VMs that aren't well afterwards."""
+    """The state and tone of VMs that have a problem afterwards."""
     words: Mapping[Ref, str] = field(default_factory=dict)
-    """Tooltips of nodes, and what is added to those of VMs."""
+    """Tooltips for nodes, and additions to the tooltips of VMs."""
 
 
 class ChangeCards(CardsView):
@@ -56,7 +56,7 @@ class ChangeCards(CardsView):
         self.is_after = True
         self._marked: tuple[VmId, ...] = ()
         self._tiles: dict[bool, dict[NodeId, list[VmTile]]] = {}
-        """The tiles of each node, by whether they are those afterwards."""
+        """The tiles of each node, keyed by whether they show the state afterwards."""
 
     def show_change(self, change: ClusterChange | None, *, is_after: bool) -> None:
         """Show another change, or its other side."""
@@ -136,7 +136,7 @@ def _tiles_of(change: ClusterChange, *, is_after: bool) -> dict[NodeId, list[VmT
 
 
 class _ColourKey(QWidget):
-    """Says what the colors of tiles mean."""
+    """The legend for the tile colors."""
 
     def __init__(self, cards: ChangeCards, parent: QWidget) -> None:
         super().__init__(parent)

@@ -20,7 +20,7 @@ from hvgui.gui.look.theme import colours
 MOVE_SECONDS, FLASH_SECONDS = 0.2, 0.5
 _FRAME_MS, _DOTS_MS = 16, 33
 _MOST_REDRAWN = 5
-"""Small cards that are drawn again in one frame. Others show their previous picture for a few more frames."""
+"""Maximum number of small cards redrawn per frame. Others show their previous picture for a few more frames."""
 _MOST_MOVING = 200
 """If more tiles move at once, they jump."""
 
@@ -34,7 +34,7 @@ class _Move:
 
 
 class CardsCanvas(QWidget):
-    """Keeps a drawing of each card, so that a frame only has to paint what moves. No timer runs while nothing does."""
+    """Caches a drawing of each card, so that a frame only paints what moves. The timer stops when nothing moves."""
 
     def __init__(self, parent: QWidget | None = None) -> None:
         super().__init__(parent)
@@ -42,10 +42,10 @@ class CardsCanvas(QWidget):
         self.setAttribute(Qt.WidgetAttribute.WA_OpaquePaintEvent)
         self.inks = Inks(colours(), self.font())
         self.placed = CardsLayout()
-        """The picture with the places of its parts."""
+        """The picture with the positions of its parts."""
         self.routes: tuple[Route, ...] = ()
         self.pointed_task: int | None = None
-        """The migration whose label is shown in any case."""
+        """The migration whose label is always shown."""
         self._drawn: dict[int, tuple[PlacedCard, QPixmap]] = {}
         self._ground: tuple[object, QPixmap] | None = None
         self._thin_lines: QPixmap | None = None
@@ -84,15 +84,15 @@ class CardsCanvas(QWidget):
         self._lay_out(self.placed.picture)
 
     def places_to_keep(self) -> CardsLayout:
-        """Return the layout whose places tiles keep. For subclasses."""
+        """Return the layout whose tile positions should be kept. For subclasses."""
         return self.placed
 
     def ground(self) -> QColor:
-        """Return the color behind the cards. For subclasses."""
+        """Return the background color behind the cards. For subclasses."""
         return self.inks.page
 
     def laid_out(self) -> None:
-        """Called when places may have changed. For subclasses."""
+        """Called when positions may have changed. For subclasses."""
 
     def paint_marks(self, painter: QPainter) -> None:
         """Paint over the cards and below the migrations. For subclasses."""
@@ -202,7 +202,7 @@ class CardsCanvas(QWidget):
 
     def _paint_cards(self, painter: QPainter) -> None:
         is_small = self.placed.is_small
-        # A frame that has to draw the lines again has no time for cards.
+        # A frame that redraws the lines has no time left for cards.
         redrawn = _MOST_REDRAWN if len(self.routes) > MOST_BOLD and self._thin_lines is None else 0
         # The card that was drawn longest ago comes first, so that each gets its turn.
         for node in [*self._drawn, *(self.placed.cards.keys() - self._drawn.keys())]:
@@ -268,19 +268,19 @@ class CardsCanvas(QWidget):
         return picture
 
     def resizeEvent(self, event: QResizeEvent) -> None:
-        """Place the picture again."""
+        """Lay out the picture again."""
         super().resizeEvent(event)
         self._moves = {}
         self._lay_out(self.placed.picture)
 
     def event(self, event: QEvent) -> bool:
-        """Draw everything again in a new scheme, font or scale of the screen."""
+        """Redraw everything when the color scheme, font or screen scale changes."""
         if event.type() in _NEW_LOOK and hasattr(self, "_timer"):
             self.redraw()
         return super().event(event)
 
     def showEvent(self, event: QShowEvent) -> None:
-        """Let the dots move again."""
+        """Resume the animation of the dots."""
         super().showEvent(event)
         self._keep_time()
 

@@ -43,7 +43,7 @@ class Inks:
     def __init__(self, scheme: Colours, font: QFont) -> None:
         self.scheme = scheme
         self.is_contrast = scheme.name == "contrast"
-        # In the dark, too, cards are lighter than the page.
+        # Cards are lighter than the page in dark mode too.
         self.page = QColor(scheme.base if scheme.is_dark else scheme.window)
         self.card = QColor(scheme.window if scheme.is_dark else scheme.base)
         self.border, self.text, self.muted = QColor(scheme.border), QColor(scheme.text), QColor(scheme.muted)
@@ -65,7 +65,7 @@ class Inks:
         return QColor(getattr(self.scheme, name or "muted"))
 
     def band(self, tone: str) -> QColor:
-        """Return the ground for text of a tone."""
+        """Return the background color for text with this tone."""
         scheme = self.scheme
         return QColor({"good": scheme.green_band, "warning": scheme.amber_band}.get(tone, scheme.red_band))
 
@@ -111,7 +111,7 @@ def write(painter: QPainter, rect: QRectF, text: str, font: QFont, colour: QColo
 def box(
     painter: QPainter, rect: QRectF, radius: float, ground: QColor | None, edge: QColor | None = None, width: float = 1
 ) -> None:
-    """Paint a rounded rectangle. Its border is inside of it."""
+    """Paint a rounded rectangle with its border on the inside."""
     painter.setPen(Qt.PenStyle.NoPen if edge is None else QPen(edge, width))
     painter.setBrush(Qt.BrushStyle.NoBrush if ground is None else ground)
     half = 0 if edge is None else width / 2

@@ -20,7 +20,7 @@ _LARGE_WIDTH, _SMALL_WIDTH, _VOLUME_WIDTH = 10.5, 7.0, 9.0
 """Minimum widths, in lines of text."""
 _LARGE_HEIGHT = 9.0
 _HIGH = 32
-"""From this height on, in lines of text, volumes may take two rows."""
+"""At this height and above, in lines of text, volumes may take two rows."""
 _MOST_TILES = 150
 """With more VMs per node, cards are small."""
 _MOST_LARGE_ROWS = 2
@@ -34,14 +34,14 @@ _GAUGE_WIDTH = 3
 
 @dataclass(frozen=True)
 class PlacedCard:
-    """A card at its place. `well` and `rects` are relative to the card's corner."""
+    """A positioned card. `well` and `rects` are relative to the card's corner."""
 
     card: NodeCard
     rect: QRectF
     well: QRectF
-    """The node's memory."""
+    """The area that represents the node's memory."""
     rects: tuple[QRectF, ...]
-    """The place of each tile, and then of each resting VM."""
+    """The rectangle of each tile, followed by those of the VMs that use no memory."""
     rows: Rows = ()
     slots: Slots = ()
     packed_scale: float = 0.0
@@ -50,23 +50,23 @@ class PlacedCard:
     """Square pixels per byte, or on a small card the distance between squares."""
 
     def tiles(self) -> Iterator[tuple[VmTile, QRectF]]:
-        """Yield every tile with its place on the card."""
+        """Yield every tile with its rectangle on the card."""
         return zip((*self.card.tiles, *self.card.resting), self.rects, strict=True)
 
     def shaded_tiles(self) -> Iterator[tuple[VmTile, QRectF, int]]:
-        """Yield every tile with its place on the card and its shade."""
+        """Yield every tile with its rectangle on the card and its shade."""
         card = self.card
         shades = card.shades[: len(card.tiles)].ljust(len(self.rects), b"\0")
         return zip((*card.tiles, *card.resting), self.rects, shades, strict=True)
 
     def rect_of(self, vm: int) -> QRectF | None:
-        """Return the place of a VM's tile or outline in the picture."""
+        """Return the rectangle of a VM's tile or outline in the picture."""
         return next((rect.translated(self.rect.topLeft()) for tile, rect in self.tiles() if tile.vm == vm), None)
 
 
 @dataclass(frozen=True)
 class CardsLayout:
-    """A picture with the places of its parts."""
+    """A picture with the positions of its parts."""
 
     picture: ClusterPicture = field(default_factory=ClusterPicture)
     size: QSizeF = field(default_factory=QSizeF)
@@ -96,7 +96,7 @@ class CardsLayout:
         return next((ref for ref, rect in self._others() if rect.contains(point)), None)
 
     def rect_of(self, ref: Ref) -> QRectF | None:
-        """Return the place of an object, or None if it isn't in the picture."""
+        """Return the rectangle of an object, or None if it isn't in the picture."""
         if ref.kind is Kind.VM:
             return next((rect for _, rect in self.tiles_of(frozenset({ref.number}))), None)
         if ref.kind is Kind.NODE:
@@ -104,7 +104,7 @@ class CardsLayout:
         return next((rect for one, rect in self._others() if one == ref), None)
 
     def tiles_of(self, vms: frozenset[int]) -> Iterator[tuple[VmTile, QRectF]]:
-        """Yield the tiles of VMs, without their outlines, with their places in the picture."""
+        """Yield the tiles of VMs, without their outlines, with their rectangles in the picture."""
         for placed in self.cards.values() if vms else ():
             for tile, rect in placed.tiles():
                 if tile.vm in vms and not tile.is_outline:
@@ -120,7 +120,7 @@ class CardsLayout:
                         yield tile.vm
 
     def stops(self) -> Iterator[tuple[Ref, QRectF]]:
-        """Yield what the arrow keys reach: the head of each card, its tiles, and the volumes."""
+        """Yield the stops for the arrow keys: each card's header, its tiles, and the volumes."""
         for node, placed in self.cards.items():
             corner = placed.rect.topLeft()
             yield (
@@ -136,7 +136,7 @@ class CardsLayout:
 
 
 def lay_out(picture: ClusterPicture, size: QSizeF, line: int, before: CardsLayout | None = None) -> CardsLayout:
-    """Place a picture. `line` is the height of a line of text. Tiles keep the places that they had `before`."""
+    """Lay out a picture. `line` is the height of a line of text. Tiles keep the positions that they had `before`."""
     cards, width = picture.cards, max(size.width(), _LARGE_WIDTH * line)
     if not cards:
         return CardsLayout(picture, size, line)
@@ -196,7 +196,7 @@ def _best_rows(groups: tuple[CardGroup, ...], most_columns: int) -> list[_Row]:
 
 
 def _rows(groups: tuple[CardGroup, ...], columns: int) -> list[_Row]:
-    """Return the rows of cards. A group stands beside the previous one only if all of it fits there."""
+    """Return the rows of cards. A group is placed beside the previous one only if all of it fits there."""
     rows: list[_Row] = []
     free = 0
     for group in groups:
@@ -213,7 +213,7 @@ def _rows(groups: tuple[CardGroup, ...], columns: int) -> list[_Row]:
 def _volumes(
     volumes: tuple[VolumeCard, ...], width: float, line: int, most_rows: int
 ) -> tuple[list[tuple[VolumeCard, QRectF]], QRectF | None, int]:
-    """Return the places of the volumes, that of their heading if they are gauges, and their height."""
+    """Return the volumes' rectangles, the rectangle of their heading if they are gauges, and their height."""
     if not volumes:
         return [], None, 0
     fitting = max(1, int((width + GAP) // (_VOLUME_WIDTH * line + GAP)))
@@ -275,7 +275,7 @@ class _Placer:
         return roomy + 1 if roomy == _LEAST_PITCH and _squares(well, roomy + 1) >= count else roomy
 
     def place(self, card: NodeCard, corner: QPointF) -> PlacedCard:
-        """Return a card at its place."""
+        """Return a card positioned at this corner."""
         rect, old = QRectF(corner, self._size), self._before.get(card.node)
         well = _small_well(self._size, self._line) if self._is_small else self._well(card)
         if (
@@ -288,7 +288,10 @@ class _Placer:
         return self._small(card, rect, well, old) if self._is_small else self._large(card, rect, well, old)
 
     def _well(self, card: NodeCard) -> QRectF:
-        """Return the area for a node's memory. Nodes with less memory have less, so that tiles can be compared."""
+        """Return the area for a node's memory.
+
+        Nodes with less memory get a smaller area, so that tiles can be compared.
+        """
         top = 2 * self._line + 20
         height = self._size.height() - top - PADDING - self._resting_height
         share = max(_LEAST_WELL, card.capacity_bytes / self._largest_bytes)

@@ -23,7 +23,7 @@ _CORNER = 22.0
 
 @dataclass(frozen=True)
 class Route:
-    """A migration at its place. In a picture of one node, one of its ends is missing."""
+    """A positioned migration line. In a picture of a single node, one of its ends is missing."""
 
     migration: MigrationLine
     path: QPainterPath
@@ -32,7 +32,7 @@ class Route:
     target: QRectF | None
     outline: VmTile | None
     label: QRectF | None = None
-    """The place of its label. If there are many migrations it has none, except while the pointer is on it."""
+    """The rectangle of its label. With many migrations, a label is only shown on hover."""
 
 
 def routes_of(
@@ -88,7 +88,7 @@ def _edge(tile: QRectF, side: int) -> QPointF:
 
 
 def _end(tile: QRectF, card: QRectF, side: int) -> QPointF:
-    """Return where a line meets a tile. If it has to pass other tiles, it runs below them and spares their names."""
+    """Return where a line meets a tile. If it has to pass other tiles, it runs below them and avoids their names."""
     beside = card.right() - tile.right() if side > 0 else tile.left() - card.left()
     if beside <= PADDING + 1:
         return _edge(tile, side)
@@ -121,7 +121,7 @@ def _around(source: QRectF, target: QRectF, start_card: QRectF, end_card: QRectF
 
 
 def _label(text: str, path: QPainterPath, layout: CardsLayout, inks: Inks, taken: list[QRectF]) -> QRectF:
-    """Return the place of a label: below the lower end of its line, and below what it would cover."""
+    """Return a label's rectangle: below the lower end of its line, and below anything that it would cover."""
     bounds = path.boundingRect()
     rect = QRectF(0, round(bounds.bottom() + 9), text_width(inks.small_bold, text) + 20, inks.line + 6)
     rect.moveLeft(round(max(0.0, min(bounds.center().x() - rect.width() / 2, layout.size.width() - rect.width()))))
@@ -133,7 +133,7 @@ def _label(text: str, path: QPainterPath, layout: CardsLayout, inks: Inks, taken
 
 
 def route_at(routes: tuple[Route, ...], point: QPointF) -> Route | None:
-    """Return the migration whose label, outline or line is at a point. Thin lines leave the point to the tiles."""
+    """Return the migration whose label, outline or line is at a point. Tiles take precedence over thin lines."""
     stroker = QPainterPathStroker()
     stroker.setWidth(8)
     for route in routes:
@@ -148,8 +148,10 @@ def route_at(routes: tuple[Route, ...], point: QPointF) -> Route | None:
 def paint_routes(
     painter: QPainter, layout: CardsLayout, routes: tuple[Route, ...], inks: Inks, seconds: float, pointed: int | None
 ) -> None:
-    """Paint migrations, except for what `paint_thin_lines` does. `seconds` moves the dots. The task `pointed` shows its
-    label in any case."""
+    """Paint migrations, except for what `paint_thin_lines` does.
+
+    `seconds` moves the dots. The task `pointed` always shows its label.
+    """
     painter.setRenderHint(QPainter.RenderHint.Antialiasing)
     for route in routes:
         _ends(painter, route, inks, is_small=layout.is_small)

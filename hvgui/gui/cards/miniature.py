@@ -17,7 +17,7 @@ _TILE_HEIGHT = 9.0
 
 
 def miniature_of(record: ClusterRecord) -> tuple[NodeCard, ...]:
-    """Return the nodes of a cluster that doesn't run yet. A shade is the VM's CPU usage in its busiest hour."""
+    """Return the nodes of a cluster that isn't running yet. A shade is the VM's CPU usage in its busiest hour."""
     vms = {node.id: [vm for vm in record.vms if vm.owner == node.id and vm.state.holds_memory] for node in record.nodes}
     return tuple(
         NodeCard(

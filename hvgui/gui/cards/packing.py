@@ -1,7 +1,7 @@
 """Packs the tiles of one card, so that they keep their places when others come and go.
 
-A large card has rows of tiles whose areas are their memory. A small card has a grid of equal squares. Both remember
-their order, and take it as the start of the next packing.
+A large card has rows of tiles whose areas are proportional to their memory. A small card has a grid of equal squares.
+Both remember their order, and use it as the starting point for the next packing.
 """
 
 from __future__ import annotations
@@ -17,13 +17,13 @@ Slots = tuple[int | None, ...]
 """The VM in each square, column by column. None is a gap."""
 
 _ASPECT = 4.0
-"""Width to height of a tile that suits a name."""
+"""The width-to-height ratio of a tile that suits a name."""
 _THIN = 0.8
-"""A row lower than this share of its wanted height is thin, and takes in new tiles."""
+"""A row below this share of its preferred height is thin, and accepts new tiles."""
 _MOST_THIN = 2
-"""If more rows are too low for a name, their tiles are packed again."""
+"""If more rows than this are too short for a name, their tiles are repacked."""
 _ALIKE = 1.25
-"""A tile joins a row only if it wants at most this multiple of the row's wanted height."""
+"""A tile joins a row only if its preferred height is at most this multiple of the row's."""
 
 
 class RowPacker:
@@ -53,8 +53,10 @@ class RowPacker:
         return tuple(tuple(row) for row in rows)
 
     def rects(self, rows: Rows, well: QRectF) -> dict[int, QRectF]:
-        """Return the place of each VM. A row that would be too low for a name takes only a part of the width, as far
-        as there is free memory for that."""
+        """Return each VM's rectangle.
+
+        A row that would be too short for a name uses only part of the width, as far as free memory allows.
+        """
         found: dict[int, QRectF] = {}
         heights = {row: self._height(row) for row in rows}
         top, spare = well.top(), well.height() - sum(heights.values())
@@ -84,7 +86,7 @@ class RowPacker:
         return self._is_thin(row) and self._height(row) < self._line_height
 
     def _has_room(self, row: Sequence[int], vm: int) -> bool:
-        """Return whether a tile suits a row, and brings it closer to its wanted height."""
+        """Return whether a tile suits a row, and brings it closer to its preferred height."""
         if self._wanted((vm,)) > _ALIKE * self._wanted(row):
             return False
         return self._is_thin(row) or self._height(row) + self._areas[vm] / self._width / 2 < self._wanted(row)

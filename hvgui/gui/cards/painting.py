@@ -87,7 +87,7 @@ def _bar(painter: QPainter, rect: QRectF, share: float, tone: str, inks: Inks) -
 
 
 def _footer(painter: QPainter, placed: PlacedCard, inks: Inks) -> bool:
-    """Write the footer into the free memory. Returns whether there is room for it."""
+    """Write the footer in the free memory area. Return whether it fits."""
     well, count = placed.well, len(placed.card.tiles)
     free = well.bottom() - max((rect.bottom() for rect in placed.rects[:count]), default=well.top())
     if free < inks.line - 3 or placed.card.offer is not None:
@@ -99,7 +99,7 @@ def _footer(painter: QPainter, placed: PlacedCard, inks: Inks) -> bool:
 
 
 def tile_face(rect: QRectF) -> QRectF:
-    """Return the part of a tile's place that is painted. It's on whole pixels, so that all gaps are equal."""
+    """Return the painted part of a tile's rectangle. It is snapped to whole pixels, so that all gaps are equal."""
     left, top, right, bottom = round(rect.left()), round(rect.top()), round(rect.right()), round(rect.bottom())
     if min(right - left, bottom - top) < 8:
         return QRectF(left, top, max(1, right - left - 1), max(1, bottom - top - 1))
@@ -180,7 +180,7 @@ def _small_head(painter: QPainter, card: NodeCard, whole: QRectF, inks: Inks) ->
 
 
 def _squares(painter: QPainter, placed: PlacedCard, inks: Inks) -> None:
-    """Paint the squares of a small card, those that look alike with one call."""
+    """Paint the squares of a small card, with one call for all that look alike."""
     alike: dict[tuple[int | str, bool], list[QRectF]] = {}
     for tile, rect, shade in placed.shaded_tiles():
         alike.setdefault(("accent" if tile.is_outline else tile.tone or shade, tile.is_dimmed), []).append(rect)
@@ -222,7 +222,7 @@ def _volume(painter: QPainter, volume: VolumeCard, rect: QRectF, inks: Inks) -> 
     note_width = text_width(font, volume.note) + 6
     below, below_font, below_tone = volume.use, inks.small, volume.use_tone
     if note_width + text_width(inks.bold, volume.name) > names.width():
-        # The coordinator gives way to the name. A problem takes the place of the figures below.
+        # The name takes priority over the coordinator. A problem replaces the values below.
         note_width = 0
         if volume.tone:
             below, below_font, below_tone = volume.note, font, volume.tone
@@ -256,7 +256,7 @@ def _gauge(painter: QPainter, volume: VolumeCard, rect: QRectF, inks: Inks) -> N
 
 
 def paint_offer(painter: QPainter, offer: DropOffer, width: float, foot: QPointF, bounds: QRectF, inks: Inks) -> None:
-    """Paint what a node or volume says about a drop, in a box whose lower edge has its middle at `foot`."""
+    """Paint a node's or volume's drop hint in a box whose bottom edge is centered on `foot`."""
     room = QRectF(0, 0, width - 36, 1000).toRect()
     head = QFontMetrics(inks.small_bold).boundingRect(room, _WRAPPED, offer.headline).height()
     rest = QFontMetrics(inks.small).boundingRect(room, _WRAPPED, offer.detail).height() + 1 if offer.detail else 0

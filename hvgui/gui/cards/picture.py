@@ -14,7 +14,7 @@ FIRST_CATEGORY, CATEGORIES = 6, 8
 
 
 class VmTile(msgspec.Struct, frozen=True, gc=False):
-    """A VM on a card. Its area is its memory."""
+    """A VM on a card. Its area is proportional to its memory."""
 
     vm: int
     name: str
@@ -29,7 +29,7 @@ class VmTile(msgspec.Struct, frozen=True, gc=False):
 
 
 class DropOffer(msgspec.Struct, frozen=True, gc=False):
-    """What a node or volume says about the VMs that are being dragged."""
+    """The hint that a node or volume shows for the VMs being dragged."""
 
     tone: str
     """`good`, `warning`, or `bad` if they can't be dropped."""
@@ -38,16 +38,16 @@ class DropOffer(msgspec.Struct, frozen=True, gc=False):
 
 
 class NodeCard(msgspec.Struct, frozen=True, gc=False):
-    """A node. The area for its tiles is its memory."""
+    """A node. The area for its tiles represents its memory."""
 
     node: int
     name: str
     capacity_bytes: int
     tiles: tuple[VmTile, ...] = ()
     shades: bytes = b""
-    """The shade of each tile. They are apart from the tiles because they change every second. Missing ones are 0."""
+    """The shade of each tile, stored separately because shades change every second. Missing ones are 0."""
     resting: tuple[VmTile, ...] = ()
-    """VMs that use no memory. They stand in a thin row below the others."""
+    """VMs that use no memory. They are shown in a thin row below the others."""
     icon: tuple[str, str] = ("server-2", "good")
     """Name and tint."""
     state: str = ""
@@ -61,7 +61,7 @@ class NodeCard(msgspec.Struct, frozen=True, gc=False):
     cpu_percent: int | None = None
     offer: DropOffer | None = None
     remark: str | None = None
-    """Stands in place of the CPU usage."""
+    """Shown in place of the CPU usage."""
 
 
 class CardGroup(msgspec.Struct, frozen=True, gc=False):
@@ -74,7 +74,7 @@ class CardGroup(msgspec.Struct, frozen=True, gc=False):
 
 
 class VolumeCard(msgspec.Struct, frozen=True, gc=False):
-    """A volume with its use."""
+    """A volume with its usage."""
 
     volume: int
     name: str

@@ -1,7 +1,7 @@
 """Tells screen readers about the cards, tiles and volumes of a view.
 
-Each is represented by an invisible widget at its place, so that Qt's own interfaces do the work. There are widgets only
-while a screen reader is active. Of thousands of small squares, only the one where the keyboard is has a widget.
+Each is represented by an invisible widget at its position, so that Qt's own interfaces do the work. There are widgets
+only while a screen reader is active. Among thousands of small squares, only the focused one has a widget.
 """
 
 from __future__ import annotations
@@ -42,8 +42,10 @@ class SpokenCards(QObject):
             self._timer.start()
 
     def renew(self, *, names_current: bool = False) -> None:
-        """Give every part its place and its name. A screen reader would repeat the current one after each change, so
-        that one keeps its name."""
+        """Set each part's position and name.
+
+        The current part keeps its name, or a screen reader would repeat it after each change.
+        """
         view = self._view
         stops = dict(view.placed.stops())
         if sum(ref.kind is Kind.VM for ref in stops) > _MOST_TILES:
@@ -59,7 +61,7 @@ class SpokenCards(QObject):
                 part.setAccessibleName(", ".join(view.describe(ref)))
 
     def tell_focus(self) -> None:
-        """Announce the part where the keyboard is."""
+        """Announce the part that has the keyboard focus."""
         if not QAccessible.isActive():
             return
         self.renew(names_current=True)

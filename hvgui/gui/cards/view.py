@@ -30,7 +30,7 @@ _ADDING = Qt.KeyboardModifier.ControlModifier | Qt.KeyboardModifier.ShiftModifie
 _MOST_FRAMED = 150
 """More selected tiles than this get a plain border, which is faster."""
 _OFFER_LINES = 16
-"""The width of an offer that doesn't fit into its card, in lines of text."""
+"""The width of a drop hint that doesn't fit in its card, in lines of text."""
 
 
 class CardsView(CardsCanvas):
@@ -50,7 +50,7 @@ class CardsView(CardsCanvas):
     def __init__(self, parent: QWidget | None = None) -> None:
         self.selected: tuple[Ref, ...] = ()
         self.current: Ref | None = None
-        """Where the keyboard is."""
+        """The object that has the keyboard focus."""
         self.drop_target: Ref | None = None
         """The node or volume that VMs are dragged over."""
         self._selected_rects: list[QRectF] | None = None
@@ -89,7 +89,7 @@ class CardsView(CardsCanvas):
         self.chosen.emit(self.selected)
 
     def clear_selection(self) -> None:
-        """Select nothing, without reporting it."""
+        """Clear the selection without emitting a signal."""
         self._mark(())
 
     def selection_changed(self) -> None:
@@ -119,7 +119,7 @@ class CardsView(CardsCanvas):
     # Painting
 
     def paint_marks(self, painter: QPainter) -> None:
-        """Frame what is selected, what the pointer is on, and where the keyboard is."""
+        """Outline the selected, hovered and focused objects."""
         inks, placed = self.inks, self.placed
         if self._pointed is not None:
             box(
@@ -153,7 +153,7 @@ class CardsView(CardsCanvas):
             box(painter, rect.adjusted(-out, -out, out, out), 5, None, inks.accent, 2)
 
     def paint_notes(self, painter: QPainter) -> None:
-        """Paint the frame that selects VMs, and what nodes and volumes say about a drop."""
+        """Paint the selection rectangle and the drop hints of nodes and volumes."""
         inks, placed, bounds = self.inks, self.placed, QRectF(self.rect())
         if self._frame is not None:
             box(painter, self._frame, 2, faded(inks.accent, 0.12), inks.accent)
@@ -190,7 +190,7 @@ class CardsView(CardsCanvas):
         self._set_current(ref)
 
     def mouseMoveEvent(self, event: QMouseEvent) -> None:
-        """Drag the selected VMs, or a frame from anywhere beside a tile."""
+        """Drag the selected VMs, or a selection rectangle if the drag starts outside a tile."""
         point = event.position()
         if self._pressed is None or not event.buttons() & Qt.MouseButton.LeftButton:
             self._point_at(self.ref_at(point))
@@ -208,7 +208,7 @@ class CardsView(CardsCanvas):
         self.update()
 
     def mouseReleaseEvent(self, event: QMouseEvent) -> None:
-        """End a frame or a click."""
+        """Finish a selection rectangle or a click."""
         pressed, self._pressed = self._pressed, None
         frame, self._frame = self._frame, None
         ref = None if pressed is None else pressed[1]
@@ -241,7 +241,7 @@ class CardsView(CardsCanvas):
         self.update()
 
     def contextMenuEvent(self, event: QContextMenuEvent) -> None:
-        """Ask for the menu of what is under the pointer, or of where the keyboard is."""
+        """Request the menu for the object under the pointer, or for the focused one."""
         place, ref = event.globalPos(), self.ref_at(QPointF(event.pos()))
         if event.reason() is QContextMenuEvent.Reason.Keyboard:
             ref = self.current
@@ -264,7 +264,7 @@ class CardsView(CardsCanvas):
     # The keyboard
 
     def focusInEvent(self, event: QFocusEvent) -> None:
-        """Show where the keyboard is, if it brought the focus."""
+        """Show the focused object if the focus came from the keyboard."""
         super().focusInEvent(event)
         if event.reason() in (Qt.FocusReason.TabFocusReason, Qt.FocusReason.BacktabFocusReason):
             self._uses_keys = True
@@ -272,7 +272,7 @@ class CardsView(CardsCanvas):
                 self._set_current(next((ref for ref, _ in self.placed.stops()), None))
 
     def keyPressEvent(self, event: QKeyEvent) -> None:
-        """Arrows move, with Shift they add VMs. Page Up and Page Down go from card to card. Enter opens."""
+        """Arrow keys move, and add VMs with Shift. Page Up and Page Down move between cards. Enter opens."""
         key = Qt.Key(event.key())
         if event.matches(QKeySequence.StandardKey.SelectAll):
             self.select(map(vm_ref, self.placed.vms_in(QRectF(self.rect()))))
@@ -289,7 +289,7 @@ class CardsView(CardsCanvas):
             super().keyPressEvent(event)
 
     def go_to(self, ref: Ref, *, adds: bool = False) -> None:
-        """Move the keyboard to an object and select it."""
+        """Focus an object and select it."""
         self._uses_keys = True
         self.select((ref, *self._selected_vms()) if adds else (ref,))
         self._set_current(ref)

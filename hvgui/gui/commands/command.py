@@ -42,7 +42,7 @@ class Command:
     id: str
     title: str
     menu: str
-    """The menu under whose name the palette lists it. Its place in the menus is in `shell.menu_layout`."""
+    """The menu name under which the palette lists it. Its position in the menus is set in `shell.menu_layout`."""
     on: frozenset[Kind] = frozenset()
     """Kinds of objects that it acts on. Empty if it acts on the window or the lab as a whole."""
     icon: str = ""
@@ -62,8 +62,10 @@ class Command:
     changes: bool | None = None
     """Whether it changes the lab, which isn't possible in the past. None means that it does if it acts on objects."""
     needs: Callable[[Profile], bool] | None = None
-    """Returns whether a release has it. Where it doesn't, menus leave it out, and the palette names the first that
-    does."""
+    """Returns whether a release supports it.
+
+    If not, menus omit it and the palette names the first release that does.
+    """
     naming: Callable[[CommandContext], str] | None = None
     """Returns the current title if it has more detail than `title`: `Undo Live migrate SQL01 to NODE2`."""
 
@@ -125,7 +127,7 @@ def first_verdict(command: Command, context: CommandContext) -> Availability | N
 
 
 def release_lack(command: Command, context: CommandContext) -> str:
-    """Return which release has the command if that of the open lab doesn't, otherwise an empty text."""
+    """Return which release supports the command if the open lab's release doesn't, otherwise an empty string."""
     if command.needs is None or not context.has_lab or command.needs(capabilities(context.cluster.profile)):
         return ""
     first = next(one for one in PROFILES.values() if one.name != TEST_LAB and command.needs(one))
@@ -207,7 +209,7 @@ _FIRST = {
 
 
 def _refusals(request: RequestOf, cluster: Cluster, ref: Ref) -> Iterator[str]:
-    """See Objections. There is only one way."""
+    """Return the objections to a command that can be run in only one way."""
     one = request(cluster, ref)
     if one is None:
         yield tr("Nothing to cancel.")

@@ -33,7 +33,7 @@ class Window(Protocol):
         """Open a lab or an inventory file."""
 
     def open_newer(self, path: str, lab: ClusterRecord) -> None:
-        """Begins a new lab on an inventory, with the policies and notes of the lab given."""
+        """Create a lab from an inventory, with the policies and notes of the given lab."""
 
     def open_sample(self, name: str) -> None:
         """Create a lab from a sample."""
@@ -42,7 +42,7 @@ class Window(Protocol):
         """Open the wizard that creates a lab."""
 
     def table_dialog(self) -> None:
-        """Asks for a table of VMs and plans a cluster for them."""
+        """Ask for a table of VMs and plan a cluster for them."""
 
     def save_as_dialog(self) -> None:
         """Ask for a file name and save the lab there."""
@@ -224,7 +224,7 @@ class CommandContext:
         return self._vms
 
     def submit(self, requests: tuple[Request, ...], *, starts_clock: bool = False) -> None:
-        """Send requests one after the other, as one step for undo. Refusals are shown as a notice.
+        """Send requests one after the other, as a single undo step. Refusals are shown as a notice.
 
         `starts_clock`, for dialogs: a paused clock starts if one of the requests needs time.
         """

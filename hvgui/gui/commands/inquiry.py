@@ -10,8 +10,10 @@ from hvgui.gui.look.translate import tr
 from hvgui.gui.model.objects import Ref
 
 Objections = Callable[[Cluster, Ref], Iterator[str]]
-"""Returns for one object the reasons against each way to run the command (for example to each node). An empty text
-means that it is possible."""
+"""Returns an object's objection to each way of running the command (for example, one per target node).
+
+An empty string means that this way is possible.
+"""
 _MOST_AHEAD = 500
 
 

@@ -1,8 +1,8 @@
 """Determines which commands are available, for menus, buttons and the command search.
 
 With thousands of selected objects, each command checks a few immediately and the rest in later turns of the event loop.
-Until then it keeps its previous state or is available. If it is used, every object that it couldn't be applied to is
-reported.
+Until then it keeps its previous state or stays enabled. When it is run, it reports every object that it couldn't be
+applied to.
 """
 
 from __future__ import annotations
@@ -65,7 +65,7 @@ class Judge(QObject):
 
     @property
     def _is_of_before(self) -> bool:
-        """Return whether the checks are about another selection or another moment."""
+        """Return whether the checks belong to an earlier selection or another moment."""
         refs, cluster = self._of
         return refs is not self._context.refs or cluster is not (
             self._context.cluster if self._context.has_lab else None

@@ -24,9 +24,9 @@ class Place(Enum):
     OVER = auto()
     """Modal: the window waits for it."""
     BESIDE = auto()
-    """Beside the window, which can still be used."""
+    """Modeless: the main window can still be used."""
     ONCE = auto()
-    """Beside the window. An open dialog is brought to the front."""
+    """Modeless, with a single instance: an open dialog is brought to the front."""
 
 
 def named(name: str) -> Any:
@@ -62,7 +62,7 @@ class Opens:
 
 
 def opens(dialog: str, *subjects: SubjectOf, place: Place = Place.OVER) -> Opens:
-    """`run=opens("memory.page:vm_memory", the_vm)`."""
+    """Return a `run` function that opens a dialog: `run=opens("memory.page:vm_memory", the_vm)`."""
     return Opens(dialog, subjects, place)
 
 
@@ -78,7 +78,7 @@ class Calls:
 
 
 def calls(function: str) -> Calls:
-    """`run=calls("balance_plan.window:open_plan")`."""
+    """Return a `run` function that calls a function by name: `run=calls("balance_plan.window:open_plan")`."""
     return Calls(function)
 
 

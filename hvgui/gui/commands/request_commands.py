@@ -39,8 +39,7 @@ def no_node(context: CommandContext) -> str:
 
 
 def always_refused(context: CommandContext, request: Request, code: str) -> str:
-    """Return why a dialog or menu is unavailable: whatever is selected there, its request has the problem with this
-    code."""
+    """Return why a dialog or menu is unavailable if its request has this problem code whatever is entered."""
     if not context.has_lab:
         return no_lab(context)
     return next((str(one) for one in blockers(request.check(context.cluster)) if one.code == code), "")
@@ -78,8 +77,8 @@ def entry(
     """Return a menu entry that is available if one of its requests is possible, and shows the reason or warning. It
     sends the possible requests unless `run` is given.
 
-    A menu can't wait until thousands of requests are checked: if the first ones are impossible, it is available, and
-    says why not when it is used.
+    A menu can't wait for thousands of requests to be checked. If the first few are impossible, the entry stays enabled
+    and gives the reason when it is used.
     """
     found: list[tuple[Problem, ...]] = []
     for request in requests[:FEW]:
@@ -94,7 +93,7 @@ def entry(
 
 
 def _nothing(context: CommandContext) -> None:
-    """Does nothing, for unavailable entries."""
+    """Do nothing. Used for unavailable entries."""
 
 
 def _send(context: CommandContext, requests: tuple[Request, ...]) -> None:

@@ -37,7 +37,7 @@ class Desktop:
     memory_bytes: int = 0
     drives: tuple[GuestDrive, ...] = ()
     cpu_course: Sequence[float] = field(default=(), compare=False)
-    """Values of `cpu_share` in the last minute."""
+    """Values of `cpu_share` over the last minute."""
 
     @property
     def is_windows(self) -> bool:

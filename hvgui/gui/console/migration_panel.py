@@ -26,7 +26,7 @@ if TYPE_CHECKING:
 
 _WIDTH = 488
 _MOST_ROOM = 100
-"""The passes take the room that is left; where there are none, it stays empty below the steps."""
+"""The passes take the remaining space. If there are none, the space below the steps stays empty."""
 _ROW = 26
 _LEFT = int(Qt.AlignmentFlag.AlignLeft | Qt.AlignmentFlag.AlignVCenter)
 _RIGHT = int(Qt.AlignmentFlag.AlignRight | Qt.AlignmentFlag.AlignVCenter)
@@ -37,7 +37,7 @@ class MigrationPanel(QFrame):
     """Created when the VM first migrates while its console is open."""
 
     cancel_wanted = Signal()
-    """The migration in progress."""
+    """Emitted with the running migration to cancel."""
 
     def __init__(self, cluster_view: ClusterView, parent: QWidget) -> None:
         super().__init__(parent)

@@ -1,7 +1,7 @@
 """Plans the requests of the import dialog: imports from files, or copies of a VM of this cluster.
 
-Each new VM is placed and checked as if the earlier ones existed, and is known with the ID, the MAC addresses and the
-files that it will get.
+Each new VM is placed and checked as if the earlier ones existed, and is recorded with the ID, MAC addresses and files
+that it will get.
 """
 
 from __future__ import annotations
@@ -46,7 +46,7 @@ def machine_of(source: Source) -> VirtualMachine:
 
 
 def file_problems(found: FoundMachine) -> tuple[Problem, ...]:
-    """Return what is wrong with the files of a VM. That its ID is in use is no problem for a copy."""
+    """Return the problems with a VM's files. An ID that is already in use doesn't matter for a copy."""
     return tuple(one for one in found.problems if one.code != "id-taken")
 
 
@@ -56,7 +56,7 @@ class CopyDraft:
 
     sources: tuple[Source, ...] = ()
     names: tuple[str, ...] = ()
-    """One for each copy of a single source. Empty: each source comes once, under its own name."""
+    """One name per copy of a single source. If empty, each source is imported once under its own name."""
     restores: bool = False
     """Whether the VMs keep their unique IDs."""
     in_place: bool = False
@@ -78,7 +78,7 @@ class PlannedCopy:
     name: str
     before: VirtualMachine
     after: VirtualMachine | None = None
-    """As the cluster will have it. None, like the request: the problems say why it can't be planned."""
+    """The VM as the cluster will have it. Like the request, it is None if `problems` prevent planning it."""
     request: ImportVm | CloneVm | None = None
     problems: tuple[Problem, ...] = ()
 
@@ -98,12 +98,12 @@ class CopyPlan:
 
     @property
     def blockers(self) -> tuple[Problem, ...]:
-        """What prevents any of the VMs."""
+        """The problems that block any of the VMs."""
         return tuple(dict.fromkeys(one for copy in self.copies for one in blockers(copy.problems)))
 
     @property
     def warnings(self) -> tuple[Problem, ...]:
-        """The warnings of the first VM, and of each other kind the last one, which counts the most VMs."""
+        """The first VM's warnings, plus the last warning of each other kind, which covers the most VMs."""
         found = [[one for one in copy.problems if one.severity is Severity.WARNING] for copy in self.copies]
         first = found[0] if found else []
         last = {one.code: one for later in found[1:] for one in later}
@@ -111,7 +111,7 @@ class CopyPlan:
 
     @property
     def requests(self) -> tuple[ImportVm | CloneVm, ...]:
-        """The requests of all VMs, or none if any of them is prevented."""
+        """The requests of all VMs, or none if any of them is blocked."""
         return () if self.blockers else tuple(one.request for one in self.copies if one.request is not None)
 
     @property
@@ -125,7 +125,7 @@ class CopyPlan:
 
 
 class Guids:
-    """Unique IDs for the new VMs. They are drawn once, so that the dialog shows those that the VMs get."""
+    """Unique IDs for the new VMs. They are generated once, so that the dialog shows the IDs that the VMs will get."""
 
     def __init__(self) -> None:
         self._drawn: list[str] = []
@@ -199,7 +199,7 @@ class CopyPlanning:
     def _made(
         self, source: Source, name: str, node: NodeId
     ) -> tuple[ImportVm | CloneVm, VirtualMachine, tuple[Problem, ...]]:
-        """Return the request, the VM that it brings, and how that differs from its files."""
+        """Return the request, the VM that it creates, and how that VM differs from its files."""
         draft, guid = self._draft, self._guids[len(self._copies)]
         volume, lun = draft.place if isinstance(draft.place, tuple) else (None, None)
         if isinstance(source, VirtualMachine):
@@ -222,8 +222,10 @@ class CopyPlanning:
         return request, request.machine, (*file_problems(source), *(warning("changed", one) for one in plan.changed))
 
     def _node(self, model: VirtualMachine, targets: tuple[Target, ...]) -> NodeId:
-        """Return the node of the next VM. The first one gets that with the most stars. Where no node is suitable, its
-        problems say why."""
+        """Return the node for the next VM.
+
+        The first VM gets the best-rated one. If none is suitable, the VM's problems say why.
+        """
         if self._draft.target in self._cluster.nodes and self._draft.target is not None:
             return self._draft.target
         for lun in _luns_of(model):
@@ -253,7 +255,7 @@ class CopyPlanning:
         return () if found is None else (found,)
 
     def _immobile(self, machine: VirtualMachine) -> Iterator[Problem]:
-        """Warn where the location of its files keeps the VM, or others, from being live migrated."""
+        """Warn if the location of the VM's files prevents live migration of this VM or others."""
         for lun in _luns_of(machine):
             others = self._later.vms_on_lun(lun)
             if others:

@@ -97,7 +97,7 @@ class ExportPage(WorkPage):
             self.recheck()
 
     def _record(self) -> None:
-        """Leave a row in Tasks for each new export, and offer it to the next import."""
+        """Add a row to Tasks for each new export, and offer the export to the next import."""
         folders = {vm: one for vm, one in self._results.folders.items() if vm not in self._recorded}
         if not folders:
             return

@@ -24,7 +24,7 @@ class Special(enum.Enum):
     """Each disk is stored where that of the original is, or was."""
     LOCAL = "local"
     UNDECIDED = "undecided"
-    """Every location would do harm, so the user has to select one."""
+    """Every location has a drawback, so the user has to select one."""
 
 
 Place = tuple[VolumeId | None, LunId | None] | Special
@@ -68,7 +68,7 @@ def proposed_place(cluster: Cluster, before: Sequence[str], need_bytes: int, ful
         return (home.volume, None)
     unused = [one for one in fitting if one.lun is not None and is_unused(cluster, one.lun)]
     if unused:
-        # The smallest that the disks can't outgrow leaves the large ones for Cluster Shared Volumes.
+        # Use the smallest one that the disks can't outgrow, to leave the large ones for Cluster Shared Volumes.
         home = min(unused, key=lambda one: (one.free_bytes < full_bytes, abs(one.free_bytes - full_bytes)))
         return (None, home.lun)
     shares_a_lun = any(lun.name.casefold() in names and cluster.vms_on_lun(lun.id) for lun in cluster.luns.values())

@@ -29,10 +29,10 @@ _NONE = "–"
 
 
 class IdentityTable(QWidget):
-    """New values stand out. A right-click copies a value."""
+    """Highlights new values. A right-click copies a value."""
 
     def __init__(self, titles: tuple[str, str]) -> None:
-        """`titles`: those of the columns with the old and the new values."""
+        """`titles`: the headings of the columns with the old and the new values."""
         super().__init__()
         self._titles = titles
         self.rows: dict[str, tuple[str, str]] = {}

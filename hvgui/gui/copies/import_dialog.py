@@ -45,7 +45,7 @@ _MOST_POINTS = 20_000
 
 
 class ImportDialog(LiveDialog):
-    """Stays open after its main button, and shows the import happen."""
+    """Stays open after its main button is pressed, and shows the progress of the import."""
 
     def __init__(self, form: ImportForm) -> None:
         bridge = form.context.bridge
@@ -56,7 +56,7 @@ class ImportDialog(LiveDialog):
         self.runs: ImportRuns | None = None
         self._began_seconds = 0.0
         self._copy_rates: deque[tuple[float, float]] = deque(maxlen=_MOST_POINTS)
-        """The lab's clock and the speed of all copies together, since the requests."""
+        """Simulated times and the combined speed of all copies since the requests were sent."""
         self._was_complete = False
         self._watched = watched_of(bridge.cluster, form.draft, form.plan)
         self._scripted: tuple[Request, ...] = ()
@@ -102,7 +102,7 @@ class ImportDialog(LiveDialog):
     # Tabs
 
     def _show_tab(self, number: int) -> None:
-        """A list gets more room than the identity, as far as the graph can spare it."""
+        """Give a list more room than the identity table, as far as the graph can spare it."""
         self._pages.setCurrentIndex(number)
         height = self.identity.sizeHint().height()
         self._pages.setMinimumHeight(height)
@@ -135,7 +135,7 @@ class ImportDialog(LiveDialog):
             self.tabs.setTabVisible(_CONTENTS, has_contents)
         self.tabs.setVisible(count > 1 or has_contents)
 
-    # Before the main button
+    # Before the import starts
 
     def _take_plan(self) -> None:
         form = self.form
@@ -179,7 +179,7 @@ class ImportDialog(LiveDialog):
         return tr("&Import") if self._imports else tr("&Copy")
 
     def accept(self) -> None:
-        """Make the requests, or after their end return to the form."""
+        """Send the requests, or return to the form once they have finished."""
         if self.runs is not None:
             if self.runs.are_complete:
                 self._begin_again(for_new_vms=True)
@@ -200,7 +200,7 @@ class ImportDialog(LiveDialog):
         self.recheck()
         self.buttons.cancel.setFocus()
 
-    # After the main button
+    # After the import starts
 
     def _take_runs(self) -> None:
         if self.runs is not None and self.runs.was_undone:
@@ -221,7 +221,7 @@ class ImportDialog(LiveDialog):
     def _take_samples(self, frame: Frame) -> None:
         if self.runs is None or self.form.context.past_reason:
             return
-        # The first samples may arrive before the answers, which tell the VMs' IDs.
+        # The first samples may arrive before the answers, which contain the VMs' IDs.
         vms = (run.last.vm if run.last else run.planned.after.id for run in self.runs.runs if run.planned.after)
         rows = np.fromiter(vms, dtype=np.int64)
         for sample in frame.samples:
@@ -253,7 +253,7 @@ class ImportDialog(LiveDialog):
             self.reject()
 
     def done(self, result: int) -> None:
-        """See LiveDialog.done. The imports continue."""
+        """Close the dialog. The imports continue."""
         self._leave_runs()
         super().done(result)
 
@@ -315,7 +315,7 @@ class ImportDialog(LiveDialog):
         if self.runs is not None and self._copy_rates:
             times, rates = np.array(self._copy_rates).T
             copied = _until((times, rates), now)
-        # A forecast would go on where the user has canceled, or something has failed.
+        # A forecast would wrongly continue after a cancellation or failure.
         foresees = not any(run.failure for run in self._run_list())
         ahead = [
             _summed([self.forecast.line(one) for one in metrics if foresees])

@@ -42,8 +42,10 @@ from hvgui.requests.problems import Problem, blockers
 
 _TYPING_MS = 60
 _FOLLOW_MS = 1_000
-"""In a busy cluster some VM changes all the time. Planning again once a second is enough, and less often where it takes
-long because there are thousands of VMs."""
+"""In a busy cluster, some VM is always changing.
+
+Replanning once a second is enough, or less often if it is slow because there are thousands of VMs.
+"""
 _MOST_NAMED = 6
 _BELOW_RADIO = 21
 _NARROWEST_LIST = 120
@@ -53,7 +55,7 @@ class ImportForm(FormPage):
     """With `originals`, it copies one of these VMs. Without, it imports from `path` or from the last export."""
 
     planned = Signal()
-    """Emitted when `plan` was made again."""
+    """Emitted when `plan` has been updated."""
 
     def __init__(
         self,
@@ -65,10 +67,10 @@ class ImportForm(FormPage):
         node: NodeId | None = None,
         place: Place | None = None,
     ) -> None:
-        """The first of `originals` is selected. `node` and `place` replace the proposals."""
+        """The first of `originals` is selected. `node` and `place` replace the defaults."""
         self.context, self.plan, self.draft = context, CopyPlan(), CopyDraft()
         self.reason = ""
-        """Why the main button is gray. The dialog sets it, because it knows of the running imports."""
+        """Why the main button is disabled. The dialog sets this, because it knows about the running imports."""
         self.is_locked = False
         """Whether the requests have been made. The form keeps showing their values."""
         self.is_stale = True
@@ -78,7 +80,7 @@ class ImportForm(FormPage):
         latest = context.bridge.latest if context.bridge is not None else None
         self._cpu_shares = None if latest is None else cpu_shares(latest)
         self._entered: set[Field[Any]] = set()
-        """The fields that the user has changed. The others follow the proposals."""
+        """The fields that the user has changed. The others follow the defaults."""
         self.source = None if originals else ExportSource(path, lambda: context.cluster)
         top = self._original_rows(originals) if self.source is None else (self.source, self._identity_row())
         super().__init__(title, "", "import", (*top, *self._main_rows(), self._notes_row(), self._more_options()))
@@ -290,7 +292,7 @@ class ImportForm(FormPage):
 
     @property
     def obstacle(self) -> str:
-        """What prevents the requests. Empty: nothing, or nothing is known yet."""
+        """What blocks the requests. Empty if nothing does, or if that isn't known yet."""
         if not self.sources:
             gone = tr("The virtual machine is no longer in the cluster.")
             return gone if self.source is None else self.source.why_nothing()
@@ -310,10 +312,10 @@ class ImportForm(FormPage):
             found += (Problem("no-room", text, tr("Create a LUN in Storage, or select one to share.")),)
         return found
 
-    # Proposals
+    # Defaults
 
     def _take_source(self) -> None:
-        """Begin again with the proposals for another source."""
+        """Start over with the defaults for another source."""
         self._entered -= {self.name, self.first, *self.by_switch.values()}
         with self.filling():
             self.name.value = ""
@@ -399,7 +401,7 @@ class ImportForm(FormPage):
     # Planning
 
     def recheck(self) -> None:
-        """See FormPage.recheck: plan again when the user has stopped typing."""
+        """Plan again once the user has stopped typing."""
         self.is_stale = True
         self._planning.stop()
         self._plan_timer.start(_TYPING_MS)
@@ -476,7 +478,7 @@ class ImportForm(FormPage):
         self._enable(True)
         self.plan_now()
 
-    # See Page
+    # Page overrides
 
     def why_not(self) -> str:
         return self.reason
@@ -486,7 +488,7 @@ class ImportForm(FormPage):
         return self.is_stale or (self.source is not None and self.source.is_reading)
 
     def first_field(self) -> QWidget | None:
-        """See Page.first_field. An import begins with its path, a copy with its name."""
+        """Return the path field for an import, or the name field for a copy."""
         if self.source is not None:
             return self.source.box
         self.name.take_keyboard()

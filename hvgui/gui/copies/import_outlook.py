@@ -25,7 +25,7 @@ Verdict = tuple[str, str]
 """A text and its tone."""
 
 _NOTICED_FACTOR = 1.5
-"""From this increase of the latency on, the verdict mentions it."""
+"""The verdict mentions latency if it increases by at least this factor."""
 _SECONDS_AFTER = 15.0
 
 
@@ -65,7 +65,7 @@ def watched_of(cluster: Cluster, draft: CopyDraft, plan: CopyPlan) -> Watched:
 
 
 def question_of(plan: CopyPlan, watched: Watched) -> PreviewQuestion:
-    """Return the question whose answer has the dashed lines and the times."""
+    """Return the question whose answer provides the dashed lines and the times."""
     metrics = (*watched.copying, *watched.traffic, *watched.latencies)
     return PreviewQuestion(plan.requests, metrics, min_seconds=30.0, seconds_after=_SECONDS_AFTER, assesses=True)
 

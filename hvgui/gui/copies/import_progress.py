@@ -30,7 +30,10 @@ from hvgui.requests.start_checks import start_problems
 
 @dataclass(kw_only=True)
 class ImportRun(Followed):
-    """The import of one VM. It `is_over` when its files are complete, and `is_complete` after its start as well."""
+    """The import of one VM.
+
+    It `is_over` when its files are complete, and `is_complete` once it has also been started.
+    """
 
     planned: PlannedCopy
     machine: VirtualMachine | None = None
@@ -53,14 +56,14 @@ class ImportRun(Followed):
 
     @property
     def is_complete(self) -> bool:
-        """Whether nothing more will happen."""
+        """Whether the import and the start have both finished."""
         if not (self.went_well and self.starts):
             return self.is_over
         return bool(self.not_started) or (self.start is not None and self.start.state.has_ended)
 
     @property
     def failure(self) -> str:
-        """Why there is no VM, or why it doesn't run although it should. Empty if all is well so far."""
+        """Why there is no VM, or why it isn't running although it should be. Empty if there is no problem so far."""
         failed = (one for one in (self.last, self.start) if one is not None and one.state.has_ended)
         messages = (f"{one.message.rstrip('.')}." for one in failed if one.state is not TaskState.SUCCEEDED)
         return self.refused or self.not_started or next(messages, "")
@@ -89,7 +92,7 @@ class ImportRuns(FollowedRuns):
 
     @property
     def are_complete(self) -> bool:
-        """Whether nothing more will happen to any VM."""
+        """Whether all imports and starts have finished."""
         return all(run.is_complete for run in self.runs)
 
     def cancel(self, runs: Sequence[ImportRun]) -> None:

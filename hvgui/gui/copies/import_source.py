@@ -151,7 +151,7 @@ class ExportSource(QWidget):
         return bool(file_problems(found.machines[0]) or found.machines[0].assumed)
 
     def why_nothing(self) -> str:
-        """Return why no VM is selected. Empty: one is, or nothing has been entered yet."""
+        """Return why no VM is selected. Empty if one is, or if nothing has been entered yet."""
         if self.found is None:
             if self.reading.powershell:
                 return tr("{why} Click Copy PowerShell for the commands.", why=self._sentence)
@@ -255,7 +255,7 @@ def _problem_row(problem: Problem) -> QTreeWidgetItem:
 
 
 def _sentence_row(shown_text: str, sentence: str, drawing: str) -> QTreeWidgetItem:
-    """A row that is one sentence: it gets the width of all columns."""
+    """Return a row with a single sentence that spans all columns."""
     row = _plain(shown_text, "", "", sentence, drawing)
     row.setToolTip(0, sentence)
     row.setData(0, _IS_SENTENCE, True)
@@ -263,7 +263,7 @@ def _sentence_row(shown_text: str, sentence: str, drawing: str) -> QTreeWidgetIt
 
 
 def _span_sentences(row: QTreeWidgetItem) -> None:
-    """The view has to know the row for that."""
+    """Make sentences span all columns. The row must already be in the view."""
     for one in (row, *(row.child(number) for number in range(row.childCount()))):
         if one is not None and one.data(0, _IS_SENTENCE):
             one.setFirstColumnSpanned(True)

@@ -145,7 +145,7 @@ class NewVmPage(RequestPage):
         )
 
     def _check(self) -> Iterator[None]:
-        """See RequestPage: rate the nodes for this VM first. If none is selected, the best one hosts it."""
+        """Rate the nodes for this VM before checking it. If no node is selected, the best one hosts it."""
         cluster = self.context.cluster
         latest = self.context.bridge.latest if self.context.bridge is not None else None
         shares = cpu_shares(latest) if latest is not None else None
@@ -209,7 +209,7 @@ class _Selector(QObject):
 
 
 def _generation_for(cluster: Cluster, system: str) -> int:
-    """Return 2 if the release has it and the guest can start in it."""
+    """Return 2 if the release supports generation 2 and the guest can boot in it."""
     return 2 if has_generation_2(cluster.profile) and starts_with_uefi(Guest(system)) else 1
 
 

@@ -23,7 +23,7 @@ class Reading(BackgroundWork):
     def __init__(self, parent: QObject) -> None:
         super().__init__(parent, "import-reading", most_news=1)
         self.powershell: tuple[str, ...] = ()
-        """What makes the last path readable on a computer with Hyper-V; empty: nothing is needed, or helps."""
+        """Commands that make the last path readable on a Hyper-V computer. Empty if none are needed or would help."""
         self.succeeded.connect(self._succeeded)
         self.raised.connect(self._raised)
 

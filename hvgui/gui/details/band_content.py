@@ -30,7 +30,7 @@ class WayOut:
     is_main: bool = False
     tip: str = ""
     requests: tuple[Request, ...] = ()
-    """Sent in place of running the command, if that would ask which objects are meant."""
+    """Sent instead of running the command, if the command would ask for its objects."""
 
 
 @dataclass(frozen=True)
@@ -47,7 +47,7 @@ class Happening:
     steps: tuple[ProgressStep, ...] = ()
     ways: tuple[WayOut, ...] = ()
     next_ns: int | None = None
-    """When the cluster does the next thing, if that is known."""
+    """The time of the cluster's next action, if known."""
     result_of: Incident | None = None
     """Set if this is the result of an incident, which stays until it's closed."""
 

@@ -27,9 +27,9 @@ from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.wording import node_name
 
 _REST_MS = 500
-"""No trial is started for the VMs that the user only passes with the arrow keys."""
+"""Delay before a trial, so that none starts for VMs that the user only passes with the arrow keys."""
 _OLD_NS, _OLD_REAL_SECONDS = nanoseconds(60.0), 10.0
-"""Loads drift. A forecast is renewed when it is this old, both on the lab's clock and on the wall."""
+"""Loads drift, so a forecast is renewed when it is this old in both simulated and real time."""
 _ICONS = {"good": "circle-check", "warning": "alert-triangle", "bad": "circle-x", "muted": "info-circle"}
 
 

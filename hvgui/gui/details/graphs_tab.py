@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 
 
 class Topic(enum.Enum):
-    """What a tab of graphs shows. The value is its name among the settings."""
+    """The subject of a graphs tab. The value is its name in the settings."""
 
     FIGURES = "graphs"
     MIGRATION = "migration graphs"
@@ -51,9 +51,9 @@ class GraphsTab(QWidget):
         self._panel: QWidget | None = None
         self.setObjectName(topic.value)
         self.setAccessibleName(tr(_NAMES[topic]))
-        # Not at once: while tabs are exchanged, each is visible for a moment.
+        # Deferred, because each tab is briefly visible while tabs are being swapped.
         self._soon = soon("build graphs", self, self._build)
-        # Where bands and notices leave little height, the graphs scroll; the window must not outgrow its screen.
+        # The graphs scroll if bands and notices leave little height. The window must not outgrow its screen.
         self._scroll = QScrollArea(self)
         self._scroll.setWidgetResizable(True)
         self._scroll.setFrameShape(QFrame.Shape.NoFrame)
@@ -64,13 +64,13 @@ class GraphsTab(QWidget):
         column.addWidget(self._scroll)
 
     def show_ref(self, ref: Ref) -> None:
-        """Selects the object to show. Nothing is built while the tab is hidden."""
+        """Select the object to show. Nothing is built while the tab is hidden."""
         self._wanted = ref
         if self.isVisible():
             self._soon.start()
 
     def showEvent(self, event: QShowEvent) -> None:
-        """Builds the graphs when the tab is first shown."""
+        """Build the graphs when the tab is first shown."""
         super().showEvent(event)
         self._soon.start()
 

@@ -48,7 +48,7 @@ def happening_of(cluster_view: ClusterView, ref: Ref, ended: Task | None = None)
     own = _own(cluster_view, ref)
     if result is None or own is None:
         return result or own
-    # A result that offers to repair the object tells its state, too.
+    # A result that offers to repair the object also describes its state.
     repairs = {way.command for way in result.ways}
     return result if ref.kind is Kind.CLUSTER or any(way.command in repairs for way in own.ways) else own
 
@@ -107,7 +107,7 @@ def _of_vm(cluster_view: ClusterView, vm: VirtualMachine) -> Happening | None:
 
 
 def _unavailable(cluster: Cluster, vm: VirtualMachine) -> Happening:
-    """It has failed, or is paused because of its storage."""
+    """Describe a VM that has failed or is paused because of its storage."""
     if vm.lacks_room:
         tip = tr("Possible as soon as there is room.")
         resume = WayOut(tr("Resume"), "vm.resume", (vm_ref(vm.id),), tip, is_main=True)

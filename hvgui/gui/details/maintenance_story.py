@@ -34,7 +34,7 @@ from hvgui.requests.faults import drained_vms
 
 _EVERYWHERE = (Kind.CLUSTER, Kind.NODES)
 _MOST_STEPS = 8
-"""A plan with more nodes has one bar in place of a step for each."""
+"""A plan with more nodes shows a single bar instead of one step per node."""
 _PLAN_TITLES = {
     (False, PlanStep.DRAINING): "Rolling maintenance: {node} is draining. {done} of {all} nodes are done.",
     (False, PlanStep.RESTARTING): "Rolling maintenance: {node} is restarting. {done} of {all} nodes are done.",
@@ -46,7 +46,7 @@ _PLAN_TITLES = {
 
 
 class DrainProgress:
-    """How far the drains of some nodes are."""
+    """The progress of draining some nodes."""
 
     def __init__(self, view: ClusterView, nodes: list[Node]) -> None:
         cluster, drains = view.cluster, view.incidents.log.drains
@@ -65,7 +65,7 @@ class DrainProgress:
         arriving = [cluster.vms[task.vm] for task in self.moving if task.vm not in there and task.vm in cluster.vms]
         self.left += arriving
         self.count = len(self.moved) + len(self.left)
-        # A migration takes about as long as its VM has memory, so the bar follows the time more closely than a count.
+        # Migration time is roughly proportional to memory, so this tracks time more closely than a VM count.
         sizes = {
             task.vm: cluster.vms[task.vm].memory_bytes for task in (*self.moved, *self.moving) if task.vm in cluster.vms
         }
@@ -135,7 +135,7 @@ def _failing_back(cluster: Cluster, ref: Ref) -> Happening | None:
 
 
 def shut_down(view: ClusterView) -> Happening | None:
-    """Return that the whole cluster was stopped on purpose, which is no loss of quorum. None: it wasn't."""
+    """Report that the cluster was shut down on purpose, which isn't a loss of quorum. None if it wasn't."""
     since_ns = view.incidents.log.shut_down_ns
     if since_ns is None or view.standing.active:
         return None
@@ -220,8 +220,10 @@ def _moves(plan: Maintenance) -> list[Task]:
 
 
 def maintenance_result(view: ClusterView, ref: Ref) -> Happening | None:
-    """Return the result of the last drain or rolling maintenance that concerned an object, unless it was closed. That
-    of a drain also goes when its node is back in service."""
+    """Return the result of the last drain or rolling maintenance that affected an object, unless it was dismissed.
+
+    A drain's result also disappears when its node is back in service.
+    """
     cluster, log = view.cluster, view.incidents.log
     if ref.kind is Kind.VM:
         return None

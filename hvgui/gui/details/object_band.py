@@ -28,7 +28,7 @@ _BAR, _GAP = 6, 4
 _WORDS_BELOW = 3
 _AFTER_WORDS = 8
 _SHARE_OF_BUTTONS = 0.45
-"""Buttons that need more of the band's width stand below the text."""
+"""Buttons that need more than this share of the band's width go below the text."""
 _ICONS = {SKIP: "player-track-next", "edit.undo": "undo", "node.power-on": "power"}
 _ICON_WITH_GAP = QSize(20, 16)
 _ONLY_SHOW = frozenset({"vm.show-migration", "vm.compare-result", "view.tasks"})
@@ -64,8 +64,11 @@ class StepMeter(QWidget):
         return QSize(200, _BAR + words)
 
     def widths(self) -> tuple[list[float], bool]:
-        """Return the width of each step, and whether all names fit. Each step is as wide as its name, and the weights
-        share the rest. Without room for that, only the present step is named."""
+        """Return the width of each step, and whether all names fit.
+
+        Each step is as wide as its name, and the weights share the rest. Without room for that, only the current step
+        is named.
+        """
         room, whole = self.width() - _GAP * (len(self._steps) - 1), sum(step.weight for step in self._steps)
         least = [QFontMetrics(self._bold()).horizontalAdvance(_title(step)) + _AFTER_WORDS for step in self._steps]
         shares = [room * step.weight / whole for step in self._steps]
@@ -152,7 +155,7 @@ class ObjectBand(QFrame):
         self._close.hide()
         keep_space(self._close)
         self._second = -1
-        """The second of the lab's clock that a countdown was last shown for."""
+        """The simulated second for which the countdown was last shown."""
         self._top = QBoxLayout(QBoxLayout.Direction.LeftToRight)
         self._beside = QHBoxLayout()
         self._below = QVBoxLayout()
@@ -213,7 +216,7 @@ class ObjectBand(QFrame):
     def _count_down(self, frame: Frame) -> None:
         if self._shown is not None and self._shown.next_ns is not None:
             second = (self._shown.next_ns - frame.time_ns) // NANOSECONDS
-            # At high speeds every frame has another second, and the usual refreshes are enough.
+            # At high speeds the second changes with every frame, and the regular refreshes are enough.
             if second != self._second and (not frame.pace.playing or frame.pace.wanted_speed <= 2):
                 self._second = second
                 self._refresh()
@@ -302,7 +305,7 @@ class ObjectBand(QFrame):
                 button.setFocus()
 
     def _give_up_focus(self) -> None:
-        """Qt would pass the focus of a button that goes on to Undo, which the next space bar would then press."""
+        """Release the focus. Qt would pass it from a disappearing button to Undo, which Space would then press."""
         page = self.parentWidget()
         if page is not None and any(button.hasFocus() for button in (*self.buttons, self._close)):
             page.setFocus()

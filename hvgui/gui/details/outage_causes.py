@@ -20,7 +20,7 @@ from hvgui.lab.messages.incidents import Outage
 from hvgui.requests.storage_faults import RestorePath
 
 _MOST_READ = 200
-"""Only the latest causes are looked at. Random failures can make one outage of thousands."""
+"""Only the latest causes are examined. With random failures, one outage can have thousands."""
 _OF_NODE = {
     "node-down": "{name} failed at {moment}.",
     "service-hangs": "The Cluster service on {name} stopped responding at {moment}.",
@@ -37,7 +37,7 @@ class Cause:
     """One failure, or all failures of an outage."""
 
     words: str
-    """What failed and when, as a sentence. Of several failures, the latest."""
+    """What failed and when, as a sentence. If there are several failures, it describes the latest."""
     refs: frozenset[Ref] = frozenset()
     still: str = ""
     """What hasn't been repaired yet, in sentences."""
@@ -54,7 +54,7 @@ def causes_of(cluster: Cluster, outage: Outage, _unavailable: object = None) -> 
     before = told[-3:-1]
     if len(told) > 3:
         before = [tr("There were more failures since {moment}.", moment=clock(outage.first.time_ns)), told[-2]]
-    # One command restores all that is in a site.
+    # One command restores everything in a site.
     whole = [one for event, one in zip(events, found, strict=True) if event.code == "place-failed" and one.ways]
     parts = [one for one in found if not any(one.refs and one.refs < place.refs for place in whole)]
     absent = [one for one in sorted(outage.absent) if not any(node_ref(one) in place.refs for place in whole)]
@@ -66,7 +66,10 @@ def causes_of(cluster: Cluster, outage: Outage, _unavailable: object = None) -> 
 
 
 def _told(cluster: Cluster, events: list[Event], found: list[Cause]) -> Iterator[str]:
-    """Yield a sentence for each failure. A site stands for what is in it, and nodes that failed at once share one."""
+    """Yield a sentence for each failure.
+
+    A site stands for its contents, and nodes that failed together share a sentence.
+    """
     with_place = {event.time_ns for event in events if event.code == "place-failed"}
     names: dict[tuple[str, int], list[str]] = {}
     for event in events:

@@ -34,7 +34,7 @@ from hvgui.requests.storage_losses import storage_pause_seconds, worst_access
 
 _MOST_REPAIRS = 2
 _GROUPS = {Kind.NODES: Kind.NODE, Kind.STORAGE: Kind.SAN, Kind.VOLUMES: Kind.VOLUME, Kind.NETWORKS: Kind.NETWORK}
-"""Groups in the tree, and the kind of object that makes an outage concern them."""
+"""Groups in the tree, each with the kind of object through which an outage affects it."""
 _Wait = tuple[str, int | None]
 """A sentence about what comes next, and when that is."""
 
@@ -46,7 +46,7 @@ class Affected:
     vms: set[VmId] = field(default_factory=set)
     unavailable: int = 0
     paused: int = 0
-    """Those of the unavailable VMs that have kept their memory."""
+    """The unavailable VMs that have kept their memory."""
     connections: int = 0
     """Client connections to the unavailable VMs."""
     owners: set[NodeId] = field(default_factory=set)
@@ -79,7 +79,10 @@ class Affected:
                 self.fail_at_ns.append(since_ns + nanoseconds(storage_pause_seconds(cluster, vm)))
 
     def _lacks_disks(self, cluster: Cluster, vm: VirtualMachine) -> bool:
-        """Thousands of VMs are on few nodes and volumes, so each way is looked at once."""
+        """Return whether a VM can't access its disks.
+
+        Thousands of VMs share few nodes and volumes, so each path is checked only once.
+        """
         way = (vm.owner, *[(disk.volume, disk.lun, disk.shared) for disk in vm.disks])
         if way not in self._access:
             self._access[way] = worst_access(cluster, vm) is Access.NONE
@@ -102,7 +105,7 @@ def _affected(cluster: Cluster, outage: Outage, unavailable: set[VmId]) -> Affec
 
 
 def _is_in_doubt(node: Node) -> bool:
-    """Return whether the cluster or Windows is still to decide what becomes of a node."""
+    """Return whether the cluster or Windows has yet to decide what happens to a node."""
     is_missed = node.is_unnoticed or node.silent_since_ns is not None or node.isolated_since_ns is not None
     return is_missed or node.service in (ServiceState.HUNG, ServiceState.CRASHED)
 
@@ -111,7 +114,7 @@ def _is_in_doubt(node: Node) -> bool:
 
 
 def outage_in_progress(view: ClusterView, ref: Ref) -> Happening | None:
-    """Return the outage that an object is in, or None if there is none or it has its result."""
+    """Return the outage that affects an object, or None if there is none or it already has a result."""
     cluster, incidents, outage = view.cluster, view.incidents, view.incidents.log.outage
     has_quorum = bool(view.standing.active)
     doubtful = [node for node in cluster.nodes.values() if _is_in_doubt(node)]
@@ -287,7 +290,7 @@ def _waits_of_vms(view: ClusterView, outage: Outage, affected: Affected) -> Iter
 
 
 def _undo(view: ClusterView, outage: Outage) -> Iterator[WayOut]:
-    """Yield Undo if the last request is the last failure."""
+    """Yield Undo if the last request caused the last failure."""
     timeline = view.bridge.timeline
     if timeline is None or not timeline.undo_title:
         return
@@ -330,7 +333,7 @@ def _without_quorum(view: ClusterView, cause: Cause, affected: Affected, waits: 
 
 
 def outage_result(view: ClusterView, ref: Ref) -> Happening | None:
-    """Return the result of the last outage for an object that it concerned, unless it was closed."""
+    """Return the result of the last outage that affected an object, unless it was dismissed."""
     cluster, incidents, outage = view.cluster, view.incidents, view.incidents.log.outage
     if outage is None or incidents.is_closed(outage):
         return None

@@ -191,8 +191,10 @@ class DetailsPane(QWidget):
         self._count_on_tabs()
 
     def _count_on_tabs(self) -> None:
-        """Show the number of checkpoints and recommendations in the titles of their tabs. Recommendations have a
-        tab only while they are on, or after it was asked for."""
+        """Show the number of checkpoints and recommendations in the titles of their tabs.
+
+        Recommendations have a tab only while load balancing is on, or after the user has asked for it.
+        """
         vm = self._cluster_view.cluster.vms.get(self._ref.vm) if self._ref.kind is Kind.VM else None
         if vm is not None:
             number = len(vm.snapshots)

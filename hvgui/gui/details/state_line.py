@@ -87,7 +87,7 @@ def _gathered(cluster_view: ClusterView, ref: Ref) -> str:
 
 
 def rough_span(seconds: float) -> str:
-    """Return a duration rounded so that it changes seldom: `3 days 4 hours`."""
+    """Return a duration rounded so that it rarely changes: `3 days 4 hours`."""
     whole = int(seconds)
     if whole < _MINUTE:
         return tr("less than a minute")

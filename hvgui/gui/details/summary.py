@@ -17,7 +17,7 @@ from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.objects import Kind, Ref
 
 _TWO_COLUMNS = 780
-"""Minimum width for cards to stand side by side."""
+"""Minimum width for showing cards side by side."""
 _HIGH = 480
 """Minimum height for graphs on this tab."""
 _GRAPHS_HEIGHT = 220

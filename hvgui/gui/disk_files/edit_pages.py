@@ -37,23 +37,23 @@ _KINDS = {VhdType.DYNAMIC: "Dynamic", VhdType.FIXED: "Fixed", VhdType.DIFFERENCI
 
 
 def disk_file_kinds() -> tuple[str, ...]:
-    """What a file dialog lists."""
+    """Return the file dialog filter for disk files."""
     return (tr("Virtual hard disks (*.vhdx *.avhdx *.vhd *.avhd)"),)
 
 
 def _new_file_kinds(ending: str) -> tuple[str, ...]:
-    """What a new file can be; the first is taken where the name doesn't say."""
+    """Return the file types for a new disk. The first is used if the name has no known extension."""
     kinds = (tr("VHDX, for Windows Server 2012 and later (*.vhdx *.avhdx)"), tr("VHD (*.vhd *.avhd)"))
     return kinds if ending == ".vhdx" else kinds[::-1]
 
 
 def _usual_ending(context: CommandContext) -> str:
-    """The format that the lab's release makes; without a lab, that of every release since 2012."""
+    """Return the default extension for the lab's release or, without a lab, for 2012 and later."""
     return f".{extension(context.cluster)}" if context.has_lab else ".vhdx"
 
 
 def new_disk_file(ending: str = ".vhdx") -> WorkPage:
-    """A file that does not exist yet."""
+    """Return the page that creates a disk file."""
     file = path_field("disk file", tr("&Disk"), asks=Asks.NEW_FILE, kinds=_new_file_kinds(ending))
     kind = choice("type", tr("&Type"), VhdType.DYNAMIC, {one: tr(words) for one, words in _KINDS.items()})
 
@@ -86,7 +86,7 @@ def _creation(path: Path, kind: VhdType, size_bytes: int | None, parent: Path | 
 
 
 def edit_disk_file(ending: str = ".vhdx") -> WorkPage:
-    """What is to be done with a file that is there."""
+    """Return the page that edits an existing disk file."""
     file = path_field("disk file", tr("&Disk"), kinds=disk_file_kinds())
     doing = choice("doing", tr("&Action"), "compact", {one: tr(words) for one, words in _EDITS.items()})
     size = quantity("size", tr("&Size"), None, SIZE, shown=lambda: doing.value == "expand")
@@ -126,7 +126,7 @@ def edit_disk_file(ending: str = ".vhdx") -> WorkPage:
             return ""
         try:
             return note_on_fixed(target.value, describe(file.value).size_bytes)
-        except VhdError:  # `work` says why.
+        except VhdError:  # `work` reports the error.
             return ""
 
     rows = (file, doing, size, target, parent, Words(note, name="space"))
@@ -134,12 +134,12 @@ def edit_disk_file(ending: str = ".vhdx") -> WorkPage:
 
 
 def _format_of(path: Path | None, ending: str) -> str:
-    """What a file of that name becomes."""
+    """Return the format that a file with this name gets."""
     return "VHDX" if path is None or is_vhdx_name(with_ending(path, ending, ".vhd", ".avhd", ".avhdx")) else "VHD"
 
 
 def _refuse(found: DiskDescription, wanted: str, made: str) -> None:
-    """What a disk of its kind can't have done to it. Converting also changes the format."""
+    """Reject operations that this kind of disk doesn't support. Converting also changes the format."""
     reasons = {
         ("fixed", "compact"): tr("a fixed size disk can't be compacted"),
         ("fixed", "convert-fixed"): tr("the disk already has a fixed size"),
@@ -161,7 +161,7 @@ def _needed(path: Path | None, reason: str) -> Path:
 
 
 def _named(path: Path | None, reason: str, ending: str) -> Path:
-    """A new file's path, whose ending says what it becomes."""
+    """Return the path of a new file. Its extension determines the format."""
     return with_ending(_needed(path, reason), ending, ".vhd", ".avhd", ".vhdx", ".avhdx")
 
 
@@ -184,10 +184,10 @@ def _freed(lost_bytes: int) -> str:
 
 
 def open_edit_disk(context: CommandContext) -> None:
-    """Asks what is to be done with which disk file."""
+    """Open the dialog for editing a disk file."""
     PageDialog(edit_disk_file(_usual_ending(context)), context.parent).show()
 
 
 def open_new_disk(context: CommandContext) -> None:
-    """Asks for a new disk file."""
+    """Open the dialog for creating a disk file."""
     PageDialog(new_disk_file(_usual_ending(context)), context.parent).show()

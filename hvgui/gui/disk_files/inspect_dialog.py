@@ -22,7 +22,7 @@ from hvgui.gui.look.translate import tr
 
 
 class InspectDiskPage(ReadingPage):
-    """Shows whatever file stands in its line."""
+    """Shows the file whose path is entered."""
 
     def __init__(self) -> None:
         self.file = path_field("disk file", tr("&Disk"), kinds=disk_file_kinds())
@@ -35,7 +35,7 @@ class InspectDiskPage(ReadingPage):
         self.file.changed.connect(self.inspect)
 
     def inspect(self) -> None:
-        """Looks at the file anew."""
+        """Read the file again."""
         self.chain.clear()
         path = self.file.value
         if path is None or not path.is_file():
@@ -81,7 +81,7 @@ def _lines(found: DiskDescription, path: Path) -> list[str]:
             )
         )
     if found.parents:
-        # A merge into the parent frees the whole file; what of it overlaps costs nothing there.
+        # Merging into the parent frees the whole file, and blocks that overlap take no extra space there.
         lines.append(tr("Merging the disk into its parent frees up to {size}.", size=format_bytes(found.file_bytes)))
     return [*lines, *(_damages(path) or [tr("No errors were found.")])]
 
@@ -94,5 +94,5 @@ def _damages(path: Path) -> list[str]:
 
 
 def open_inspect_disk(context: CommandContext) -> None:
-    """Asks which disk file is to be read."""
+    """Open the dialog for inspecting a disk file."""
     PageDialog(InspectDiskPage(), context.parent).show()

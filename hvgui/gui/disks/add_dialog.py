@@ -50,7 +50,7 @@ _MOST_POINTS = 900
 
 @dataclass
 class _Addition:
-    """A request with what it will lead to, and how far it is once it was made."""
+    """A request with its expected outcome, and its progress once it has been sent."""
 
     request: AddDisks
     plan: DiskPlan
@@ -124,7 +124,7 @@ class AddDiskDialog(LiveDialog):
         elif not self.form.why_not():
             self.redraw()
             self._was_attached = False
-            self.setFocus()  # Otherwise it goes from the form to Close, which Enter would then press.
+            self.setFocus()  # Otherwise the focus moves from the form to Close, which Enter would then press.
             super().accept()
 
     def _begin_again(self) -> None:
@@ -163,7 +163,7 @@ class AddDiskDialog(LiveDialog):
             self._begin_again()
 
     def _take_world(self, opening: object) -> None:
-        """Undo or another moment: what was followed here may not have happened, so the dialog shows the VM as it is."""
+        """Show the VM as it is after an undo or a jump in time, because the tracked request may not have happened."""
         self._points.clear()
         if self._vm_id in self.bridge.cluster.vms:
             self._begin_again()
@@ -228,7 +228,7 @@ class AddDiskDialog(LiveDialog):
         self._take_points()
         curves: list[Curve] = []
         for role, metric in metrics.items():
-            # A new disk has no past, even if another one had its location before.
+            # A new disk has no history, even if another disk was at its location before.
             since = -np.inf if role is not _NEW_DISKS else np.inf if self.began_seconds is None else self.began_seconds
             points = [(at, metric.value_in(rates)) for at, rates in self._points if at > since]
             if role is _NEW_DISKS and self.began_seconds is not None:
@@ -242,7 +242,7 @@ class AddDiskDialog(LiveDialog):
         self.chart.show_curves(curves, self.now_seconds, began_seconds=self.began_seconds)
 
     def _take_points(self) -> None:
-        """Collect the measurements here, because a large disk takes longer than the history reaches back."""
+        """Collect the measurements here, because a large disk takes longer than the history covers."""
         latest = self._points[-1][0] if self._points else -np.inf
         self._points += history_of(self.bridge).disk_activity(self._vm_id, latest)
         if len(self._points) > _MOST_POINTS:
@@ -268,7 +268,7 @@ class AddDiskDialog(LiveDialog):
         return next((f"{without_mnemonic(caption)}: {why}" for caption, why in reasons if why), "")
 
     def _outlook(self, addition: _Addition) -> Verdict:
-        """Say what will happen, by the forecast if it takes time."""
+        """Describe what will happen, using the forecast if it takes time."""
         vm, preview = self.form.vm, self.forecast.preview
         seconds = 0.0
         if addition.takes_time:

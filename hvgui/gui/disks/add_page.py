@@ -42,12 +42,13 @@ class AddDisksPage(RequestPage):
     def __init__(self, vm: VmId, context: CommandContext) -> None:
         self._vm_id, self.context = vm, context
         self.checked: AddDisks | None = None
-        """The request of the form, even if it would be refused. None: a field can't be read."""
+        """The form's request, even if it would be refused. None if a field can't be parsed."""
         self.plan: DiskPlan | None = None
         self.problem: Problem | None = None
         """What prevents the request."""
         self.is_sent = False
-        """While the form stands for disks that were requested, it isn't checked: their names are taken by now."""
+        """The form isn't checked while it shows requested disks, because their names are now taken.
+        """
         self.disk = DiskFields(context.cluster, self.vm)
         self.drafts = [self._new_draft(set())]
         self.disk.name.value = self.drafts[0].name
@@ -113,7 +114,7 @@ class AddDisksPage(RequestPage):
 
     @property
     def draft(self) -> DraftDisk:
-        """The one that the fields show."""
+        """The draft that the fields show."""
         return self.drafts[max(0, self.list.currentRow())]
 
     def add_another(self) -> None:
@@ -157,7 +158,7 @@ class AddDisksPage(RequestPage):
     # Checking
 
     def request(self) -> AddDisks:
-        """What the form stands for now. Raises ValueError with a sentence where it can't be read."""
+        """Return the form's current request. Raises ValueError if the form can't be parsed."""
         formats = self.format.value and not self.format.isHidden()
         return request_for(self.context.cluster, self.vm, self.drafts, formats=formats)
 
@@ -191,7 +192,10 @@ class AddDisksPage(RequestPage):
         self.form.setRowVisible(self.more, not (self.disk.name.isHidden() and self.disk.shared.isHidden()))
 
     def _follow(self, refresh: Refresh) -> None:
-        """See RequestPage. Other VMs change all the time in a large lab, and a check reads the names of all files."""
+        """Recheck only for relevant changes.
+
+        Other VMs change constantly in a large lab, and a check reads all file names.
+        """
         if (
             self._vm_id in refresh.vms
             or refresh.nodes
@@ -212,7 +216,7 @@ class AddDisksPage(RequestPage):
                 self._wished_format = None
 
     def _end(self, reason: str, problems: Sequence[Problem] = (), requests: tuple[Request, ...] = ()) -> None:
-        """See RequestPage. The plan is kept for the pictures."""
+        """Finish the check and keep the plan for the graphs."""
         if self.is_sent:
             return
         request = requests[0] if requests else None
@@ -235,7 +239,7 @@ class AddDisksPage(RequestPage):
         )
 
     def _no_room(self) -> Problem:
-        """Return one sentence for all disks that find no location."""
+        """Return one sentence about all disks for which there is no free location."""
         fitting = len(self.plan.disks) if self.plan is not None else 0
         wanted = sum(draft.disk_count for draft in self.drafts)
         text = tr(
@@ -251,6 +255,6 @@ class AddDisksPage(RequestPage):
         return Problem("no-place", text, tr("Add fewer disks, or remove some of its disks."))
 
     def first_field(self) -> QWidget | None:
-        """See Page.first_field: the size, which is changed most often."""
+        """Return the size field, which is changed most often."""
         self.disk.size.take_keyboard()
         return self.disk.size.control

@@ -118,7 +118,7 @@ COMMANDS = (
         request=partial(_controller, RemoveController),
     ),
 )
-"""On VMs, in the order of their menu."""
+"""Commands for VMs, in menu order."""
 
 DISK_COMMANDS = (
     Command(
@@ -131,4 +131,4 @@ DISK_COMMANDS = (
         reason=_not_to_remove,
     ),
 )
-"""On single disks."""
+"""Commands for individual disks."""

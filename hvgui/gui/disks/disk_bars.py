@@ -34,8 +34,7 @@ _GAP = 6
 
 
 class Chosen(NamedTuple):
-    """What is chosen: a disk by its number, and on it a partition from 1 on, 0 for what is unallocated, None for the
-    disk itself."""
+    """A selection: a disk number and a partition (from 1), 0 for unallocated space, or None for the disk itself."""
 
     disk: int
     part: int | None = None
@@ -49,12 +48,12 @@ class _Box(NamedTuple):
 
 
 class DiskBars(QAbstractScrollArea):
-    """Painted, and only the rows in sight: a VM may have 256 disks."""
+    """Custom-painted, and only the visible rows, because a VM may have 256 disks."""
 
     chosen = Signal(object)
-    """Chosen."""
+    """Emitted with a `Chosen`."""
     menu_wanted = Signal(QPoint, object)
-    """Place on the screen; Chosen or None."""
+    """Emitted with the position on the screen and a `Chosen` or None."""
 
     def __init__(self, parent: QWidget | None = None) -> None:
         super().__init__(parent)
@@ -74,11 +73,11 @@ class DiskBars(QAbstractScrollArea):
         self.viewport().update()
 
     def disk(self, number: int) -> GuestDisk | None:
-        """The disk of a number."""
+        """Return the disk with this number."""
         return self._disks[number] if 0 <= number < len(self._disks) else None
 
     def choose(self, chosen: Chosen) -> None:
-        """Chooses and brings into sight."""
+        """Select a disk or partition and scroll to it."""
         self.current = chosen
         top = chosen.disk * _ROW_HEIGHT
         bar = self.verticalScrollBar()
@@ -92,7 +91,7 @@ class DiskBars(QAbstractScrollArea):
         self.chosen.emit(chosen)
 
     def words_of(self, chosen: Chosen) -> str:
-        """What is chosen, in words."""
+        """Describe the selection."""
         disk = self.disk(chosen.disk)
         if disk is None:
             return ""
@@ -106,15 +105,15 @@ class DiskBars(QAbstractScrollArea):
         disk = self.disk(chosen.disk)
         return disk is not None and (chosen.part is None or chosen.part <= len(disk.contents.partitions))
 
-    # Places
+    # Geometry
 
     def row_of(self, number: int) -> QRect:
-        """Where a disk's row is in the viewport."""
+        """Return the rectangle of a disk's row in the viewport."""
         top = number * _ROW_HEIGHT - self.verticalScrollBar().value()
         return QRect(0, top, self.viewport().width(), _ROW_HEIGHT)
 
     def boxes(self, disk: GuestDisk, row: QRect) -> list[_Box]:
-        """Its partitions and what is left, with their places: in proportion, but each wide enough to be read."""
+        """Return the partitions and unallocated space with their rectangles: proportional, but wide enough to read."""
         contents, whole = disk.contents, disk.disk.size_bytes
         parts: list[tuple[int, Partition | None, int]] = [
             (number, part, part.size_bytes) for number, part in enumerate(contents.partitions, start=1)
@@ -132,7 +131,7 @@ class DiskBars(QAbstractScrollArea):
         return found
 
     def chosen_at(self, place: QPoint) -> Chosen | None:
-        """What is under a point of the viewport."""
+        """Return the disk or partition at a point in the viewport."""
         number = (place.y() + self.verticalScrollBar().value()) // _ROW_HEIGHT
         disk = self.disk(number)
         if disk is None:
@@ -150,18 +149,18 @@ class DiskBars(QAbstractScrollArea):
         bar.setSingleStep(_ROW_HEIGHT // 2)
 
     def resizeEvent(self, event: QResizeEvent) -> None:
-        """The scroll bar follows."""
+        """Update the scroll bar."""
         super().resizeEvent(event)
         self._set_scroll_range()
 
     def sizeHint(self) -> QSize:
-        """Three rows."""
+        """Return the size for three rows."""
         return QSize(640, 3 * _ROW_HEIGHT)
 
     # Painting
 
     def paintEvent(self, event: QPaintEvent) -> None:
-        """The rows in sight."""
+        """Paint the visible rows."""
         painter = QPainter(self.viewport())
         scheme = colours()
         painter.fillRect(event.rect(), QColor(scheme.window))
@@ -206,23 +205,23 @@ class DiskBars(QAbstractScrollArea):
             painter.setPen(QColor(scheme.text if number == 0 or here else scheme.muted))
             _draw_line(painter, line, inner, number)
 
-    # Choosing
+    # Selection
 
     def mousePressEvent(self, event: QMouseEvent) -> None:
-        """A click chooses; the right button as well, before its menu comes."""
+        """Select on click. A right-click also selects, before its menu opens."""
         found = self.chosen_at(event.position().toPoint())
         if found is not None:
             self.choose(found)
 
     def contextMenuEvent(self, event: QContextMenuEvent) -> None:
-        """Right-click and the menu key."""
+        """Handle a right-click or the menu key."""
         place = event.globalPos()
         if event.reason() is QContextMenuEvent.Reason.Keyboard and self.current is not None:
             place = self.viewport().mapToGlobal(self.row_of(self.current.disk).center())
         self.menu_wanted.emit(place, self.current)
 
     def keyPressEvent(self, event: QKeyEvent) -> None:
-        """Up and down go from disk to disk, left and right over a disk's head and parts, Enter opens the menu."""
+        """Up and Down move between disks, Left and Right between a disk's header and parts. Enter opens the menu."""
         key = event.key()
         if key in (Qt.Key.Key_Return, Qt.Key.Key_Enter) and self.current is not None:
             place = self.viewport().mapToGlobal(self.row_of(self.current.disk).center())
@@ -246,7 +245,7 @@ class DiskBars(QAbstractScrollArea):
 
 
 def _shared(sizes: list[int], room: int) -> list[int]:
-    """Widths in proportion to the sizes, none too narrow to be read as long as there is room for that."""
+    """Return widths proportional to the sizes, but wide enough to read if there is room."""
     least = min(_LEAST_WIDTH, room // max(1, len(sizes)))
     spare = max(0, room - least * len(sizes))
     whole = sum(sizes) or 1

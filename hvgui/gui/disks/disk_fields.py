@@ -32,7 +32,7 @@ _LEAST_LETTERS = 8
 
 
 class DiskFields:
-    """Each says which part of a DraftDisk it sets."""
+    """Each field declares which attribute of a DraftDisk it sets."""
 
     def __init__(self, cluster: Cluster, vm: VirtualMachine) -> None:
         self._of_others: dict[DiskKey, tuple[VirtualDisk, str]] = {}
@@ -125,7 +125,7 @@ class DiskFields:
         self.slot.offer(slots | {slot: _slot_words(vm, slot) for slot in free_slots(cluster, vm)})
 
     def _offer_files(self, cluster: Cluster, vm: VirtualMachine) -> None:
-        """The parents of a new disk, and disks that are there already."""
+        """List the possible parents for a new disk, and the existing disks."""
         detached = sorted(cluster.detached_disks.items(), key=lambda one: name_key(one[1].disk.name))
         self._of_others = {
             disk.key: (disk, other.name)
@@ -153,11 +153,11 @@ class DiskFields:
         return self._about_files.get(self.parent.value, "") if self._has_parent() else ""
 
     def write_into(self, draft: DraftDisk) -> None:
-        """Give the draft the values of the fields."""
+        """Copy the values of the fields to the draft."""
         for field in (*self.rows, self.name, self.shared):
             if isinstance(field, Field) and field is not self.size:
                 setattr(draft, field.details["sets"], field.value)
-        # What can't be read stays as it is typed while one looks at another disk of the list.
+        # Invalid text is kept as typed while the user looks at another disk in the list.
         draft.size = self._size_line.whole_text
 
 

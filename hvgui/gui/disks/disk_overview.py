@@ -32,11 +32,11 @@ class DiskRow:
     size_bytes: int
     is_new: bool = False
     ready_share: float = 1.0
-    """How far a new disk is. It is dashed until it's ready."""
+    """The progress of a new disk. It is dashed until it's ready."""
 
 
 class DiskOverview(QAbstractScrollArea):
-    """Bars in proportion to the disks' sizes. Only to look at: `DiskBars` is the one to work with."""
+    """Bars proportional to the disk sizes. For display only; `DiskBars` is the interactive version."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -83,16 +83,16 @@ class DiskOverview(QAbstractScrollArea):
         self.setFocusPolicy(Qt.FocusPolicy.TabFocus if bar.maximum() else Qt.FocusPolicy.NoFocus)
 
     def resizeEvent(self, event: QResizeEvent) -> None:
-        """The new disks stay in view."""
+        """Keep the new disks in view."""
         super().resizeEvent(event)
         self._scroll_to_new()
 
     def sizeHint(self) -> QSize:
-        """Up to four rows."""
+        """Return the size for up to four rows."""
         return QSize(300, min(_MOST_ROWS, max(1, len(self.rows))) * self._step - _GAP)
 
     def minimumSizeHint(self) -> QSize:
-        """Up to two rows."""
+        """Return the size for up to two rows."""
         return QSize(200, min(2, max(1, len(self.rows))) * self._step - _GAP)
 
     def paintEvent(self, _event: QPaintEvent) -> None:
@@ -140,7 +140,7 @@ def disk_names(disks: Sequence[GuestDisk]) -> str:
 
 
 def drive_letters(disks: Sequence[GuestDisk]) -> str:
-    """Return the drive letters on some disks: `F:`, `F:, G:` or `F: to Z:`. Empty: they have none."""
+    """Return the drive letters on some disks: `F:`, `F:, G:` or `F: to Z:`. Empty if they have none."""
     letters = sorted(f"{part.letter}:" for one in disks for part in one.contents.partitions if part.letter)
     return ", ".join(letters) if len(letters) <= 3 else tr("{first} to {last}", first=letters[0], last=letters[-1])
 

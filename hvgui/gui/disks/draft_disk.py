@@ -27,7 +27,7 @@ from hvgui.requests.new_disks import DiskToAdd, ExistingDisk, NewDisk, PassThrou
 _MOST_DIGITS = 6
 
 Home = tuple[str, int]
-"""`volume`, `lun` or `node`, and its id."""
+"""`volume`, `lun` or `node`, and its ID."""
 
 
 class DiskSource(enum.Enum):
@@ -40,7 +40,7 @@ class DiskSource(enum.Enum):
 
 @dataclass
 class DraftDisk:
-    """What the person has entered; read only when it is asked for."""
+    """What the user has entered. It is parsed only when needed."""
 
     source: DiskSource = DiskSource.NEW
     kind: DiskKind = DiskKind.DYNAMIC
@@ -51,14 +51,14 @@ class DraftDisk:
     key: DiskKey | None = None
     lun: LunId | None = None
     slot: Slot | None = None
-    """None: the next free one. Several disks take the free locations from there on."""
+    """None means the next free slot. Several disks take the free slots from there on."""
     shared: bool = False
     count: int = 1
-    """How many new disks there are to be with these values."""
+    """The number of new disks to create with these values."""
 
     @property
     def disk_count(self) -> int:
-        """How many disks it stands for."""
+        """The number of disks that it represents."""
         return self.count if self.source is DiskSource.NEW else 1
 
     def names(self) -> list[str]:
@@ -86,8 +86,10 @@ class DraftDisk:
         )
 
     def to_add(self, slots: Iterator[Slot]) -> list[DiskToAdd]:
-        """Return the disks at these locations, and at the next free ones when they run out. Raises ValueError with a
-        sentence where the form can't be read."""
+        """Return the disks at these locations, and at the next free ones when they run out.
+
+        Raises ValueError if the form can't be parsed.
+        """
         if self.source is DiskSource.EXISTING:
             if self.key is None:
                 raise ValueError(tr("all virtual disk files are attached to a VM. Select a new disk instead"))
@@ -110,7 +112,7 @@ class DraftDisk:
         return [replace(disk, name=name, slot=next(slots, None)) for name in self.names()]
 
     def title(self, cluster: Cluster) -> str:
-        """The disk in the list."""
+        """Return the disk's title in the list."""
         if self.source is DiskSource.EXISTING:
             return self.key[1].rpartition("\\")[2] if self.key is not None else tr("existing disk")
         if self.source is DiskSource.WHOLE_LUN:
@@ -150,7 +152,7 @@ def request_for(cluster: Cluster, vm: VirtualMachine, drafts: Sequence[DraftDisk
 
 @dataclass(frozen=True)
 class DiskPlace:
-    """Where a new disk can lie: its name, and how full it is."""
+    """A location for a new disk, with its name and usage."""
 
     home: Home
     name: str
@@ -161,7 +163,7 @@ class DiskPlace:
 
     @property
     def words(self) -> str:
-        """The place in the list of places. Its name is short, so that a narrow list shows all of it."""
+        """The text in the list of locations. It is short, so that a narrow list shows all of it."""
         if self.reason:
             return tr("{place}: {reason}", place=self.name, reason=self.reason)
         if not self.size_bytes:
@@ -175,8 +177,10 @@ class DiskPlace:
 
 
 def places_for(cluster: Cluster, vm: VirtualMachine) -> tuple[DiskPlace, ...]:
-    """Where the VM's disks are already, then Cluster Shared Volumes, LUNs, and the owner's own disk; those out of reach
-    last, with the reason."""
+    """Return the current locations of the VM's disks, then Cluster Shared Volumes, LUNs, and the owner's local disk.
+
+    Inaccessible ones come last, with the reason.
+    """
     found: list[DiskPlace] = []
     for volume in sorted(cluster.volumes.values(), key=lambda one: name_key(one.name)):
         disk = VirtualDisk("", 0, volume=volume.id)
@@ -208,7 +212,7 @@ def free_name(cluster: Cluster, vm: VirtualMachine, taken: set[str]) -> str:
     """Return a file name that isn't in use on the VM or in the list, such as `SQL01-disk2`."""
     known = {disk.name.rpartition(".")[0].casefold() for disk in vm.disks} | {one.casefold() for one in taken}
     known |= {one.disk.name.rpartition(".")[0].casefold() for one in cluster.detached_disks.values()}
-    # Above all others, so that several disks can count on from there.
+    # Higher than all existing numbers, so that several disks can be numbered from there.
     stem = f"{vm.name}-disk"
     numbers = (name.removeprefix(stem.casefold()) for name in known if name.startswith(stem.casefold()))
     highest = max((int(one) for one in numbers if one.isdecimal() and len(one) <= _MOST_DIGITS), default=0)

@@ -32,14 +32,14 @@ _FOLDER = "folder"
 
 @dataclass(frozen=True)
 class GuestPages:
-    """Over one disk in the guest of a VM."""
+    """The pages for one disk in a VM's guest."""
 
     vm: VmId
     disk: GuestDisk
     context: CommandContext
 
     def initialise(self) -> RequestPage:
-        """Which partition table."""
+        """Return the page that asks for the partition style."""
         titles = (
             Choice(PartitionStyle.MBR, tr("&MBR (master boot record), up to 2 TB and 4 partitions")),
             Choice(PartitionStyle.GPT, tr("&GPT (GUID partition table), larger disks and up to 128 partitions")),
@@ -55,7 +55,7 @@ class GuestPages:
         )
 
     def new_volume(self) -> RequestPage:
-        """A new simple volume, as its wizard asks for it, on one page."""
+        """Return the page that creates a simple volume, with the questions of Windows' wizard."""
         record = self._record
         left = format_bytes(self.disk.contents.unallocated_bytes(self.disk.disk.size_bytes))
         size = quantity("volume size", tr("Size"), 0.0, SIZE, empty=tr("maximum"))
@@ -77,7 +77,7 @@ class GuestPages:
         )
 
     def format(self, number: int) -> RequestPage:
-        """Format a volume afresh."""
+        """Return the page that reformats a volume."""
         part = self._part(number)
         name = part.label or (f"{part.letter}:" if part.letter else tr("volume {number}", number=number))
         label = text("format label", tr("Label"), part.label or tr("New Volume"))
@@ -112,7 +112,7 @@ class GuestPages:
     def _page(
         self, name: str, said: tuple[str, str, str], rows: Sequence[QWidget], request: Callable[[], Request]
     ) -> RequestPage:
-        """`said`: the title, what the main button says, and what it is about."""
+        """Build a page. `said`: the title, the main button's text, and the subject."""
         title, verb, about = said
         return RequestPage(
             self.context, title, rows, lambda: (request(),), name=name, verb=verb, about=about, vms=(self.vm,)
@@ -120,7 +120,7 @@ class GuestPages:
 
 
 class AccessFields:
-    """A letter, a folder, or neither."""
+    """Fields for a drive letter, a mount folder, or neither."""
 
     def __init__(self, vm: VirtualMachine, letter: str, folder: str) -> None:
         letters = sorted({*free_letters(vm), letter} - {""}, key=lambda one: (one < "C", one))
@@ -135,7 +135,7 @@ class AccessFields:
 
     @property
     def value(self) -> tuple[str, str]:
-        """Letter and folder; one of them is empty. Raises ValueError where a folder is wanted and none is given."""
+        """The letter and the folder, one of which is empty. Raises ValueError if a folder is required but missing."""
         if self.how.value != _FOLDER:
             return self.how.value, ""
         folder = self.folder.value.rstrip("\\")

@@ -50,7 +50,7 @@ _RIGHT = Qt.AlignmentFlag.AlignRight | Qt.AlignmentFlag.AlignVCenter
 
 
 class DiskManagement(OwnWindow):
-    """Stands beside the window and follows the guest; one for each VM."""
+    """A modeless window that follows the guest. There is one per VM."""
 
     def __init__(self, vm: VmId, context: CommandContext) -> None:
         super().__init__(context.parent, "disk management", can_maximize=True)
@@ -91,10 +91,10 @@ class DiskManagement(OwnWindow):
         foot = hbox(self._actions, (self._said, 1), push_button(tr("Close"), "close", self.reject, self))
         self.setLayout(vbox(self._notice, self._recognized, (parts, 1), foot, margins=(12, 10, 12, 10), spacing=8))
 
-    # Showing
+    # Display
 
     def show_guest(self) -> None:
-        """Everything as the guest has it now; what is chosen stays chosen."""
+        """Show the guest's current state and keep the selection."""
         vm = self._context.cluster.vms.get(self.vm)
         if vm is None:
             return
@@ -140,10 +140,10 @@ class DiskManagement(OwnWindow):
     def _say_chosen(self, chosen: Chosen) -> None:
         self._said.setText(self.bars.words_of(chosen))
 
-    # What can be done
+    # Actions
 
     def menu_for(self, chosen: Chosen | None) -> QMenu:
-        """The actions on what is chosen, with reasons on those that can't be."""
+        """Return the menu for the selection, with reasons for unavailable actions."""
         menu = QMenu(self)
         menu.setObjectName("guest disk menu")
         menu.setToolTipsVisible(True)
@@ -171,7 +171,7 @@ class DiskManagement(OwnWindow):
         disk, vm = pages.disk, self.vm
         slot = disk.disk.slot
         self._add(menu, tr("Format..."), FormatPartition(vm, slot, number), lambda: pages.format(number).open(self))
-        # Any other letter would do to ask whether the volume can be given one at all.
+        # Any other letter will do to check whether the volume can get one at all.
         probe = ChangeDriveLetter(vm, slot, number, "", "?" if not disk.contents.partitions[number - 1].letter else "")
         hindered = [one for one in blockers(probe.check(self._context.cluster)) if one.code not in _OF_THE_PROBE]
         action = menu.addAction(tr("Change drive letter and paths..."))
@@ -226,7 +226,7 @@ def _volume_row(disk: GuestDisk, number: int, part: Partition) -> QTreeWidgetIte
 
 
 def open_disk_management(vm: VmId, context: CommandContext) -> DiskManagement:
-    """Shows the view of a VM; one that is open already comes to the front."""
+    """Open Disk Management for a VM, or bring it to the front."""
     for dialog in context.parent.findChildren(DiskManagement):
         if dialog.vm == vm and dialog.isVisible():
             dialog.raise_()

@@ -42,7 +42,7 @@ def remove_disks(refs: tuple[Ref, ...], context: CommandContext) -> RequestPage:
 
 
 def _inside(seen: GuestDisk) -> str:
-    """What the guest has on it."""
+    """Describe what the guest has stored on the disk."""
     parts = seen.contents.partitions
     found = [f"{part.letter}:" if part.letter else part.mount_path or part.label for part in parts]
     volumes = ", ".join(one for one in found if one) or tr("no volumes")

@@ -28,7 +28,7 @@ def caption_width(widget: QWidget) -> int:
 
 @dataclass(frozen=True)
 class SlotCell:
-    """A controller location: the disk in it (empty: none), and why it can't be selected (empty: it can)."""
+    """A controller location with its disk, if any, and the reason why it can't be selected, if any."""
 
     slot: Slot
     holder: str = ""
@@ -38,7 +38,7 @@ class SlotCell:
 
     @property
     def words(self) -> str:
-        """The cell for tool tips and screen readers."""
+        """The cell's text for tooltips and screen readers."""
         if self.holder:
             return tr("{place}: {disk}", place=in_words(self.slot), disk=self.holder)
         return tr("{place}: {reason}", place=in_words(self.slot), reason=self.reason or tr("free"))
@@ -51,7 +51,7 @@ class _ControllerRow:
     """A controller that doesn't exist has one cell, which fills the row."""
     columns: int
     note: str = ""
-    """Stands in the rest of the row, or in the cell of a controller that doesn't exist."""
+    """Shown in the rest of the row, or in the cell of a controller that doesn't exist."""
     is_new: bool = False
 
     @property
@@ -60,11 +60,13 @@ class _ControllerRow:
 
 
 class SlotGrid(QWidget):
-    """Painted, not made of widgets: there may be 260 cells. Of 64 locations, the first 16 or 32 are shown as long as
-    that is enough."""
+    """Custom-painted, because there may be 260 cells.
+
+    Only the first 16 or 32 of 64 locations are shown if that is enough.
+    """
 
     chosen = Signal(object)
-    """Slot. It may be on a controller that has to be added."""
+    """Emitted with a Slot, which may be on a controller that has yet to be added."""
 
     def __init__(self, *, can_choose: bool = True) -> None:
         super().__init__()
@@ -92,7 +94,7 @@ class SlotGrid(QWidget):
         return {cell.slot: cell for row in self._rows for cell in row.cells}
 
     def place_of(self, slot: Slot) -> QRectF:
-        """Where a location is drawn."""
+        """Return the rectangle of a location."""
         cells = ((y, x, cell) for y, row in enumerate(self._rows) for x, cell in enumerate(row.cells))
         return next(self._box(y, x) for y, x, cell in cells if cell.slot == slot)
 
@@ -112,7 +114,7 @@ class SlotGrid(QWidget):
         return QRectF(start + 0.5, y * self._step + 0.5, end - start - 1, self._step - _GAP - 1)
 
     def sizeHint(self) -> QSize:
-        """As high as all rows."""
+        """Return the height of all rows."""
         return QSize(caption_width(self) + 20 * _LEAST_COLUMNS, max(0, len(self._rows) * self._step - _GAP))
 
     def minimumSizeHint(self) -> QSize:
@@ -172,17 +174,17 @@ class SlotGrid(QWidget):
             painter.setPen(QColor(ink))
             painter.drawText(box, _CENTER, text)
 
-    # Choosing
+    # Selection
 
     def mousePressEvent(self, event: QMouseEvent) -> None:
-        """A click chooses."""
+        """Select on click."""
         found = self._at(event.position().toPoint())
         if found is not None and event.button() is Qt.MouseButton.LeftButton:
             self._move_cursor(*found)
             self._choose()
 
     def keyPressEvent(self, event: QKeyEvent) -> None:
-        """The arrows go from cell to cell, the space bar chooses."""
+        """Move between cells with the arrow keys, and select with Space."""
         keys = Qt.Key
         steps = {keys.Key_Left: (0, -1), keys.Key_Right: (0, 1), keys.Key_Up: (-1, 0), keys.Key_Down: (1, 0)}
         step = steps.get(keys(event.key()))
@@ -207,7 +209,7 @@ class SlotGrid(QWidget):
             self.chosen.emit(cell.slot)
 
     def event(self, event: QEvent) -> bool:
-        """A tool tip for each cell."""
+        """Show a tooltip for each cell."""
         if isinstance(event, QHelpEvent) and event.type() is QEvent.Type.ToolTip:
             found = self._at(event.pos())
             if found is None:
@@ -253,7 +255,7 @@ def _rows(
 
 
 def scsi_count_words(cluster: Cluster, vm: VirtualMachine) -> str:
-    """Return how many SCSI disks a VM has, of how many that are possible."""
+    """Describe how many SCSI disks a VM has out of the maximum."""
     limits = cluster.profile.limits
     count = sum(disk.controller is Controller.SCSI for disk in vm.disks)
     return tr(

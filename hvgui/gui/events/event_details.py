@@ -39,7 +39,7 @@ _ICONS = {
 
 
 class EventDetails(QFrame):
-    """Stands beside the log, or replaces it if there isn't enough room."""
+    """Appears beside the log, or replaces it if there isn't enough room."""
 
     closed = Signal()
     """Emitted when the user closes the explanation."""
@@ -133,13 +133,13 @@ class EventDetails(QFrame):
         self._ask_for_room()
 
     def _ask_for_room(self) -> None:
-        """Make the pane high enough for the whole text. It only scrolls in a small window."""
+        """Make the pane tall enough for the whole text. It only scrolls in a small window."""
         words = self._scroll.widget()
         needed = 0 if words is None else words.heightForWidth(WIDTH - 24)
         self._scroll.setMinimumHeight(max(0, min(needed + 2, self.window().height() - _REST_OF_WINDOW)))
 
     def dress(self) -> None:
-        """Icons in the scheme's colors."""
+        """Draw icons in the scheme's colors."""
         self._close.setIcon(icon("x"))
         for button, drawing in (
             (self.go_to, "history"),
@@ -188,7 +188,7 @@ class EventDetails(QFrame):
         scroll = self._scroll = QScrollArea(self)
         scroll.setWidget(words)
         scroll.setWidgetResizable(True)
-        words.setAutoFillBackground(False)  # the pane's own ground shows
+        words.setAutoFillBackground(False)  # let the pane's own background show
         scroll.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
         bottom = QHBoxLayout()
         bottom.setSpacing(8)

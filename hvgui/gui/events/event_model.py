@@ -26,7 +26,7 @@ from hvgui.lab.messages.frames import Opening
 KEPT = 50_000
 """Number of events kept in the window. The lab file has all of them."""
 LEAST_GROUPED = 6
-"""Fewer events with one cause stay rows of their own."""
+"""Events with a common cause are only grouped if there are at least this many."""
 _EVENT_COLUMN = 1
 LEVELS = {Level.INFORMATION: "Information", Level.WARNING: "Warning", Level.ERROR: "Error"}
 _ICONS = {
@@ -46,14 +46,14 @@ def _number_tip(_world: object, event: Event) -> str:
 
 
 def object_of(cluster: Cluster, event: Event) -> Ref | None:
-    """Return the object of the event if it still exists. A VM comes before its node."""
+    """Return the object of the event if it still exists. A VM takes precedence over its node."""
     candidates = [] if event.vm is None else [vm_ref(event.vm)]
     candidates += [] if event.node is None else [node_ref(event.node)]
     return next((ref for ref in candidates if exists(cluster, ref)), None)
 
 
 def _object_name(bridge: Bridge, event: Event) -> str:
-    """Return the name of the object. Events about no VM or node are about the cluster."""
+    """Return the object's name. Events without a VM or node belong to the cluster."""
     about = object_of(bridge.cluster, event)
     if about is not None:
         return ref_name(bridge.cluster, about)
@@ -182,7 +182,7 @@ class EventModel(NewestFirst):
         return tuple(filter(self.passes, reversed(self.known.values())))
 
     def newest(self) -> Iterable[Event | EventGroup]:
-        """See NewestFirst.newest. A group stands where its first event is, so it doesn't move while it grows."""
+        """Return the newest rows. A group stays at its first event, so it doesn't move while it grows."""
         return super().newest() if self.is_filtered or not self._group_of else self._grouped()
 
     def _grouped(self) -> Iterator[Event | EventGroup]:

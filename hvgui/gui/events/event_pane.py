@@ -26,7 +26,7 @@ _OPENS: dict[int, bool | None] = {
     Qt.Key.Key_Return: None,
     Qt.Key.Key_Enter: None,
 }
-"""Whether a key opens or closes a group. None: it does either."""
+"""Whether a key expands or collapses a group. None means that it toggles."""
 
 
 class EventPane(QWidget):
@@ -44,7 +44,7 @@ class EventPane(QWidget):
         self.model = EventModel(bridge, self)
         self.view = TableView(self.model, self)
         self.tools = ListTools(self.view, self.model, tr("Filter events"), "events")
-        """Stands above the log unless another place is given."""
+        """Shown above the log unless it is placed elsewhere."""
         self._level = QComboBox()
         self._about, self._export = QToolButton(), QToolButton()
         self._lay_out()
@@ -64,7 +64,7 @@ class EventPane(QWidget):
         self._about.setIcon(icon("filter"))
 
     def show_chosen(self, refs: tuple[Ref, ...]) -> None:
-        """Take over the current selection. If the button is pressed, only events about it are shown."""
+        """Set the current selection. If the button is pressed, only events about it are shown."""
         if refs == self._chosen:
             return
         self._chosen = refs

@@ -27,7 +27,7 @@ def new_affinity_rule(vms: tuple[VmId, ...], context: CommandContext) -> Deletab
 
 
 def affinity_rule(name: str, context: CommandContext) -> DeletablePage:
-    """Return the dialog for a rule that is there."""
+    """Return the dialog for an existing rule."""
     return _page(_named(context, name) or AffinityRule(name, AffinityKind.SAME_NODE, ()), context, is_new=False)
 
 

@@ -11,7 +11,7 @@ from hvgui.requests.affinity import SetAntiAffinity
 
 
 def anti_affinity(context: CommandContext) -> RequestPage:
-    """What the cluster does when only a node is left that hosts a VM of the same class."""
+    """Return the page that sets what happens when the only remaining node hosts a VM of the same class."""
     enforced = options(
         "enforced",
         "",

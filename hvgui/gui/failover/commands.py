@@ -31,7 +31,7 @@ def _not_clustered(cluster: Cluster, ref: Ref) -> Iterator[str]:
 
 
 def _rules(context: CommandContext) -> tuple[MenuEntry, ...]:
-    """A new rule, and all that there are."""
+    """Return an entry for a new rule, and one for each existing rule."""
     cluster, page = context.cluster, "failover.affinity_page:affinity_rule"
     return (
         MenuEntry(tr("New rule..."), opens("failover.affinity_page:new_affinity_rule", lambda _: ())),
@@ -43,7 +43,7 @@ def _rules(context: CommandContext) -> tuple[MenuEntry, ...]:
 
 
 def _sets(context: CommandContext) -> tuple[MenuEntry, ...]:
-    """A new set, and all that there are."""
+    """Return an entry for a new set, and one for each existing set."""
     cluster, page = context.cluster, "failover.start_order_page:group_set"
     return (
         MenuEntry(tr("New set..."), opens("failover.start_order_page:new_group_set", lambda _: ())),

@@ -14,7 +14,7 @@ from hvgui.requests.request import Request
 
 
 class DeletablePage(RequestPage):
-    """`removal`: the request that deletes it; None: it isn't there yet."""
+    """A page with a Delete button. `removal` is the request that deletes the object, or None if it is new."""
 
     def __init__(
         self,
@@ -38,7 +38,7 @@ class DeletablePage(RequestPage):
         return dialog
 
     def delete(self) -> None:
-        """Ask for the removal, and close the dialog."""
+        """Send the removal request and close the dialog."""
         if self._removal is not None:
             self.context.submit((self._removal,))
         self.window().close()

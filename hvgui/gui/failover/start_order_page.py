@@ -28,7 +28,7 @@ def new_group_set(vms: tuple[VmId, ...], context: CommandContext) -> DeletablePa
 
 
 def group_set(name: str, context: CommandContext) -> DeletablePage:
-    """Return the dialog for a set that is there."""
+    """Return the dialog for an existing set."""
     return _page(context.cluster.group_sets.named(name) or GroupSet(name, ()), context, is_new=False)
 
 
@@ -92,7 +92,7 @@ def _page(one: GroupSet, context: CommandContext, *, is_new: bool) -> DeletableP
 
 
 def _same(wanted: GroupSet, before: GroupSet) -> bool:
-    """Whether two sets differ in nothing but the order of their members."""
+    """Return whether two sets are equal apart from the order of their members."""
     rest = (wanted.startup, wanted.startup_count, wanted.startup_delay_seconds, wanted.is_global)
     members = set(wanted.vms) == set(before.vms) and {one.casefold() for one in wanted.after} == {
         one.casefold() for one in before.after

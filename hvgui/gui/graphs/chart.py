@@ -102,7 +102,7 @@ class Chart(QWidget):
         return self._legend.figures()
 
     def draw(self, drawing: Drawing) -> None:
-        """Show other contents. Fast while hidden."""
+        """Replace the contents. This is cheap while the chart is hidden."""
         self._drawing = drawing
         self._show_figures()
         self.setAccessibleDescription(self._in_words())

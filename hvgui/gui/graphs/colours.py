@@ -55,7 +55,7 @@ def line_colour(role: ColourRole, scheme: Colours | None = None) -> QColor:
 
 
 def band_colour(role: ColourRole, *, strong: bool = True, wide: bool = False) -> QColor:
-    """Return the translucent color of an area. Every second pass and large areas are paler."""
+    """Return the translucent color of an area. Every other pass and large areas are paler."""
     colour = line_colour(role)
     opacity = (_WIDE_BAND_OPACITY if wide else _BAND_OPACITY).get(role, 40)
     colour.setAlpha(opacity if strong else opacity // 3)

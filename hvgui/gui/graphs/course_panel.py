@@ -287,7 +287,7 @@ def _live_figures(course: MigrationCourse) -> list[str]:
 
 
 def _saved_figures(task: Task, course: MigrationCourse) -> list[str]:
-    """Return how much of the saved state was written or is still to be read, and the disk's speed."""
+    """Return how much of the saved state was written or remains to be read, and the disk's speed."""
     disk = tr("disk {rate}", rate=format_rate(float(course.link[1][-1])))
     match task.phase:
         case Phase.SAVING:

@@ -2,7 +2,7 @@
 
 Remaining memory is the guest's memory that the target lacks: what wasn't sent yet, and what has changed since it was.
 It is in the same unit as the threshold, whereas data that was sent is counted after compression. The ends of the passes
-are exact; what lies between them comes from the recorded frames.
+are exact; the values between them come from the recorded frames.
 """
 
 from __future__ import annotations
@@ -135,7 +135,7 @@ def course_of_ended(
         sent = _sent_of_passes(start, passes, blackout, result)
         is_complete = task.state is TaskState.SUCCEEDED and blackout is not None
         rest = _remaining(start, passes, rows, blackout[1] if blackout is not None and is_complete else None)
-        if not is_complete:  # It ended within a pass, of which the result only has the sum.
+        if not is_complete:  # It ended in the middle of a pass, for which the result only has the total.
             known = (rows[:, TIME], rows[:, SENT]) if len(rows) else sent
             sent = np.append(known[0], end), np.append(known[1], result.sent_bytes)
             if len(rows) and rows[-1, PASS] > (passes[-1].number if passes else 0):
@@ -187,7 +187,10 @@ def course_of_running(task: Task, recording: Recording | None, now_seconds: floa
 
 
 def _pass_spans(passes: tuple[MemoryPass, ...]) -> tuple[PassSpan, ...]:
-    """Passes in labs of earlier versions don't say how much memory they copied: it's what the previous one left."""
+    """Return the passes.
+
+    Labs from earlier versions don't store the memory copied; it is what the previous pass left.
+    """
     return tuple(
         PassSpan(
             one.number,
@@ -249,7 +252,7 @@ def _saved_state(
 
 
 def saved_after_seconds(course: MigrationCourse | None) -> float | None:
-    """Return how long a quick migration took to save the VM's state. None: unknown, or it's another migration."""
+    """Return how long a quick migration took to save the VM's state, or None if unknown or for other kinds."""
     if course is None or course.kind is not TaskKind.QUICK_MIGRATION or len(course.sent[0]) < 2:
         return None
     return float(course.sent[0][1] - course.sent[0][0])

@@ -70,12 +70,12 @@ class Rings(dict[Seen, MetricHistory]):
         self.owners = OwnerHistory()
         self.streams = StreamHistory()
         self.reached_ns = -1
-        """Up to this moment nothing is missing since the first sample."""
+        """The samples are complete from the first one up to this moment."""
         most = _DISK_SAMPLES_FOR_FEW if vms <= FEW_OBJECTS else _DISK_SAMPLES_FOR_MANY
         self.disks: deque[tuple[float, DiskActivity]] = deque(maxlen=most)
 
     def take(self, sample: MetricsSample) -> None:
-        """Add a sample, unless there is one of that time or later."""
+        """Add a sample, unless there already is one for that time or later."""
         time = in_seconds(sample.time_ns)
         if time > self[Seen.NODES].latest_seconds:
             for what, ring in self.items():
@@ -85,7 +85,7 @@ class Rings(dict[Seen, MetricHistory]):
                 self.disks.append((time, sample.disks))
 
     def forget_after(self, time_ns: int) -> None:
-        """Forget what came after a moment, because something else happens from there on."""
+        """Discard everything after a moment, because history diverges there."""
         kept: tuple[MetricHistory | OwnerHistory | StreamHistory, ...] = (*self.values(), self.owners, self.streams)
         for one in kept:
             one.forget_after(in_seconds(time_ns))
@@ -97,8 +97,8 @@ class Rings(dict[Seen, MetricHistory]):
 class GraphHistory(QObject):
     """Stores the measurements of nodes, VMs, video streams and migrations of one bridge.
 
-    An undo or a look at the past only hides what is later, because it may come back. What was measured before the
-    window opened, or on another branch, is read from the lab file.
+    Undoing or viewing the past only hides later data, because it may come back. Measurements from before the window
+    opened, or from another branch, are read from the lab file.
     """
 
     past_came = Signal()
@@ -113,7 +113,7 @@ class GraphHistory(QObject):
         self._time_ns = bridge.time_ns
         self._timeline = bridge.timeline
         self.rings = self._current = Rings(bridge.cluster)
-        """Those of the moment that is shown, and those of the current branch."""
+        """The measurements for the moment that is shown, and for the current branch."""
         self._hidden_after_ns: int | None = None
         self._past = PastFigures(bridge, self)
         self._past.changed.connect(self.past_came)
@@ -157,11 +157,11 @@ class GraphHistory(QObject):
         return tuple(column[:reached] for column in columns)
 
     def node_series(self, node: NodeId, since_seconds: float) -> tuple[Series, ...]:
-        """Return times in seconds and the measurements of a node since it exists."""
+        """Return times in seconds and the measurements of a node since it was created."""
         return self.seen(Seen.NODES, node, since_seconds)
 
     def vm_series(self, vm: VmId, since_seconds: float) -> tuple[Series, ...]:
-        """Return times in seconds and the measurements of a VM since it exists."""
+        """Return times in seconds and the measurements of a VM since it was created."""
         return self.seen(Seen.VMS, vm, since_seconds)
 
     def memory_by_vm(self, node: NodeId, since_seconds: float) -> MemoryByVm:
@@ -197,7 +197,7 @@ class GraphHistory(QObject):
         samples = frame.samples
         if self._bridge.cluster is not self._cluster:
             self._take_world(frame.time_ns if frame.opening is None else frame.opening.time_ns)
-            # The new state's own sample shows the requests of its instant, which the next undo may take back.
+            # The new state's own sample includes the requests made at that instant, which the next undo may revert.
             samples = tuple(one for one in samples if one.time_ns > self.rings.reached_ns)
         elif frame.time_ns < self._time_ns:
             self.migrations.forget_after(frame.time_ns)
@@ -217,7 +217,7 @@ class GraphHistory(QObject):
     # Another moment
 
     def _take_world(self, time_ns: int) -> None:
-        """Keep the measurements if they lead to the new moment, and otherwise begin anew."""
+        """Keep the measurements if they lead up to the new moment, and otherwise start over."""
         before, timeline = self._timeline, self._bridge.timeline
         self._cluster = self._bridge.cluster
         until_ns, _ = holds_until(before, timeline, time_ns)

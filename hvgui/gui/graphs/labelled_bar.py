@@ -15,7 +15,7 @@ _LEAST_LENGTH, _GAP = 2.0, 8.0
 def paint_labelled_bar(
     painter: QPainter, line: QRectF, length: float, height: float, words: str, role: ColourRole = ColourRole.MAIN
 ) -> None:
-    """Paint a bar in the middle of a line, from its left end, and the words behind it up to the right end."""
+    """Paint a bar from the left end of a line, centered vertically, and the text in the space to its right."""
     length = max(_LEAST_LENGTH, length)
     painter.setPen(Qt.PenStyle.NoPen)
     painter.setBrush(line_colour(role))

@@ -25,7 +25,7 @@ MAIN_PLOT_HEIGHT = 150
 """The minimum height in pixels of the area with the lines, in a dialog's main graph."""
 _LINE_WIDTH = 1.6
 _YOUNG_LAB_SPANS_SECONDS = (30.0, 60.0, 120.0)
-"""A lab that has just begun has little past. The axis grows with it in steps instead of being mostly empty."""
+"""A new lab has little history, so the axis grows with it in steps instead of being mostly empty."""
 _ROOM_AHEAD = 0.06
 _SAMPLE_SECONDS = 1.0
 
@@ -99,8 +99,11 @@ class LiveChart(Chart):
         title: str = "",
         span: tuple[float, float] | None = None,
     ) -> None:
-        """Draw the curves. From `began_seconds` on, when the main button was pressed, the axis stands still and "now"
-        moves over the forecast. `span` sets the axis instead, for example to that of another chart."""
+        """Draw the curves.
+
+        From `began_seconds` on, when the main button was pressed, the axis is fixed and "now" moves over the forecast.
+        `span` sets the axis instead, for example to that of another chart.
+        """
         self.curves, self.now_seconds, self._limits = tuple(curves), now_seconds, tuple(limits)
         # Only the forecast's future is drawn, so that the solid line grows over it.
         lines = (*(one.measured for one in curves), *(_from(one.forecast, now_seconds) for one in curves))
@@ -119,8 +122,10 @@ class LiveChart(Chart):
         return max(start, end - 2 * length), end
 
     def _figures(self, drawing: Drawing, moment: float | None) -> list[str | None]:
-        """A forecast has an entry of its own if it has a name, or nothing was measured yet. A curve without a name has
-        none."""
+        """Return the legend values.
+
+        A forecast gets its own entry if it has a name or nothing was measured yet. An unnamed curve gets none.
+        """
         measured: list[str | None] = []
         forecast: list[str | None] = []
         for number, curve in enumerate(self.curves):
@@ -212,7 +217,7 @@ def _piled(curves: tuple[Curve, ...], lines: tuple[Line, ...]) -> list[Line]:
 
 
 class _LivePlot(Plot):
-    """Has few points, so it can afford smooth lines. Adds areas, limits and the line of "now"."""
+    """Has few points, so it can afford smooth lines. Adds areas, limits and the "now" line."""
 
     has_time_grid = False
 
@@ -250,7 +255,7 @@ class _LivePlot(Plot):
             )
 
     def show_marks(self, now_seconds: float, limits: Sequence[LimitLine]) -> None:
-        """Place the line of "now" and the limits."""
+        """Position the "now" line and the limits."""
         start, end, top = self._range
         self._now.setLine(QLineF(now_seconds, 0.0, now_seconds, top))
         while len(self._limits) < len(limits):

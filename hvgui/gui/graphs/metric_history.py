@@ -16,7 +16,7 @@ FEW_OBJECTS = 1_000
 _ROWS_FOR_FEW = (600, 360, 240)
 _ROWS_FOR_MANY = (120, 60, 60)
 LONGEST_SECONDS = STEPS_SECONDS[-1] * (_ROWS_FOR_FEW[-1] + 1)
-"""The longest time span that a graph shows of them."""
+"""The longest time span that a graph can show."""
 
 
 class _Tier:

@@ -16,7 +16,7 @@ _NONE = -1
 
 
 class _OwnerChanges(NamedTuple):
-    """The VMs that have another owner from a moment on, and the nodes that they left."""
+    """The VMs whose owner changed at one moment, and the nodes that they left."""
 
     seconds: float
     vms: NDArray[np.int64]
@@ -24,7 +24,7 @@ class _OwnerChanges(NamedTuple):
 
 
 class OwnerHistory:
-    """Stores the present owners and the moves that led to them, because owners rarely change and can't be averaged."""
+    """Stores the current owners and the moves that led to them, because owners rarely change and can't be averaged."""
 
     def __init__(self) -> None:
         self._owners = np.zeros(0, dtype=np.int64)
@@ -44,13 +44,13 @@ class OwnerHistory:
             self._moves.popleft()
 
     def forget_after(self, time_seconds: float) -> None:
-        """Take back the moves after a moment, because the lab was rewound."""
+        """Revert the moves after a moment, because the lab was rewound."""
         while self._moves and self._moves[-1].seconds > time_seconds:
             last = self._moves.pop()
             self._owners[last.vms] = last.left
 
     def on_node(self, node: NodeId, times: Series) -> tuple[NDArray[np.int64], NDArray[np.bool_]]:
-        """Return the VMs that a node owned at any of the rising times, and whether it did: (times, VMs)."""
+        """Return the VMs that a node owned at any of the ascending times, and an ownership mask: (times, VMs)."""
         first = times[0] if len(times) else np.inf
         moves = [one for one in self._moves if one.seconds > first]
         ever = self._owners == node

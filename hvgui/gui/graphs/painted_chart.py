@@ -38,8 +38,10 @@ _LEFT, _RIGHT = Qt.AlignmentFlag.AlignLeft, Qt.AlignmentFlag.AlignRight
 
 
 class PaintedChart(QWidget):
-    """Subclasses define the items, their places and texts, and paint them. An item can be a number, an ID or a cell.
-    One item can be selected."""
+    """Subclasses define the items, their rectangles and texts, and paint them.
+
+    An item can be a number, an ID or a cell. One item can be selected.
+    """
 
     chosen = Signal(object)
     """Emitted with a tuple of what the selected item represents (see `told`), like the selection of a table."""
@@ -63,11 +65,11 @@ class PaintedChart(QWidget):
     # For subclasses
 
     def items(self) -> Sequence[Any]:
-        """Return the items in the order for the keyboard."""
+        """Return the items in keyboard order."""
         raise NotImplementedError
 
     def place_of(self, item: Any) -> QRectF:
-        """Return the place of an item."""
+        """Return the rectangle of an item."""
         raise NotImplementedError
 
     def words_of(self, item: Any) -> str:
@@ -126,7 +128,7 @@ class PaintedChart(QWidget):
         self.setAccessibleDescription(words or self.summary())
 
     def reveal(self, place: QRectF, margin: int = 8) -> None:
-        """Scroll to a place if the chart is in a scroll area."""
+        """Scroll to a rectangle if the chart is in a scroll area."""
         area = self.parentWidget()
         while area is not None and not isinstance(area, QScrollArea):
             area = area.parentWidget()

@@ -20,7 +20,7 @@ from hvgui.gui.look.translate import tr
 _LEFT, _TOP, _BELOW, _RIGHT = 58, 20, 32, 6
 _BAR_SHARE, _MOST_BAR = 0.62, 76.0
 _ROOM_BELOW, _MIN_RATIO = 2.5, 12.0
-"""The scale begins this far below the smallest bar, and spans enough to contain one of its lines."""
+"""The scale starts this far below the smallest bar, and spans enough to include a grid line."""
 _LINES = tuple(float(count * unit) for unit in (1024, MIB, GIB, 1024 * GIB) for count in (1, 10, 100))
 """Round sizes, each about ten times the previous one."""
 _CENTER = int(Qt.AlignmentFlag.AlignCenter | Qt.TextFlag.TextSingleLine)

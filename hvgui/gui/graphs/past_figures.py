@@ -23,7 +23,7 @@ if TYPE_CHECKING:
 PAST_SECONDS = 3600.0
 """Minimum time span to read."""
 _LEAST_ROWS = 3
-"""Long ago, measurements are sparse, so a longer time span is read to draw a line."""
+"""Old measurements are sparse, so a longer time span is read to get enough points for a line."""
 _SETTLE_MS = 300
 """Delay before reading, because only the moment where the user stops matters."""
 
@@ -139,7 +139,7 @@ def _answer(asked: Future[_T] | None) -> _T | None:
 
 
 def known(columns: Columns) -> Columns:
-    """Remove times at which the object didn't exist, or of which nothing was kept."""
+    """Remove times at which the object didn't exist, or for which no data was kept."""
     there = ~np.isnan(columns[1])
     return columns if there.all() else tuple(column[there] for column in columns)
 

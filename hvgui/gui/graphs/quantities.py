@@ -20,7 +20,7 @@ class Quantity(enum.Enum):
     OPERATIONS = "operations"
     """Disk operations per second."""
     LATENCY = "latency"
-    """Short durations from milliseconds on."""
+    """Short durations, from milliseconds up."""
     OVERHEAD = "overhead"
     """A small share with one decimal."""
     COUNT = "count"

@@ -48,7 +48,7 @@ class RowRing:
 
 
 class ThinningRing(RowRing):
-    """Keeps the whole time span instead of its end: when full, every second row is removed.
+    """Keeps the whole time span instead of only its end: when full, every other row is removed.
 
     The worst resolution is the time span divided by half the capacity.
     """

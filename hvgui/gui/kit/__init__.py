@@ -1,13 +1,15 @@
 """Parts that dialogs and wizards are built of.
 
-A dialog that asks something of the cluster is one function, which declares its fields and the requests they stand for::
+A dialog that sends requests to the cluster is a single function that declares its fields and the requests they
+produce::
 
     def link_speed(links: tuple[Ref, ...], context: CommandContext) -> RequestPage:
         speed = quantity("link speed", tr("Speed"), now, LINK_SPEED)
         return RequestPage(context, tr("Set speed"), (speed,), lambda: (SetLinkSpeed(..., speed.value),), ...)
 
 and a command opens it by its name: `run=opens("network.link_pages:link_speed", the_links)`. The page checks the
-requests after every change, says what is wrong with them, and grays its main button. Fields are in `fields`, lists in
-`listing`, files in `file_field`, tabs and rows of several fields in `form_rows`. Forms over files are a `WorkPage`,
-steps of a wizard a `FormPage` in a `Wizard`. Whatever a window asks the lab goes through `LabQuestions`.
+requests after every change, shows any problems, and disables its main button if necessary. Fields are in `fields`,
+lists in `listing`, files in `file_field`, tabs and rows of several fields in `form_rows`. A form that works on files is
+a `WorkPage`, and a wizard step is a `FormPage` in a `Wizard`. All queries from a window to the lab go through
+`LabQuestions`.
 """

@@ -16,7 +16,7 @@ _POLL_MS = 60
 
 
 class Channel:
-    """Connects the thread with the window for one piece of work."""
+    """Connects the worker thread to the window for one job."""
 
     def __init__(self, most_news: int | None) -> None:
         self.news: deque[Any] = deque(maxlen=most_news)
@@ -34,7 +34,7 @@ Work = Callable[[Channel], object]
 
 
 class BackgroundWork(QObject):
-    """Runs one piece of work at a time."""
+    """Runs one background job at a time."""
 
     heard = Signal(object)
     """Emitted with progress from the thread."""
@@ -44,8 +44,7 @@ class BackgroundWork(QObject):
     """Emitted with the error that ended the work."""
 
     def __init__(self, parent: QObject, name: str, most_news: int | None = None) -> None:
-        """`most_news`: maximum number of progress messages kept until the window reads them, the newest; None keeps
-        all."""
+        """`most_news`: how many of the newest progress messages to keep for the window; None keeps all."""
         super().__init__(parent)
         self._name, self._most_news = name, most_news
         self._channel: Channel | None = None
@@ -76,12 +75,12 @@ class BackgroundWork(QObject):
         self._timer.start()
 
     def stop(self) -> None:
-        """Cancel the work. Its end is still reported."""
+        """Cancel the work. Its completion is still reported."""
         if self._channel is not None:
             self._channel.is_stopped = True
 
     def close(self) -> None:
-        """Cancel the work, wait for its end, and report nothing more."""
+        """Cancel the work, wait for it to finish, and emit no more signals."""
         self.stop()
         if self._thread is not None:
             self._thread.join()

@@ -16,7 +16,7 @@ _WIDTH, _HEIGHT = 80, 32
 
 
 class BottomRow(QFrame):
-    """Enter presses the button with the focus, or else the main one. Dialogs that are only read have just Close."""
+    """Enter presses the focused button, or else the main one. Read-only dialogs have only Close."""
 
     def __init__(self, dialog: QDialog, *, only_close: bool = False) -> None:
         super().__init__(dialog)
@@ -46,15 +46,15 @@ class BottomRow(QFrame):
         self._row.insertWidget(self._row.indexOf(self.reason), widget)
 
     def judge(self, words: str, reason: str, *, is_waiting: bool = False) -> None:
-        """What the main button says, and why it is gray; no reason: it can be pressed."""
+        """Set the main button's text and the reason why it is disabled. An empty reason enables it."""
         self.main.setText(words)
         self.main.setEnabled(not reason)
         self.main.setToolTip(reason)
         self.reason.setText(reason)
-        # Not red: a form that isn't filled in yet has no mistake. Wrong values are marked at their fields.
+        # Not red: an incomplete form isn't an error. Invalid values are marked at their fields.
         set_tone(self.reason, "muted" if is_waiting else "")
 
     def hint(self, sentence: str) -> None:
-        """Show a remark in the place of the reason while the main button is available."""
+        """Show a hint instead of the reason while the main button is enabled."""
         self.reason.setText(sentence)
         set_tone(self.reason, "muted")

@@ -12,7 +12,7 @@ from hvgui.gui.look.icons import icon
 
 
 class Button(QPushButton):
-    """Has room for its text when it is the main button, which is drawn bold. Qt measures the normal font."""
+    """Leaves room for bold text in case it becomes the main button. Qt measures only the normal font."""
 
     def sizeHint(self) -> QSize:
         size = super().sizeHint()
@@ -25,7 +25,7 @@ class Button(QPushButton):
         return QSize(size.width() + max(0, more), size.height())
 
     def keyPressEvent(self, event: QKeyEvent) -> None:
-        """Let Enter press the button that has the focus. Qt would only if it became the filled main button."""
+        """Let Enter press the focused button. Qt only does this for the highlighted default button."""
         if event.key() in (Qt.Key.Key_Return, Qt.Key.Key_Enter):
             self.click()
         else:

@@ -92,7 +92,7 @@ class ChoiceBox(QComboBox, Generic[T]):
         blocker.unblock()
 
     def _shortened(self, option: QStyleOptionComboBox) -> str:
-        """Return the selected text, with dots if it is too long. They never cut a size, as in "...0 GB free"."""
+        """Return the selected text, elided if too long. Sizes are never cut in half, as in "...0 GB free"."""
         part = QStyle.SubControl.SC_ComboBoxEditField
         room = self.style().subControlRect(QStyle.ComplexControl.CC_ComboBox, option, part, self).width() - 2
         metrics, text = self.fontMetrics(), self.currentText()
@@ -103,7 +103,7 @@ class ChoiceBox(QComboBox, Generic[T]):
         return metrics.elidedText(text, Qt.TextElideMode.ElideMiddle, room)
 
     def paintEvent(self, _event: QPaintEvent) -> None:
-        """See QWidget. Qt would cut off a long text without a sign."""
+        """Elide long text, which Qt would just clip."""
         painter, option = QStylePainter(self), QStyleOptionComboBox()
         self.initStyleOption(option)
         option.currentText = self._shortened(option)

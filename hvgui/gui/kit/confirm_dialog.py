@@ -119,5 +119,5 @@ def _summed_up(sentences: list[str]) -> str:
 
 
 def _words(command: Command) -> str:
-    """Return the text of the main button, without the dots that announced this question."""
+    """Return the main button's text: the command's label without its trailing ellipsis."""
     return tr(command.title).removesuffix("...")

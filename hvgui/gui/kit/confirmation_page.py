@@ -15,7 +15,7 @@ from hvgui.gui.kit.wrapped_label import WrappedLabel
 
 @dataclass(frozen=True)
 class Decided:
-    """The decisions of all previous pages."""
+    """The choices made on all previous pages."""
 
     lines: tuple[str, ...] = ()
     warnings: tuple[str, ...] = ()

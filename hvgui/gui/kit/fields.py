@@ -67,7 +67,7 @@ class Field(QWidget, Generic[T]):
         signals: Sequence[SignalInstance],
         **details: Unpack[Details],
     ) -> None:
-        """`access`: reads and sets the control's value; `signals`: those of the control that report a change."""
+        """`access`: getter and setter of the control's value; `signals`: the control's change signals."""
         super().__init__()
         self.caption, self.control, self.details = caption, control, details
         self.form: QFormLayout | None = None
@@ -96,7 +96,7 @@ class Field(QWidget, Generic[T]):
 
     @property
     def value(self) -> T:
-        """The current value. Raises ValueError with a sentence if it can't be read."""
+        """The current value. Raises ValueError with a message for the user if it can't be parsed."""
         return self._read()
 
     @value.setter
@@ -111,7 +111,7 @@ class Field(QWidget, Generic[T]):
         self._row.insertWidget(0, self.control)
 
     def or_own(self, own: T) -> T:
-        """Return the value for one of several objects: its own one until the field has been changed."""
+        """Return the value for one of several objects, which keeps its own value until the field is edited."""
         return self.value if self._was_changed else own
 
     def _tell(self, *_: object) -> None:
@@ -131,7 +131,7 @@ class Field(QWidget, Generic[T]):
         self.setToolTip(reason or self.details.get("tip", ""))
 
     def say(self, sentence: str) -> None:
-        """Show what is wrong with the value, or nothing."""
+        """Show an error for the value, or clear it."""
         self._wrong.setText(sentence)
         self._wrong.setVisible(bool(sentence))
 
@@ -147,7 +147,7 @@ class Field(QWidget, Generic[T]):
         self.control.setFocus()
 
     def why_unread(self) -> str:
-        """Return why the value can't be read, or an empty text if it can or isn't needed."""
+        """Return why the value can't be parsed, or an empty string if it is valid or not needed."""
         if self.isHidden() or not self.isEnabled():
             return ""
         try:

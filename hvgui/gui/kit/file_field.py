@@ -70,10 +70,10 @@ def path_field(
 
 
 def _typed_path(text: str, *, is_file: bool) -> Path | None:
-    """Half-typed text isn't a path yet: `/` names no file, `~an` no user."""
+    """Reject half-typed paths: `/` isn't a file name, and `~an` isn't a user."""
     try:
         path = Path(text).expanduser()
-        path.exists()  # raises for a name that is too long, or a folder that can't be entered
+        path.exists()  # raises if the name is too long or a folder is inaccessible
     except (OSError, RuntimeError, ValueError):
         return None
     return None if not text or "\0" in text or (is_file and path.name in ("", "..")) else path

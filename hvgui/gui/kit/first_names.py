@@ -8,5 +8,5 @@ _MOST_NAMED = 3
 
 
 def first_names(names: Sequence[str]) -> str:
-    """Return the first names, followed by dots if there are more."""
+    """Return the first few names, followed by an ellipsis if there are more."""
     return ", ".join(names[:_MOST_NAMED]) + ("…" if len(names) > _MOST_NAMED else "")

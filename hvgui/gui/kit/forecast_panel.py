@@ -92,7 +92,7 @@ class ForecastPanel(QWidget):
 
     def _answered(self, _request: Asked, forecast: Forecast) -> None:
         found = forecast.consequences
-        # Beside a small change the tooltip is enough.
+        # For a small change, the tooltip is enough.
         self.basis.setText(found.basis)
         self.basis.setVisible(forecast.is_of_cluster)
         self._say(found.as_list(forecast.message), forecast_tone(forecast), found.basis)

@@ -96,8 +96,7 @@ class FormPage(Page):
         self.refresh()
 
     def applied_to(self, record: Any) -> Any:
-        """Return the record with the values of the fields. Raises ValueError with a sentence if a value can't be
-        read."""
+        """Return the record updated with the fields' values. Raises ValueError if a value can't be parsed."""
         values = {field.details["sets"]: field.value for field in self.fields if "sets" in field.details}
         return replace(record, **values)
 
@@ -117,7 +116,7 @@ def _of_kind(row: QWidget, kind: type[W]) -> tuple[W, ...]:
 
 
 class ReadingPage(FormPage):
-    """A page that is only read. Its dialog has just a Close button."""
+    """A read-only page. Its dialog has only a Close button."""
 
     def __init__(self, title: str, about: str, name: str, rows: Sequence[QWidget] = ()) -> None:
         super().__init__(title, about, name, rows)

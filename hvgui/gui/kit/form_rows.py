@@ -21,14 +21,14 @@ from hvgui.gui.kit.fields import Field
 
 _NARROWEST, _WIDEST = 96, 136
 _ONE_LINE = 32
-"""The height of a field with one line. Captions are centered beside it, and at the top of higher ones."""
+"""The height of a single-line field. Captions are centered beside such fields, and top-aligned for taller ones."""
 
 
 class Together(QWidget):
     """Several fields in one row, as in "60 GB on Volume3". Their captions are the words between them."""
 
     def __init__(self, first: Field, *others: QWidget) -> None:  # type: ignore[type-arg]  # of any value
-        """The first field's caption stands before the row."""
+        """The first field's caption labels the whole row."""
         super().__init__()
         self.first = first
         row = hbox(first, margins=0, spacing=8)
@@ -64,7 +64,7 @@ def add_row(form: QFormLayout, row: QWidget) -> None:
         label.setMinimumWidth(min(_WIDEST, max(_NARROWEST, width)))
         label.setMinimumHeight(min(first.sizeHint().height(), _ONE_LINE))
         if not label.wordWrap():
-            # Otherwise it slides down when the field shows a mistake below itself.
+            # Otherwise the caption slides down when an error appears below the field.
             label.setMaximumHeight(max(label.minimumHeight(), label.sizeHint().height()))
         form.addRow(label, row)
 
@@ -105,7 +105,7 @@ def form_of(rows: Iterable[QWidget]) -> QWidget:
 
 
 def scrolled(widget: QWidget) -> QScrollArea:
-    """Return a scroll area for contents that may be higher than the page."""
+    """Return a scroll area for contents that may be taller than the page."""
     area = QScrollArea()
     area.setWidget(widget)
     area.setWidgetResizable(True)

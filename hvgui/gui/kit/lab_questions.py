@@ -21,7 +21,7 @@ REST_MS = 150
 
 
 class LabQuestions(QObject, Generic[Q]):
-    """`ask`: sends a question to the lab's session."""
+    """Sends questions to the lab in the background. `ask` sends one question to the lab's session."""
 
     began = Signal()
     answered = Signal(object, object)
@@ -44,7 +44,7 @@ class LabQuestions(QObject, Generic[Q]):
         self._future: Future[Any] | None = None
         self._cancelled = 0
         self.asked_ns = 0
-        """The lab's time of the last question."""
+        """The simulated time of the last question."""
         self._timer = QTimer(self)
         self._timer.setObjectName(name)
         self._timer.setSingleShot(True)
@@ -88,7 +88,7 @@ class LabQuestions(QObject, Generic[Q]):
             return
         self._future = None
         if future.cancelled():
-            # A question of another window has replaced this one.
+            # A question from another window has replaced this one.
             self._cancelled += 1
             if self._cancelled < _MOST_CANCELLED:
                 self._timer.start()
@@ -110,7 +110,7 @@ class LabQuestions(QObject, Generic[Q]):
         self._go_on(waiting)
 
     def _go_on(self, waiting: deque[Q]) -> None:
-        """Send the next question, unless a new one was put while the answer was handled."""
+        """Send the next question, unless a new one was asked while the answer was being handled."""
         self._cancelled = 0
         if self._waiting is waiting and waiting and self._future is None and not self._timer.isActive():
             self._put_next()

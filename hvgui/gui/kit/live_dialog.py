@@ -1,7 +1,7 @@
 """The frame of the four main dialogs: the form at the left, the verdict and real-time graphs at the right.
 
-The dialog stays open after its main button, and the graphs show the real thing happen. A subclass passes its form
-(usually a `RequestPage`), adds its graphs to `pictures`, and updates them and the verdict in `redraw`.
+The dialog stays open after its main button is pressed, and the graphs follow the actual operation. A subclass passes
+its form (usually a `RequestPage`), adds its graphs to `pictures`, and updates them and the verdict in `redraw`.
 """
 
 from __future__ import annotations
@@ -48,13 +48,15 @@ class LiveDialog(OwnWindow):
     """Opens beside the window, so that the clock can be paused or sped up. Closing it doesn't cancel anything."""
 
     def __init__(self, parent: QWidget | None, bridge: Bridge, page: Page, *, form_width: int = FORM_WIDTH) -> None:
-        """The page has the title, the verb of the main button and the reason why it is gray. Its `pressed` makes the
-        requests, and returns whether it did."""
+        """The page supplies the title, the main button's text and the reason why it is disabled.
+
+        Its `pressed` sends the requests and returns whether it did.
+        """
         super().__init__(parent, f"{page.objectName()} dialog", can_maximize=True)
         self.setWindowTitle(page.title)
         self.bridge, self.page = bridge, page
         self.began_seconds: float | None = None
-        """The lab's clock when the main button was last pressed."""
+        """The simulated time when the main button was last pressed."""
         self.verdict = SignedWords(self, "object band", "verdict")
         # Room for two lines, so that the graphs don't jump with the length of the verdict.
         self.verdict.setMinimumHeight(2 * self.fontMetrics().lineSpacing() + 16)
@@ -64,7 +66,7 @@ class LiveDialog(OwnWindow):
         self.buttons.cancel.setText(tr("Close"))
         self.buttons.main.clicked.connect(self.accept)
         self.command = CopyCommands(self)
-        """Gets the commands of a `RequestPage` by itself."""
+        """Automatically shows the commands of a `RequestPage`."""
         self._copied: tuple[Request, ...] = ()
         self.buttons.put_left(self.command)
         self.forecast = LiveForecast(bridge, self)
@@ -102,12 +104,12 @@ class LiveDialog(OwnWindow):
 
     @property
     def is_working(self) -> bool:
-        """Whether what the main button began is still in progress."""
+        """Whether the operation started by the main button is still in progress."""
         return False
 
     @property
     def now_seconds(self) -> float:
-        """The lab's clock."""
+        """The current simulated time."""
         return in_seconds(self.bridge.time_ns)
 
     def redraw(self) -> None:
@@ -115,7 +117,7 @@ class LiveDialog(OwnWindow):
         raise NotImplementedError
 
     def redraw_soon(self, *_: object) -> None:
-        """Call `redraw` once, however often this is called."""
+        """Schedule a `redraw`. Repeated calls are combined into one."""
         if self.isVisible() and not self._redraw_timer.isActive():
             self._redraw_timer.start()
 
@@ -124,7 +126,7 @@ class LiveDialog(OwnWindow):
             self.redraw()
 
     def recheck(self, *_: object) -> None:
-        """Update whether the main button is available, and why not. While working, there is none."""
+        """Update the main button and the reason why it is disabled. It is hidden while the operation runs."""
         reason = reason_of(self.bridge.timeline) or self.page.why_not()
         self.buttons.judge(self.page.next_text, reason, is_waiting=self.page.is_waiting)
         is_working = self.is_working
@@ -144,12 +146,12 @@ class LiveDialog(OwnWindow):
         self.redraw_soon()
 
     def start_clock(self) -> None:
-        """Let time pass if the clock is paused."""
+        """Start the clock if it is paused."""
         if not self.bridge.pace.playing and not reason_of(self.bridge.timeline):
             self.bridge.session.play()
 
     def accept(self) -> None:
-        """Make the requests, start the clock, and stay open."""
+        """Send the requests, start the clock, and keep the dialog open."""
         if self.page.pressed():
             self.began_seconds = self.now_seconds
             self.forecast.hold(self.now_seconds)
@@ -157,7 +159,7 @@ class LiveDialog(OwnWindow):
             self.recheck()
 
     def _take_world(self, _opening: object) -> None:
-        """After undo, what was begun here may not have happened."""
+        """An undo may have reverted the operation that was started here."""
         if self.began_seconds is not None and self.now_seconds <= self.began_seconds + 1.0:
             self.began_seconds = None
             self.forecast.release()
@@ -167,7 +169,7 @@ class LiveDialog(OwnWindow):
         self.done(self.DialogCode.Rejected)
 
     def showEvent(self, event: QShowEvent) -> None:
-        """Draw everything, and begin in the first field."""
+        """Draw everything and focus the first field."""
         super().showEvent(event)
         if not event.spontaneous():
             self.recheck()
@@ -180,7 +182,7 @@ class LiveDialog(OwnWindow):
             super().reject()
 
     def done(self, result: int) -> None:
-        """Stop all work of the closed dialog."""
+        """Stop all background work when the dialog closes."""
         self._redraw_timer.stop()
         self.forecast.ask(None)
         self.page.rest()
@@ -188,7 +190,7 @@ class LiveDialog(OwnWindow):
 
 
 def solve_first() -> str:
-    """Return the reason for a gray main button while the verdict says what is wrong and what to do."""
+    """Return the reason for disabling the main button when the verdict already explains the problem."""
     return tr("Solve the problem above first.")
 
 
@@ -224,16 +226,16 @@ class LiveForecast(QObject):
 
     @property
     def is_current(self) -> bool:
-        """Whether `preview` answers the last question. A verdict must not be based on another one."""
+        """Whether `preview` answers the latest question. A verdict must never be based on an outdated preview."""
         return self.preview is not None and self._answered == self._question
 
     @property
     def is_coming(self) -> bool:
-        """Whether the last question is still being answered. It never is after a failure or `hold`."""
+        """Whether the answer to the latest question is pending. Always False after a failure or `hold`."""
         return self._question is not None and not self.is_current and not self.failure and self._held_seconds is None
 
     def ask(self, question: PreviewQuestion | None) -> None:
-        """Preview other requests, or nothing. Another question ends `hold`."""
+        """Preview other requests, or none. A different question releases `hold`."""
         if question == self._question:
             return
         self._question, self._held_seconds, self.failure = question, None, ""
@@ -244,7 +246,7 @@ class LiveForecast(QObject):
         self.changed.emit()
 
     def hold(self, began_seconds: float) -> None:
-        """Keep the forecast as it is, because its requests have been made. One for other requests is dropped."""
+        """Freeze the forecast because its requests have been sent. A forecast for other requests is discarded."""
         self._held_seconds = began_seconds
         self._stop()
         if not self.is_current:
@@ -261,7 +263,7 @@ class LiveForecast(QObject):
             self._questions.put(self._question)
 
     def line(self, metric: Metric) -> tuple[Column, Column]:
-        """Return times on the lab's clock and values, beginning now or when the requests were made."""
+        """Return simulated times and values, starting now or when the requests were sent."""
         if self.preview is None or metric not in self.preview.values:
             return np.zeros(0), np.zeros(0)
         start_seconds = in_seconds(self._bridge.time_ns) if self._held_seconds is None else self._held_seconds
@@ -297,7 +299,7 @@ class LiveForecast(QObject):
 
 
 class Section(QWidget):
-    """Rows of a form that are seldom needed, behind a heading that opens them."""
+    """A collapsible group of rarely needed form rows."""
 
     def __init__(self, title: str, name: str, rows: Sequence[QWidget]) -> None:
         super().__init__()
@@ -327,16 +329,16 @@ class Section(QWidget):
         self.button.setIcon(icon("chevron-up" if self.is_open else "chevron-down", "accent"))
 
     def _scroll_into_view(self) -> None:
-        """Rows that were opened at the end of a full form would stay out of sight."""
+        """Rows expanded at the bottom of a full form would otherwise stay out of sight."""
         for area in self.window().findChildren(QScrollArea):
             if self.is_open and area.isAncestorOf(self):
-                # The area learns of the new rows one parent at a time.
+                # The layout change reaches the scroll area one parent at a time.
                 for _ in range(3):
                     QApplication.sendPostedEvents(None, QEvent.Type.LayoutRequest)
                 area.ensureWidgetVisible(self, 0, 0)
 
     def changeEvent(self, event: QEvent) -> None:
-        """Draw the icon in the colors of a new scheme."""
+        """Redraw the icon when the color scheme changes."""
         super().changeEvent(event)
         if event.type() is QEvent.Type.PaletteChange:
             self._draw_icon()

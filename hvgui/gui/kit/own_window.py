@@ -10,7 +10,7 @@ class OwnWindow(QDialog):
     """Deletes itself when closed."""
 
     is_final = False
-    """Whether what it does can't be undone. Then it opens with the focus on Cancel."""
+    """Whether the action can't be undone. If so, the dialog opens with the focus on Cancel."""
 
     def __init__(self, parent: QWidget | None, name: str, *, can_maximize: bool = False) -> None:
         super().__init__(parent)
@@ -19,8 +19,10 @@ class OwnWindow(QDialog):
         self.setWindowFlag(Qt.WindowType.WindowMaximizeButtonHint, can_maximize)
 
     def setVisible(self, visible: bool) -> None:
-        """Focus no button if there is nothing to fill in. Enter then presses the main button, but Space, which may be
-        meant for the clock, presses none."""
+        """Don't focus a button if there is nothing to fill in.
+
+        Enter still presses the main button, but Space, which may be meant for the clock, does nothing.
+        """
         super().setVisible(visible)
         focus, cancel = self.focusWidget(), self.findChild(QPushButton, "cancel")
         has_main = cancel is not None and not cancel.isDefault()

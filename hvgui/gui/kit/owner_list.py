@@ -34,7 +34,7 @@ def node_ticks(
 def network_ticks(
     name: str, spoken: str, networks: Iterable[Network], ticked: tuple[NetworkId, ...]
 ) -> Field[tuple[NetworkId, ...]]:
-    """Create a field for selecting networks in an order; they are listed as they come."""
+    """Create a field for selecting and ordering networks. They are listed in the given order."""
     rows = [(one.id, icon("network"), one.name) for one in networks]
     found = TickList(rows, ticked, f"{name} list", None, ordered=True)
     found.list.setAccessibleName(spoken)
@@ -48,7 +48,7 @@ def network_ticks(
 
 
 class TickList(QWidget):
-    """The selected rows count. If `ordered`, they can be moved with buttons, or with Alt+Up and Alt+Down."""
+    """A list with check boxes. If `ordered`, rows can be moved with buttons, or with Alt+Up and Alt+Down."""
 
     changed = Signal()
 
@@ -132,7 +132,7 @@ class TickList(QWidget):
 
 
 class OwnerList(TickList):
-    """Nodes with what they do; if `ordered`, the selected ones come first."""
+    """Lists nodes with their status. If `ordered`, the selected ones come first."""
 
     def __init__(
         self, cluster: Cluster, ticked: tuple[NodeId, ...], name: str, parent: QWidget | None, *, ordered: bool

@@ -31,7 +31,7 @@ class Page(QWidget):
         self.may_go_back = True
         """Whether previous pages can still be changed."""
         self.least_width = _NARROWEST
-        """The initial width of a dialog with this page is at least this."""
+        """The minimum initial width of a dialog that shows this page."""
         self.column = QVBoxLayout()
         self.column.setSpacing(10)
         self._sides = QHBoxLayout(self)
@@ -55,7 +55,7 @@ class Page(QWidget):
 
     @property
     def is_waiting(self) -> bool:
-        """Whether the reason is that the page is busy, rather than a mistake of the user."""
+        """Whether the main button is disabled because the page is busy, not because of invalid input."""
         return False
 
     def is_wanted(self) -> bool:

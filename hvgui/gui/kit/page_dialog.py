@@ -43,7 +43,7 @@ class PageDialog(OwnWindow):
         self.buttons.cancel.setText(self.page.cancel_text)
 
     def accept(self) -> None:
-        """Let the page do its work."""
+        """Let the page perform its action."""
         if self.page.pressed():
             super().accept()
 
@@ -53,6 +53,6 @@ class PageDialog(OwnWindow):
             super().reject()
 
     def done(self, result: int) -> None:
-        """Stop all work of the closed dialog."""
+        """Stop all background work when the dialog closes."""
         self.page.rest()
         super().done(result)

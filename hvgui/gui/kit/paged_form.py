@@ -29,12 +29,12 @@ class ListedForm:
     title: str
     icon: str
     line: Callable[[], str]
-    """Returns what is set now, in a few words."""
+    """Returns a short summary of the current settings."""
     page: FormPage
 
 
 class PagedForm(Page):
-    """Keeps the changes of all forms until Save, and sends them as one step for undo."""
+    """Keeps the changes in all forms until Save, then sends them as a single undo step."""
 
     def __init__(
         self,
@@ -44,7 +44,7 @@ class PagedForm(Page):
         forms: Sequence[ListedForm],
         heading: Callable[[], str] = str,
     ) -> None:
-        """`heading`: returns a sentence that stands above all forms."""
+        """`heading`: returns a sentence that is shown above all forms."""
         super().__init__(title, "", name)
         self.next_text = tr("Save")
         self._context, self._heading = context, heading
@@ -89,7 +89,7 @@ class PagedForm(Page):
         return bool(self._changed())
 
     def why_not(self) -> str:
-        """See Page.why_not. That nothing has been changed needs no words."""
+        """Return why Save is unavailable. Having no changes needs no explanation."""
         changed = self._changed()
         for key, page in changed.items():
             if page.why_not().strip():
@@ -97,7 +97,7 @@ class PagedForm(Page):
         return "" if any(page.ready for page in changed.values()) else " "
 
     def pressed(self) -> bool:
-        """See Page.pressed. Forms that are out of sight haven't followed the cluster, so all are checked again."""
+        """Check all forms again before saving, because hidden ones haven't kept up with the cluster."""
         for page in self._changed().values():
             page.recheck()
         if self.why_not():

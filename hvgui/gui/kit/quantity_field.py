@@ -38,12 +38,14 @@ class Measure:
     write: Callable[[float], str]
     example: str
     restate: Callable[[float], str] | None = None
-    """Writes a quantity in a second way, for a measure whose `write` always uses the unit of the example. A number
-    without a unit then always has that unit, and the field shows whichever form wasn't typed."""
+    """Formats a quantity in an alternative way, for a measure whose `write` always uses the example's unit.
+
+    A number without a unit then always has that unit, and the field shows whichever form wasn't typed.
+    """
 
 
 def _span(seconds: float) -> str:
-    """In hours or minutes where that says it exactly."""
+    """Format a duration in hours or minutes if that is exact."""
     for unit, length in (("h", 3600), ("min", 60)):
         if seconds and seconds % length == 0:
             return f"{seconds / length:g} {unit}"
@@ -104,7 +106,7 @@ class QuantityField(QLineEdit):
         return f"{text.strip()} {self._unit}" if _NUMBER.fullmatch(text) else text
 
     def setText(self, text: str | None) -> None:
-        """See QLineEdit. Its unit applies to numbers that are typed later."""
+        """Set the text. Its unit applies to numbers that are typed later."""
         self._take_unit(text or "")
         super().setText(text)
         self._follow()
@@ -122,7 +124,7 @@ class QuantityField(QLineEdit):
         return _NUMBER.fullmatch(_ungrouped(self.text())) is not None
 
     def _follow(self) -> None:
-        """Show how the text is understood."""
+        """Show how the text is interpreted."""
         try:
             other = self._other_form()
         except ValueError:
@@ -133,7 +135,7 @@ class QuantityField(QLineEdit):
         self._place()
 
     def _other_form(self) -> str:
-        """Return the quantity as it wasn't typed, or an empty text if that adds nothing."""
+        """Return the quantity in the form that wasn't typed, or an empty string if that adds nothing."""
         write, restate = self._measure.write, self._measure.restate
         if restate is None:
             return write(self._measure.read(self.whole_text)) if self._lacks_unit else ""

@@ -28,7 +28,7 @@ Requests = Callable[[], tuple[Request, ...]]
 
 
 class UnchangedError(ValueError):
-    """Raised if nothing has been changed yet. The main button is gray then, without a reason."""
+    """Raised if nothing has been changed yet. The main button is then disabled without a reason."""
 
 
 class RequestPage(FormPage):
@@ -50,9 +50,10 @@ class RequestPage(FormPage):
         shows_commands: bool = False,
         rest_ms: int = 0,
     ) -> None:
-        """`verb`: text of the main button; `vms`: VMs without which it closes; `foretells`: whether to forecast the
-        requests; `shows_commands`: whether to show PowerShell commands; `rest_ms`: delay after typing before a
-        slow check."""
+        """`verb`: text of the main button; `vms`: the page closes if these VMs are deleted; `foretells`: whether to
+        forecast the requests; `shows_commands`: whether to show PowerShell commands; `rest_ms`: delay after typing
+        before a slow check.
+        """
         self.context, self.requests, self._vms = context, requests, vms
         self._reason, self._rest_ms = "", rest_ms
         self.ready: tuple[Request, ...] = ()
@@ -102,7 +103,7 @@ class RequestPage(FormPage):
         return dialog
 
     def pressed(self) -> bool:
-        """See Page.pressed: send the requests."""
+        """Send the requests."""
         self.context.submit(self.requests(), starts_clock=True)
         return True
 
@@ -172,7 +173,7 @@ class RequestPage(FormPage):
         if self.isVisible() and (refresh.vms or refresh.nodes or refresh.things or refresh.replaced):
             self.recheck()
 
-    # See Page
+    # Page overrides
 
     def why_not(self) -> str:
         return self._reason

@@ -40,7 +40,7 @@ class RowFilter(QLineEdit):
                 item.setHidden(is_out)
         current = self._tree.currentItem()
         if current is not None and current.isHidden():
-            # The space bar would change its check mark unseen.
+            # Otherwise Space would toggle the check box of a hidden row.
             self._tree.setCurrentIndex(QModelIndex())
 
     def keyPressEvent(self, event: QKeyEvent) -> None:

@@ -9,7 +9,9 @@ from hvgui.gui.look.translate import tr
 
 
 def about_several(chosen: Sequence[int]) -> tuple[Words, ...]:
-    """Say what the fields mean if several objects are selected: they show the values of the first one. The requests
-    then use `Field.or_own`."""
+    """Explain that the fields show the first object's values when several are selected.
+
+    The requests then use `Field.or_own`.
+    """
     words = tr("The fields show the values of the first one. Values that you don't change stay as they are.")
     return (Words(words),) if len(chosen) > 1 else ()

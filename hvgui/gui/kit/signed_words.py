@@ -29,7 +29,7 @@ class SignedWords(QFrame):
         self._sign, self.words = QLabel(self), WrappedLabel(parent=self, name=name)
         self.words.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
         row = hbox(vbox(self._sign, spring()), (vbox(self.words, spring()), 1), spacing=8)
-        # A band that is kept higher than its text has the text in the middle.
+        # Center the text vertically in a band that is taller than the text.
         parts = (spring(), row, spring()) if role == "object band" else (row,)
         self.setLayout(vbox(*parts, margins=(10, 6, 10, 6), spacing=0))
 
@@ -48,7 +48,7 @@ class SignedWords(QFrame):
             self._sign.setPixmap(pixmap(_SIGNS[tone], tone, _SIGN_PIXELS))
 
     def changeEvent(self, event: QEvent) -> None:
-        """Draw the icon in the colors of a new scheme."""
+        """Redraw the icon when the color scheme changes."""
         super().changeEvent(event)
         if event.type() in (QEvent.Type.PaletteChange, QEvent.Type.StyleChange):
             self._draw_sign()

@@ -8,7 +8,7 @@ from PySide6.QtCore import QObject, QTimer
 
 
 def soon(name: str, parent: QObject, work: Callable[[], object]) -> QTimer:
-    """`start` requests the call and `stop` cancels it."""
+    """Return a timer for a deferred call: `start` schedules it and `stop` cancels it."""
     timer = QTimer(parent)
     timer.setObjectName(name)
     timer.setSingleShot(True)

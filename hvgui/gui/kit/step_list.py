@@ -19,7 +19,7 @@ _CENTER = int(Qt.AlignmentFlag.AlignCenter)
 
 
 class StepList(QWidget):
-    """The steps below each other: completed, current, pending."""
+    """A vertical list of completed, current and pending steps."""
 
     def __init__(self, parent: QWidget) -> None:
         super().__init__(parent)

@@ -69,7 +69,7 @@ class TargetDelegate(QStyledItemDelegate):
         room = line.width() - stars_width
         beside = QFontMetrics(plain).horizontalAdvance(free) + _BESIDE_NAME
         if metrics.horizontalAdvance(name) + beside <= room:
-            # In a narrow list the sentence below says enough of its memory.
+            # In a narrow list, the sentence below says enough about the node's memory.
             room -= beside
             painter.setFont(plain)
             painter.setPen(quiet)

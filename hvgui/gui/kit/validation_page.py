@@ -146,7 +146,7 @@ class ValidationProgressPage(Page):
 
 
 def _in_short(found: list[str]) -> str:
-    """The first finding, and how many there are besides."""
+    """Return the first finding and the number of others."""
     if len(found) < 2:
         return "".join(found)
     return tr("{first} (and {count} more)", first=found[0], count=len(found) - 1)

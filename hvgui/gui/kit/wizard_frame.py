@@ -106,7 +106,7 @@ class Wizard(OwnWindow):
             super().reject()
 
     def done(self, result: int) -> None:
-        """Stop all work of the closed wizard."""
+        """Stop all background work when the wizard closes."""
         for page in self._pages:
             page.rest()
         super().done(result)

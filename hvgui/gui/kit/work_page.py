@@ -16,7 +16,7 @@ from hvgui.gui.look.translate import tr
 
 
 class WorkPage(FormPage):
-    """`meant` returns the work for the current values, or raises an error with a sentence."""
+    """`meant` returns the job for the current values, or raises an error with a message for the user."""
 
     def __init__(self, title: str, rows: Sequence[QWidget], meant: Callable[[], Work], *, name: str, verb: str) -> None:
         self._meant, self._reason = meant, ""
@@ -65,7 +65,7 @@ class WorkPage(FormPage):
         self.told.setText(sentence)
         self.recheck()
 
-    # See Page
+    # Page overrides
 
     def why_not(self) -> str:
         return tr("The operation is in progress.") if self.work.is_busy else self._reason
@@ -75,7 +75,7 @@ class WorkPage(FormPage):
         return self.work.is_busy
 
     def left(self) -> bool:
-        """See Page.left: work in progress is canceled first."""
+        """Cancel any work in progress before closing."""
         is_busy = self.work.is_busy
         self.work.stop()
         return not is_busy

@@ -45,7 +45,7 @@ class WrappedLabel(Label):
             self._fit()
 
     def _fit(self) -> None:
-        # QLabel never asks for less than its minimum height, so a wider label would stay too high.
+        # QLabel never asks for less than its minimum height, so a wider label would stay too tall.
         self.setMinimumHeight(0)
         self.setFixedHeight(max(0, self.heightForWidth(self.width())) if self.text() else 0)
 

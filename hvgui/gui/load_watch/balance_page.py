@@ -49,7 +49,7 @@ def balance(context: CommandContext) -> PagedForm:
 
 
 def what_is_on(context: CommandContext) -> str:
-    """Say which kind of balancing acts on the cluster now."""
+    """Describe which kind of balancing is currently active."""
     cluster = context.cluster
     if cluster.load_watch.mode is WatchMode.AUTOMATIC:
         words = tr("Recommendations are on, and are implemented automatically.")
@@ -123,7 +123,7 @@ def _plan_page() -> FormPage:
 
 
 def _add_way_on(paged: PagedForm, page: FormPage, named_as: tuple[str, str], run: Callable[[], object]) -> None:
-    """Add a button that closes the dialog and opens something else. It is gray while changes would be lost."""
+    """Add a button that closes the dialog and opens something else. It is disabled while changes would be lost."""
 
     def go() -> None:
         paged.window().close()

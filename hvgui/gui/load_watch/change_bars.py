@@ -14,12 +14,12 @@ from hvgui.gui.look.translate import tr
 from hvgui.gui.model.load_watch_labels import share_words
 
 _NAMES, _FIGURES, _GAP = 0.24, 0.34, 8.0
-"""Parts of the width."""
+"""Fractions of the total width."""
 _LEAST_TOP = 1.0
 
 
 class ChangeBars(QWidget):
-    """Two rows: what is there now as a frame, what is there afterwards as a bar."""
+    """Two rows that show the current load as an outline and the load after the move as a bar."""
 
     def __init__(self, parent: QWidget | None = None) -> None:
         super().__init__(parent)
@@ -42,11 +42,11 @@ class ChangeBars(QWidget):
         self.update()
 
     def sizeHint(self) -> QSize:
-        """Two rows of text."""
+        """Return the size for two rows of text."""
         return QSize(300, 2 * self._row_height())
 
     def paintEvent(self, event: QPaintEvent) -> None:
-        """A row a node."""
+        """Paint one row per node."""
         del event
         painter = QPainter(self)
         painter.setRenderHint(QPainter.RenderHint.Antialiasing)

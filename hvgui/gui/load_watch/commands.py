@@ -21,7 +21,7 @@ from hvgui.requests.auto_balancer import SetAutoBalancer
 from hvgui.requests.load_watch import DismissTip, ImplementTip, SetLoadWatch
 from hvgui.requests.request import Request
 
-# The watch
+# Load balancing
 
 
 def _modes(context: CommandContext) -> tuple[MenuEntry, ...]:
@@ -46,7 +46,7 @@ def _tips_title(context: CommandContext) -> str:
     return tr("Show {words}", words=words) if words else tr("Show recommendations")
 
 
-# A node's tip
+# A node's recommendation
 
 
 def _tip(cluster: Cluster, ref: Ref) -> Tip | None:
@@ -65,7 +65,7 @@ def _dismiss(cluster: Cluster, ref: Ref) -> Request | None:
 
 
 def _no_tip(context: CommandContext) -> str:
-    """Why none of the chosen nodes has a tip to act on."""
+    """Return why none of the selected nodes has a recommendation to act on."""
     refs = context.chosen(NODE)
     if not context.has_lab or not refs or any(_tip(context.cluster, ref) is not None for ref in refs):
         return ""
@@ -84,7 +84,7 @@ def _not_to_overload(context: CommandContext) -> str:
 
 
 def _balancer(context: CommandContext) -> tuple[MenuEntry, ...]:
-    """When it acts, and from where on."""
+    """Return the menu entries for when the balancer runs and at what threshold."""
     now = context.cluster.auto_balancer
     return (
         *(

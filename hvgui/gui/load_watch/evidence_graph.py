@@ -17,7 +17,7 @@ _LEAST_TOP = 1.0
 
 
 class EvidenceGraph(QWidget):
-    """Painted by itself: dozens of them stand in one tab, and each is painted only when its samples differ."""
+    """Custom-painted, because one tab may hold dozens of them. Each is repainted only when its samples change."""
 
     def __init__(self, parent: QWidget | None = None) -> None:
         super().__init__(parent)
@@ -38,11 +38,11 @@ class EvidenceGraph(QWidget):
         self.update()
 
     def sizeHint(self) -> QSize:
-        """A small picture."""
+        """Return the size of a small graph."""
         return QSize(280, 100)
 
     def paintEvent(self, event: QPaintEvent) -> None:
-        """Samples as an area, the two lines, and what they stand for."""
+        """Paint the samples as an area, and the two threshold lines with their labels."""
         del event
         if self.evidence is None:
             return
@@ -68,7 +68,7 @@ class _GraphPainting:
         painter.drawRect(place)
         limit, ease = self._evidence.limit, self._evidence.ease
         self._line(limit, scheme.bad, Qt.PenStyle.SolidLine)
-        # Where the two lie so close that their figures would run into each other, the limit's is the one that counts.
+        # If the two lines are so close that their labels would overlap, label only the limit.
         apart = abs(self._height(limit) - self._height(ease)) >= self._metrics.height() - 3
         self._line(ease, scheme.muted, Qt.PenStyle.DashLine, named=apart)
         painter.setPen(QColor(scheme.muted))

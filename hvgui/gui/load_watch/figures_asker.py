@@ -18,7 +18,7 @@ class FiguresAsker(LabQuestions[None]):
     """Keeps the newest answer."""
 
     arrived = Signal()
-    """`figures` are new."""
+    """Emitted when `figures` has been updated."""
 
     def __init__(self, bridge: Bridge, parent: QObject) -> None:
         super().__init__(bridge, parent, lambda _: bridge.session.watch_figures(), "ask for loads", rest_ms=0)
@@ -26,12 +26,12 @@ class FiguresAsker(LabQuestions[None]):
         self.answered.connect(self._keep)
 
     def ask(self) -> None:
-        """Asks, unless an answer is still to come."""
+        """Request the values, unless an answer is already pending."""
         if not self.is_busy:
             self.put(None)
 
     def follow(self, refresh: Refresh) -> None:
-        """Asks again where the loads are others now."""
+        """Request the values again if the loads have changed."""
         if refresh.metrics or refresh.things:
             self.ask()
 

@@ -23,12 +23,12 @@ from hvgui.gui.model.objects import Ref, node_ref
 _NAMES, _GAP = 104.0, 12.0
 _FIGURE = 42.0
 _ORDER_STEP = 0.05
-"""Nodes change places only for a difference of so much, else the rows would never stand still."""
+"""Nodes are reordered only when they differ by this much. Otherwise the rows would never stop moving."""
 
 
 @dataclass(frozen=True)
 class LoadRow:
-    """One node: the mean of each watched resource as a share of what it has."""
+    """One node, with the mean usage of each monitored resource as a share of its capacity."""
 
     node: NodeId
     name: str
@@ -37,7 +37,7 @@ class LoadRow:
 
 
 def load_rows(cluster: Cluster, figures: WatchFigures, watch: LoadWatch) -> tuple[LoadRow, ...]:
-    """A row for every node that is up, the worst first."""
+    """Return a row for every node that is up, the most heavily loaded first."""
     nodes = [node for node in cluster.nodes.values() if node.is_up]
     pressure = {node.id: round(figures.pressure(watch, node.id) / _ORDER_STEP) for node in nodes}
     nodes.sort(key=lambda node: (-pressure[node.id], name_key(node.name)))
@@ -61,14 +61,14 @@ def _row_words(name: str, shares: tuple[float, ...], figures: WatchFigures, node
 
 
 def heading_words(watch: LoadWatch, figures: WatchFigures) -> str:
-    """What the bars are means of."""
+    """Describe the period over which the bars are averaged."""
     if not figures.samples.size:
         return tr("Current load")
     return tr("Average load over {span}", span=span_words(watch.window_seconds))
 
 
 class LoadBars(PaintedChart):
-    """Its items are nodes."""
+    """A bar chart whose items are nodes."""
 
     def __init__(self, parent: QWidget | None = None) -> None:
         super().__init__("load bars", tr("Node loads"), parent)
@@ -88,31 +88,31 @@ class LoadBars(PaintedChart):
         self.describe()
 
     def sizeHint(self) -> QSize:
-        """As high as its rows need."""
+        """Return the height that the rows need."""
         return QSize(460, round(self._top(len(self.rows))))
 
     def items(self) -> list[NodeId]:
-        """See PaintedChart, as of what follows."""
+        """Return the nodes in the order of their rows."""
         return [row.node for row in self.rows]
 
     def place_of(self, item: NodeId) -> QRectF:
-        """A node's row."""
+        """Return the rectangle of a node's row."""
         return self._place(self.items().index(item))
 
     def words_of(self, item: NodeId) -> str:
-        """A node's loads; nothing where it has gone."""
+        """Describe a node's loads. Empty if the node is gone."""
         return next((row.words for row in self.rows if row.node == item), "")
 
     def summary(self) -> str:
-        """The worst node's."""
+        """Describe the loads of the most heavily loaded node."""
         return self.rows[0].words if self.rows else tr("No node is up.")
 
     def told(self, item: NodeId) -> Ref:
-        """The node."""
+        """Return the node for an item."""
         return node_ref(item)
 
     def paint(self, painter: QPainter, sight: QRegion) -> None:
-        """The headings, and the rows in sight."""
+        """Paint the headings and the visible rows."""
         painting = _BarsPainting(painter, self._watch, colours(), self._columns())
         painting.headings(self._top(0))
         for number, row in enumerate(self.rows):
@@ -136,14 +136,14 @@ class LoadBars(PaintedChart):
 
 
 class _BarsPainting:
-    """Bars with a tick at the limit; above it they are also written bold, never told by colour alone."""
+    """Bars with a mark at the limit. Values above it are also bold, so that color is never the only cue."""
 
     def __init__(self, painter: QPainter, watch: LoadWatch, scheme: Colours, columns: tuple[QRectF, ...]) -> None:
         self._painter, self._watch, self._scheme, self._columns = painter, watch, scheme, columns
         self._metrics = QFontMetrics(painter.font())
 
     def headings(self, height: float) -> None:
-        """The names of the resources, with their limits."""
+        """Paint the names of the resources with their limits."""
         for resource, column in zip(WatchedResource, self._columns, strict=True):
             limit = share_words(self._watch.limit(resource))
             # Nodes also show their assigned memory, which is more than the VMs need.
@@ -154,7 +154,7 @@ class _BarsPainting:
             write(self._painter, place, words if fits else what, self._scheme.muted)
 
     def row(self, row: LoadRow, place: QRectF, *, is_chosen: bool) -> None:
-        """A node."""
+        """Paint one node's row."""
         scheme, painter = self._scheme, self._painter
         if is_chosen:
             painter.setPen(Qt.PenStyle.NoPen)

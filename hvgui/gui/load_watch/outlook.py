@@ -13,7 +13,7 @@ _MOST_NAMED = 3
 
 
 def outlook(cluster: Cluster, figures: WatchFigures, watch: LoadWatch) -> tuple[str, str]:
-    """A sentence and its tone: which nodes stand above these limits now; where none does, which is nearest."""
+    """Return a sentence and tone naming the nodes above these limits or, if there are none, the closest one."""
     found = _pressures(cluster, figures, watch)
     when = _when(cluster, figures)
     if not found:
@@ -30,7 +30,7 @@ def outlook(cluster: Cluster, figures: WatchFigures, watch: LoadWatch) -> tuple[
 
 
 def _pressures(cluster: Cluster, figures: WatchFigures, watch: LoadWatch) -> list[tuple[float, str, str]]:
-    """Of every node and resource: the mean as a part of its limit, both in words; the worst first."""
+    """Return each node's and resource's mean as a share of its limit, with both as text, the highest first."""
     found: list[tuple[float, str, str]] = []
     for node in sorted(cluster.nodes.values(), key=lambda one: name_key(one.name)):
         for resource in WatchedResource if node.is_up else ():
@@ -43,7 +43,7 @@ def _pressures(cluster: Cluster, figures: WatchFigures, watch: LoadWatch) -> lis
 
 
 def _when(cluster: Cluster, figures: WatchFigures) -> str:
-    """What the figures are of: the window as it is set now, as far as it is full."""
+    """Describe the period that the values cover: the filled part of the current averaging window."""
     most = int(figures.filled.max()) if len(figures.filled) else 0
     if not most:
         return tr("at the moment")

@@ -13,18 +13,18 @@ from hvgui.cluster.machines import VirtualMachine, VmState
 from hvgui.requests.guests import SetLoad
 
 RAISED = (WatchedResource.PROCESSORS, WatchedResource.DISK, WatchedResource.NETWORK)
-"""What guests can be given more of to do; what they want of memory, most of them can't change."""
+"""Resources whose load can be raised. Memory isn't one, because most guests can't change their demand."""
 _RUNS = (VmState.RUNNING, VmState.STARTING, VmState.STOPPING)
 
 
 def guests_of(cluster: Cluster, node: NodeId) -> tuple[VirtualMachine, ...]:
-    """The VMs that work there."""
+    """Return the VMs that are running on a node."""
     vms = (cluster.vms[vm] for vm in cluster.vms_on(node))
     return tuple(vm for vm in vms if vm.state in _RUNS)
 
 
 def capacity(cluster: Cluster, node: NodeId, resource: WatchedResource) -> float:
-    """What a node has: logical processors, or bytes a second of its storage paths or links."""
+    """Return a node's capacity: logical processors, or bytes per second of its storage paths or links."""
     if resource is WatchedResource.PROCESSORS:
         return float(cluster.logical_processors_of(node))
     if resource is WatchedResource.NETWORK:
@@ -38,13 +38,13 @@ def capacity(cluster: Cluster, node: NodeId, resource: WatchedResource) -> float
 
 
 def most_share(cluster: Cluster, node: NodeId, resource: WatchedResource) -> float:
-    """The share that the node's guests can want at most."""
+    """Return the largest share of the node's capacity that its guests can demand."""
     whole = capacity(cluster, node, resource)
     return sum(_most(vm, resource) for vm in guests_of(cluster, node)) / whole if whole else 0.0
 
 
 def raised(cluster: Cluster, node: NodeId, resource: WatchedResource, share: float) -> tuple[SetLoad, ...]:
-    """By these the guests want that share of the node, or as much of it as they can."""
+    """Return the requests that make the guests demand this share of the node, or as much of it as they can."""
     guests = guests_of(cluster, node)
     wanted, most = share * capacity(cluster, node, resource), [_most(vm, resource) for vm in guests]
     if resource is WatchedResource.PROCESSORS:
@@ -55,7 +55,7 @@ def raised(cluster: Cluster, node: NodeId, resource: WatchedResource, share: flo
 
 
 def _evenly(wanted: float, most: list[float]) -> list[float]:
-    """The same for everybody; what somebody can't want goes to the others."""
+    """Split the demand evenly. Whatever exceeds one guest's maximum goes to the others."""
     parts, left = [0.0] * len(most), wanted
     for place, number in enumerate(sorted(range(len(most)), key=lambda one: most[one])):
         parts[number] = min(most[number], left / (len(most) - place))
@@ -64,7 +64,7 @@ def _evenly(wanted: float, most: list[float]) -> list[float]:
 
 
 def _most(vm: VirtualMachine, resource: WatchedResource) -> float:
-    """What a guest can want at most, in the unit of `capacity`."""
+    """Return a guest's maximum demand, in the unit of `capacity`."""
     if resource is WatchedResource.PROCESSORS:
         return float(vm.vcpus)
     if vm.guest.integration_components:

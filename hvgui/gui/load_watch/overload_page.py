@@ -19,9 +19,9 @@ _USUAL, _LEAST, _MOST = 97, 5, 150
 
 
 def overload(node: NodeId, context: CommandContext) -> RequestPage:
-    """What, and how much of what the node has its guests want together from now on."""
+    """Return the page that sets a resource and the share of the node's capacity that its guests demand together."""
     cluster, name = context.cluster, context.cluster.nodes[node].name
-    # The first of what the guests can want so much of that the watch sees it.
+    # Default to the first resource whose demand can exceed the load balancing limit.
     most = {one: most_share(cluster, node, one) for one in RAISED}
     first = next((one for one in RAISED if most[one] > cluster.load_watch.limit(one)), RAISED[0])
     what = choice("what", tr("Resource"), first, {one: tr(RESOURCES[one]) for one in RAISED})
@@ -32,7 +32,7 @@ def overload(node: NodeId, context: CommandContext) -> RequestPage:
         return _loads(cluster, node, what.value, wanted.value / 100.0)
 
     def unseen() -> tuple[str, str]:
-        """Whether the load watch makes anything of it."""
+        """Return a warning if the load is too low to trigger load balancing."""
         limit = cluster.load_watch.limit(what.value)
         words = tr(
             "This load doesn't exceed the limit of load balancing ({limit}). Lower the limit (Load "
@@ -58,7 +58,7 @@ def overload(node: NodeId, context: CommandContext) -> RequestPage:
 
 
 def _loads(cluster: Cluster, node: NodeId, resource: WatchedResource, share: float) -> tuple[SetLoad, ...]:
-    """Raises ValueError where the guests can't want so much."""
+    """Return the load requests. Raises ValueError if the guests can't demand that much."""
     most = most_share(cluster, node, resource)
     if share <= most:
         return raised(cluster, node, resource, share)
@@ -79,7 +79,7 @@ def _loads(cluster: Cluster, node: NodeId, resource: WatchedResource, share: flo
 
 
 def _meaning(cluster: Cluster, resource: WatchedResource, loads: tuple[SetLoad, ...]) -> str:
-    """What each guest is given to do."""
+    """Describe the load that each guest gets."""
     vms = counted(len(loads), "{count} VM", "{count} VMs")
     if resource is WatchedResource.PROCESSORS:
         number = sum(cluster.vms[one.vm].vcpus for one in loads)
@@ -94,7 +94,7 @@ def _meaning(cluster: Cluster, resource: WatchedResource, loads: tuple[SetLoad, 
 
 
 def _watch_words(cluster: Cluster) -> str:
-    """How soon the load watch sees it."""
+    """Describe how soon load balancing will detect the overload."""
     watch = cluster.load_watch
     if watch.mode is WatchMode.OFF:
         return tr("Load balancing is off. To get recommendations, turn them on with Balance in the Cluster menu.")

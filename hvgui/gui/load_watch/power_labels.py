@@ -13,13 +13,13 @@ from hvgui.gui.model.wording import node_name
 
 
 def is_of_interest(cluster: Cluster) -> bool:
-    """Whether the cluster saves power, or has."""
+    """Return whether power optimization is on, or has been."""
     nodes = cluster.nodes.values()
     return cluster.load_watch.saves_power or cluster.power.saved_ns > 0 or any(node.saves_power for node in nodes)
 
 
 def power_rows(cluster: Cluster, now_ns: int) -> tuple[tuple[str, str], ...]:
-    """The rows of the cluster's page."""
+    """Return the power optimization rows for the cluster's page."""
     settings = cluster.load_watch.power
     return (
         (tr("Status"), doing(cluster, now_ns)),
@@ -30,7 +30,7 @@ def power_rows(cluster: Cluster, now_ns: int) -> tuple[tuple[str, str], ...]:
 
 
 def doing(cluster: Cluster, now_ns: int) -> str:
-    """What it does."""
+    """Describe what power optimization is currently doing."""
     course, settings = cluster.power, cluster.load_watch.power
     if course.step is PowerStep.EMPTYING and course.node is not None:
         return tr("Draining {node} before turning it off", node=node_name(cluster, course.node))
@@ -48,7 +48,7 @@ def doing(cluster: Cluster, now_ns: int) -> str:
 
 
 def _most_off(cluster: Cluster, watch: LoadWatch) -> int:
-    """How many nodes the settings let be off at once; quorum and cover may allow fewer."""
+    """Return how many nodes the settings allow to be off at once. Quorum and N-1 capacity may allow fewer."""
     count = len(members(cluster))
     return max(0, count - max(2, watch.power.least_in_service(count)))
 
@@ -59,7 +59,7 @@ def _off(cluster: Cluster) -> str:
 
 
 def saved_words(cluster: Cluster, now_ns: int) -> str:
-    """The estimate, and the time that it comes from."""
+    """Describe the estimated savings and the time on which they are based."""
     nodes = tuple(cluster.nodes.values())
     seconds = saved_node_seconds(cluster.power, nodes, now_ns)
     energy = saved_kilowatt_hours(cluster.load_watch.power, cluster.power, nodes, now_ns)
@@ -67,14 +67,14 @@ def saved_words(cluster: Cluster, now_ns: int) -> str:
 
 
 def hours_words(settings: PowerSaving) -> str:
-    """The hours as a span."""
+    """Format the hours as a range."""
     if settings.from_hour is None or settings.until_hour is None:
         return tr("all day")
     return f"{hour_words(settings.from_hour)}-{hour_words(settings.until_hour)}"
 
 
 def meaning(cluster: Cluster, watch: LoadWatch) -> str:
-    """What the settings mean for a cluster of so many nodes."""
+    """Describe what the settings mean for a cluster of this size."""
     count, most = len(members(cluster)), _most_off(cluster, watch)
     if not most:
         return tr("None of the {count} nodes will be turned off.", count=count)

@@ -32,7 +32,7 @@ from hvgui.requests.load_watch import (
 
 _MINUTE = 60.0
 _NIGHT = (22.0, 6.0)
-"""The hours that are offered first."""
+"""The default hours."""
 _POLICIES = {
     Policy.SPREAD: ("Load &balancing", "Nodes with the most available resources get the highest rating."),
     Policy.PACK: (
@@ -44,7 +44,7 @@ _MOST_NODES = 10_000
 
 
 def load_watch_settings(context: CommandContext) -> RequestPage:
-    """Each change looks at the loads as they are."""
+    """Return the settings page. Each change is evaluated against the current loads."""
     form = WatchFields(context.cluster)
     asker = FiguresAsker(context.bridge, context.parent) if context.bridge is not None else None
 
@@ -75,7 +75,7 @@ def load_watch_settings(context: CommandContext) -> RequestPage:
 
 
 class WatchFields:
-    """The settings by tab; what none of them shows is as it was."""
+    """The settings, grouped by tab. Settings that no tab shows keep their values."""
 
     def __init__(self, cluster: Cluster) -> None:
         self._cluster, watch = cluster, cluster.load_watch
@@ -109,7 +109,7 @@ class WatchFields:
         )
 
     def _limits(self, watch: LoadWatch) -> tuple[QWidget, ...]:
-        # Wider than what is accepted: the request says what is wrong with a value, and why.
+        # Wider than the valid range, so that the request can explain what is wrong with a value.
         self.shares = {
             one: decimal(
                 f"limit {one.value}",
@@ -134,7 +134,7 @@ class WatchFields:
             "power saving",
             tr("T&urn off nodes that aren't needed"),
             power.is_on,
-            # Who has ticked it may always take the tick away again.
+            # A selected check box can always be cleared.
             gray=lambda: "" if self.saves_power.value else self._why_not_automatic(),
         )
 
@@ -185,7 +185,7 @@ class WatchFields:
 
     @property
     def watch(self) -> LoadWatch:
-        """What the tabs say."""
+        """Return the settings as entered on the tabs."""
         before = self._cluster.load_watch
         quiet = tuple(one.value for one in self.quiet) if self.is_quiet.value else (None, None)
         hours = tuple(one.value for one in self.power_hours) if self.is_timed.value else (None, None)

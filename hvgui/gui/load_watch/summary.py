@@ -13,7 +13,7 @@ Rows = tuple[tuple[str, str], ...]
 
 
 def watch_sections(cluster_view: ClusterView, node: NodeId) -> tuple[tuple[str, Rows], ...]:
-    """A section with the node's tip; none where it has none."""
+    """Return a section with the node's recommendation, if it has one."""
     return (
         ((tr("Load balancing"), _rows(cluster_view, node)),) if cluster_view.cluster.tips.of(node) is not None else ()
     )

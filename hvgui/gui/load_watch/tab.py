@@ -21,17 +21,17 @@ from hvgui.gui.model.load_watch_labels import role_words, watch_words
 from hvgui.gui.model.past import reason_of
 
 _CARDS_A_TURN = 6
-"""So many cards are built at once, the others a moment later: the window stays quick with a tip for every node."""
+"""Cards built per batch. The rest follow shortly, so the window stays responsive with one card per node."""
 _STATES = (TipState.UNDER_WAY, TipState.OPEN, TipState.DISMISSED)
 
 
 class TipsTab(QScrollArea):
-    """Follows the cluster while it is in sight."""
+    """Follows the cluster while it is visible."""
 
     asked = Signal(str, int)
-    """What is wanted of a tip (see TipCard), or `switch-on` or `settings` with -1."""
+    """Emitted with an action and a recommendation (see TipCard), or with `switch-on` or `settings` and -1."""
     chosen = Signal(object)
-    """See LoadBars, as of the two below."""
+    """Forwarded from LoadBars, like the next two signals."""
     opened = Signal(object)
     menu_wanted = Signal(object)
 
@@ -65,7 +65,7 @@ class TipsTab(QScrollArea):
         self.bars.menu_wanted.connect(self.menu_wanted)
 
     def refresh(self, refresh: Refresh | None = None) -> None:
-        """Brings everything up to date; the figures follow a moment later."""
+        """Update everything. The load values follow a moment later."""
         if refresh is None or refresh.replaced:
             self._asker.forget()
         watch = self._cluster_view.cluster.load_watch
@@ -83,7 +83,7 @@ class TipsTab(QScrollArea):
             self._asker.ask()
 
     def redraw(self) -> None:
-        """The scheme is another."""
+        """Redraw in the colors of the new scheme."""
         for card in self.cards.values():
             card.redraw()
 
@@ -93,7 +93,7 @@ class TipsTab(QScrollArea):
         self.refresh()
 
     def _show_tips(self) -> None:
-        """The cards of the tips there are, those that are under way first."""
+        """Show a card for each recommendation, those in progress first."""
         tips = sorted(self._cluster_view.cluster.tips.all, key=lambda tip: (_STATES.index(tip.state), tip.id))
         for gone in set(self.cards) - {tip.id for tip in tips}:
             card = self.cards.pop(gone)
@@ -121,7 +121,7 @@ class TipsTab(QScrollArea):
                 card.show()
 
     def _say_nothing(self, has_tips: bool) -> None:
-        """Where there is no tip: why."""
+        """Explain why there are no recommendations, if that is the case."""
         self.nothing.setVisible(not has_tips)
         figures, watch = self._asker.figures, self._cluster_view.cluster.load_watch
         words = tr("There are no recommendations because no node has exceeded a limit for long enough.")

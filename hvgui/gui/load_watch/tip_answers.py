@@ -11,11 +11,11 @@ from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.requests.load_watch import DismissTip, ImplementTip, SetLoadWatch
 
 _MEMORY, _GRAPHS, _MIGRATION = "memory graphs", "graphs", "migration graphs"
-"""Names of tabs of the details."""
+"""Names of tabs in the details pane."""
 
 
 def answer(what: str, tip: int, context: CommandContext) -> None:
-    """Does what was asked for: `implement`, `dismiss`, `show-...` of a tip; `switch-on` or `settings` of the watch."""
+    """Perform an action: `implement`, `dismiss` or `show-...` for a recommendation, or `switch-on` or `settings`."""
     if not context.has_lab:
         return
     if what == "settings":

@@ -12,7 +12,7 @@ from hvgui.gui.model.load_watch_labels import OVERLOADED_ICON, badge_words, open
 
 
 class TipsBadge(QToolButton):
-    """Hidden while there is no tip."""
+    """Hidden while there are no recommendations."""
 
     def __init__(self, cluster_view: ClusterView, parent: QWidget | None = None) -> None:
         super().__init__(parent)
@@ -26,11 +26,11 @@ class TipsBadge(QToolButton):
         self.redraw()
 
     def redraw(self) -> None:
-        """The scheme is another."""
+        """Redraw in the colors of the new scheme."""
         self.setIcon(icon(*OVERLOADED_ICON))
 
     def follow(self, refresh: Refresh) -> None:
-        """Says how many there are now."""
+        """Update the number of recommendations."""
         if not (refresh.things or refresh.replaced):
             return
         words = badge_words(self._cluster_view.cluster)

@@ -32,10 +32,10 @@ _ICON = 22
 
 
 class TipCard(QFrame):
-    """Built once a tip; `show_contents` changes what differs."""
+    """Built once per recommendation. `show_contents` updates only what has changed."""
 
     asked = Signal(str, int)
-    """What is wanted (`implement`, `dismiss`, one of `CardContents.shown`), and the tip."""
+    """Emitted with the action (`implement`, `dismiss`, or one of `CardContents.shown`) and the recommendation."""
 
     def __init__(self, tip: int, parent: QWidget | None = None) -> None:
         super().__init__(parent)
@@ -63,7 +63,7 @@ class TipCard(QFrame):
         self._lay_out()
 
     def show_contents(self, contents: CardContents) -> None:
-        """Brings the card up to date."""
+        """Update the card."""
         before, self.contents = self.contents, contents
         if contents == before:
             return
@@ -88,7 +88,7 @@ class TipCard(QFrame):
         self.setAccessibleDescription(f"{contents.reason} {contents.move}. {contents.state}")
 
     def redraw(self) -> None:
-        """The scheme is another."""
+        """Redraw in the colors of the new scheme."""
         if self.contents is not None:
             tint = "muted" if self.contents.is_quiet else self.contents.tone
             self._icon.setPixmap(pixmap(OVERLOADED_ICON[0], tint, _ICON))

@@ -26,20 +26,20 @@ from hvgui.requests.problems import blockers
 
 @dataclass(frozen=True)
 class Evidence:
-    """The samples of the window, with the lines that count. Shares of what the node has."""
+    """The samples in the averaging window and the thresholds, all as shares of the node's capacity."""
 
     samples: tuple[float, ...]
     limit: float
     ease: float
-    """Below it the mean has to fall before the tip goes."""
+    """The mean must fall below this before the recommendation is withdrawn."""
     span: str
-    """How long the window is."""
+    """The length of the averaging window."""
     words: str
 
 
 @dataclass(frozen=True)
 class Change:
-    """One node before the move and after it."""
+    """One node before and after the move."""
 
     node: str
     before: float
@@ -48,7 +48,7 @@ class Change:
 
 @dataclass(frozen=True)
 class CardContents:
-    """One tip."""
+    """The contents of one recommendation's card."""
 
     tip: int
     title: str
@@ -56,24 +56,24 @@ class CardContents:
     reason: str
     move: str
     costs: str
-    """What the migration takes; empty where there is no move."""
+    """The cost of the migration, or empty if there is no move."""
     state: str
     evidence: Evidence
     changes: tuple[Change, ...]
-    """Source and target; none where there is no move."""
+    """The source and target nodes, or empty if there is no move."""
     per_mille: int | None
-    """How far this pass of its migration is; None: nothing to measure."""
+    """Progress of the migration's current pass, or None if there is nothing to measure."""
     why_not_implement: str
     why_not_dismiss: str
     shown: tuple[tuple[str, str], ...]
-    """What Show can show: what it is called among the wishes, and in words."""
+    """The entries of the Show button, each as an action name and a label."""
     is_quiet: bool
-    """Dismissed: it is shown, but asks for nothing."""
+    """Whether it was dismissed: it is still shown, but doesn't call for action."""
     under_way: bool
 
 
 def card_contents(cluster_view: ClusterView, tip: Tip, figures: WatchFigures | None, past_reason: str) -> CardContents:
-    """A tip as of now. `figures` are the newest; without them what the tip itself keeps is shown."""
+    """Return a recommendation's current contents. Without the latest `figures`, its own stored values are used."""
     cluster = cluster_view.cluster
     watch, task = cluster.load_watch, cluster.tasks.get(tip.task) if tip.task is not None else None
     samples = _samples(tip, figures)
@@ -101,7 +101,7 @@ def card_contents(cluster_view: ClusterView, tip: Tip, figures: WatchFigures | N
 
 
 def _samples(tip: Tip, figures: WatchFigures | None) -> tuple[float, ...]:
-    """The window as it is now; just after it has begun anew the one that the tip was raised by says more."""
+    """Return the current window's samples or, just after a restart, the longer series stored in the tip."""
     window = figures.window(tip.resource, tip.node) if figures is not None else ()
     return window if len(window) >= len(tip.evidence) else tip.evidence
 

@@ -9,7 +9,10 @@ from hvgui.gui.look.plain_text import without_mnemonic
 
 
 class CommandMenu(QMenu):
-    """Enter runs the selected entry. Qt itself knows only underlined letters, which titles with names can't have."""
+    """Typing a letter selects an entry, and Enter runs it.
+
+    Qt only supports underlined letters, which titles that contain names can't have.
+    """
 
     def __init__(self, title: str, parent: QWidget | None) -> None:
         super().__init__(title, parent)
@@ -23,7 +26,7 @@ class CommandMenu(QMenu):
             self.setActiveAction(found)
 
     def _next_entry(self, letter: str) -> QAction | None:
-        """Return the first available entry after the selected one that begins with a letter, then those before it."""
+        """Return the next available entry that starts with a letter, wrapping around at the end."""
         entries, present = self.actions(), self.activeAction()
         after = entries.index(present) + 1 if present in entries else 0
         fitting = (

@@ -1,6 +1,6 @@
 """Fusion, and the rules that hold for every widget of the application without its author's care.
 
-Qt asks the style to polish each widget before it is first drawn, those that Qt makes itself included.
+Qt asks the style to polish each widget before it is first drawn, including widgets that Qt creates itself.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ _NUMBER_MARGIN = 6
 
 
 class ApplicationStyle(QProxyStyle):
-    """Labels draw text as it is written; numbers count when they are complete; cut off cells have a tooltip."""
+    """Makes labels show plain text, applies numbers only once they are complete, and gives clipped cells a tooltip."""
 
     def __init__(self) -> None:
         super().__init__("fusion")
@@ -42,7 +42,7 @@ class ApplicationStyle(QProxyStyle):
 
 
 def _indent(field: QAbstractSpinBox) -> None:
-    """Begin the number where other fields begin their text. A style sheet can't do that for number fields."""
+    """Align the number with the text in other fields. A style sheet can't do that for number fields."""
     line = field.findChild(QLineEdit)
     if line is not None:
         line.setTextMargins(_NUMBER_MARGIN, 0, 0, 0)

@@ -33,6 +33,6 @@ class _CutCells(QStyledItemDelegate):
 
 
 def tell_cut_cells(view: QTreeWidget | QListWidget) -> None:
-    """Give the list such tooltips, unless it draws its cells itself."""
+    """Give a list tooltips for clipped cells, unless it draws its cells itself."""
     if type(view.itemDelegate()) is QStyledItemDelegate:
         view.setItemDelegate(_CutCells(view))

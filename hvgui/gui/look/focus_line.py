@@ -12,8 +12,10 @@ _WIDTH = 2
 
 
 def paint_focus_line(view: QAbstractItemView) -> None:
-    """To be called when the rows have been painted. The view must not draw a frame of its own
-    (`setAllColumnsShowFocus`)."""
+    """Call this after the rows have been painted.
+
+    The view must not draw its own focus frame (`setAllColumnsShowFocus`).
+    """
     index = view.currentIndex()
     if not index.isValid() or not view.hasFocus():
         return

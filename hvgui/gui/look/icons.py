@@ -16,7 +16,7 @@ _SIZES = (16, 20, 24, 32)
 
 
 def icon(name: str, tint: str = "text") -> QIcon:
-    """The icon in a tint of the scheme in use: `text`, `muted`, `accent`, `good`, `warning`, `bad`.
+    """Return an icon in a tint of the current scheme: `text`, `muted`, `accent`, `good`, `warning`, `bad`.
 
     Raises FileNotFoundError for a name that has no file.
     """
@@ -25,12 +25,12 @@ def icon(name: str, tint: str = "text") -> QIcon:
 
 
 def pixmap(name: str, tint: str, size: int) -> QPixmap:
-    """The icon as a picture of a logical size, for labels."""
+    """Return an icon as a pixmap of this logical size, for labels."""
     return icon(name, tint).pixmap(size, size)
 
 
 def forget_icons(_screen: object = None) -> None:
-    """Frees what was drawn: after a change of screens, and before the application ends."""
+    """Clear the icon cache, after the screens have changed and before the application exits."""
     _icon.cache_clear()
     _ratios.cache_clear()
 
@@ -44,7 +44,7 @@ def _ratios() -> tuple[float, ...]:
 def _icon(name: str, colour: str, disabled: str) -> QIcon:
     drawing = shipped_file(f"icons/{name}.svg").read_text(encoding="utf-8")
     made = QIcon()
-    # A chosen row keeps the icon as it is: Qt's own way of tinting it would dull the colour of the state.
+    # Keep the icon unchanged in selected rows, because Qt's own tint would dull the state's color.
     for modes, tint in (((QIcon.Mode.Normal, QIcon.Mode.Selected), colour), ((QIcon.Mode.Disabled,), disabled)):
         renderer = QSvgRenderer(QByteArray(drawing.replace("currentColor", tint).encode()))
         for size in _SIZES:

@@ -1,7 +1,7 @@
 """Keys that widgets need for themselves.
 
-The space bar plays and pauses; a button, check box or list that has the focus keeps it. In a row of buttons Tab stops
-once, and the arrow keys go from one to the next.
+Space plays and pauses, unless a button, check box or list has the focus. A row of buttons is a single tab stop, and the
+arrow keys move within it.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from PySide6.QtWidgets import QAbstractButton, QWidget
 
 class _SpaceKeeper(QObject):
     def eventFilter(self, watched: QObject, event: QEvent) -> bool:
-        """Claims the space bar before it becomes the window's shortcut."""
+        """Claim Space before it becomes the window's shortcut."""
         if not isinstance(event, QKeyEvent) or event.type() is not QEvent.Type.ShortcutOverride:
             return False
         if event.key() != Qt.Key.Key_Space or event.modifiers() != Qt.KeyboardModifier.NoModifier:
@@ -23,13 +23,13 @@ class _SpaceKeeper(QObject):
 
 
 def keep_space(*widgets: QWidget) -> None:
-    """Lets these widgets be pressed with the space bar while they have the focus."""
+    """Let Space press these widgets while they have the focus."""
     for widget in widgets:
         widget.installEventFilter(_SpaceKeeper(widget))
 
 
 class OneStop(QObject):
-    """Makes a row of buttons one stop of the Tab key; the arrow keys go from one to the next."""
+    """Makes a row of buttons a single tab stop. The arrow keys move between them."""
 
     def __init__(self, parent: QObject) -> None:
         super().__init__(parent)
@@ -37,14 +37,14 @@ class OneStop(QObject):
         self._stop: QObject | None = None
 
     def hold(self, buttons: tuple[QAbstractButton, ...]) -> None:
-        """From left to right."""
+        """Set the buttons, from left to right."""
         for button in set(buttons) - set(self._buttons):
             button.installEventFilter(self)
         self._buttons = buttons
         self.refresh()
 
     def refresh(self) -> None:
-        """Some of them have been hidden, shown, enabled or disabled."""
+        """Update the tab stop after buttons were hidden, shown, enabled or disabled."""
         there = self._there()
         if self._stop not in there:
             self._stop = next(iter(there), None)
@@ -54,7 +54,7 @@ class OneStop(QObject):
                 button.setFocusPolicy(wanted)
 
     def eventFilter(self, watched: QObject, event: QEvent) -> bool:
-        """Left and right give the focus to the neighbor."""
+        """Move the focus with Left and Right."""
         if event.type() is QEvent.Type.FocusIn:
             self._stop = watched
             self.refresh()

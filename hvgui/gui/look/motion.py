@@ -45,7 +45,7 @@ def _setting(file: str, key: str) -> str:
 
 
 def _printed(program: str, *arguments: str) -> str:
-    """Return the output of a program of the desktop, or an empty text if it has none."""
+    """Return the output of a desktop utility, or an empty string if there is none."""
     path = shutil.which(program)
     if path is None:
         return ""

@@ -24,10 +24,10 @@ _ENDS = frozenset(
 
 
 class RichTip(QLabel):
-    """Shows HTML beside the pointer until the person does something else. Values in it went through `html.escape`."""
+    """Shows HTML beside the pointer until the user's next action. Values in it must go through `html.escape`."""
 
     def __init__(self, owner: QWidget) -> None:
-        # Nothing is clicked in it, nor dropped onto it while a VM is dragged.
+        # It accepts no clicks, and no drops while a VM is being dragged.
         super().__init__(owner, Qt.WindowType.ToolTip | Qt.WindowType.WindowTransparentForInput)
         self._around = QRect()
         self._watched = (owner, owner.viewport()) if isinstance(owner, QAbstractScrollArea) else (owner,)
@@ -41,9 +41,9 @@ class RichTip(QLabel):
         self._end.timeout.connect(self.hide)
 
     def show_at(self, place: QPoint, html: str, around: QRect | None = None) -> None:
-        """Shows HTML beside a place on the screen; nothing where it is empty.
+        """Show HTML beside a screen position, or nothing if it is empty.
 
-        `around`: what it explains, on the screen; it goes when the pointer leaves that.
+        `around`: the screen area that it explains. The tip closes when the pointer leaves that area.
         """
         self._around = QRect() if around is None else around
         if not html:
@@ -53,13 +53,13 @@ class RichTip(QLabel):
         self.adjustSize()
         self.move(self._beside(place))
         self.show()
-        # Only while it is seen: each event of a watched widget takes a call into Python.
+        # Only while visible, because each event of a watched widget costs a call into Python.
         for widget in self._watched:
             widget.installEventFilter(self)
         self._end.start(_SHOWN_MS)
 
     def _beside(self, place: QPoint) -> QPoint:
-        """Whole on the screen, and never under the pointer."""
+        """Return a position that is fully on the screen and never under the pointer."""
         room = self.screen().availableGeometry()
         corner = place + _BELOW_POINTER
         if corner.y() + self.height() > room.bottom():
@@ -68,7 +68,7 @@ class RichTip(QLabel):
         return QPoint(max(room.left(), left), max(room.top(), corner.y()))
 
     def eventFilter(self, watched: QObject, event: QEvent) -> bool:
-        """Whatever the person does next ends it."""
+        """Close the tip on the user's next action."""
         moves = event.type() in (QEvent.Type.MouseMove, QEvent.Type.HoverMove)
         if event.type() in _ENDS or (moves and self._around.isValid() and not self._around.contains(QCursor.pos())):
             self.hide()

@@ -6,18 +6,18 @@ from PySide6.QtCore import QSize
 from PySide6.QtWidgets import QWidget
 
 _FRAME = QSize(8, 40)
-"""About what a window's title bar and edges take."""
+"""Approximate size of a window's title bar and borders."""
 
 
 def fit_on_screen(window: QWidget) -> None:
-    """Makes a window that is about to be shown as large as its screen has room for, at most."""
+    """Shrink a window that is about to be shown so that it fits on its screen."""
     room = window.screen().availableSize() - _FRAME
     if not window.isMaximized() and not window.isFullScreen():
         window.resize(window.size().boundedTo(room))
 
 
 def grow_on_screen(window: QWidget, least: QSize) -> None:
-    """Makes an open window at least this large, and moves it so that all of it stays on its screen."""
+    """Make an open window at least this large, and move it so that it stays fully on its screen."""
     window.resize(window.size().expandedTo(least))
     fit_on_screen(window)
     room, frame = window.screen().availableGeometry(), window.frameGeometry()

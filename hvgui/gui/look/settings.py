@@ -1,7 +1,7 @@
 """What the window remembers from one run to the next: an INI file in the platform's folder for settings.
 
-INI files read back as text, and a wrong type from a file that somebody edited must not stop the window: every read
-names its type and its default.
+INI files return every value as text, and a wrong type in a hand-edited file must not crash the window, so every read
+specifies its type and default.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ _shared: list[QSettings] = []
 
 
 def settings() -> QSettings:
-    """The file of settings. Cheap to open; Qt shares its contents within the process."""
+    """Return the settings file. It is cheap to open, because Qt shares its contents within the process."""
     if _shared:
         return _shared[-1]
     return QSettings(QSettings.Format.IniFormat, QSettings.Scope.UserScope, "hvgui", "hvgui")
@@ -24,7 +24,7 @@ def settings() -> QSettings:
 
 @contextmanager
 def written_together() -> Iterator[None]:
-    """Whatever is remembered meanwhile is written once, at the end: each value by itself writes the whole file."""
+    """Write all settings changed in this block at once. Otherwise each value would rewrite the whole file."""
     _shared.append(settings())
     try:
         yield
@@ -33,29 +33,29 @@ def written_together() -> Iterator[None]:
 
 
 def remembered_text(key: str, default: str = "") -> str:
-    """A text, or the default."""
+    """Return a stored string, or the default."""
     return str(settings().value(key, default, type=str))
 
 
 def remembered_flag(key: str, default: bool = False) -> bool:
-    """A yes or no, or the default."""
+    """Return a stored Boolean, or the default."""
     return bool(settings().value(key, default, type=bool))
 
 
 def remembered_number(key: str, default: float = 0.0) -> float:
-    """A number, or the default."""
+    """Return a stored number, or the default."""
     value = settings().value(key, default, type=float)
     return float(value) if isinstance(value, int | float) else default
 
 
 def remembered_bytes(key: str) -> QByteArray:
-    """A state as Qt's own widgets save it; empty where there is none."""
+    """Return a widget state as saved by Qt, or empty if there is none."""
     value = settings().value(key, QByteArray(), type=QByteArray)
     return value if isinstance(value, QByteArray) else QByteArray()
 
 
 def remembered_list(key: str) -> list[str]:
-    """A list of texts; a list of one comes back from an INI file as a plain text."""
+    """Return a stored list of strings. INI files return a list with one item as a plain string."""
     value = settings().value(key, [])
     if isinstance(value, str):
         return [value] if value else []
@@ -63,16 +63,16 @@ def remembered_list(key: str) -> list[str]:
 
 
 def remember(key: str, value: object) -> None:
-    """Keeps a value."""
+    """Store a value."""
     settings().setValue(key, value)
 
 
 def recent_files() -> list[str]:
-    """Files opened last, newest first."""
+    """Return the recently opened files, newest first."""
     return remembered_list("recent")
 
 
 def remember_file(path: str) -> None:
-    """Puts a file at the head of the recent ones."""
+    """Move a file to the top of the recent files."""
     kept = [path, *(one for one in recent_files() if one != path)]
     remember("recent", kept[:_RECENT_MOST])

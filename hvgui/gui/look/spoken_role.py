@@ -13,8 +13,11 @@ _installed: list[object] = []
 
 
 def speak_as(widget: QWidget, role: QAccessible.Role) -> None:
-    """Says what a widget is. Its accessible name and description say what it shows; they come later, for with them Qt
-    makes what screen readers see."""
+    """Set a widget's accessible role.
+
+    Call this before setting its accessible name and description, because Qt creates the accessible interface when they
+    are set.
+    """
     widget.setProperty(_ROLE, role.value)
     if not _installed:
         _installed.append(_interface)
@@ -25,6 +28,6 @@ def _interface(_kind: str, what: QObject) -> QAccessibleInterface | None:
     if not isinstance(what, QWidget) or what.property(_ROLE) is None:
         return None
     made: QAccessibleInterface = QAccessibleWidget(what, QAccessible.Role(what.property(_ROLE)))
-    # Qt deletes it together with the widget, and Python would once more: Python must never let go of its side.
+    # Qt deletes it with the widget, so Python must keep its reference forever to avoid a double delete.
     ctypes.pythonapi.Py_IncRef(ctypes.py_object(made))
     return made

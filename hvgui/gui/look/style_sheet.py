@@ -190,16 +190,16 @@ QSlider::handle:horizontal:disabled { background: $window; }
 QSlider::handle:horizontal:focus { background: $accent; border-color: $accent; }
 QLineEdit:disabled, QComboBox:disabled, QAbstractSpinBox:disabled { border: 1px dashed $border; }
 """)
-"""Where the shades that tell grey from black are not to be had."""
+"""Extra rules for high contrast, where shades of gray aren't available."""
 
 
 _BODY_POINTS = 9.0
-"""The size of the system's text that the larger sizes are given for."""
+"""The system font size on which the larger sizes are based."""
 _SIZES = {"program_points": 18, "name_points": 12, "figure_points": 11, "clock_points": 10}
 
 
 def style_sheet(colours: Colours, body_points: float = _BODY_POINTS) -> str:
-    """The sheet in the scheme's colours; what is larger than the system's text grows with it."""
+    """Return the style sheet in the scheme's colors. Larger fonts scale with the system font."""
     arrow = shipped_file(f"icons/arrow-{'light' if colours.is_dark else 'dark'}.svg").as_posix()
     arrow_up = shipped_file(f"icons/arrow-up-{'light' if colours.is_dark else 'dark'}.svg").as_posix()
     tick = shipped_file(f"icons/tick-on-{'light' if colours.is_dark else 'dark'}.svg").as_posix()

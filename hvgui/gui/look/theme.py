@@ -1,6 +1,6 @@
 """Light, dark and high contrast: palettes of our own on the Fusion style, the same on every system.
 
-The system's wish (its colour scheme and its wish for contrast) is followed unless the person has chosen one.
+The system's color scheme and contrast preference apply unless the user has selected a scheme.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ CHOICES = ("system", "light", "dark", "contrast")
 
 @dataclass(frozen=True)
 class Colours:
-    """The colours of one scheme, as `#rrggbb`."""
+    """The colors of one scheme, as `#rrggbb`."""
 
     name: str
     window: str
@@ -29,19 +29,19 @@ class Colours:
     """Buttons, headers and tool bars."""
     border: str
     field_edge: str
-    """Around what can be typed into or chosen from."""
+    """The border of text fields and drop-down lists."""
     text: str
     muted: str
     accent: str
     on_accent: str
     selected: str
-    """Behind a chosen row."""
+    """The background of a selected row."""
     on_selected: str
     good: str
     warning: str
     bad: str
     blue_band: str
-    """Behind progress; the other bands stand behind what is well, what needs a look, and problems."""
+    """The background for progress. The other bands are for success, warnings and errors."""
     green_band: str
     amber_band: str
     red_band: str
@@ -127,10 +127,10 @@ _SCHEMES = {colours.name: colours for colours in (LIGHT, DARK, CONTRAST)}
 
 
 class Theme(QObject):
-    """Keeps the application in the chosen scheme; tells when it has changed."""
+    """Applies the selected scheme to the application and signals when it changes."""
 
     changed = Signal(object)
-    """Colours."""
+    """Emitted with the new `Colours`."""
 
     def __init__(self, application: QApplication) -> None:
         super().__init__(application)
@@ -142,18 +142,18 @@ class Theme(QObject):
         hints.accessibility().contrastPreferenceChanged.connect(self._system_changed)
 
     def choose(self, choice: str) -> None:
-        """Takes `system`, `light`, `dark` or `contrast`, and remembers it."""
+        """Apply `system`, `light`, `dark` or `contrast`, and remember the choice."""
         remember("theme", choice)
         self.apply(choice)
 
     def apply_remembered(self) -> None:
-        """What was chosen the last time; at first what the system says."""
+        """Apply the last choice, or the system's scheme on the first start."""
         self.apply(remembered_text("theme", "system"))
 
     def apply(self, choice: str) -> None:
-        """Dresses the application without remembering the choice. What is no choice counts as `system`."""
+        """Apply a scheme without remembering it. An unknown choice counts as `system`."""
         self.choice = choice if choice in CHOICES else "system"
-        # Title bars and the system's own dialogs follow this where the desktop lets them.
+        # Title bars and native dialogs follow this if the desktop allows it.
         self._application.styleHints().setColorScheme(_SYSTEM_SCHEMES[self.choice])
         colours = _SCHEMES.get(self.choice) or _system_colours()
         self.colours = colours
@@ -161,7 +161,7 @@ class Theme(QObject):
         self._application.setPalette(palette(colours))
         sheet = style_sheet(colours, QFontInfo(self._application.font()).pointSizeF())
         if sheet != self._application.styleSheet():
-            # Putting one sheet in place of another applies it to each widget once for every widget around it.
+            # Replacing a style sheet directly would reapply it to each widget once per ancestor.
             self._application.setStyleSheet("")
             self._application.setStyleSheet(sheet)
         self.changed.emit(colours)
@@ -175,7 +175,7 @@ _current = [LIGHT]
 
 
 def colours() -> Colours:
-    """The colours in use: for icons, graphs, delegates."""
+    """Return the current colors, for icons, graphs and delegates."""
     return _current[0]
 
 
@@ -191,7 +191,7 @@ def _system_colours() -> Colours:
 
 
 def palette(colours: Colours) -> QPalette:
-    """The scheme as Qt's roles."""
+    """Return the scheme as a Qt palette."""
     roles = QPalette.ColorRole
     made = QPalette(QColor(colours.raised), QColor(colours.window))
     for role, colour in (

@@ -6,12 +6,12 @@ from PySide6.QtWidgets import QWidget
 
 
 def set_tone(widget: QWidget, tone: str) -> None:
-    """`good`, `warning`, `bad`, or nothing."""
+    """Set a widget's tone: `good`, `warning`, `bad`, or none."""
     _set(widget, "tone", tone)
 
 
 def set_role(widget: QWidget, role: str) -> None:
-    """What a label is: `muted`, `section`, or nothing."""
+    """Set a label's role: `muted`, `section`, or none."""
     _set(widget, "role", role)
 
 

@@ -20,7 +20,7 @@ def use_terms_of(profile: Profile) -> None:
 
 
 def tr(text: str, **values: object) -> str:
-    """Return the text in the window's language and the platform's terms, with its `{name}` places filled in.
+    """Return the text in the window's language and the platform's terms, with its `{name}` placeholders filled in.
 
     The text is translated first and filled in afterwards: a translator sees `{count} VMs`, not `25 VMs`.
     """

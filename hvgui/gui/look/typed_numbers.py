@@ -65,7 +65,7 @@ class TypedNumber(QObject):
         field = self._field
         if isinstance(field, QSpinBox | QDoubleSpinBox):
             ends = (field.minimum(), field.maximum())
-            # Each of the two takes its own kind of number.
+            # The two field types take different number types.
             numbers = (field.textFromValue(end) for end in ends)  # type: ignore[arg-type]
             least, most = (f"{field.prefix()}{number}{field.suffix()}" for number in numbers)
             words = tr("Enter a number from {least} to {most}.", least=least, most=most)

@@ -88,7 +88,7 @@ class BalloonGauge(QWidget):
             painter.setClipPath(outline)
             painter.fillRect(self.span(0.0, used), main)
             painter.fillRect(self.span(used, assigned), _pale(main, 0.3))
-            # What the balloon took from a guest that needs it is drawn as the balloon.
+            # Memory that the balloon took from a guest that needs it is drawn as part of the balloon.
             beyond = self.span(assigned + inflated, assigned + max(inflated, lacking))
             painter.fillRect(beyond, _pale(bad, 0.16))
             painter.setClipping(False)

@@ -35,7 +35,7 @@ if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
 
 _PAUSE_MS = 350
-"""How long the slider must rest after a key or the wheel. Every demand is a step of Undo, so not each notch counts."""
+"""How long the slider must rest after a key or wheel event. Each demand is an undo step, so notches are combined."""
 _NOTCHES = 96
 _FASTEST_SPEED = 120.0
 _PRESETS = {one.id: one for one in PRESETS}
@@ -220,7 +220,7 @@ class DemandTrial(QWidget):
             # The button keeps its name, and a second click doesn't spoil the squeeze.
             words = tr("The other VMs demand their maximum until 'Usual load'. Weight decides what each gets.")
             return Squeeze(words, by_rivals=True)
-        # A running clock is ahead of what the window knows, and goes on until the requests arrive.
+        # A running clock is ahead of what the window knows, and keeps running until the requests arrive.
         pace = self._bridge.pace
         delay_seconds = min(pace.wanted_speed, _FASTEST_SPEED) if pace.playing else 0.0
         return plan_squeeze(cluster, vm, in_seconds(self._bridge.time_ns) + delay_seconds)
@@ -297,7 +297,7 @@ class DemandTrial(QWidget):
         self.refresh()
 
     def keyPressEvent(self, event: QKeyEvent) -> None:
-        """Enter takes a typed demand, and doesn't press the main button."""
+        """Let Enter apply a typed demand instead of pressing the main button."""
         if event.key() not in (Qt.Key.Key_Return, Qt.Key.Key_Enter) or not self.amount.hasFocus():
             super().keyPressEvent(event)
 

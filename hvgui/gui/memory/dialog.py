@@ -141,7 +141,7 @@ class MemoryForm(FormPage):
             self._draw_lock()
 
     def _weights(self, *others: int) -> dict[int, str]:
-        """Return the named weights, and a VM's own one if it lies between them."""
+        """Return the named weights, plus the VM's own weight if it falls between them."""
         weights = sorted({*_WEIGHTS, self._applied.weight, *others})
         return {weight: tr(_WEIGHTS[weight]) if weight in _WEIGHTS else f"{weight:,}" for weight in weights}
 
@@ -200,7 +200,7 @@ class MemoryForm(FormPage):
         if not settings.dynamic:
             return settings
         edited = {name: field.value for name, field in self._by_setting.items() if self._is_edited(name)}
-        # An entered 0 is a mistake, not "as the startup memory".
+        # An entered 0 is an error. It doesn't mean "same as the startup memory".
         return replace(settings, **(edited | {name: max(1, edited[name]) for name in _LIMITS if name in edited}))
 
     def _follow(self, refresh: Refresh) -> None:
@@ -273,10 +273,13 @@ class MemoryForm(FormPage):
         change = SetMemory(self._vm, self._applied if self.draft is None else self.draft.settings)
         return (ShutDownVm(self._vm), change, StartVm(self._vm)) if self.draft and self.draft.restarts else (change,)
 
-    # See Page
+    # Page overrides
 
     def why_not(self) -> str:
-        """See Page.why_not. The verdict has the details, and unchanged settings need no reason."""
+        """Return why the main button is disabled.
+
+        The verdict has the details, and unchanged settings need no reason.
+        """
         if self.mistake:
             return solve_first()
         return " " if self.draft is None else ""
@@ -286,7 +289,7 @@ class MemoryForm(FormPage):
         if draft is None:
             return False
         change = SetMemory(self._vm, draft.settings)
-        # The main button is about to turn gray, and trying the settings comes next.
+        # The main button is about to be disabled, and the next step is to try the settings.
         self.trial.slider.setFocus()
         if draft.restarts:
             MemoryRestart(change, self._context, self._bridge).ended.connect(self.recheck)

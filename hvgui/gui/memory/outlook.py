@@ -45,7 +45,7 @@ _AHEAD_SECONDS = 60.0
 _SPARE_SECONDS = 20.0
 """The forecast reaches further than it is drawn, because time passes until the next one."""
 _SAMPLE_SECONDS = 10.0
-"""A fast clock sends fewer samples. The last one stands for the present for this long."""
+"""A fast clock sends fewer samples. The last one counts as current for this long."""
 _NAMED_LAYERS = 5
 _FLAT_BELOW = 0.2
 """The maximum is left out of the graph if the lines would stay below this share of it."""
@@ -57,7 +57,7 @@ class MemoryDraft:
 
     settings: MemorySettings
     restarts: bool = False
-    """Whether the VM is shut down for them and started again."""
+    """Whether the VM is restarted to apply them."""
 
 
 class MemoryOutlook(QObject):
@@ -109,7 +109,7 @@ class MemoryOutlook(QObject):
     # The forecast
 
     def ask(self, draft: MemoryDraft | None, trial: tuple[Request, ...] = ()) -> None:
-        """Forecast a draft, or else the present settings, after the requests of a trial."""
+        """Forecast a draft, or else the current settings, after the requests of a trial."""
         cluster, vm = self._bridge.cluster, self._record
         here = [cluster.vms[one] for one in cluster.vms_on(vm.owner)]
         basis = [(one.id, one.state, one.task, one.load.memory, one.memory.settings) for one in here]
@@ -226,7 +226,7 @@ class MemoryOutlook(QObject):
         return max(0.0, figure(values, 0))
 
     def _until_now(self, times: Series, values: Series) -> Line:
-        """Let the last measurement reach the line of "now"."""
+        """Extend the last measurement to the "now" line."""
         if not len(times) or not 0.0 < self._now_seconds - times[-1] <= _SAMPLE_SECONDS:
             return times, values
         return np.append(times, self._now_seconds), np.append(values, values[-1])

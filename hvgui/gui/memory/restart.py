@@ -81,7 +81,7 @@ class MemoryRestart(QObject):
         self._bridge.follow(self._bridge.ask(StartVm(self.change.vm)), self._take_answer)
 
     def _take_world(self, _opening: object) -> None:
-        """After undo or in the past, the next step would be a surprise."""
+        """Stop after an undo or a jump to the past, where the next step would surprise the user."""
         text = "The restart of {vm} doesn't continue because the lab went to another moment."
         self._end("" if self.is_changed else tr(text, vm=self._name), "warning")
 

@@ -1,7 +1,7 @@
 """Plans the demands that inflate a VM's balloon with one click.
 
 The balloon only holds memory that the guest once had. So the guest first gets more, unless it has enough already. Then
-the node's other VMs take it away, or, where they can't, the guest's own demand falls again.
+the node's other VMs take it away, or, if they can't, the guest's own demand falls again.
 """
 
 from __future__ import annotations
@@ -53,7 +53,7 @@ def is_peak(curve: LoadCurve) -> bool:
 
 
 def plan_squeeze(cluster: Cluster, vm: VirtualMachine, begin_seconds: float) -> Squeeze:
-    """Return the demands that inflate the balloon, if they apply from `begin_seconds` on the lab's clock at latest."""
+    """Return the demands that inflate the balloon, if they apply by `begin_seconds` on the lab's clock."""
     names = {"vm": vm.name, "node": cluster.nodes[vm.owner].name}
     settings = vm.memory.settings
     if not takes_part(cluster, vm):

@@ -21,7 +21,7 @@ Verdict = tuple[str, str]
 _FULL_BYTES = 16 * MIB
 """A node with less than this available has nothing to give."""
 _SAME_SHARE = 0.06
-"""A demand that fluctuates by less than this isn't news."""
+"""Fluctuations in demand below this share are ignored."""
 _MOST_NAMED = 2
 
 
@@ -115,7 +115,7 @@ def _enough(vm: VirtualMachine, path: MemoryPath, names: dict[str, str], *, is_d
     target = target_bytes(float(path.demand_bytes[-1]), vm.memory.settings)
     sizes = {"demand": _size(path.demand_bytes[-1]), **names}
     if last < target and not _is_same(last, target) and len(assigned) > 1 and last > assigned[-2]:
-        # Whether the node has the rest is beyond the forecast.
+        # The forecast doesn't show whether the node has the rest.
         text = "{vm} will still be growing in a minute: by then it will have {size} of the {target} that it needs."
         return tr(text, size=_size(last), target=_size(target), **sizes), "accent"
     if not _is_same(peak, now):
@@ -163,7 +163,7 @@ def state_in_words(cluster: Cluster, vm: VirtualMachine, demand_bytes: float) ->
 
 
 def moves_in_words(changes_bytes: dict[str, float], targets: dict[str, str]) -> str:
-    """Say which VMs, by name, migrate until the end of the forecast, and which gain and lose the most memory."""
+    """Say which VMs, by name, migrate before the end of the forecast, and which gain and lose the most memory."""
     parts = [tr("{vm} will migrate to {node}", vm=vm, node=node) for vm, node in targets.items()]
     parts += (
         tr("{vm} will gain {size}" if change > 0 else "{vm} will lose {size}", vm=vm, size=_size(abs(change)))

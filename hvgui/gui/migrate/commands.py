@@ -37,7 +37,7 @@ def _show_graph(context: CommandContext) -> None:
 
 
 def _migrate_choices(context: CommandContext) -> tuple[MenuEntry, ...]:
-    """The nodes, best first."""
+    """Return the target nodes, best first."""
     from hvgui.gui.kit.node_choices import migrate_choices  # noqa: PLC0415  brings numpy along
 
     return migrate_choices(context)
@@ -48,12 +48,12 @@ def _ask(kind: TaskKind, context: CommandContext) -> None:
 
 
 def _to_any_node(kind: type[LiveMigrate | QuickMigrate | MoveVm], cluster: Cluster, ref: Ref) -> Iterator[str]:
-    """See Objections: each other node is a way."""
+    """Return the objection to each of the other nodes as a target."""
     others = [node for node in cluster.nodes if node != cluster.vms[ref.vm].owner]
     if not others:
         yield tr("This cluster has no other node.")
     for node in others:
-        # The dialog lets a person ignore rules.
+        # The dialog lets the user ignore rules.
         request = LiveMigrate(ref.vm, node, queue=True) if kind is LiveMigrate else kind(vm=ref.vm, to=node)
         request = replace(request, ignore_affinity_rules=True)
         blocking = blockers(request.check(cluster))
@@ -71,7 +71,7 @@ def _not_migrated(context: CommandContext) -> str:
 
 
 def _files_stay(cluster: Cluster, ref: Ref) -> Iterator[str]:
-    """See Objections. The new location is selected in the dialog."""
+    """Return why a VM's files can't be moved. The new location is selected in the dialog."""
     found = blockers(MoveStorage(ref.vm).check(cluster))
     yield next((str(problem) for problem in found if problem.code != "no-home"), "")
 

@@ -33,7 +33,7 @@ KINDS = (TaskKind.LIVE_MIGRATION, TaskKind.QUICK_MIGRATION)
 
 
 class ComparisonDialog(QDialog):
-    """Asks for both forecasts, one after the other, and lets each side show what has happened instead."""
+    """Requests both forecasts in turn. Each side can show a real migration instead."""
 
     def __init__(
         self, parent: QWidget | None, bridge: Bridge, vm: VmId, target: NodeId | None, ended: Task | None = None
@@ -44,13 +44,13 @@ class ComparisonDialog(QDialog):
         self._bridge, self._vm = bridge, vm
         self._target = target if ended is None else ended.target
         self._ended = ended
-        """The migration that is compared with one of the other kind, from the node that it came from."""
+        """The finished migration to compare with one of the other kind, starting from the same source node."""
         name = vm_name(bridge.cluster, vm)
         self.setWindowTitle(tr("Live and quick migration of {vm}", vm=name))
         self.sides = tuple(Side(bridge, vm, kind, self) for kind in KINDS)
         self.asker = ForecastAsker(bridge, self)
         self._asked: list[Side] = []
-        """Whose forecasts are still to come."""
+        """The sides whose forecasts are pending."""
         self._build(name)
         self.asker.answered.connect(self._answered)
         self.asker.failed.connect(self._failed)
@@ -92,11 +92,11 @@ class ComparisonDialog(QDialog):
         return rated[0].node if rated else None
 
     def ask(self) -> None:
-        """Both forecasts anew."""
+        """Request both forecasts again."""
         cluster = self._bridge.cluster
         vm = cluster.vms.get(self._vm)
         if self._ended is None and (self._target is None or (vm is not None and vm.owner == self._target)):
-            # A migration may have taken the VM to the very node that was asked about.
+            # A migration may have moved the VM to the selected target.
             self._target = self._best_target()
         moment = format_clock(self._bridge.time_ns)
         target = node_name(cluster, self._target) if self._target is not None else "–"
@@ -123,7 +123,7 @@ class ComparisonDialog(QDialog):
         self.redraw()
 
     def _request(self, side: Side) -> Request | None:
-        """The side's request, unless something stands in its way (which is then said)."""
+        """Return the side's request, or show what blocks it."""
         cluster = self._bridge.cluster
         if self._vm not in cluster.vms:
             side.say(tr("This VM is no longer in the cluster."), "bad")
@@ -160,17 +160,17 @@ class ComparisonDialog(QDialog):
                 side.list_sources()
 
     def _world_replaced(self, _opening: Opening) -> None:
-        """Another moment or branch is shown: what was compared there is gone, and both are asked of this one."""
+        """Discard the comparison and forecast both sides again, because another moment or branch is shown."""
         for side in self.sides:
             side.list_sources()
         self.ask()
 
     def _lab_closed(self) -> None:
-        """Nothing is left to compare."""
+        """Handle the closing of the lab, which leaves nothing to compare."""
         self.reject()
 
     def redraw(self) -> None:
-        """Both sides on one scale: the longer of the two."""
+        """Draw both sides on the time scale of the longer one."""
         shown = [side.shown() for side in self.sides]
         ends = [max(one.course.end_seconds, *(stall.end_seconds for stall in one.stalls), 0.0) for one in shown if one]
         until = max(ends, default=10.0) * ROOM_BEHIND
@@ -178,7 +178,7 @@ class ComparisonDialog(QDialog):
             side.draw(one, until)
 
     def done(self, result: int) -> None:
-        """Asks nothing more."""
+        """Cancel pending forecasts when the dialog closes."""
         self.asker.drop()
         super().done(result)
 
@@ -186,9 +186,9 @@ class ComparisonDialog(QDialog):
 def open_comparison(
     parent: QWidget | None, bridge: Bridge, vm: VmId, target: NodeId | None = None, ended: Task | None = None
 ) -> QDialog:
-    """Shows live and quick migration of a VM side by side; not in the window's way, deletes itself when closed.
+    """Compare live and quick migration of a VM in a modeless dialog that deletes itself when closed.
 
-    `ended`: a migration that is one of the two, as it happened.
+    `ended`: a finished migration to show as one of the two.
     """
     dialog = ComparisonDialog(parent, bridge, vm, target, ended)
     dialog.show()
@@ -196,13 +196,13 @@ def open_comparison(
 
 
 def compare_selected(context: CommandContext) -> None:
-    """Shows live and quick migration of the selected VM side by side."""
+    """Show live and quick migration of the selected VM side by side."""
     if context.bridge is not None and context.one_vm is not None:
         open_comparison(context.parent, context.bridge, context.one_vm)
 
 
 def compare_result_of_selected(context: CommandContext) -> None:
-    """Shows the last migration of the selected VM beside one of the other kind."""
+    """Show the selected VM's last migration beside one of the other kind."""
     bridge, vm = context.bridge, context.one_vm
     ended = last_migration(bridge, vm) if bridge is not None and vm is not None else None
     if bridge is not None and vm is not None:

@@ -33,14 +33,14 @@ if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
 
 _FELT_SECONDS = 1.0
-"""Users notice a longer pause, even if their connections last."""
+"""Users notice any longer pause, even if their connections survive."""
 ROOM_BEHIND = 1.08
-"""The scale reaches this far beyond the longer of the two."""
+"""The time scale extends this far beyond the longer of the two migrations."""
 
 
 @dataclass(frozen=True)
 class ShownMigration:
-    """What one side shows: a course that begins at 0, the stream below it, and its figures."""
+    """What one side shows: a migration's progress from time 0, the video stream below it, and its values."""
 
     course: MigrationCourse
     buffer: Line = EMPTY_LINE
@@ -48,10 +48,10 @@ class ShownMigration:
 
 
 def predicted_stream(course: MigrationCourse, buffer_seconds: float) -> tuple[Line, tuple[StallSpan, ...]]:
-    """A player's buffer as the course's own result implies it.
+    """Return the video player's buffer level as implied by the migration's result.
 
-    Full until the blackout, it drains by a second a second; once empty the player stalls for as long as the result
-    says, and fills again at the link's pace, which on this scale is at once.
+    The buffer is full until the blackout, then drains by one second per second. Once it is empty, the player stalls for
+    as long as the result says. It refills at link speed, which is instant on this scale.
     """
     full = np.array([0.0, course.end_seconds]), np.array([buffer_seconds, buffer_seconds])
     if course.blackout is None or course.result is None:
@@ -69,7 +69,7 @@ def predicted_stream(course: MigrationCourse, buffer_seconds: float) -> tuple[Li
 def recorded_stream(
     track: StreamTrack, course: MigrationCourse, until_seconds: float
 ) -> tuple[Line, tuple[StallSpan, ...]]:
-    """What was seen of the stream during a course, counted from the course's beginning."""
+    """Return the stream as recorded during a migration, with times relative to its start."""
     begin, (times, left) = course.start_seconds, track.line()
     within = (times >= begin - 1.0) & (times <= begin + until_seconds)
     stalls = tuple(
@@ -81,7 +81,7 @@ def recorded_stream(
 
 
 class Side(QFrame):
-    """One of the two: which migration, its course, the client's buffer, and figures."""
+    """One side of the comparison: a choice of migration, its progress, the client's buffer, and its values."""
 
     source_chosen = Signal()
 
@@ -111,7 +111,7 @@ class Side(QFrame):
         self.source.currentIndexChanged.connect(self._chosen)
 
     def list_sources(self) -> None:
-        """The forecast, and every migration of the VM that ended; what was chosen stays chosen."""
+        """List the forecast and every finished migration of the VM, and keep the selection."""
         ended = history_of(self._bridge).migrations.ended_of(self._vm)
         choices = [(tr("{kind}, forecast", kind=tr(TASK_KINDS[self.kind])), -1)]
         choices += [(self._recorded_words(task), int(task.id)) for task in reversed(ended) if task.result is not None]
@@ -123,7 +123,7 @@ class Side(QFrame):
         blocker.unblock()
 
     def choose(self, task: TaskId) -> None:
-        """Shows a migration as it happened."""
+        """Show a finished migration."""
         self.source.setCurrentIndex(max(0, self.source.findData(int(task))))
 
     def _recorded_words(self, task: Task) -> str:
@@ -138,7 +138,7 @@ class Side(QFrame):
         self.source_chosen.emit()
 
     def shown(self) -> ShownMigration | None:
-        """What is chosen, if there is anything of it yet."""
+        """The selected migration, if there is any data for it yet."""
         chosen = self.source.currentData()
         return self._recorded(TaskId(int(chosen))) if chosen not in (None, -1) else self._forecast()
 
@@ -164,7 +164,7 @@ class Side(QFrame):
         return ShownMigration(course.shifted(-course.start_seconds), *stream)
 
     def draw(self, shown: ShownMigration | None, until_seconds: float) -> None:
-        """Shows it on a scale that both sides share."""
+        """Draw a migration on the scale that both sides share."""
         if shown is None:
             self.memory.draw(Drawing((EMPTY_LINE,) * 4, 0.0, until_seconds))
             self.stream.draw(Drawing((EMPTY_LINE,), 0.0, until_seconds))
@@ -184,13 +184,13 @@ class Side(QFrame):
         self.say(*_verdict(course.result))
 
     def say(self, sentence: str, tone: str = "") -> None:
-        """The line above the charts."""
+        """Set the line above the charts."""
         self.verdict.setText(sentence)
         set_tone(self.verdict, tone)
 
 
 def _verdict(result: MigrationResult | None) -> tuple[str, str]:
-    """What clients notice, and its tone."""
+    """Describe what clients notice, and return the tone."""
     if result is None or (not notices(result) and result.blackout_seconds < _FELT_SECONDS):
         return tr("Clients aren't affected."), "good"
     if notices(result):
@@ -205,8 +205,10 @@ def notices(result: MigrationResult) -> bool:
 
 
 def figures_in_words(course: MigrationCourse, *, has_video: bool = True) -> str:
-    """`21 s, blackout 182 ms, 1.99 GB sent, video plays on, no connection broken`. Without a video, and where none was
-    watched, nothing is said of it."""
+    """Summarize a migration: `21 s, blackout 182 ms, 1.99 GB sent, video plays on, no connection broken`.
+
+    The video is left out if there is none or it wasn't watched.
+    """
     result = course.result
     if result is None:
         return tr("The migration didn't finish.")

@@ -36,12 +36,12 @@ if TYPE_CHECKING:
 _GEOMETRY = "migrate/geometry"
 _WIDTH_WITH_LIST = 420
 _MAX_PREVIEWED = 256
-"""Of more VMs than this, only the selected one is forecast, on its own."""
+"""With more VMs than this, only the selected one is forecast, on its own."""
 _SECONDS_AFTER = 30.0
 
 
 class MigrateDialog(LiveDialog):
-    """The forecast first; once requested, the migration grows over it; at last the result beside the forecast."""
+    """Shows the forecast, then draws the real migration over it, and finally compares the result with it."""
 
     page: DraftPage
 
@@ -99,7 +99,7 @@ class MigrateDialog(LiveDialog):
     # The buttons
 
     def accept(self) -> None:
-        """Request what the form says and start the clock. After the result, return to the form."""
+        """Send the form's requests and start the clock. After the result, return to the form."""
         if self.runs is not None:
             if self.runs.are_over:
                 self._begin_anew(self.runs)
@@ -127,8 +127,10 @@ class MigrateDialog(LiveDialog):
         self.page.first_field().setFocus()
 
     def compare(self) -> None:
-        """Shows live and quick migration of the VM side by side, to the chosen target; of one that has ended, the
-        other kind beside it, from the node that the VM came from."""
+        """Compare live and quick migration of the VM to the selected target.
+
+        A finished migration is compared with the other kind, starting from the same source node.
+        """
         task = self.run.last if self.run is not None else None
         if task is not None and task.state is TaskState.SUCCEEDED and task.kind is not TaskKind.MOVE:
             open_comparison(self.parentWidget() or self, self.bridge, self._vms[0], ended=task)
@@ -136,12 +138,12 @@ class MigrateDialog(LiveDialog):
         open_comparison(self.parentWidget() or self, self.bridge, self._vms[0], self.page.form.draft.target)
 
     def cancel_migration(self) -> None:
-        """Cancels the migration that is shown."""
+        """Cancel the migration that is shown."""
         if self.runs is not None and self.run is not None:
             self.runs.cancel(self.run)
 
     def cancel_all(self) -> None:
-        """Cancels every migration that waits, sets up or copies."""
+        """Cancel every migration that is queued, setting up or copying."""
         for run in self._cancellable():
             if self.runs is not None:
                 self.runs.cancel(run)
@@ -175,7 +177,7 @@ class MigrateDialog(LiveDialog):
         self.buttons.hint(reason or (tr("The clock is paused.") if is_running and not self.bridge.pace.playing else ""))
 
     def _why_not_cancel(self, task: Task | None) -> str:
-        """As the cluster would refuse it; nothing while it would not."""
+        """Return why the cluster would refuse to cancel the task, or an empty string."""
         if task is None or task.can_cancel or task.id not in self.bridge.cluster.tasks:
             return ""
         return CancelMigration(task=task.id).check(self.bridge.cluster)[0].message
@@ -201,7 +203,7 @@ class MigrateDialog(LiveDialog):
         )
 
     def _take_preview(self) -> None:
-        """Ask for the right preview, and use the last one as long as it is of the same migration."""
+        """Request the right preview, and keep using the last one as long as it is for the same migration."""
         run = self.run
         if run is not None and run.last is None and not run.refused:
             return  # The lab hasn't answered the request yet.
@@ -218,7 +220,7 @@ class MigrateDialog(LiveDialog):
                 self._phase_seconds[task.vm] = (self._phase_seconds.get(task.vm, {}) if run else {}) | began
 
     def _forecast_of(self, vm: VmId, alone: Forecast | None) -> Forecast | None:
-        """The ranges are those of a VM that migrates alone."""
+        """Return a VM's forecast. Its ranges assume that the VM migrates alone."""
         task, record = self._expected.get(vm), self.bridge.cluster.vms.get(vm)
         alone = alone if len(self._vms) == 1 else None
         return alone if task is None or record is None else labels.centered_on(alone, task, record.clients.connections)
@@ -268,7 +270,7 @@ class MigrateDialog(LiveDialog):
             self.slow.watch(vm)
 
     def _name_it(self) -> None:
-        """The title names the VM; the first line says how it stands."""
+        """Put the VM's name in the title and its status in the first line."""
         cluster = self.bridge.cluster
         vm = cluster.vms.get(self._vms[0])
         if len(self._vms) > 1:
@@ -331,7 +333,7 @@ class MigrateDialog(LiveDialog):
             forecast, scene.kind, scene.vm.name, node_name(self.bridge.cluster, scene.target)
         )
         if len(self._vms) > 1:
-            # Together with the others it may go worse.
+            # It may go worse when the others migrate at the same time.
             return tr("If it migrates alone: {verdict}", verdict=words), "muted" if tone == "good" else tone
         return words, tone
 
@@ -355,7 +357,7 @@ class MigrateDialog(LiveDialog):
         words = tr("Forecast: {words}", words=labels.task_in_short(expected))
         return RowWords(route, words, "" if tone == "good" else tone)
 
-    # What may happen meanwhile
+    # Changes while the dialog is open
 
     def _look_for_crash(self, events: tuple[Event, ...]) -> None:
         for event in events:
@@ -363,7 +365,7 @@ class MigrateDialog(LiveDialog):
                 self.page.stop(event.message)
 
     def done(self, result: int) -> None:
-        """Closes; what runs goes on."""
+        """Close the dialog. Running migrations continue."""
         remember(_GEOMETRY, self.saveGeometry())
         self._migrations.unwatch(self._watched)
         self.slow.rest()
@@ -388,9 +390,10 @@ def _status_of(run: MigrationRun) -> tuple[str, str]:
 def open_migrate_dialog(
     parent: QWidget | None, bridge: Bridge, vm_ids: tuple[VmId, ...], kind: TaskKind, target: NodeId | None
 ) -> QDialog:
-    """Shows the dialog beside the window, not in its way. It deletes itself when closed.
+    """Open the migration dialog. It is modeless and deletes itself when closed.
 
-    `kind` is one of the migrations; `target` None leaves the choice to the rating. Without a VM: ValueError.
+    `kind` is the type of migration. If `target` is None, the best-rated node is used. Raises ValueError if there are no
+    VMs.
     """
     if not vm_ids:
         raise ValueError("Select at least one VM to migrate.")

@@ -37,7 +37,7 @@ if TYPE_CHECKING:
 
 _LOOK_MS = 300
 _LOOK_MS_A_VM = 5
-"""Looking at the world for one VM takes a quarter of a millisecond: a twentieth of the window's time is for that."""
+"""Checking one VM takes a quarter of a millisecond, and checks may use a twentieth of the window's time."""
 _CHECKS_A_SLICE = 50
 _REST_MS = 10
 _ASK_AGAIN_MS = 5_000
@@ -56,11 +56,11 @@ class DraftPage(Page):
         """Whether the form has changed since the last plan."""
         self._ours = frozenset(vms)
         self._forecasts: dict[Request, Forecast] = {}
-        # Those of them that still hold. One that is being renewed is what the person read when Migrate was pressed.
+        # The forecasts that are still valid. One that is being renewed is what the user saw on pressing Migrate.
         self._fresh: set[Request] = set()
         self._stopped = False
         self.is_resting = False
-        """Whether the requests were made, so that the form stays as it was."""
+        """Whether the requests were sent, which freezes the form."""
         self.form = MigrateForm(bridge, vms, kind, target)
         self.commands: tuple[str, ...] = ()
         self.failure = ""
@@ -112,16 +112,16 @@ class DraftPage(Page):
 
     @property
     def planned(self) -> tuple[PlannedMigration, ...]:
-        """What the draft means for each VM."""
+        """The plan for each VM."""
         return tuple(self._planned.values())
 
     @property
     def startable_count(self) -> int:
-        """How many VMs have a request that nothing blocks."""
+        """The number of VMs whose request isn't blocked."""
         return 0 if self._stopped or reason_of(self._bridge.timeline) else self._startable
 
     def startable(self) -> list[MigrationRun]:
-        """A run for each VM whose request nothing blocks, with its forecast if there is one."""
+        """Return a run for each VM whose request isn't blocked, with its forecast if there is one."""
         if self._stopped or reason_of(self._bridge.timeline):
             return []
         return [
@@ -135,10 +135,10 @@ class DraftPage(Page):
             if one.request is not None and not one.is_blocked
         ]
 
-    # The person changes the draft, or the world changes
+    # Changes to the draft or the cluster
 
     def _form_changed(self) -> None:
-        """What was planned holds no more: until there is a new plan nothing can be started."""
+        """Discard the outdated plan. Nothing can be started until there is a new one."""
         self._planned, self._startable, self._is_new, self.failure = {}, 0, True, ""
         self.changed.emit()
         self._plan()
@@ -158,12 +158,12 @@ class DraftPage(Page):
             self._fresh.clear()
 
     def _world_replaced(self, _opening: Opening) -> None:
-        """Another moment: every forecast was of the one before."""
+        """Discard all forecasts, because they belong to the previous moment."""
         self._forget()
         self.look()
 
     def _forget(self) -> None:
-        """What was forecast is of no use any more, not even while it is asked anew."""
+        """Discard the forecasts. They can't be used even while new ones are being calculated."""
         self._forecasts.clear()
         self._fresh.clear()
 
@@ -171,15 +171,15 @@ class DraftPage(Page):
         return isinstance(record, VirtualMachine) and record.id in self._ours
 
     def look(self) -> None:
-        """Takes the world as it is now; asks for a new forecast where the old one no longer holds."""
+        """Check the current cluster, and request a new forecast if the old one is no longer valid."""
         if self.is_resting:
             return
         self.form.refresh()
-        if not self._planning.is_busy:  # a cluster that changes all the time would never let a plan come to its end
+        if not self._planning.is_busy:  # in a constantly changing cluster, planning would never finish
             self._plan()
 
     def _ask_again(self) -> None:
-        """Time goes on, and a forecast is as of its moment."""
+        """Renew the forecast, because it gets out of date as time passes."""
         moved = self._bridge.time_ns - self.asker.asked_ns > NANOSECONDS
         if moved and self.isVisible() and not self.asker.is_busy:
             self._fresh.clear()
@@ -189,7 +189,7 @@ class DraftPage(Page):
         self._planning.begin(self._plan_all())
 
     def _plan_all(self) -> Iterator[None]:
-        """A check a step. What was planned before stands until all of it is there."""
+        """Run one check per step. The previous plan stays in use until the new one is complete."""
         cluster, commands = self._bridge.cluster, []
         planned: dict[VmId, PlannedMigration] = {}
         for one in planning(self.form.draft, cluster, cpu_shares(self._bridge.latest)):
@@ -217,7 +217,7 @@ class DraftPage(Page):
             or self.list is not None
             or self.vm not in cluster.vms
         ):
-            self.room.hide()  # Problems need its place.
+            self.room.hide()  # Make room for the problems.
             return
         node, vm = cluster.nodes[current.request.to], cluster.vms[current.vm]
         used_bytes = node.memory_bytes - cluster.free_bytes_on(node.id)
@@ -238,11 +238,11 @@ class DraftPage(Page):
 
     @property
     def current(self) -> PlannedMigration | None:
-        """Its plan."""
+        """The plan for the VM whose graphs are shown."""
         return self._planned.get(self.vm)
 
     def why_not(self) -> str:
-        """See Page.why_not. The form shows the problems themselves."""
+        """Return why Migrate is unavailable. The form itself shows the problems."""
         if self._stopped:
             return tr("The simulation has stopped.")
         if self._startable:
@@ -285,7 +285,7 @@ class DraftPage(Page):
         self.failure = sentence
         self.changed.emit()
 
-    # The end of the page
+    # Stopping
 
     def rest(self) -> None:
         """Stop all timers and questions, and keep the form as it is."""
@@ -306,7 +306,7 @@ class DraftPage(Page):
         self._again_timer.start()
 
     def stop(self, sentence: str) -> None:
-        """Nothing can be asked any more, and why."""
+        """Disable all further requests, and show the reason."""
         self._stopped = True
         self.rest()
         self.notices.show_sentence(sentence, "bad")

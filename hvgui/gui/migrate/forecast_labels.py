@@ -23,7 +23,7 @@ _HALF_A_PER_CENT = 0.005
 
 
 def span_words(span: Span | None, figure: Callable[[float], str]) -> str:
-    """A range: `37 s – 41 s`, or one value where the ends read alike; a dash where there is none."""
+    """Format a range as `37 s – 41 s`, as one value if both ends look the same, or as a dash if there is none."""
     if span is None:
         return "–"
     low, high = figure(span.low), figure(span.high)
@@ -31,7 +31,7 @@ def span_words(span: Span | None, figure: Callable[[float], str]) -> str:
 
 
 def whole_number(value: float) -> str:
-    """A count."""
+    """Format a count."""
     return f"{value:,.0f}"
 
 
@@ -73,7 +73,7 @@ def _middle(span: Span | None) -> float:
 
 
 def verdict_before(forecast: Forecast, kind: TaskKind, vm: str, node: str) -> Verdict:
-    """Say what will happen."""
+    """Describe what will happen."""
     if forecast.result in ("failed", "refused"):
         return will_fail(forecast.message), "bad"
     if forecast.result == "unfinished":
@@ -102,14 +102,14 @@ def _coming_losses(forecast: Forecast) -> str:
 
 
 def phase_words(task: Task) -> str:
-    """Name the present step of a migration."""
+    """Return the name of a migration's current step."""
     if task.phase is Phase.COPYING:
         return tr("Pass {number}", number=max(1, task.pass_number))
     return tr(PHASES[task.phase])
 
 
 def verdict_during(task: Task, forecast: Forecast | None, left_ns: int | None, vm: str, node: str) -> Verdict:
-    """Say how far it has come and what is still to happen. `left_ns` is how long the dashed line is."""
+    """Describe the progress and what remains. `left_ns` is the length of the dashed line."""
     if forecast is not None and forecast.result != "succeeded":
         return verdict_before(forecast, task.kind, vm, node)
     values = {"phase": phase_words(task), "vm": vm, "node": node}
@@ -125,7 +125,7 @@ def verdict_during(task: Task, forecast: Forecast | None, left_ns: int | None, v
 
 
 def verdict_after(task: Task, vm: str, node: str) -> Verdict:
-    """Say what has happened."""
+    """Describe what happened."""
     result = task.result
     if task.state is not TaskState.SUCCEEDED or result is None:
         return f"{task.message.removesuffix('.') or tr(TASK_STATES[task.state])}.", tone_of(task)
@@ -147,7 +147,7 @@ def verdict_after(task: Task, vm: str, node: str) -> Verdict:
 
 
 def tone_of(task: Task) -> str:
-    """Return the tone of an ended migration. It's only good if nothing was lost."""
+    """Return the tone of a finished migration. It's only good if nothing was lost."""
     if task.state is not TaskState.SUCCEEDED:
         return "bad" if task.state is TaskState.FAILED else "warning"
     result = task.result
@@ -156,7 +156,7 @@ def tone_of(task: Task) -> str:
 
 
 def task_in_short(task: Task) -> str:
-    """An ended or forecast migration for a row of the list: `43 s, blackout 120 ms`."""
+    """Summarize a finished or forecast migration for a list row: `43 s, blackout 120 ms`."""
     if task.state is not TaskState.SUCCEEDED or task.result is None:
         return f"{tr(TASK_STATES[task.state])}: {task.message}"
     span, blackout = format_seconds(_whole_seconds(task)), format_seconds(task.result.blackout_seconds)
@@ -165,7 +165,7 @@ def task_in_short(task: Task) -> str:
 
 
 def verdict_of_several(tasks: Sequence[Task], count: int, *, has_happened: bool) -> Verdict:
-    """Sum up the ended or forecast migrations of `count` VMs."""
+    """Summarize the finished or forecast migrations of `count` VMs."""
     moved = [task for task in tasks if task.state is TaskState.SUCCEEDED]
     if not moved:
         return tr("No VM was migrated.") if has_happened else tr("No VM will be migrated."), "bad"
@@ -221,7 +221,7 @@ def compare(
     def amount(
         name: str, span: Span | None, value: float, figure: Callable[[float], str], tolerance: float
     ) -> ForecastComparison:
-        """Inside counts to half a per cent of the middle, or to `tolerance` where that is more."""
+        """Compare a value with its range, allowing 0.5 % of the midpoint or `tolerance`, whichever is more."""
         room = max(tolerance, _HALF_A_PER_CENT * _middle(span))
         inside = None if span is None or result is None else span.low - room <= value <= span.high + room
         return ForecastComparison(name, span_words(span, figure), figure(value) if result else "", inside)

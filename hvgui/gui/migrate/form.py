@@ -27,14 +27,14 @@ if TYPE_CHECKING:
     from hvgui.gui.model.bridge import Bridge
 
 _MOST_CHECKS = 32_000
-"""Checks of VMs against nodes that the list of several VMs is worth."""
+"""Maximum number of VM-to-node checks for the list of several VMs."""
 _CHECKS_A_SLICE = 100
 _REST_MS = 20
 _MAX_LIST_HEIGHT, _MAX_HEIGHT_BESIDE_VMS = 160, 132
 
 
 class _FittedTargets(TargetList):
-    """As high as its rows, up to a limit."""
+    """As tall as its rows, up to a limit."""
 
     def __init__(self, max_height: int) -> None:
         super().__init__()
@@ -52,19 +52,19 @@ class _FittedTargets(TargetList):
         self.updateGeometry()
 
     def resizeEvent(self, event: QResizeEvent) -> None:
-        """Sentences wrap differently."""
+        """Update the height, because sentences wrap differently."""
         super().resizeEvent(event)
         self.updateGeometry()
 
 
 class MigrateForm(FormPage):
-    """Holds the draft. `changed` comes when the person (or a vanished choice) has changed it."""
+    """Holds the draft. `changed` is emitted when the user changes it, or when a selected choice disappears."""
 
     def __init__(self, bridge: Bridge, vms: tuple[VmId, ...], kind: TaskKind, target: NodeId | None) -> None:
         self._bridge, self._vms, self._target = bridge, vms, target
         self._counted_for: Draft | None = None
         self._fits: dict[NodeId, int] = {}
-        """How many of several VMs each node could take, as far as that has been counted."""
+        """How many of the VMs each node could host, as counted so far."""
         self.targets = _FittedTargets(_MAX_LIST_HEIGHT if len(vms) == 1 else _MAX_HEIGHT_BESIDE_VMS)
         self._counting = Slices("count suitable VMs", self.targets, steps=_CHECKS_A_SLICE, rest_ms=_REST_MS)
         kinds = (
@@ -122,7 +122,7 @@ class MigrateForm(FormPage):
 
     @property
     def draft(self) -> Draft:
-        """What the fields say."""
+        """Return the current values of the fields."""
         ignores = self.ignores_rules.value
         return Draft(self.kind.value, self._vms, self._target, self.network.value, self.queue.value, ignores)
 
@@ -146,10 +146,10 @@ class MigrateForm(FormPage):
         """Stop all questions, because the form isn't visible anymore."""
         self._counting.stop()
 
-    # What the world says
+    # Data from the cluster
 
     def refresh(self) -> None:
-        """Rates the targets and lists the networks as they are now."""
+        """Update the target ratings and the list of networks."""
         super().refresh()
         if len(self.draft.vms) > 1:
             self._begin_to_count()
@@ -183,7 +183,7 @@ class MigrateForm(FormPage):
         return rows
 
     def _begin_to_count(self) -> None:
-        """A count that is under way for the same draft is ended first."""
+        """Start counting. A running count for the same draft is allowed to finish first."""
         is_another = self.draft != self._counted_for
         if is_another:
             self._counted_for, self._fits = self.draft, {}
@@ -193,7 +193,7 @@ class MigrateForm(FormPage):
             self._counting.begin(self._count_fits())
 
     def _count_fits(self) -> Iterator[None]:
-        """Asks each node about each VM, a check a step, and shows the answers once all are there."""
+        """Check each VM against each node, one check per step, and show the results when all are done."""
         cluster, draft = self._bridge.cluster, self.draft
         fits: dict[NodeId, int] = {}
         for node in tuple(cluster.nodes):
@@ -228,7 +228,7 @@ class MigrateForm(FormPage):
         return tr("Automatic: {network}", network=self._network_words(network.id))
 
     def _network_words(self, network: NetworkId) -> str:
-        """Its name with the speed between the two nodes."""
+        """Return the network's name with its speed between the two nodes."""
         cluster, target = self._bridge.cluster, self.draft.target
         name = cluster.networks[network].name
         vm = cluster.vms.get(self.draft.vms[0])

@@ -42,14 +42,14 @@ if TYPE_CHECKING:
 SMALL_PLOT_HEIGHT = 100
 _USUAL_SECONDS, _MIN_SECONDS = 30.0, 4.0
 _AXIS_STEP = 1.15
-"""The time axis changes its length in such steps, so that it doesn't twitch with each new forecast."""
+"""The time axis grows and shrinks in steps of this size, so that it doesn't jitter with each new forecast."""
 _PAST_SHARE, _ROOM_AHEAD = 0.4, 1.08
 _ALMOST = 0.97
 """A step isn't shown as completed until it is."""
 
 
 def metrics_of(vm: VmId, source: NodeId) -> tuple[Metric, Metric]:
-    """Return what the graphs need of a preview: the source's network, and the VM's memory."""
+    """Return the metrics that the graphs need from a preview: the source's network and the VM's memory."""
     return ("node_sent_bytes_per_second", source), ("vm_memory_bytes", vm)
 
 
@@ -62,13 +62,13 @@ class Scene:
     source: NodeId
     target: NodeId | None
     task: Task | None = None
-    """The real one, once it was requested."""
+    """The real task, once it has been requested."""
     expected: Task | None = None
-    """The same as it ends in the forecast."""
+    """The same task as it ends in the forecast."""
     preview: Preview | None = None
     """The run that `expected` comes from, if it has graphs."""
     phase_seconds: dict[Phase, float] = field(default_factory=dict)
-    """When each phase begins, counted from the request, as far as previews have told."""
+    """The start of each phase relative to the request, as far as previews have shown."""
 
     def asked_ns(self, now_ns: int) -> int:
         """When the request was made. Until then, the forecast begins now."""
@@ -84,7 +84,7 @@ class Scene:
 
 
 class MigrationPictures(QWidget):
-    """Solid is what has happened, dashed what is forecast. All graphs have the same time axis."""
+    """Solid lines show what has happened, dashed lines the forecast. All graphs share one time axis."""
 
     def __init__(self, bridge: Bridge, parent: QWidget) -> None:
         super().__init__(parent)
@@ -113,7 +113,7 @@ class MigrationPictures(QWidget):
         self.route.hide()
 
     def show_scene(self, scene: Scene) -> None:
-        """Draw everything as it stands now."""
+        """Draw the current state."""
         now_ns = self._bridge.time_ns
         asked_ns = scene.asked_ns(now_ns)
         shift = 0.0 if scene.expected is None else in_seconds(asked_ns - scene.expected.asked_ns)
@@ -159,7 +159,7 @@ class MigrationPictures(QWidget):
         return self._previewed[1]
 
     def _span(self, scene: Scene) -> tuple[float, float]:
-        """The axis moves with the clock until the request is made, and then stands still."""
+        """Return the time range. It follows the clock until the request is sent, and is fixed after that."""
         now_ns = self._bridge.time_ns
         asked_ns, end_ns = scene.asked_ns(now_ns), scene.end_ns(now_ns)
         seconds = _USUAL_SECONDS if end_ns is None else in_seconds(end_ns - asked_ns)
@@ -176,7 +176,7 @@ class MigrationPictures(QWidget):
     # Steps, and the picture below them
 
     def _steps(self, scene: Scene, whole: MigrationCourse | None) -> tuple[BarStep, ...]:
-        """Return the steps with the numbers of the article. Durations are only shown where they are known."""
+        """Return the steps, numbered as in Microsoft's article. Durations are shown only if known."""
         titles = _step_titles(scene.kind)
         moments = self._step_moments(scene, whole)
         spans: list[tuple[float, float] | None] = [*pairwise(moments)] if moments else [None] * len(titles)
@@ -213,7 +213,7 @@ class MigrationPictures(QWidget):
         return (start, start, end, end) if is_off else ()
 
     def _shares_done(self, scene: Scene, spans: list[tuple[float, float] | None]) -> list[float]:
-        """The task says which step is in progress; the forecast says how far that has come."""
+        """Return each step's progress. The task gives the current step, and the forecast how far along it is."""
         task = scene.task
         if task is None or task.state.has_ended:
             return [float(task is not None and task.state is TaskState.SUCCEEDED)] * len(spans)
@@ -250,7 +250,7 @@ class MigrationPictures(QWidget):
             )
         else:
             holds = (tr("Shuts the VM down"), tr("The disks stay"), tr("Starts the VM"))
-            if second.seconds and not third.seconds:  # The VM is off, and stays so.
+            if second.seconds and not third.seconds:  # The VM is off and stays off.
                 holds = (tr("Gives up the VM"), tr("The disks stay"), tr("Takes the VM"))
             shares = (1.0 - first.done_share, 1.0, third.done_share)
             legs = (
@@ -266,7 +266,7 @@ class MigrationPictures(QWidget):
     def _memory_by_node(
         self, scene: Scene, whole: MigrationCourse | None, previewed: Line, since_seconds: float
     ) -> tuple[Curve, ...]:
-        """A move copies nothing: the memory is freed on one node, and assigned anew on the other."""
+        """Show memory per node. A move copies nothing: memory is freed on one node and assigned on the other."""
         times, _, _, assigned, _ = self._history.vm_series(scene.vm.id, since_seconds)
         now, cluster = self._history.now_seconds, self._bridge.cluster
         measured = np.append(times, now), np.append(assigned, scene.vm.assigned_bytes)
@@ -316,7 +316,7 @@ class MigrationPictures(QWidget):
     def _network_curves(
         self, scene: Scene, sent: Line, shift_seconds: float, since_seconds: float
     ) -> tuple[Curve, ...]:
-        """Where there is room, the rate at which the guest changes memory stands beside what its node sends."""
+        """Plot what the node sends and, if there is room, the rate at which the guest changes memory."""
         times, _, _, measured, _ = self._history.node_series(scene.source, since_seconds)
         source = node_name(self._bridge.cluster, scene.source)
         self.network.setToolTip(tr("What {node} sends on all its networks.", node=source))
@@ -373,7 +373,7 @@ def _zero_outside(line: Line, start_seconds: float, end_seconds: float) -> Line:
 
 
 def _pause_bands(kind: TaskKind, real: MigrationCourse | None, whole: MigrationCourse | None) -> tuple[ShadedBand, ...]:
-    """Return the time in which the VM is unavailable. It's paler as long as it is only forecast."""
+    """Return the periods in which the VM is unavailable. They are paler while they are only forecast."""
     course = whole or real
     if course is None:
         return ()

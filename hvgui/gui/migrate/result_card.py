@@ -14,7 +14,7 @@ _MAX_ROWS = 6
 
 
 class ResultCard(QWidget):
-    """Losses stand out. A result that differs from its forecast is marked; one that agrees needs no praise."""
+    """Highlights losses, and marks results that differ from their forecast."""
 
     def __init__(self, parent: QWidget) -> None:
         super().__init__(parent)

@@ -51,7 +51,7 @@ class RoutePicture(QWidget):
         self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Expanding)
 
     def show_route(self, stations: tuple[Station, ...], legs: tuple[Leg, ...]) -> None:
-        """Show the stations, with one leg less between them."""
+        """Show the stations and the legs between them."""
         if (stations, legs) != (self.stations, self.legs):
             self.stations, self.legs = stations, legs
             self.setAccessibleDescription("; ".join(f"{one.name}: {one.holds}" for one in stations))

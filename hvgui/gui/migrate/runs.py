@@ -36,11 +36,11 @@ class Runs(FollowedRuns):
         self.runs = runs
 
     def cancel(self, run: MigrationRun) -> None:
-        """Asks for a run to be cancelled; a refusal comes as a notice of the window."""
+        """Request that a run be canceled. A refusal is shown as a notice in the window."""
         if run.task is not None:
             self._bridge.submit(CancelMigration(task=run.task))
 
     def _begun(self, run: Followed) -> None:
-        """Keeps the forecast that was on screen beside the task."""
+        """Store the forecast that was on screen with the task."""
         if isinstance(run, MigrationRun) and run.task is not None and run.forecast is not None:
             self._history.migrations.remember_forecast(run.task, run.forecast)

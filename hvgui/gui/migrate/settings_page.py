@@ -23,7 +23,7 @@ _Order = tuple[NetworkId, ...]
 
 
 def migration_settings(context: CommandContext) -> RequestPage:
-    """The settings that Hyper-V hosts and the cluster share."""
+    """Return the page with the settings that Hyper-V hosts and the cluster share."""
     cluster = context.cluster
     transports = (
         Choice(Transport.TCP_IP, tr("&TCP/IP"), tr("Sends uncompressed memory over one connection")),
@@ -57,7 +57,7 @@ def migration_settings(context: CommandContext) -> RequestPage:
     before, shown = transport.value, tuple(field.value for field in numbers)
 
     def request() -> SetMigrationSettings:
-        """What nobody has changed stays: hosts may have numbers of their own."""
+        """Return the request. Unchanged settings are left alone, because hosts may have their own values."""
         changed = [field.value if field.value != was else None for field, was in zip(numbers, shown, strict=True)]
         at_once, stored, percent, priority = changed
         part = None if percent is None else percent / 100.0
@@ -85,7 +85,7 @@ def migration_settings(context: CommandContext) -> RequestPage:
 
 
 def _networks(cluster: Cluster) -> tuple[Field[_Order], Callable[[], _Order | None]]:
-    """Return the field for the order of networks, and what it asks for; None: as it is."""
+    """Return the field for the network order, and a function that returns the new order or None if unchanged."""
     usual = usual_networks(cluster)
     chosen = tuple(one for one in cluster.migration.networks if one in cluster.networks)
     listed = [*(cluster.networks[one] for one in chosen), *(one for one in usual if one.id not in chosen)]
@@ -102,7 +102,7 @@ def _networks(cluster: Cluster) -> tuple[Field[_Order], Callable[[], _Order | No
 
 
 def _thresholds(now: int) -> dict[int, str]:
-    """The usual ones, and any other number that a scenario or PowerShell has set."""
+    """Return the usual thresholds, plus any other value that a scenario or PowerShell has set."""
     usual = {
         0: tr("No VMs"),
         int(Priority.MEDIUM): tr("VMs with low priority"),

@@ -32,13 +32,13 @@ from hvgui.requests.request import Request
 
 @dataclass
 class Way:
-    """One of the four, and what is known of it by now."""
+    """One of the four ways to migrate, with what is known about it so far."""
 
     kind: TaskKind
     variant: Variant
     forecast: Forecast | None = None
     said: str = ""
-    """What is said in the place of figures: that it is being computed, or why there are none."""
+    """The text shown instead of values: that they are being computed, or why there are none."""
 
     @property
     def title(self) -> str:
@@ -48,7 +48,7 @@ class Way:
 
     @property
     def seconds(self) -> tuple[float, float] | None:
-        """Duration and blackout; None while there is no forecast."""
+        """Duration and blackout, or None while there is no forecast."""
         if self.forecast is None or self.forecast.duration_seconds is None:
             return None
         blackout = self.forecast.blackout_seconds
@@ -79,7 +79,7 @@ _MARGIN = 14
 
 
 class WayBars(QWidget):
-    """Each way as a bar on one scale of time, its blackout set off; figures beside it."""
+    """Draws each way as a bar on a shared time scale, with its blackout highlighted and its values beside it."""
 
     def __init__(self, parent: QWidget | None = None) -> None:
         super().__init__(parent)
@@ -96,7 +96,7 @@ class WayBars(QWidget):
         self.update()
 
     def line(self, way: Way) -> str:
-        """One way in words."""
+        """Describe one way."""
         seconds = way.seconds
         if seconds is None:
             return f"{way.title}: {way.said}"
@@ -109,15 +109,15 @@ class WayBars(QWidget):
         )
 
     def sizeHint(self) -> QSize:
-        """Four rows."""
+        """Return the size for four rows."""
         return QSize(760, 4 * _ROW + 8)
 
     def minimumSizeHint(self) -> QSize:
-        """Four rows, narrower."""
+        """Return the size for four narrower rows."""
         return QSize(480, 4 * _ROW + 8)
 
     def paintEvent(self, event: QPaintEvent) -> None:
-        """All four."""
+        """Paint all four bars."""
         painter = QPainter(self)
         painter.setRenderHint(QPainter.RenderHint.Antialiasing)
         longest = max((way.seconds[0] for way in self._ways if way.seconds is not None), default=1.0) or 1.0
@@ -173,7 +173,7 @@ class WayBars(QWidget):
 
 
 class FourWaysDialog(OwnWindow):
-    """Asks for the four forecasts, one after the other."""
+    """Requests the four forecasts in turn."""
 
     def __init__(self, parent: QWidget | None, bridge: Bridge, vm: VmId) -> None:
         super().__init__(parent, "four ways dialog")
@@ -186,7 +186,7 @@ class FourWaysDialog(OwnWindow):
         self._listed_for: NodeId | None = None
         self.gain = WrappedLabel(parent=self, name="gain")
         self._asked: list[Way] = []
-        """Whose forecasts are still to come."""
+        """The ways whose forecasts are pending."""
         self._build(name)
         self.asker = ForecastAsker(bridge, self)
         self.asker.answered.connect(self._answered)
@@ -218,7 +218,7 @@ class FourWaysDialog(OwnWindow):
         )
 
     def _list_targets(self) -> None:
-        """Every node but the one that has the VM, which may have moved since the last time."""
+        """List every node except the VM's owner, which may have changed since the last call."""
         cluster = self._bridge.cluster
         owner = cluster.vms[self._vm].owner if self._vm in cluster.vms else None
         if owner == self._listed_for:
@@ -233,7 +233,7 @@ class FourWaysDialog(OwnWindow):
         self._listed_for = owner
 
     def ask(self) -> None:
-        """All four anew."""
+        """Request all four forecasts again."""
         self._list_targets()
         self.asker.drop()
         self.ways = tuple(Way(kind, variant, said=tr("Computing...")) for kind, variant in WAYS)
@@ -273,20 +273,20 @@ class FourWaysDialog(OwnWindow):
             self.gain.setText(" ".join(_gain(*pair) for pair in (self.ways[:2], self.ways[2:])))
 
     def _world_replaced(self, _opening: Opening) -> None:
-        """Another moment is shown: all is asked of that one."""
+        """Forecast everything again, because another moment is shown."""
         if self._vm in self._bridge.cluster.vms:
             self.ask()
         else:
             self.reject()
 
     def done(self, result: int) -> None:
-        """Asks nothing more."""
+        """Cancel pending forecasts when the dialog closes."""
         self.asker.drop()
         super().done(result)
 
 
 def _gain(shared: Way, own: Way) -> str:
-    """What a Cluster Shared Volume saves, in one sentence."""
+    """Describe in one sentence what a Cluster Shared Volume saves."""
     with_it, without = shared.seconds, own.seconds
     if with_it is None or without is None:
         return ""
@@ -302,13 +302,13 @@ def _gain(shared: Way, own: Way) -> str:
 
 
 def open_four_ways(parent: QWidget | None, bridge: Bridge, vm: VmId) -> QDialog:
-    """Shows the four; not in the window's way, deletes itself when closed."""
+    """Compare the four ways in a modeless dialog that deletes itself when closed."""
     dialog = FourWaysDialog(parent, bridge, vm)
     dialog.show()
     return dialog
 
 
 def compare_storage_of_selected(context: CommandContext) -> None:
-    """Shows the four ways of the selected VM."""
+    """Compare the four ways for the selected VM."""
     if context.bridge is not None and context.one_vm is not None:
         open_four_ways(context.parent, context.bridge, context.one_vm)

@@ -19,7 +19,7 @@ _OWN_DISK: _Place = (None, None)
 
 
 def move_storage(vms: tuple[VmId, ...], context: CommandContext) -> RequestPage:
-    """Asks where the files are to go."""
+    """Return the page that asks where to move the files."""
     cluster = context.cluster
     first = cluster.vms[vms[0]]
     is_alone = len(vms) == 1 and not first.highly_available

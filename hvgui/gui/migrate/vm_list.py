@@ -17,16 +17,16 @@ _SIGNS = {"bad": "circle-x", "warning": "alert-triangle", "good": "circle-check"
 
 
 class RowWords(NamedTuple):
-    """What stands in a VM's row beside its name."""
+    """The texts in a VM's row, beside its name."""
 
     route: str = "–"
     stands: str = ""
     tone: str = ""
-    """Puts a sign before the last one."""
+    """Puts an icon before the last text."""
 
 
 WordsOf = Callable[[VmId], RowWords]
-"""Asked for rows in sight only: thousands that are not cost nothing."""
+"""Called only for visible rows, so thousands of hidden ones cost nothing."""
 _Row = tuple[VmId, str]
 
 
@@ -52,10 +52,10 @@ MIGRATION_TABLE = TableKind(
 
 
 class VmList(TableView):
-    """One row a VM."""
+    """A list with one row per VM."""
 
     vm_chosen = Signal(object)
-    """VmId."""
+    """Emitted with a VmId."""
 
     def __init__(self, vms: tuple[_Row, ...], words_of: WordsOf, parent: QWidget) -> None:
         super().__init__(TableModel(MIGRATION_TABLE, words_of, parent), parent)
@@ -66,12 +66,12 @@ class VmList(TableView):
 
     @property
     def vm(self) -> VmId:
-        """The row the person is on."""
+        """The VM in the current row."""
         row: _Row = self._model.row_at(self.currentIndex()) or self._model.rows[0]
         return row[0]
 
     def refresh(self) -> None:
-        """Some words are others."""
+        """Update the rows after their texts have changed."""
         self._model.tell_all(1)
 
     def _tell_vm(self, rows: tuple[_Row, ...]) -> None:

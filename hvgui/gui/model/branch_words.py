@@ -19,7 +19,7 @@ _LOST = (VmState.CRITICAL, VmState.PAUSED_CRITICAL)
 
 
 def worst_tint(tints: Iterable[str]) -> str:
-    """Return `bad`, `warning`, or `muted` where all is well."""
+    """Return `bad`, `warning`, or `muted` if everything is healthy."""
     found = "muted"
     for tint in tints:
         if tint == "bad":

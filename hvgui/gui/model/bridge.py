@@ -42,7 +42,7 @@ _MOST_TOLD = 200
 
 @dataclass(frozen=True)
 class Submission:
-    """A request that was sent, with its title at that time. The VM may be renamed or deleted later."""
+    """A request that was sent, with its title at that time, since the VM may be renamed or deleted later."""
 
     request: Request
     title: str
@@ -65,7 +65,7 @@ class Bridge(QObject):
     cluster_changed = Signal(object)
     """Emits the changes, which `cluster` already contains."""
     events_arrived = Signal(object)
-    """tuple[Event, ...]."""
+    """Emits a tuple of new events."""
     tasks_ended = Signal(object)
     """Emits tasks that have finished, with their results."""
     world_replaced = Signal(object)
@@ -76,7 +76,7 @@ class Bridge(QObject):
     pace_changed = Signal(object)
     """Emits the speed of the simulation."""
     request_refused = Signal(object)
-    """Refusal."""
+    """Emits a `Refusal`."""
     answered = Signal()
     """Emitted after all answers of one tick were reported."""
     request_accepted = Signal(object)
@@ -116,7 +116,7 @@ class Bridge(QObject):
         self._timer.start()
 
     def stop(self) -> None:
-        """Stop reading the outbox, send what is waiting, and forget followed requests."""
+        """Stop reading the outbox, send any queued requests, and stop tracking requests."""
         self._sending.finish()
         self._timer.stop()
         self._followed.clear()
@@ -128,8 +128,10 @@ class Bridge(QObject):
         self.submit_all((request,))
 
     def submit_all(self, requests: Iterable[Request], *, starts_clock: bool = False, undo_step: object = None) -> None:
-        """Send requests one after the other, over several turns of the event loop if there are thousands. Later
-        requests wait for them. One undo takes them all back, and the preceding ones with the same `undo_step`.
+        """Send requests one after the other, over several turns of the event loop if there are thousands.
+
+        Later requests wait for them. A single undo reverts them all, along with preceding ones with the same
+        `undo_step`.
 
         `starts_clock`: a paused clock starts if one of them needs time.
         """
@@ -151,8 +153,11 @@ class Bridge(QObject):
             self.session.play()
 
     def ask(self, request: Request, undo_step: object = None) -> Future[Receipt]:
-        """Send a request for a caller that follows it and reports a refusal. Raises RuntimeError if the lab is being
-        closed. One undo takes back consecutive requests with the same object as `undo_step`."""
+        """Send a request for a caller that tracks it and reports any refusal itself.
+
+        Raises RuntimeError if the lab is being closed. A single undo reverts consecutive requests with the same object
+        as `undo_step`.
+        """
         answer = self._send(request, undo_step)
         self._silent.add(answer)
         return answer

@@ -70,11 +70,13 @@ class Refresh:
 
 
 class ClusterView(QObject):
-    """Belongs to a bridge. Holds the cluster, the latest measurements, the progress of migrations, and since when each
-    VM has been running."""
+    """Belongs to a bridge.
+
+    Holds the cluster, the latest measurements, the progress of migrations, and each VM's start time.
+    """
 
     refreshed = Signal(object)
-    """Refresh."""
+    """Emits a `Refresh`."""
 
     def __init__(self, bridge: Bridge, parent: QObject | None = None) -> None:
         super().__init__(parent)
@@ -130,8 +132,10 @@ class ClusterView(QObject):
         return self._standing
 
     def of_hardware(self, ask: Callable[[Cluster], _T]) -> _T:
-        """Return what a function says about nodes, links and storage. It's only called again after these have
-        changed, because views ask at each repaint."""
+        """Return the cached result of a function of nodes, links and storage.
+
+        It is recomputed only after these change, because views ask on every repaint.
+        """
         if ask not in self._known:
             self._known[ask] = ask(self.cluster)
         answer: _T = self._known[ask]
@@ -139,7 +143,7 @@ class ClusterView(QObject):
 
     @property
     def time_ns(self) -> int:
-        """The lab's clock in ns."""
+        """The simulated time in ns."""
         return self.bridge.time_ns
 
     def start(self) -> None:
@@ -219,7 +223,10 @@ class ClusterView(QObject):
             self._forget_nodes(changes.removed_nodes)
 
     def _take_node(self, node: Node) -> None:
-        """Note a change. A new or evicted node, or one in another site, changes the tree and what its filter finds."""
+        """Record a change.
+
+        Adding, evicting or moving a node to another site changes the tree and its filter results.
+        """
         self._new.nodes.add(node.id)
         place = (node.place, node.is_member)
         if self._nodes.get(node.id) != place:

@@ -15,7 +15,7 @@ def one_frame(frames: tuple[Frame, ...]) -> Frame:
         return last
     timeline = next((frame.timeline for frame in reversed(frames) if frame.timeline is not None), None)
     begun = next((place for place in reversed(range(len(frames))) if frames[place].opening is not None), 0)
-    # Whatever precedes a new world belongs to the old one.
+    # Frames before a world replacement belong to the old world.
     frames = frames[begun:]
     return Frame(
         time_ns=last.time_ns,
@@ -39,7 +39,7 @@ def _net_changes(frames: tuple[Frame, ...]) -> Changes:
 
 
 def _thinned(samples: list[MetricsSample]) -> tuple[MetricsSample, ...]:
-    """Return at most `SAMPLES_A_FRAME` samples, evenly spread, including the newest."""
+    """Return at most `SAMPLES_A_FRAME` samples, evenly spaced, including the newest."""
     if len(samples) <= SAMPLES_A_FRAME:
         return tuple(samples)
     step = len(samples) / SAMPLES_A_FRAME

@@ -25,7 +25,7 @@ MOST_SEARCHES = 500
 
 
 class TreeFolder(msgspec.Struct, frozen=True, omit_defaults=True):
-    """A folder. Each VM is in one folder at most."""
+    """A folder. Each VM is in at most one folder."""
 
     number: int
     name: str
@@ -107,7 +107,7 @@ class Folders(QObject):
         return [folder for folder in self.folders.values() if folder.above == above]
 
     def within(self, number: int) -> set[int]:
-        """Return a folder and all folders in it."""
+        """Return a folder and all its subfolders."""
         found, to_do = {number}, [number]
         while to_do:
             fresh = {one.number for one in self.below(to_do.pop())} - found

@@ -29,7 +29,7 @@ if TYPE_CHECKING:
 
 @dataclass(kw_only=True)
 class Followed:
-    """One request and its current state."""
+    """A tracked request and its current state."""
 
     name: str
     """The name of its object when it was sent."""
@@ -41,7 +41,7 @@ class Followed:
     last: Task | None = None
     """The latest state of the task: running, or finished with its result."""
     refused: str = ""
-    """The reasons for a refusal, or why the request is no longer followed."""
+    """The reasons for a refusal, or why the request is no longer tracked."""
 
     @property
     def is_over(self) -> bool:
@@ -55,7 +55,7 @@ class Followed:
 
 
 class FollowedRuns(QObject):
-    """Sends requests and follows each of them. Subclasses define the type of `runs` and how to cancel one."""
+    """Sends requests and tracks each of them. Subclasses define the type of `runs` and how to cancel one."""
 
     changed = Signal()
     """Emitted when a request's state has changed."""
@@ -80,7 +80,7 @@ class FollowedRuns(QObject):
         return all(run.is_over for run in self._all)
 
     def submit(self) -> None:
-        """Send all requests in their order. One undo takes them all back."""
+        """Send all requests in order. A single undo reverts them all."""
         self._submitting.begin(self._submit_all())
 
     def _submit_all(self) -> Iterator[None]:
@@ -99,7 +99,7 @@ class FollowedRuns(QObject):
         self.changed.emit()
 
     def leave(self) -> None:
-        """Stop following when the dialog closes. Running tasks continue."""
+        """Stop tracking when the dialog closes. Running tasks continue."""
         self._submitting.finish()
         self._waiting.clear()
         if isValid(self._bridge):
@@ -146,8 +146,10 @@ class FollowedRuns(QObject):
             self.changed.emit()
 
     def _end_of(self, task: TaskId) -> Task | None:
-        """Return the finished task once the copy of the cluster includes its changes. The message about the end may
-        arrive one frame earlier."""
+        """Return the finished task once the copy of the cluster includes its changes.
+
+        The completion message may arrive one frame earlier.
+        """
         ended = self._ended.get(task)
         return ended if ended is not None and (ended.ended_ns or 0) <= self._bridge.time_ns else None
 
@@ -157,8 +159,10 @@ class FollowedRuns(QObject):
         return timeline is not None and timeline.looking_at_ns is not None
 
     def _take_world(self, opening: Opening) -> None:
-        """Handle a change to another moment. Looking at the past changes nothing; after an undo, each request has its
-        state of that time."""
+        """Handle a jump to another moment.
+
+        Viewing the past changes nothing; an undo returns each request to its state at that time.
+        """
         if self._is_past:
             return
         self._ended.clear()

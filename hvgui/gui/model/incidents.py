@@ -26,7 +26,9 @@ from hvgui.lab.messages.incidents import Incident, IncidentLog, Outage, is_resta
 _T = TypeVar("_T")
 _CLOSED_KEY, _MOST_CLOSED = "band/closed", 200
 _SLOW_SECONDS, _REST_FOR_WORK = 0.02, 10
-"""An answer that took longer than this stays in use for so many times as long, although the cluster changes."""
+"""An answer that took longer than the first value is reused for that time multiplied by the second, even if the cluster
+changes.
+"""
 _UNKNOWN = Milestones({}, {})
 
 
@@ -39,7 +41,7 @@ class Incidents(QObject):
     """Belongs to a bridge. It does nothing while the lab is paused."""
 
     changed = Signal()
-    """Emitted when a forecast has arrived or a result was closed."""
+    """Emitted when a forecast has arrived or a result was dismissed."""
 
     def __init__(self, bridge: Bridge, parent: QObject) -> None:
         super().__init__(parent)
@@ -73,8 +75,10 @@ class Incidents(QObject):
         return self._bridge.incidents
 
     def of_outage(self, ask: Callable[[Cluster, Outage, set[VmId]], _T], outage: Outage) -> _T:
-        """Return what a function says about the outage and the unavailable VMs. It's only called again after these have
-        changed, because it may look at thousands."""
+        """Return the cached result of a function of the outage and the unavailable VMs.
+
+        It is recomputed only after these change, because it may examine thousands of VMs.
+        """
         is_new = self._known_of != (outage, len(outage.causes))
         if is_new or (self._revision != self.log.revision and not self._resting.isActive()):
             self._known_of, self._revision = (outage, len(outage.causes)), self.log.revision
@@ -89,8 +93,10 @@ class Incidents(QObject):
         return answer
 
     def milestones(self) -> Milestones:
-        """Return when waits will end, as far as that is known yet. The forecast is made again after each request and
-        each change of a node's state."""
+        """Return when waiting periods will end, as far as is known.
+
+        The forecast is renewed after each request and each node state change.
+        """
         cluster, timeline = self._bridge.cluster, self._bridge.timeline
         about = (
             [(node.state, node.service, node.drain, node.silent_since_ns) for node in cluster.nodes.values()],
@@ -119,10 +125,10 @@ class Incidents(QObject):
             self._milestones, self._future = future.result(), None
             self.changed.emit()
 
-    # Closed results
+    # Dismissed results
 
     def is_closed(self, incident: Incident) -> bool:
-        """Return whether the user has closed the result of an incident, also before the lab was reopened."""
+        """Return whether the user has dismissed an incident's result, in this session or an earlier one."""
         return self._key(incident) in self._closed
 
     def close(self, incident: Incident) -> None:
@@ -131,7 +137,10 @@ class Incidents(QObject):
         self.changed.emit()
 
     def _key(self, incident: Incident) -> str:
-        """Return the lab, the time of the result, and what tells it from others. An outage that goes on has another."""
+        """Return a unique key from the lab and the result's time and identity.
+
+        An outage that continues gets a new key.
+        """
         if isinstance(incident, Outage):
             time_ns, what = max(incident.causes[-1].time_ns, incident.recovered_ns), incident.causes[-1]
         else:
@@ -153,7 +162,7 @@ class Incidents(QObject):
         self._begin()
         timeline = self._bridge.timeline
         if timeline is None or timeline.looking_at_ns is None:
-            # What was undone has a result again when it's repeated.
+            # An operation that was undone shows its result again when it's repeated.
             last = opening.events[-1].serial if opening.events else 0
             self._keep_closed([key for key in self._closed if not _is_after(key, self._lab, last)])
 

@@ -40,7 +40,7 @@ def name_key(name: str) -> NameKey:
 
 
 def _places_around(node: Node | San) -> Iterator[FaultDomain]:
-    """Yield the site, rack and chassis of a node or SAN, as far as it has them."""
+    """Yield the site, rack and chassis of a node or SAN, where defined."""
     if node.site:
         yield FaultDomain(node.site)
     if node.rack:
@@ -64,19 +64,19 @@ class Branches:
     __hash__ = None  # type: ignore[assignment]  # changes, so it can't be a key
 
     def children(self, key: int) -> list[int]:
-        """Return the places below a place."""
+        """Return the children of a tree key."""
         return self._children.get(key, [])
 
     def parents(self) -> tuple[int, ...]:
-        """Return all places that may have children."""
+        """Return all keys that may have children."""
         return tuple(self._children)
 
     def parent_of(self, key: int) -> int | None:
-        """Return the parent of a place, or None for the cluster and hidden objects."""
+        """Return the parent of a key, or None for the cluster and hidden objects."""
         return self._parents.get(key)
 
     def row_of(self, key: int) -> int | None:
-        """Return the row of a place below its parent, or None for hidden objects."""
+        """Return the row of a key under its parent, or None for hidden objects."""
         if key == self._root:
             return 0
         parent = self._parents.get(key)
@@ -137,7 +137,7 @@ class Inventory:
 
     @property
     def names_hold(self) -> bool:
-        """Return whether the VMs and their names are those that were sorted."""
+        """Return whether the VMs and their names are unchanged since they were sorted."""
         vms = self._cluster_view.cluster.vms
         names = self._names
         return len(vms) == len(names) and all(names.get(vm) == record.name for vm, record in vms.items())
@@ -152,7 +152,7 @@ class Inventory:
         return bool(refresh.nodes) or any(self._passes(vm) != self._passing.get(vm) for vm in refresh.vms)
 
     def searches_differ(self) -> bool:
-        """Return whether a saved search finds other VMs than it shows."""
+        """Return whether the results of a saved search differ from those shown."""
         both = ((self._cluster_view.vms_in(ref), found) for ref, found in self._found_by.items())
         return any(now is not before and now != before for now, before in both)
 
@@ -219,7 +219,7 @@ class Inventory:
         top = tree_key(Ref(Kind.NODES))
         groups: dict[int, dict[int, str]] = {top: {}}
         inside: dict[int, list[int]] = {top: []}
-        # A site with nothing but an evicted server isn't one of the cluster.
+        # A site that contains only an evicted server isn't part of the cluster.
         known = set(places(self._cluster_view.cluster))
         # Storage may be in a site or rack without nodes.
         sans = () if self._wanted else self._cluster_view.cluster.sans.values()
@@ -271,7 +271,7 @@ class Inventory:
         return bool(children[tree_key(place)])
 
     def _passes(self, vm: VmId) -> bool:
-        """Return whether a VM or the name of a folder around it matches the filter."""
+        """Return whether a VM or the name of an enclosing folder matches the filter."""
         if self._wanted.fits_vm(self._cluster_view.haystack(vm)):
             return True
         folders = self._cluster_view.folders

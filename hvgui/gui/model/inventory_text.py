@@ -128,8 +128,11 @@ def _storage_icon(cluster_view: ClusterView, ref: Ref) -> tuple[str, str]:
 
 
 def in_place_of_state(cluster_view: ClusterView, ref: Ref) -> tuple[str, str] | None:
-    """Return what a healthy row shows, and its tint: a node's number of VMs, a volume's use, nothing for a VM. If every
-    row showed its state, those with a problem would be hard to find. None: the row shows its state."""
+    """Return the text and tint that a healthy row shows instead of its state, or None to show the state.
+
+    A node shows its number of VMs, a volume its usage, and a VM nothing. If every row showed its state, those with a
+    problem would be hard to find.
+    """
     cluster = cluster_view.cluster
     if ref.kind is Kind.VM:
         vm = cluster.vms[ref.vm]

@@ -47,8 +47,9 @@ def shared_until(timeline: Timeline, first: int, second: int) -> int | None:
 
 
 def holds_until(before: Timeline | None, after: Timeline | None, time_ns: int) -> tuple[int, bool]:
-    """Return up to which moment in ns known data stays valid when another moment is shown, and whether later data is
-    still ahead (it returns with the present) or was undone."""
+    """Return the time in ns up to which known data stays valid when another moment is shown, and whether later data is
+    still ahead (it returns with the present) or was undone.
+    """
     if after is None:
         return time_ns, False
     # Before the first timeline arrives, only the current branch has been shown.

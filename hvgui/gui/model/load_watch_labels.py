@@ -97,7 +97,7 @@ def watch_words(watch: LoadWatch) -> str:
 
 
 def role_words(watch: LoadWatch) -> tuple[str, ...]:
-    """Return which product does what, because System Center needs two for this."""
+    """Return which product does what, because System Center splits this feature across two products."""
     moves = {
         WatchMode.OFF: tr("Manager (Virtual Machine Manager): moves no VM."),
         WatchMode.MANUAL: tr("Manager (Virtual Machine Manager): live-migrates a VM once you implement the tip."),

@@ -47,8 +47,10 @@ _MOVE_STEPS: Plan = (
     (Phase.STARTING, "3", "Start on target", 2.0),
 )
 _PART_OF = {Phase.WAITING_FOR_LUN: Phase.READING, Phase.MOVING_OWNERSHIP: Phase.READING}
-"""Phases of a quick migration that have no step of their own: the state is on the shared disk, and the other node takes
-the disk before it reads it."""
+"""Quick migration phases that have no step of their own.
+
+The state is on the shared disk, and the target node takes over the disk before reading it.
+"""
 _PLANS = {TaskKind.LIVE_MIGRATION: _LIVE_STEPS, TaskKind.QUICK_MIGRATION: _QUICK_STEPS, TaskKind.MOVE: _MOVE_STEPS}
 
 

@@ -39,7 +39,7 @@ class Kind(enum.IntEnum):
     FILE = 17
     """A virtual disk file that isn't attached to any VM."""
     SWITCHES = 18
-    """A group in the tree. Settings of the window contain these numbers, so they can't be reordered."""
+    """A group in the tree. These numbers are stored in the window's settings, so they can't be reordered."""
     SWITCH = 19
     PLACE = 20
     """A site, rack or chassis: a group of nodes in the tree."""
@@ -96,9 +96,9 @@ _KIND_SHIFT = _NUMBER_BITS
 _KINDS = {int(kind): kind for kind in Kind}
 """Faster than Kind(number), which is needed for every row of the tree."""
 _ON_NODE = 1 << 52
-"""Set in the key of a VM below its node, because the same VM also stands below Services and applications."""
+"""Set in the key of a VM under its node, because the same VM also appears under Services and applications."""
 _SEARCH_SHIFT = 53
-"""The bits above contain the number of the saved search that a VM stands below."""
+"""The higher bits hold the number of the saved search that a VM appears under."""
 _OBJECT_MASK = _ON_NODE - 1
 
 
@@ -145,24 +145,24 @@ def place_at(cluster: Cluster, ref: Ref) -> FaultDomain | None:
 
 
 def tree_key(ref: Ref, *, on_node: bool = False) -> int:
-    """Return an object's place in the tree as a positive integer."""
+    """Return an object's key in the tree, a positive integer."""
     key = ref.kind << _KIND_SHIFT | ref.number
     return key | _ON_NODE if on_node else key
 
 
 def key_in_search(vm: int, search: int) -> int:
-    """Return the place of a VM below a saved search."""
+    """Return the tree key of a VM under a saved search."""
     return search << _SEARCH_SHIFT | tree_key(vm_ref(vm))
 
 
 def ref_of(key: int) -> Ref:
-    """Return the object at a place in the tree."""
+    """Return the object with this tree key."""
     key &= _OBJECT_MASK
     return Ref(_KINDS[key >> _KIND_SHIFT], key & _NUMBER_MASK)
 
 
 def is_on_node(key: int) -> bool:
-    """Return whether a place is that of a VM below its node."""
+    """Return whether a tree key belongs to a VM under its node."""
     return bool(key & _ON_NODE)
 
 

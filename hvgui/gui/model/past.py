@@ -28,7 +28,7 @@ class _AskedMoment:
     future: Future[Any]
     what: str
     done: str = ""
-    """What to say when it has succeeded."""
+    """The message to show on success."""
 
 
 def reason_of(timeline: Timeline | None) -> str:
@@ -86,7 +86,7 @@ class Past(QObject):
 
     @property
     def present_ns(self) -> int:
-        """The moment of the present in ns."""
+        """The present time in ns."""
         if self.timeline is not None and self.is_looking:
             return self.timeline.present_ns
         return self.bridge.time_ns

@@ -19,7 +19,7 @@ def place_of(record: Node | San) -> str:
 
 
 def site_words(cluster: Cluster, vm: VirtualMachine) -> str:
-    """Return where a VM runs, and the site of its storage if that is another one."""
+    """Return where a VM runs, and the site of its storage if that differs."""
     node, stored = cluster.nodes[vm.owner], storage_site(cluster, vm)
     if not stored or stored == node.site:
         return place_of(node)
@@ -45,7 +45,7 @@ def following_words(cluster: Cluster, vm: VirtualMachine) -> str:
 
 
 def place_title(place: FaultDomain) -> str:
-    """Return what a place is: `Rack in North`."""
+    """Return the kind and location of a place: `Rack in North`."""
     kind = tr(_KINDS[place.kind])
     around = ", ".join(one for one in (place.site, place.rack) if one and one != place.name)
     return tr("{kind} in {place}", kind=kind, place=around) if around else kind
@@ -61,7 +61,7 @@ def place_state(cluster: Cluster, place: FaultDomain) -> str:
 
 
 def place_tint(cluster: Cluster, place: FaultDomain) -> str:
-    """Return the tint of a place: `bad` if all of it has failed, `warning` if a part has."""
+    """Return the tint of a place: `bad` if all of it has failed, `warning` if part of it has."""
     works = [cluster.nodes[node].is_up for node in nodes_in(cluster, place)]
     works += [cluster.sans[san].up for san in sans_in(cluster, place)]
     return "muted" if all(works) else "warning" if any(works) else "bad"

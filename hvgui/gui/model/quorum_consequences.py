@@ -52,7 +52,7 @@ def stops_nodes(cluster: Cluster, requests: Sequence[Request]) -> bool:
 
 
 def _single(cluster: Cluster, requests: Sequence[Request]) -> list[Request]:
-    """Return the requests with the failure of a site or rack as that of everything in it."""
+    """Return the requests, with each site or rack failure expanded into failures of everything in it."""
     return [part for one in requests for part in (one.parts(cluster) if isinstance(one, FailPlace) else (one,))]
 
 
@@ -90,7 +90,7 @@ def _records(cluster: Cluster, request: Request) -> Iterator[Record]:
 
 
 def _goodbye(cluster: Cluster, gone: Node) -> Iterator[Record]:
-    """With dynamic quorum, a node that leaves properly gives up its vote."""
+    """With dynamic quorum, a node that leaves gracefully gives up its vote."""
     active = standing(cluster).active
     stay = [node for node in active if node != gone.id] if gone.id in active else ()
     for record in dealt_votes(cluster, stay):

@@ -20,17 +20,17 @@ CHECKPOINT_TYPES = {
     CheckpointType.STANDARD: "Standard, with memory",
     CheckpointType.DISABLED: "Disabled",
 }
-"""The choices in Hyper-V Manager, in short."""
+"""Short versions of the choices in Hyper-V Manager."""
 
 
 def version_words(cluster: Cluster, vm: VirtualMachine) -> str:
-    """Return a VM's configuration version; empty: its platform doesn't have any."""
+    """Return a VM's configuration version, or an empty string if its platform has none."""
     version = version_of(cluster, vm)
     return f"{version:.1f}" if version else ""
 
 
 def device_words(vm: VirtualMachine) -> str:
-    """Name the devices of its node that a VM uses."""
+    """List the host devices that a VM uses."""
     names = [
         tr("{device} (partition)", device=one.name) if one.kind is DeviceKind.PARTITION else one.name
         for one in vm.devices
@@ -51,7 +51,7 @@ def release_rows(cluster: Cluster, vm: VirtualMachine) -> tuple[tuple[str, str],
 
 
 def upgrade_words(cluster: Cluster) -> str:
-    """Say how far a rolling upgrade is. Empty: none is in progress."""
+    """Describe the progress of a rolling upgrade. Empty if none is in progress."""
     release, nodes = next_release(capabilities(cluster.profile)), members(cluster)
     done = sum(has_next(cluster, node) for node in nodes)
     if release is None or not done:

@@ -19,7 +19,7 @@ LEVELS = {
 
 
 def vm_on_isolated_node(cluster: Cluster, vm: VirtualMachine) -> str:
-    """Return why a VM is paused or unmonitored, in a few words; empty: it is neither."""
+    """Return briefly why a VM is paused or unmonitored, or an empty string if it is neither."""
     if vm.lacks_room:
         return tr("No space for its disks")
     is_held = cluster.nodes[vm.owner].isolated_since_ns is not None and vm.highly_available
@@ -28,7 +28,7 @@ def vm_on_isolated_node(cluster: Cluster, vm: VirtualMachine) -> str:
 
 
 def resiliency_rows(cluster: Cluster) -> tuple[tuple[str, str], ...]:
-    """The cluster's settings, for its page."""
+    """Return the cluster's resiliency settings for its page."""
     settings = cluster.resiliency
     times = settings.quarantine_threshold
     is_limited = settings.quarantine_seconds < UNTIL_CLEARED_SECONDS
@@ -48,7 +48,7 @@ def resiliency_rows(cluster: Cluster) -> tuple[tuple[str, str], ...]:
 
 
 def vm_resiliency_rows(cluster: Cluster, vm: VirtualMachine) -> Iterator[tuple[str, str]]:
-    """Yield how long a VM waits for its node and its storage, for its page; nothing on releases without that."""
+    """Yield rows for how long a VM waits for its node and its storage, on releases that support this."""
     if not cluster.profile.failures.isolates:
         return
     if vm.highly_available:

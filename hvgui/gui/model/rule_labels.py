@@ -26,7 +26,7 @@ _NEXT = {
 
 
 def rule_words(cluster: Cluster, rule: AffinityRule) -> str:
-    """Describe what a rule is about."""
+    """Describe what a rule applies to."""
     vms = [vm for vm in rule.vms if vm in cluster.vms]
     volumes = [volume for volume in rule.volumes if volume in cluster.volumes]
     members = member_names(cluster, vms, volumes) if vms or volumes else tr("No virtual machines")
@@ -35,7 +35,7 @@ def rule_words(cluster: Cluster, rule: AffinityRule) -> str:
 
 
 def set_words(cluster: Cluster, one: GroupSet) -> str:
-    """Describe which VMs a set has, and when they start."""
+    """Describe the VMs in a set, and when they start."""
     vms = [vm for vm in one.vms if vm in cluster.vms]
     members = member_names(cluster, vms, ()) if vms else tr("No virtual machines")
     if one.is_global:
@@ -44,7 +44,7 @@ def set_words(cluster: Cluster, one: GroupSet) -> str:
 
 
 def next_words(one: GroupSet) -> str:
-    """Describe when the sets after a set start."""
+    """Describe when the sets that depend on this set start."""
     words = _NEXT[one.startup, not one.startup_count]
     return tr(words, delay=format_seconds(one.startup_delay_seconds), count=one.startup_count)
 
@@ -75,7 +75,7 @@ def _first(rows: list[tuple[str, str]], count: int) -> tuple[tuple[str, str], ..
 
 
 def free_rule_name(cluster: Cluster) -> str:
-    """Return the name that is proposed for a new affinity rule."""
+    """Return the default name for a new affinity rule."""
     taken, number = {one.name.casefold() for one in cluster.affinity.rules}, 1
     while f"rule {number}" in taken:
         number += 1
@@ -83,6 +83,6 @@ def free_rule_name(cluster: Cluster) -> str:
 
 
 def free_set_name(cluster: Cluster) -> str:
-    """Return the name that is proposed for a new set."""
+    """Return the default name for a new set."""
     sets = cluster.group_sets
     return next(f"Set {one}" for one in range(1, len(sets.sets) + 2) if sets.named(f"Set {one}") is None)

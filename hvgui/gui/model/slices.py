@@ -12,14 +12,14 @@ STEPS = 200
 _MOST_SECONDS = 0.025
 """Processor time after which a slice of slow steps ends early."""
 _LOOK_EVERY = 8
-"""Number of steps between two looks at the clock."""
+"""Number of steps between checks of the elapsed time."""
 
 
 class Slices(QObject):
     """Runs one job at a time."""
 
     def __init__(self, name: str, parent: QObject, *, steps: int = STEPS, rest_ms: int = 0) -> None:
-        """`steps`: number in a slice; `rest_ms`: time for the event loop between two slices."""
+        """`steps`: steps per slice; `rest_ms`: time left to the event loop between slices."""
         super().__init__(parent)
         self._steps: Iterator[object] | None = None
         self._in_a_slice = steps

@@ -15,30 +15,30 @@ if TYPE_CHECKING:
     from hvgui.lab.messages.frames import Frame
 
 SLOW = 0.1
-"""Simulated seconds a second while the VM is paused, and in the last second before."""
+"""Simulated seconds per second while the VM is paused, and during the second before."""
 _LAST_SECONDS = 1.0
 _NEVER_FASTER_THAN = 4.0
-"""Times the seconds that are left: so the clock slows down in time, however fast it goes."""
+"""Maximum speed as a multiple of the seconds left, so that the clock slows down in time at any speed."""
 _ENDING = (Phase.BLACKOUT, Phase.STARTING, Phase.ARP)
 
 
 class SlowMotion(QObject):
-    """While it is on, the lab's clock slows down before a live migration pauses its VM, until that has ended."""
+    """When on, slows the clock from just before a live migration pauses its VM until the pause ends."""
 
     changed = Signal(bool)
-    """Whether it is on."""
+    """Emits whether it is on."""
 
     def __init__(self, bridge: Bridge, vm: VmId, parent: QObject) -> None:
         super().__init__(parent)
         self._bridge, self._vm = bridge, vm
         self._before: float | None = None
-        """The speed that was wanted before the clock was slowed down."""
+        """The requested speed before the clock was slowed down."""
         self.is_on = False
         self._progress: MigrationProgress | None = None
         bridge.frame_arrived.connect(self._take)
 
     def turn(self, is_on: bool) -> None:
-        """Turns it on or off."""
+        """Turn slow motion on or off."""
         if is_on != self.is_on:
             self.is_on = is_on
             self._follow()
@@ -90,5 +90,5 @@ class SlowMotion(QObject):
         ):
             return float("inf")
         left = progress.seconds_left_low - _LAST_SECONDS
-        # A few steps only: each change of speed is a message to the engine.
+        # Use only a few steps, because each speed change is a message to the engine.
         return next((speed for speed in (60.0, 10.0, 2.0, 1.0) if speed <= left * _NEVER_FASTER_THAN), SLOW)

@@ -102,7 +102,7 @@ NODE_ICONS = {
 }
 
 MEMORY_STATES = {MemoryStatus.OK: "OK", MemoryStatus.LOW: "Low", MemoryStatus.WARNING: "Warning"}
-"""How much of its memory buffer a VM has, as in Hyper-V Manager."""
+"""Names for how much of its memory buffer a VM has, as in Hyper-V Manager."""
 LOAD_CURVES = {
     CurveKind.CONSTANT: "constant",
     CurveKind.DAILY: "daily pattern",

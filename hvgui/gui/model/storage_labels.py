@@ -83,7 +83,7 @@ def path_words(cluster: Cluster, node: NodeId, san: San) -> str:
 
 
 def lun_path(cluster: Cluster, lun: Lun) -> str:
-    """Where nodes see a LUN: its owner as a drive, or a folder once letters run out; all of them a shared volume."""
+    """Return a LUN's path: a drive on its owner (a folder once drive letters run out), or a shared volume."""
     carried = next((volume for volume in cluster.volumes.values() if volume.lun == lun.id), None)
     if carried is not None:
         return carried.path

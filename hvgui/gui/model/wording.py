@@ -70,7 +70,7 @@ BRANCHES = {
 
 
 def vm_state(vm: VirtualMachine) -> str:
-    """Return a VM's state in a word: its own state, `Template`, `Replica`, `Failed` or `Pending` (to be started)."""
+    """Return a VM's state in a word: its own state, `Template`, `Replica`, `Failed` or `Pending` (waiting to start)."""
     if vm.is_template or vm.is_failed:
         return tr(TEMPLATE if vm.is_template else "Failed")
     if vm.is_replica:
@@ -79,12 +79,15 @@ def vm_state(vm: VirtualMachine) -> str:
 
 
 def vm_status(cluster: Cluster, vm: VirtualMachine) -> str:
-    """Return a VM's state in a word, as the cluster has it: `Unmonitored` while it stays with an isolated node."""
+    """Return a VM's state as the cluster sees it: `Unmonitored` while it remains on an isolated node."""
     return tr(UNMONITORED) if shows_unmonitored(cluster, vm) else vm_state(vm)
 
 
 def shows_unmonitored(cluster: Cluster, vm: VirtualMachine) -> bool:
-    """Return whether a VM stays with an isolated node. The cluster can't know whether it runs, is paused or is lost."""
+    """Return whether a VM remains on an isolated node.
+
+    The cluster can't tell whether it is running, paused or failed.
+    """
     if cluster.nodes[vm.owner].isolated_since_ns is None or not vm.highly_available or vm.is_failed:
         return False
     if vm.state is VmState.CRITICAL:
@@ -157,7 +160,7 @@ def time_left(progress: MigrationProgress | None) -> str:
 
 
 def rough_time_left(progress: MigrationProgress | None) -> str:
-    """Return the remaining time as text that changes seldom: `About 10 s left`. Empty if unknown."""
+    """Return the remaining time as text that rarely changes: `About 10 s left`. Empty if unknown."""
     if progress is None or progress.seconds_left_low is None:
         return ""
     low = _whole(progress.seconds_left_low)
@@ -173,7 +176,7 @@ _STEP_SECONDS = 5
 
 
 def _whole(seconds: float) -> str:
-    """Return whole seconds, and from a minute on steps of five."""
+    """Round to whole seconds, or to steps of five from a minute up."""
     step = 1 if seconds < 60 else _STEP_SECONDS
     whole = max(1, round(seconds / step) * step)
     return tr("{count} s", count=whole) if whole < 60 else format_seconds(whole)

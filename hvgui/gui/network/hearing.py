@@ -10,7 +10,10 @@ from hvgui.gui.model.objects import Kind, Ref
 
 
 def deaf_to(cluster: Cluster, chosen: Ref | None) -> frozenset[NodeId]:
-    """Living nodes that do not hear the chosen node; empty where none is chosen, or it sends nothing."""
+    """Return the running nodes that get no heartbeats from the selected node.
+
+    Empty if none is selected or it sends none.
+    """
     if chosen is None or chosen.kind is not Kind.NODE or chosen.node not in cluster.nodes:
         return frozenset()
     if not is_alive(cluster, chosen.node):
@@ -21,10 +24,10 @@ def deaf_to(cluster: Cluster, chosen: Ref | None) -> frozenset[NodeId]:
 
 
 def is_cut_off(cluster_view: ClusterView, node: NodeId) -> bool:
-    """Whether a node is alive, and not among those that go on as the cluster."""
+    """Return whether a node is running but isn't among those that continue as the cluster."""
     return is_alive(cluster_view.cluster, node) and node not in cluster_view.standing.active
 
 
 def loses_heartbeats(cluster_view: ClusterView, key: LinkKey) -> bool:
-    """Whether heartbeats over a link get lost, for its own or its network's sake."""
+    """Return whether a link loses heartbeats, because of its own setting or its network's."""
     return bool(cluster_view.cluster.links[key].heartbeat_loss or cluster_view.cluster.networks[key[1]].heartbeat_loss)

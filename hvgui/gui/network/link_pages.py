@@ -15,7 +15,7 @@ from hvgui.requests.faults import SetLinkSpeed
 
 
 def link_speed(links: tuple[Ref, ...], context: CommandContext) -> RequestPage:
-    """For one link, or the same speed for several."""
+    """Return the page that sets the speed of one or more links."""
     names = first_names([ref_name(context.cluster, ref) for ref in links])
     speed = quantity("link speed", tr("Speed"), context.cluster.links[links[0].link].bytes_per_second, LINK_SPEED)
     return RequestPage(
@@ -30,7 +30,7 @@ def link_speed(links: tuple[Ref, ...], context: CommandContext) -> RequestPage:
 
 
 def link_address(link: Ref, context: CommandContext) -> RequestPage:
-    """For one link."""
+    """Return the page that sets the address of a link."""
     address = text("link address", tr("Address"), context.cluster.links[link.link].address, example="10.0.0.21")
     return RequestPage(
         context,

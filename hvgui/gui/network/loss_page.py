@@ -19,7 +19,7 @@ _YEAR_SECONDS = 366 * 86_400
 
 
 def heartbeat_loss(refs: tuple[Ref, ...], context: CommandContext) -> RequestPage:
-    """For networks, or for links of nodes."""
+    """Return the page that sets the heartbeat loss of networks or links."""
     cluster, first = context.cluster, refs[0]
     now = cluster.links[first.link] if first.kind is Kind.LINK else cluster.networks[first.network]
     lost = now.heartbeat_loss or _HALF
@@ -41,7 +41,7 @@ def heartbeat_loss(refs: tuple[Ref, ...], context: CommandContext) -> RequestPag
 
 
 def _meaning(beat: HeartbeatSettings, loss: float) -> str:
-    """What it comes to where there is no other network."""
+    """Describe the effect of the loss if there is no other network."""
     threshold = beat.same_subnet_threshold
     seconds = waiting_heartbeats(loss, threshold, _HALF) * beat.delay_seconds()
     if seconds > _YEAR_SECONDS:

@@ -19,22 +19,22 @@ from hvgui.gui.network.hearing import is_cut_off, loses_heartbeats
 
 @dataclass(frozen=True)
 class Traffic:
-    """What a link carries at the moment; below 0: not known yet."""
+    """A link's current traffic. Negative values mean that it isn't known yet."""
 
     sent_bytes_per_second: float
     received_bytes_per_second: float
 
     def share_of(self, link: Link) -> float:
-        """The busier direction as a share of what the link carries, 0..1."""
+        """Return the busier direction as a share of the link's capacity, 0..1."""
         busiest = max(self.sent_bytes_per_second, self.received_bytes_per_second, 0.0)
         carries = link.goodput_bytes_per_second
         return min(1.0, busiest / carries) if carries > 0.0 else 0.0
 
 
 def traffic_of(cluster_view: ClusterView) -> dict[LinkKey, Traffic]:
-    """What every link carries, out of the newest figures."""
+    """Return the traffic of every link from the latest sample."""
     sample = cluster_view.sample
-    # Figures from before a server came or went are of other links.
+    # A sample from before a server was added or removed refers to other links.
     if sample is not None and len(sample.link_sent_bytes_per_second) != len(cluster_view.cluster.links):
         sample = None
     sent = sample.link_sent_bytes_per_second if sample is not None else None
@@ -46,14 +46,14 @@ def traffic_of(cluster_view: ClusterView) -> dict[LinkKey, Traffic]:
 
 
 def tone_of(link: Link) -> str:
-    """`bad` where it is cut, `warning` where it is slow, else `accent`."""
+    """Return `bad` if the link is down, `warning` if it is slow, otherwise `accent`."""
     if not link.up:
         return "bad"
     return "warning" if link.bytes_per_second < SLOW_LINK else "accent"
 
 
 def link_words(cluster_view: ClusterView, key: LinkKey, traffic: Traffic) -> str:
-    """A link in a few lines."""
+    """Describe a link in a few lines."""
     link = cluster_view.cluster.links[key]
     node, network = cluster_view.cluster.nodes[key[0]].name, cluster_view.cluster.networks[key[1]].name
     lines = [
@@ -81,7 +81,7 @@ def link_words(cluster_view: ClusterView, key: LinkKey, traffic: Traffic) -> str
 
 
 def network_words(cluster_view: ClusterView, network: NetworkId) -> tuple[str, str]:
-    """Its name, and below it what is wrong with it, or role and subnet."""
+    """Return a network's name, followed by its problem or else its role and subnet."""
     record = cluster_view.cluster.networks[network]
     wrong = partition_words(cluster_view.cluster, record)
     if not wrong and record.heartbeat_loss:
@@ -90,7 +90,7 @@ def network_words(cluster_view: ClusterView, network: NetworkId) -> tuple[str, s
 
 
 def node_words(cluster_view: ClusterView, node: NodeId) -> str:
-    """Its state, and who hears it."""
+    """Describe a node's state and which nodes receive its heartbeats."""
     record = cluster_view.cluster.nodes[node]
     state = tr("Lost communication") if is_cut_off(cluster_view, node) else node_state(record)
     hearing = "\n".join(f"{caption}: {value}" for caption, value in heartbeat_rows(cluster_view, node)[:-1])

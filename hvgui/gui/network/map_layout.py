@@ -10,7 +10,7 @@ from hvgui.cluster.cluster import Cluster, LinkKey
 from hvgui.cluster.ids import NetworkId, NodeId
 
 GUTTER = 222.0
-"""At the left, where networks say who they are."""
+"""The left margin, which holds the network names."""
 MARGIN = 16.0
 NODE_HEIGHT = 44.0
 RAIL_HEIGHT = 22.0
@@ -21,12 +21,12 @@ _GAP = 18.0
 _BELOW_NODES = 66.0
 _BETWEEN_RAILS = 62.0
 _NEAR = 7.0
-"""So close to a line a click means it."""
+"""A click within this distance of a line selects it."""
 
 
 @dataclass(frozen=True)
 class Line:
-    """A link: from the node down to the network's rail."""
+    """A link, drawn from the node down to the network's rail."""
 
     start: QPointF
     end: QPointF
@@ -34,29 +34,29 @@ class Line:
 
 @dataclass(frozen=True)
 class MapLayout:
-    """Places of one picture, in pixels."""
+    """The positions of the map's parts, in pixels."""
 
     nodes: dict[NodeId, QRectF]
     rails: dict[NetworkId, QRectF]
     lines: dict[LinkKey, Line]
     machines: dict[str, Machine]
-    """What is connected to a network beside the nodes, by name."""
+    """Devices other than nodes that are connected to a network, by name."""
     width: float
     height: float
 
     def node_at(self, place: QPointF) -> NodeId | None:
-        """The node there."""
+        """Return the node at a point."""
         return next((node for node, box in self.nodes.items() if box.contains(place)), None)
 
     def network_at(self, place: QPointF) -> NetworkId | None:
-        """The network whose rail, or whose name beside it, is there."""
+        """Return the network whose rail or name is at a point."""
         for network, rail in self.rails.items():
             if rail.adjusted(-GUTTER, -8, 0, 8).contains(place):
                 return network
         return None
 
     def link_at(self, place: QPointF) -> LinkKey | None:
-        """The link whose line is nearest, if it is near."""
+        """Return the link whose line is nearest to a point, if it is close enough."""
         near = [
             (abs(place.x() - line.start.x()), key)
             for key, line in self.lines.items()
@@ -68,18 +68,18 @@ class MapLayout:
 
 @dataclass(frozen=True)
 class Machine:
-    """A machine that is no node: its box below the networks, and the line up to its own."""
+    """A device that isn't a node: its box below the networks, and the line up to its network."""
 
     box: QRectF
     line: Line | None
-    """None: it has a network of its own."""
+    """None if it has a dedicated network."""
     role: str
     """`storage`, `client` or `domain controller`."""
     address: str
 
 
 def _machines(cluster: Cluster, rails: dict[NetworkId, QRectF], room: float, top: float) -> dict[str, Machine]:
-    """Storage systems first, then the others, side by side."""
+    """Place the storage systems and then the other devices side by side."""
     sans = [san for san in cluster.sans.values() if san.network is not None or cluster.surroundings.switch]
     found: list[tuple[str, str, NetworkId | None, str]] = [(san.name, "storage", san.network, "") for san in sans]
     found += [(one.name, one.role.value, one.network, one.address) for one in cluster.surroundings.machines]
@@ -87,7 +87,7 @@ def _machines(cluster: Cluster, rails: dict[NetworkId, QRectF], room: float, top
     each = min(MOST_NODE, max(LEAST_MACHINE, room / max(1, len(found)) - _GAP))
     for number, (name, role, network, address) in enumerate(found):
         box = QRectF(GUTTER + MARGIN + number * (each + _GAP), top, each, NODE_HEIGHT)
-        # Off the middle, so that it doesn't lie over a line of a node.
+        # Off center, so that it doesn't cover a node's line.
         across = box.left() + 12
         rail = rails.get(network) if network is not None else None
         line = None if rail is None else Line(QPointF(across, rail.bottom()), QPointF(across, box.top()))
@@ -96,7 +96,7 @@ def _machines(cluster: Cluster, rails: dict[NetworkId, QRectF], room: float, top
 
 
 def lay_out(cluster: Cluster, width: float) -> MapLayout:
-    """Places for a cluster in a picture at least so wide; wider where the nodes need it."""
+    """Lay out a cluster at this width, or wider if the nodes need it."""
     nodes, networks = sorted(cluster.nodes), sorted(cluster.networks)
     room = width - GUTTER - 2 * MARGIN
     each = min(MOST_NODE, max(LEAST_NODE, room / max(1, len(nodes)) - _GAP))
@@ -124,6 +124,6 @@ def lay_out(cluster: Cluster, width: float) -> MapLayout:
 
 
 def _line(box: QRectF, rail: QRectF, number: int, of: int) -> Line:
-    """Lines of one node stand side by side, so that those of lower rails pass the upper ones."""
+    """Return a link's line. A node's lines are side by side, so that those to lower rails pass the upper ones."""
     across = box.left() + (number + 1) * box.width() / (of + 1)
     return Line(QPointF(across, box.bottom()), QPointF(across, rail.top()))

@@ -27,11 +27,11 @@ _MACHINES = {
     "client": ("device-desktop", "Client"),
     "domain controller": ("server", "Domain controller"),
 }
-"""Icon and words of the machines that are no nodes."""
+"""Icons and labels of the devices that aren't nodes."""
 
 
 class MapPainter:
-    """Paints one picture once."""
+    """Paints the map once."""
 
     def __init__(
         self, painter: QPainter, cluster_view: ClusterView, places: MapLayout, traffic: dict[LinkKey, Traffic]
@@ -43,7 +43,7 @@ class MapPainter:
         self._metrics = QFontMetrics(painter.font())
 
     def paint(self, area: QRectF, chosen: Ref | None) -> None:
-        """Everything that the area shows: rails first, lines over them, nodes last."""
+        """Paint everything in the area: first the rails, then the lines, and the nodes on top."""
         self._deaf = deaf_to(self._cluster_view.cluster, chosen)
         for network, rail in self._places.rails.items():
             self._paint_rail(network, rail, chosen == Ref(Kind.NETWORK, network))
@@ -89,7 +89,7 @@ class MapPainter:
         write(self._painter, QRectF(10, top + height, GUTTER - 20, height), more, scheme.muted)
 
     def _paint_pieces(self, network: NetworkId, rail: QRectF, is_chosen: bool) -> None:
-        """A partitioned network: a piece for nodes that stand beside each other on one side, its letter in it."""
+        """Paint a partitioned network: one segment, with its side's letter, for adjacent nodes on the same side."""
         scheme, painter = self._scheme, self._painter
         for piece in rail_pieces(self._cluster_view.cluster.networks[network], self._places, rail):
             painter.setPen(QPen(QColor(scheme.accent if is_chosen else scheme.bad), 2 if is_chosen else 1))
@@ -131,7 +131,7 @@ class MapPainter:
         if not link.up:
             self._cross(QPointF(start.x(), start.y() + 18), colour)
         elif share > 0.005:
-            # Names of neighbouring lines stand in two rows, so that neither hides the other.
+            # Labels of adjacent lines alternate between two rows, so that they don't overlap.
             row = list(self._places.rails).index(key[1]) % 2
             below = QPointF(start.x(), start.y() + row * (self._metrics.height() + 2))
             self._label(below, f"{share:.0%}" if share >= 0.01 else "<1 %", colour)
@@ -142,7 +142,7 @@ class MapPainter:
             self._painter.drawLine(place + QPointF(-6, -6 * way), place + QPointF(6, 6 * way))
 
     def _label(self, start: QPointF, words: str, colour: QColor) -> None:
-        """How busy a link is, on a ground of its own so that the lines behind do not disturb it."""
+        """Paint a link's load on its own background, so that the lines behind don't obscure it."""
         width = self._metrics.horizontalAdvance(words) + 8
         place = QRectF(start.x() - width / 2, start.y() + 12, width, self._metrics.height())
         self._painter.setPen(Qt.PenStyle.NoPen)

@@ -20,10 +20,10 @@ _TABLE_WIDTH = 270
 
 
 class NetworkMapTab(QWidget):
-    """The map, and a line of what is chosen in it."""
+    """The map, with a line that describes the selection."""
 
     chosen = Signal(object)
-    """See NetworkMap, as of the two below."""
+    """Forwarded from NetworkMap, like the next two signals."""
     opened = Signal(object)
     menu_wanted = Signal(object)
 
@@ -56,20 +56,20 @@ class NetworkMapTab(QWidget):
         self.map.menu_wanted.connect(self.menu_wanted)
 
     def show_ref(self, ref: Ref) -> None:
-        """Brings the map up to date; of a network, chooses it."""
+        """Update the map. If the object is a network, select it."""
         if ref.kind is Kind.NETWORK and ref != self._of:
             self.map.show_chosen(ref)
         self._of = ref
         self.refresh()
 
     def refresh(self) -> None:
-        """New figures or another cluster."""
+        """Update after new measurements or a change in the cluster."""
         self.map.refresh()
         self._say()
         self._show_switch()
 
     def _show_switch(self) -> None:
-        """What the physical switch knows; nothing where the lab has none."""
+        """Show what the physical switch has learned, or nothing if the lab has none."""
         cluster = self._cluster_view.cluster
         switch, rows = cluster.surroundings.switch, switch_table(cluster)
         self.aside.setVisible(bool(switch))
@@ -82,11 +82,11 @@ class NetworkMapTab(QWidget):
             item = QTreeWidgetItem(self.table, [row.mac, cluster.vms[row.vm].name, str(row.port)])
             item.setToolTip(2, tr("Port {port}: {node}", port=row.port, node=node_name(cluster, row.node)))
             if (row.mac, row.port) not in before:
-                # It has just learned that; the row stays marked until the next change.
+                # The switch has just learned this entry. The row stays marked until the next change.
                 self.table.setCurrentItem(item)
 
     def resizeEvent(self, event: QResizeEvent) -> None:
-        """The map takes the room there is."""
+        """Resize the map to the available space."""
         super().resizeEvent(event)
         self.map.refresh()
 

@@ -19,7 +19,7 @@ _NOT_KNOWN = Traffic(-1.0, -1.0)
 
 
 class NetworkMap(PaintedChart):
-    """Nodes above, networks below, links between; its items are their Refs."""
+    """Shows nodes above, networks below and links between them. Its items are their Refs."""
 
     def __init__(self, cluster_view: ClusterView, parent: QWidget | None = None) -> None:
         super().__init__("network map", tr("Network map"), parent)
@@ -28,18 +28,18 @@ class NetworkMap(PaintedChart):
         self.traffic: dict[LinkKey, Traffic] = {}
 
     def refresh(self) -> None:
-        """Takes over the cluster and the newest figures."""
+        """Update from the cluster and the latest measurements."""
         self.traffic = traffic_of(self._cluster_view)
         self._lay_out()
         self.describe()
         self.update()
 
     def sizeHint(self) -> QSize:
-        """As large as the picture needs."""
+        """Return the size that the map needs."""
         return QSize(round(self.places.width), round(self.places.height))
 
     def words_of(self, item: Ref) -> str:
-        """What the picture says of an object; empty for what it does not show."""
+        """Describe an object, or return an empty string if it isn't on the map."""
         cluster, ref = self._cluster_view.cluster, item
         if ref.kind is Kind.LINK and ref.link in cluster.links:
             return link_words(self._cluster_view, ref.link, self.traffic.get(ref.link, _NOT_KNOWN))
@@ -50,7 +50,7 @@ class NetworkMap(PaintedChart):
         return ""
 
     def item_at(self, place: QPointF) -> Ref | None:
-        """The object at a place of the picture."""
+        """Return the object at a point on the map."""
         node = self.places.node_at(place)
         if node is not None:
             return node_ref(node)
@@ -61,18 +61,18 @@ class NetworkMap(PaintedChart):
         return None if network is None else Ref(Kind.NETWORK, network)
 
     def place_of(self, item: Ref) -> QRectF:
-        """Where an object stands, to be scrolled to."""
+        """Return an object's rectangle, for scrolling to it."""
         if item.kind is Kind.LINK and item.link in self.places.lines:
             line = self.places.lines[item.link]
             return QRectF(line.start, line.end).adjusted(-30, 0, 30, 0)
         if item.kind is Kind.NODE:
             return self.places.nodes.get(item.node, QRectF())
-        # Of a network, its left end with the name: the rail may be wider than the window.
+        # For a network, use its left end with the name, because the rail may be wider than the window.
         rail = self.places.rails.get(item.network, QRectF())
         return QRectF(0.0, rail.top(), min(rail.right(), 1.0), rail.height())
 
     def next_item(self, across: int, down: int) -> Ref | None:
-        """Rows are the nodes (0) and each network's links; a place without a link is passed over."""
+        """Return the next item. Row 0 has the nodes, and the others each network's links. Gaps are skipped."""
         nodes, networks = sorted(self.places.nodes), sorted(self.places.rails)
         if not nodes:
             return None
@@ -86,7 +86,7 @@ class NetworkMap(PaintedChart):
         return link_ref(node, networks[row - 1]) if (node, networks[row - 1]) in self.places.lines else None
 
     def summary(self) -> str:
-        """How many links there are, and what is wrong with them."""
+        """Describe how many links there are, and what is wrong with them."""
         cut = sum(not link.up for link in self._cluster_view.cluster.links.values())
         whole = tr("{count} links, {cut} of them down", count=len(self._cluster_view.cluster.links), cut=cut)
         parted = sum(bool(one.partition) for one in self._cluster_view.cluster.networks.values())
@@ -102,7 +102,7 @@ class NetworkMap(PaintedChart):
         )
 
     def resizeEvent(self, event: QResizeEvent) -> None:
-        """The picture takes the room there is."""
+        """Resize the map to the available space."""
         super().resizeEvent(event)
         self._lay_out()
 

@@ -18,7 +18,7 @@ from hvgui.requests.network_faults import PartitionNetwork, networks_meant
 
 
 def partition_network(context: CommandContext) -> RequestPage:
-    """For the network that is selected, or for all that carry cluster traffic."""
+    """Return the page that partitions the selected network, or all networks that carry cluster traffic."""
     cluster = context.cluster
     selected = next(iter(context.chosen(frozenset({Kind.NETWORK}))), None)
     present = None if selected is None else selected.network
@@ -27,7 +27,7 @@ def partition_network(context: CommandContext) -> RequestPage:
     nodes = sorted(cluster.nodes.values(), key=lambda one: name_key(one.name))
     chosen = {ref.node for ref in context.refs if ref.kind is Kind.NODE}
     for place, node in enumerate(nodes):
-        # Half of them on each side, or the chosen ones on the second.
+        # Put half of the nodes on each side, or the selected ones on the second side.
         sides.add_node(node, int(node.id in chosen) if chosen else int(2 * place >= len(nodes)))
 
     def request() -> PartitionNetwork:

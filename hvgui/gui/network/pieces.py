@@ -22,7 +22,7 @@ class Piece:
 
 
 def rail_pieces(network: Network, places: MapLayout, rail: QRectF) -> tuple[Piece, ...]:
-    """From left to right, parted where the side changes from one node to the next."""
+    """Return the rail's segments from left to right, split wherever adjacent nodes are on different sides."""
     runs: list[tuple[int, float, float]] = []
     for node in sorted(places.nodes, key=lambda one: places.nodes[one].left()):
         side, box = network.group_of(node), places.nodes[node]
@@ -37,5 +37,5 @@ def rail_pieces(network: Network, places: MapLayout, rail: QRectF) -> tuple[Piec
 
 
 def _letter(side: int, groups: int) -> str:
-    """A, B, C ...; who is named in no group comes last."""
+    """Return a side's letter: A, B, C and so on. Nodes that are in no group come last."""
     return chr(ord("A") + (side if side >= 0 else groups) % 26)

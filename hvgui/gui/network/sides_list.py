@@ -38,12 +38,12 @@ class SidesList(QTreeWidget):
 
     @property
     def groups(self) -> tuple[tuple[NodeId, ...], ...]:
-        """The nodes by side; sides without nodes left out."""
+        """Return the nodes by side, leaving out empty sides."""
         sides = [tuple(node for node, side in self._sides.items() if side == one) for one in range(len(LETTERS))]
         return tuple(side for side in sides if side)
 
     def add_node(self, node: Node, side: int) -> None:
-        """A row more."""
+        """Add a row for a node."""
         item = QTreeWidgetItem([node.name])
         item.setIcon(0, icon(*node_look(node)))
         item.setData(0, _NODE, int(node.id))
@@ -53,7 +53,7 @@ class SidesList(QTreeWidget):
         self.addTopLevelItem(item)
 
     def put(self, nodes: tuple[NodeId, ...], side: int) -> None:
-        """Nodes go to a side."""
+        """Move nodes to a side."""
         self.blockSignals(True)
         for node in nodes:
             self._sides[node] = side
@@ -62,7 +62,7 @@ class SidesList(QTreeWidget):
         self.moved.emit()
 
     def keyPressEvent(self, event: QKeyEvent) -> None:
-        """The letter of a side takes the chosen nodes there."""
+        """Move the selected nodes to the side whose letter is typed."""
         letter = event.text().upper()
         nodes = tuple(_node_of(item) for item in self.selectedItems())
         if letter in LETTERS and nodes:
@@ -76,7 +76,7 @@ class SidesList(QTreeWidget):
             item.setCheckState(column + 1, Qt.CheckState.Checked if column == side else Qt.CheckState.Unchecked)
 
     def _take_tick(self, item: QTreeWidgetItem, column: int) -> None:
-        """A tick takes the node, and all that are chosen with it, to that side."""
+        """Move the node, and all nodes selected with it, to the side whose box was checked."""
         if column > 0:
             rows = self.selectedItems() if item.isSelected() else [item]
             self.put(tuple(map(_node_of, rows)), column - 1)

@@ -19,14 +19,14 @@ from hvgui.gui.new_lab.plan_page import PlanPage
 from hvgui.requests.processors import MOST_SOCKETS
 
 FIRST_PLAN = replace(LARGER, machines=mixed(40))
-"""What the wizard starts from: the newest release, with a typical mix of VMs."""
+"""The wizard's initial plan: the newest release, with a typical mix of VMs."""
 
 
 class LabKindPage(PlanPage):
-    """Any size, or the article's lab; platform and name."""
+    """Selects a lab of any size or the two-node test lab, and its platform and name."""
 
     preset_wanted = Signal(object)
-    """LabPlan: every page is to show this one."""
+    """Emitted with a LabPlan that all pages should show."""
 
     def __init__(self) -> None:
         article = tr("Two-node &test lab with an iSCSI SAN and a file server that streams video")
@@ -101,7 +101,7 @@ class DomainPage(PlanPage):
 
 
 class NodesPage(PlanPage):
-    """How many servers, and what is in them."""
+    """Sets the number of servers and their hardware."""
 
     def __init__(self) -> None:
         self._profile = ARTICLE.profile
@@ -135,7 +135,7 @@ class NodesPage(PlanPage):
         return tr("Windows Server {release} doesn't support sites.", release=profile.title)
 
     def _meaning(self) -> str:
-        """What the choice comes to."""
+        """Describe the result of the choices."""
         model = PROCESSOR_MODELS[self.processor.value]
         logical = model.processor(self.sockets.value).logical
         return server_words(logical, int(self.memory.value), slat=model.slat, virtualises=model.virtualises)

@@ -26,7 +26,7 @@ _ROLES = {
 
 
 class NetworkRow(QWidget):
-    """One network: name, speed, role, and a button that takes it away."""
+    """One network: name, speed, role, and a button that removes it."""
 
     def __init__(self, plan: NetworkPlan, number_of_row: int, page: LabNetworksPage) -> None:
         super().__init__(page)
@@ -50,12 +50,12 @@ class NetworkRow(QWidget):
 
     @property
     def plan(self) -> NetworkPlan:
-        """The network as the row says it."""
+        """Return the network as entered in the row."""
         return NetworkPlan(self.name.value, self.speed.value, self.role.value)
 
 
 class LabNetworksPage(PlanPage):
-    """Rows that come and go."""
+    """Has one row per network. Rows can be added and removed."""
 
     def __init__(self) -> None:
         super().__init__(
@@ -91,7 +91,7 @@ class LabNetworksPage(PlanPage):
         self.tell()
 
     def remove(self, row: NetworkRow) -> None:
-        """Takes a network away."""
+        """Remove a network."""
         self.rows.remove(row)
         self._place.removeWidget(row)
         row.hide()

@@ -22,7 +22,7 @@ _SERVER = "file server"
 
 
 class MachinesPage(PlanPage):
-    """A number for each kind; a total that fills in a typical mix; what it comes to in memory."""
+    """Has a count for each kind of VM, a total that fills in a typical mix, and the resulting memory use."""
 
     def __init__(self) -> None:
         self.counts = {kind: _count(kind) for kind in WORKLOADS}
@@ -51,7 +51,7 @@ class MachinesPage(PlanPage):
         )
 
     def recheck(self) -> None:
-        """See FormPage.recheck. The total and the numbers always agree, so the lab gets the VMs that are shown."""
+        """Keep the total and the counts in agreement, so that the lab gets the VMs that are shown."""
         if self.mixture.value != self._total:
             self._put(mixed(self.mixture.value))
         self._add_up()
@@ -65,7 +65,7 @@ class MachinesPage(PlanPage):
         self._total = self.mixture.value
 
     def _mix(self, vms: int) -> None:
-        """So many in the proportions of an ordinary company."""
+        """Split this number of VMs into the mix of a typical company."""
         self._put(mixed(vms))
         self.tell()
 
@@ -87,7 +87,7 @@ class MachinesPage(PlanPage):
         return replace(record, machines=groups, video=self.counts[_SERVER].value > 0 and self.video.value)
 
     def follow(self, plan: LabPlan) -> None:
-        """See PlanPage.follow: what the choice comes to on the nodes."""
+        """Show the resulting load on the nodes."""
         layout = layout_of(plan)
         least, most = format_bytes(min(layout.free_bytes)), format_bytes(max(layout.free_bytes))
         sentence = "{vms} on {nodes}. Each node has {least} to {most} of available memory."
@@ -107,7 +107,7 @@ class MachinesPage(PlanPage):
 
 
 def _count(kind: str) -> Field[int]:
-    """A field for one kind."""
+    """Create the count field for one kind of VM."""
     workload = WORKLOADS[kind]
     memory = format_bytes(workload.memory_gib[0] * GIB)
     tip = tr("{memory} of memory, {vcpus} virtual processors", memory=memory, vcpus=workload.vcpus[0])

@@ -15,14 +15,14 @@ from hvgui.gui.look.theme import Colours, colours
 from hvgui.gui.look.translate import counted, tr
 
 MOST_DRAWN = 4
-"""Nodes that are drawn as such; of more, the first ones and how many there are."""
+"""Maximum number of nodes drawn. Beyond that, only the first ones and the total are shown."""
 _LINE = 30.0
 _DOTS_A_ROW = 5
 _MOST_DOTS = 15
 
 
 class LabPicture(QWidget):
-    """Follows the plan; says the same in words to who can't see it."""
+    """Draws the plan, and describes it in words for screen readers."""
 
     def __init__(self, parent: QWidget | None = None) -> None:
         super().__init__(parent)
@@ -32,7 +32,7 @@ class LabPicture(QWidget):
         self._layout: Layout | None = None
 
     def follow(self, plan: LabPlan) -> None:
-        """Draws a plan that can be laid out."""
+        """Draw a valid plan."""
         self._plan, self._layout = plan, layout_of(plan)
         speak_as(self, QAccessible.Role.Graphic)
         self.setAccessibleName(tr("Lab diagram"))
@@ -40,11 +40,11 @@ class LabPicture(QWidget):
         self.update()
 
     def sizeHint(self) -> QSize:
-        """Qt's own."""
+        """Return the preferred size."""
         return QSize(270, 300)
 
     def paintEvent(self, event: QPaintEvent) -> None:
-        """Networks, nodes, storage."""
+        """Paint the networks, nodes and storage."""
         plan, layout = self._plan, self._layout
         if plan is None or layout is None:
             return
@@ -104,7 +104,7 @@ class LabPicture(QWidget):
             self._write(painter, part.adjusted(4, 20, -4, -3), lower)
 
     def _draw_machines(self, painter: QPainter, look: Colours, plan: LabPlan, top: float) -> None:
-        """The domain controller and the client, beside the storage system: each is connected to the first network."""
+        """Draw the domain controller and the client beside the storage system, connected to the first network."""
         each = self.width() * 0.24
         left = QRectF(2.0, top, each, 42.0)
         right = QRectF(self.width() - each - 2.0, top, each, 42.0)
@@ -157,7 +157,7 @@ class LabPicture(QWidget):
 
 
 def _boxes(nodes: int, width: float, top: float, bottom: float) -> list[QRectF]:
-    """The places of the nodes that are drawn, side by side."""
+    """Return the rectangles of the nodes that are drawn, side by side."""
     drawn = min(nodes, MOST_DRAWN)
     gap = 8.0
     each = min(110.0, (width - gap * (drawn + 1)) / drawn)
@@ -180,7 +180,7 @@ def _sites(plan: LabPlan) -> str:
 
 
 def said(plan: LabPlan) -> tuple[str, ...]:
-    """The plan as sentences, a line each."""
+    """Describe the plan with one sentence per line."""
     machines = ", ".join(f"{group.count} × {tr(group.kind)}" for group in plan.machines)
     networks = ", ".join(f"{one.name} ({format_link_speed(one.bytes_per_second)})" for one in plan.networks)
     lines = [

@@ -13,19 +13,19 @@ _ORDER = tuple(Part)
 
 
 class PlanPage(FormPage):
-    """A form whose fields say which part of the plan they set."""
+    """A form whose fields declare which part of the plan they set."""
 
     def __init__(self, title: str, about: str, name: str, part: Part, rows: Sequence[QWidget] = ()) -> None:
         super().__init__(title, about, name, rows)
         self.column.addStretch()
         self.part = part
         self.problems: Callable[[], tuple[PlanProblem, ...]] = tuple
-        """Asks for the problems of the plan as all pages make it."""
+        """Returns the problems of the plan that all pages produce together."""
 
     def follow(self, plan: LabPlan) -> None:
-        """The plan is another, and can be laid out; for pages that say what it comes to."""
+        """Called with a new, valid plan. For pages that show its effects."""
 
     def why_not(self) -> str:
-        """The first problem of this page or of one before."""
+        """Return the first problem of this page or an earlier one."""
         reach = _ORDER.index(self.part)
         return next((one.sentence for one in self.problems() if _ORDER.index(one.part) <= reach), "")

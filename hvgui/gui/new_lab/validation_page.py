@@ -10,7 +10,7 @@ from hvgui.gui.look.translate import tr
 
 
 class LabValidationPage(ValidationProgressPage):
-    """Where a test fails the cluster is not created."""
+    """The cluster isn't created if a test fails."""
 
     def __init__(self, prepare: Callable[[], Prepared]) -> None:
         super().__init__(prepare, goes_on=False)

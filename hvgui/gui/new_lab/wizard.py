@@ -34,7 +34,7 @@ class LabWizard(Wizard):
     """The wizard that plans a lab. Its caller creates the lab from the plan."""
 
     planned = Signal(object)
-    """LabPlan: this lab is to be created and opened."""
+    """Emitted with the LabPlan to create and open."""
 
     def __init__(self, parent: QWidget | None) -> None:
         super().__init__(tr("Create test lab"), "lab wizard", parent)
@@ -76,7 +76,7 @@ class LabWizard(Wizard):
         self.put_aside(aside)
 
     def show_plan(self, plan: LabPlan) -> None:
-        """Every page shows this plan."""
+        """Show this plan on every page."""
         self.plan = plan
         for page in self.forms:
             page.show_record(plan)
@@ -85,7 +85,7 @@ class LabWizard(Wizard):
             self.recheck()
 
     def recheck(self) -> None:
-        """See Wizard.recheck. Finish is available on every form while the whole plan is sound."""
+        """Update the buttons. Finish is available on every form as long as the whole plan is valid."""
         super().recheck()
         is_form = self.page in self.forms
         self._is_finishing &= not is_form
@@ -106,7 +106,7 @@ class LabWizard(Wizard):
         return self._problems
 
     def _follow(self) -> None:
-        """The plan as the pages have it now; what can't be read is a problem of its page."""
+        """Rebuild the plan from the pages. A value that can't be parsed is a problem of its page."""
         unread: list[PlanProblem] = []
         plan = reduce(lambda before, page: _applied(page, before, unread), self.forms, self.plan)
         self.plan = plan
@@ -119,7 +119,7 @@ class LabWizard(Wizard):
             self.preview.setText("\n".join(said(plan)))
 
     def _prepared(self) -> Prepared:
-        """The plan's servers, not yet a cluster; nobody uses their disks."""
+        """Return the plan's servers before they form a cluster, with their disks unused."""
         plan = self.plan
         return lambda: Cluster(lab_record(plan)), Plan(is_formed=False), None
 
@@ -128,7 +128,7 @@ class LabWizard(Wizard):
 
 
 def _applied(page: PlanPage, plan: LabPlan, unread: list[PlanProblem]) -> LabPlan:
-    """The plan with a page's part; where that can't be read, without it."""
+    """Return the plan with a page's values applied, or unchanged if they can't be parsed."""
     try:
         changed: LabPlan = page.applied_to(plan)
     except ValueError as error:

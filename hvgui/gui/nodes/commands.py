@@ -51,7 +51,7 @@ def _nothing_to_fail_back(context: CommandContext) -> str:
 
 
 def drain_title(context: CommandContext) -> str:
-    """Before 2012 a drain is an extension of ours, and says so."""
+    """Return the command's title. Before 2012, draining is an hvgui extension and is labeled as such."""
     if context.has_lab and not context.cluster.profile.features.drain:
         return tr("Drain... (added by hvgui)")
     return tr("Drain...")

@@ -25,12 +25,12 @@ from hvgui.requests.problems import blockers
 
 
 def drain_nodes(nodes: tuple[NodeId, ...], context: CommandContext) -> RequestPage:
-    """For one node, or several at once; those that can't be drained are left out."""
+    """Return the page that drains one or more nodes. Nodes that can't be drained are left out."""
     cluster = context.cluster
     able = tuple(node for node in nodes if not blockers(DrainNode(node=node).check(cluster)))
 
     def no_node_left() -> tuple[str, str]:
-        """Draining all nodes leaves none to take the VMs."""
+        """Warn if draining all nodes would leave none to host the VMs."""
         is_left = any(one.takes_vms and one.id not in able for one in cluster.nodes.values())
         words = tr("No other node can host the VMs of the last nodes. They will stay where they are.")
         return ("" if is_left or len(able) < 2 else words, "warning")
@@ -71,7 +71,7 @@ class DrainForecast(QWidget):
             asker = ForecastAsker(context.bridge, self)
             asker.answered.connect(self._answered)
             asker.failed.connect(lambda sentence: self._say(sentence, "warning"))
-            # Together, because a node that is drained too doesn't take the VMs of another one.
+            # Forecast them together, because a node that is also being drained can't host another node's VMs.
             drains = tuple(DrainNode(node=node) for node in nodes)
             asker.put(drains if len(drains) > 1 else drains[0])
 

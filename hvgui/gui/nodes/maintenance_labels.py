@@ -17,7 +17,7 @@ _ICONS = {PlanStep.DRAINING: "stairs-down", PlanStep.RESTARTING: "power", PlanSt
 
 
 def heading(cluster: Cluster, now_ns: int) -> tuple[str, str]:
-    """How the plan stands as a whole, and its tone."""
+    """Describe the plan's overall status, and return its tone."""
     plan = cluster.maintenance
     took = format_seconds(max(0.0, in_seconds(now_ns - plan.began_ns)))
     match plan.state:
@@ -34,7 +34,7 @@ def heading(cluster: Cluster, now_ns: int) -> tuple[str, str]:
 
 
 def rows(cluster: Cluster, now_ns: int) -> tuple[tuple[NodeId, str, str, str], ...]:
-    """Each node of the plan in its order: how far it is in words, and name and tint of the icon."""
+    """Return each node of the plan in order, with its progress as text and the name and tint of its icon."""
     plan = cluster.maintenance
     done = [(node, tr("Done"), "circle-check", "good") for node in plan.done]
     coming = [(node, *_of_coming(plan, node, now_ns)) for node in plan.nodes]

@@ -16,7 +16,7 @@ _MINUTE = 60.0
 
 
 def maintenance_plan(context: CommandContext) -> RequestPage:
-    """A forecast of the whole plan follows every change."""
+    """Return the page that plans rolling maintenance. Every change updates the forecast of the whole plan."""
     cluster = context.cluster
     chosen = tuple(ref.node for ref in context.refs if ref.kind is Kind.NODE)
     up = tuple(node.id for node in cluster.nodes.values() if node.is_up)
@@ -61,7 +61,7 @@ def maintenance_plan(context: CommandContext) -> RequestPage:
 
 
 def show_progress(context: CommandContext) -> None:
-    """Shows the plan's progress beside the window."""
+    """Show the plan's progress beside the window."""
     from hvgui.gui.nodes.maintenance_progress import MaintenanceProgress  # noqa: PLC0415  not before it is wanted
 
     open_already = context.parent.findChild(MaintenanceProgress)
@@ -72,7 +72,7 @@ def show_progress(context: CommandContext) -> None:
 
 
 def open_maintenance(context: CommandContext) -> None:
-    """Shows the plan that is under way, or asks for another one, whose progress is shown once it begins."""
+    """Show the running plan, or ask for a new one and show its progress once it starts."""
     if context.cluster.maintenance.present is not None:
         show_progress(context)
     else:

@@ -24,7 +24,7 @@ from hvgui.requests.problems import blockers
 
 
 class MaintenanceProgress(OwnWindow):
-    """Stands beside the window and follows the plan; closing it does not end the plan."""
+    """A modeless window that follows the plan. Closing it doesn't stop the plan."""
 
     def __init__(self, context: CommandContext) -> None:
         super().__init__(context.parent, "maintenance progress")
@@ -47,7 +47,7 @@ class MaintenanceProgress(OwnWindow):
         self.follow()
 
     def follow(self) -> None:
-        """Brings everything up to date; without a lab it goes."""
+        """Update everything, or close if there is no lab."""
         if not self._context.has_lab or self._context.cluster_view is None:
             self.close()
             return

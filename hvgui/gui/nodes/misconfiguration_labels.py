@@ -9,13 +9,13 @@ from hvgui.gui.look.translate import tr
 
 
 def setup_words(cluster: Cluster, node: Node) -> str:
-    """Everything in which a node is set up wrongly, or otherwise than the others: `firewall, driver`."""
+    """List how a node is misconfigured or differs from the others: `firewall, driver`."""
     wrong = [tr(what.value) for what in Misconfiguration if is_wrong(cluster, node, what)]
     return ", ".join(wrong) or tr("none")
 
 
 def virtualisation_words(node: Node) -> str:
-    """Whether the processors' virtualisation is switched on, and what a next start changes."""
+    """Describe whether hardware virtualization is on, and what the next restart will change."""
     now = tr("on") if node.hardware_virtualisation else tr("off")
     if node.virtualisation_at_start is None:
         return now

@@ -12,7 +12,7 @@ from hvgui.requests.shutdowns import ShutDownCluster
 
 
 def shut_down_cluster(context: CommandContext) -> RequestPage:
-    """A forecast follows every change, so that the time can be compared with that of a battery."""
+    """Return the shutdown page. Every change updates the forecast, so the time can be compared with a battery's."""
     ways = [
         Choice(StopAction.SAVE, tr("&Save the virtual machines"), tr("All of their memory is written to the storage.")),
         Choice(StopAction.SHUT_DOWN, tr("Shut down their &guests"), tr("Those that can't shut down are saved.")),

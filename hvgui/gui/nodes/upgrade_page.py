@@ -16,7 +16,7 @@ _MINUTE = 60.0
 
 
 def upgrade_nodes(context: CommandContext) -> RequestPage:
-    """Node after node, while the others carry the load."""
+    """Return the page that upgrades nodes one at a time while the others carry the load."""
     cluster = context.cluster
     after = next_release(capabilities(cluster.profile))
     chosen = tuple(ref.node for ref in context.refs if ref.kind is Kind.NODE)
@@ -53,7 +53,7 @@ def upgrade_nodes(context: CommandContext) -> RequestPage:
 
 
 def update_level(context: CommandContext) -> RequestPage:
-    """What can't be undone on a real cluster is said before."""
+    """Return the page that updates the functional level. It warns that a real cluster can't undo this."""
     return RequestPage(
         context,
         tr("Update cluster functional level"),

@@ -38,7 +38,7 @@ class DropPlan:
     vms: tuple[VmId, ...]
     requests: tuple[Request, ...]
     offer: DropOffer | None
-    """None if the VMs are there already."""
+    """None if the VMs are already there."""
 
 
 def plan_drop(cluster: Cluster, vms: tuple[VmId, ...], target: Ref) -> DropPlan:
@@ -89,7 +89,7 @@ def _is_there(vm: VirtualMachine, target: Ref) -> bool:
 
 
 def _request(vm: VirtualMachine, target: Ref) -> Request:
-    """Return the gentlest way to the target. A drop never shuts a VM down."""
+    """Return the least disruptive request that reaches the target. A drop never shuts a VM down."""
     if target.kind is Kind.VOLUME:
         return MoveStorage(vm.id, VolumeId(target.number))
     if vm.state is VmState.PAUSED:
@@ -141,7 +141,7 @@ class DropOffers(QObject):
         self._asker.failed.connect(self._go_without)
 
     def said(self) -> dict[Ref, DropOffer]:
-        """Return the offers, with a note on those whose forecast is still to come."""
+        """Return the offers, with a note on those whose forecast is pending."""
         awaited = {*self._waiting, self._asked}
         return {
             ref: replace(offer, detail=tr("Calculating the forecast..."))
@@ -151,7 +151,7 @@ class DropOffers(QObject):
         }
 
     def begin(self, vms: tuple[VmId, ...], nodes: list[Ref]) -> None:
-        """Ask the nodes about VMs that are being dragged."""
+        """Check the nodes for the VMs that are being dragged."""
         self.end()
         self.vms = vms
         if len(vms) * len(nodes) <= _MOST_CHECKS:
@@ -161,7 +161,7 @@ class DropOffers(QObject):
         self.changed.emit()
 
     def point_at(self, target: Ref) -> None:
-        """Ask a node or volume, and move its forecast to the front."""
+        """Check a node or volume, and move its forecast to the front of the queue."""
         if self.plan(target).requests and target not in self._foretold and target != self._asked:
             is_few = len(self._view.cluster.nodes) <= _MOST_FORECASTS
             self._waiting = [target, *(one for one in self._waiting if one != target and is_few)]

@@ -72,7 +72,7 @@ class LabCards(CardsView):
         self._landings, self._asked_about = {}, None
 
     def _renew_landings(self) -> None:
-        """Ask again after each request and each change of a node's state, because the future is another one then."""
+        """Forecast again after each request and each node state change, because these change the future."""
         cluster, timeline = self._view.cluster, self._view.bridge.timeline
         losing = [node.id for node in cluster.nodes.values() if node.is_losing_vms]
         states = [(node.state, node.service) for node in cluster.nodes.values()]
@@ -130,7 +130,7 @@ class LabCards(CardsView):
         self._end_drag()
 
     def dropEvent(self, event: QDropEvent) -> None:
-        """Send the requests. If the lab refuses one by now, the window says why."""
+        """Send the requests. If the lab now refuses one, the window says why."""
         target = self._target_at(event.position())
         requests = () if target is None else self.drops.plan(target).requests
         self._end_drag()

@@ -68,7 +68,7 @@ class PictureMaker:
         self._things = 0
 
     def follow(self, refresh: Refresh) -> None:
-        """Forget what a change may have made out of date."""
+        """Discard what a change may have made out of date."""
         self._things += refresh.things
         if refresh.things or refresh.vms:
             self._shades = None
@@ -168,7 +168,7 @@ class PictureMaker:
         return made
 
     def _tile(self, vm: VirtualMachine, node: Node) -> tuple[VirtualMachine, VmTile, bool]:
-        """Return a VM with its tile, and whether that stands in the node's memory."""
+        """Return a VM with its tile, and whether the tile is drawn in the node's memory."""
         cluster, is_isolated = self._view.cluster, node.isolated_since_ns is not None
         if vm.state is VmState.RUNNING and not (is_isolated and shows_unmonitored(cluster, vm)):
             return vm, VmTile(vm.id, vm.name, vm.memory_bytes, "", "", False, self._is_dimmed(vm)), True
@@ -288,7 +288,7 @@ def _is_under_way(task: Task) -> bool:
 
 
 def _needs_memory(cluster: Cluster, vm: VirtualMachine) -> bool:
-    """Return whether a VM has no memory only for the moment: it has failed, or is in a quick migration."""
+    """Return whether a VM is only temporarily without memory, because it has failed or is in a quick migration."""
     task = None if vm.task is None else cluster.tasks.get(vm.task)
     return vm.state is VmState.CRITICAL or (task is not None and task.kind is TaskKind.QUICK_MIGRATION)
 

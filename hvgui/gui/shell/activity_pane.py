@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 _SIDE_BY_SIDE = 1_100
 """Minimum width of the pane to show both, in a window of about 1600 pixels."""
 _SHARE_OF_TASKS = 0.6
-"""The event log shows more columns then."""
+"""The task list's share of the width. It leaves the event log room for more columns."""
 
 
 class ActivityColumn(QWidget):
@@ -105,7 +105,7 @@ class ActivityPane(QWidget):
         self._columns[self._shown].view.setFocus()
 
     def note_task(self) -> None:
-        """Expand the pane for the first task of the lab, without taking the focus. Later ones leave it as it is."""
+        """Expand the pane for the lab's first task, without taking the focus. Later tasks don't expand it."""
         is_first, self._has_had_task = not self._has_had_task, True
         if is_first and self._is_folded:
             self._shown = 0

@@ -152,7 +152,7 @@ class Application(QObject):
 
     def _end(self) -> None:
         self._unsaved.let_go()
-        # Unsaved settings don't ask in this case.
+        # Don't prompt about unsaved settings in this case.
         self.window.setProperty("is ending", True)
         QApplication.closeAllWindows()
         QApplication.quit()
@@ -184,7 +184,7 @@ class Application(QObject):
         if path is None or path.suffix.lower() != LAB_SUFFIX:
             # A new lab starts running. A saved one stays paused until the user continues.
             session.play()
-            # It is saved from the start, and has what the user does in it. An inventory would begin anew.
+            # The lab is saved from the start and keeps the user's changes. Reopening the inventory would start over.
             path = session.path
         remember_file(str(path))
         self._remember_size()
@@ -195,7 +195,7 @@ class Application(QObject):
         self._collector.settle()
 
     def _plan_for_table(self, table: OpenedTable) -> None:
-        """A table of VMs is no lab yet."""
+        """Open the planning wizard, because a table of VMs isn't a lab yet."""
         self._back()
         self.window.services.plan_for_table(table)
 

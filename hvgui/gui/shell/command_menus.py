@@ -22,7 +22,7 @@ if TYPE_CHECKING:
     from hvgui.gui.shell.command_registry import CommandRegistry
 
 _MOST_REASONS = 6
-"""With more, a submenu would be higher than a small screen. Tooltips give the reasons then."""
+"""With more reasons, a submenu would be taller than a small screen, so tooltips show them instead."""
 
 
 class ChoiceAction(QAction):
@@ -114,7 +114,7 @@ class LaidOutMenu(CommandMenu):
         add_reasons(menu, reasons)
 
     def _actions(self, entry: str | Submenu | FirstOf, menu: QMenu) -> list[tuple[QAction, str]]:
-        """Return what an entry of the layout is now, with the reason if it is gray."""
+        """Return the current actions for a layout entry, with the reason for any that is disabled."""
         commands = self._commands(entry)
         if not isinstance(entry, Submenu) or not commands or (menu is not self and len(commands) == 1):
             return list(map(partial(self._action, menu), commands))

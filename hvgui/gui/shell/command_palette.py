@@ -57,7 +57,7 @@ class Entry:
     lacks_object: bool = False
     """Whether no object is selected that the command acts on."""
     found_as: str = ""
-    """The other word by which it was found."""
+    """The synonym that matched the search."""
 
 
 @dataclass(frozen=True)
@@ -156,15 +156,18 @@ def _icon_of(entry: Entry | ObjectEntry) -> QIcon:
 
 
 def _matched(wanted: str, entry: Entry) -> tuple[tuple[float, ...], Entry] | None:
-    """Return a command with its place in the list, or None if it doesn't match. An exact match comes first, even before
-    an object of that name. Of equal matches, those for the selection come first."""
+    """Return a command with its sort key, or None if it doesn't match.
+
+    An exact match comes first, even before an object of that name. Of equal matches, those for the selection come
+    first.
+    """
     readiness = 2 if entry.reason else int(entry.lacks_object)
     if not wanted.strip():
         return (0, readiness, 0), entry
     close, rating = closeness(wanted, entry.name, entry.title), score(wanted, entry.title)
     other = other_word(wanted, entry.command.id) if len(wanted.strip()) >= _LEAST_LETTERS else None
     if other is not None and other[0] < close:
-        # After the titles that match as well.
+        # Rank it after titles that match equally well.
         found_as = other[1] if close > Closeness.WORDS else ""
         return (other[0] + 0.25, readiness, 0), replace(entry, found_as=found_as)
     if close > Closeness.WORDS and (
@@ -255,7 +258,7 @@ class CommandPalette(QFrame):
         self._say(words)
 
     def _explain(self, *_: object) -> None:
-        """Show the whole reason or explanation of the selected entry, for which its row has no room."""
+        """Show the selected entry's full reason or explanation, which doesn't fit in its row."""
         entry = self._model.entry(self._list.currentIndex().row())
         words = ""
         if isinstance(entry, Entry):
@@ -297,7 +300,7 @@ class CommandPalette(QFrame):
         """Select an object, and run the command, list its submenu, or say why the object doesn't allow it."""
         registry = self._registry
         registry.context.window.reveal(ref)
-        # The tree reports its selection only in the next turn.
+        # The tree reports its selection only in the next turn of the event loop.
         registry.context.refs = (ref,)
         registry.refresh()
         said = verdict(command, registry.context)

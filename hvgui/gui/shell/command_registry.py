@@ -63,7 +63,7 @@ class CommandAction(QAction):
         if title != self._title:
             self._title = title
             self.setText(escape_mnemonic(title))
-            # Qt would remove the dots from a button's text. The space separates it from the icon.
+            # Qt would remove the ellipsis from a button's text. The space separates it from the icon.
             self.setIconText(f" {escape_mnemonic(title)}")
 
     def _give(self) -> None:

@@ -72,7 +72,7 @@ TOPIC_OF_FORM = {
     "san fault domain": "22-sites",
     "preferred site": "22-sites#Where virtual machines start",
 }
-"""For forms that are about another topic than their file, by their names."""
+"""Topics by form name, for forms whose topic differs from that of their file."""
 TOPIC_OF_COMMAND = {
     "node.crash": _FAILURES,
     "node.hang": _FAILURES,
@@ -86,7 +86,7 @@ TOPIC_OF_COMMAND = {
     **dict.fromkeys(("link", "network", "switch"), _NETWORKS),
     **dict.fromkeys(("volume", "lun", "san", "file"), _STORAGE),
 }
-"""For the confirmation of a command, by its ID or the first word of that."""
+"""Topics for confirmation dialogs, by command ID or its first word."""
 TOPIC_OF_KIND = {
     Kind.PLACE: "22-sites",
     Kind.TASK: _MIGRATION,
@@ -95,7 +95,7 @@ TOPIC_OF_KIND = {
     **dict.fromkeys((Kind.STORAGE, Kind.VOLUMES, Kind.VOLUME, Kind.SAN, Kind.LUN, Kind.DISK, Kind.FILE), _STORAGE),
     **dict.fromkeys((Kind.NETWORKS, Kind.NETWORK, Kind.LINK, Kind.SWITCHES, Kind.SWITCH), _NETWORKS),
 }
-"""For a tab that belongs to no feature, by the object that it shows."""
+"""Topics for tabs that belong to no feature, by the kind of object shown."""
 
 
 def topic_of_page(tab: QWidget | None, kind: Kind | None) -> str:
@@ -105,7 +105,7 @@ def topic_of_page(tab: QWidget | None, kind: Kind | None) -> str:
 
 
 def topic_of_dialog(dialog: QWidget) -> str:
-    """Return the topic of a dialog. The file of a part that is shown counts more than the dialog's feature."""
+    """Return a dialog's topic. The module of a visible part takes precedence over the dialog's feature."""
     command = str(dialog.property("command") or "")
     if command:
         return TOPIC_OF_COMMAND.get(command) or TOPIC_OF_COMMAND.get(command.partition(".")[0], _WINDOW)

@@ -56,8 +56,10 @@ def score(wanted: str, text: str) -> float | None:
 
 
 def is_plausible(wanted: str, rating: float) -> bool:
-    """Return whether letters that only occur in this order may be meant: a few, or the beginnings of words. Long titles
-    contain the letters of almost any word somewhere."""
+    """Return whether a scattered match is likely to be intended: only a few letters, or the initials of words.
+
+    Long titles contain the letters of almost any word somewhere.
+    """
     letters = len("".join(wanted.split()))
     return letters <= _FEW_LETTERS or rating >= (1 + _RUN) * letters
 

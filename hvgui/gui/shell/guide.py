@@ -73,7 +73,7 @@ class GuidePage(QTextBrowser):
         return image
 
     def resizeEvent(self, event: QResizeEvent) -> None:
-        """Scale the pictures to the new width a moment later, because a page may just be in layout."""
+        """Rescale the pictures after a short delay, because the page may be in the middle of a layout."""
         super().resizeEvent(event)
         if event.oldSize().width() != event.size().width() and self._path is not None:
             self._again.start()
@@ -90,8 +90,11 @@ class GuidePage(QTextBrowser):
 
 
 def _match(page: str, words: list[str]) -> tuple[int, float]:
-    """Return how well a page answers a search. Words in its title count most, then in a heading, then how often it has
-    them for its length. 0: it lacks a word."""
+    """Return how well a page matches a search, or 0 if it lacks one of the words.
+
+    Matches in the title count most, then those in a heading, then the frequency of the words relative to the page's
+    length.
+    """
     if not all(word in page for word in words):
         return 0, 0.0
     title, *lines = page.splitlines()
@@ -154,7 +157,7 @@ class GuideWindow(QDialog):
             self._find_next()
 
     def _filter(self, text: str) -> None:
-        """Show only the pages that have all of these words, and open the one that is about them."""
+        """Show only the pages that contain all the words, and open the best match."""
         words = text.casefold().split()
         found = [_match(path.read_text(encoding="utf-8").casefold(), words) for path, _ in self._pages]
         for row, (level, _) in enumerate(found):
@@ -166,7 +169,7 @@ class GuideWindow(QDialog):
         self._find_next()
 
     def _find_next(self) -> None:
-        """Selects the next place of the words as typed, or of the first one where they stand apart."""
+        """Select the next occurrence of the search phrase, or of its first word if the phrase isn't found."""
         typed = self._search.text().strip()
         for wanted in dict.fromkeys((typed, *typed.split()[:1])):
             if self._text.find(wanted):
@@ -176,7 +179,7 @@ class GuideWindow(QDialog):
                 return
 
     def _follow(self, url: QUrl) -> None:
-        """Opens a page of the guide, another text that comes with hvgui, or a website in the system's browser."""
+        """Open a guide page or another bundled text, or open a website in the system's browser."""
         if url.isRelative() and url.fileName().endswith(_SUFFIX):
             path = (self._pages[max(0, self._list.currentRow())][0].parent / url.path()).resolve()
             if any(path == page.resolve() for page, _ in self._pages):

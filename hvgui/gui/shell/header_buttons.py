@@ -12,7 +12,7 @@ class HeaderButton(NamedTuple):
 
     commands: tuple[str, ...]
     titles: tuple[str, ...]
-    """Short titles: the object's name is beside them."""
+    """Short titles, since the object's name is shown next to them."""
     goes_last: bool = False
     """Whether it is hidden last in a narrow window."""
 
@@ -101,7 +101,7 @@ BUTTONS: dict[Kind, tuple[HeaderButton, ...]] = {
         _button("link.address", "Set address"),
     ),
 }
-"""From left to right. More has all commands of the object."""
+"""The buttons from left to right. The More menu has all of the object's commands."""
 
 SEVERAL_VMS = (
     _button("vm.live-migrate-ask", "Live migrate"),

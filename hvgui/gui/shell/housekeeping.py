@@ -37,7 +37,7 @@ class Collector(QObject):
         self._timer.start()
 
     def collect(self) -> None:
-        """Collect young objects every second, and old ones seldom, because they are many and rarely garbage."""
+        """Collect young objects every second, and old ones less often, because they are many and rarely garbage."""
         self._turns += 1
         generation = 2 if self._turns % _FULL_EVERY == 0 else 1 if self._turns % _MIDDLE_EVERY == 0 else 0
         gc.collect(generation)

@@ -192,9 +192,12 @@ class InventoryPane(QWidget):
         return max(groups + _BESIDE_GROUP, max(map(measured, longest), default=0) + _BESIDE_NAME)
 
     def restore(self) -> None:
-        """Restore what was expanded and selected in this lab. Nodes, the group of VMs and the Cluster Shared Volumes
-        are in view: a group starts closed where its rows would push one of them out."""
-        # In another lab, the same number is another object.
+        """Restore the expanded and selected rows of this lab.
+
+        A group starts collapsed if its rows would push the nodes, the VM group or the Cluster Shared Volumes out of
+        view.
+        """
+        # In another lab, the same number refers to a different object.
         is_same = remembered_text("tree/lab") == self._model.cluster_view.bridge.name
         kept = [int(key) for key in remembered_list("tree/open") if key.isdecimal() and is_same]
         around = [tree_key(place_ref(place)) for place in places(self._model.cluster_view.cluster)]

@@ -110,13 +110,13 @@ class Tree(QTreeView):
     def selectionCommand(
         self, index: QModelIndex | QPersistentModelIndex, event: QEvent | None = None
     ) -> QItemSelectionModel.SelectionFlag:
-        """See QAbstractItemView. A click beside the rows keeps the selection, so that the page stays."""
+        """Keep the selection on a click outside the rows, so that the page doesn't change."""
         if not index.isValid():
             return QItemSelectionModel.SelectionFlag.NoUpdate
         return super().selectionCommand(index, event)
 
     def selectAll(self) -> None:
-        """Select all visible rows, in ranges of neighbors."""
+        """Select all visible rows as contiguous ranges."""
         every, model = QItemSelection(), self._model
         for above in (QModelIndex(), *map(model.index_of, self.open_keys())):
             rows = model.rowCount(above)
@@ -137,7 +137,7 @@ class Tree(QTreeView):
         return found
 
     def _below(self, key: int, index: QModelIndex) -> list[int]:
-        """Return the places that can be expanded. VMs never can, and they come last."""
+        """Return the keys that can be expanded. VMs never can, and they come last."""
         rows = [one for _, one in self._model.rows_below(index, 0, self._model.rowCount(index) - 1)]
         return (
             [] if ref_of(key).kind is Kind.NODE else list(takewhile(lambda one: ref_of(one).kind is not Kind.VM, rows))

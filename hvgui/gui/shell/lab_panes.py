@@ -193,7 +193,7 @@ class LabPanes(QObject):
             page.setFocus(Qt.FocusReason.TabFocusReason)
 
     def _count_tasks(self, refresh: Refresh) -> None:
-        # Operations such as rolling maintenance are no tasks of the cluster, and may be the last to end.
+        # Operations such as rolling maintenance aren't cluster tasks, and may be the last to finish.
         operations = self.cluster_view.cluster.operations
         if refresh.tasks or refresh.ended_tasks or refresh.replaced or operations is not self._operations:
             self._operations = operations

@@ -49,12 +49,12 @@ _FIRST_SIZE, _LARGEST, _SMALLEST = QSize(1240, 760), QSize(1800, 1100), QSize(10
 
 
 class MainWindow(QMainWindow):
-    """There is only one. It shows a lab or that one is being opened. The application owns the lab."""
+    """The single main window. It shows a lab, or the progress of opening one. The application owns the lab."""
 
     closed = Signal()
     """Emitted before the window closes, so that the owner closes the lab."""
     engine_crashed = Signal(str)
-    """The message about opening."""
+    """Emitted with a message when the simulation thread has crashed."""
 
     def __init__(self, theme: Theme) -> None:
         super().__init__()

@@ -1,7 +1,7 @@
 """Lists the entries of every menu: the right-click menu of each kind of object, and the menus of the menu bar.
 
 No menu or submenu has more than `MOST_ENTRIES`, and there is one level of submenus. What would be a second level opens
-as a list in the command palette. Of two opposites, only the first is listed (see `opposites`).
+as a list in the command palette. For a pair of opposite commands, only the first is listed (see `opposites`).
 """
 
 from __future__ import annotations
@@ -29,7 +29,7 @@ class Submenu:
 
 @dataclass(frozen=True)
 class FirstOf:
-    """One entry for several commands: the first that is available. There is none otherwise."""
+    """One entry for several commands. It shows the first available one, and is hidden if there is none."""
 
     commands: tuple[str, ...]
 
@@ -155,7 +155,7 @@ CONTEXT_MENUS: dict[Kind, Layout] = {
     Kind.EVENTS: ("view.export-list",),
     Kind.TASK: (_CANCEL, "task.show-vm"),
 }
-"""The menus behind a right-click and behind More in the header."""
+"""The context menus, which the More button in the header also opens."""
 
 MENU_BAR: dict[str, Layout] = {
     menus.FILE_MENU: (

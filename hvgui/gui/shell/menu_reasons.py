@@ -1,7 +1,7 @@
 """Explains in menus why commands are unavailable.
 
-A reason stands below its entry, or below neighbors that share it. If one reason grays entries all over the menu, such
-as that the past is shown, it stands once at the top.
+A reason appears below its entry, or below adjacent entries that share it. A reason that disables entries throughout the
+menu, such as viewing the past, appears once at the top.
 """
 
 from __future__ import annotations
@@ -22,7 +22,7 @@ _SEVERAL = 3
 
 
 class ReasonRow(QWidgetAction):
-    """A sentence between the commands that can only be read."""
+    """A non-interactive line of text between the commands."""
 
     def __init__(self, reason: str, menu: QMenu, *, is_common: bool = False) -> None:
         super().__init__(menu)

@@ -22,7 +22,7 @@ class NoticeBar(QFrame):
     """Shows the newest notices. Information disappears by itself; errors stay until they are closed."""
 
     def __init__(self, over: QWidget, above: QWidget) -> None:
-        """`over`: the widget that it floats over, at the lower right; `above`: the widget that stays uncovered."""
+        """`over`: the widget over whose lower right corner it floats; `above`: the widget that it must not cover."""
         super().__init__(over)
         self._over, self._above = over, above
         over.installEventFilter(self)

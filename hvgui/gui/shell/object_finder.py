@@ -17,7 +17,7 @@ _MOST_LISTED = 200
 
 
 class ObjectFinder:
-    """Stores all names, so that thousands of them can be searched with every letter."""
+    """Stores all names, so that thousands of them can be searched on every keystroke."""
 
     def __init__(self, cluster: Cluster, folders: Folders) -> None:
         tables = (
@@ -40,7 +40,7 @@ class ObjectFinder:
         self._names += [(name.casefold(), name, ref) for ref, name in arranged]
         self._names += [(place.name.casefold(), place.name, place_ref(place)) for place in places(cluster)]
         self.kinds = frozenset(ref.kind for _, _, ref in self._names)
-        """The kinds of which there are objects."""
+        """The kinds that have at least one object."""
 
     def find(self, wanted: str) -> list[tuple[str, Ref]]:
         """Return objects whose name contains the text: exact matches first, then those that begin with it."""

@@ -157,7 +157,10 @@ class CommandRow(QWidget):
         self.more_wanted.emit(self.more.mapToGlobal(QPoint(0, self.more.height() + 2)))
 
     def fit(self, room: int) -> None:
-        """Show the buttons that fit into a width beside More: those that are hidden last first, then from the left."""
+        """Show the buttons that fit beside More.
+
+        Those with `goes_last` have priority, then the rest from left to right.
+        """
         room -= self.more.sizeHint().width()
         order = sorted(range(len(self.buttons)), key=lambda one: (not self.buttons[one].data.goes_last, one))
         shown = set()
@@ -193,7 +196,7 @@ class ObjectHeader(QWidget):
         self._said: StateLine | None = None
         self._refs: tuple[Ref, ...] = ()
         self._words_width = 0
-        """The most that the words of this object have needed, so that buttons don't come and go with its state."""
+        """The greatest width that this object's text has needed, so that buttons don't come and go with its state."""
         self._lay_out()
 
     def show_ref(self, cluster_view: ClusterView, ref: Ref) -> None:
@@ -278,7 +281,7 @@ class ObjectHeader(QWidget):
         row.addWidget(self._icon)
         row.addLayout(words, 1)
         row.addWidget(self.commands)
-        # A larger font makes it higher. The buttons must not keep the window wide.
+        # A larger font makes it taller. The buttons must not keep the window wide.
         self.setMinimumHeight(_HEIGHT)
         self.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Fixed)
 

@@ -21,7 +21,7 @@ from hvgui.gui.model.release_labels import gpu_words
 from hvgui.gui.shell.all_commands import BY_ID
 
 _Listed = tuple[str, str, Callable[[Cluster], str]]
-"""A page's title, its command, and a function that says what is set now."""
+"""A page's title, its command, and a function that summarizes its current settings."""
 
 _OF_CLUSTER: tuple[_Listed, ...] = (
     ("Quorum", "cluster.quorum", lambda cluster: tr(label(model_of(cluster)))),
@@ -62,7 +62,7 @@ def node_settings(context: CommandContext) -> PagedForm:
 
 
 def _forms(pages: Iterable[_Listed], context: CommandContext) -> list[ListedForm]:
-    """Return the pages that the release has."""
+    """Return the pages that the release supports."""
     return [
         ListedForm(tr(title), BY_ID[command].icon, partial(line, context.cluster), _page(command, context))
         for title, command, line in pages

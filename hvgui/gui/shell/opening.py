@@ -35,9 +35,9 @@ class WhatToOpen:
     sample: str = ""
     plan: LabPlan | None = None
     like: ClusterRecord | None = None
-    """A lab whose policies and notes an inventory takes over."""
+    """A lab whose policies and notes are applied to the inventory."""
     arrangement: str = ""
-    """Likewise its folders and saved searches."""
+    """That lab's folders and saved searches."""
     sizing: tuple[MachineList, SizingPlan] | None = None
     """The VMs of a table, and the cluster that is planned for them."""
 
@@ -69,7 +69,7 @@ class Opened:
 
 @dataclass(frozen=True)
 class TableFound:
-    """The file holds a table of VMs: a cluster is to be planned first."""
+    """The file contains a table of VMs, so a cluster has to be planned first."""
 
     table: OpenedTable
 
@@ -97,7 +97,7 @@ def wish_of(argument: str | None) -> WhatToOpen:
 
 
 class OpeningProgress:
-    """What the worker thread is reading, for the window, and whether the window still wants it."""
+    """Tells the window what the worker thread is reading, and the thread whether opening was canceled."""
 
     def __init__(self) -> None:
         self.part = ""
@@ -132,7 +132,7 @@ def open_wish(wish: WhatToOpen, reading: OpeningProgress) -> Opened | TableFound
 
 
 def _open_file(path: Path, like: ClusterRecord | None, reading: OpeningProgress) -> Opened | TableFound:
-    """Whatever it is called, its content says what it is; a lab may be too damaged for that."""
+    """Detect the file type from its content, not its name. A lab may be too damaged for that."""
     from hvgui.exchange.inventory import read_inventory  # noqa: PLC0415
     from hvgui.exchange.inventory_changes import with_lab_settings  # noqa: PLC0415
     from hvgui.exchange.recognition import INSTEAD, FileKind, UnknownFileError, what_is  # noqa: PLC0415

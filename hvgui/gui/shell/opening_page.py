@@ -77,7 +77,7 @@ class OpeningPage(QWidget):
         self._timer.start()
 
     def show_part(self, part: str) -> None:
-        """A part of a long file is being read, such as a sheet of a workbook."""
+        """Show which part of a long file is being read, such as a sheet of a workbook."""
         self._part = part
         self._tick()
 

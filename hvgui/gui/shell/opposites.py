@@ -79,8 +79,10 @@ def is_meant(command: str, opposite: str, context: CommandContext, judge: Judge)
 
 
 def offered(command_id: str, context: CommandContext, judge: Judge) -> tuple[Command, ...]:
-    """Return what a menu shows in the place of a command: itself, its opposite, or nothing. Several objects, and the
-    nodes of a site, may need both."""
+    """Return what a menu shows in place of a command: itself, its opposite, or nothing.
+
+    Several objects, and the nodes of a site, may need both.
+    """
     command = BY_ID[command_id]
     is_available = judge.verdict(command).enabled
     if release_lack(command, context):

@@ -47,11 +47,11 @@ SEARCH_WORDS = {
     "time.skip": ("fast forward",),
     "csv.enable": ("CSV",),
 }
-"""By the command's ID."""
+"""Synonyms for searching, by command ID."""
 
 
 def other_word(wanted: str, command_id: str) -> tuple[Closeness, str] | None:
-    """Return the word for a command that matches a text best, or None if none begins like it."""
+    """Return the command's synonym that best matches the text, or None if none starts with it."""
     wanted = wanted.replace("-", " ")
     found = ((closeness(wanted, word.replace("-", " ")), word) for word in map(tr, SEARCH_WORDS.get(command_id, ())))
     return min((one for one in found if one[0] <= Closeness.WORDS), default=None)

@@ -30,7 +30,7 @@ class StartCard(Button):
         self.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Fixed)
 
     def hitButton(self, place: QPoint) -> bool:
-        """All of the card can be clicked."""
+        """Make the whole card clickable."""
         return self.rect().contains(place)
 
     def paintEvent(self, event: QPaintEvent) -> None:
@@ -70,7 +70,7 @@ class OfferCard(StartCard):
 
 
 class SampleCard(StartCard):
-    """A sample's picture, title, release and size, and one thing to try. `load` adds what comes from the sample."""
+    """A sample's picture, title, release and size, and one thing to try. `load` adds the sample's own data."""
 
     def __init__(self, info: SampleInfo, to_try: str, parent: QWidget) -> None:
         super().__init__(tr(info.title), f"welcome {info.name}", parent)
@@ -105,7 +105,7 @@ class SampleCard(StartCard):
         write(painter, row.translated(0, 2 * step), self._to_try, inks.body, inks.text, LEFT)
 
     def _drawn(self, inks: Inks) -> QPixmap:
-        """Return the picture. It's kept, because it may have 8,000 tiles."""
+        """Return the picture. It is cached, because it may have 8,000 tiles."""
         size, ratio = QSize(self.width() - 2 * _PADDING, _PICTURE_HEIGHT), self.devicePixelRatioF()
         key = (size, ratio, inks.scheme)
         if self._picture is None or self._picture[0] != key:

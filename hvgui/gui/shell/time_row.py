@@ -24,7 +24,7 @@ if TYPE_CHECKING:
 _HEIGHT = 44
 _TICK_MS = 200
 _SHOWN_FROM = 9.5
-"""From this speed on, no decimals are shown."""
+"""At this speed and above, no decimals are shown."""
 
 
 class TimeRow(QWidget):
@@ -184,7 +184,7 @@ class TimeRow(QWidget):
         self.branch.setAccessibleName(self.branch.toolTip())
         is_busy, is_looking = bool(past.busy), past.is_looking
         if self._is_dragged:
-            # Other controls would give the timeline another width, and so put another moment under the pointer.
+            # Swapping the controls would resize the timeline and put a different moment under the pointer.
             if is_looking:
                 self._words.setText(self._looking_words(past, name, current))
             return

@@ -41,7 +41,7 @@ class TreeDelegate(QStyledItemDelegate):
         return QSize(_LEAST_HEIGHT, max(_LEAST_HEIGHT, option.fontMetrics.height() + 4))
 
     def paint(self, painter: QPainter, option: QStyleOptionViewItem, index: Index) -> None:
-        """Paint the row from its icon on."""
+        """Paint the row, starting at its icon."""
         cells = self._model.row_cells(index)
         if cells is None:
             return

@@ -46,7 +46,7 @@ class TryStrip(QFrame):
         self.tried: set[QPushButton] = set()
         self._migrated: VmId | None = None
         self._failed: NodeId | None = None
-        """A button with a check mark keeps naming the object that it was done to."""
+        """A checked button keeps naming the object that it was used on."""
         self.migrate = push_button("", "try migrate", self._migrate, self)
         self.fail = push_button("", "try failure", self._fail, self)
         self.undo = push_button(tr("Undo it"), "try undo", self._undo, self)
@@ -96,7 +96,7 @@ class TryStrip(QFrame):
         ):
             why_not, is_tried = context.past_reason or reason, button in self.tried
             if why_not and self.window().focusWidget() is button:
-                self.setFocus()  # Or it would go on to Undo it.
+                self.setFocus()  # Otherwise the focus would move to "Undo it".
             button.setEnabled(not why_not)
             button.setToolTip(why_not or tip)
             button.setIcon(icon("circle-check", "good") if is_tried else icon(drawing, "accent"))

@@ -30,7 +30,7 @@ class UnseenEvents(QObject):
         self._warnings = self._errors = 0
         self._unseen: list[Event] = []
         self._ahead: list[Event] = []
-        """Unseen events after the moment that is shown. Redo or the return to the present brings them back."""
+        """Unseen events after the moment that is shown. Redo or returning to the present brings them back."""
         bridge.events_arrived.connect(self._take)
         bridge.world_replaced.connect(self._take_world)
         view.installEventFilter(self)
@@ -65,7 +65,7 @@ class UnseenEvents(QObject):
             self._count([one for one in events if one.level is not Level.INFORMATION])
 
     def _take_world(self, opening: Opening) -> None:
-        """Count again. Another branch has other events with the same serials."""
+        """Recount, because another branch has different events with the same serial numbers."""
         known = {one.serial: one for one in opening.events}
         oldest, events = min(known, default=0), (*self._unseen, *self._ahead)
         has_happened = [0 < one.serial < oldest or known.get(one.serial) == one for one in events]

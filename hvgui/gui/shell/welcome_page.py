@@ -187,7 +187,7 @@ class WelcomePage(QScrollArea):
         return next((card for card in self.cards if card.isVisible() and not card.nodes), None)
 
     def _load_sample(self) -> None:
-        """One in each turn of the event loop."""
+        """Load one sample per turn of the event loop."""
         card = self._unloaded()
         if card is not None:
             card.load()

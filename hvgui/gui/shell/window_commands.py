@@ -336,4 +336,4 @@ SETTINGS_COMMANDS = (
         explanation="Configures the hardware and the location of the node.",
     ),
 )
-"""Their dialogs gather the forms of several features."""
+"""Commands whose dialogs combine the forms of several features."""

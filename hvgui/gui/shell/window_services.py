@@ -75,7 +75,7 @@ class WindowServices(QObject):
         self.wished.emit(WhatToOpen(path=Path(path)))
 
     def open_newer(self, path: str, lab: ClusterRecord) -> None:
-        """Begins a new lab on an inventory, with the given lab's policies and notes and the open one's folders."""
+        """Create a lab from an inventory, with the given lab's policies and notes and the open lab's folders."""
         bridge = self._window.context.bridge
         arrangement = "" if bridge is None else bridge.session.arrangement
         self.wished.emit(WhatToOpen(path=Path(path), like=lab, arrangement=arrangement))
@@ -100,15 +100,15 @@ class WindowServices(QObject):
         self.wished.emit(WhatToOpen(plan=plan))
 
     def read_cluster(self) -> None:
-        """Asks for the name of a real cluster and reads it."""
+        """Ask for the name of a real cluster and read it."""
         named("read_cluster.page:open_read_cluster")(self._window.context)
 
     def table_dialog(self) -> None:
-        """Asks for a table of VMs and plans a cluster for them."""
+        """Ask for a table of VMs and plan a cluster for them."""
         ask_file(self._window, tr("Plan a cluster from RVTools"), (_table_files(),), self.open_path, name="open table")
 
     def plan_for_table(self, table: OpenedTable) -> None:
-        """Opens the wizard that plans a cluster for the VMs of a table."""
+        """Open the wizard that plans a cluster for the VMs in a table."""
         from hvgui.gui.vm_tables.wizard import TableWizard  # noqa: PLC0415  not before it is wanted
 
         wizard = TableWizard(table, self._window)
@@ -348,5 +348,5 @@ class WindowServices(QObject):
 
 
 def _table_files() -> str:
-    """What a file dialog lists of them."""
+    """Return the file dialog filter for VM tables."""
     return tr("RVTools exports and other tables (*.xlsx *.xlsm *.xls *.csv *.txt)")

@@ -24,8 +24,8 @@ _ACROSS, _DOWN, _TREE = "layout/across", "layout/below", "layout/tree"
 class WorkArea(QWidget):
     """Created for one lab. Sizes are remembered. At first, the tree is as wide as its longest name.
 
-    The panes are created inside `across` and `down`, and then given to `hold`: a widget that gets another parent makes
-    Qt apply the style sheet to everything in it again.
+    The panes are created inside `across` and `down`, and then passed to `hold`, because reparenting a widget makes Qt
+    reapply the style sheet to all its children.
     """
 
     _inventory: InventoryPane
@@ -113,7 +113,10 @@ class WorkArea(QWidget):
         return super().eventFilter(watched, event)
 
     def _share_height(self, is_folded: bool) -> None:
-        """Give the page the height of the collapsed task pane, and take it back. The splitter would leave it empty."""
+        """Give the page the space that collapsing the task pane frees, or take it back.
+
+        The splitter would leave it empty.
+        """
         below = self._down.sizes()[1]
         if is_folded:
             self._open_height = max(below, self._activity.minimumSizeHint().height())
