@@ -21,7 +21,7 @@ from hvgui.gui.overview.lab_picture import part_of
 from hvgui.gui.overview.totals import ClusterTotals, Total
 
 _LEAST_SECONDS, _MOST_SECONDS = 10.0, 180.0
-"""A young lab fills the width with the time that it has."""
+"""A new lab stretches the history that it has across the full width."""
 
 
 @dataclass(frozen=True)

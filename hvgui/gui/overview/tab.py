@@ -25,7 +25,7 @@ _EDGE = 16
 _WIDE = 900
 """Minimum width for the caption of the colors."""
 _LOW, _HIGH = 340, 480
-"""Below the first height the graphs give way to the cards, and below the second they are flat."""
+"""Below the first height the graphs are hidden in favor of the cards, and below the second they are shorter."""
 
 
 class OverviewTab(QWidget):
@@ -74,7 +74,7 @@ class OverviewTab(QWidget):
         self.graphs.setContentsMargins(0, 10, 0, 0)
         self.cards.lab.colouring = Colouring.__members__.get(remembered_text(_COLOURING), Colouring.CPU)
         self.colours.show_colouring(self.cards.lab.colouring)
-        # In a turn of its own: with 8,000 VMs, the tree and the cards together would hold the window for too long.
+        # Deferred: with 8,000 VMs, updating the tree and the cards together would block the window for too long.
         self._soon = soon("refresh overview", self, self._refresh)
         self._connect()
 
@@ -185,7 +185,7 @@ class OverviewTab(QWidget):
             self.graphs.refresh()
 
     def paintEvent(self, event: QPaintEvent) -> None:
-        """Paint the ground of the cards."""
+        """Paint the background of the cards."""
         painter = QPainter(self)
         painter.fillRect(event.rect(), self.cards.inks.page)
         painter.end()

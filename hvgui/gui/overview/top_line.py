@@ -34,7 +34,7 @@ class VerdictLine(QWidget):
     """Shows the verdicts that fit. They are computed on a thread, and have an hourglass while they are out of date."""
 
     followed = Signal(object)
-    """Emitted with the verdict that the user wants to know more about."""
+    """Emitted with the verdict that the user wants details on."""
 
     def __init__(self, cluster_view: ClusterView, parent: QWidget) -> None:
         super().__init__(parent)
@@ -215,7 +215,7 @@ class ColourKey(QWidget):
 
 
 class ColourChooser(QWidget):
-    """Chooses what the color of tiles stands for, and shows its key."""
+    """Selects what the tile colors represent, and shows the legend."""
 
     chosen = Signal(object)
     """Emitted with a Colouring."""

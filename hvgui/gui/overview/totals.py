@@ -26,7 +26,7 @@ _REST_MS = 300
 
 
 class Total(enum.IntEnum):
-    """A quantity of the whole cluster. The value is its column, after that of the time."""
+    """A cluster-wide quantity. The value is its column, which follows the time column."""
 
     CPU = 1
     MEMORY = 2
@@ -49,7 +49,7 @@ class ClusterTotals(QObject):
         self._ring = RowRing(_ROWS, len(Total) + 1)
         self._older: Series = np.empty((0, len(Total) + 1))
         self._valid_seconds = np.inf
-        """While the past is shown: up to when the recorded rows belong to it."""
+        """While the past is shown, the time up to which the recorded rows belong to it."""
         self._seen_sending: set[TaskId] = set()
         self._cut_off: dict[VmId, int] = {}
         self._sent_bytes, self._sent_since_ns = 0, bridge.time_ns
@@ -114,7 +114,7 @@ class ClusterTotals(QObject):
                 self._cut_off.pop(vm.id, None)
 
     def _count_sent(self, frame: Frame) -> None:
-        """Add up what live migrations have sent whose copying fell between two rows, as it does at high speeds."""
+        """Add the data sent by live migrations that copied entirely between two rows, as happens at high speeds."""
         for task in frame.ended_tasks:
             if task.id in self._seen_sending:
                 self._seen_sending.remove(task.id)

@@ -14,7 +14,7 @@ from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.requests import assessing
 
 _ORDER = (Rating.BAD, Rating.WARNING, Rating.IN_PROGRESS, Rating.GOOD, Rating.UNKNOWN)
-"""The end of the line may be folded away, so good news must never stand before bad news."""
+"""The end of the line may be collapsed, so good news must never come before bad news."""
 _FIRST_OF_EQUALS = (Aspect.POOL, Aspect.QUORUM, Aspect.UNAVAILABLE, Aspect.N_MINUS_1)
 _FIRST_OF_GOOD = (Aspect.N_MINUS_1, Aspect.QUORUM)
 _TABS = {Aspect.N_MINUS_1: "what if", Aspect.SITES: "what if", Aspect.QUORUM: "quorum"}
@@ -28,9 +28,9 @@ class ClusterVerdict:
     text: str
     why: str
     ref: Ref = Ref(Kind.CLUSTER)  # noqa: RUF009  a tuple
-    """The object that tells more."""
+    """The object that has more details."""
     tab: str = ""
-    """Its tab that does, or `what if` for that window."""
+    """The object's tab with the details, or `what if` for that window."""
 
 
 def assess(cluster: Cluster, sample: MetricsSample | None) -> tuple[ClusterVerdict, ...]:
@@ -55,7 +55,7 @@ def _verdict(cluster: Cluster, one: Statement, whole: Assessment) -> ClusterVerd
     if one.node is not None:
         ref, node = node_ref(one.node), cluster.nodes[one.node]
         if one.aspect is Aspect.NODE_STATE and one.rating.is_trouble:
-            # In the words of its card.
+            # Use the same wording as its card.
             text = tr("{name}: {state}", name=node.name, state=short_node_state(node))
             why = tr("State of {name}: {state}.", name=node.name, state=node_state(node))
     elif one.volume is not None:

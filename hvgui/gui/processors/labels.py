@@ -25,7 +25,7 @@ _SOURCES = {
 
 
 def slat_words(processor: Processor) -> str:
-    """Describe whether the processor has SLAT, by its vendor's name, and the effect."""
+    """Describe whether the processor has SLAT, using the vendor's name for it, and the effect."""
     if not processor.slat:
         return tr("Not supported: shadow page tables use about 10 % of processor time and 1 MB per VM")
     name = tr("Nested Page Tables") if processor.vendor == "AMD" else tr("Extended Page Tables")
@@ -33,7 +33,7 @@ def slat_words(processor: Processor) -> str:
 
 
 def logical_words(cluster: Cluster, node: Node) -> str:
-    """How a node comes to its logical processors, and how many of them Hyper-V uses."""
+    """Describe what a node's logical processors consist of, and how many of them Hyper-V uses."""
     processor, limits = node.processor, cluster.profile.limits
     shape = tr(
         "{all} ({sockets} × {cores} × {threads})",

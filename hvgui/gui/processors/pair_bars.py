@@ -19,7 +19,7 @@ _ROW, _BAR, _NAMES, _VALUES = 66, 14, 170, 110
 
 @dataclass(frozen=True)
 class Pair:
-    """One figure of both sides."""
+    """One value for both sides."""
 
     title: str
     has: float
@@ -29,7 +29,7 @@ class Pair:
 
 
 class PairBars(QWidget):
-    """Each pair below the other."""
+    """Draws pairs of bars, one pair below the other."""
 
     def __init__(self, names: tuple[str, str], parent: QWidget) -> None:
         super().__init__(parent)
@@ -49,7 +49,7 @@ class PairBars(QWidget):
         self.update()
 
     def sizeHint(self) -> QSize:
-        """A row for each pair."""
+        """Return the size for one row per pair."""
         return QSize(680, _ROW * max(3, len(self.pairs)))
 
     def minimumSizeHint(self) -> QSize:

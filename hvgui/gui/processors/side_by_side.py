@@ -25,7 +25,7 @@ from hvgui.gui.processors.pair_bars import Pair, PairBars
 
 
 class SideBySideDialog(OwnWindow):
-    """Asks for both courses anew whenever the load is chosen otherwise."""
+    """Requests both forecasts again whenever a different load is selected."""
 
     def __init__(self, parent: QWidget | None, bridge: Bridge, question: SideQuestion) -> None:
         super().__init__(parent, "side by side dialog")
@@ -48,7 +48,7 @@ class SideBySideDialog(OwnWindow):
         self.ask()
 
     def ask(self) -> None:
-        """Both courses anew."""
+        """Request both forecasts again."""
         question = self.question
         self.question = SideQuestion(question.subject, question.node, question.vm, self.busy.value)
         self.asker.put(self.question)
@@ -64,13 +64,13 @@ class SideBySideDialog(OwnWindow):
         )
 
     def done(self, result: int) -> None:
-        """Asks nothing more."""
+        """Cancel pending forecasts when the dialog closes."""
         self.asker.drop()
         super().done(result)
 
 
 def _words(cluster: Cluster, question: SideQuestion) -> tuple[tuple[str, str], str, str]:
-    """The names of both sides, the title, and what is compared."""
+    """Return the names of both sides, the title, and what is compared."""
     node = cluster.nodes[question.node]
     if question.subject is SideSubject.SLAT:
         about = tr(
@@ -183,12 +183,12 @@ def _open(context: CommandContext, subject: SideSubject, node: NodeId, vm: VmId 
 
 
 def compare_slat_of_selected(context: CommandContext) -> None:
-    """Shows the selected node with and without SLAT."""
+    """Compare the selected node with and without SLAT."""
     if context.one_node is not None:
         _open(context, SideSubject.SLAT, context.one_node)
 
 
 def compare_drivers_of_selected(context: CommandContext) -> None:
-    """Shows the selected VM with and without drivers for VMBus."""
+    """Compare the selected VM with and without VMBus drivers."""
     if context.one_vm is not None:
         _open(context, SideSubject.DRIVERS, context.cluster.vms[context.one_vm].owner, context.one_vm)

@@ -23,7 +23,7 @@ from hvgui.requests.request import Request
 
 
 def _not_to_configure(context: CommandContext) -> str:
-    """Whatever is chosen in the dialog, without quorum nothing can be changed."""
+    """Return why the dialog is unavailable: without quorum, nothing in it can be changed."""
     return always_refused(context, SetQuorum(quorum_model=QuorumModel.NODE_MAJORITY), "no-quorum")
 
 
@@ -37,7 +37,7 @@ def _not_to_force(context: CommandContext) -> str:
             return ""
         reason = reason or str(found[0])
         if found[0].code == "has-quorum":
-            break  # so it is whichever node is chosen, and who counts votes anew for a thousand takes seconds
+            break  # the same for every node, and recounting votes for a thousand nodes takes seconds
     return reason or tr("This cluster has no nodes.")
 
 
@@ -125,7 +125,7 @@ SHARE_COMMANDS = (
         changes=True,
     ),
 )
-"""On a witness outside of the cluster."""
+"""Commands for a witness outside the cluster."""
 
 _FORCE_ON_NODE = Command(
     "node.force-quorum",

@@ -24,7 +24,7 @@ _BOX_HEIGHT, _LEAST_BOX, _MOST_BOX = 64.0, 176.0, 260.0
 
 @dataclass(frozen=True)
 class Boxes:
-    """Where the voters stand."""
+    """The positions of the voters."""
 
     places: tuple[QRectF, ...]
     columns: int
@@ -32,7 +32,7 @@ class Boxes:
 
 
 def lay_out(number: int, width: float) -> Boxes:
-    """Places for so many voters in a picture so wide."""
+    """Lay out this number of voters in a picture of this width."""
     room = max(_LEAST_BOX, width - 2 * _MARGIN)
     columns = max(1, min(number, int((room + _GAP) // (_LEAST_BOX + _GAP))))
     each = min(_MOST_BOX, (room + _GAP) / columns - _GAP)
@@ -59,11 +59,11 @@ class VoteDiagram(PaintedChart):
 
     @property
     def ballots(self) -> Sequence[Ballot]:
-        """What is drawn."""
+        """The ballots that are drawn."""
         return self._count.ballots if self._count is not None else ()
 
     def show_count(self, count: Count) -> None:
-        """Draws other votes."""
+        """Show another vote count."""
         if count != self._count:
             self._count = count
             self._lay_out()
@@ -71,31 +71,31 @@ class VoteDiagram(PaintedChart):
             self.update()
 
     def sizeHint(self) -> QSize:
-        """As high as its rows need."""
+        """Return the height that the rows need."""
         return QSize(round(_LEAST_BOX * 2), round(self.boxes.height))
 
     def items(self) -> Sequence[int]:
-        """See PaintedChart, as of what follows."""
+        """Return the numbers of the ballots."""
         return range(len(self.ballots))
 
     def place_of(self, item: int) -> QRectF:
-        """A voter's box."""
+        """Return a voter's box."""
         return self.boxes.places[item]
 
     def words_of(self, item: int) -> str:
-        """All of a ballot in a line."""
+        """Describe a ballot in one line."""
         return self.ballots[item].words if item < len(self.ballots) else ""
 
     def summary(self) -> str:
-        """What the votes come to."""
+        """Describe the result of the vote count."""
         return self._count.sentence if self._count is not None else ""
 
     def told(self, item: int) -> Ref | None:
-        """The object behind a voter; a share has none."""
+        """Return the object that a voter represents, or None for a share."""
         return self.ballots[item].ref if item < len(self.ballots) else None
 
     def paint(self, painter: QPainter, sight: QRegion) -> None:
-        """The bar, and the boxes in sight."""
+        """Paint the bar and the visible boxes."""
         if self._count is None:
             return
         painting = _DiagramPainting(painter, colours())
@@ -105,7 +105,7 @@ class VoteDiagram(PaintedChart):
                 painting.box(ballot, box, is_chosen=number == self.current)
 
     def resizeEvent(self, event: QResizeEvent) -> None:
-        """The boxes take the room there is."""
+        """Resize the boxes to the available space."""
         super().resizeEvent(event)
         self._lay_out()
 
@@ -117,14 +117,14 @@ class VoteDiagram(PaintedChart):
 
 
 class _DiagramPainting:
-    """Paints with the colours of a scheme; a vote that lacks is also dashed, never told by colour alone."""
+    """Paints in a scheme's colors. A missing vote is also dashed, so that color is never the only cue."""
 
     def __init__(self, painter: QPainter, scheme: Colours) -> None:
         self._painter, self._scheme = painter, scheme
         self._metrics = QFontMetrics(painter.font())
 
     def bar(self, count: Count, width: float) -> None:
-        """One piece a vote, those that count first, and a line where the majority is."""
+        """Paint one segment per vote, those that count first, and a line that marks the majority."""
         tally, painter, scheme = count.standing.tally, self._painter, self._scheme
         votes = max(1, tally.votes)
         room = min(width - 2 * _MARGIN, 56.0 * votes)
@@ -145,7 +145,7 @@ class _DiagramPainting:
         write(painter, QRectF(left, 2, 200, self._metrics.height()), words, scheme.text)
 
     def box(self, ballot: Ballot, box: QRectF, *, is_chosen: bool) -> None:
-        """One voter: icon, name, state, vote."""
+        """Paint one voter: icon, name, state and vote."""
         scheme, painter = self._scheme, self._painter
         edge = scheme.accent if is_chosen else scheme.good if ballot.counts else scheme.border
         pen = QPen(QColor(edge), 2 if is_chosen else 1)

@@ -27,7 +27,7 @@ _SETTINGS = (
 
 
 def heartbeat_settings(context: CommandContext) -> RequestPage:
-    """The cluster's properties; those across sites only where its nodes have any."""
+    """Return the page with the heartbeat properties. Cross-site ones appear only if the nodes have sites."""
     profile, beat = context.cluster.profile, context.cluster.heartbeat
     ranges = ranges_of(profile)
     cross = ranges.cross_delay_ms
@@ -93,5 +93,8 @@ def _calls(name: str, caption: str, span: tuple[int, int], value: int) -> Field[
 
 
 def _widened(span: tuple[int, int], value: int) -> tuple[int, int]:
-    """A value from another platform stays as it is until somebody changes it; the check says what is wrong with it."""
+    """Widen the range to keep a value from another platform until it is edited.
+
+    The check explains what is wrong with it.
+    """
     return min(span[0], value), max(span[1], value)

@@ -33,13 +33,13 @@ _KEYS = {
 
 
 def quorum_settings(context: CommandContext) -> RequestPage:
-    """The models with what each survives; the fields of a witness belong to the model that has one."""
+    """Return the page that lists the quorum models and what each survives. Witness fields belong to their model."""
     cluster = context.cluster
     rows = survivals(cluster)
     model = options("quorum model", "", model_of(cluster), [_model(row) for row in rows])
 
     def only(words: str, *models: QuorumModel) -> Callable[[], str]:
-        """Why a field is grey with other models than these."""
+        """Return a function that explains why a field is disabled for models other than these."""
         return lambda: "" if model.value in models else tr(words, model=tr(label(model.value)))
 
     no_disk = only("{model} doesn't use a disk witness.", QuorumModel.NODE_AND_DISK, QuorumModel.DISK_ONLY)
@@ -102,7 +102,7 @@ def quorum_settings(context: CommandContext) -> RequestPage:
 
 
 def _account(cluster: Cluster, gray: Callable[[], str], *, is_shown: bool) -> Field[str]:
-    """The field for a cloud witness. Releases before 2016 have none."""
+    """Return the field for a cloud witness, which releases before 2016 don't have."""
     return text(
         "cloud witness",
         tr("Storage account"),
@@ -115,13 +115,13 @@ def _account(cluster: Cluster, gray: Callable[[], str], *, is_shown: bool) -> Fi
 
 
 def _networks(cluster: Cluster) -> dict[NetworkId | None, str]:
-    """Over which a witness outside the cluster can be reached."""
+    """Return the networks over which an external witness can be reached."""
     found: dict[NetworkId | None, str] = {None: tr("Any client network")}
     return found | {one.id: one.name for one in cluster.networks.values() if one.role is not NetworkRole.NONE}
 
 
 def _outcome(cluster: Cluster, request: SetQuorum) -> str:
-    """The votes with the nodes that are up now, once this is applied."""
+    """Describe the votes after this request, given the nodes that are up now."""
     if blockers(request.check(cluster)):
         return ""
     changed = cluster.fork()
@@ -146,7 +146,7 @@ def _model(row: Survival) -> Choice[QuorumModel]:
 
 
 def _disks(cluster: Cluster) -> list[Choice[LunId | None]]:
-    """Every LUN; those that can't be the witness last."""
+    """Return every LUN, with those that can't be the witness last."""
     found: list[Choice[LunId | None]] = []
     for lun in sorted(cluster.luns.values(), key=lambda one: name_key(one.name)):
         wrong = blockers(SetQuorum(quorum_model=QuorumModel.NODE_AND_DISK, lun=lun.id).check(cluster))

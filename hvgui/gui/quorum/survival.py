@@ -13,7 +13,7 @@ from hvgui.gui.look.translate import counted, tr
 
 @dataclass(frozen=True)
 class Survival:
-    """What one model withstands."""
+    """The failures that one quorum model survives."""
 
     model: QuorumModel
     votes: str
@@ -24,7 +24,7 @@ class Survival:
 
 
 def survivals(cluster: Cluster) -> tuple[Survival, ...]:
-    """A row a model that the release has, for as many nodes as the cluster has."""
+    """Return one row per model that the release supports, for the cluster's number of nodes."""
     rules = cluster.profile.failures
     every = members(cluster)
     nodes, others = len(voters(cluster, every)), len(every) - 1
@@ -36,8 +36,10 @@ def survivals(cluster: Cluster) -> tuple[Survival, ...]:
 
 
 def _in_turn(row: Survival, nodes: int, others: int) -> Survival:
-    """Dynamic quorum keeps the number of votes odd, and counts them again after each loss: more nodes may be lost one
-    after the other, and a lost witness takes no majority away."""
+    """Account for dynamic quorum, which keeps the number of votes odd and recounts them after each loss.
+
+    More nodes can fail one after the other, and losing the witness doesn't cost the majority.
+    """
     if row.model is not QuorumModel.DISK_ONLY:
         votes = nodes + row.model.has_witness
         row = replace(row, votes=f"{votes - (votes % 2 == 0):,}")
@@ -51,7 +53,7 @@ def _in_turn(row: Survival, nodes: int, others: int) -> Survival:
     if row.model is QuorumModel.DISK_ONLY or losses <= at_once:
         return row
     words = tr("{at_once} at once, or {more} one after the other", at_once=row.with_witness, more=losses)
-    # The witness adds something to an odd number of nodes as well.
+    # The witness also helps with an odd number of nodes.
     is_for_fixed_votes = row.model.has_witness and nodes % 2
     return replace(row, with_witness=words, remark="" if is_for_fixed_votes else row.remark)
 

@@ -17,7 +17,7 @@ _GAP = 12
 
 
 class SurvivalTable(QTreeWidget):
-    """Read only."""
+    """A read-only table."""
 
     def __init__(self, parent: QWidget) -> None:
         super().__init__(parent)
@@ -33,7 +33,7 @@ class SurvivalTable(QTreeWidget):
         self._shown: tuple[tuple[Survival, ...], QuorumModel] | None = None
 
     def show_rows(self, rows: tuple[Survival, ...], chosen: QuorumModel) -> None:
-        """One row a model; the chosen one is ticked and bold."""
+        """Show one row per model. The selected one is checked and bold."""
         if self._shown == (rows, chosen):
             return
         self._shown = (rows, chosen)

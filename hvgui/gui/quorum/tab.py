@@ -20,10 +20,10 @@ from hvgui.gui.quorum.votes import Count, count_votes
 
 
 class QuorumTab(QScrollArea):
-    """Follows the cluster while it is in sight."""
+    """Follows the cluster while it is visible."""
 
     chosen = Signal(object)
-    """See VoteDiagram, as of the two below."""
+    """Forwarded from VoteDiagram, like the next two signals."""
     opened = Signal(object)
     menu_wanted = Signal(object)
 
@@ -62,7 +62,7 @@ class QuorumTab(QScrollArea):
         self.diagram.menu_wanted.connect(self.menu_wanted)
 
     def refresh(self) -> None:
-        """Brings everything up to date."""
+        """Update everything."""
         cluster = self._cluster_view.cluster
         count = count_votes(cluster, self._cluster_view.standing)
         self.sentence.setText(count.sentence)

@@ -31,28 +31,28 @@ class Ballot:
 
     name: str
     state: str
-    """What it is doing, in words."""
+    """Its state as text."""
     votes: bool
-    """Whether it has a vote at all at this moment."""
+    """Whether it currently has a vote."""
     counts: bool
-    """Whether its vote counts for the side that goes on."""
+    """Whether its vote counts for the surviving side."""
     vote_words: str
     drawing: tuple[str, str]
     """Name and tint of the icon."""
     ref: Ref | None = None
-    """The object behind it; a share has none."""
+    """The object that it represents, or None for a share."""
     in_short: str = ""
     """Its state for a narrow box, if that differs."""
 
     @property
     def words(self) -> str:
-        """All of it in a line."""
+        """The whole ballot in one line."""
         return f"{self.name}: {self.state}, {self.vote_words}"
 
 
 @dataclass(frozen=True)
 class Count:
-    """Every ballot, and the sentence that they come to."""
+    """All ballots, and a sentence with the result."""
 
     standing: Standing
     ballots: tuple[Ballot, ...]
@@ -61,7 +61,7 @@ class Count:
 
 
 def count_votes(cluster: Cluster, now: Standing) -> Count:
-    """The votes as they stand, whether or not the cluster has noticed yet."""
+    """Count the current votes, whether or not the cluster has noticed a change yet."""
     nodes = sorted((cluster.nodes[one] for one in members(cluster)), key=lambda one: name_key(one.name))
     ballots = [_of_node(cluster, now, node) for node in nodes]
     if now.model.has_witness:
@@ -123,7 +123,7 @@ def _share_state(cluster: Cluster, now: Standing) -> str:
 
 
 def _held(cluster: Cluster, now: Standing) -> str:
-    """Who has the witness, or that nobody reaches it."""
+    """Describe the witness's state: owned by this side, available, or unreachable."""
     if now.has_witness:
         return tr("Owned by this side") if now.active else tr("Available")
     reached = any(reaches_witness(cluster, node) for node in cluster.nodes)
@@ -159,14 +159,14 @@ def _waiting(cluster: Cluster) -> list[NodeId]:
 
 
 def standing_tone(now: Standing) -> str:
-    """`good`, `warning` where one more loss stops the cluster, `bad` where it is stopped."""
+    """Return `good`, `warning` if one more loss would stop the cluster, or `bad` if it has stopped."""
     if not now.active:
         return "bad"
     return "warning" if now.forced or now.tally.spare == 0 else "good"
 
 
 def vote_of(cluster: Cluster, node: NodeId) -> str:
-    """A node's vote, for its page."""
+    """Describe a node's vote for its page."""
     if not cluster.nodes[node].is_member:
         return tr("none, because the node isn't in the cluster")
     if model_of(cluster) is QuorumModel.DISK_ONLY:

@@ -28,7 +28,7 @@ _WIDTHS = (84, 156, 164, 164)
 
 
 class ChangesPage(FormPage):
-    """A row for each difference; its main button makes the new lab."""
+    """Shows one row per difference. Its main button creates the new lab."""
 
     def __init__(self, cluster: str, changes: tuple[InventoryChange, ...]) -> None:
         title = tr("Changes in {cluster}", cluster=cluster)
@@ -52,7 +52,7 @@ def _cells(change: InventoryChange) -> list[str]:
 
 
 def open_changes(reading: ClusterReading, lab: ClusterRecord, context: CommandContext) -> PageDialog:
-    """Shows the dialog over the window."""
+    """Open the dialog over the window."""
     dialog = PageDialog(ChangesPage(lab.name, reading.changes), context.parent)
     dialog.accepted.connect(lambda: context.window.open_newer(str(reading.path), lab))
     dialog.open()

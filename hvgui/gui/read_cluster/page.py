@@ -34,7 +34,7 @@ if TYPE_CHECKING:
 
 
 _WIDTH = 700
-"""The line to run is in sight from end to end."""
+"""Wide enough to show the whole command line."""
 
 
 class ReadBy(enum.Enum):
@@ -45,10 +45,10 @@ class ReadBy(enum.Enum):
 
 
 class ReadClusterPage(WorkPage):
-    """With `lab` it reads again: what has changed is told before there is a new lab."""
+    """With `lab`, it reads the cluster again and shows what has changed before creating a new lab."""
 
     was_read = Signal(object)
-    """ClusterReading."""
+    """Emitted with a ClusterReading."""
 
     def __init__(self, lab: ClusterRecord | None = None) -> None:
         self._lab, self._reading = lab, ClusterReading(Path())
@@ -112,7 +112,7 @@ class ReadClusterPage(WorkPage):
         return not self._is_file() or self.replaces.value
 
     def _free_path(self) -> Path:
-        """A name that no file has, with the day: inventories of one cluster are compared."""
+        """Return an unused file name that includes the date, because inventories of a cluster get compared."""
         source = self.file.value if self._is_file() else None
         stem = source.stem if source is not None else self.cluster.value.partition(".")[0] or tr("cluster")
         stem = "".join(letter if letter.isalnum() or letter in "-_ " else "_" for letter in stem)[:80]
@@ -128,7 +128,7 @@ class ReadClusterPage(WorkPage):
         return reading.work
 
     def _wished(self) -> ClusterReading:
-        """Raises ValueError with a sentence where something is missing."""
+        """Return what to read. Raises ValueError with a message if something is missing."""
         source, kept = self.file.value, self.kept.value
         if self._keeps_a_file():
             if kept is None:
@@ -152,7 +152,7 @@ class ReadClusterPage(WorkPage):
         )
 
     def _save_collector(self) -> None:
-        """To take it along to a node."""
+        """Save the collector script, so that it can be copied to a node."""
         kinds = (tr("PowerShell scripts (*.ps1)"),)
         ask_new_file(self, tr("Save collector"), kinds, self._copy_collector, proposed=SCRIPT_NAME)
 
@@ -171,7 +171,7 @@ class ReadClusterPage(WorkPage):
 
 
 def open_read_cluster(context: CommandContext) -> PageDialog:
-    """Shows the dialog; what was read becomes a new lab."""
+    """Open the dialog. The cluster that was read becomes a new lab."""
     page = ReadClusterPage()
     dialog = PageDialog(page, context.parent)
 
@@ -185,7 +185,7 @@ def open_read_cluster(context: CommandContext) -> PageDialog:
 
 
 def open_read_again(context: CommandContext) -> PageDialog:
-    """Shows the dialog; what has changed since the lab's beginning is told, and may become a new lab."""
+    """Open the dialog that shows what has changed since the lab was created, and offers a new lab."""
     from hvgui.gui.read_cluster.changes_page import open_changes  # noqa: PLC0415  after the reading
 
     lab = context.cluster.record()

@@ -19,20 +19,20 @@ from hvgui.gui.look.translate import tr
 
 @dataclass
 class ClusterReading:
-    """One reading: `cluster` is read into `path`, or the inventory at `collected` is taken."""
+    """Reads `cluster` into `path`, or uses the existing inventory at `collected`."""
 
     path: Path
     cluster: str = ""
     collected: Path | None = None
     replaces_names: bool = False
     lab: ClusterRecord | None = None
-    """What it is compared with."""
+    """The lab to compare it with."""
     step: str = ""
-    """What it does now; the window reads it meanwhile."""
+    """The current step, which the window reads while the work runs."""
     changes: tuple[InventoryChange, ...] = ()
 
     def work(self, watch: Watch) -> str:
-        """On the thread of the work. Gives a sentence; raises an error with one, and `watch` StoppedError."""
+        """Run on the worker thread. Return a sentence, or raise an error with one. `watch` raises StoppedError."""
         found = self.collected
         if found is None:
             collect(self.cluster, self.path, lambda step: self._follow(step, watch))
@@ -54,7 +54,7 @@ class ClusterReading:
         watch(step.done, step.whole)
 
     def _replace_names(self, found: Path) -> None:
-        """The key is there before the inventory that needs it."""
+        """Anonymize the names. The key is written before the inventory that needs it."""
         place = key_beside(self.path)
         content, key = anonymized(found, read_key(place) if place.exists() else None)
         write_together({place: key_bytes(key), self.path: content})

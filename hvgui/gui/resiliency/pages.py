@@ -21,7 +21,7 @@ from hvgui.requests.storage_losses import storage_pause_seconds
 
 
 def resiliency_settings(context: CommandContext) -> RequestPage:
-    """How long VMs stay with a silent node, and when a node is quarantined."""
+    """Return the page that sets how long VMs stay on an unresponsive node, and when a node is quarantined."""
     cluster = context.cluster
     now = cluster.resiliency
     level = options(
@@ -82,13 +82,13 @@ def resiliency_settings(context: CommandContext) -> RequestPage:
 
 
 def _quarantine_seconds(field: Field[float]) -> float:
-    """Return the duration in the field. An empty one has no end."""
+    """Return the duration in the field. An empty field means no time limit."""
     is_empty = isinstance(field.control, QuantityField) and not field.control.text().strip()
     return UNTIL_CLEARED_SECONDS if is_empty else field.value
 
 
 def _back_after(cluster: Cluster, period_seconds: float) -> str:
-    """When VMs of a node that has failed begin to start elsewhere."""
+    """Describe when the VMs of a failed node begin to start elsewhere."""
     heartbeats = cluster.heartbeat.detection_seconds()
     if not period_seconds:
         words = (
@@ -104,7 +104,7 @@ def _back_after(cluster: Cluster, period_seconds: float) -> str:
 
 
 def vm_resiliency(vms: tuple[VmId, ...], context: CommandContext) -> RequestPage:
-    """For one VM, or the same for several."""
+    """Return the resiliency page for one or more VMs."""
     cluster, first = context.cluster, context.cluster.vms[vms[0]]
     own = quantity(
         "period",
@@ -146,7 +146,7 @@ def _names(context: CommandContext, vms: tuple[VmId, ...]) -> str:
 
 
 def fault_domain(nodes: tuple[NodeId, ...], context: CommandContext) -> RequestPage:
-    """Site and rack of one node, or the same for several."""
+    """Return the page that sets the site and rack of one or more nodes."""
     cluster, first = context.cluster, context.cluster.nodes[nodes[0]]
     site = text("site", tr("&Site"), first.site, example=tr("none"))
     rack = text("rack", tr("&Rack"), first.rack, example=tr("none"))
@@ -170,7 +170,7 @@ def fault_domain(nodes: tuple[NodeId, ...], context: CommandContext) -> RequestP
 
 
 def san_fault_domain(sans: tuple[SanId, ...], context: CommandContext) -> RequestPage:
-    """Site and rack of one storage system, or the same for several."""
+    """Return the page that sets the site and rack of one or more storage systems."""
     cluster, first = context.cluster, context.cluster.sans[sans[0]]
     site = text("site", tr("&Site"), first.site, example=tr("none"))
     rack = text("rack", tr("&Rack"), first.rack, example=tr("none"))
@@ -193,7 +193,7 @@ def san_fault_domain(sans: tuple[SanId, ...], context: CommandContext) -> Reques
 
 
 def preferred_site(context: CommandContext) -> RequestPage:
-    """The site that continues when a cluster is split into halves."""
+    """Return the page that selects the site that continues when the cluster is split in half."""
     cluster = context.cluster
     sites = {"": tr("None"), **{site: site for site in sites_of(cluster)}}
     site = choice("site", tr("&Preferred site"), cluster.quorum.preferred_site, sites)

@@ -29,7 +29,7 @@ from hvgui.lab.messages.errors import LabError
 
 
 class RunbookPage(WorkPage):
-    """First it reads, then it can write."""
+    """Reads the lab's history first, and can then write the runbook."""
 
     def __init__(self, lab: Path, cluster: str, time_ns: int) -> None:
         self._lab, self._time_ns = lab, time_ns
@@ -49,13 +49,13 @@ class RunbookPage(WorkPage):
         self.file.changed.connect(self._say_what_is_replaced)
 
     def entered(self) -> None:
-        """See Page.entered: what each step took is found by going through the lab's past."""
+        """Go through the lab's history to find out how long each step took."""
         self.bar.show()
         self.work.begin(self._reading)
         self.recheck()
 
     def _reading(self, watch: Watch) -> str:
-        """On the thread of the work."""
+        """Read the history. Runs on the worker thread."""
         try:
             self._found = runbook_of(
                 self._lab, lambda now, until, _: watch(int(now), int(until)), until_ns=self._time_ns
@@ -71,7 +71,7 @@ class RunbookPage(WorkPage):
             self.steps = row_ticks("runbook steps", tr("Steps"), titles, rows, tuple(rows))
             self.add_rows((self.steps,))
         elif self._found is None and not went_well:
-            # The reason beside the gray button says it.
+            # The reason is shown beside the disabled button.
             self._nothing, sentence = sentence.rstrip("."), ""
         self.view.setVisible(self._report is not None)
         super()._ended(sentence, went_well)
@@ -109,13 +109,15 @@ class RunbookPage(WorkPage):
 
 
 def _files(path: Path) -> tuple[Path, Path]:
-    """The script and the report that belong to a path."""
+    """Return the script and report files for a path."""
     return path.with_suffix(".ps1"), path.with_suffix(".html")
 
 
 def _free_name(lab: Path, cluster: str) -> Path:
-    """A script beside the lab that replaces nothing. Nobody finds the folder of labs that were never saved by name, so
-    theirs are in Documents."""
+    """Return an unused script name beside the lab.
+
+    Unnamed labs are kept in a folder that is hard to find, so their scripts go to Documents.
+    """
     beside = lab
     if lab.is_relative_to(platformdirs.user_data_path("hvgui")):
         documents = platformdirs.user_documents_path()

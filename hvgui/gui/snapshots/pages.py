@@ -91,7 +91,7 @@ def take_snapshots(vms: tuple[VmId, ...], context: CommandContext) -> RequestPag
 
 
 class ApplyPage(RequestPage):
-    """Returns a VM to a checkpoint, after taking one of the current state if that is wanted."""
+    """Reverts a VM to a checkpoint, optionally taking one of the current state first."""
 
     def __init__(self, vm: VmId, snapshot: int, context: CommandContext, *, reverts: bool = False) -> None:
         record = context.cluster.vms[vm]

@@ -32,7 +32,7 @@ class SnapshotsTab(QWidget):
     """Emits the requested command. The receiver has the context to run it."""
 
     wanted = Signal(object)
-    """Asked."""
+    """Emitted with an `Asked`."""
 
     def __init__(self, cluster_view: ClusterView, parent: QWidget | None = None) -> None:
         super().__init__(parent)

@@ -38,7 +38,7 @@ def _san_latencies(context: CommandContext) -> tuple[MenuEntry, ...]:
 
 
 def _san_networks(context: CommandContext) -> tuple[MenuEntry, ...]:
-    """The cluster's networks, and one that only iSCSI uses."""
+    """Return entries for the cluster's networks, and for a dedicated iSCSI network."""
     sans = [SanId(ref.number) for ref in context.chosen(SAN)]
     present = {context.cluster.sans[san].network for san in sans}
     ways = [(None, tr("A dedicated network")), *((one.id, one.name) for one in context.cluster.networks.values())]

@@ -21,7 +21,7 @@ class Column:
     value: Callable[[Any, Any], Any]
     """Returns the value, or None for an empty cell, which sorts before all others."""
     width: int = 12
-    """Initial width in average letters."""
+    """Initial width in average characters."""
     text: Callable[[Any], str] = str
     """Formats the value."""
     order: Callable[[Any], Any] | None = None

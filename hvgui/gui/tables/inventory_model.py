@@ -1,7 +1,7 @@
 """The model of the tree, with two columns (name and state), sorting and filtering.
 
-Every place in the tree has an integer key (`objects.tree_key`) as its internal ID. A VM with a new owner moves as a
-row; if there are many, the whole layout changes once.
+Every row in the tree has an integer key (`objects.tree_key`) as its internal ID. A VM with a new owner moves as a row;
+if there are many, the whole layout changes once.
 """
 
 from __future__ import annotations
@@ -46,7 +46,7 @@ from hvgui.gui.tables.cells import Cell
 
 Index = QModelIndex | QPersistentModelIndex
 FOLDERS_MIME = "application/x-hvgui-folders"
-"""The same for the numbers of folders."""
+"""Numbers of dragged folders, separated by commas."""
 VMS_MIME = "application/x-hvgui-vms"
 """IDs of dragged VMs, separated by commas."""
 REF_ROLE = int(Qt.ItemDataRole.UserRole)
@@ -88,7 +88,7 @@ class InventoryModel(QAbstractItemModel):
     # Searching
 
     def index_of(self, key: int, column: int = 0) -> QModelIndex:
-        """Return the index of a place, which is invalid if it is hidden by the filter or no longer exists."""
+        """Return the index for a key. It is invalid if the row is hidden by the filter or no longer exists."""
         row = self._branches.row_of(key)
         return QModelIndex() if row is None else self.createIndex(row, column, key)
 
@@ -105,7 +105,7 @@ class InventoryModel(QAbstractItemModel):
         return index.internalId()
 
     def rows_below(self, parent: Index, first: int, last: int) -> list[tuple[int, int]]:
-        """Return a range of rows below a place with their keys."""
+        """Return a range of child rows with their keys."""
         if not parent.isValid():
             return [(0, _ROOT)]
         return list(enumerate(self._branches.children(parent.internalId())[first : last + 1], first))

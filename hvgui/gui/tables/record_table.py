@@ -45,7 +45,7 @@ class RecordTable(TableModel):
         return self._scope(self._cluster_view)
 
     def record(self, row: Ref) -> Any:
-        """See TableModel.record. For a disk this is its VM and the disk itself."""
+        """Return a row's record. For a disk, this is its VM and the disk itself."""
         if row[0] is _VM:  # There are thousands of them.
             return self._cluster_view.cluster.vms.get(row.vm)
         if row.kind is not Kind.DISK:
@@ -54,7 +54,7 @@ class RecordTable(TableModel):
         return None if vm is None else next(((vm, disk) for disk in vm.disks if disk.slot == slot), None)
 
     def passes(self, row: Ref) -> bool:
-        """See TableModel.passes. The filter works as in the tree. Nodes also match by their VMs."""
+        """Apply the filter as the tree does. Nodes also match by their VMs."""
         haystack = self._cluster_view.haystack
         if row.kind is Kind.VM:
             return self._filter in haystack(row.vm)
@@ -62,7 +62,7 @@ class RecordTable(TableModel):
         return any(self._filter in haystack(vm) for vm in vms) or super().passes(row)
 
     def show_scope(self, scope: Scope, filter_text: str = "") -> None:
-        """Show the objects that a function returns, through the filter. A hidden table does that when it is shown."""
+        """Show the objects that a function returns, filtered. A hidden table does this once it is shown."""
         self._scope, self._filter = scope, filter_text.strip().casefold()
         self._is_old = not self._shown
         if self._shown:

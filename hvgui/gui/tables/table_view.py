@@ -28,7 +28,7 @@ from hvgui.gui.tables.table import TableModel
 
 _ASCENDING = Qt.SortOrder.AscendingOrder
 _MOST_MEASURED = 40
-"""So many rows decide how wide the columns are at first."""
+"""Number of rows that determine the initial column widths."""
 _AROUND_TEXT = 12
 _ICON = 22
 _NOTHING_STANDS = int(Qt.AlignmentFlag.AlignHCenter | Qt.AlignmentFlag.AlignTop | Qt.TextFlag.TextWordWrap)
@@ -64,7 +64,7 @@ class TableView(QTreeView):
             self.setDragDropMode(QAbstractItemView.DragDropMode.DragOnly)
         self.setFrameShape(QTreeView.Shape.NoFrame)
         self._uses_room = remembered_bytes(f"tables/{kind.id}/header").isEmpty()
-        """Whether columns may still be widened to their texts."""
+        """Whether columns may still be widened to fit their text."""
         self._prepare_header()
         self.setItemDelegate(CellDelegate(model, self))
         for number, column in enumerate(kind.columns):
@@ -107,7 +107,7 @@ class TableView(QTreeView):
         return tuple(rows[number] for number in numbers if number < len(rows))
 
     def selectAll(self) -> None:
-        """See QAbstractItemView. Selects one range, which is faster than Qt's own way."""
+        """Select all rows as one range, which is faster than Qt's implementation."""
         model = self._model
         if model.rowCount() and not model.kind.one_at_a_time:
             every = QItemSelection(model.index(0, 0), model.index(model.rowCount() - 1, model.columnCount() - 1))
@@ -147,7 +147,7 @@ class TableView(QTreeView):
         self.sortByColumn(number, order)
 
     def startDrag(self, _actions: Qt.DropAction) -> None:
-        """Drag the rows as a sentence, because Qt would query every cell of thousands."""
+        """Drag the rows with a text label, because Qt would query every cell of thousands of rows."""
         dragged = self._model.dragged(self.chosen_rows())
         if dragged is not None:
             drag_many(self, *dragged)

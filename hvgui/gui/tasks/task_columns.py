@@ -124,7 +124,7 @@ def _cancel(_view: ClusterView, row: TaskRow) -> str | None:
 
 
 def result_of(view: ClusterView, row: TaskRow) -> str:
-    """Return the result as a person would write it down, with the network that was used."""
+    """Return the result in plain words, with the network that was used."""
     task = row.task
     if isinstance(task, Operation):
         return task.message

@@ -18,5 +18,5 @@ class TaskView(TableView):
         self.cancel_wanted = self.pressed_link
         """Emitted with the Ref of a task."""
         self.tools = ListTools(self, model, tr("Filter tasks"), "tasks")
-        """Stands beside the title of the list."""
+        """Shown beside the title of the list."""
         self.tools.search.textChanged.connect(model.set_filter)

@@ -21,7 +21,7 @@ def parted_words(timeline: Timeline, mark: BranchMark) -> str:
 
 
 def commands_words(count: int) -> str:
-    """Return how many commands a branch has of its own."""
+    """Describe how many commands belong only to a branch."""
     return counted(count, "{count} command", "{count} commands")
 
 

@@ -45,7 +45,7 @@ class Marks:
     # Updating
 
     def take_timeline(self, timeline: Timeline) -> None:
-        """Take over the commands of the history."""
+        """Update the commands from the timeline."""
         commands = tuple(one for one in timeline.commands if one.on_line)
         if commands != self.commands:
             self.commands = tuple(sorted(commands, key=lambda one: (one.time_ns, one.number)))
@@ -55,7 +55,7 @@ class Marks:
             self.version += 1
 
     def take_events(self, events: tuple[Event, ...]) -> None:
-        """Add new events. Information isn't marked."""
+        """Add new events. Informational events aren't marked."""
         fresh = [one for one in events if one.level >= Level.WARNING and (one.time_ns, one.serial) not in self._known]
         if not fresh:
             return

@@ -41,7 +41,7 @@ class ValidationSummaryPage(Page):
         self.tree.setHeaderLabels([tr("Test and finding"), tr("Result")])
         self.tree.setColumnWidth(0, 440)
         self.tree.setUniformRowHeights(True)
-        # Always as high as a long finding, so that the list doesn't move while the user goes through it.
+        # Always as tall as a long finding, so that the list doesn't move while the user goes through it.
         self.told = Label(parent=self, name="finding told")
         self.told.setWordWrap(True)
         self.told.setFixedHeight(self.fontMetrics().lineSpacing() * _FINDING_LINES)

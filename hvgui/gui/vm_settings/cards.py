@@ -28,8 +28,11 @@ Row = Setting[Any] | QWidget
 
 
 class Card(QFrame):
-    """Rows with a caption, a field and an explanation. `aside` stands at the right, behind a line. It leaves no room
-    beside the fields, so explanations are then below them."""
+    """Rows with a caption, a field and an explanation.
+
+    `aside` is shown at the right, after a divider. It leaves no room beside the fields, so explanations then go below
+    them.
+    """
 
     def __init__(self, rows: Sequence[Row], aside: QWidget | None = None) -> None:
         super().__init__()

@@ -31,7 +31,7 @@ def _video(vm: VirtualMachine) -> VideoStream:
 
 
 class ClientsPage(SettingsPage):
-    """A part of the simulation: a real cluster has no such setting."""
+    """These settings belong to the simulation. A real cluster doesn't have them."""
 
     def __init__(self, subject: ChosenVms) -> None:
         super().__init__(subject, tr("Video stream and clients"), "vm clients")

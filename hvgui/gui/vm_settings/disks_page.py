@@ -68,7 +68,7 @@ class AttachedDisksPage(SettingsPage):
         self.refresh()
 
     def refresh(self) -> None:
-        """See SettingsPage.refresh. The controllers that Save will add are drawn already."""
+        """Refresh the page, including the controllers that Save will add."""
         super().refresh()
         if self.grid is not None and self.subject.records:
             vm = self.subject.first
@@ -97,7 +97,7 @@ class AttachedDisksPage(SettingsPage):
         )
 
     def asks(self, vm: VirtualMachine) -> Iterator[Request]:
-        """See SettingsPage.asks. The files of removed disks stay as detached disks."""
+        """Return the requests. The files of removed disks remain as detached disks."""
         for disk, setting in self.removals.values():
             if setting.is_changed:
                 yield RemoveDisk(vm.id, disk.slot)

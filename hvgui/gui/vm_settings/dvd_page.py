@@ -54,7 +54,7 @@ class DvdPage(SettingsPage):
         return tr(words, node="?" if node is None else node.name, vm=vm.name)
 
     def asks(self, vm: VirtualMachine) -> Iterator[SetDvdDrive]:
-        """See SettingsPage.asks. VMs that already have this disc are skipped."""
+        """Return the requests. VMs that already have this disc are skipped."""
         path = self.path.field.value
         if path != self.path.read(vm):
             yield SetDvdDrive(vm.id, path)

@@ -198,11 +198,10 @@ class FailoverPage(SettingsPage):
         words = Words(tr("Possible owners (the VM runs only on these nodes)"), role="")
         self.card(tr("Advanced Policies"), words, self.possible, self.classes, self.delay, self.move_type)
 
-    # What it asks for
+    # Requests
 
     def asks(self, vm: VirtualMachine) -> Iterator[Request]:
-        """See SettingsPage.asks. If all nodes are selected as possible owners, nodes that are added later are
-        included."""
+        """Return the requests. If all nodes are selected as possible owners, nodes added later are included."""
         if not vm.highly_available:
             return
         if self.preferred.is_changed or self.possible.is_changed:

@@ -51,7 +51,7 @@ class MemoryForecast(QWidget):
             signal.connect(self._redraw_soon)
 
     def show_settings(self, settings: MemorySettings | None) -> None:
-        """Forecast these settings. None: those on the page can't be saved."""
+        """Forecast these settings, or None if those on the page can't be saved."""
         self._settings = settings
         self._redraw_soon()
 

@@ -113,7 +113,7 @@ class MemoryPage(SettingsPage):
         )
 
     def _fixed_size(self) -> str:
-        """Why the size can't change while the VMs run; empty: it can."""
+        """Return why the size can't change while the VMs are running, or an empty string if it can."""
         cluster = self.subject.cluster
         if all(resizes_while_running(cluster, vm) for vm in self.subject.records) and not self._is_dynamic():
             return ""
@@ -131,7 +131,7 @@ class MemoryPage(SettingsPage):
     def wanted(self, vm: VirtualMachine) -> MemorySettings:
         """Return the settings for the VM. Values that weren't changed keep their exact size."""
         sizes = {"startup_bytes": self.startup, "minimum_bytes": self.minimum, "maximum_bytes": self.maximum}
-        # An entered 0 is a mistake, not "as the startup memory".
+        # An entered 0 is an error. It doesn't mean "same as the startup memory".
         changed: dict[str, Any] = {name: max(1, one.field.value) for name, one in sizes.items() if one.is_changed}
         return replace(
             vm.memory.settings,
@@ -145,7 +145,7 @@ class MemoryPage(SettingsPage):
         yield SetMemory(vm.id, self.wanted(vm))
 
     def judged(self, problems: Sequence[Problem]) -> None:
-        """See SettingsPage.judged. The forecast uses only settings that can be saved."""
+        """Show the problems. The forecast uses only settings that can be saved."""
         super().judged(problems)
         if self.forecast is not None and self.subject.records:
             can_be = not blockers(tuple(problems)) and not self.unread()

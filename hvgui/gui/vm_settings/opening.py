@@ -20,25 +20,25 @@ def open_settings(vms: tuple[VmId, ...], context: CommandContext, page: str = ""
 
 
 def at_memory(vms: tuple[VmId, ...], context: CommandContext) -> SettingsWindow:
-    """`Dynamic Memory...` on several VMs."""
+    """Open the Memory page, for `Dynamic Memory...` on several VMs."""
     return open_settings(vms, context, "memory")
 
 
 def at_processor(vms: tuple[VmId, ...], context: CommandContext) -> SettingsWindow:
-    """`Processors...`."""
+    """Open the settings at the page for `Processors...`."""
     return open_settings(vms, context, "processor")
 
 
 def at_failover(vms: tuple[VmId, ...], context: CommandContext) -> SettingsWindow:
-    """`Properties...`."""
+    """Open the settings at the page for `Properties...`."""
     return open_settings(vms, context, "failover")
 
 
 def at_clients(vms: tuple[VmId, ...], context: CommandContext) -> SettingsWindow:
-    """`Change clients...`."""
+    """Open the settings at the page for `Change clients...`."""
     return open_settings(vms, context, "clients")
 
 
 def at_name(vms: tuple[VmId, ...], context: CommandContext) -> SettingsWindow:
-    """`Rename...`."""
+    """Open the settings at the page for `Rename...`."""
     return open_settings(vms, context, "name")

@@ -87,7 +87,7 @@ class SettingsPage(FormPage):
     # Changes
 
     def follow(self) -> None:
-        """Take over the new state of the cluster."""
+        """Update from the new state of the cluster."""
         records = self.subject.records
         if not records:
             return

@@ -67,7 +67,7 @@ class Setting(Generic[T]):
         try:
             return self.field.value != self._was
         except ValueError:
-            # Half-typed text in a field that has been disabled since can't be corrected, so it doesn't count.
+            # Half-typed text in a field that has since been disabled can't be corrected, so it is ignored.
             return bool(self.field.why_unread())
 
     def of(self, vm: VirtualMachine) -> T:
@@ -75,7 +75,7 @@ class Setting(Generic[T]):
         return self.field.value if self.is_changed else self.read(vm)
 
     def follow(self, vms: Sequence[VirtualMachine]) -> None:
-        """Take over the new state of the cluster, unless the user has changed the value."""
+        """Update from the new state of the cluster, unless the user has changed the value."""
         first = self.read(vms[0])
         differs = any(self.read(vm) != first for vm in vms[1:])
         if self._is_shown and (first, differs) == (self._was, self._differs):

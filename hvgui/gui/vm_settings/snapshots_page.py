@@ -29,7 +29,7 @@ _NOTES = {
     CheckpointType.STANDARD: "A checkpoint of the running VM contains its memory.",
     CheckpointType.DISABLED: "No checkpoints can be taken.",
 }
-"""What follows from each type."""
+"""The consequences of each type."""
 
 
 def _types() -> dict[CheckpointType, str]:
@@ -68,7 +68,7 @@ class SnapshotsPage(SettingsPage):
         self.card("", Words(words))
 
     def _no_choice(self) -> str:
-        """Why the type can't be changed; empty: it can."""
+        """Return why the type can't be changed, or an empty string if it can."""
         wanted = SetCheckpointType(self.subject.first.id, CheckpointType.PRODUCTION)
         found = blockers(wanted.check(self.subject.cluster))
         return next((str(one) for one in found if one.code in ("no-production", "vm-version")), "")

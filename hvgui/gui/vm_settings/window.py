@@ -255,7 +255,7 @@ class SettingsWindow(OwnWindow):
         super().reject()
 
     def done(self, result: int) -> None:
-        """Stop all work of the closed window."""
+        """Stop all background work when the window closes."""
         self._checking.stop()
         for page in self.pages.values():
             page.rest()
@@ -263,7 +263,7 @@ class SettingsWindow(OwnWindow):
 
 
 def _is_ending(main_window: QObject | None) -> bool:
-    """Return whether the system is ending the program, so that nobody can answer."""
+    """Return whether the system is ending the program, in which case the user can't be asked."""
     application = QGuiApplication.instance()
     is_log_off = isinstance(application, QGuiApplication) and application.isSavingSession()
     return is_log_off or (main_window is not None and bool(main_window.property("is ending")))

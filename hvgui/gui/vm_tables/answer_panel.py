@@ -19,7 +19,7 @@ from hvgui.gui.look.translate import counted, tr
 
 
 class AnswerPanel(QWidget):
-    """Stands beside the form and follows it."""
+    """Appears beside the form and updates with it."""
 
     proposal_taken = Signal()
 
@@ -42,7 +42,7 @@ class AnswerPanel(QWidget):
         self.layout().addStretch(0)  # type: ignore[union-attr]
 
     def show_sizing(self, sizing: Sizing | None) -> None:
-        """Show whether the VMs fit. None: it can't be calculated, and the page says why."""
+        """Show whether the VMs fit. None means that this can't be calculated, and the page says why."""
         self._sizing = sizing
         self.n_minus_1.setVisible(sizing is not None)
         if sizing is None:
@@ -71,7 +71,7 @@ class AnswerPanel(QWidget):
         self.assumed.setText("" if sizing is None else " ".join(_assumptions(sizing, is_new=is_new)))
 
     def show_losses(self) -> None:
-        """What doesn't fit, by the node that fails; a second click hides it."""
+        """Show or hide what doesn't fit, grouped by the node that fails."""
         self.losses.setVisible(self.losses.isHidden())
         self._fill()
 

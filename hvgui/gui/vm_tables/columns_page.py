@@ -17,8 +17,10 @@ from hvgui.gui.vm_tables.remembered_columns import columns_for, remember_columns
 
 
 class ColumnsPage(FormPage):
-    """A field for each meaning, the questions that the table raises, and beside them how it's understood. An RVTools
-    export names its columns itself, so it has no fields."""
+    """Has a field for each column meaning and for each open question, with the resulting interpretation beside them.
+
+    An RVTools export has known column names, so it needs no fields.
+    """
 
     def __init__(self, opened: OpenedTable) -> None:
         self._opened = opened
@@ -62,12 +64,12 @@ class ColumnsPage(FormPage):
 
     @property
     def columns(self) -> dict[ColumnMeaning, str]:
-        """What is chosen."""
+        """Return the selected columns."""
         return {one: field.value for one, field in self.meanings.items() if field.value}
 
     @property
     def listed(self) -> MachineList | None:
-        """The VMs by the columns and answers as they are chosen; None: `why_not` says why there are none."""
+        """Return the VMs for the selected columns and answers, or None if `why_not` has a reason."""
         chosen = self.columns, dict(self.reading.answers)
         if self._read_with != chosen:
             self._read_with, self._listed, self._problem, self._questions = chosen, None, "", ()
@@ -87,7 +89,7 @@ class ColumnsPage(FormPage):
         return super().first_field() or self.reading.uses
 
     def keep(self) -> None:
-        """Remembers the columns for the next time."""
+        """Remember the columns for next time."""
         if self.meanings:
             remember_columns(self._headings, self.columns)
 

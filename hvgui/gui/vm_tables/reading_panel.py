@@ -24,7 +24,7 @@ _ANSWER_WIDTH = 112
 
 
 class ReadingPanel(QScrollArea):
-    """Follows the columns that are chosen."""
+    """Shows how the table is read with the selected columns."""
 
     answered = Signal()
 
@@ -53,7 +53,7 @@ class ReadingPanel(QScrollArea):
         self.viewport().setAutoFillBackground(False)
 
     def show_list(self, listed: MachineList | None, questions: Sequence[TableQuestion]) -> None:
-        """Show what was read. None: nothing could be."""
+        """Show what was read, or None if nothing could be read."""
         self._ask(questions)
         self.uses.clear()
         self.found.setText(tr("No VMs were read yet.") if listed is None else _found(listed))
@@ -72,7 +72,7 @@ class ReadingPanel(QScrollArea):
             self._list_columns(listed.columns)
 
     def _ask(self, questions: Sequence[TableQuestion]) -> None:
-        """A question that stays keeps its field, which may have the focus."""
+        """Show the questions. One that remains keeps its field, which may have the focus."""
         for subject in self._rows.keys() - {one.subject for one in questions}:
             del self.questions[subject]
             row = self._rows.pop(subject)

@@ -16,17 +16,17 @@ _Kept = dict[str, dict[str, str]]
 
 
 def columns_for(headings: Sequence[str], guessed: Mapping[ColumnMeaning, str]) -> dict[ColumnMeaning, str]:
-    """Return what was chosen for these headings the last time, or else what was guessed."""
+    """Return the columns last selected for these headings, or else the guessed ones."""
     kept = _kept().get(_mark(headings))
     if kept is None:
         return dict(guessed)
-    # A meaning that wasn't offered then is guessed.
+    # Meanings that weren't offered last time are guessed.
     chosen = {one: kept.get(one.value, guessed.get(one, "")) for one in ColumnMeaning}
     return {one: heading for one, heading in chosen.items() if heading and heading in headings}
 
 
 def remember_columns(headings: Sequence[str], columns: Mapping[ColumnMeaning, str]) -> None:
-    """Keep what was chosen; the oldest choices are forgotten."""
+    """Store the selected columns. The oldest choices are discarded."""
     kept = _kept()
     kept.pop(_mark(headings), None)
     kept[_mark(headings)] = {one.value: columns.get(one, "") for one in ColumnMeaning}

@@ -87,7 +87,7 @@ class TargetPage(FormPage):
 
     @property
     def plan(self) -> SizingPlan:
-        """What all pages say. Raises ValueError where a field can't be read."""
+        """Return the plan from all pages. Raises ValueError if a field can't be parsed."""
         new = NewNodes(self.count.value, self.processor.value, self.sockets.value, int(self.memory.value))
         return SizingPlan(
             cluster=self.name.value,
@@ -122,7 +122,7 @@ class TargetPage(FormPage):
         self.answer.show_proposal(self._proposal, is_new=self._is_new())
 
     def _unnamed_plan(self) -> SizingPlan:
-        """The answer doesn't depend on a name half typed."""
+        """Return the plan without its name, so that a half-typed name doesn't affect the answer."""
         return replace(self.plan, cluster=SizingPlan().cluster)
 
     def _take_proposal(self) -> None:
@@ -131,7 +131,7 @@ class TargetPage(FormPage):
 
 
 def _sources(hosts: int) -> tuple[Choice[str], ...]:
-    """Without hosts in the table only new nodes can be planned with."""
+    """Return the choices of nodes. If the table has no hosts, only new nodes can be planned."""
     reason = "" if hosts else tr("The table lists no hosts.")
     today = (
         counted(hosts, "The &host in the table", "The &hosts in the table") if hosts else tr("The &hosts in the table")

@@ -19,7 +19,7 @@ from hvgui.gui.look.translate import tr
 _CHECKED, _UNCHECKED = Qt.CheckState.Checked, Qt.CheckState.Unchecked
 _PLACE = Qt.ItemDataRole.UserRole
 _ROW = QSize(0, 20)
-"""All rows are as high as the first one. Without icons, their check boxes would touch."""
+"""All rows are as tall as the first one. Without icons, their check boxes would touch."""
 
 
 class VmSelectionPage(FormPage):
@@ -48,7 +48,7 @@ class VmSelectionPage(FormPage):
             field.changed.connect(self._hide_others)
 
     def entered(self) -> None:
-        """See Page.entered. Other columns make another list."""
+        """Update the list, because different columns produce different VMs."""
         listed = self._listed()
         if listed is not None and listed is not self._shown:
             self._shown = listed
@@ -77,7 +77,7 @@ class VmSelectionPage(FormPage):
         self._hide_others()
 
     def _hide_others(self) -> None:
-        """Only VMs that can be chosen are in sight."""
+        """Hide the VMs that can't be selected."""
         if self._shown is None:
             return
         for row in self._rows():
@@ -98,7 +98,7 @@ class VmSelectionPage(FormPage):
 
     @property
     def clusters(self) -> tuple[str, ...] | None:
-        """Today's clusters of which at least one VM moves; None: all."""
+        """The existing clusters from which at least one VM moves, or None for all."""
         if self._shown is None:
             return None
         groups = zip(self._shown.clusters, range(self.tree.topLevelItemCount()), strict=False)

@@ -15,10 +15,10 @@ from hvgui.gui.vm_tables.vm_selection_page import VmSelectionPage
 
 
 class TableWizard(Wizard):
-    """Ends with a plan; the window makes the lab of it."""
+    """Produces a plan, from which the window creates the lab."""
 
     planned = Signal(object, object)
-    """MachineList, SizingPlan: this lab is to be created and opened."""
+    """Emitted with the MachineList and SizingPlan of the lab to create and open."""
 
     def __init__(self, opened: OpenedTable, parent: QWidget | None) -> None:
         super().__init__(tr("Plan a cluster for the VMs in {file}", file=opened.title), "table wizard", parent)

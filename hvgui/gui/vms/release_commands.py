@@ -62,7 +62,7 @@ def _change_rule(context: CommandContext, rule: AffinityRule) -> MenuEntry:
 
 
 def _gpus(context: CommandContext, kind: DeviceKind) -> list[AssignDevice]:
-    """For each VM, the kind of GPU that its node has."""
+    """Return the requests that give each VM the kind of GPU that its node has."""
     cluster = context.cluster
     names = {vm: cluster.nodes[cluster.vms[vm].owner].gpu_name or "GPU" for vm in context.vms()}
     return [AssignDevice(vm, name, kind) for vm, name in names.items()]
@@ -96,7 +96,7 @@ def _update(cluster: Cluster, ref: Ref) -> Request:
 
 
 def _start_order(context: CommandContext) -> tuple[MenuEntry, ...]:
-    """A set of the selected VMs, after none or one of the others; and the ends of sets."""
+    """Return entries that create a set of the selected VMs, and that change or remove their existing sets."""
     sets, vms = context.cluster.group_sets, tuple(context.vms())
     name = free_set_name(context.cluster)
     theirs = [one for one in sets.sets if not set(vms).isdisjoint(one.vms)]

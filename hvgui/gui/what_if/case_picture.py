@@ -18,7 +18,7 @@ from hvgui.gui.what_if.columns import FateRow
 
 
 def change_of(cluster: Cluster, outcome: WhatIfOutcome, rows: Sequence[FateRow]) -> ClusterChange:
-    """Return where the VMs end up. One that stays offline is drawn on the node that it had."""
+    """Return where the VMs end up. One that stays offline is drawn on its former node."""
     targets = {
         fate.vm: fate.node
         for fate in outcome.fates
@@ -32,7 +32,7 @@ def change_of(cluster: Cluster, outcome: WhatIfOutcome, rows: Sequence[FateRow])
 
 
 def _dress(outcome: WhatIfOutcome, targets: dict[VmId, NodeId], card: NodeCard, is_after: bool) -> NodeCard:
-    """An outcome has no figures of nodes, so a card tells what happens to its VMs in place of its CPU usage."""
+    """An outcome has no node metrics, so a card shows what happens to its VMs instead of its CPU usage."""
     tiles = [tile for tile in card.tiles if not tile.is_outline]
     moving, offline = sum(tile.vm in targets for tile in tiles), sum(tile.tone == "bad" for tile in tiles)
     if not is_after:

@@ -17,16 +17,19 @@ _BEGIN_SECONDS, _BEGIN_SECONDS_A_VM = 1.5, 2e-4
 """Time until the worker processes have started and received the lab."""
 _LEAST_SECONDS = 0.004
 _CRASH_SECONDS_A_VM, _LOAD_SECONDS_A_VM = 5e-5, 6e-5
-"""Seconds by the number of VMs in the cluster (recorded with 2 to 64 nodes and 4 to 8,000 VMs, see the tests)."""
+"""Seconds per VM in the cluster (recorded with 2 to 64 nodes and 4 to 8,000 VMs, see the tests)."""
 _DRAIN_SECONDS_A_VM = 0.018
-"""Seconds by the number of VMs on a node."""
+"""Seconds per VM on a node."""
 
 Paces = Mapping[WhatIfKind, float]
 _PACED = (WhatIfKind.CRASH, WhatIfKind.DRAIN, WhatIfKind.LOAD)
 
 
 def _pace_of(case: WhatIfCase) -> WhatIfKind:
-    """The kind whose pace holds for a trial: the loss of a site or rack is a crash of several nodes."""
+    """Return the kind whose speed factor applies to a trial.
+
+    Losing a site or rack counts as a crash of several nodes.
+    """
     return WhatIfKind.CRASH if case.kind.is_loss else case.kind
 
 

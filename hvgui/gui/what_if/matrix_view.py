@@ -86,7 +86,7 @@ class MatrixPicture(PaintedChart):
             whole.heads(QPointF(), None)
 
     def items(self) -> Sequence[_Cell]:
-        """See PaintedChart, also for the following methods."""
+        """Return the cells, which are the items of this chart."""
         return sorted(self.places.numbers)
 
     def item_at(self, place: QPointF) -> _Cell | None:
@@ -198,7 +198,7 @@ class MatrixPicture(PaintedChart):
         return float(names), float(max((metrics.horizontalAdvance(words) for words in rows), default=0))
 
     def reveal(self, place: QRectF, margin: int = 4) -> None:
-        """Scroll so that the headers don't cover the place."""
+        """Scroll so that the headers don't cover the rectangle."""
         super().reveal(place.adjusted(-self.places.head_left, -self.places.head_top, 0, 0), margin)
 
 

@@ -18,7 +18,7 @@ _AROUND_VALUE = 24
 
 
 class ReleaseBars(QWidget):
-    """A row for each release; the cluster's own is bold."""
+    """One row per release. The cluster's own release is bold."""
 
     def __init__(self, own: str, parent: QWidget) -> None:
         super().__init__(parent)
@@ -36,7 +36,7 @@ class ReleaseBars(QWidget):
         self.update()
 
     def sizeHint(self) -> QSize:
-        """A row for each release."""
+        """Return the size for one row per release."""
         return QSize(680, _ROW * max(7, len(self.courses)))
 
     def minimumSizeHint(self) -> QSize:
@@ -64,7 +64,7 @@ class ReleaseBars(QWidget):
 
 
 def in_words(found: Interruptions) -> str:
-    """Return what a release's bar says."""
+    """Return the text of a release's bar."""
     if not found.count:
         return tr("no interruption")
     longest, down = format_seconds(found.longest_seconds), len(found.still_down)

@@ -28,7 +28,7 @@ _LOOK_MS = 200
 
 
 class ReleaseWindow(OwnWindow):
-    """Simulates again whenever something else is to happen."""
+    """Simulates again whenever a different scenario is selected."""
 
     def __init__(self, parent: QWidget | None, bridge: Bridge, node: NodeId) -> None:
         super().__init__(parent, "release window")
@@ -73,7 +73,7 @@ class ReleaseWindow(OwnWindow):
         self.bar.setRange(0, 0)
         self.bar.show()
         self._look.start()
-        # Those of another failure would be mistaken for those of this one.
+        # Results for another failure would be mistaken for this one's.
         self.bars.show_courses(())
         self.reason.setText("")
         self.asker.put(MishapQuestion(self.choice.chosen, self._node))
@@ -107,7 +107,7 @@ class ReleaseWindow(OwnWindow):
         self.reason.setText(why)
 
     def done(self, result: int) -> None:
-        """Asks nothing more."""
+        """Cancel pending simulations when the window closes."""
         self._look.stop()
         self.asker.drop()
         super().done(result)
@@ -146,9 +146,9 @@ def _reason(mishap: Mishap) -> str:
 
 
 def compare_releases(context: CommandContext) -> None:
-    """Opens the comparison for the selected node."""
+    """Open the comparison for the selected node."""
     if context.bridge is not None and context.one_node is not None:
-        # Two of them would cancel each other's simulations.
+        # Two windows would cancel each other's simulations.
         for other in context.parent.findChildren(ReleaseWindow):
             other.close()
         window = ReleaseWindow(context.parent, context.bridge, context.one_node)

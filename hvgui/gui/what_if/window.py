@@ -331,7 +331,7 @@ class WhatIfWindow(OwnWindow):
             super().keyPressEvent(event)
 
     def done(self, result: int) -> None:
-        """Stop all work of the closed window."""
+        """Stop all background work when the window closes."""
         self.run.drop()
         self.saving.close()
         self.view.keep_settings()
