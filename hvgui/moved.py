@@ -1,7 +1,7 @@
 """Paths and names of earlier releases that lead elsewhere, so that programs written for them keep working.
 
-`MODULES` has the modules that have moved, `NAMES` what has moved or was renamed by itself, and `hvgui.old_calls` the
-functions that take other arguments. Nothing else in hvgui uses or knows the old names.
+`MODULES` has the modules that have moved, `NAMES` the individual names that have moved or were renamed, and
+`hvgui.old_calls` the functions that take other arguments. Nothing else in hvgui uses or knows the old names.
 """
 
 from __future__ import annotations
@@ -169,7 +169,7 @@ MODULES = {
     "lab.worker_process": "lab.workers.worker_process",
     "lab.write_failure": "lab.file.write_failure",
 }
-"""Where each module of the first release is, both without `hvgui.`."""
+"""The current path of each module of the first release, both without `hvgui.`."""
 
 NAMES = {
     "engine.agenda:ChaosDue": "engine.upkeep.chaos:ChaosDue",
@@ -224,7 +224,7 @@ _WITH_OLD_NAMES = {key.partition(":")[0] for key in (*NAMES, *CALLS, *VALUES, *S
 
 
 def _old_name(old: str, name: str) -> Any:
-    """Return what a name of a module was. Raises AttributeError if there was no such name."""
+    """Return the object that an old name in a module refers to. Raises AttributeError if there was no such name."""
     key = f"{old}:{name}"
     if key in NAMES:
         return now(NAMES[key] if ":" in NAMES[key] else f"{MODULES.get(old, old)}:{NAMES[key]}")
@@ -236,7 +236,7 @@ def _old_name(old: str, name: str) -> Any:
 
 
 def _either_function(present: Any, same: SameName) -> Callable[..., Any]:
-    """Return a function that takes the arguments of then as well as those of today."""
+    """Return a function that accepts both the old and the current arguments."""
 
     def either(*values: Any, **named: Any) -> Any:
         return (same.adapter if same.is_old(values, named) else present)(*values, **named)
@@ -247,7 +247,7 @@ def _either_function(present: Any, same: SameName) -> Callable[..., Any]:
 
 
 def _either_class(present: Any, same: SameName) -> Any:
-    """Return a class that stands for another one, and is called with the arguments of then or of today."""
+    """Return a class that stands in for another one and accepts both the old and the current arguments."""
     either = _either_function(present, same)
     inspect = importlib.import_module("inspect")
     standing_for = {
@@ -288,16 +288,16 @@ class _OldModule(ModuleType):
 
 
 class OldPaths:
-    """Imports a module by its old path, and gives its old names to one that has stayed where it was.
+    """Imports a module by its old path, and adds the old names to a module that hasn't moved.
 
     It has the methods of a finder and of a loader. Their base classes in `importlib.abc` would take longer to import
-    than the rest of this package's door.
+    than the rest of this package's `__init__`.
     """
 
     def find_spec(
         self, fullname: str, path: Sequence[str] | None, target: ModuleType | None = None
     ) -> ModuleSpec | None:
-        """Python asks this first, for every module."""
+        """Find a module. Python calls this first for every import."""
         package, _, old = fullname.partition(".")
         if package != "hvgui" or (old not in MODULES and old not in _WITH_OLD_NAMES):
             return None
@@ -310,7 +310,7 @@ class OldPaths:
         return spec
 
     def create_module(self, spec: ModuleSpec) -> None:
-        """Python makes an empty module, which `exec_module` fills or replaces."""
+        """Let Python create an empty module, which `exec_module` fills or replaces."""
 
     def exec_module(self, module: ModuleType) -> None:
         """Load a module as usual and add its old names, or put the one from the new path into its place."""
@@ -328,6 +328,6 @@ class OldPaths:
 
 
 def keep_old_paths() -> None:
-    """Let old paths and names lead to where things are."""
+    """Make old paths and names resolve to their current locations."""
     if not any(isinstance(finder, OldPaths) for finder in sys.meta_path):
         sys.meta_path.insert(0, OldPaths())

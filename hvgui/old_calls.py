@@ -1,7 +1,7 @@
 """Adapters for functions of the first release that are gone or take other arguments. `hvgui.moved` puts them in place.
 
-Each has the arguments of then, and calls what does the work today. Nothing is imported before it's called, so this
-module can stand outside the layers.
+Each takes the old arguments and calls the current implementation. Nothing is imported until it's called, so this module
+can stay outside the layers.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ World = Any
 
 
 def now(path: str) -> Any:
-    """Return something of today by `module:name`, without `hvgui.`."""
+    """Return a current object by `module:name`, without `hvgui.`."""
     module, _, name = path.partition(":")
     return getattr(importlib.import_module(f"hvgui.{module}"), name)
 
@@ -28,17 +28,17 @@ def _handle(world: World, kind: str, *values: Any, **named: Any) -> Any:
 
 
 def _reordered(kind: str, fields: str) -> Callable[..., Any]:
-    """Return what makes a record of values in the order of then."""
+    """Return a function that creates a record from values in the old order."""
     return lambda *values, **named: now(kind)(**dict(zip(fields.split(), values, strict=False)), **named)
 
 
 def _beginnings(names: str) -> dict[type, Callable[..., Any]]:
-    """Return a table of what begins these requests."""
+    """Return a table of the functions that begin these requests."""
     return {now("requests.catalogue:REQUEST_TYPES")[name]: now("engine.requests:begin") for name in names.split()}
 
 
 def _readers(*names: str) -> dict[str, Callable[..., Any]]:
-    """Return a table of what reads these fields of a request from a scenario."""
+    """Return a table of the functions that read these request fields from a scenario."""
     return {name: now("lab.scenarios.scenario_requests:READERS").get(name) or partial(_field, name) for name in names}
 
 
@@ -59,7 +59,7 @@ def _replace(record: Any, **changes: Any) -> Any:
 
 
 class Waits(NamedTuple):
-    """What waits for the storage, as `check_storage` took it."""
+    """The storage waits in the form that `check_storage` used to take."""
 
     stopped: Any
     volume_moves: Any
@@ -203,11 +203,11 @@ CALLS: dict[str, Callable[..., Any]] = {
     "lab.scenario_failover_policy:read_failover": _read_failover,
     "lab.scenario_installation:read_setting_up": _read_setting_up,
 }
-"""By `module:name` of then: names that are gone, and those of modules that have moved."""
+"""By old `module:name`: names that are gone, and names in modules that have moved."""
 
 
 class SameName(NamedTuple):
-    """A call whose name is still in use at the same place, so that its arguments have to tell which one is meant."""
+    """A call whose name is still in use in the same place, so its arguments decide which version is meant."""
 
     adapter: Callable[..., Any]
     is_old: Callable[[tuple[Any, ...], dict[str, Any]], bool]
@@ -320,4 +320,4 @@ VALUES: dict[str, Callable[[], Any]] = {
         "policy", "anti_affinity", "start_delay_seconds", "priority", "preferred", "possible"
     ),
 }
-"""What makes each table and constant that is gone."""
+"""The function that builds each removed table and constant."""

@@ -1,6 +1,6 @@
 """Rules that keep VMs together or apart: hard ones of the cluster, beside the classes that VMs have themselves.
 
-A rule can name Cluster Shared Volumes as well: what it says of them is about the node that coordinates them.
+A rule can also name Cluster Shared Volumes, in which case it applies to their coordinator nodes.
 """
 
 from __future__ import annotations
@@ -48,11 +48,13 @@ class AffinityRule(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
 
 class AffinityRules(msgspec.Struct, frozen=True, omit_defaults=True):
-    """All of a cluster's, in the order in which they were made."""
+    """All affinity rules of a cluster, in the order in which they were created."""
 
     rules: tuple[AffinityRule, ...] = ()
     enforces_classes: bool = False
-    """`ClusterEnforcedAntiAffinity`: a VM stays offline rather than beside one with the same anti-affinity class."""
+    """`ClusterEnforcedAntiAffinity`: a VM stays offline rather than share a node with a VM of the same anti-affinity
+    class.
+    """
 
     @property
     def in_force(self) -> tuple[AffinityRule, ...]:
@@ -60,7 +62,7 @@ class AffinityRules(msgspec.Struct, frozen=True, omit_defaults=True):
         return tuple(rule for rule in self.rules if rule.enabled)
 
     def without(self, *, vm: VmId | None = None, volume: VolumeId | None = None) -> AffinityRules:
-        """Return the rules after a VM was deleted, or a volume removed. A rule stays, also with a single member."""
+        """Return the rules after a VM was deleted, or a volume removed. A rule is kept even with a single member."""
         left = (
             replace(
                 rule,
@@ -74,7 +76,7 @@ class AffinityRules(msgspec.Struct, frozen=True, omit_defaults=True):
     def naming(self, vm: VmId) -> tuple[AffinityRule, ...]:
         """Return the rules that a VM has to keep: those that name it, and those of the volumes that go with it."""
         if not self.rules:
-            return ()  # asked for thousands of VMs at a time
+            return ()  # called for thousands of VMs at a time
         named = tuple(rule for rule in self.rules if rule.enabled and vm in rule.vms)
         volumes = _volumes_with(named)
         if not volumes:
@@ -97,7 +99,7 @@ class AffinityRules(msgspec.Struct, frozen=True, omit_defaults=True):
         return tuple(dict.fromkeys(other for other in found if other != vm))
 
     def classes_apart(self) -> dict[VmId, tuple[str, ...]]:
-        """Return the rules that keep VMs apart, by VM, named so that no class of a VM is called the same."""
+        """Return the rules that keep VMs apart, by VM, under names that can't collide with a VM's classes."""
         found: dict[VmId, tuple[str, ...]] = {}
         for rule in self.in_force:
             for vm in rule.vms if rule.kind.keeps_apart else ():

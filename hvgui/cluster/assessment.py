@@ -73,15 +73,15 @@ class Statement(msgspec.Struct, frozen=True, gc=False):
     subject: str = ""
     """The name of what it is about. With the aspect it identifies the statement in another assessment."""
     amount: float = 0.0
-    """Grows when the same trouble gets worse."""
+    """Increases when the same problem gets worse."""
     node: NodeId | None = None
     volume: VolumeId | None = None
     vms: tuple[VmId, ...] = ()
-    """Those that break a rule."""
+    """The VMs that break a rule."""
 
     @property
     def badness(self) -> tuple[int, float]:
-        """Return what statements on one aspect are compared by."""
+        """Return the key for comparing statements on the same aspect."""
         return self.rating.rank, self.amount
 
 
@@ -114,7 +114,10 @@ class Assessment(msgspec.Struct, frozen=True):
 
     @property
     def warnings(self) -> tuple[str, ...]:
-        """Return the troubles in the future tense. Of many, the worst of each aspect, and the number of the others."""
+        """Return the problems in the future tense.
+
+        If there are many, return the worst of each aspect and count the rest.
+        """
         told = self.without(Aspect.POOL).troubles
         shown = told
         if len(told) > _MOST_TOLD:

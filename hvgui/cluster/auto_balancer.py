@@ -7,7 +7,7 @@ import enum
 import msgspec
 
 EVERY_SECONDS = 1800
-"""How often it looks, beside when a node joins."""
+"""How often the balancer runs, in addition to when a node joins."""
 
 
 class BalancerMode(enum.Enum):
@@ -31,7 +31,7 @@ class BalancerLevel(enum.Enum):
 
 LIMITS = {BalancerLevel.LOW: 0.8, BalancerLevel.MEDIUM: 0.7}
 ABOVE_AVERAGE = 0.05
-"""With the highest level."""
+"""The margin above the average at the highest level."""
 
 
 class AutoBalancer(msgspec.Struct, frozen=True, omit_defaults=True):

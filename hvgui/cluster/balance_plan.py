@@ -16,7 +16,7 @@ class Policy(enum.Enum):
     SPREAD = "spread"
     """The same load for every node."""
     PACK = "pack"
-    """As few nodes as carry everything, so that the others can be switched off."""
+    """As few nodes as can host everything, so that the others can be turned off."""
 
 
 class PlannedMove(msgspec.Struct, frozen=True, gc=False):
@@ -31,7 +31,7 @@ class PlannedMove(msgspec.Struct, frozen=True, gc=False):
     blackout_seconds: float
     memory_bytes: int
     on_the_way: bool = False
-    """It only makes room: the VM moves on in a later round."""
+    """Whether it only makes room, so that the VM moves again in a later round."""
 
 
 class LeftOut(msgspec.Struct, frozen=True):
@@ -53,7 +53,7 @@ class NodeBalance(msgspec.Struct, frozen=True, gc=False):
     """Share of its physical memory that is in use, without the root's reserve."""
     memory_after: float
     processor_before: float
-    """What its VMs want of its logical processors."""
+    """The processor demand of its VMs, as a share of its logical processors."""
     processor_after: float
     covered_before: bool
     """Whether the others have room for its VMs if it fails."""
@@ -74,7 +74,7 @@ class BalancePlan(msgspec.Struct, frozen=True):
     seconds: float
     """All rounds, one after the other."""
     emptied: tuple[NodeId, ...] = ()
-    """Nodes that have no VM any more and can be switched off."""
+    """Nodes that have no VMs left and can be turned off."""
     assessment: Assessment = Assessment()
     """The load, the rules and N-1 capacity of the cluster after the plan."""
 

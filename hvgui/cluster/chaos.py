@@ -1,7 +1,7 @@
 """Random failures: their kinds, how often they happen, and how long they last.
 
-What comes when is a function of the seed and the number of the fault alone, so that forks, replays and other labs with
-the same seed meet the same course.
+Each failure's kind and time depend only on the seed and the failure's number, so forks, replays and other labs with the
+same seed get the same sequence.
 """
 
 from __future__ import annotations
@@ -15,13 +15,13 @@ class FaultKind(enum.Enum):
     """The kinds of random failures."""
 
     CRASH = "crash"
-    """A node dies, and is powered on later."""
+    """A node fails, and is powered on later."""
     LINK = "link"
-    """A node's link to a network is cut."""
+    """A node's link to a network fails."""
     PARTITION = "partition"
-    """Every network is cut in two."""
+    """Every network is split in two."""
     HANG = "hang"
-    """A cluster service hangs; the kernel ends that by itself."""
+    """A Cluster service hangs until the kernel stops the node."""
     HEARTBEATS = "heartbeats"
     """A network loses half of its heartbeats or more."""
     SAN = "san"
@@ -38,14 +38,14 @@ class Chaos(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """The settings of random failures."""
 
     faults_per_hour: float = 0.0
-    """On average; 0: none come."""
+    """On average. 0: no failures."""
     kinds: tuple[FaultKind, ...] = ()
-    """Those that come; empty: all."""
+    """The kinds that occur. Empty: all."""
     seed: int = 0
     mended_after_seconds: float = 300.0
     """On average."""
     last_fault: int = 0
-    """The number of the last fault that came."""
+    """The number of the most recent failure."""
     since_ns: int = 0
     """When it began."""
 

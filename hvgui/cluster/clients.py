@@ -11,7 +11,7 @@ class VideoStream(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     bytes_per_second: float = 750_000.0
     """What the player consumes (6 Mbit/s by default)."""
     buffer_seconds: float = 2.0
-    """How much of the film the player keeps ahead, as seconds of playing."""
+    """How much of the video the player buffers, in seconds."""
 
 
 class Clients(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
@@ -19,5 +19,5 @@ class Clients(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     connections: int = 0
     guest_cluster: bool = False
-    """A member of a cluster made of VMs: its own heartbeat breaks long before TCP does."""
+    """Whether it is a member of a guest cluster, whose heartbeat times out long before TCP does."""
     video: VideoStream | None = None

@@ -1,7 +1,7 @@
 """A whole cluster in memory: all records by ID, with sums that checks need quickly.
 
-The engine holds one and changes it; the window holds a mirror of it that follows the engine's changes. Both give it to
-the same checks, so what the window greys out is what the engine would refuse.
+The engine holds one and changes it; the window holds a mirror of it that follows the engine's changes. Both pass it to
+the same checks, so what the window disables is what the engine would refuse.
 """
 
 from __future__ import annotations
@@ -42,7 +42,7 @@ LinkKey = tuple[NodeId, NetworkId]
 PathKey = tuple[NodeId, SanId]
 
 SHADOW_BYTES_A_VM = MIB
-"""Memory that a VM costs its host without second level address translation (the article; Microsoft, R2)."""
+"""The memory overhead per VM on a host without second level address translation (the article; Microsoft, R2)."""
 
 
 _TABLES: dict[type, str] = {
@@ -73,7 +73,7 @@ _SETTINGS: dict[type, str] = {
     Profile: "profile",
     ResiliencySettings: "resiliency",
 }
-"""Of which it has one each."""
+"""The records of which a cluster has exactly one each."""
 
 
 class Cluster:
@@ -147,7 +147,7 @@ class Cluster:
         self._vcpus_on: dict[NodeId, int] = {}
         self._tasks_on: dict[NodeId, dict[TaskId, None]] = {}
         self.memory_changes = 0
-        """Grows whenever `free_bytes` may have changed."""
+        """Increases whenever `free_bytes` may have changed."""
         self._changed: dict[tuple[type, object], Record] = {}
         for value in given.values():
             for one in value if isinstance(value, tuple) else ():
@@ -345,7 +345,7 @@ class Cluster:
             else:
                 on_node.pop(task.id, None)
 
-    # Asking
+    # Queries
 
     @property
     def vm_rows(self) -> int:
@@ -357,7 +357,7 @@ class Cluster:
         return self._copies.of(identity)
 
     def uses_mac(self, mac: str) -> bool:
-        """Return whether a VM has this MAC address, given in capitals."""
+        """Return whether a VM has this MAC address, given in uppercase."""
         return mac in self._macs
 
     def vms_on(self, node: NodeId) -> tuple[VmId, ...]:

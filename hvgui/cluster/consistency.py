@@ -1,8 +1,8 @@
 """Checks whether the records of a cluster agree with each other. Samples, inventories, lab files and the engine rely on
 it.
 
-`inconsistencies` finds what no cluster can be (a disk on a volume that does not exist, more memory given away than a
-node has). `beyond_limits` finds what the platform does not support but a real cluster may still contain.
+`inconsistencies` finds impossible states (a disk on a volume that does not exist, more memory assigned than a node
+has). `beyond_limits` finds what the platform does not support but a real cluster may still contain.
 """
 
 from __future__ import annotations
@@ -28,8 +28,8 @@ _WithId = Node | VirtualMachine | San | Lun | Volume | Network
 def inconsistencies(record: ClusterRecord) -> tuple[str, ...]:
     """Return the contradictions in a cluster's records as sentences. Empty: there are none.
 
-    Ids are those of the record's own kind and unique; networks, SANs and LUNs are numbered from 0 without gaps in
-    their order, nodes, VMs and volumes in rising order (ids of those removed are not used again).
+    IDs are unique within each kind of record. Networks, SANs and LUNs are numbered from 0 in order, without gaps.
+    Nodes, VMs and volumes are in ascending order, and the IDs of removed ones aren't reused.
     """
     return (
         *_numbering(record),
@@ -306,7 +306,7 @@ def _node_limits(node: Node, here: list[VirtualMachine], limits: Limits) -> Iter
 
 
 def vm_beyond_limits(vm: VirtualMachine, limits: Limits) -> Iterator[str]:
-    """Return what of one VM exceeds a platform's limits, as sentences."""
+    """Return the values of one VM that exceed a platform's limits, as sentences."""
     yield from _above(f"{vm.name}: virtual processors", vm.vcpus, limits.vcpus_of(vm.generation))
     yield from _above(f"{vm.name}: network adapters", len(vm.adapters), limits.adapters_per_vm)
     settings = vm.memory.settings

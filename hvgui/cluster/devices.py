@@ -12,7 +12,7 @@ class DeviceKind(enum.Enum):
     """Whether a VM has a whole device or a partition of a graphics processor."""
 
     ASSIGNED = "assigned device"
-    """The VM has it alone: it can neither live-migrate nor be saved."""
+    """The VM has exclusive use of it, and can't be live migrated or saved."""
     PARTITION = "GPU partition"
     """From 2025 on the VM live-migrates with it."""
 
@@ -22,7 +22,7 @@ class HostDevice(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     kind: DeviceKind
     name: str
-    """What people call it: `NVIDIA A2`."""
+    """Its display name: `NVIDIA A2`."""
     is_gpu: bool = True
     """Whether it's a graphics processor, of which the VM needs one on every node."""
 

@@ -1,9 +1,9 @@
 """Sizes of differencing disks: how much of a file replaces data of its parent, and how large the two are after a merge.
 
-A differencing disk holds whole blocks: the first write into one takes a block of the file. What a guest writes over
-old data goes into the hot part of it, the same part in every file of a chain. So of the blocks that two files hold of
-a hot part of H bytes, u and l bytes of them, u l / H are expected to be the same ones: a merge frees these. New data
-(what makes a disk grow for good) lies over nothing.
+A differencing disk holds whole blocks, so the first write into a block allocates all of it. A guest overwrites old data
+only in the hot part, which is the same in every file of a chain. If two files hold u and l bytes of a hot part of H
+bytes, u l / H bytes are expected to overlap, and a merge frees those. New data, which makes a disk grow permanently,
+overlaps nothing.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from hvgui.cluster.units import MIB
 BLOCK_BYTES = 2 * MIB
 """Block of a dynamic or differencing VHD: the default of its specification."""
 HOT_SHARE = 0.2
-"""Share of a disk's data that its guest writes again and again: an estimate of ours."""
+"""The share of a disk's data that its guest rewrites repeatedly. This is our own estimate."""
 
 
 def bottom(files: Mapping[str, VirtualDisk], disk: VirtualDisk) -> VirtualDisk:

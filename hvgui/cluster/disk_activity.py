@@ -37,7 +37,7 @@ class DiskActivity(msgspec.Struct, frozen=True, eq=False):
     lun_volume: NDArray[np.int64]
     """By LUN: the volume that it carries, or -1."""
     local_bytes_per_second: NDArray[np.float64]
-    """By VM: what goes to its node's own disks."""
+    """By VM: the traffic to its node's local disks."""
     new_bytes_per_second: Mapping[tuple[VmId, Slot], float]
     """What is written to create or format a new disk. One that is being created isn't attached yet."""
 

@@ -1,8 +1,9 @@
 """The formulas of dynamic memory: target, pressure and status of a VM, and how much memory VMs can release.
 
-Target = demand x (1 + buffer / 100), within minimum and maximum (1,000 MB at 20 % give 1,200). Pressure = wanted / has
-x 100: 100 is exactly enough, and a guest at its target of 20 % stands at 83.3. The status is that of the Hyper-V module
-of later releases: what is left of the buffer below 0 is a warning, up to 80 % of it low.
+Target = demand x (1 + buffer / 100), within minimum and maximum (1,000 MB at 20 % give 1,200). Pressure = demand /
+assigned x 100: 100 is exactly enough, and a guest at its target of 20 % is at 83.3. The status is that of the Hyper-V
+module of later releases: Warning if the remaining buffer is below 0, and Low if it is up to 80 % of the intended
+buffer.
 """
 
 from __future__ import annotations
@@ -22,7 +23,7 @@ LOW_AT_PERCENT = 80.0
 QUANTUM_BYTES = MIB
 """Memory is moved in pieces of this size."""
 HOT_ADD_BYTES_PER_SECOND = 256.0 * MIB
-"""How fast a guest takes memory that is given to it. An estimate."""
+"""How fast a guest accepts memory that is added to it. An estimate."""
 
 
 class MemoryStatus(enum.Enum):
@@ -52,7 +53,7 @@ def available_buffer_percent(demand_bytes: float, assigned_bytes: float, buffer_
 
 def memory_status(demand_bytes: float, assigned_bytes: float, buffer_percent: float) -> MemoryStatus:
     """Return the memory status of a VM."""
-    # Memory moves in whole pieces: what is missing of one piece is nobody's shortage.
+    # Memory moves in whole units, so a shortfall of less than one unit doesn't count.
     available = available_buffer_percent(demand_bytes, assigned_bytes + QUANTUM_BYTES, buffer_percent)
     if available < 0.0:
         return MemoryStatus.WARNING

@@ -54,7 +54,7 @@ EVENT_NUMBERS = {
     "live-migrate-succeeded": 20418,
     "live-migrate-failed": 21502,
 }
-"""Numbers under which Windows logs what a code says, where it does and we are sure of it."""
+"""Windows event IDs by event code, for the events that we are sure Windows logs."""
 _LOGS = (
     (range(1_000, 6_000), "System (source: FailoverClustering)"),
     (range(16_000, 17_000), "Microsoft-Windows-Hyper-V-VMMS-Admin"),
@@ -62,7 +62,7 @@ _LOGS = (
     (range(19_000, 21_000), "Microsoft-Windows-Hyper-V-VMMS-Admin"),
     (range(21_500, 21_600), "Microsoft-Windows-Hyper-V-High-Availability-Admin"),
 )
-"""Which of Windows' logs holds which numbers."""
+"""The Windows log that contains each event ID."""
 
 
 class Event(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):

@@ -39,7 +39,7 @@ class FaultDomain(msgspec.Struct, frozen=True, omit_defaults=True, gc=False, ord
 
 
 def places(cluster: Cluster) -> tuple[FaultDomain, ...]:
-    """Return every site, then every rack, then every chassis in which a node, a SAN or the witness is."""
+    """Return every site, then every rack, then every chassis that contains a node, a SAN or the witness."""
     members = [node for node in cluster.nodes.values() if node.is_member]
     named: list[Node | San] = [*members, *cluster.sans.values()]
     sites = {FaultDomain(one.site) for one in named if one.site}

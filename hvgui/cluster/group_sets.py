@@ -28,7 +28,7 @@ class GroupSet(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """Sets that start before it."""
     startup: StartupSetting = StartupSetting.DELAY
     startup_count: int = 0
-    """So many of its VMs have to be that far; 0: all."""
+    """How many of its VMs have to reach that state. 0: all."""
     startup_delay_seconds: float = 20.0
     """How long the next sets wait after that."""
     is_global: bool = False

@@ -1,8 +1,8 @@
 """The contents of a virtual disk as its guest has written them: partition table, partitions, drive letters and mount
 folders.
 
-It travels with the disk: taken out of a running VM and put back, the guest finds its partitions again and gives them
-their letters back, and does not call the disk foreign.
+The contents travel with the disk. If it is removed from a running VM and attached again, the guest finds its
+partitions, restores their drive letters, and doesn't treat the disk as foreign.
 """
 
 from __future__ import annotations
@@ -14,7 +14,7 @@ import msgspec
 from hvgui.cluster.units import GIB, MIB, TIB
 
 LETTERS = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
-"""What Windows has for volumes; A and B are taken by choice only, as Disk Management offers them last."""
+"""The drive letters for volumes. A and B are only used on request, and Disk Management offers them last."""
 MBR_MOST_BYTES = 2 * TIB
 """An MBR names sectors with 32 bits: 2^32 x 512 bytes."""
 MBR_MOST_PARTITIONS = 4
@@ -22,7 +22,7 @@ GPT_MOST_PARTITIONS = 128
 GPT_RESERVED_BYTES = 128 * MIB
 """The Microsoft Reserved partition that Windows makes on a GPT disk above 16 GiB (32 MiB on a smaller one)."""
 METADATA_BYTES = 64 * MIB
-"""What a quick format of NTFS writes, about: its file table and log."""
+"""Roughly what a quick NTFS format writes: its file table and log."""
 LEAST_VOLUME_BYTES = 8 * MIB
 
 
@@ -46,7 +46,7 @@ class Partition(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """An empty NTFS folder of another volume of the guest, such as `C:\\Data\\Logs`; empty: none."""
     used_bytes: int = 0
     boot: bool = False
-    """The guest runs from it: it can neither be deleted nor lose its letter while that is so."""
+    """Whether the guest runs from it. If so, it can't be deleted or lose its letter."""
 
 
 class DiskContents(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
@@ -90,4 +90,4 @@ def with_one_volume(size_bytes: int, letter: str) -> DiskContents:
 
 
 NEW_DISK = DiskContents()
-"""A disk fresh from its maker: not initialised."""
+"""A brand-new disk that isn't initialized."""

@@ -1,7 +1,7 @@
 """The identity of a guest: the computer name and security identifier (SID) from its installation.
 
-A copy of a VM has both of its original, until its guest is generalised (sysprep) and installs itself anew. Two that run
-in one network with the same identity are in each other's way.
+A copy of a VM has the same name and SID as its original until its guest is generalized (sysprep) and runs setup again.
+Two guests with the same identity conflict if they run in the same network.
 """
 
 from __future__ import annotations
@@ -13,7 +13,7 @@ from hvgui.cluster.ids import VmId
 from hvgui.cluster.machines import VirtualMachine
 
 LONGEST_COMPUTER_NAME = 15
-"""Of a NetBIOS name."""
+"""The maximum length of a NetBIOS name."""
 _COMPUTER_NAME = re.compile(r"[A-Za-z0-9](?:[A-Za-z0-9-]{0,13}[A-Za-z0-9])?")
 
 

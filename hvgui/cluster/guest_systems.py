@@ -1,8 +1,8 @@
 """Guest operating systems: which have integration services, which can get them, and how the others work.
 
-With integration components a guest talks to its host over VMBus; without them every device is emulated, which costs
-the host's processor time by the operation and bounds the throughput. The figures of the price are estimates of ours
-of the order that measurements of that time report; the emulated (legacy) network adapter is the DEC 21140, 100 Mbit/s.
+With integration components, a guest talks to its host over VMBus. Without them, every device is emulated, which costs
+host processor time for each operation and limits the throughput. The costs are our own estimates, in the range that
+measurements from that time report. The emulated (legacy) network adapter is the DEC 21140, 100 Mbit/s.
 """
 
 from __future__ import annotations
@@ -13,9 +13,9 @@ from hvgui.cluster.load import Load
 from hvgui.cluster.machines import Guest
 
 EXTRA_SECONDS_AN_OPERATION = 70e-6
-"""Processor time of the host that an emulated disk operation costs beyond one over VMBus."""
+"""The extra host processor time for an emulated disk operation, compared with one over VMBus."""
 EXTRA_SECONDS_A_BYTE = 25e-9
-"""Likewise for each byte through an emulated network adapter: about a third of a core at 100 Mbit/s."""
+"""The same for each byte through an emulated network adapter: about a third of a core at 100 Mbit/s."""
 MOST_EMULATED_IOPS = 1_500.0
 MOST_EMULATED_NETWORK_BYTES_PER_SECOND = 12_500_000.0
 
@@ -24,7 +24,7 @@ class GuestSystem(msgspec.Struct, frozen=True):
     """A guest operating system, or a family of them."""
 
     name: str
-    """As it begins in a guest's `system`."""
+    """The prefix of a guest's `system` that identifies it."""
     components: str
     """Where the drivers come from: `built in`, `to install`, or `none`."""
     is_desktop: bool = False
@@ -47,7 +47,7 @@ GUEST_SYSTEMS: tuple[GuestSystem, ...] = (
     GuestSystem("Solaris", "none"),
     GuestSystem("NetWare", "none"),
 )
-"""The first whose name a guest's system begins with is its own; a Linux is recognised anywhere in the text."""
+"""A guest gets the first entry whose name is a prefix of its system. Linux is recognized anywhere in the text."""
 _UNKNOWN = GuestSystem("", "none")
 _WITHOUT_UEFI = (
     *(f"Windows Server {release}" for release in ("2003", "2008")),
@@ -92,4 +92,4 @@ TAKEN_AWAY = (
     "Disk Management in the guest",
     "heartbeat",
 )
-"""What a guest without integration components can't be asked for, in words."""
+"""A description of what a guest without integration components can't do."""

@@ -1,7 +1,7 @@
 """What Disk Management shows inside a guest: its disks in bus order, their partitions, letters and mount points.
 
-A disk that nobody has touched in hvgui has no contents on record; then this module says what a guest would show: the
-first disk is the one it starts from, every other holds one NTFS volume with the next letter. D: is the DVD drive.
+A disk that hasn't been changed in hvgui has no recorded contents. This module then says what a guest would show: the
+first disk is the boot disk, and every other disk has one NTFS volume with the next letter. D: is the DVD drive.
 """
 
 from __future__ import annotations
@@ -25,7 +25,7 @@ class GuestDisk(msgspec.Struct, frozen=True):
     """A disk as Disk Management in the guest shows it."""
 
     number: int
-    """`Disk 0` is the first in bus order: IDE before SCSI, controllers and locations rising."""
+    """`Disk 0` is the first in bus order: IDE before SCSI, then by controller and location."""
     disk: VirtualDisk
     contents: DiskContents
 

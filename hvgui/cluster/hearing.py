@@ -1,6 +1,6 @@
 """Which nodes can communicate with each other over the cluster networks, given links and partitions.
 
-Everything is asked of a cluster's records, so that checks, the window and the engine follow the same rules.
+All queries use only a cluster's records, so that checks, the window and the engine follow the same rules.
 """
 
 from __future__ import annotations
@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     from hvgui.cluster.cluster import Cluster
 
 Side = tuple[NodeId, ...]
-"""Nodes of which each hears every other, in the order of their ids."""
+"""Nodes that can all communicate with each other, in the order of their IDs."""
 _Reach = frozenset[tuple[NetworkId, int]]
 
 
@@ -62,7 +62,7 @@ def distance(cluster: Cluster, one: NodeId, other: NodeId) -> Distance:
 
 
 def nearest_distance(cluster: Cluster, node: NodeId, others: Iterable[NodeId]) -> Distance:
-    """Return that to the nodes which notice first when a node falls silent."""
+    """Return the distance to the nodes that notice first when a node falls silent."""
     found = Distance.SAME_SUBNET
     soonest = inf
     for other in others:
@@ -71,7 +71,7 @@ def nearest_distance(cluster: Cluster, node: NodeId, others: Iterable[NodeId]) -
         if seconds < soonest:
             found, soonest = between, seconds
         if between is Distance.SAME_SUBNET:
-            break  # usually the very first, and nobody need ask a thousand nodes
+            break  # usually the very first one, which avoids checking a thousand nodes
     return found
 
 
@@ -109,8 +109,8 @@ def miss_share(cluster: Cluster, one: NodeId, other: NodeId) -> float:
 def sides(cluster: Cluster, nodes: Iterable[NodeId]) -> tuple[Side, ...]:
     """Return the groups of nodes that can all communicate with each other, the largest first.
 
-    Where hearing is not mutual all round, whoever hears the fewest is left out, as the cluster's regroup does, and is
-    a side with those that are left out with it.
+    If not all nodes can communicate with each other, the node that reaches the fewest is left out, as in the cluster's
+    regroup. It forms a side with the other nodes that are left out.
     """
     classes: dict[_Reach, list[NodeId]] = {}
     alone: list[Side] = []

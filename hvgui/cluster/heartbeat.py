@@ -1,9 +1,9 @@
 """Heartbeat settings: how often nodes send heartbeats, and how many may be missed.
 
-Every node sends one to every other, over each network that carries cluster traffic, each `delay`; a node of which
-`threshold` in a row are missed is taken for dead. Defaults and ranges are Microsoft's (technet dd197562): 1000 ms and
-5; 250 to 2000 ms on the same subnet, 250 to 4000 ms across subnets; 3 to 10. Later releases allow more (`ranges_of`)
-and wait longer (`usual_heartbeat`).
+Every `delay`, each node sends a heartbeat to every other node over each network that allows cluster traffic. A node is
+considered down after `threshold` missed heartbeats in a row. Defaults and ranges are Microsoft's (technet dd197562):
+1000 ms and 5; 250 to 2000 ms on the same subnet, 250 to 4000 ms across subnets; 3 to 10. Later releases allow more
+(`ranges_of`) and wait longer (`usual_heartbeat`).
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from hvgui.cluster.profiles import Profile
 
 
 class Distance(enum.Enum):
-    """How far two nodes are from each other, by which their heartbeats have settings of their own."""
+    """The distance between two nodes, which determines the heartbeat settings that apply."""
 
     SAME_SUBNET = "same subnet"
     CROSS_SUBNET = "across subnets"
@@ -62,7 +62,7 @@ class HeartbeatSettings(msgspec.Struct, frozen=True, omit_defaults=True, gc=Fals
 
 
 BY_RELEASE = HeartbeatSettings(0, 0, 0, 0)
-"""What a new cluster is given: it stands for the release's own values, which `ClusterRecord` puts in its place."""
+"""The placeholder for a new cluster. `ClusterRecord` replaces it with the release's own values."""
 
 
 def usual_heartbeat(profile: Profile) -> HeartbeatSettings:
@@ -74,7 +74,7 @@ def usual_heartbeat(profile: Profile) -> HeartbeatSettings:
 
 
 class HeartbeatRanges(msgspec.Struct, frozen=True):
-    """The values that a platform accepts for the heartbeat settings, from and to."""
+    """The minimum and maximum values that a platform accepts for the heartbeat settings."""
 
     delay_ms: tuple[int, int] = (250, 2000)
     cross_delay_ms: tuple[int, int] = (250, 4000)

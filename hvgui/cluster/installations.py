@@ -27,7 +27,7 @@ class Installation(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     unsigned_drivers: tuple[str, ...] = ()
     """Files of drivers that carry no signature: `oldnic.sys`."""
     stopped_services: tuple[str, ...] = ()
-    """Services that a cluster node needs and that do not run: `Remote Registry`."""
+    """Services that a cluster node needs but that aren't running: `Remote Registry`."""
     cluster_service_automatic: bool = True
     """Whether the cluster service starts with Windows."""
     memory_dump: bool = True

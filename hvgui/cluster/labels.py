@@ -158,5 +158,5 @@ def label(value: Labeled) -> str:
 
 
 def result_label(result: str) -> str:
-    """Return the result of a request for people. Programs read the word of files, such as `cancelled`."""
+    """Return the result of a request for display. Programs get the value used in files, such as `cancelled`."""
     return label(TaskState.CANCELLED) if result == TaskState.CANCELLED.value else result

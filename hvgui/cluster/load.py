@@ -72,14 +72,16 @@ class Load(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     disk_iops: LoadCurve = LoadCurve()
     network_bytes_per_second: LoadCurve = LoadCurve()
     cpu_at_write_rates: float | None = None
-    """The share of the virtual processors at which the memory regions are written at their rates, where that is not
-    the mean of `cpu`: a guest that is given more to do writes more."""
+    """The processor share at which the memory regions' write rates apply, if that isn't the mean of `cpu`.
+
+    A busier guest writes more.
+    """
 
     disk_bytes_per_io: float = 8_192.0
     disk_read_share: float = 0.7
-    """Share of the disk's operations that read."""
+    """The share of reads in the disk's operations."""
     disk_growth_bytes_per_second: LoadCurve = LoadCurve()
-    """New data written for good: dynamic and differencing disks grow by it."""
+    """The rate at which new data is written. Dynamic and differencing disks grow by it."""
 
     @property
     def usual_cpu(self) -> float:
@@ -87,8 +89,10 @@ class Load(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
         return self.cpu.usual if self.cpu_at_write_rates is None else self.cpu_at_write_rates
 
     def in_place_of(self, before: Load) -> Load:
-        """Return this load for a guest that had another one before. The write rates of its memory still refer to the
-        usual load of then."""
+        """Return this load for a guest that had another one before.
+
+        The write rates of its memory still refer to the previous usual load.
+        """
         if self.cpu_at_write_rates is not None or before.usual_cpu <= 0.0:
             return self
         return msgspec.structs.replace(self, cpu_at_write_rates=before.usual_cpu)

@@ -1,6 +1,6 @@
 """The settings of load balancing, and its recommendations. In practice, SCOM and VMM with PRO do this.
 
-What each aggressiveness means is ours: Microsoft publishes no figures for its five levels.
+The meaning of each aggressiveness level is our own, because Microsoft publishes no values for its five levels.
 """
 
 from __future__ import annotations
@@ -15,7 +15,7 @@ from hvgui.cluster.ids import NodeId, TaskId, VmId
 from hvgui.cluster.power_saving import PowerSaving
 
 WINDOW_SAMPLES = 30
-"""A node's load is the mean of so many samples, evenly spread over the window."""
+"""A node's load is the mean of this many samples, evenly spread over the window."""
 
 
 class WatchMode(enum.Enum):
@@ -23,9 +23,9 @@ class WatchMode(enum.Enum):
 
     OFF = "off"
     MANUAL = "manual"
-    """Tips wait for a person."""
+    """Tips wait for a user to implement them."""
     AUTOMATIC = "automatic"
-    """They are carried out at once, or in the quiet hours where there are any."""
+    """Tips are implemented immediately, or during the quiet hours if there are any."""
 
 
 class WatchedResource(enum.Enum):
@@ -41,12 +41,12 @@ _PLACE_OF = {resource: place for place, resource in enumerate(WatchedResource)}
 
 
 class Patience(msgspec.Struct, frozen=True):
-    """What a level of aggressiveness means in figures."""
+    """The values that an aggressiveness level stands for."""
 
     samples: int
-    """So many samples the mean has to stay above its limit before a tip is raised."""
+    """How many samples the mean has to stay above its limit before a tip is raised."""
     margin: float
-    """So far below its limits a node has to stay with the VM that it is given."""
+    """How far below its limits a node has to stay after it receives a VM."""
 
 
 PATIENCE = {
@@ -56,7 +56,7 @@ PATIENCE = {
     4: Patience(3, 0.10),
     5: Patience(1, 0.05),
 }
-"""By aggressiveness: 1 moves VMs seldom, 5 soon."""
+"""By aggressiveness: 1 moves VMs rarely, and 5 moves them readily."""
 
 
 class LoadWatch(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -66,7 +66,7 @@ class LoadWatch(msgspec.Struct, frozen=True, omit_defaults=True):
     aggressiveness: int = 3
     """1..5; see `PATIENCE`."""
     window_seconds: int = 300
-    """The span whose mean counts (60..86,400)."""
+    """The period over which the load is averaged (60..86,400)."""
     quiet_from_hour: float | None = None
     """Hours of the lab's day in which AUTOMATIC moves VMs (past midnight if they end before they begin); None: all."""
     quiet_until_hour: float | None = None
@@ -75,9 +75,9 @@ class LoadWatch(msgspec.Struct, frozen=True, omit_defaults=True):
     disk_limit: float = 0.8
     network_limit: float = 0.8
     hysteresis: float = 0.1
-    """So far below its limit the mean has to fall before the tip goes."""
+    """How far below its limit the mean has to fall before the tip is withdrawn."""
     placement: Policy = Policy.SPREAD
-    """How nodes are rated where a place for a VM is looked for."""
+    """How nodes are rated when a VM is placed."""
     power: PowerSaving = PowerSaving()
 
     def limit(self, resource: WatchedResource) -> float:
@@ -91,7 +91,7 @@ class LoadWatch(msgspec.Struct, frozen=True, omit_defaults=True):
 
     @property
     def only_limits(self) -> LoadWatch:
-        """Return settings that move nothing, but call the same nodes overloaded."""
+        """Return settings that move nothing, but consider the same nodes overloaded."""
         return LoadWatch(processors_limit=self.processors_limit, memory_limit=self.memory_limit)
 
     @property
@@ -114,7 +114,7 @@ class TipState(enum.Enum):
 
     OPEN = "open"
     DISMISSED = "dismissed"
-    """Nobody wants it; it stays away until the load has fallen."""
+    """A user has dismissed it. It stays hidden until the load has fallen."""
     UNDER_WAY = "under way"
 
 
@@ -127,7 +127,7 @@ class Tip(msgspec.Struct, frozen=True, omit_defaults=True):
     node: NodeId
     resource: WatchedResource
     share: float
-    """The window's mean when it was raised, or last looked at."""
+    """The window's mean when the tip was raised or last updated."""
     limit: float
     reason: str
     """A sentence."""
@@ -135,7 +135,7 @@ class Tip(msgspec.Struct, frozen=True, omit_defaults=True):
     """The samples of the window, oldest first."""
     state: TipState = TipState.OPEN
     vm: VmId | None = None
-    """The VM to move; None: no node takes one."""
+    """The VM to move. None: no node can host any of them."""
     target: NodeId | None = None
     seconds: float = 0.0
     """The migration's forecast from the pre-copy model."""

@@ -53,10 +53,12 @@ class VmState(WordedState):
     RESTORING = "restoring"
     STOPPING = "stopping"
     PAUSED_CRITICAL = "paused-critical"
-    """Stopped by the host because its disks can't be written: a volume is full, or storage is out of reach. It keeps
-    its memory and runs on by itself once that is mended."""
+    """Paused by the host because its disks can't be written: a volume is full, or storage is inaccessible.
+
+    It keeps its memory and resumes automatically once that is fixed.
+    """
     CRITICAL = "critical"
-    """Lost: its node died, or its storage went away, and nothing has started it again yet."""
+    """Failed: its node or its storage has failed, and it hasn't been restarted yet."""
 
     @property
     def holds_memory(self) -> bool:
@@ -89,8 +91,10 @@ class FailoverPolicy(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     period_hours: float = 6.0
     failback: Failback = Failback.PREVENT
     from_hour: int = 0
-    """Hours of the lab's day between which it goes back, with `BETWEEN_HOURS`; over midnight where the first is the
-    later one."""
+    """The hours of the lab's day in which it fails back, with `BETWEEN_HOURS`.
+
+    If the start is later than the end, the window spans midnight.
+    """
     to_hour: int = 0
 
 
@@ -101,7 +105,7 @@ class VirtualMachine(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     name: str
     guid: str
     owner: NodeId
-    """The node that runs it, or would."""
+    """The node that it runs on, or would run on."""
     state: VmState
     vcpus: int
     memory: GuestMemory
@@ -124,41 +128,46 @@ class VirtualMachine(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """Order of networks for live migration; empty: the cluster's own order."""
     highly_available: bool = True
     task: TaskId | None = None
-    """The task that has hold of the VM (a migration, a start, a save), or None."""
+    """The task that has locked the VM (a migration, a start, a save), or None."""
     generation: int = 1
     notes: str = ""
     tags: tuple[str, ...] = ()
     scsi_controllers: int = 1
-    """Those added or there from the beginning; disks on a higher one count it as there (`scsi_controller_count`)."""
+    """The number of SCSI controllers on record.
+
+    A disk on a higher controller implies more (`scsi_controller_count`).
+    """
     saved_bytes: int = 0
     """Memory in the saved state of a VM that is saved; 0 without one, and in labs of older versions of hvgui."""
     scheduling: Scheduling = NO_CLAIMS
     snapshots: tuple[Snapshot, ...] = ()
-    """Oldest first, with those that are deleted and whose files are still needed."""
+    """Oldest first, including deleted ones whose files are still needed."""
     current_snapshot: int = 0
     """The snapshot whose files the VM's disks build on; 0: none."""
     last_snapshot: int = 0
-    """The highest number that a snapshot, or a file above one, has had."""
+    """The highest number that has been used for a snapshot or a file based on one."""
     is_template: bool = False
-    """A pattern for others: it is cloned and never started."""
+    """Whether it is a template, which is cloned and never started."""
     failover: FailoverPolicy = FailoverPolicy()
     anti_affinity: tuple[str, ...] = ()
-    """`AntiAffinityClassNames`: VMs with a name in common are kept on different nodes where that can be."""
+    """`AntiAffinityClassNames`: VMs with a name in common are kept on different nodes if possible."""
     start_delay_seconds: float = 0.0
-    """After a failover it starts so much later than it could: others that it needs come first."""
+    """How long its start is delayed after a failover, so that VMs that it needs start first."""
     pending: str = ""
-    """Why the cluster can't start a VM that it has lost, as a sentence; it starts by itself when that is over."""
+    """A sentence on why the cluster can't restart this failed VM. It starts automatically once that is resolved."""
     failed_over_ns: tuple[int, ...] = ()
-    """Moments of the failovers that still count."""
+    """The times of the failovers that still count."""
     is_failed: bool = False
-    """It has failed too often; the cluster leaves it for an hour, or until somebody starts or moves it."""
+    """Whether it has failed too often. The cluster leaves it failed for an hour, or until a user starts or moves it."""
     failed_ns: int = -1
-    """When it was left failed, as long as it is."""
+    """When it was left failed, while it still is."""
     starts_again: bool = False
-    """It was off or saved for a moment only (a migration, a start) when that came to nothing: the cluster starts it,
-    from its saved state where it has one."""
+    """Whether it was only temporarily off or saved (for a migration or a start) when that task failed.
+
+    The cluster then restarts it, from its saved state if it has one.
+    """
     fails_back_to: NodeId | None = None
-    """The preferred owner that has lost it by a failure or by being drained: with failback it goes back there."""
+    """The preferred owner that it left in a failure or a drain. With failback, it returns there."""
     without_adapters: bool = False
     """Its last adapter was removed. Otherwise a VM without adapters is one whose adapters aren't known: clients reach
     it by the first network that allows client access."""
@@ -170,25 +179,27 @@ class VirtualMachine(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     start_order: tuple[StartDevice, ...] = ()
     """Empty: the usual one of its generation, see `start_order_of`."""
     resiliency_seconds: float = 0.0
-    """How long it may stay with an isolated node (`ResiliencyPeriod`); 0: as long as the cluster says."""
+    """How long it may stay with an isolated node (`ResiliencyPeriod`); 0: the cluster's setting."""
     storage_pause_seconds: float | None = None
-    """How long it stays paused without its disks (`AutomaticCriticalErrorActionTimeout`); None: as long as its release
-    says, 0: it isn't paused (`AutomaticCriticalErrorAction` None), and its guest gives up its disks."""
+    """How long it stays paused without its disks (`AutomaticCriticalErrorActionTimeout`); None: the release's default;
+    0: it isn't paused (`AutomaticCriticalErrorAction` None), and its guest gives up its disks.
+    """
     preferred_site: str = ""
     """The site where it starts first after a failure; empty: the cluster's."""
     follows_storage_ns: int | None = None
-    """It started away from the site of its storage: when it is looked next whether it can go there; -1: once a node
-    there takes VMs again. None: it is there, or was taken elsewhere on purpose."""
+    """If it started outside its storage's site: the time of the next attempt to move there, or -1 to wait until a node
+    there accepts VMs again. None: it is in that site, or was moved elsewhere on purpose.
+    """
     version: float = 0.0
     """Its configuration version; 0: that of the cluster's platform."""
     devices: tuple[HostDevice, ...] = ()
-    """Those of its node that it uses."""
+    """The devices of its node that it uses."""
     checkpoints: CheckpointType | None = None
-    """None: as the platform has it."""
+    """None: the platform's default."""
     role: str = ""
     """The name of its role in the cluster, where that isn't the VM's own name: see `role_name`."""
     lacks_room: bool = False
-    """It is paused because a disk of it had to grow and found no room. Somebody has to resume it."""
+    """Whether it is paused because one of its disks had no space to grow. A user has to resume it."""
     minimum_features: bool = False
     """Processor compatibility shows it the fixed minimum of its manufacturer, as before 2025 (`MinimumFeatureSet`), and
     not what all nodes have in common."""

@@ -35,7 +35,7 @@ class MaintenancePlan(msgspec.Struct, frozen=True, omit_defaults=True, gc=False)
 
     state: PlanState = PlanState.NONE
     nodes: tuple[NodeId, ...] = ()
-    """Those still to come; the first is the present one."""
+    """The remaining nodes. The first is the current one."""
     done: tuple[NodeId, ...] = ()
     restarts: bool = True
     """Whether each node is restarted; else it is only drained and resumed."""
@@ -59,6 +59,6 @@ class MaintenancePlan(msgspec.Struct, frozen=True, omit_defaults=True, gc=False)
         return self.nodes[0] if self.nodes and self.state is PlanState.RUNNING else None
 
     def called(self, nodes: str = "") -> str:
-        """Return what the plan does, to begin a sentence with it. `nodes`: their names, or how many they are."""
+        """Return what the plan does, as the start of a sentence. `nodes`: their names, or their number."""
         of = f" of {nodes}" if nodes else ""
         return f"The upgrade{of} to Windows Server {self.release}" if self.release else f"Rolling maintenance{of}"

@@ -26,12 +26,12 @@ class Standing(msgspec.Struct, frozen=True, gc=False):
 
     model: QuorumModel
     active: Side
-    """The nodes that go on together; empty: there is no quorum."""
+    """The nodes that continue as the cluster. Empty: there is no quorum."""
     tally: Tally
     has_witness: bool
     """Whether the model has one, and the nodes hold it."""
     forced: bool = False
-    """Whether they go on without quorum, because somebody has said so."""
+    """Whether they continue without quorum, because they were forced to."""
     by_tie: bool = False
     """Whether they are the half that continues in a split without a witness."""
 
@@ -91,7 +91,7 @@ def witness_site(cluster: Cluster) -> str:
 
 
 def has_witness_without_site(cluster: Cluster) -> bool:
-    """Return whether there is a file share witness of which it isn't known where it is."""
+    """Return whether there is a file share witness whose site is unknown."""
     is_share = model_of(cluster) is QuorumModel.NODE_AND_SHARE
     return is_share and not witness_site(cluster) and witness_host(cluster) is None
 
@@ -141,7 +141,8 @@ def witness_side(cluster: Cluster, found: Sequence[Side]) -> Side:
 def _continues_in_split(cluster: Cluster, found: Sequence[Side], holder: Side) -> Side:
     """Return the half that continues if neither can access the witness: that with the preferred site, or else with the
     lowest node number. `LowerQuorumPriorityNodeID` names a node whose half stops. Empty: it isn't such a split. A node
-    without any network is no half."""
+    without any network doesn't count as a half.
+    """
     if holder or len(found) != 2 or not cluster.profile.failures.dynamic_witness:
         return ()
     if model_of(cluster) is QuorumModel.DISK_ONLY or not all(has_network(cluster, side[0]) for side in found):
@@ -215,7 +216,7 @@ def _votes_among(cluster: Cluster, among: Collection[NodeId]) -> tuple[frozenset
     able, everybody = voters(cluster, among), voters(cluster, members(cluster))
     has_witness = holds and cluster.quorum.witness_failed_ns is None
     if not able and not has_witness:
-        return voting, cluster.quorum.witness_votes  # Nobody is left who could get a vote.
+        return voting, cluster.quorum.witness_votes  # No node is left that could get a vote.
     if holds and cluster.profile.failures.dynamic_witness and len(able) == 1 and _is_last_pair(cluster, able, voting):
         return voting, True
     site = cluster.quorum.preferred_site
@@ -228,14 +229,20 @@ def _votes_among(cluster: Cluster, among: Collection[NodeId]) -> tuple[frozenset
 
 
 def _is_last_pair(cluster: Cluster, among: Collection[NodeId], voting: frozenset[NodeId]) -> bool:
-    """Whether a node is left of two that voted beside the witness. Their votes stay: with fewer than three, the loss
-    of one would stop the cluster all the same, and either node can start it again."""
+    """Return whether one node is left of two that voted alongside the witness.
+
+    Their votes are kept: with fewer than three, the loss of one would stop the cluster anyway, and either node can
+    start it again.
+    """
     return len(voting) == 2 and voting.issuperset(among) and cluster.quorum.witness_failed_ns is None
 
 
 def knows_configuration(cluster: Cluster, nodes: Iterable[NodeId]) -> bool:
-    """Whether nodes that would form the cluster have its latest configuration: one of them was there to the end, or
-    they hold a disk witness, which has a copy. A file share or the cloud only know who was last."""
+    """Return whether nodes that would form the cluster have its latest configuration.
+
+    They do if one of them was a member until the end, or if they hold a disk witness, which has a copy. A file share or
+    cloud witness only records which node was last.
+    """
     informed = set(cluster.quorum.informed).intersection(members(cluster))
     return not informed or model_of(cluster).needs_disk or any(node in informed for node in nodes)
 
@@ -243,8 +250,8 @@ def knows_configuration(cluster: Cluster, nodes: Iterable[NodeId]) -> bool:
 def may_leave(cluster: Cluster, node: NodeId) -> bool:
     """Return whether the cluster would keep quorum without a node, even if another vote was lost then.
 
-    Under dynamic quorum the votes of those who leave in good order are withdrawn, so that it goes by who is left; with
-    the disk alone it takes two nodes that reach it.
+    With dynamic quorum, nodes that leave in an orderly way lose their votes, so only the remaining nodes count. With
+    the disk-only model, two nodes that can access the disk are required.
     """
     now = standing(cluster)
     left = [one for one in now.active if one != node]

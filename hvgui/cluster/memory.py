@@ -17,13 +17,13 @@ class WritePattern(enum.Enum):
 class MemoryRegion(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """A part of a guest's memory with its own write rate, such as a small working set that changes all the time.
 
-    Regions lie one after the other from address 0; what is left of the memory behind them is never written.
+    Regions are laid out consecutively from address 0. The memory after them is never written.
     """
 
     name: str
     size_bytes: int
     write_bytes_per_second: float = 0.0
-    """Bytes written a second while the guest gets all the processor time of its usual (mean) load."""
+    """Bytes written per second while the guest gets all the processor time of its usual (mean) load."""
     pattern: WritePattern = WritePattern.RANDOM
     zero_share: float = 0.0
     """Share of the region's pages that hold only zeros until they are written (0..1): nearly free to send."""
@@ -39,9 +39,9 @@ class MemorySettings(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """0: as startup."""
     dynamic: bool = False
     buffer_percent: int = 20
-    """Memory beyond the demand that the guest is to have, as a share of the demand (5..2000)."""
+    """The extra memory that the guest should have beyond its demand, as a percentage of the demand (5..2000)."""
     weight: int = 5000
-    """Who gives way when the host runs short (0..10,000): the lower goes first."""
+    """The priority when the host is short of memory (0..10,000). VMs with lower weights release memory first."""
 
     @property
     def least_bytes(self) -> int:

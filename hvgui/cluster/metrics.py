@@ -35,30 +35,31 @@ class MetricsSample(msgspec.Struct, frozen=True, eq=False):
     """Assigned memory."""
     vm_memory_demand_bytes: Column
     vm_memory_target_bytes: Column = msgspec.field(default_factory=_nothing)
-    """What dynamic memory would give for the demand; of other VMs what they have."""
+    """The memory that dynamic memory would assign for the demand. For other VMs, their current memory."""
     vm_memory_balloon_bytes: Column = msgspec.field(default_factory=_nothing)
-    """What the guest has seen since its start and given back."""
+    """Memory that the guest has seen since its start and has released again."""
     node_overhead_share: Column = msgspec.field(default_factory=_nothing)
     """Part of `node_cpu_share` that address translation and the emulation of devices take."""
     node_shadow_bytes: Column = msgspec.field(default_factory=_nothing)
     """Part of `node_memory_bytes` that shadow page tables take, where there is no SLAT."""
     link_sent_bytes_per_second: Column = msgspec.field(default_factory=_nothing)
-    """By link, in the order of their keys (node, network): migrations, streams, redirected input and output, and on a
-    node's first network for clients what its guests send besides."""
+    """By link, in the order of their keys (node, network): migrations, streams, redirected I/O and, on a node's first
+    client network, its guests' other traffic.
+    """
     link_received_bytes_per_second: Column = msgspec.field(default_factory=_nothing)
     vm_iops: Column = msgspec.field(default_factory=_nothing)
-    """Operations of its disks a second, as they are served."""
+    """Disk operations served per second."""
     vm_iops_wanted: Column = msgspec.field(default_factory=_nothing)
     lun_iops: Column = msgspec.field(default_factory=_nothing)
     lun_bytes_per_second: Column = msgspec.field(default_factory=_nothing)
     lun_latency_seconds: Column = msgspec.field(default_factory=_nothing)
-    """How long an operation takes on the SAN itself; 0 where nobody reaches the LUN."""
+    """How long an operation takes on the SAN itself. 0 if no node can access the LUN."""
     volume_direct_bytes_per_second: Column = msgspec.field(default_factory=_nothing)
     volume_redirected_bytes_per_second: Column = msgspec.field(default_factory=_nothing)
     """What goes over the cluster network through the coordinator."""
     volume_iops: Column = msgspec.field(default_factory=_nothing)
     volume_latency_seconds: Column = msgspec.field(default_factory=_nothing)
-    """The mean of all operations, the detour of redirected ones included."""
+    """The mean of all operations, including the detour of redirected ones."""
     volume_free_bytes: Column = msgspec.field(default_factory=_nothing)
     vm_owner_node: Column = msgspec.field(default_factory=_nothing)
     """The ID of the node that owns the VM, and so holds its assigned memory."""
@@ -80,11 +81,11 @@ class MigrationProgress(msgspec.Struct, frozen=True):
     rest_bytes: int
     """Still to be sent in this pass."""
     sent_bytes: int
-    """Sent in all."""
+    """The total sent so far."""
     dirty_bytes_per_second: float
     link_bytes_per_second: float
     seconds_left_low: float | None = None
-    """Time left as a range; None where it cannot be told (or does not end by itself)."""
+    """The remaining time as a range. None if it is unknown or the migration doesn't finish by itself."""
     seconds_left_high: float | None = None
     remaining_memory_bytes: int = 0
     """The guest's memory that hasn't reached the target yet, or has changed since it did."""
@@ -107,4 +108,4 @@ class StreamProgress(msgspec.Struct, frozen=True):
     stalls: int
     """Stalls since the stream began."""
     stall_seconds: float
-    """Their length in all, the present one included."""
+    """Their total length, including the current one."""

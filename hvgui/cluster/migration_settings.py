@@ -8,7 +8,7 @@ from hvgui.cluster.ids import NetworkId
 from hvgui.cluster.profiles import Transport
 
 SETS_HOSTS = 11
-"""The functional level from which on a cluster overrides its hosts' number of live migrations."""
+"""The functional level from which a cluster overrides its hosts' number of live migrations."""
 
 
 class MigrationSettings(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -20,9 +20,10 @@ class MigrationSettings(msgspec.Struct, frozen=True, omit_defaults=True):
     storage_simultaneous: int | None = None
     """Storage migrations per node (`MaximumStorageMigrations`)."""
     smb_limit_share: float | None = None
-    """Part of a node's links that live migrations over SMB get together; 0: all."""
+    """The share of a node's links that all live migrations over SMB get together. 0: no limit."""
     move_type_threshold: int | None = None
     """A drain quick-migrates VMs whose priority is below it (`MoveTypeThreshold`)."""
     networks: tuple[NetworkId, ...] = ()
-    """Those that live migrations use, in the order in which they are tried (`MigrationNetworkOrder`, without
-    `MigrationExcludeNetworks`); empty: all, in the usual order. A VM with an order of its own goes by that."""
+    """The networks that live migrations use, in the order in which they are tried (`MigrationNetworkOrder`, without
+    `MigrationExcludeNetworks`); empty: all, in the usual order. A VM's own order takes precedence.
+    """

@@ -1,9 +1,9 @@
 """Typical misconfigurations of a node, which cluster validation finds, and how they change its record.
 
-Each is a fact of the node's own record. What follows from it: without its domain a node joins no cluster; without
-hardware virtualisation (which takes a start) it starts no VM; a firewall that blocks cluster traffic cuts it off; a
-cluster service that does not start with Windows leaves it out after a restart; a host that accepts live migrations on
-the wrong network gets them over the management network. The others nobody but validation sees.
+Each is stored in the node's own record. The effects: a node outside its domain can't join a cluster. Without hardware
+virtualization (effective after a restart), it can't start VMs. A firewall that blocks cluster traffic cuts it off. A
+Cluster service that doesn't start with Windows leaves it out after a restart. A host that accepts live migrations on
+the wrong network gets them over the management network. The other misconfigurations only show up in validation.
 """
 
 from __future__ import annotations
@@ -44,7 +44,7 @@ STOPPED_SERVICE = "Remote Registry"
 UPDATE = "KB976902"
 """The update that the others do not have."""
 OTHER_RELEASES = ("Windows Server 2008", "Windows Server 2003")
-"""What the node runs in place of its own system: the first of them that it does not run already."""
+"""Replacements for the node's operating system. It gets the first one that it doesn't already run."""
 OTHER_PACK = "Service Pack 1"
 OTHER_DRIVE = "D:"
 
@@ -83,14 +83,14 @@ _WRONG: dict[Misconfiguration, dict[str, object]] = {
     Misconfiguration.DRIVER: {"unsigned_drivers": (UNSIGNED_DRIVER,)},
     Misconfiguration.MEMORY_DUMP: {"memory_dump": False},
 }
-"""What of an installation is so by itself."""
+"""Installation values that are wrong in themselves."""
 _ALIKE = {
     Misconfiguration.UPDATE: "updates",
     Misconfiguration.RELEASE: "system",
     Misconfiguration.SERVICE_PACK: "service_pack",
     Misconfiguration.OPTION: "option",
 }
-"""What of an installation has to be as it is on the others."""
+"""Installation values that have to match the other nodes."""
 
 
 def is_wrong(cluster: Cluster, node: Node, what: Misconfiguration) -> bool:
@@ -112,7 +112,7 @@ def is_wrong(cluster: Cluster, node: Node, what: Misconfiguration) -> bool:
 
 
 def _has_other_release(cluster: Cluster, node: Node) -> bool:
-    """Return whether a node has another release than the others. During a rolling upgrade that is meant to be so."""
+    """Return whether a node has another release than the others. During a rolling upgrade that is intended."""
     if Misconfiguration.RELEASE.value in node.set_up_wrongly:
         return True
     pattern = pattern_of(cluster, node)

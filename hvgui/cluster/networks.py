@@ -16,7 +16,7 @@ GIGABIT = 125_000_000.0
 """1 Gbit/s in bytes per second."""
 
 SLOW_LINK = 0.9 * GIGABIT
-"""Below this a link is a named warning for live migration: one gigabit is the least that is advised."""
+"""A slower link causes a warning for live migration, because one gigabit is the recommended minimum."""
 
 
 class NetworkRole(enum.IntEnum):
@@ -35,10 +35,10 @@ class Network(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     role: NetworkRole = NetworkRole.CLUSTER_AND_CLIENT
     has_gateway: bool = False
     metric: int = 1000
-    """The cluster prefers the lowest for its own (CSV) traffic; live migration comes last on it."""
+    """The cluster prefers the lowest metric for its own (CSV) traffic. Live migration uses that network last."""
     address: str = ""
     partition: tuple[tuple[NodeId, ...], ...] = ()
-    """Groups of nodes that a fault of the switches separates from each other; nodes of no group are one more."""
+    """Groups of nodes that a switch failure separates from each other. Nodes in no group form one more group."""
     heartbeat_loss: float = 0.0
     """Share (0..1) of the heartbeats on it that are lost or arrive damaged."""
 
@@ -63,7 +63,7 @@ class Link(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     adapter: str = ""
     address: str = ""
     heartbeat_loss: float = 0.0
-    """Share (0..1) of the heartbeats over it that are lost or arrive damaged, whichever way."""
+    """Share (0..1) of the heartbeats over it that are lost or arrive damaged, in either direction."""
 
     @property
     def key(self) -> tuple[NodeId, NetworkId]:

@@ -12,7 +12,7 @@ from hvgui.cluster.units import GIB, MIB
 from hvgui.cluster.worded_state import WordedState
 
 LEAST_NODE_BYTES = 2 * GIB
-"""Less memory no server of a cluster has."""
+"""The minimum memory of a cluster server."""
 
 
 def usual_root_reserve_bytes(memory_bytes: int) -> int:
@@ -44,11 +44,11 @@ class ServiceState(enum.Enum):
     """The state of a node's Cluster service, which can stop while the server keeps running."""
 
     RUNNING = "running"
-    """Of a node that is down: it starts by itself with the node."""
+    """For a node that is down, this means that the service starts automatically with the node."""
     HUNG = "hung"
-    """It answers nobody; heartbeats come from the kernel and go on, until that notices."""
+    """It isn't responding. Heartbeats come from the kernel and continue until the kernel notices."""
     STOPPED = "stopped"
-    """Somebody has stopped it. Beside `NodeState.DOWN` it means that the node itself has power."""
+    """A user has stopped it. Together with `NodeState.DOWN`, this means that the node itself has power."""
     CRASHED = "crashed"
     """It has ended unexpectedly. Windows starts it again a minute later; until then its node is ISOLATED."""
 
@@ -103,14 +103,14 @@ class Node(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     root_reserve_bytes: int = 2 * GIB
     """What the parent partition keeps for itself."""
     live_migrations: int | None = None
-    """Live migrations it takes part in at once; None: the profile's."""
+    """Maximum simultaneous live migrations. None: the profile's default."""
     domain: str = ""
     system_drive: str = "C:"
     manufacturer: str = ""
     model: str = ""
     service: ServiceState = ServiceState.RUNNING
     is_unnoticed: bool = False
-    """It is dead, and the cluster does not know yet: its heartbeats are only just being missed."""
+    """Whether it has failed and the cluster doesn't know yet, because its heartbeats have only just stopped."""
     has_vote: bool = True
     """Dynamic quorum: False while its vote is withdrawn."""
     is_member: bool = True
@@ -119,25 +119,28 @@ class Node(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """It was paused when it left, and is paused when it comes back."""
     drain: DrainState = DrainState.NONE
     hardware_virtualisation: bool = True
-    """Intel VT or AMD-V is there and switched on in the firmware; without it Hyper-V starts no VM."""
+    """Whether Intel VT or AMD-V is present and turned on in the firmware. Without it, Hyper-V can't start VMs."""
     installation: Installation = Installation()
     silent_since_ns: int | None = None
-    """Since when those who go on as the cluster miss its heartbeats; None: they hear it, or have given it up."""
+    """Since when the rest of the cluster has missed its heartbeats. None: they arrive, or the node was removed."""
     virtualisation_at_start: bool | None = None
-    """What somebody has set in the firmware: it counts from the node's next start. None: nothing."""
+    """A changed firmware setting, which takes effect at the node's next start. None: no change."""
     blocks_cluster_traffic: bool = False
     """Its firewall lets no heartbeats through, in or out."""
     set_up_wrongly: tuple[str, ...] = ()
-    """What somebody has set up wrongly on purpose: see `misconfigurations`."""
+    """Deliberate misconfigurations: see `misconfigurations`."""
     saving_since_ns: int | None = None
-    """Since when it is switched off to save power; None: it is not, or is off for another reason."""
+    """Since when it has been off to save power. None: it is on, or off for another reason."""
     isolated_since_ns: int | None = None
-    """Since when the cluster holds it for isolated, so that its VMs stay with it (see `resiliency`); None: it does not.
-    Its state is then ISOLATED, or DOWN where it has no power: the others can't tell the two apart."""
+    """Since when the cluster has considered it isolated, so that its VMs stay on it (see `resiliency`).
+
+    None: it isn't isolated. Its state is then ISOLATED, or DOWN if it has no power, which the other nodes can't tell
+    apart.
+    """
     isolations_ns: tuple[int, ...] = ()
-    """When the others have lost it, isolated or not, as far as that counts for a quarantine still."""
+    """The times at which the others lost communication with it, isolated or not, that still count for a quarantine."""
     quarantined_until_ns: int | None = None
-    """Until when it may only give its VMs away, and is no part of the cluster; None: it is not quarantined."""
+    """Until when it is excluded from the cluster, except to move its VMs away. None: it isn't quarantined."""
     site: str = ""
     """The site (fault domain) that it is in; empty: it has none."""
     rack: str = ""

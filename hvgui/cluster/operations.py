@@ -1,8 +1,8 @@
 """Operations: work on a node, a volume or a LUN that a request has started. Work on a single VM is a task instead.
 
-A drain, a restart of nodes one after the other, a cluster service that stops: the request is accepted at once, and its
-work ends later. Those that have ended are kept, the latest ones, so that everybody who looks at the cluster sees how
-they ended. So is work on a VM that took no time and therefore had no task, such as a revert.
+Examples are a drain, a rolling restart of nodes, or a Cluster service that stops. The request is accepted immediately,
+and its work finishes later. The latest finished operations are kept, so that every observer of the cluster sees their
+results. So is work on a VM that took no time and therefore had no task, such as a revert.
 """
 
 from __future__ import annotations
@@ -14,14 +14,14 @@ from hvgui.cluster.ids import LunId, NodeId, TaskId, VmId, VolumeId
 from hvgui.cluster.tasks import TaskState
 
 KEPT = 100
-"""Ended operations that are kept."""
+"""How many finished operations are kept."""
 
 
 class Operation(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """One operation. `subject` is the name of its object, which may not exist anymore."""
 
     id: TaskId
-    """Counted with the tasks."""
+    """Operations and tasks share one sequence of IDs."""
     request: str
     """The name of the request that began it: `drain-node`."""
     subject: str

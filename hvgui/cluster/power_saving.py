@@ -1,8 +1,8 @@
 """Power optimization: nodes that aren't needed at certain hours are drained and turned off.
 
-After System Center's power optimization (VMM 2012): it goes with balancing that acts by itself, it keeps quorum, and it
-leaves clusters of up to four nodes alone. Of five or six nodes it switches one off at most, of seven or eight two, and
-so on; `least_nodes` says otherwise. What a node takes is our assumption.
+Modeled on System Center's power optimization (VMM 2012): it requires automatic load balancing, keeps quorum, and leaves
+clusters of up to four nodes alone. It turns off at most one of five or six nodes, two of seven or eight, and so on,
+unless `least_nodes` says otherwise. A node's power consumption is our assumption.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ from hvgui.cluster.nodes import Node
 from hvgui.cluster.units import NANOSECONDS
 
 LEAST_CLUSTER = 5
-"""VMM switches nothing off in smaller ones."""
+"""VMM turns no nodes off in smaller clusters."""
 
 
 class PowerSaving(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -30,11 +30,11 @@ class PowerSaving(msgspec.Struct, frozen=True, omit_defaults=True):
     """Hours of the lab's day in which nodes may be off (past midnight if they end before they begin); None: all."""
     until_hour: float | None = None
     least_nodes: int = 0
-    """So many nodes stay in service at least; 0: as VMM has it."""
+    """Minimum nodes that stay in service. 0: VMM's rule."""
     rest_seconds: int = 1800
-    """So long nothing is switched off after a node was switched on."""
+    """How long no node is turned off after a node was turned on."""
     node_watts: float = 200.0
-    """What a node takes that does nothing: an assumption, about that of a server with two sockets of 2009."""
+    """The power consumption of an idle node. This is an assumption, roughly that of a two-socket server from 2009."""
 
     def may_act_at(self, time_ns: int) -> bool:
         """Return whether nodes may be off at a moment of the lab's clock."""
@@ -56,7 +56,7 @@ class PowerStep(enum.Enum):
 
     NONE = "none"
     EMPTYING = "emptying"
-    """A node gives its VMs away; then it is switched off."""
+    """A node is being emptied, and is then turned off."""
 
 
 class PowerCourse(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -66,21 +66,21 @@ class PowerCourse(msgspec.Struct, frozen=True, omit_defaults=True):
     node: NodeId | None = None
     """The node that is being emptied."""
     reason: str = ""
-    """Why it is."""
+    """Why it is being emptied."""
     changed_ns: int = -1
-    """When a node was switched on last."""
+    """When a node was last turned on."""
     tried_ns: int = -1
-    """When it was looked last which node could be switched off, and there was none."""
+    """When the search for a node to turn off last found none."""
     covered_ns: int = 0
-    """When it was looked last whether the others could take over from any node."""
+    """When N-1 capacity was last checked."""
     serving: tuple[NodeId, ...] = ()
     """Nodes that were in service then."""
     woken: tuple[NodeId, ...] = ()
-    """Nodes that boot, and get VMs once they have joined."""
+    """Nodes that are booting, and get VMs once they have joined."""
     kept_on: tuple[NodeId, ...] = ()
-    """Nodes that somebody has switched on by hand: they stay on until the hours begin again."""
+    """Nodes that a user has turned on. They stay on until the scheduled hours begin again."""
     saved_ns: int = 0
-    """Time for which nodes were off, in all, without those that still are."""
+    """The total time that nodes were off, excluding nodes that are still off."""
 
 
 def saved_node_seconds(course: PowerCourse, nodes: Iterable[Node], now_ns: int) -> float:

@@ -1,8 +1,8 @@
 """Server processors of 2005 to 2025: their features for guests, and whether they have SLAT.
 
-Cores, threads and features are those of the makers' own data sheets for the model named; of a generation the usual
-two-socket server model is listed. SLAT came with Barcelona (AMD's Nested Page Tables, 2007) and Nehalem (Intel's
-Extended Page Tables, 2009). All of them have hardware virtualisation but the Opteron of 2005.
+Cores, threads and features come from the manufacturers' data sheets for the named model. Each generation is represented
+by its typical two-socket server model. SLAT came with Barcelona (AMD's Nested Page Tables, 2007) and Nehalem (Intel's
+Extended Page Tables, 2009). All have hardware virtualization except the Opteron of 2005.
 """
 
 from __future__ import annotations

@@ -5,9 +5,9 @@ and its successors for the later releases; `R2 (article)` holds the figures of t
 (16 disks a SCSI controller, 32 logical processors) and the dynamic memory that it hoped for, which came with SP1. Times
 of a migration's fixed parts are our own measurements and estimates, and a scenario may override every one of them.
 
-A lab keeps the profile that it was made with. So a new field stands at the end of its record, and its default is how
-hvgui ran every platform before there was that field: labs of older versions get it and run as they ran, while the
-table below gives each release its own value.
+A lab keeps the profile that it was created with. A new field therefore goes at the end of its record, and its default
+is how hvgui ran every platform before the field existed. Labs from older versions get that default and behave as
+before, while the table below gives each release its own value.
 """
 
 from __future__ import annotations
@@ -28,7 +28,7 @@ class Transport(enum.Enum):
     COMPRESSION = "compression"
     """Pages are compressed: fewer bytes on the network, more work for the processors of the source."""
     SMB = "smb"
-    """SMB Direct: the adapters copy by themselves, and one migration can fill them."""
+    """SMB Direct: the adapters copy the data themselves, and one migration can saturate them."""
 
 
 class StopRule(enum.Enum):
@@ -37,8 +37,9 @@ class StopRule(enum.Enum):
     HYPER_V = "hyper-v"
     """After `max_passes`, or when the rest fits the blackout target, or when the passes no longer shrink."""
     THRESHOLD = "threshold"
-    """When the rest fits bandwidth x blackout target, however many passes that takes (QEMU's rule); with
-    `max_passes` above 0 it is stopped by force after so many."""
+    """When the rest fits bandwidth x blackout target, however many passes that takes (QEMU's rule); with `max_passes`
+    above 0 it is forced to stop after that many passes.
+    """
 
 
 class PassRule(msgspec.Struct, frozen=True):
@@ -49,14 +50,14 @@ class PassRule(msgspec.Struct, frozen=True):
     """0: no limit (only with `THRESHOLD`)."""
     blackout_target_seconds: float = 0.3
     not_shrinking_ratio: float = 0.95
-    """HYPER_V: a pass that leaves more than this share of what the pass before left does not shrink."""
+    """For HYPER_V: a pass counts as not shrinking if it leaves more than this share of what the previous pass left."""
 
 
 class MigrationTimings(msgspec.Struct, frozen=True):
     """The fixed durations of a migration, which don't depend on memory and network."""
 
     setup_seconds: float = 3.0
-    """Configuration to the target, skeleton VM, memory reserved: about 3 s for Hyper-V."""
+    """Sending the configuration, creating a skeleton VM and reserving memory on the target: about 3 s for Hyper-V."""
     sync_seconds: float = 0.002
     """Gathering the dirty pages at the end of a pass."""
     stop_seconds: float = 0.003
@@ -75,38 +76,40 @@ class MigrationTimings(msgspec.Struct, frozen=True):
     """Header of a page on the wire: 4,096 + 8."""
     zero_page_bytes: int = 9
     bandwidth_cap_bytes_per_second: float = 0.0
-    """Cap on the passes (0: none). The blackout runs at line rate all the same."""
+    """Cap on the passes (0: none). The blackout still runs at line rate."""
     stop_line_bytes_per_second: float = 0.0
     """Line rate in the blackout where it is not the link's own (0: the link's)."""
     quick_flush_seconds: float = 0.4
     """Quick migration: flushing the saved state to the disk."""
     quick_fixed_seconds: float = 0.1
-    """Quick migration: what is left beside writing, flushing, the owner's change and reading."""
+    """Quick migration: the overhead besides writing, flushing, changing the owner and reading."""
     group_move_seconds: float = 2.0
     """Taking a cluster group offline on one node and online on another."""
     boot_seconds: float = 45.0
     """From power on to the guest answering."""
     shutdown_seconds: float = 20.0
     setup_apart_seconds: float = 0.0
-    """Part of the set-up that a source does for one VM at a time: of those that migrate together, each copies so much
-    later than the one before."""
+    """The part of the setup that a source does for one VM at a time.
+
+    When VMs migrate together, each starts copying this much later than the previous one.
+    """
     stream_bytes_per_second: float = 0.0
-    """What one migration gets off over TCP/IP at most, however fast the link is (0: all that the link gives)."""
+    """The maximum speed of one migration over TCP/IP, however fast the link is (0: the full link speed)."""
     least_zero_share: float = 0.0
-    """Part of the memory behind the written regions that is zero pages, where the VM doesn't have more of them."""
+    """The share of zero pages in the memory after the written regions, unless the VM has a higher one."""
     idle_compression: float = 1.0
     """By how much compression shrinks pages that the guest doesn't write to."""
     busy_compression: float = 1.0
-    """Likewise pages that it writes to."""
+    """The same for pages that it writes to."""
     compression_core_bytes_per_second: float = 300_000_000.0
-    """Memory that one logical processor of the source compresses."""
+    """How fast one logical processor of the source compresses memory."""
 
 
 class Limits(msgspec.Struct, frozen=True):
     """The maximums of the platform."""
 
     logical_processors: int
-    """What Hyper-V uses of a host."""
+    """The maximum that Hyper-V uses on a host."""
     host_memory_bytes: int
     running_vms_per_node: int
     vcpus_per_node: int
@@ -118,20 +121,22 @@ class Limits(msgspec.Struct, frozen=True):
     vcpus_per_logical_processor: int = 0
     """0: the platform states no ratio."""
     desktop_vcpus_per_logical_processor: int = 0
-    """Where every guest of the node is a Windows 7 desktop; 0: no other ratio."""
+    """The ratio if every guest on the node is a Windows 7 desktop. 0: there is no separate ratio."""
     scsi_controllers: int = 4
     disks_per_scsi_controller: int = 64
     snapshots_per_vm: int = 50
     adapters_per_vm: int = 12
-    """Legacy ones, at most 4, and all others together."""
+    """The total of legacy adapters (at most 4) and all others."""
     macs_per_node: int = 256
     vcpus_per_first_generation_vm: int = 0
-    """0: as many as of generation 2."""
+    """0: the same as for generation 2."""
     memory_per_first_generation_vm_bytes: int = 0
-    """0: as much as of generation 2."""
+    """0: the same as for generation 2."""
     windows_logical_processors: int = 0
-    """What Windows itself takes, where that is more: such a host is accepted, and Hyper-V leaves the rest idle.
-    0: a host has no more than Hyper-V uses."""
+    """The maximum that Windows itself supports, if that is higher.
+
+    Such a host is accepted, and Hyper-V leaves the rest idle. 0: a host can't have more than Hyper-V uses.
+    """
 
     @property
     def most_logical_processors(self) -> int:
@@ -143,11 +148,11 @@ class Limits(msgspec.Struct, frozen=True):
         return min(there, self.logical_processors) if self.windows_logical_processors else there
 
     def vcpus_of(self, generation: int) -> int:
-        """Return the most virtual processors of a VM of that generation."""
+        """Return the maximum virtual processors of a VM of that generation."""
         return (self.vcpus_per_first_generation_vm if generation == 1 else 0) or self.vcpus_per_vm
 
     def memory_bytes_of(self, generation: int) -> int:
-        """Return the most memory of a VM of that generation."""
+        """Return the maximum memory of a VM of that generation."""
         return (self.memory_per_first_generation_vm_bytes if generation == 1 else 0) or self.memory_per_vm_bytes
 
 
@@ -156,9 +161,9 @@ class Features(msgspec.Struct, frozen=True):
 
     dynamic_memory: bool = False
     minimum_memory: bool = False
-    """A minimum below the startup memory without WMI, and limits that move while the VM runs."""
+    """A minimum below the startup memory without WMI, and limits that can be changed while the VM runs."""
     makes_room: bool = False
-    """VMs with dynamic memory give way when another one starts and the node is short."""
+    """VMs with dynamic memory release memory when another VM starts on a node that is short of it."""
     smart_paging: bool = False
     drain: bool = False
     queues_live_migrations: bool = False
@@ -166,7 +171,7 @@ class Features(msgspec.Struct, frozen=True):
     live_merge: bool = False
     balancing: bool = False
     prefers_faster_networks: bool = False
-    """Of networks with the same metric, live migration takes the fastest."""
+    """Among networks with the same metric, live migration uses the fastest."""
     auto_balancing: bool = False
     """The cluster itself moves VMs away from nodes that are under pressure; see `auto_balancer`."""
     resizes_running_memory: bool = False
@@ -190,20 +195,20 @@ class FailureRules(msgspec.Struct, frozen=True):
     """
 
     same_subnet_threshold: int = 5
-    """Heartbeats missed in a row (`SameSubnetThreshold`), as a new Hyper-V cluster has it."""
+    """Heartbeats missed in a row (`SameSubnetThreshold`), as set in a new Hyper-V cluster."""
     cross_subnet_threshold: int = 5
     isolates: bool = False
     """Compute resiliency: a silent node is isolated first, and its VMs start elsewhere later."""
     regroup_seconds: float = 0.0
-    """After an isolation: until the others have agreed on who they are."""
+    """After an isolation: the time until the other nodes have agreed on the new membership."""
     storage_pause_seconds: float = 60.0
     """How long a VM that has lost its disks stays paused before it fails."""
     starts_at_once: int = 0
-    """VMs that start on a node at one time; the others wait. 0: no limit, and no start slows another one."""
+    """Maximum simultaneous VM starts per node. 0: no limit, and starts don't slow each other down."""
     boot_processors: float = 1.0
     """Processors that a VM keeps busy while it boots. An estimate, like the next."""
     boot_iops: float = 200.0
-    """Operations a second that it asks of its disks meanwhile."""
+    """Disk operations per second that a VM needs while it boots."""
     preempts: bool = False
     """Where a VM of higher priority lacks memory after a failure, VMs of lower priority make room."""
     dynamic_witness: bool = False
@@ -214,23 +219,25 @@ class FailureRules(msgspec.Struct, frozen=True):
     file_shares: bool = False
     """VMs can be stored on SMB 3 shares."""
     full_volume_pauses_all: bool = True
-    """Below 200 MB of free space all VMs pause whose disks grow there, and continue by themselves. Otherwise only the
-    VM whose disk finds no room pauses, until somebody resumes it."""
+    """Below 200 MB of free space, all VMs whose disks grow there pause, and later resume automatically.
+
+    If False, only the VM whose disk can't grow pauses, until a user resumes it.
+    """
     drains_on_stop: bool = False
     """Before the cluster service of a node stops, its VMs are live migrated as in a drain (`DrainOnShutdown`); False:
     they are quick migrated."""
     quarantined_share: float = 0.25
     """Part of the nodes that can be quarantined at a time; one always can. An estimate, like the next two."""
     witness_retry_seconds: float = 900.0
-    """So often a cluster tries to get back a witness that has failed (`WitnessRestartInterval`)."""
+    """How often a cluster tries to bring a failed witness back (`WitnessRestartInterval`)."""
     service_restart_seconds: float = 60.0
-    """After so long Windows starts a cluster service that has crashed."""
+    """The delay before Windows restarts a crashed Cluster service."""
     hard_affinity_rules: bool = True
     """After a failure, a VM stays off rather than breaking an affinity rule. Not known for certain."""
 
 
 TEST_LAB = "R2 (article)"
-"""The platform of the sample that shows the article, as files name it."""
+"""The platform of the two-node test lab, as files name it."""
 TEST_LAB_TITLE = "2008 R2 (test lab)"
 
 
@@ -263,11 +270,11 @@ class Profile(msgspec.Struct, frozen=True):
     """`ClusterFunctionalLevel`; 0: the platform has none."""
     failures: FailureRules = FailureRules()
     balanced_at_once: int = 1
-    """VMs that each overloaded node gives away in a round of the cluster's own load balancing: an estimate."""
+    """VMs that each overloaded node moves away per round of the cluster's own load balancing: an estimate."""
 
     @property
     def title(self) -> str:
-        """Return the name of the release for people. `name` is the one in files and scenarios."""
+        """Return the display name of the release. `name` is the one in files and scenarios."""
         return TEST_LAB_TITLE if self.name == TEST_LAB else self.name
 
 
@@ -346,8 +353,9 @@ _FROM_2012 = MigrationTimings(
     idle_compression=4.0,
     busy_compression=2.0,
 )
-"""Set against the migrations of 512 MB VMs that were published for 2012: 7 s and 80 s on 1 Gbit/s for 1 and 20 VMs, 5 s
-and 21 s on 10 Gbit/s."""
+"""Calibrated against the published migrations of 512 MB VMs on 2012: 7 s and 80 s on 1 Gbit/s for 1 and 20 VMs, 5 s and
+21 s on 10 Gbit/s.
+"""
 
 
 _2012_R2_FAILURES = FailureRules(
@@ -430,6 +438,9 @@ def profile_named(name: str) -> Profile:
 
 
 def capabilities(profile: Profile) -> Profile:
-    """Return the profile by which to tell what a person can ask for. Clusters of older labs were written without such
-    facts: what happens there by itself goes by their own profile, as it always has."""
+    """Return the profile that determines which requests are available.
+
+    Clusters in older labs were saved without these facts. Their automatic behavior still follows their own profile, as
+    it always has.
+    """
     return profile if profile.functional_level else PROFILES.get(profile.name, profile)

@@ -10,10 +10,10 @@ Node and Cloud Witness Majority one a node, one for the cloud witness (from 2016
 No Majority: Disk Only          the disk's alone: the cluster lives as long as one node reaches it
 ==============================  ==========================================================================
 
-A cluster goes on with more than half of the votes, floor(V / 2) + 1 (Microsoft's clustering blog, 2010/05/13); with
-fewer, the cluster service stops on every node. From 2012 on the votes of nodes that leave while quorum holds are
-withdrawn, so that V shrinks with the cluster ("dynamic quorum"), and from 2012 R2 on a witness votes only beside an
-even number of nodes ("dynamic witness").
+A cluster keeps running with more than half of the votes, floor(V / 2) + 1 (Microsoft's clustering blog, 2010/05/13);
+with fewer, the cluster service stops on every node. From 2012 on the votes of nodes that leave while quorum holds are
+withdrawn, so that V shrinks with the cluster ("dynamic quorum"), and from 2012 R2 on a witness votes only with an even
+number of nodes ("dynamic witness").
 """
 
 from __future__ import annotations
@@ -50,11 +50,11 @@ class QuorumSettings(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """The configured quorum settings, and the present votes."""
 
     model: QuorumModel | None = None
-    """None: nobody has said; the recommended one is taken (see `recommended_model`)."""
+    """None: not configured, so the recommended model is used (see `recommended_model`)."""
     witness_lun: LunId | None = None
     """The disk witness; None: the first LUN that is one."""
     witness_share: str = ""
-    """The file share witness, `\\\\server\\share`; empty: one that nobody has named."""
+    """The file share witness, `\\\\server\\share`; empty: an unnamed one."""
     share_network: NetworkId | None = None
     """The network over which nodes reach the share; None: any."""
     share_up: bool = True
@@ -62,18 +62,22 @@ class QuorumSettings(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     witness_votes: bool = True
     """Dynamic quorum: False while the witness's vote is withdrawn."""
     forced: tuple[NodeId, ...] = ()
-    """Nodes that somebody has started without quorum (`/fq`), and who joined them: they count as a majority until
-    they are one."""
+    """Nodes that were forced to start without quorum (`/fq`), and those that joined them.
+
+    They count as a majority until they are one.
+    """
     cloud_account: str = ""
-    """The storage account of the cloud witness; empty: one that nobody has named."""
+    """The storage account of the cloud witness. Empty: an unnamed one."""
     preferred_site: str = ""
-    """The site whose nodes continue in a split into halves, and where VMs without a site of their own go first."""
+    """The site whose nodes continue when the cluster is split in half, and where VMs without a site of their own go
+    first.
+    """
     witness_failed_ns: int | None = None
-    """Since when the cluster has given up its witness, and tries again from time to time; None: it has not."""
+    """Since when the cluster has considered its witness failed. It retries periodically. None: it hasn't failed."""
     informed: tuple[NodeId, ...] = ()
-    """Nodes with the latest copy of the cluster's configuration, where some were away; empty: all."""
+    """Nodes with the latest copy of the cluster's configuration, if some were absent. Empty: all."""
     witness_site: str = ""
-    """The site that the file share witness fails with; empty: it survives the loss of each."""
+    """The site that the file share witness fails with. Empty: it survives the loss of any site."""
 
 
 class Tally(msgspec.Struct, frozen=True, gc=False):
@@ -130,7 +134,7 @@ def survivable_losses(model: QuorumModel, nodes: int, *, witness_up: bool) -> in
 def losses_in_turn(nodes: int, *, has_witness: bool) -> int:
     """Return how many nodes can fail one after the other with dynamic quorum, in any order.
 
-    Without a witness the next loss is survived in half of the cases: where it hits the node whose vote is withdrawn.
+    Without a witness, the next loss is survived in half of the cases: if it hits the node whose vote is withdrawn.
     """
     return max(0, nodes - 1 if has_witness else nodes - 2)
 
@@ -153,10 +157,10 @@ def dynamic_votes(
     """Return which nodes get a vote with dynamic quorum, and whether the witness does, so that the number of votes is
     odd.
 
-    Beside an even number of nodes a witness votes; without a witness one node's vote is withdrawn: that of the highest
-    number, as `LowerQuorumPriorityNodeID` would say, and of a node that isn't `preferred` if there is one. The last
-    node of several (`others_down`) can't do without the witness: alone it would never know whether the others are the
-    cluster as well.
+    With an even number of nodes, a witness votes. Without a witness, one node's vote is withdrawn: that of the node
+    with the highest number, as `LowerQuorumPriorityNodeID` would say, choosing a node that isn't `preferred` if there
+    is one. The last node of several (`others_down`) needs the witness, because alone it could never know whether the
+    others form a cluster too.
     """
     nodes = sorted(members)
     if others_down and len(nodes) == 1:

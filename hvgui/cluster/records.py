@@ -66,9 +66,9 @@ class ClusterRecord(msgspec.Struct, frozen=True):
     detached_disks: tuple[DetachedDisk, ...] = ()
     shared_volumes_enabled: bool = False
     last_volume_id: int = -1
-    """The highest id that a volume ever had, if it has been removed since; else -1."""
+    """The highest ID that a volume ever had, if that volume has been removed. Otherwise -1."""
     last_vm_id: int = -1
-    """Likewise of a VM."""
+    """The same for VMs."""
     quorum: QuorumSettings = QuorumSettings()
     heartbeat: HeartbeatSettings = BY_RELEASE
     chaos: Chaos = Chaos()
@@ -77,7 +77,7 @@ class ClusterRecord(msgspec.Struct, frozen=True):
     tips: Tips = Tips()
     power: PowerCourse = PowerCourse()
     last_node_id: int = -1
-    """Likewise of a node."""
+    """The same for nodes."""
     operations: Operations = Operations()
     switches: tuple[VirtualSwitch, ...] = ()
     surroundings: LabSurroundings = LabSurroundings()
@@ -87,8 +87,10 @@ class ClusterRecord(msgspec.Struct, frozen=True):
     group_sets: GroupSets = GroupSets()
     resiliency: ResiliencySettings = ResiliencySettings()
     collected: str = ""
-    """When the inventory was collected that this cluster is from, in ISO 8601; empty: it isn't from a real one, or the
-    inventory doesn't say."""
+    """When this cluster's inventory was collected, in ISO 8601.
+
+    Empty if it isn't from a real cluster, or the inventory doesn't say.
+    """
 
     def __post_init__(self) -> None:
         """Use the heartbeat settings of the release if the cluster has none."""
@@ -97,7 +99,7 @@ class ClusterRecord(msgspec.Struct, frozen=True):
 
 
 class Changes(msgspec.Struct, frozen=True):
-    """What has changed in a cluster since the last question: new records, and the IDs of removed ones."""
+    """What has changed in a cluster since the last query: new records, and the IDs of removed ones."""
 
     records: tuple[Record, ...] = ()
     removed_vms: tuple[VmId, ...] = ()
@@ -106,7 +108,7 @@ class Changes(msgspec.Struct, frozen=True):
     removed_disks: tuple[DiskKey, ...] = ()
     """Detached disks that are attached again, or deleted."""
     shared_volumes_enabled: bool = False
-    """True: somebody has enabled Cluster Shared Volumes meanwhile."""
+    """Whether Cluster Shared Volumes have been enabled in the meantime."""
     removed_nodes: tuple[NodeId, ...] = ()
     """Servers that are no longer there, with their links and paths."""
 

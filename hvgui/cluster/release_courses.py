@@ -14,9 +14,9 @@ class Mishap(enum.Enum):
 
     NODE_FAILS = "node fails"
     NODE_CUT_OFF = "node is cut off"
-    """From all networks of the cluster, for a minute."""
+    """The node is cut off from all cluster networks for a minute."""
     STORAGE_FAILS = "storage fails"
-    """All of it, for 90 seconds."""
+    """All storage fails for 90 seconds."""
     NODE_DRAINED = "node is drained"
 
 
@@ -28,18 +28,18 @@ class MishapQuestion(msgspec.Struct, frozen=True):
 
 
 class Interruptions(msgspec.Struct, frozen=True):
-    """What became of the virtual machines that ran at the beginning. Times are exact to a second."""
+    """What happened to the VMs that were running at the start. Times are accurate to a second."""
 
     count: int
-    """Those that didn't run for more than a second."""
+    """The number of VMs that were down for more than a second."""
     longest_seconds: float
     still_down: tuple[str, ...]
-    """Names of those that don't run at the end."""
+    """The names of the VMs that aren't running at the end."""
 
 
 class ReleaseCourse(msgspec.Struct, frozen=True):
-    """How it went on one release."""
+    """The result on one release."""
 
     release: str
-    """As people read it."""
+    """The display name of the release."""
     interruptions: Interruptions

@@ -11,7 +11,7 @@ from hvgui.cluster.profiles import PROFILES, Profile, capabilities
 
 RESIZED_MEMORY_VERSION = PRODUCTION_CHECKPOINTS_VERSION = 6.2
 LARGE_VM_VERSION = 8.0
-"""More memory and virtual processors than a VM of generation 1 has."""
+"""The version needed for more memory and virtual processors than a generation 1 VM can have."""
 MANY_ADAPTERS_VERSION = 8.3
 COMMON_PROCESSORS_VERSION = 10.0
 GPU_PARTITION_VERSION = 12.0
@@ -77,7 +77,7 @@ def version_of(cluster: Cluster, vm: VirtualMachine) -> float:
 
 
 def has_version(cluster: Cluster, vm: VirtualMachine, needed: float) -> bool:
-    """Return whether a VM's configuration version is new enough for a feature; so it is where there are none."""
+    """Return whether a VM's configuration version is new enough for a feature. True on platforms without versions."""
     version = version_of(cluster, vm)
     return not version or version >= needed
 

@@ -1,8 +1,8 @@
 """Compute resiliency: how long VMs may stay with a node that has fallen silent, and when such a node is quarantined.
 
-From 2016 on a node that loses the others is first *isolated*. Its VMs start elsewhere only when
+From 2016 on a node that loses communication with the others is first *isolated*. Its VMs start elsewhere only when
 `default_period_seconds` have passed, after a power loss too, because the others can't tell the two apart. A node that
-the others lose too often within an hour is quarantined: it can't join for a while. Names and defaults are those of
+loses communication too often within an hour is quarantined: it can't join for a while. Names and defaults are those of
 `Get-Cluster`.
 """
 
@@ -22,11 +22,13 @@ if TYPE_CHECKING:
 
 
 class ResiliencyLevel(enum.Enum):
-    """When a silent node is isolated rather than taken for down."""
+    """When a silent node is isolated rather than considered down."""
 
     SPECIAL_HEARTBEAT = "isolate on special heartbeat"
-    """Only with a known cause: its cluster service has crashed, or some of the others still hear it. A node that all
-    others have lost is taken for down."""
+    """Only if the cause is known: its Cluster service has crashed, or some nodes still communicate with it.
+
+    A node that none of the others can reach is considered down.
+    """
     ALWAYS = "always isolate"
 
 
@@ -40,12 +42,12 @@ class ResiliencySettings(msgspec.Struct, frozen=True, omit_defaults=True, gc=Fal
     default_period_seconds: float = 240.0
     """0: VMs start elsewhere as soon as the heartbeats have run out."""
     quarantine_threshold: int = 3
-    """Times within an hour that the others have lost a node, whether or not it was isolated."""
+    """The number of times per hour that the others may lose a node, isolated or not, before it is quarantined."""
     quarantine_seconds: float = 7200.0
 
     @property
     def level_number(self) -> int:
-        """The level as PowerShell has it."""
+        """Return the level as its number in PowerShell."""
         return _LEVEL_NUMBERS[self.level]
 
 
@@ -75,7 +77,7 @@ def isolation_seconds(
 
 
 def isolation_end_ns(profile: Profile, since_ns: int, seconds: float) -> int:
-    """Return when VMs start elsewhere that stay this long with a node which has been isolated since then."""
+    """Return when VMs restart elsewhere if they stay for `seconds` on a node that was isolated at `since_ns`."""
     return since_ns + (nanoseconds(seconds + profile.failures.regroup_seconds) if seconds else 0)
 
 
@@ -84,6 +86,6 @@ def stays_until_ns(cluster: Cluster, vm: VirtualMachine) -> int | None:
     since_ns = cluster.nodes[vm.owner].isolated_since_ns
     if since_ns is None:
         return None
-    # The level has decided when the node was isolated.
+    # The level was already applied when the node was isolated.
     seconds = isolation_seconds(cluster.profile, cluster.resiliency, vm.resiliency_seconds, cause_is_known=True)
     return isolation_end_ns(cluster.profile, since_ns, seconds)

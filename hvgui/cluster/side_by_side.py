@@ -25,7 +25,7 @@ class SideQuestion(msgspec.Struct, frozen=True):
     vm: VmId | None = None
     """The guest whose drivers are compared."""
     is_busy: bool = True
-    """The guests get so much to do that the difference shows; False: what they do now."""
+    """Whether the guests get enough load to show the difference. False: they keep their current load."""
 
 
 class SideFigures(msgspec.Struct, frozen=True):
@@ -36,7 +36,7 @@ class SideFigures(msgspec.Struct, frozen=True):
     overhead_share: float
     """Part of them that translating addresses and emulating devices takes."""
     guest_share: float
-    """Of the processor time that the node's guests want, what they get."""
+    """The share of their processor demand that the node's guests get."""
     shadow_bytes: float
     """Memory of the node that shadow page tables take."""
     vm_iops: float = 0.0

@@ -1,7 +1,7 @@
 """What a SAN that answers slowly does to starts, saves and copies. All figures are estimates.
 
-Who has a limited number of operations outstanding completes that many in each period of the latency (Little's law).
-Up to `USUAL_LATENCY_SECONDS`, the platform's durations and the SAN's bandwidth already include the latency.
+A client with a limited number of outstanding operations completes that many per latency period (Little's law). Up to
+`USUAL_LATENCY_SECONDS`, the platform's durations and the SAN's bandwidth already include the latency.
 """
 
 from __future__ import annotations
@@ -17,9 +17,9 @@ USUAL_LATENCY_SECONDS = 0.02
 OUTSTANDING = 32
 """Operations that a guest or a copy has in progress at a time."""
 COPIED_BYTES = MIB
-"""What one operation of a copy or a save carries."""
+"""The size of one operation of a copy or a save."""
 HANDOVER_OPERATIONS = 4
-"""Those, one after the other, by which a live migration flushes, closes and opens the disks during its blackout."""
+"""The sequential operations with which a live migration flushes, closes and opens the disks during its blackout."""
 
 
 def slow_san(cluster: Cluster, disks: Iterable[VirtualDisk]) -> San | None:

@@ -1,10 +1,10 @@
 """The snapshots of a VM as a tree. Each has frozen disks, settings and sometimes memory, and the last branch leads to
 the current state ("Now").
 
-Taking one freezes the file of every disk and lets the VM go on in a differencing one above it. So each snapshot has
-files of its own, whose parents are those of the snapshot before, and the tree of snapshots is the tree of files. One
-that is deleted goes from the tree at once; its files stay as long as others build on them (`is_deleted`), and are
-merged once only one does.
+Taking a snapshot freezes the file of every disk, and the VM continues in a differencing disk based on it. Each snapshot
+therefore has its own files, whose parents belong to the previous snapshot, and the tree of snapshots is the tree of
+files. A deleted snapshot disappears from the tree immediately. Its files stay while others depend on them
+(`is_deleted`), and are merged once only one does.
 """
 
 from __future__ import annotations
@@ -35,7 +35,7 @@ class HeldSettings(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     notes: str = ""
     scsi_controllers: int = 1
     booted_vendor: str = ""
-    """Whose processor a guest with saved memory has seen."""
+    """The vendor of the processor that a guest with saved memory has seen."""
 
 
 class Snapshot(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
@@ -52,19 +52,19 @@ class Snapshot(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     parent: int = 0
     """The snapshot before it; 0: none."""
     memory_bytes: int = 0
-    """The saved memory of a VM that ran or was saved; 0 of one that was off."""
+    """The saved memory of a VM that was running or saved. 0 if it was off."""
     seen_features: tuple[str, ...] = ()
     processor_compatibility: bool = False
     is_deleted: bool = False
-    """Gone from the tree; its files wait to be merged, or hold others up."""
+    """Whether it is gone from the tree. Its files are waiting to be merged, or other files depend on them."""
     held: HeldSettings | None = None
-    """None in labs of older versions: going back leaves these settings as they are."""
+    """None in labs of older versions, where applying the snapshot leaves these settings unchanged."""
     taken_of: TakenOf | None = None
     """None in labs of older versions: see `state_of`."""
     is_put_off: bool = False
-    """Somebody has cancelled its merge: it begins when asked for, or the next time its VM comes to rest."""
+    """Whether its merge was canceled. It then starts on request, or the next time its VM stops."""
     is_short: bool = False
-    """Its merge waits for room; that has been told."""
+    """Whether its merge is waiting for space and that has been reported."""
 
     @property
     def state_of(self) -> TakenOf:
@@ -75,7 +75,7 @@ class Snapshot(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
 
 Tree = tuple[Snapshot, ...]
-"""All of a VM's, oldest first."""
+"""All snapshots of a VM, oldest first."""
 
 
 def by_id(tree: Tree) -> dict[int, Snapshot]:

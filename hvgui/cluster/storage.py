@@ -11,8 +11,7 @@ from hvgui.cluster.ids import LunId, NetworkId, NodeId, SanId, VolumeId
 from hvgui.cluster.worded_state import WordedState
 
 DiskKey = tuple[NodeId | None, str]
-"""What tells a disk's file from every other: the node on whose own disk it lies (None: shared) and its path in small
-letters."""
+"""Uniquely identifies a disk's file: the node whose local disk has it (None: shared) and its path in lowercase."""
 
 
 class DiskKind(enum.Enum):
@@ -32,7 +31,7 @@ class Controller(enum.Enum):
 
 
 Slot = tuple[Controller, int, int]
-"""A place on a VM's controllers: kind, number, location."""
+"""A location on a VM's controllers: controller kind, controller number, location."""
 
 
 class VirtualDisk(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
@@ -49,16 +48,18 @@ class VirtualDisk(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     volume: VolumeId | None = None
     lun: LunId | None = None
     local_node: NodeId | None = None
-    """Set where the file lies on a node's own disk: no other node can run the VM."""
+    """Set if the file is on a node's local disk, so that no other node can run the VM."""
     contents: DiskContents | None = None
-    """What the guest has written onto it; None: it was there before anybody looked, and `guest_view` says what a guest
-    would show."""
+    """What the guest has written to it.
+
+    None: the contents aren't recorded, and `guest_view` says what a guest would show.
+    """
     parent: str = ""
     """Path of the disk that a differencing disk builds on."""
     origin: str = ""
     """The mark of the disk that this one's data was copied from; empty: its own. See `content_mark`."""
     rewritten_bytes: int = 0
-    """Part of a differencing disk's file that lies over data of the files below it: see `differencing`."""
+    """The part of a differencing disk's file that overwrites data of its parents: see `differencing`."""
     shared: bool = False
     """Other VMs may have the same file attached: see `shared_disks`."""
     away: bool = False
@@ -102,7 +103,7 @@ POOL_NOT_SIMULATED = (
     "This cluster uses Storage Spaces Direct, which hvgui simulates as a SAN. It doesn't check whether volumes stay "
     "online without a node, or how long repairs take."
 )
-"""What every verdict on such a cluster adds."""
+"""The note that every verdict on such a cluster includes."""
 
 
 class San(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
@@ -119,7 +120,10 @@ class San(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     network: NetworkId | None = None
     """The cluster's network that iSCSI shares with everything else on it. None: the SAN has a network of its own."""
     site: str = ""
-    """The site that it fails with. Empty: it is outside of all sites or mirrored between them, and survives each."""
+    """The site that it fails with.
+
+    Empty: it is outside of all sites or mirrored between them, and survives the loss of any site.
+    """
     rack: str = ""
     """The rack within its site."""
     is_pool: bool = False
@@ -152,11 +156,11 @@ class Lun(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     paths: tuple[NodeId, ...] | None = None
     """Nodes that it is presented to; None: all."""
     up: bool = True
-    """False: the LUN has failed; nobody reads or writes it."""
+    """False: the LUN has failed, and can't be read or written."""
     contents: DiskContents | None = None
     """What a guest has written onto it while it was that guest's pass-through disk; see VirtualDisk.contents."""
     moving_to: NodeId | None = None
-    """The node that its ownership is on its way to: meanwhile nobody reads or writes it."""
+    """The node that its ownership is moving to. It can't be read or written in the meantime."""
 
 
 class StoragePath(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
@@ -192,11 +196,11 @@ class Volume(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     size_bytes: int
     used_bytes: int = 0
     state: VolumeState = VolumeState.DIRECT
-    """What administrators have set; how a node reaches the volume at the moment says `storage_access`."""
+    """The configured state. `storage_access` says how a node can access the volume at the moment."""
     moving_to: NodeId | None = None
-    """The node that its coordination is on its way to: meanwhile its input and output wait."""
+    """The node that its coordinator is moving to. Its I/O waits in the meantime."""
     going: VolumeState | None = None
-    """The state that it is on its way to: MAINTENANCE or OFFLINE, once every VM that uses it is saved."""
+    """The state that it is changing to, MAINTENANCE or OFFLINE, once every VM that uses it is saved."""
     share: str = ""
     """Path of an SMB 3 share, `\\\\server\\share`. Every node with power reaches it by itself, a
     member of the cluster or not, so its coordinator means nothing. Empty: it is a Cluster Shared Volume."""

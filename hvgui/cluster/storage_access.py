@@ -13,7 +13,7 @@ somebody turned maintenance on     maintenance: nobody reads or writes it
 it is an SMB 3 share               direct, also for a node that is isolated or outside the cluster
 =================================  =============================================================================
 
-A LUN that is no Cluster Shared Volume is reached by its owner alone, over the owner's path.
+A LUN that isn't a Cluster Shared Volume can only be accessed by its owner, over the owner's path.
 """
 
 from __future__ import annotations
@@ -36,7 +36,7 @@ class Access(enum.Enum):
     DIRECT = "direct"
     REDIRECTED = "redirected"
     WAITING = "waiting"
-    """Its owner or coordinator is just changing: reads and writes wait for that."""
+    """Its owner or coordinator is changing, and reads and writes wait until that is done."""
     NONE = "none"
 
     @property
@@ -91,7 +91,8 @@ def volume_access(cluster: Cluster, node: NodeId, volume: Volume) -> Access:
     by_itself = reaches_lun(cluster, node, lun)
     through = is_working(cluster, coordinator) and reaches_lun(cluster, coordinator, lun)
     if volume.moving_to is not None or (by_itself and not through and node != coordinator):
-        # Without a coordinator nobody keeps the file system's records: all wait until another one has taken over.
+        # Without a coordinator, no node maintains the file system's metadata. All wait until another node has taken
+        # over.
         heir = volume.moving_to
         inherits = heir is not None and is_working(cluster, heir) and reaches_lun(cluster, heir, lun)
         return Access.WAITING if by_itself or through or inherits else Access.NONE

@@ -10,7 +10,7 @@ from hvgui.cluster.machines import VirtualMachine
 from hvgui.cluster.storage import DetachedDisk, DiskKind, VirtualDisk
 
 _Home = tuple[bool, int]
-"""True and a volume's id, or False and a LUN's."""
+"""(True, a volume's ID) or (False, a LUN's ID)."""
 
 
 class StorageIndex:

@@ -1,6 +1,6 @@
 """What is around a cluster: the physical switch, the domain controller and clients.
 
-Nothing happens to them. They are shown on the network map, and a lab that names its switch also tells how that switch
+They aren't simulated. They are shown on the network map, and a lab that names its switch also reports how that switch
 learns where a VM is.
 """
 

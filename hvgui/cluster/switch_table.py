@@ -32,7 +32,7 @@ def ports(cluster: Cluster) -> dict[LinkKey, int]:
 def switch_table(cluster: Cluster) -> tuple[SwitchRow, ...]:
     """Return the table rows of all VMs that have sent something. Empty if the lab has no physical switch.
 
-    A VM that has just been migrated is still behind its old port, until a packet of its own says otherwise.
+    A VM that has just been migrated stays on its old port until it sends a packet.
     """
     if not cluster.surroundings.switch:
         return ()

@@ -23,8 +23,8 @@ class SwitchKind(enum.Enum):
 class VirtualSwitch(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """The virtual switches of one name. A VM moves only to nodes that have a switch of that name.
 
-    Each network has an external switch from the beginning, called like it and on every node. That one has a record
-    only once it has been changed.
+    Each network starts with an external switch of the same name on every node. That switch only gets a record once it
+    has been changed.
     """
 
     name: str
@@ -32,7 +32,7 @@ class VirtualSwitch(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     network: NetworkId | None = None
     """The cluster network that an external switch is bound to."""
     nodes: tuple[NodeId, ...] | None = None
-    """The nodes that have it; None: all. None of them: the switch was removed."""
+    """The nodes that have it. None: all. Empty: the switch was removed."""
     team: tuple[str, ...] = ()
     """Physical adapters that an external switch uses together; empty: the one of each node's link."""
     host_shares: bool = True

@@ -25,7 +25,7 @@ class TaskKind(enum.Enum):
     CLONE = "clone-vm"
     CREATE = "new-vm"
     FAILOVER = "failover"
-    """The cluster's own: nobody asks for it."""
+    """Started by the cluster itself, never by a request."""
     APPLY_SNAPSHOT = "apply-snapshot"
     STORAGE_MIGRATION = "move-storage"
 
@@ -114,7 +114,7 @@ class Task(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     vm: VmId
     source: NodeId
     target: NodeId
-    """The node the VM will be on: the source itself for what is no migration."""
+    """The node that the VM will be on. For tasks other than migrations, this is the source."""
     state: TaskState
     phase: Phase
     asked_ns: int

@@ -14,7 +14,7 @@ from hvgui.cluster.machines import VirtualMachine
 from hvgui.cluster.profiles import MigrationTimings, Profile, Transport, capabilities
 
 _PART_OF_PROCESSORS = 0.25
-"""Of a node's logical processors, what one migration uses to compress at most."""
+"""The maximum share of a node's logical processors that one migration uses for compression."""
 
 
 def transport_of(cluster: Cluster, vm: VirtualMachine | None = None) -> Transport:
@@ -36,17 +36,17 @@ def _timings(profile: Profile, transport: Transport) -> MigrationTimings:
     if transport is Transport.COMPRESSION:
         return timings
     plain = uncompressed(timings)
-    # The adapters copy by themselves: no processor holds a single stream back.
+    # The adapters copy the data themselves, so no processor limits a single stream.
     return replace(plain, stream_bytes_per_second=0.0) if transport is Transport.SMB else plain
 
 
 def uncompressed(timings: MigrationTimings) -> MigrationTimings:
-    """Return the same times and sizes for memory that is sent as it is."""
+    """Return the same times and sizes for memory that is sent uncompressed."""
     return replace(timings, idle_compression=1.0, busy_compression=1.0)
 
 
 def smb_limit(cluster: Cluster, node: NodeId) -> float:
-    """Return what all live migrations over SMB of a node get together (bytes a second); infinite: no limit is set."""
+    """Return the total limit for a node's live migrations over SMB (bytes per second). Infinite: no limit is set."""
     asked = cluster.migration.smb_limit_share
     share = cluster.profile.smb_limit_share if asked is None else asked
     if not share or transport_of(cluster) is not Transport.SMB:
@@ -55,9 +55,9 @@ def smb_limit(cluster: Cluster, node: NodeId) -> float:
 
 
 def cores_to_compress(cluster: Cluster, vm: VirtualMachine, idle: float, link_bytes_per_second: float) -> float:
-    """Return how many logical processors may compress the VM's memory, where guests leave so many idle.
+    """Return how many logical processors may compress the VM's memory if guests leave `idle` of them idle.
 
-    0: it's sent as it is, because that is faster than compressing with what is left.
+    0: it's sent uncompressed, because that is faster than compressing with the remaining processors.
     """
     timings, most = migration_timings(cluster, vm), most_cores_to_compress(cluster, vm.owner)
     if _has_partition(vm):

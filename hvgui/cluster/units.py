@@ -1,9 +1,9 @@
 """Units: what numbers mean inside hvgui, and how people write and read them.
 
-Inside, sizes are bytes (int), rates are bytes per second (float), durations are seconds (float) and moments are
-nanoseconds since the lab's start (int). Conversions happen only where text comes in or goes out, and here.
-Sizes follow Windows and people of the field: KB, MB, GB and TB are read as powers of 1024, as KiB ... TiB are; rates
-of disks and links (`MB/s`, `Mbit/s`) are powers of 1000, as vendors print them.
+Internally, sizes are bytes (int), rates are bytes per second (float), durations are seconds (float) and moments are
+nanoseconds since the lab's start (int). Conversions happen only where text comes in or goes out, and here. Sizes follow
+Windows and common usage: KB, MB, GB and TB are read as powers of 1024, as KiB ... TiB are; rates of disks and links
+(`MB/s`, `Mbit/s`) are powers of 1000, as vendors print them.
 """
 
 from __future__ import annotations
@@ -27,17 +27,17 @@ _QUANTITY = re.compile(r"\s*([0-9]+(?:\.[0-9]+)?(?:e[0-9]+)?)\s*([^\s0-9].*)?\s*
 
 
 def nanoseconds(seconds: float) -> int:
-    """The moment or span of so many seconds on the integer clock, rounded to the nearest nanosecond."""
+    """Convert seconds to the integer clock, rounded to the nearest nanosecond."""
     return round(seconds * NANOSECONDS)
 
 
 def in_seconds(span_nanoseconds: int) -> float:
-    """A span of the integer clock as seconds."""
+    """Convert a span of the integer clock to seconds."""
     return span_nanoseconds / NANOSECONDS
 
 
 def parse_bytes(text: str | float) -> int:
-    """Bytes from `4 GiB`, `512 MB`, `2040GB` or a plain number of bytes. Raises ValueError with a sentence."""
+    """Parse bytes from `4 GiB`, `512 MB`, `2040GB` or a plain number of bytes. Raises ValueError."""
     if not isinstance(text, str):
         return _whole(float(text), f"{text}")
     number, unit = _split(text, "a size such as '4 GB' or '512 MB'")
@@ -50,7 +50,7 @@ def parse_bytes(text: str | float) -> int:
 def parse_rate(text: str | float) -> float:
     """Bytes per second from `1 Gbit/s`, `125 MB/s`, `64 MiB/s` or a plain number of bytes per second.
 
-    Raises ValueError with a sentence.
+    Raises ValueError.
     """
     if not isinstance(text, str):
         return _not_negative(float(text), f"{text}")
@@ -66,7 +66,7 @@ def parse_rate(text: str | float) -> float:
 
 
 def parse_duration(text: str | float) -> float:
-    """Seconds from `30s`, `1.5 min`, `250 ms`, `2h` or a plain number of seconds. Raises ValueError with a sentence."""
+    """Parse seconds from `30s`, `1.5 min`, `250 ms`, `2h` or a plain number of seconds. Raises ValueError."""
     if not isinstance(text, str):
         return _not_negative(float(text), f"{text}")
     number, unit = _split(text, "a duration such as '30s' or '5 min'")
@@ -77,7 +77,7 @@ def parse_duration(text: str | float) -> float:
 
 
 def format_bytes(size_bytes: float) -> str:
-    """A size for people, three significant figures: `4 GB`, `1.46 GB`, `512 MB`."""
+    """Format a size with three significant figures: `4 GB`, `1.46 GB`, `512 MB`."""
     value = float(size_bytes)
     for unit in ("B", "KB", "MB", "GB", "TB", "PB"):
         if abs(value) < 999.5 or unit == "PB":
@@ -87,7 +87,7 @@ def format_bytes(size_bytes: float) -> str:
 
 
 def format_rate(bytes_per_second: float) -> str:
-    """A rate of copying for people, in powers of 1000: `117 MB/s`, `1.2 GB/s`."""
+    """Format a transfer rate in powers of 1000: `117 MB/s`, `1.2 GB/s`."""
     value = float(bytes_per_second)
     for unit in ("B/s", "kB/s", "MB/s", "GB/s"):
         if abs(value) < 999.5 or unit == "GB/s":
@@ -97,7 +97,7 @@ def format_rate(bytes_per_second: float) -> str:
 
 
 def format_link_speed(bytes_per_second: float) -> str:
-    """A link's nominal speed as printed on its box: `1 Gbit/s`, `100 Mbit/s`."""
+    """Format a link's nominal speed as vendors state it: `1 Gbit/s`, `100 Mbit/s`."""
     bits = bytes_per_second * 8
     for unit, factor in (("Gbit/s", 1e9), ("Mbit/s", 1e6), ("kbit/s", 1e3)):
         if bits >= 0.9995 * factor:
@@ -106,7 +106,7 @@ def format_link_speed(bytes_per_second: float) -> str:
 
 
 def format_seconds(duration_seconds: float) -> str:
-    """A duration for people: `0.3 ms`, `85 ms`, `4.2 s`, `37 s`, `2 min 05 s`, `3 h 12 min`, `2 d 04 h`."""
+    """Format a duration: `0.3 ms`, `85 ms`, `4.2 s`, `37 s`, `2 min 05 s`, `3 h 12 min`, `2 d 04 h`."""
     value = abs(float(duration_seconds))
     sign = "-" if duration_seconds < 0 else ""
     if value < 0.9995:

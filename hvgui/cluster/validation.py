@@ -35,7 +35,7 @@ COUNTED_VERDICTS = {
     Verdict.NOT_APPLICABLE: ("{count} isn't applicable", "{count} aren't applicable"),
     Verdict.CANCELLED: ("{count} was canceled", "{count} were canceled"),
 }
-"""How many tests had a result: one, and several."""
+"""The words for a count of tests with each result, singular and plural."""
 GRAVEST_FIRST = (Verdict.FAILED, Verdict.WARNING, Verdict.CANCELLED, Verdict.NOT_APPLICABLE, Verdict.SUCCESS)
 
 
@@ -66,12 +66,12 @@ class ValidationResult(msgspec.Struct, frozen=True, omit_defaults=True):
     category: Category
     title: str
     about: str
-    """What the test looks at, a sentence."""
+    """A sentence on what the test checks."""
     verdict: Verdict
     findings: tuple[ValidationFinding, ...] = ()
     listing: Listing | None = None
     seconds: float = 0.0
-    """How long it took, of the wall clock."""
+    """How long it took, in wall-clock time."""
 
 
 class ValidationReport(msgspec.Struct, frozen=True):
@@ -81,13 +81,13 @@ class ValidationReport(msgspec.Struct, frozen=True):
     platform: str
     nodes: tuple[str, ...]
     started: str
-    """Moment of the wall clock, ISO 8601."""
+    """The wall-clock time, in ISO 8601."""
     seconds: float
     lab_time_ns: int
-    """The moment of the lab's clock that the cluster was looked at."""
+    """The lab time at which the cluster was validated."""
     results: tuple[ValidationResult, ...]
     is_complete: bool = True
-    """Whether every test there is was wanted."""
+    """Whether all tests were selected."""
 
     @property
     def verdict(self) -> Verdict:

@@ -1,6 +1,6 @@
 """Checks the numbers in a VM's record, which may come from a damaged file: negative, infinite or invalid ones.
 
-What comes from a stranger (a checkpoint, an imported machine) is asked this before anything is built from it.
+Untrusted data (a checkpoint, an imported VM) gets these checks before anything is built from it.
 """
 
 from __future__ import annotations
@@ -33,7 +33,7 @@ def is_watchable(video: VideoStream) -> bool:
 def is_sensible_region(region: MemoryRegion) -> bool:
     """Return whether the values of a memory region are valid."""
     figures = (region.size_bytes, region.write_bytes_per_second)
-    # A comparison with what is no number is false as well.
+    # A comparison with NaN is false too.
     return all(0 <= figure < MOST_FIGURE for figure in figures) and 0 <= region.zero_share <= 1
 
 

@@ -18,7 +18,7 @@ class NetworkAdapter(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     network: NetworkId | None
     legacy: bool = False
     switch: str | None = ""
-    """The name of its virtual switch; empty: that of its network, which is called like it; None: disconnected."""
+    """The name of its virtual switch. Empty: the switch named after its network. None: disconnected."""
     vlan: int = 0
     """The VLAN that it is in; 0: untagged."""
     protected: bool = True
@@ -37,7 +37,7 @@ class Guest(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     identity: str = ""
     """The id of the VM whose installation this is a copy of; empty: its own. See `guest_identity`."""
     computer_name: str = ""
-    """What the guest calls itself; empty: like its VM."""
+    """The guest's computer name. Empty: the same as the VM's name."""
     is_domain_controller: bool = False
 
 
@@ -45,11 +45,11 @@ class Scheduling(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """The VM's share of its node's processors: weight, reserve and limit, as in Hyper-V Manager."""
 
     weight: int = 100
-    """Relative weight (1..10,000): who gets more when guests want more than there is."""
+    """Relative weight (1..10,000), which decides the shares when demand exceeds capacity."""
     reserve_percent: int = 0
-    """Share of its virtual processors that it gets in any case (0..100)."""
+    """The guaranteed share of its virtual processors (0..100)."""
     limit_percent: int = 100
-    """Share of its virtual processors that it never gets more than (1..100)."""
+    """The maximum share of its virtual processors (1..100)."""
 
 
 class DvdImage(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
@@ -137,14 +137,14 @@ class AutomaticActions(msgspec.Struct, frozen=True, omit_defaults=True, gc=False
 
     start: StartAction = StartAction.IF_RUNNING
     delay_seconds: float = 0.0
-    """After the node has started, it waits so long before it starts the VM."""
+    """How long the node waits after its own start before it starts the VM."""
     stop: StopAction = StopAction.SAVE
 
 
 AS_INSTALLED = Guest()
 NO_CLAIMS = Scheduling()
 AS_USUAL = AutomaticActions()
-"""Defaults that VMs and their snapshots share: a file leaves them out only where they are the very same object."""
+"""Defaults that VMs and their snapshots share. A file only omits them if they are the identical object."""
 
 
 class CheckpointType(enum.Enum):
@@ -152,10 +152,10 @@ class CheckpointType(enum.Enum):
 
     DISABLED = "disabled"
     PRODUCTION = "production"
-    """Disks alone, which the guest has prepared for it; a standard one where the guest can't."""
+    """Only the disks, which the guest has prepared. Falls back to a standard checkpoint if the guest can't do that."""
     PRODUCTION_ONLY = "production only"
     STANDARD = "standard"
-    """Disks and memory: the VM goes on in the middle of what it was doing."""
+    """Disks and memory, so that the VM continues where it was."""
 
     @property
     def is_production(self) -> bool:

@@ -19,10 +19,9 @@ class WatchFigures(msgspec.Struct, frozen=True, eq=False):
 
     time_ns: int
     now: Column
-    """(resources, nodes): what is wanted at this moment."""
+    """(resources, nodes): the current demand."""
     samples: Column
-    """(samples, resources, nodes): the window, oldest first; without nodes while the watch is off. To be read
-    only."""
+    """(samples, resources, nodes): the window, oldest first; without nodes while the watch is off. Read-only."""
     filled: NDArray[np.int64]
     """By node: how many of the newest samples count; fewer than all of them after something has changed there."""
 

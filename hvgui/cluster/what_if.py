@@ -40,13 +40,13 @@ class WhatIfCase(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     kind: WhatIfKind
     nodes: tuple[NodeId, ...] = ()
-    """Those that crash in the same instant, or the one that is drained."""
+    """The nodes that crash at the same instant, or the one that is drained."""
     load_factor: float = 1.0
-    """LOAD: what every guest's load is multiplied with."""
+    """For LOAD: the factor for every guest's load."""
     place: str = ""
     """SITE, RACK, CHASSIS: its name."""
     sans: tuple[SanId, ...] = ()
-    """Those that fail in the same instant."""
+    """The SANs that fail at the same instant."""
     witness: bool = False
     """Whether the file share witness fails as well."""
 
@@ -56,17 +56,17 @@ class VmFate(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     vm: VmId
     down_seconds: float | None = 0.0
-    """How long it ran nowhere, or (of a live migration) its blackout; None: it did not come back."""
+    """Its downtime or, for a live migration, its blackout. None: it didn't recover."""
     node: NodeId | None = None
     """Where it runs at the end."""
     why: str = ""
-    """Why it is not back, stays behind, or gets too little."""
+    """Why it didn't recover, stayed behind, or is starved of resources."""
     connections_lost: int = 0
     streams_stalled: int = 0
     is_clustered: bool = True
-    """Who is not waits for its node, whatever room the others have."""
+    """A VM that isn't clustered waits for its node, whatever capacity the others have."""
     is_storage_lost: bool = False
-    """It does not come back because a SAN with its disks has failed as well."""
+    """Whether it doesn't recover because a SAN with its disks has failed too."""
 
     @property
     def clients_notice(self) -> bool:
@@ -79,9 +79,9 @@ class WhatIfOutcome(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     case: WhatIfCase
     fates: tuple[VmFate, ...] = ()
-    """By the ids of the VMs; who noticed nothing is not among them."""
+    """By VM ID. Unaffected VMs are left out."""
     seconds: float = 0.0
-    """Until nothing more happened by itself."""
+    """The time until the cluster had settled."""
     has_quorum: bool = True
     overloaded: tuple[NodeId, ...] = ()
     """Nodes whose processors or memory are used above the limits afterwards."""
@@ -107,7 +107,7 @@ class WhatIfOutcome(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     @property
     def is_anything_back(self) -> bool:
-        """Return whether there are times to show: none of the VMs may have come back."""
+        """Return whether any VM recovered, so that there are times to show."""
         return not self.fates or len(self.stays_down) < len(self.fates)
 
     @property
@@ -133,11 +133,11 @@ class RoomLeft(msgspec.Struct, frozen=True):
     memory_bytes: int
     in_all: int
     covered: int
-    """So many that every node's loss is still covered."""
+    """How many fit while keeping N-1 capacity for every node."""
     why: str = ""
     """What runs out first, as a sentence."""
     why_covered: str = ""
-    """Whose loss would not be covered with one more, as a sentence; empty where it is `why` that ends it."""
+    """A sentence on which node would lose N-1 capacity with one more VM. Empty if `why` is the limiting factor."""
 
 
 class WhatIfReport(msgspec.Struct, frozen=True):
@@ -148,16 +148,16 @@ class WhatIfReport(msgspec.Struct, frozen=True):
     """The moment of the lab's clock at which everything was tried."""
     outcomes: tuple[WhatIfOutcome, ...]
     is_complete: bool
-    """False: it was called off."""
+    """False: it was canceled."""
     room: RoomLeft | None
     survives: int
-    """Losses of so many nodes at once are survived, whichever they are, as far as that was tried."""
+    """How many nodes can fail at once, in any combination, as far as that was tried."""
     conclusion: str
     """A sentence."""
     assessment: Assessment = Assessment()
-    """Of the cluster as it is. Where failures were simulated, it has their results."""
+    """The assessment of the current cluster, including the results of any simulated failures."""
     warnings: tuple[str, ...] = ()
-    """Sentences on what `conclusion` doesn't say: troubles of the present, and those after the cases."""
+    """Sentences on what `conclusion` omits: current problems, and those after the cases."""
 
     @property
     def has_trouble(self) -> bool:

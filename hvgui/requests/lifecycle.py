@@ -156,7 +156,7 @@ class ShutDownVm(VmRequest, frozen=True, tag="shut-down"):
         return (*super().further_problems(cluster, vm), *slow_storage_problems(cluster, vm))
 
     def powershell(self, cluster: Cluster) -> str:
-        """See Request.powershell. The guest shuts down itself: before 2012 its integration service is asked."""
+        """See Request.powershell. The guest shuts itself down. Before 2012, its integration service is called."""
         if is_2012(cluster):
             return f"{get_vm(cluster, self.vm)} | Stop-VM"
         service = vm_by_wmi(cluster, self.vm, "Msvm_ShutdownComponent", "SystemName")

@@ -148,7 +148,7 @@ def _while_it_runs(cluster: Cluster, vm: VirtualMachine, settings: MemorySetting
 
 
 def resizes_while_running(cluster: Cluster, vm: VirtualMachine) -> bool:
-    """Return whether the memory of a running VM can be changed: fixed memory, from 2016 on, if its guest knows that."""
+    """Return whether a running VM's memory can be changed: fixed memory, from 2016 on, if its guest supports it."""
     can_at_all = cluster.profile.features.resizes_running_memory and vm.is_running and not vm.memory.settings.dynamic
     return can_at_all and why_not_resized(cluster, vm) is None
 

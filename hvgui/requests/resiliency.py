@@ -87,7 +87,7 @@ class SetVmResiliency(Request, frozen=True, tag="set-vm-resiliency"):
     resiliency_seconds: float | None = None
     """How long it stays on an isolated node. 0: the cluster's setting. None: unchanged."""
     storage_pause_seconds: float | None = None
-    """Without its disks; 0: it isn't paused, and its guest gives up its disks. None: as before."""
+    """How long it stays paused without its disks. 0: no pause, and its guest loses the disks. None: unchanged."""
 
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
         vm = cluster.vms.get(self.vm)

@@ -43,7 +43,7 @@ class LoadColumns:
         """By resource and VM, in its own unit: the moving average of its demand, in which older seconds count less."""
         self.last_tip = 0
         self.scale: tuple[tuple[object, ...], Column] = ((), np.zeros((RESOURCES, 0)))
-        """By resource and node: one unit as a share of the node, behind the records that it was worked out from."""
+        """By resource and node: one unit as a share of the node, preceded by the records it was calculated from."""
         self.ahead: SamplesAhead | None = None
 
     def fork(self) -> LoadColumns:

@@ -127,8 +127,7 @@ def take_over(world: World, lun: LunId) -> None:
 
 
 def _keep_rules(world: World, volume: Volume) -> None:
-    """Affinity rules name the volume with VMs that run elsewhere, or too near: its coordinator moves, if another node
-    keeps the rules."""
+    """Move a volume's coordinator if it breaks an affinity rule with VMs and another node would keep the rules."""
     cluster = world.cluster
     conflict = coordinator_conflict(cluster, volume.id, volume.coordinator)
     if conflict is None or volume.going is not None:
