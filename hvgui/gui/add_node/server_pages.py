@@ -33,7 +33,7 @@ class WhatToTell(Protocol):
         """Return the draft with the choices of all pages."""
 
     def blocked(self) -> str:
-        """Return why the draft isn't possible, or an empty text."""
+        """Return why the draft isn't possible, or an empty string."""
 
 
 class ServerPage(FormPage):
@@ -66,7 +66,7 @@ class ServerPage(FormPage):
         self.column.addStretch()
 
     def why_not(self) -> str:
-        """See Page.why_not. Errors of a new server are shown on the page where they can be fixed."""
+        """Return why Next is disabled. Errors of a new server are shown on the page where they can be fixed."""
         return self._told.blocked() if self.is_known.value else ""
 
     def choose_known(self, node: NodeId) -> None:

@@ -53,7 +53,7 @@ class AddNodeWizard(Wizard):
         self.begin((self.servers, self.hardware, self.cables, *endings))
 
     def blocked(self) -> str:
-        """Return why the draft isn't possible, or an empty text."""
+        """Return why the draft isn't possible, or an empty string."""
         if self._unread or self._context.past_reason:
             return self._unread or self._context.past_reason
         found = blockers(drafts.problems(self.draft, self._context.cluster))
@@ -98,7 +98,7 @@ class AddNodeWizard(Wizard):
         return node, drafts.brought_in(draft, cluster).nodes[node].name, draft.requests(cluster)
 
     def recheck(self) -> None:
-        """See Wizard.recheck. Requests that were sent aren't canceled here."""
+        """Update the buttons. Requests that were sent aren't canceled here."""
         super().recheck()
         self.cancel.setVisible(self.page is not self.progress)
 

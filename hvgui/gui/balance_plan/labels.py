@@ -69,7 +69,7 @@ def _moves_words(plan: BalancePlan) -> str:
 
 
 def nothing_to_move(cluster: Cluster) -> str:
-    """Return why a plan can't have any moves in this cluster, or an empty text if it can."""
+    """Return why a plan can't have any moves in this cluster, or an empty string if it can."""
     up = [node for node in cluster.nodes.values() if node.is_up]
     running = [vm for vm in cluster.vms.values() if vm.state is VmState.RUNNING and cluster.nodes[vm.owner].is_up]
     if not up:
@@ -96,7 +96,7 @@ def left_out_words(cluster: Cluster, one: LeftOut) -> str:
 
 
 def emptied_words(cluster: Cluster, plan: BalancePlan) -> str:
-    """Describe the nodes that can be turned off, or return an empty text."""
+    """Describe the nodes that can be turned off, or return an empty string."""
     names = sorted((node_name(cluster, node) for node in plan.emptied), key=name_key)
     if not names:
         return ""

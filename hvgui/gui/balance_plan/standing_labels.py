@@ -68,7 +68,7 @@ def _done(run: PlanRun) -> str:
 
 
 def not_to_run(run: PlanRun | None, bridge: Bridge, *, is_planning: bool) -> str:
-    """Return why no round can start now, or an empty text if one can."""
+    """Return why no round can start now, or an empty string if one can."""
     if is_planning:
         return tr("The plan is still being created.")
     if run is None or not run.moves:
@@ -87,14 +87,14 @@ def _not_to_go_on(run: PlanRun) -> str:
 
 
 def not_to_plan(run: PlanRun | None) -> str:
-    """Return why no plan can be created now, or an empty text if one can."""
+    """Return why no plan can be created now, or an empty string if one can."""
     if run is not None and run.is_under_way:
         return tr("Migrations are in progress. Stop them first, or wait until they are completed.")
     return ""
 
 
 def not_to_stop(run: PlanRun | None) -> str:
-    """Return why there is nothing to stop, or an empty text if there is."""
+    """Return why there is nothing to stop, or an empty string if there is."""
     if run is None or not run.is_under_way:
         return tr("No migrations are in progress.")
     return ""

@@ -67,7 +67,7 @@ class ChangeCards(CardsView):
         self._draw()
 
     def places_to_keep(self) -> CardsLayout:
-        """See CardsCanvas. VMs that stay have the same place on both sides, whatever was shown earlier."""
+        """Return the layout to keep. VMs that stay have the same position on both sides, whatever was shown earlier."""
         if self.change is None or self.placed.is_small:
             return self.placed
         return lay_out(self._picture(self.change, [], is_after=False), QSizeF(self.size()), self.inks.line)

@@ -31,7 +31,7 @@ def gap_words(faults_per_hour: float) -> str:
 
 
 def band_words(cluster: Cluster) -> str:
-    """Return the text of the band over the window, or an empty text if random failures are off."""
+    """Return the text of the band over the window, or an empty string if random failures are off."""
     chaos = cluster.chaos
     if not chaos.faults_per_hour:
         return ""

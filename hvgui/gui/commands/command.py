@@ -29,7 +29,7 @@ class MenuEntry:
     title: str
     run: Callable[[CommandContext], None]
     reason: str = ""
-    """Why the entry is unavailable, or an empty text."""
+    """Why the entry is unavailable, or an empty string."""
     explanation: str = ""
     checked: bool | None = None
     """Whether it has a check mark. None if it can't have one."""
@@ -209,7 +209,7 @@ _FIRST = {
 
 
 def _refusals(request: RequestOf, cluster: Cluster, ref: Ref) -> Iterator[str]:
-    """Return the objections to a command that can be run in only one way."""
+    """Yield the objection to a command that can be run in only one way."""
     one = request(cluster, ref)
     if one is None:
         yield tr("Nothing to cancel.")

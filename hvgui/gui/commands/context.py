@@ -192,7 +192,7 @@ class CommandContext:
 
     @property
     def past_reason(self) -> str:
-        """Why nothing can be changed now because the past is shown, or an empty text."""
+        """Why nothing can be changed now because the past is shown, or an empty string."""
         return self.past.reason if self.past is not None else ""
 
     @property

@@ -62,7 +62,7 @@ def _no_lab(context: CommandContext) -> str:
 
 
 def _not_to_export(cluster: Cluster, ref: Ref) -> Iterator[str]:
-    """See Objections. The dialog shows the reason for each VM."""
+    """Yield why a VM can't be exported. The dialog shows the reason for each VM."""
     vm = cluster.vms[ref.vm]
     found = export_problem(cluster, vm) if vm.task is None else busy_problem(cluster, vm, vm.task)
     yield "" if found is None else str(found)

@@ -146,7 +146,7 @@ class ExportPage(WorkPage):
         return " " + tr("This drive can't store sparse files, so saved memory takes its full size.") if large else ""
 
     def find_reason(self) -> str:
-        """See WorkPage.find_reason: the files of a few VMs are checked at a time."""
+        """Return why the export can't start. The files of a few VMs are checked at a time."""
         self._to_look_at = dict.fromkeys(self._vms)
         self._look()
         return self._reason

@@ -117,7 +117,7 @@ class NewVmPage(RequestPage):
             self.generation.value = self._proposed_generation
 
     def pressed(self) -> bool:
-        """See Page.pressed. The VM is selected when it appears."""
+        """Send the request, and select the VM when it appears."""
         _Selector(self.context, self._guid)
         return super().pressed()
 

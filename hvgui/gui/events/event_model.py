@@ -37,7 +37,7 @@ _ICONS = {
 
 
 def number_of(event: Event) -> str:
-    """Return the number under which Windows logs such an event, or an empty text if there is none."""
+    """Return the number under which Windows logs such an event, or an empty string if there is none."""
     return str(event.number) if event.number else ""
 
 
@@ -198,7 +198,7 @@ class EventModel(NewestFirst):
         return row.summary if isinstance(row, EventGroup) else row
 
     def cell(self, index: Index) -> Cell | None:
-        """See TableModel.cell. A group has an arrow, and its events are indented."""
+        """Return a cell. A group has an arrow, and its events are indented."""
         cell, row = super().cell(index), self.row_at(index)
         if cell is None or index.column() != _EVENT_COLUMN or self.is_filtered:
             return cell

@@ -44,7 +44,7 @@ class Details(TypedDict, total=False):
     tip: str
     """The tooltip."""
     gray: Callable[[], str]
-    """Returns why the value can't be changed now, or an empty text."""
+    """Returns why the value can't be changed now, or an empty string."""
     shown: Callable[[], bool]
     """Returns whether the field is visible."""
     sets: str

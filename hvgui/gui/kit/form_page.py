@@ -101,7 +101,7 @@ class FormPage(Page):
         return replace(record, **values)
 
     def first_field(self) -> QWidget | None:
-        """See Page.first_field. Its text is selected, so that typing replaces it. Fields on closed tabs don't count."""
+        """Return the first field and select its text, so that typing replaces it. Fields on closed tabs don't count."""
         for field in self.fields:
             if field.isEnabled() and field.isVisibleTo(self):
                 if isinstance(field.control, QLineEdit):

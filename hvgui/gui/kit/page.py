@@ -50,7 +50,7 @@ class Page(QWidget):
         self.least_width = _NARROWEST_WITH_ASIDE
 
     def why_not(self) -> str:
-        """Return why the main button is unavailable, or an empty text."""
+        """Return why the main button is unavailable, or an empty string."""
         return ""
 
     @property

@@ -51,7 +51,7 @@ class VmWatch(QObject):
 
 
 def why_fixed(context: CommandContext, vm: VmId) -> str:
-    """Return why a VM's hardware can't be changed now, or an empty text if it can."""
+    """Return why a VM's hardware can't be changed now, or an empty string if it can."""
     record = context.cluster.vms[vm]
     if record.state in (VmState.OFF, VmState.CRITICAL):
         return ""

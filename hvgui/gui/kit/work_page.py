@@ -43,7 +43,7 @@ class WorkPage(FormPage):
         self.changed.emit()
 
     def find_reason(self) -> str:
-        """Return why the work can't start, or an empty text."""
+        """Return why the work can't start, or an empty string."""
         try:
             self._meant()
         except (VhdError, ValueError, OSError) as error:

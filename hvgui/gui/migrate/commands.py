@@ -48,7 +48,7 @@ def _ask(kind: TaskKind, context: CommandContext) -> None:
 
 
 def _to_any_node(kind: type[LiveMigrate | QuickMigrate | MoveVm], cluster: Cluster, ref: Ref) -> Iterator[str]:
-    """Return the objection to each of the other nodes as a target."""
+    """Yield the objection to each of the other nodes as a target."""
     others = [node for node in cluster.nodes if node != cluster.vms[ref.vm].owner]
     if not others:
         yield tr("This cluster has no other node.")
@@ -71,7 +71,7 @@ def _not_migrated(context: CommandContext) -> str:
 
 
 def _files_stay(cluster: Cluster, ref: Ref) -> Iterator[str]:
-    """Return why a VM's files can't be moved. The new location is selected in the dialog."""
+    """Yield why a VM's files can't be moved. The new location is selected in the dialog."""
     found = blockers(MoveStorage(ref.vm).check(cluster))
     yield next((str(problem) for problem in found if problem.code != "no-home"), "")
 

@@ -166,7 +166,7 @@ class ComparisonDialog(QDialog):
         self.ask()
 
     def _lab_closed(self) -> None:
-        """Handle the closing of the lab, which leaves nothing to compare."""
+        """Close with the lab, because nothing is left to compare."""
         self.reject()
 
     def redraw(self) -> None:

@@ -266,7 +266,7 @@ class MigrationPictures(QWidget):
     def _memory_by_node(
         self, scene: Scene, whole: MigrationCourse | None, previewed: Line, since_seconds: float
     ) -> tuple[Curve, ...]:
-        """Show memory per node. A move copies nothing: memory is freed on one node and assigned on the other."""
+        """Return each node's curve. A move copies nothing: memory is freed on one node and assigned on the other."""
         times, _, _, assigned, _ = self._history.vm_series(scene.vm.id, since_seconds)
         now, cluster = self._history.now_seconds, self._bridge.cluster
         measured = np.append(times, now), np.append(assigned, scene.vm.assigned_bytes)
@@ -316,7 +316,7 @@ class MigrationPictures(QWidget):
     def _network_curves(
         self, scene: Scene, sent: Line, shift_seconds: float, since_seconds: float
     ) -> tuple[Curve, ...]:
-        """Plot what the node sends and, if there is room, the rate at which the guest changes memory."""
+        """Return curves for what the node sends and, if there is room, the rate at which the guest changes memory."""
         times, _, _, measured, _ = self._history.node_series(scene.source, since_seconds)
         source = node_name(self._bridge.cluster, scene.source)
         self.network.setToolTip(tr("What {node} sends on all its networks.", node=source))

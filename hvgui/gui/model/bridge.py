@@ -256,7 +256,7 @@ class Bridge(QObject):
 
 
 def why_refused(future: Future[Receipt]) -> tuple[str, ...]:
-    """Return why a request failed, or an empty text if it succeeded."""
+    """Return why a request failed, or an empty string if it succeeded."""
     if future.cancelled():
         return (tr("The lab was closed before the request was completed."),)
     error = future.exception()

@@ -98,7 +98,7 @@ class Folders(QObject):
         return self._folder_of.get(vm.guid, 0)
 
     def name_of(self, ref: Ref) -> str:
-        """Return the name of a folder or saved search, or an empty text if it was deleted."""
+        """Return the name of a folder or saved search, or an empty string if it was deleted."""
         found = (self.folders if ref.kind is Kind.FOLDER else self.searches).get(ref.number)
         return "" if found is None else found.name
 

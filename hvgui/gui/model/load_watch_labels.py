@@ -55,7 +55,7 @@ def hour_words(hour: float) -> str:
 
 
 def quiet_words(watch: LoadWatch) -> str:
-    """Return the hours in which VMs are migrated automatically, or an empty text for all hours."""
+    """Return the hours in which VMs are migrated automatically, or an empty string for all hours."""
     if watch.quiet_from_hour is None or watch.quiet_until_hour is None:
         return ""
     return tr(
@@ -112,7 +112,7 @@ def open_tips(cluster: Cluster) -> tuple[Tip, ...]:
 
 
 def badge_words(cluster: Cluster) -> str:
-    """Return `2 recommendations`, or an empty text if there are none."""
+    """Return `2 recommendations`, or an empty string if there are none."""
     number = len(open_tips(cluster))
     return counted(number, "{count} recommendation", "{count} recommendations") if number else ""
 

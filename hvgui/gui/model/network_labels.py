@@ -37,7 +37,7 @@ def link_look(link: Link) -> tuple[str, str]:
 
 
 def network_state(cluster: Cluster, network: NetworkId) -> str:
-    """Return a network's most serious problem, or an empty text."""
+    """Return a network's most serious problem, or an empty string."""
     record = cluster.networks[network]
     if record.partition:
         return tr("Partitioned into {count} sides", count=len(partition_sides(cluster, record)))
@@ -65,7 +65,7 @@ def partition_sides(cluster: Cluster, network: Network) -> tuple[tuple[str, ...]
 
 
 def partition_words(cluster: Cluster, network: Network) -> str:
-    """Return the sides of a partition as `NODE1, NODE2 | NODE3`, or an empty text."""
+    """Return the sides of a partition as `NODE1, NODE2 | NODE3`, or an empty string."""
     if not network.partition:
         return ""
     return "  |  ".join(", ".join(side) for side in partition_sides(cluster, network))

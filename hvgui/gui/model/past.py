@@ -32,7 +32,7 @@ class _AskedMoment:
 
 
 def reason_of(timeline: Timeline | None) -> str:
-    """Return why nothing can be changed now, or an empty text while the present is shown."""
+    """Return why nothing can be changed now, or an empty string while the present is shown."""
     if timeline is None or timeline.looking_at_ns is None:
         return ""
     return tr(
@@ -81,7 +81,7 @@ class Past(QObject):
 
     @property
     def reason(self) -> str:
-        """Why nothing can be changed now, or an empty text while the present is shown."""
+        """Why nothing can be changed now, or an empty string while the present is shown."""
         return reason_of(self.timeline)
 
     @property
@@ -240,7 +240,7 @@ def _is_cancelled(future: Future[Receipt | None]) -> bool:
 
 
 def _why_not(future: Future[Receipt | None]) -> str:
-    """Return why a command failed, or an empty text if it succeeded."""
+    """Return why a command failed, or an empty string if it succeeded."""
     if future.cancelled():
         return ""
     error = future.exception()

@@ -34,7 +34,7 @@ def site_rows(cluster: Cluster, vm: VirtualMachine) -> tuple[tuple[str, str], ..
 
 
 def following_words(cluster: Cluster, vm: VirtualMachine) -> str:
-    """Describe when a VM moves to the site of its storage, or return an empty text if it doesn't."""
+    """Describe when a VM moves to the site of its storage, or return an empty string if it doesn't."""
     if vm.follows_storage_ns is None:
         return ""
     site = storage_site(cluster, vm)

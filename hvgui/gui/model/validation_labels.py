@@ -35,7 +35,7 @@ def counted_verdicts(counts: Mapping[Verdict, int]) -> str:
 
 
 def view_report(path: Path) -> str:
-    """Open a report in the browser. Return why that failed, or an empty text."""
+    """Open a report in the browser. Return why that failed, or an empty string."""
     if not path.is_file():
         return tr("The report {path} no longer exists.", path=path)
     if QDesktopServices.openUrl(QUrl.fromLocalFile(str(path))):

@@ -202,7 +202,7 @@ def uptime(cluster_view: ClusterView, vm: VirtualMachine) -> str:
 
 
 def ref_name(cluster: Cluster, ref: Ref) -> str:
-    """Return an object's name, or an empty text if it no longer exists."""
+    """Return an object's name, or an empty string if it no longer exists."""
     if ref.kind is Kind.CLUSTER:
         return cluster.name
     if ref.kind in BRANCHES:

@@ -40,7 +40,7 @@ def assess(cluster: Cluster, sample: MetricsSample | None) -> tuple[ClusterVerdi
 
 
 def fullness_tone(volume: Volume) -> str:
-    """Return `warning` for a volume that is nearly full, `bad` for a full one, or an empty text."""
+    """Return `warning` for a volume that is nearly full, `bad` for a full one, or an empty string."""
     rating = assessing.fullness(volume)
     return rating.value if rating.is_trouble else ""
 

@@ -92,7 +92,7 @@ def bundled_parts() -> list[dict[str, str]]:
 
 
 def version_of(part: Mapping[str, str]) -> str:
-    """Return the installed version of a component, or an empty text if unknown."""
+    """Return the installed version of a component, or an empty string if unknown."""
     told = _VERSIONS.get(part["name"])
     if told is not None:
         return told()

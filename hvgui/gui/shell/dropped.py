@@ -8,7 +8,7 @@ from PySide6.QtGui import QDropEvent
 
 
 def dropped_file(event: QDropEvent) -> str:
-    """Return the file or folder that is being dragged, or an empty text for anything else."""
+    """Return the file or folder that is being dragged, or an empty string for anything else."""
     files = [url.toLocalFile() for url in event.mimeData().urls() if url.isLocalFile()]
     return files[0] if files else ""
 

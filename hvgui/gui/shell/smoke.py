@@ -41,7 +41,7 @@ class SmokeError(Exception):
 
 
 def run_smoke(tell: Callable[[str], None]) -> str:
-    """Run the test and report each step. Return an empty text, or a sentence about the failure."""
+    """Run the test and report each step. Return an empty string, or a sentence about the failure."""
     before = qInstallMessageHandler(_pass_on)
     try:
         with tempfile.TemporaryDirectory(prefix="hvgui-smoke-", ignore_cleanup_errors=True) as folder:

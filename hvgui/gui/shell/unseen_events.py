@@ -37,7 +37,7 @@ class UnseenEvents(QObject):
 
     @property
     def gravest(self) -> tuple[str, str]:
-        """Return `2 errors` with its color, or empty texts if there is nothing new."""
+        """Return `2 errors` with its color, or empty strings if there is nothing new."""
         if self._errors:
             return counted(self._errors, "{count} error", "{count} errors"), "bad"
         if self._warnings:

@@ -60,7 +60,7 @@ OF_ONE = tuple(one for one in DOINGS if one.id not in ("take", "revert"))
 
 
 def reason(cluster: Cluster, vm: VirtualMachine, what: str, chosen: int) -> str:
-    """Return why the command is unavailable, or an empty text."""
+    """Return why the command is unavailable, or an empty string."""
     one = by_id(vm.snapshots).get(chosen)
     if what not in ("take", "revert"):
         if chosen == NOW or one is None:

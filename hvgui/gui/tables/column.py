@@ -34,7 +34,7 @@ class Column:
     """Whether it is visible at first."""
     icon: Callable[[Any, Any], Drawing | None] | None = None
     tint: Callable[[Any, Any], str] | None = None
-    """Returns the text color as a name in the scheme, or an empty text for the normal one."""
+    """Returns the text color as a name in the scheme, or an empty string for the normal one."""
     per_mille: Callable[[Any, Any], int | None] | None = None
     """Returns the progress for a bar behind the text, or None."""
     tip: Callable[[Any, Any], str] | None = None

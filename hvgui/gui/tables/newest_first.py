@@ -51,7 +51,7 @@ class NewestFirst(TableModel):
             self.rearrange()
 
     def reset(self) -> None:
-        """See TableModel.reset: show entirely different rows."""
+        """Show entirely different rows."""
         if self._held is not None:
             self._held = list(self.newest())
         self._wait_for(0)

@@ -224,7 +224,7 @@ class TableModel(QAbstractTableModel):
         return _RIGHT if role == _ALIGNMENT and column.numeric else None
 
     def data(self, index: Index, role: int = _DISPLAY) -> object:
-        """See QAbstractItemModel. Painting uses `cell` instead."""
+        """Return a cell's data for a role. Painting uses `cell` instead."""
         cell = self.cell(index) if role in _ANSWERED else None
         if cell is None:
             return None

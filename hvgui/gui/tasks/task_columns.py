@@ -103,7 +103,7 @@ def _per_mille(view: ClusterView, row: TaskRow) -> int | None:
 
 
 def _elapsed(view: ClusterView, row: TaskRow) -> str:
-    """Return the duration as `01:14` or `1:02:03`, or an empty text while the task is queued."""
+    """Return the duration as `01:14` or `1:02:03`, or an empty string while the task is queued."""
     task = row.task
     began_ns = task.started_ns if isinstance(task, Task) else task.asked_ns
     if began_ns is None:

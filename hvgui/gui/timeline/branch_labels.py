@@ -37,7 +37,7 @@ def lost_words(mark: BranchMark) -> str:
 
 
 def why_not_deleted(timeline: Timeline, mark: BranchMark) -> str:
-    """Return why a branch can't be deleted, or an empty text if it can."""
+    """Return why a branch can't be deleted, or an empty string if it can."""
     if mark.id == timeline.branch:
         return tr("{name} is the current branch. Switch to another branch first.", name=mark.name)
     if timeline.looking_at_ns is not None and mark.id == timeline.looking_at_branch:

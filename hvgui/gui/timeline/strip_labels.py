@@ -18,7 +18,7 @@ _LONGEST = 110
 
 
 def marks_words(commands: tuple[CommandMark, ...], events: tuple[Event, ...]) -> str:
-    """List the marks at a position, one per line, or return an empty text."""
+    """List the marks at a position, one per line, or return an empty string."""
     lines = [_command_words(one) for one in commands[:_MOST_COMMANDS]]
     if len(commands) > _MOST_COMMANDS:
         lines.append(counted(len(commands) - _MOST_COMMANDS, "and {count} more command", "and {count} more commands"))

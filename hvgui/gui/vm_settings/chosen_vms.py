@@ -43,7 +43,7 @@ class ChosenVms:
         return len(self.vms) == 1
 
     def fixed(self) -> str:
-        """Return why hardware settings can't be changed now, or an empty text if they can."""
+        """Return why hardware settings can't be changed now, or an empty string if they can."""
         return next((reason for vm in self.records if (reason := why_fixed(self.context, vm.id))), "")
 
     def common(self, line: Callable[[VirtualMachine], str]) -> str:
@@ -52,6 +52,6 @@ class ChosenVms:
 
 
 def one_of(lines: Iterable[str]) -> str:
-    """Return the line that all VMs have in common, or an empty text if they differ."""
+    """Return the line that all VMs have in common, or an empty string if they differ."""
     found = set(lines)
     return found.pop() if len(found) == 1 else ""

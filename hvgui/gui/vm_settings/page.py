@@ -104,7 +104,7 @@ class SettingsPage(FormPage):
         return tuple(one.called for one in self.settings if one.is_changed)
 
     def unread(self) -> str:
-        """Return a sentence about a value that can't be read, or an empty text."""
+        """Return a sentence about a value that can't be read, or an empty string."""
         return next((why for one in self.settings if one.is_changed and (why := one.field.why_unread())), "")
 
     def asks(self, vm: VirtualMachine) -> Iterable[Request]:

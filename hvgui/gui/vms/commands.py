@@ -34,7 +34,7 @@ def _life(kind: type[VmRequest], cluster: Cluster, ref: Ref) -> Request | None:
 
 
 def _no_start(context: CommandContext) -> str:
-    """Return why the selected VM can't be started on any node, or an empty text."""
+    """Return why the selected VM can't be started on any node, or an empty string."""
     one = _one_vm(context)
     if one or not context.has_lab or context.vms()[0] not in context.cluster.vms:
         return one or tr("Select a virtual machine first.")

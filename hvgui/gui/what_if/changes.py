@@ -41,7 +41,7 @@ class WorldChanges:
 
     @property
     def words(self) -> str:
-        """Describe what has changed, or return an empty text."""
+        """Describe what has changed, or return an empty string."""
         if self._is_another:
             return tr("The lab now shows another moment.")
         parts = [

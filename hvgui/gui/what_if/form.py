@@ -95,7 +95,7 @@ class ChoiceForm(FormPage):
         return f"{said} {self._down}".strip()
 
     def why_not(self) -> str:
-        """Return why nothing can be simulated, or an empty text."""
+        """Return why nothing can be simulated, or an empty string."""
         if self.choice.cases(self._cluster):
             return ""
         if not up_nodes(self._cluster):
