@@ -12,6 +12,7 @@ from hvgui.cluster.machines import VmState
 from hvgui.cluster.vm_settings import AutomaticActions, IntegrationService, StartAction, StopAction
 from hvgui.requests.automatic_actions import SetAutomaticActions
 from hvgui.requests.faults import CrashNode, PowerOnNode
+from hvgui.requests.lifecycle import SaveVm, StartVm, TurnOffVm
 from hvgui.requests.maintenance import PatchNodes
 
 ALONE = replace(guest(0), highly_available=False)
@@ -30,6 +31,20 @@ def test_node_stops_its_vm_as_set_and_starts_it_again(stop: StopAction, code: st
         lab.until_told("node-restarts")
     assert lab.vm.state is (VmState.SAVED if stop is StopAction.SAVE else VmState.OFF)
     lab.until(600.0)
+    assert lab.vm.state is VmState.RUNNING
+
+
+@pytest.mark.parametrize("stop", StopAction)
+@pytest.mark.parametrize("before", [VmState.OFF, VmState.SAVED])
+def test_vm_that_was_still_starting_runs_after_its_node_restarts(before: VmState, stop: StopAction) -> None:
+    lab = failing(replace(ALONE, automatic=AutomaticActions(stop=stop)), guest(1, owner=1))
+    lab.ask(TurnOffVm(VM) if before is VmState.OFF else SaveVm(VM))
+    lab.until(300.0)
+    lab.ask(StartVm(VM))
+    assert lab.vm.state in (VmState.STARTING, VmState.RESTORING)
+    lab.ask(PatchNodes((NODE1,), offline_seconds=10.0))
+    lab.until(1200.0)
+    assert "node-restarts" in lab.codes
     assert lab.vm.state is VmState.RUNNING
 
 

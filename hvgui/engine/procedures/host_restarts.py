@@ -30,6 +30,9 @@ from hvgui.requests.start_checks import start_problems
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
+_MEANT_TO_RUN = (VmState.RUNNING, VmState.STARTING, VmState.RESTORING, VmState.PAUSED_CRITICAL)
+"""The states that count as running for the automatic start action."""
+
 
 def save_rest(world: World, node: NodeId) -> bool:
     """Save or stop the VMs on a node that is about to restart. Returns whether some aren't finished yet."""
@@ -39,7 +42,7 @@ def save_rest(world: World, node: NodeId) -> bool:
         request = stop_of(cluster, vm, vm.automatic.stop)
         if request is None:
             continue
-        if vm.state is VmState.RUNNING and vm.automatic.start is not StartAction.NOTHING:
+        if vm.state in _MEANT_TO_RUN and vm.automatic.start is not StartAction.NOTHING:
             saved.append(vm_id)
         snapshot_merging.give_way(world, request)
         HANDLERS[type(request)](world, request)
