@@ -3,10 +3,10 @@
 ==============================  ==========================================================================
 Model                           Votes
 ==============================  ==========================================================================
-Node Majority                   one a node
-Node and Disk Majority          one a node, one for the disk witness
-Node and File Share Majority    one a node, one for the file share witness
-Node and Cloud Witness Majority one a node, one for the cloud witness (from 2016 on)
+Node Majority                   one per node
+Node and Disk Majority          one per node, one for the disk witness
+Node and File Share Majority    one per node, one for the file share witness
+Node and Cloud Witness Majority one per node, one for the cloud witness (from 2016 on)
 No Majority: Disk Only          the disk's alone: the cluster lives as long as one node reaches it
 ==============================  ==========================================================================
 

@@ -42,7 +42,7 @@ class ResiliencySettings(msgspec.Struct, frozen=True, omit_defaults=True, gc=Fal
     default_period_seconds: float = 240.0
     """0: VMs start elsewhere as soon as the heartbeats have run out."""
     quarantine_threshold: int = 3
-    """The number of times per hour that the others may lose a node, isolated or not, before it is quarantined."""
+    """A node is quarantined once the others have lost it this many times within an hour, isolated or not."""
     quarantine_seconds: float = 7200.0
 
     @property

@@ -2,14 +2,14 @@
 rules.
 
 =================================  =============================================================================
-What is so                         What follows for a node that is up
+Condition                          What follows for a node that is up
 =================================  =============================================================================
-its path to the SAN is up          direct, unless somebody has turned redirected access on
+its path to the SAN is up          direct, unless redirected access is turned on
 its path is down, the              redirected: all it reads and writes goes over the cluster network to the
 coordinator's is up                coordinator, and from there to the SAN; offline where no network joins the two
-nobody who is up has a path        offline
+no running node has a path         offline
 SAN or LUN has failed              offline
-somebody turned maintenance on     maintenance: nobody reads or writes it
+maintenance mode is on             maintenance: it can't be read or written
 it is an SMB 3 share               direct, also for a node that is isolated or outside the cluster
 =================================  =============================================================================
 

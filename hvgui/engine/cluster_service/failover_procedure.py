@@ -1,15 +1,15 @@
 """The restart of a VM after a failure, step by step.
 
 =========  =====================================  =====================================================================
-Step       What happens                           Target dead or out of the cluster; VM's disks lost (no cancel)
+Step       What happens                           Target down or out of the cluster; VM's disks lost (no cancel)
 =========  =====================================  =====================================================================
-WAITING    others on the target give memory back  fails, and is placed anew; nothing
-MOVING     the group and its LUNs change owner,   fails, the VM is lost as before and is placed anew; goes on, and
+WAITING    others on the target give memory back  fails, and is placed again; nothing
+MOVING     the group and its LUNs change owner,   fails, the VM is lost as before and is placed again; continues, and
            then its start delay passes            fails if the target can't reach them then
-QUEUED     as many VMs start on the target as     likewise
+QUEUED     as many VMs start on the target as     as above
            the cluster starts there at one time
-READING    its saved state is read, if it has one  fails, the state stays on the disk, and is placed anew; likewise
-STARTING   the VM boots                           fails, VM lost, and placed anew; likewise. Turned off: it is off
+READING    its saved state is read, if it has one  fails, the state stays on the disk, and is placed again; as above
+STARTING   the VM boots                           fails, VM lost, and placed again; as above. Turned off: it is off
 =========  =====================================  =====================================================================
 
 A VM that restarts on the same node doesn't have to move. It isn't affected by what happens to its old node, or by a

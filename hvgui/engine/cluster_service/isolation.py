@@ -5,7 +5,7 @@ What an isolated node is               What its clustered VMs do meanwhile
 =====================================  ============================================================================
 cut off, or without its Cluster        on an SMB 3 share they run on, unmonitored; otherwise they pause, because only
 service, which has crashed             members of the cluster reach a Cluster Shared Volume
-without power                          they are lost, but the others can't know that: nobody starts them yet
+without power                          they are lost, but the others can't know that: no node starts them yet
 =====================================  ============================================================================
 
 If a node returns in time, its VMs continue as they were. Otherwise they start on other nodes, and any that the isolated

@@ -7,15 +7,15 @@ create entries.
 =====================================  ============================================================================
 What happens                           What follows
 =====================================  ============================================================================
-a node dies                            detection later it is removed (1135); storage and VMs go to the others
-a side without quorum is cut off       detection later its cluster services stop (1177), its clustered VMs with
-                                       them, at the instant at which the others remove it: nobody restarts a VM before
-nobody has quorum                      detection later all cluster services stop
+a node fails                           once detected, it is removed (1135); storage and VMs go to the others
+a side without quorum is cut off       once detected, its cluster services stop (1177), its clustered VMs with
+                                       them, at the instant at which the others remove it: no VM is restarted earlier
+no side has quorum                     once detected, all cluster services stop
 (from 2016 on) others have quorum      the node is isolated, and keeps its VMs for a time: see `isolation`
-what was missed is heard again before  nothing
+heartbeats resume before detection     nothing
 isolated nodes hear the cluster, or    each joins again `REJOIN_SECONDS` later
 one another with quorum
-heartbeats get lost at random          now and then so many in a row that a node is removed
+heartbeats get lost at random          occasionally enough in a row for a node to be removed
 a cluster service crashes              the others learn of it at once; see `service_faults`
 =====================================  ============================================================================
 """

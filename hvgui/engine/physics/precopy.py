@@ -7,7 +7,7 @@ How a procedure drives it
 
     state = begin(guest, assigned_bytes, rule, timings, phases=..., bandwidth_bytes_per_second=...,
                   line_bytes_per_second=...)
-    flow of state.flow_bytes on the link            # may be 0: then go on at once
+    flow of state.flow_bytes on the link            # may be 0: then continue at once
     state = advance(state, work_seconds)            # any time the guest's processor share changes, or a graph asks
     ... the flow has ended ...
     state = advance(state, work_seconds)            # up to this moment
@@ -18,7 +18,7 @@ How a procedure drives it
                           step.blackout.fixed_seconds; then it resumes on the target
     state = step.state
 
-The guest goes on dirtying while the dirty pages are gathered: add the work of `sync_seconds` before the next pass's
+The guest keeps dirtying while the dirty pages are gathered: add the work of `sync_seconds` before the next pass's
 flow ends (it belongs to the next gathering). A cancel needs nothing from here. The flow of the passes is capped by
 `timings.bandwidth_cap_bytes_per_second`, the one of the blackout is not. `bandwidth` is what the sender measured over
 the last moments: the flow's rate as it ended.
@@ -31,18 +31,18 @@ What happens inside
 As QEMU 7.2 does it (`migration/ram.c`, `ram_save_pending`, `find_dirty_block`; `migration/migration.c`,
 `migration_iteration_run`):
 
-- The sender walks the dirty pages in address order and goes on where it stood, round and round; a new pass does not
+- The sender walks the dirty pages in address order and continues where it stopped, wrapping around; a new pass does not
   begin at address 0.
 - What the guest writes goes into a log, which joins the dirty set only at a gathering. A page written before the
-  sender came to it is sent in its newest state and again in the next pass all the same.
+  sender came to it is sent in its newest state and again in the next pass anyway.
 - With the THRESHOLD rule the gathering takes place as soon as the rest of the walk fits bandwidth x blackout target,
   not at zero. If rest and log *together* fit, the guest stops; otherwise the next pass begins, with their union. The
-  sender looks at the rest only now and then (`LOOK_SECONDS`), so a pass takes at least so long; without that, a run
+  sender looks at the rest only now and then (`LOOK_SECONDS`), so a pass takes at least that long; without that, a run
   near its end would gather after every few pages and never be done.
 - With the HYPER_V rule each pass sends its whole set. The guest stops when the log fits, when the passes no longer
   shrink, or after `max_passes`.
-- With `max_passes` the THRESHOLD rule, too, stops after so many, whatever is left.
-- Sockets and switches take the first `in_flight_bytes` at once, so that the sender is ahead of the link by so much
+- With `max_passes` the THRESHOLD rule, too, stops after that many, whatever is left.
+- Sockets and switches take the first `in_flight_bytes` at once, so that the sender is ahead of the link by that much
   all the way, and they drain in the blackout. Where the passes are capped below the link, nothing piles up.
 
 Near the limit, the result depends on where the cyclic writer is when the sender passes. `phases` (0..1 per writer) are

@@ -4,10 +4,10 @@ Files are created first (a fixed disk is written in full, as fast as the storage
 once, so a partial result is never visible.
 
 =========  ==========================================  ========================================================
-Step       What happens                                Cancel; node dead; VM's or new disks' storage lost;
+Step       What happens                                Cancel; node down; VM's or new disks' storage lost;
                                                        turned off
 =========  ==========================================  ========================================================
-WRITING    a fixed disk's file is written              cancelled; fails, VM lost; fails; cancelled. No disk is
+WRITING    a fixed disk's file is written              canceled; fails, VM lost; fails; canceled. No disk is
                                                        attached, what was written is deleted
 (at once)  the disks are attached, the guest sees      -
            them

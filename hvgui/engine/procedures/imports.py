@@ -4,9 +4,9 @@ The VM is in the cluster from the start, off and locked by its task, which reser
 its files. If the task doesn't succeed, the VM is removed and all of that is released.
 
 =========  ==========================================  ========================================================
-Step       What happens                                Cancel; node dead; original's or new files' storage lost
+Step       What happens                                Cancel; node down; original's or new files' storage lost
 =========  ==========================================  ========================================================
-COPYING    its files are copied, one after the other   cancelled; fails; fails. The VM goes, with its files
+COPYING    its files are copied, one after the other   canceled; fails; fails. The VM is deleted with its files
 (at once)  the VM is there, off or saved; it is        -
            started if that was asked for
 =========  ==========================================  ========================================================

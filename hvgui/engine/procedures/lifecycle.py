@@ -1,7 +1,7 @@
 """Starts, shuts down and saves VMs.
 
 =============  ========================  =======================================================================
-Procedure      Step                      Node dead; turned off (no cancel: Hyper-V has none either)
+Procedure      Step                      Node down; turned off (no cancel: Hyper-V has none either)
 =============  ========================  =======================================================================
 Start          IN_TURN: sets before its  fails, the VM is as it was, and starts again; the VM is as it was
                own start first

@@ -2,17 +2,17 @@
 the target.
 
 ========  =====================================  ==============================================================
-Step      What happens                           Cancel; link of the migration cut; source dead; target dead
+Step      What happens                           Cancel; link of the migration cut; source down; target down
 ========  =====================================  ==============================================================
-QUEUED    waits for a place on both nodes        cancelled; waits on; fails, VM lost; fails
-SETUP     configuration to the target, skeleton  cancelled; fails, VM runs on; fails, VM lost; fails, VM runs on
+QUEUED    waits for a slot on both nodes         canceled; keeps waiting; fails, VM lost; fails
+SETUP     configuration to the target, skeleton  canceled; fails, VM runs on; fails, VM lost; fails, VM runs on
           VM, memory reserved
-COPYING   passes over memory                     as in SETUP; at the death of the target the VM stands for 12 ms
+COPYING   passes over memory                     as in SETUP; if the target fails, the VM pauses for 12 ms
 SENDING   VM stopped; rest and device state      refused; fails, VM resumes at the source; fails, VM lost; fails,
                                                  VM resumes at the source
-HANDOVER  all is on the target: storage handed   refused; goes on; goes on; fails, VM resumes at the source
+HANDOVER  all is on the target: storage handed   refused; continues; continues; fails, VM resumes at the source
           over, VM resumes there
-ARP       VM runs on the target; the switches    refused; goes on; goes on; succeeds, and the VM is lost with
+ARP       VM runs on the target; the switches    refused; continues; continues; succeeds, and the VM is lost with
           learn its new port                     the target
 ========  =====================================  ==============================================================
 

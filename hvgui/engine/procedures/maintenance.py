@@ -1,13 +1,13 @@
 """Rolling maintenance: drains, restarts and resumes one node after the other.
 
 ==========  ===================================  ==================================================================
-Step        What happens                         The node crashes, or can't be drained; somebody resumes it
+Step        What happens                         The node crashes, or can't be drained; a user resumes it
 ==========  ===================================  ==================================================================
-DRAINING    the node gives its VMs away, those   the plan fails, a node that works is resumed; the plan fails
+DRAINING    its VMs move to other nodes, those   the plan fails, a node that works is resumed; the plan fails
             that are not clustered are saved
-RESTARTING  it is off, boots, joins, starts      it goes on as soon as somebody has it up again; goes on
+RESTARTING  it is off, boots, joins, starts      continues as soon as it is up again; continues
             those again, is resumed
-RETURNING   its VMs move back, with failback     those that haven't yet stay where they are, and the plan goes on
+RETURNING   its VMs move back, with failback     those that haven't yet stay where they are, and the plan continues
 ==========  ===================================  ==================================================================
 """
 

@@ -1,12 +1,12 @@
 """Moves a VM to another node offline: it is shut down, moved, and started there if it was running.
 
 =============  =============================  ==============================================================
-Step           What happens                   Source dead; target dead (no cancel)
+Step           What happens                   Source down; target down (no cancel)
 =============  =============================  ==============================================================
-SHUTTING_DOWN  the guest shuts itself down    fails, VM lost; goes on, and fails once the VM is off
-WAITING        for the others on its LUN      goes on; fails, the VM stays where it was
-MOVING         the group goes to the target   goes on; fails, the VM stays where it was
-STARTING       the VM boots on the target     goes on; fails, VM lost
+SHUTTING_DOWN  the guest shuts itself down    fails, VM lost; continues, and fails once the VM is off
+WAITING        for the others on its LUN      continues; fails, the VM stays where it was
+MOVING         the group goes to the target   continues; fails, the VM stays where it was
+STARTING       the VM boots on the target     continues; fails, VM lost
 =============  =============================  ==============================================================
 
 If the VM loses its disks: in SHUTTING_DOWN the move fails, and the VM is paused at the source (paused-critical). In

@@ -1,9 +1,9 @@
 """Creates VMs.
 
 =========  ==========================================  ========================================================
-Step       What happens                                Cancel; node dead; storage lost
+Step       What happens                                Cancel; node down; storage lost
 =========  ==========================================  ========================================================
-WRITING    a fixed disk's file is written              cancelled; fails; fails. The VM goes, with its file
+WRITING    a fixed disk's file is written              canceled; fails; fails. The VM is deleted with its file
 (at once)  the VM is there, off; it is started if      -
            that was asked for
 =========  ==========================================  ========================================================

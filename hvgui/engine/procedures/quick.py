@@ -4,14 +4,14 @@ The VM is unavailable from the first byte written until it runs again: blackout 
 change + bytes / read rate + a fixed overhead (`physics.quick`).
 
 =========  ========================================  ==========================================================
-Step       What happens                              Source dead; target dead (no cancel: nothing runs any more)
+Step       What happens                              Source down; target down (no cancel: nothing runs any more)
 =========  ========================================  ==========================================================
-SAVING     VM stopped, memory written to the SAN     fails, VM lost; goes on, and fails once the state is saved
-FLUSHING   the written state reaches the disk        fails, VM lost; goes on, and fails once the state is saved
-WAITING    for the others on its LUN (`lun_group`)   goes on; fails, VM saved at source
-MOVING     the group goes to the target              goes on (the state lies on the SAN); fails, VM saved at source
-READING    the target reads the state                goes on; fails: VM saved, owned by the source again
-STARTING   the target starts the processors; an ARP  goes on; fails, VM lost
+SAVING     VM stopped, memory written to the SAN     fails, VM lost; continues, and fails once the state is saved
+FLUSHING   the written state reaches the disk        fails, VM lost; continues, and fails once the state is saved
+WAITING    for the others on its LUN (`lun_group`)   continues; fails, VM saved at source
+MOVING     the group goes to the target              continues (state is on the SAN); fails, VM saved at source
+READING    the target reads the state                continues; fails: VM saved, owned by the source again
+STARTING   the target starts the processors; an ARP  continues; fails, VM lost
            packet tells the switches
 =========  ========================================  ==========================================================
 

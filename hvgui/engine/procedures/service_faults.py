@@ -3,7 +3,7 @@
 =====================================  ============================================================================
 What happens                           What follows
 =====================================  ============================================================================
-it hangs                               heartbeats go on; a minute later the kernel stops the node, which boots again
+it hangs                               heartbeats continue; a minute later the kernel stops the node, which boots again
 it crashes                             the others learn of it at once. From 2016 on the node is isolated and keeps its
                                        VMs; before, they start elsewhere. Windows starts the service again
 =====================================  ============================================================================

@@ -6,7 +6,7 @@ Step     A node                                           The cluster
 VMS      VMs that aren't clustered stop, while they can   all VMs stop where they are. Then the Cluster service stops
          still access their volumes                       on all nodes at once, so that none is more recent than others
 DRAIN    clustered VMs leave; the Cluster service stops
-WINDOWS  Windows shuts down                               likewise, unless the servers are to keep running
+WINDOWS  Windows shuts down                               as above, unless the servers are to keep running
 =======  ===============================================  =============================================================
 
 A VM that can't be stopped fails with its node. Those that were stopped start again as soon as they can, even if the

@@ -1,12 +1,12 @@
 """Merges the files of deleted snapshots one after the other, at the speed of the storage.
 
 =========  =============================================  =====================================================
-Procedure  Step                                           Cancel; node dead; VM's disks lost; turned off or
+Procedure  Step                                           Cancel; node down; VM's disks lost; turned off or
                                                           anything else asked of the VM
 =========  =============================================  =====================================================
-Merge      MERGING one file into the one below it         put off until asked for or until the VM has come to
-                                                          rest again; ends, goes on once the VM is off again;
-                                                          ends, goes on later; gives way, and goes on once the
+Merge      MERGING one file into the one below it         put off until asked for or until the VM has been
+                                                          stopped again; ends, continues once the VM is off again;
+                                                          ends, continues later; gives way, and continues once the
                                                           VM is free again. Both files are as they were
 =========  =============================================  =====================================================
 

@@ -1,12 +1,12 @@
 """Takes, applies, renames and deletes snapshots. `snapshot_merging` merges the files of deleted ones.
 
 ==============  =============================================  ======================================================
-Procedure       Step                                           Cancel; node dead; VM's disks lost (turned off: not
+Procedure       Step                                           Cancel; node down; VM's disks lost (turned off: not
                                                                while it is busy)
 ==============  =============================================  ======================================================
-Take            WRITING the memory of a VM that runs, while    cancelled, it runs on; fails, VM lost; fails, VM
-                it runs on                                     stands still. Nothing is frozen
-(at once)       the disks are frozen, the VM goes on above     -
+Take            WRITING the memory of a VM that runs, while    canceled, it runs on; fails, VM lost; fails, VM
+                it runs on                                     is paused. Nothing is frozen
+(at once)       the disks are frozen, the VM gets new ones     -
 Take and apply  WRITING, as above                              as above; nothing is frozen and nothing applied
 (at once)       frozen, and the other snapshot applied         -
 ==============  =============================================  ======================================================

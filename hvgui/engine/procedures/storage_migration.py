@@ -1,10 +1,10 @@
 """Storage migration: copies the files of a running VM to another location, and then uses them there.
 
 =========  ==========================================  ==========================================================
-Step       What happens                                Cancel; node dead; disks lost on either side; turned off
+Step       What happens                                Cancel; node down; disks lost on either side; turned off
 =========  ==========================================  ==========================================================
-WAITS      its node runs as many as it may             cancelled; fails, VM lost; fails; cancelled
-COPYING    every block is read and written once; new   cancelled; fails, VM lost; fails; cancelled. The VM goes on
+WAITS      its node runs as many as it may             canceled; fails, VM lost; fails; canceled
+COPYING    every block is read and written once; new   canceled; fails, VM lost; fails; canceled. The VM continues
            writes of the guest go to both places       with its files where they were, and the copies are deleted
 (at once)  the VM uses the copies, the originals are   -
            deleted

@@ -3,12 +3,12 @@
 =============================  ==================================================================================
 What begins                    What happens to it meanwhile
 =============================  ==================================================================================
-coordinator moves (asked for)  new coordinator dies or loses its path: another one takes over; nobody can: the
-                               volume is out of reach until somebody can
-coordinator takes over         likewise. A dead node is noticed once it is removed (`membership`), a lost path at once
-coordinator follows VMs        likewise. An affinity rule names the volume with them
-coordinators are spread        likewise. From 2012 R2 on, when a node has joined or was resumed
-LUN moves                      new owner dies or loses its path: the LUN stays where it was
+coordinator moves (asked for)  new coordinator fails or loses its path: another one takes over; if none can, the
+                               volume is unavailable until one can
+coordinator takes over         as above. A failed node is noticed once it is removed (`membership`), a lost path at once
+coordinator follows VMs        as above. An affinity rule names the volume with them
+coordinators are spread        as above. From 2012 R2 on, when a node has joined or was resumed
+LUN moves                      new owner fails or loses its path: the LUN stays where it was
 volume leaves (maintenance,    a VM that can't be saved: the volume stays, and an event names the VM
 offline)
 =============================  ==================================================================================

@@ -3,12 +3,12 @@
 =====================================  ============================================================================
 What a running VM meets                What follows
 =====================================  ============================================================================
-a disk out of reach (SAN, LUN, path,   paused-critical at once; within 60 s back: it runs on as if nothing had been;
+a disk inaccessible (SAN, LUN, path,   paused-critical at once; back within 60 s: it continues unharmed;
 volume gone)                           later: its guest has given up its disk, the VM is lost (critical). From 2016 on
                                        it waits for 30 minutes, or as long as it is set to; or it isn't paused, and
                                        fails after a minute
 a disk that it shares with other VMs   as above; from 2016 on the disk is detached, and the VM runs on: see `lost_disks`
-out of reach
+inaccessible
 its volume or LUN is nearly full, and  paused-critical; it runs on as soon as there is room again, however long that
 it has a disk that grows               takes. From 2016 on see `growth`: a VM that finds no room waits to be resumed
 coordinator or owner just changing     it runs on; reads and writes wait for that moment

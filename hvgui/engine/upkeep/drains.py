@@ -9,7 +9,7 @@ runs                                    live migration to the best node that tak
 is off or saved                         its group changes node at once
 shares an enforced anti-affinity class  is saved, and starts again as soon as a node can host it
 with a VM on each other node
-can't go anywhere                       stays; once nothing else is under way the drain has failed and says why. From
+can't go anywhere                       stays; once nothing else is in progress the drain has failed and says why. From
                                         2012 R2 on it is saved where the cluster service is going to stop
 has a GPU of the node alone             is shut down and starts on a node that has one free
 (to save power)                         live migration to the node that was planned for it, or it stays

@@ -1,10 +1,10 @@
 """Power optimization over time: drains nodes, turns them off, and on again.
 
 =========  ==========================================  ================================================================
-What       Begins when                                 Ends, or is called off, when
+What       Begins when                                 Ends, or is canceled, when
 =========  ==========================================  ================================================================
-EMPTYING   the load is low for the whole window, and   it has no VM any more: it is switched off in good order. A VM
-           the emptiest node's VMs fit elsewhere, so   can't go, somebody resumes it, it crashes, load rises, VMs find
+EMPTYING   the load is low for the whole window, and   it has no VM any more: it is shut down cleanly. A VM
+           the emptiest node's VMs fit elsewhere, so   can't go, a user resumes it, it crashes, load rises, VMs find
            that any other node's loss is covered       no room, the hours end: it takes VMs again
 off        it is empty                                 VMs find no room, cover or quorum is gone, load nears its limits
                                                        or will before it could boot, the hours end: it boots

@@ -10,7 +10,7 @@ Columns that a row needs (in any order, others are ignored):
 Columns that may be missing or empty:
 
 - `pattern` `sequential` (or `cyclic`; the default) or `random`; `policy` `none` (the default) or `force<N>`, stopped
-  after N passes; `cap_s`, after how many seconds the run was given up
+  after N passes; `cap_s`, after how many seconds the run was abandoned
 - `duplicate_pages`, pages of zeros in the guest; `ram_total_bytes`, the guest's memory with its firmware's
 - what was measured: `status` (`completed`, or `cancelled` and other words for a run that did not come through; of a
   word that says neither, the row is modelled and not judged), `total_time_ms`, `transferred_bytes`,

@@ -7,7 +7,7 @@
                                     # then [[node]] and [[vm]] write the cluster down
     seed = 7                        # the weather: same seed, same course (default 1)
     profile = "2012 R2"             # the platform; or a [profile] table, see below (default: the cluster's own)
-    end = "10 min"                  # or "when idle" (nothing under way any more); default: once the work of every
+    end = "10 min"                  # or "when idle" (nothing in progress); default: once the work of every
                                     # request has ended: VMs have left a node that is drained, a node has joined
     at_most = "24h"                 # where neither comes about, it stops here (default 24 h)
 
@@ -183,7 +183,7 @@ Volume.
 - times: `setup`, `sync` (gathering dirty pages after a pass), `stop_time` (stopping the guest), `storage_handover`,
   `lun_move`, `resume`, `arp`, `quick_flush`, `quick_fixed`, `group_move`, `boot`, `shutdown`
 - `setup_apart` (of the set-up, what a source does for one VM at a time)
-- sizes: `device_state`, `in_flight`, `page_overhead`, `zero_page`; `least_zero_share` of the memory that nobody writes
+- sizes: `device_state`, `in_flight`, `page_overhead`, `zero_page`; `least_zero_share` of the memory that isn't written
 - rates: `bandwidth_cap` (of the passes), `stop_line_rate` (in the blackout, where it is not the link's), `stream` (of
   one migration over TCP/IP), `compression_core` (memory that one logical processor compresses); `idle_compression` and
   `busy_compression`, how many times smaller compressed pages are
@@ -191,7 +191,7 @@ Volume.
   VMs of a lower priority), `smb_limit_share`, `tcp_timeout`, `guest_cluster_timeout`
 - `balanced_at_once` (VMs that each overloaded node gives away in a round of the cluster's own load balancing)
 - `vm_version`, `oldest_vm_version`, `functional_level`
-- limits: `logical_processors`, `windows_logical_processors` (a host may have so many, where Hyper-V uses fewer),
+- limits: `logical_processors`, `windows_logical_processors` (a host may have this many, where Hyper-V uses fewer),
   `host_memory`, `running_vms_per_node`, `vcpus_per_node`, `vcpus_per_vm`,
   `memory_per_vm`, `vcpus_per_first_generation_vm`, `memory_per_first_generation_vm`, `nodes`, `vms`, `vhd`,
   `vcpus_per_logical_processor`, `desktop_vcpus_per_logical_processor` (where every guest of a node is a Windows 7),
