@@ -182,7 +182,8 @@ def _for_people(cluster: Cluster, plan: BalancePlan, outcomes: tuple[MoveOutcome
     yield from (one.forecast for one in plan.assessment.troubles)
     yield plan.assessment.basis
     for one in plan.left_out:
-        yield f"Not moved: {cluster.vms[one.vm].name} to {names[one.target]}: {one.reason}."
+        way = "stays on" if one.target == one.source else "to"
+        yield f"Not moved: {cluster.vms[one.vm].name} {way} {names[one.target]}: {one.reason}."
     if plan.emptied:
         yield f"Can be turned off: {', '.join(names[node] for node in plan.emptied)}."
     if _saving(cluster):

@@ -20,7 +20,7 @@ def balance_parser(parser_of: ParserOf, exit_codes: str) -> argparse.ArgumentPar
             keys of the JSON:
               policy, score_before, score_after (hbal's cluster score: 0 is a perfect balance), seconds, rounds
               moves: list of round, vm, from, to, seconds, blackout_seconds, memory_bytes, on_the_way
-              left_out: list of vm, from, to, reason
+              left_out: list of vm, from, to (the same node if no other can take the VM), reason
               nodes: list of node, vms_before, vms_after, memory_before, memory_after, processor_before,
                 processor_after (shares), covered_before, covered_after (N-1 capacity)
               emptied: names of nodes that can be turned off; saving_power: nodes turned off by power optimization

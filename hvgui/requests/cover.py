@@ -1,122 +1,90 @@
-"""Checks N-1 capacity for one more VM: whether the other nodes could still host all VMs after any one node fails.
+"""Tells the star ratings how one more VM on a node changes N-1 capacity.
 
-A quick test that is never too optimistic decides almost every case: the other nodes can host at least as many VMs of
-the node's largest size as it has clustered VMs. If that test fails, the VMs are placed one by one, largest first, using
-best fit and then, if that fails, the node with the most free memory. Only memory counts here. Balancing considers more.
+The answers are those of the assessment (`spare_capacity`) for the cluster with the VM there. Asking it about every pair
+of target and failing node would take too long, so its own sums first sort out the failures that are surely sustained.
 """
 
 from __future__ import annotations
 
-from collections import Counter
-
 import numpy as np
-from numpy.typing import NDArray
+from msgspec.structs import replace
 
-from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.ids import NodeId
-from hvgui.cluster.machines import VirtualMachine
+from hvgui.cluster.assessment import Answer
+from hvgui.cluster.cluster import SHADOW_BYTES_A_VM, Cluster
+from hvgui.cluster.ids import NodeId, VmId
+from hvgui.cluster.machines import Priority, VirtualMachine, VmState
+from hvgui.requests.spare_capacity import SpareCapacity, surely_fit
 
-_MOST_LOOKED_AT = 400
-"""Maximum doubtful cases per cluster that are placed one by one. Further cases are assumed to lose nothing."""
-_Column = NDArray[np.float64]
+MOST_LOOKED_AT = 200
+"""Doubtful failures that are assessed for one rating. More are unknown, which keeps it quick."""
 
 
 class Cover:
     """Answers for one cluster how placing a VM would change its N-1 capacity."""
 
     def __init__(self, cluster: Cluster) -> None:
-        self._nodes = [node.id for node in cluster.nodes.values() if node.takes_vms]
-        self._row = {node: row for row, node in enumerate(self._nodes)}
-        self._free: _Column = np.array([max(0, cluster.free_bytes_on(node)) for node in self._nodes], dtype=np.float64)
-        self._sizes = [
-            sorted((float(vm.memory_bytes) for vm in _clustered(cluster, node)), reverse=True) for node in self._nodes
-        ]
-        self._largest: _Column = np.array([sizes[0] if sizes else 0.0 for sizes in self._sizes])
-        self._count: _Column = np.array([len(sizes) for sizes in self._sizes], dtype=np.float64)
-        self._looked_at = 0
-        self._covered: list[bool] | None = None
+        self._now = now = SpareCapacity(cluster)
+        self._nodes = [node.id for node in cluster.nodes.values() if node.is_up]
+        self._needs = [now.needs_of(now.failing_over_from(node)) for node in self._nodes]
+        self._largest = np.array([needs.max(axis=0, initial=1.0) for needs, _ in self._needs]).reshape(-1, 3)
+        self._counts = np.array([len(needs) for needs, _ in self._needs])
+        takers = [self._takers(node, able) for node, (_, able) in zip(self._nodes, self._needs, strict=True)]
+        self._able = np.array(takers, dtype=np.bool_).reshape(len(self._nodes), len(now.hosts))
+        self._before: dict[NodeId, Answer] = {}
+        self._looked_at = self._placed = 0
 
     def lost_by(self, vm: VirtualMachine, to: NodeId, *, leaves: bool) -> tuple[NodeId, ...]:
         """Return the nodes whose failure the cluster could no longer sustain if the VM ran on that node. `leaves`: the
         VM runs on its present owner and frees its memory there."""
-        target = self._row.get(to)
-        if target is None or len(self._nodes) < 2 or not vm.highly_available:
-            return ()
-        size, free = float(vm.memory_bytes), self._free.copy()
-        free[target] -= size
-        source = self._row.get(vm.owner) if leaves else None
-        if source is not None:
-            free[source] += size
-        count, largest = self._count.copy(), self._largest.copy()
-        count[target] += 1.0
-        largest[target] = max(largest[target], size)
+        return tuple(node for node, answer in self.changed_by(vm, to, leaves=leaves).items() if answer == "no")
+
+    def changed_by(self, vm: VirtualMachine, to: NodeId, *, leaves: bool) -> dict[NodeId, Answer]:
+        """Return the nodes of `lost_by` with `no`, and with `unknown` those that may belong to them."""
+        found: dict[NodeId, Answer] = {}
+        after: SpareCapacity | None = None
+        for node in self._doubtful(vm, to):
+            if self._before.get(node) == "no":
+                continue
+            self._looked_at += 1
+            if self._looked_at > MOST_LOOKED_AT:
+                found[node] = "unknown"
+                continue
+            if node not in self._before:
+                self._before[node] = self._now.without((node,)).answer
+            if self._before[node] != "no":
+                after = after or SpareCapacity(self._with(vm, to, leaves=leaves), self._placed)
+                found[node], self._placed = after.without((node,)).answer, after.placed
+        return {node: answer for node, answer in found.items() if answer != "yes"}
+
+    def _takers(self, node: NodeId, able: int) -> list[bool]:
+        return [host != node and bool(able >> row & 1) for row, host in enumerate(self._now.hosts)]
+
+    def _doubtful(self, vm: VirtualMachine, to: NodeId) -> list[NodeId]:
+        """Return the nodes whose VMs don't surely fit on the others. What the VM frees on its owner isn't counted."""
+        now = self._now
+        room = now.room.copy()
+        if to in now.hosts:
+            room[now.hosts.index(to)] -= (vm.memory_bytes + SHADOW_BYTES_A_VM, vm.vcpus, 1)
+        pieces = np.floor(np.maximum(room, 0.0) / self._largest[:, np.newaxis]).min(axis=2)
+        is_sure = (pieces * self._able).sum(axis=1) >= self._counts
         found = []
-        for row in np.flatnonzero(count > _room(free, largest)).tolist():
-            sizes = [*self._sizes[row], size] if row == target else self._sizes[row]
-            if row == source:
-                sizes = _without(sizes, size)
-            if self._was_covered(row) and not self._fits_elsewhere(row, sizes, free):
-                found.append(self._nodes[row])
-        return tuple(found)
+        for row, node in enumerate(self._nodes):
+            needs, able = self._needs[row]
+            if node == to and vm.highly_available:
+                own, accepted = now.needs_of((vm,))
+                fits = surely_fit(np.vstack((needs, own)), room[self._takers(node, able & accepted)])
+                fits = fits and vm.priority is not Priority.NO_AUTO_START
+            else:
+                fits = is_sure[row] or surely_fit(needs, room[self._able[row]])
+            if not fits:
+                found.append(node)
+        return found
 
-    def _was_covered(self, row: int) -> bool:
-        if self._covered is None:
-            quick = self._count <= _room(self._free, self._largest)
-            self._covered = [
-                bool(quick[one]) or _packed(one, self._sizes[one], self._free) for one in range(len(quick))
-            ]
-        return self._covered[row]
-
-    def _fits_elsewhere(self, row: int, sizes: list[float], free: _Column) -> bool:
-        self._looked_at += 1
-        return self._looked_at > _MOST_LOOKED_AT or _packed(row, sizes, free)
-
-
-def _clustered(cluster: Cluster, node: NodeId) -> list[VirtualMachine]:
-    vms = (cluster.vms[vm] for vm in cluster.vms_on(node))
-    return [vm for vm in vms if vm.highly_available and vm.state.holds_memory]
-
-
-def _room(free: _Column, sizes: _Column) -> _Column:
-    """Return for each node how many VMs of the size of its largest VM the other nodes can host. Infinite if it has no
-    VM."""
-    pieces = np.floor(np.maximum(free, 0.0)[np.newaxis, :] / np.maximum(sizes, 1.0)[:, np.newaxis])
-    np.fill_diagonal(pieces, 0.0)
-    return np.where(sizes > 0.0, pieces.sum(axis=1), np.inf)
-
-
-def _without(sizes: list[float], size: float) -> list[float]:
-    left = list(sizes)
-    if size in left:
-        left.remove(size)
-    return left
-
-
-def _packed(row: int, sizes: list[float], free: _Column) -> bool:
-    """Return whether VMs of these sizes fit into the free memory of the other nodes."""
-    left = free.copy()
-    left[row] = -1.0
-    return _packed_tightly(Counter(sizes), left.copy()) or _packed_loosely(sizes, left)
-
-
-def _packed_tightly(sizes: Counter[float], left: _Column) -> bool:
-    """Try to fit the VMs, each on the node with the least free memory that is sufficient."""
-    for size, count in sorted(sizes.items(), reverse=True):
-        order = np.argsort(left, kind="stable")
-        pieces = np.floor(np.maximum(left[order], 0.0) / max(size, 1.0))
-        before = np.cumsum(pieces) - pieces
-        taken = np.clip(count - before, 0.0, pieces)
-        if taken.sum() < count:
-            return False
-        left[order] -= taken * size
-    return True
-
-
-def _packed_loosely(sizes: list[float], left: _Column) -> bool:
-    """Try to fit the VMs, each on the node with the most free memory."""
-    for size in sorted(sizes, reverse=True):
-        most = int(np.argmax(left))
-        if left[most] < size:
-            return False
-        left[most] -= size
-    return True
+    def _with(self, vm: VirtualMachine, to: NodeId, *, leaves: bool) -> Cluster:
+        """Return a copy of the cluster in which the VM runs on that node."""
+        after = self._now.cluster.fork()
+        known = after.vms.get(vm.id)
+        is_known = known is not None and known.name == vm.name and (leaves or not known.state.holds_memory)
+        vm_id = vm.id if is_known else VmId(max(after.vms, default=0) + 1)
+        after.put(replace(vm, id=vm_id, owner=to, state=VmState.RUNNING, assigned_bytes=vm.memory_bytes))
+        return after

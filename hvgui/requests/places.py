@@ -131,14 +131,15 @@ class Places:
             explanation += ", but it hosts a virtual machine with the same anti-affinity class"
         if self._cover is None:
             self._cover = Cover(cluster)
-        uncovered = self._cover.lost_by(machine, node, leaves=leaves)
+        changed = self._cover.changed_by(_moved(machine, node), node, leaves=leaves)
+        uncovered = tuple(one for one, answer in changed.items() if answer == "no")
         if uncovered:
             stars -= COVER_STARS
             names = ", ".join(node_name(cluster, one) for one in uncovered[:3])
             explanation += f", but the other nodes could no longer host all virtual machines of {names} if it failed"
         stars = max(LEAST_STARS, stars)
         return Target(
-            node, stars, problems, explanation, scarcest.resource.value, left, lefts, uncovered, policy=self.policy
+            node, stars, problems, explanation, scarcest.resource.value, left, lefts, uncovered, policy=self.policy, is_cover_known="unknown" not in changed.values()
         )
 
     # Remaining capacity

@@ -40,6 +40,8 @@ class LossResult(msgspec.Struct, frozen=True):
     answer: Answer
     why: str = ""
     """Unless the answer is yes, a clause such as `the cluster loses quorum`."""
+    homeless: VmId | None = None
+    """The first VM that finds no node, if the VMs were placed one by one."""
 
 
 _SUSTAINED = LossResult("yes")
@@ -80,26 +82,28 @@ def left_without_node(needs: _Numbers, room: _Numbers, crowd: NDArray[np.intp]) 
 class SpareCapacity:
     """Answers for one state of a cluster. Migrations and restarts in progress count as complete."""
 
-    def __init__(self, cluster: Cluster) -> None:
-        self._cluster = cluster = _settled(cluster)
-        self._hosts = [node.id for node in cluster.nodes.values() if node.takes_vms]
+    def __init__(self, cluster: Cluster, placed: int = 0) -> None:
+        """`placed`: how much of `MOST_PLACED` is used up, where many states are asked about."""
+        self.cluster = cluster = _settled(cluster)
+        self.hosts = [node.id for node in cluster.nodes.values() if node.takes_vms]
         self._alive = [node for node in cluster.nodes if is_alive(cluster, node)]
         self._rooms = Rooms(cluster)
-        self._room: _Numbers = np.array([self._room_on(node) for node in self._hosts], dtype=np.float64).reshape(-1, 3)
+        self.room: _Numbers = np.array([self._room_on(node) for node in self.hosts], dtype=np.float64).reshape(-1, 3)
+        """A row for each of the `hosts`: the memory, virtual processors and VMs that it can still take."""
         self._masks: dict[Hashable, int] = {}
         self._ruled = {vm for rule in cluster.affinity.in_force for vm in rule.vms}
-        self._placed = 0
+        self.placed = placed
 
     @property
     def is_unsettled(self) -> bool:
         """Return whether clustered VMs are waiting for a node, or are on one that has left the cluster."""
-        nodes = self._cluster.nodes
-        clustered = (vm for vm in self._cluster.vms.values() if vm.highly_available)
+        nodes = self.cluster.nodes
+        clustered = (vm for vm in self.cluster.vms.values() if vm.highly_available)
         return any(vm.is_awaited or (vm.assigned_bytes and not nodes[vm.owner].is_up) for vm in clustered)
 
     def without(self, nodes: Collection[NodeId], sans: Collection[SanId] = (), *, witness: bool = False) -> LossResult:
         """Return what happens if these nodes and SANs fail at the same time. `witness`: the file share does, too."""
-        cluster = self._cluster
+        cluster = self.cluster
         host = witness_host(cluster)
         witness = witness or (host is not None and host.id in nodes)
         left = cluster.fork() if sans or witness else cluster
@@ -122,45 +126,55 @@ class SpareCapacity:
         return found
 
     def _capacity(self, vms: Sequence[VirtualMachine], nodes: Collection[NodeId]) -> LossResult:
-        others = [row for row, node in enumerate(self._hosts) if node not in nodes]
+        others = [row for row, node in enumerate(self.hosts) if node not in nodes]
         if not vms:
             return _SUSTAINED
         if not others:
             return LossResult("no", "no other node can host virtual machines")
+        needs, able = self.needs_of(vms)
+        if surely_fit(needs, self.room[[row for row in others if able >> row & 1]]):
+            return _SUSTAINED
+        needed_bytes = sum(vm.memory.settings.startup_bytes for vm in vms)
+        if needed_bytes > sum(self.room[row, 0] + self._rooms.given_up(self.hosts[row]) for row in others):
+            return LossResult("no", "the other nodes don't have enough memory")
+        if self.placed + len(vms) > MOST_PLACED:
+            return LossResult("unknown", "there are too many virtual machines to place them one by one")
+        self.placed += len(vms)
+        return _restarted(self.cluster, vms, nodes)
+
+    def needs_of(self, vms: Sequence[VirtualMachine]) -> tuple[_Numbers, int]:
+        """Return what VMs need to restart, with the columns of `room`, and the `hosts` that surely accept all of them,
+        as bits."""
         # After a failure, a VM with Dynamic Memory begins with its startup memory again.
-        sizes = [vm.memory.settings.startup_bytes for vm in vms]
-        needs = np.array([(size + SHADOW_BYTES_A_VM, vm.vcpus, 1) for size, vm in zip(sizes, vms, strict=True)], float)
+        rows = [(vm.memory.settings.startup_bytes + SHADOW_BYTES_A_VM, vm.vcpus, 1) for vm in vms]
         able = -1
         for vm in vms:
             able &= self._hosts_of(vm)
-        if surely_fit(needs, self._room[[row for row in others if able >> row & 1]]):
-            return _SUSTAINED
-        if sum(sizes) > sum(self._room[row, 0] + self._rooms.given_up(self._hosts[row]) for row in others):
-            return LossResult("no", "the other nodes don't have enough memory")
-        if self._placed + len(vms) > MOST_PLACED:
-            return LossResult("unknown", "there are too many virtual machines to place them one by one")
-        self._placed += len(vms)
-        return _restarted(self._cluster, vms, nodes)
+        return np.array(rows, dtype=np.float64).reshape(-1, 3), able
+
+    def failing_over_from(self, node: NodeId) -> list[VirtualMachine]:
+        """Return the VMs that the other nodes restart if this one fails."""
+        return _running(self.cluster, self.cluster.vms_on(node))
 
     def _room_on(self, node: NodeId) -> tuple[int, int, int]:
         """Return the memory, the virtual processors and the number of VMs that a node can still take."""
-        cluster = self._cluster
+        cluster = self.cluster
         vcpus = least_vcpus(cluster, cluster.nodes[node]) - cluster.vcpus_on(node)
         places = cluster.profile.limits.running_vms_per_node - len(cluster.vms_on(node))
         return self._rooms.free(node), vcpus, places
 
     def _stored_on(self, sans: Collection[SanId]) -> list[VmId]:
-        cluster = self._cluster
+        cluster = self.cluster
         luns = {lun.id for lun in cluster.luns.values() if lun.san in sans}
         vms = {vm for lun in luns for vm in cluster.vms_on_lun(lun)}
         vms.update(vm for one in cluster.volumes.values() if one.lun in luns for vm in cluster.vms_on_volume(one.id))
         return [vm.id for vm in _running(cluster, vms)]
 
-    # Nodes that can run a VM if they have the room, as bits in the order of `_hosts`
+    # Nodes that can run a VM if they have the room, as bits in the order of `hosts`
 
     def _hosts_of(self, vm: VirtualMachine) -> int:
         """Return the nodes that surely accept the VM. None, if that depends on where other VMs go."""
-        cluster = self._cluster
+        cluster = self.cluster
         is_ruled = vm.id in self._ruled or (vm.anti_affinity and cluster.affinity.enforces_classes)
         if is_ruled or vm.devices or vm.scheduling.reserve_percent:
             return 0
@@ -176,7 +190,7 @@ class SpareCapacity:
         return mask
 
     def _hosts_with(self, disk: VirtualDisk) -> int:
-        cluster = self._cluster
+        cluster = self.cluster
         if disk.volume is not None:
             volume = cluster.volumes[disk.volume]
             return 0 if volume.state is not VolumeState.DIRECT else self._hosts_at(volume.lun)
@@ -185,12 +199,12 @@ class SpareCapacity:
         return -1 if disk.local_node is None else 0
 
     def _hosts_at(self, lun: LunId) -> int:
-        record = self._cluster.luns[lun]
-        return self._mask((record.san, record.up, record.paths), lambda node: reaches_lun(self._cluster, node, record))
+        record = self.cluster.luns[lun]
+        return self._mask((record.san, record.up, record.paths), lambda node: reaches_lun(self.cluster, node, record))
 
     def _mask(self, key: Hashable, holds: Callable[[NodeId], bool]) -> int:
         if key not in self._masks:
-            self._masks[key] = sum(1 << row for row, node in enumerate(self._hosts) if holds(node))
+            self._masks[key] = sum(1 << row for row, node in enumerate(self.hosts) if holds(node))
         return self._masks[key]
 
 
@@ -226,7 +240,7 @@ def _restarted(cluster: Cluster, vms: Sequence[VirtualMachine], nodes: Collectio
             may_preempt = cluster.profile.failures.preempts and one.priority > rooms.lowest_priority
             if may_preempt and place(_without_lower(after, one.priority), group).node is not None:
                 return LossResult("unknown", f"VMs of lower priority have to make room for {one.name}")
-            return LossResult("no", f"no other node can host {one.name}")
+            return LossResult("no", f"no other node can host {one.name}", one.id)
         for vm in group:
             after.put(replace(vm, owner=node, state=VmState.RUNNING, assigned_bytes=vm.memory_bytes))
         rooms.placed(node)

@@ -93,6 +93,8 @@ class Target(msgspec.Struct, frozen=True):
     uncovered: tuple[NodeId, ...] = ()
     """Nodes that would lose their N-1 capacity with the VM on this node."""
     policy: Policy = Policy.SPREAD
+    is_cover_known: bool = True
+    """False: more nodes may belong to `uncovered`, which only What if can tell."""
 
     @property
     def is_suitable(self) -> bool:

@@ -30,7 +30,7 @@ from hvgui.exchange.cluster_report import cluster_html
 from hvgui.exchange.samples import sample
 from hvgui.exchange.tables.machine_list import ListedVm, MachineList
 from hvgui.exchange.tables.sized_lab import sized_lab
-from hvgui.exchange.tables.sizing import NewNodes, SizingPlan, sized
+from hvgui.exchange.tables.sizing import NewNodes, SizingPlan, proposed, sized
 from hvgui.gui.balance_plan.labels import verdict as plan_verdict
 from hvgui.gui.copies.copy_plan import CopyDraft, CopyPlanning, Guids
 from hvgui.gui.copies.import_outlook import forecast_verdict, question_of, watched_of
@@ -44,11 +44,11 @@ from hvgui.lab.forecasts.forecast import forecast, forecast_of, reduced
 from hvgui.lab.forecasts.preview import preview
 from hvgui.lab.what_if.study import crashes_of, places_of, up_nodes
 from hvgui.lab.what_if.trial import tried
-from hvgui.requests import spare_capacity
+from hvgui.requests import cover, spare_capacity
 from hvgui.requests.assessing import assess
 from hvgui.requests.migration import LiveMigrate
 from hvgui.requests.node_service import DrainNode
-from hvgui.requests.places import Places
+from hvgui.requests.places import Places, rate_targets
 from hvgui.requests.spare_capacity import SpareCapacity
 from small_cluster import small_record, small_vm
 
@@ -249,6 +249,66 @@ def test_answers_without_simulation_match_what_if() -> None:
             assert said.answer in ("unknown", "yes" if tried(world, case).is_survived else "no"), (case, said)
             answers.append(said.answer)
     assert min(answers.count("yes"), answers.count("no")) > 4 * answers.count("unknown")
+
+
+def _not_sustained(cluster: Cluster) -> set[NodeId]:
+    spare = SpareCapacity(cluster)
+    return {node.id for node in cluster.nodes.values() if node.is_up and spare.without((node.id,)).answer == "no"}
+
+
+def test_stars_tell_of_n_minus_1_what_the_assessment_tells_afterwards() -> None:
+    costs = []
+    for record in (*map(_with_obstacles, range(24)), *map(drawn_cluster, range(12))):
+        cluster = Cluster(record)
+        before = _not_sustained(cluster)
+        for vm in [one for one in cluster.vms.values() if one.is_running][:8]:
+            for target in (one for one in rate_targets(cluster, vm.id) if one.is_suitable):
+                after = cluster.fork()
+                after.put(replace(vm, owner=target.node))
+                assert set(target.uncovered) == _not_sustained(after) - before, (vm.name, target)
+                if target.is_cover_known and assess(cluster).n_minus_1 == "yes":
+                    assert assess(after).n_minus_1 == ("no" if target.uncovered else "yes")
+                costs.append(bool(target.uncovered))
+    assert min(costs.count(True), costs.count(False)) > 20
+
+
+def test_stars_say_when_they_have_not_checked_n_minus_1(monkeypatch: pytest.MonkeyPatch) -> None:
+    cluster = Cluster(_small((0, 12), (1, 14), (2, 14), (0, 14)))
+    assert all(one.is_cover_known for one in rate_targets(cluster, VmId(0)))
+    monkeypatch.setattr(cover, "MOST_LOOKED_AT", 0)
+    assert not any(one.is_cover_known for one in rate_targets(cluster, VmId(0)))
+
+
+@pytest.mark.parametrize("seed", range(12))
+def test_sizing_and_its_proposal_never_promise_more_than_the_assessment(seed: int) -> None:
+    """Without a planned overcommitment, the platform's own limits on virtual processors decide."""
+    dice = random.Random(seed)
+    vms = tuple(
+        ListedVm(f"VM{row}", vcpus=dice.choice([2, 4]), memory_bytes=dice.choice([1, 1, 2] if seed % 2 else [1, 20]) * GIB)
+        for row in range(dice.randint(20, 40))
+    )
+    nodes = NewNodes(dice.randint(2, 6), "xeon-e5540", 1, 128 * GIB)
+    listed = MachineList("table", vms)
+    plan = SizingPlan(profile=dice.choice(["2008 R2", "2022"]), new_nodes=nodes, vcpus_per_core=0)
+    enough = replace(plan, new_nodes=replace(nodes, count=proposed(listed, plan).count))
+    assert sized(listed, enough).n_minus_1 == "yes"
+    for one in (plan, enough):
+        if sized(listed, one).n_minus_1 == "yes":
+            assert assess(Cluster(sized_lab(listed, one).record)).n_minus_1 == "yes"
+
+
+def test_plan_says_why_each_vm_stays_on_a_node_that_was_to_be_emptied() -> None:
+    world = Lab.sample(MEDIUM).world
+    plan = planned(world, Wish(emptied=frozenset({NodeId(3)})))
+    assert {world.cluster.vms[one.vm].name: one.reason for one in plan.left_out} == {
+        "DC04": "every node that could host it has a virtual machine that it is kept apart from",
+        "TEST12": "it isn't running, and a plan only has live migrations",
+    }
+    words, tone = plan_verdict(world.cluster, plan)
+    assert words.endswith("HOST4 won't be empty: DC04 will still run there.")
+    assert tone == "warning"
+    full = planned(new_world(_small((0, 20), (1, 20), nodes=2), 1), Wish(emptied=frozenset({NodeId(1)})))
+    assert [one.reason for one in full.left_out] == ["no node that could host it has enough memory left"]
 
 
 def test_n_minus_1_is_unknown_rather_than_slow(monkeypatch: pytest.MonkeyPatch) -> None:

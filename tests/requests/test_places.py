@@ -16,7 +16,6 @@ from hvgui.cluster.load_watch import LoadWatch
 from hvgui.cluster.machines import VirtualMachine, VmState
 from hvgui.cluster.nodes import NodeState
 from hvgui.requests.cloning import CloneVm, cloned
-from hvgui.requests.cover import Cover
 from hvgui.requests.lifecycle import StartVm
 from hvgui.requests.migration import LiveMigrate
 from hvgui.requests.places import Places, rate_places, rate_targets, start_request
@@ -180,48 +179,6 @@ def test_stars_follow_the_scarcest_resource_and_deductions_are_explained(seed: i
         apart = "kept-apart" in {problem.code for problem in target.problems}
         assert taken == 0.0 or apart or target.uncovered or target.stars == LEAST_STARS
         assert not (target.uncovered and target.stars > 4.0)
-
-
-def covered(cluster: Cluster) -> set[NodeId]:
-    """Nodes whose clustered VMs find room on the others, each where the least or the most is left; none where one node
-    is left alone: what nobody could take over was not covered while it was empty either."""
-    found: set[NodeId] = set()
-    serving = [one.id for one in cluster.nodes.values() if one.takes_vms]
-    for node in serving if len(serving) > 1 else ():
-        vms = [cluster.vms[vm] for vm in cluster.vms_on(node)]
-        sizes = sorted((vm.memory_bytes for vm in vms if vm.highly_available and vm.state.holds_memory), reverse=True)
-        for choose in (min, max):
-            free = {
-                one: cluster.free_bytes_on(one) for one in cluster.nodes if one != node and cluster.nodes[one].takes_vms
-            }
-            for size in sizes:
-                fits = [one for one in free if free[one] >= size]
-                if not fits:
-                    break
-                free[choose(fits, key=lambda one, left=free: left[one])] -= size
-            else:
-                found.add(node)
-    return found
-
-
-@settings(max_examples=80, deadline=None)
-@given(SEEDS)
-def test_lost_n_minus_1_capacity_is_reported_exactly(seed: int) -> None:
-    cluster = Cluster(drawn_cluster(seed))
-    before = covered(cluster)
-    for vm in list(cluster.vms.values()):
-        for node in cluster.nodes.values():
-            fits = cluster.free_bytes_on(node.id) >= vm.memory_bytes
-            runs = vm.highly_available and vm.state.holds_memory
-            if node.takes_vms and node.id != vm.owner and fits and runs and not cluster.tasks:
-                after = cluster.fork()
-                after.put(replace(vm, owner=node.id))
-                lost = set(Cover(cluster).lost_by(vm, node.id, leaves=True))
-                assert lost == before - covered(after) - _not_asked(cluster, vm)
-
-
-def _not_asked(cluster: Cluster, vm: VirtualMachine) -> set[NodeId]:
-    return set() if cluster.nodes[vm.owner].takes_vms else {vm.owner}
 
 
 def test_cluster_policy_is_the_default() -> None:

@@ -7,11 +7,14 @@ from collections.abc import Callable
 import numpy as np
 from msgspec.structs import replace
 
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.machines import VirtualMachine
 from hvgui.cluster.metrics import Column
 from hvgui.engine.balancing.coverage import Coverage
 from hvgui.engine.balancing.placement import BalancingMove, ChangingOwners
 from hvgui.engine.balancing.population import Mask, Rows
 from hvgui.engine.balancing.score import MEASURES, BalancedColumns, spread_score
+from hvgui.requests.lun_groups import neighbours
 
 MOST_PROCESSOR_SHARE = 0.8
 """Nodes are not filled beyond this share of their processors to empty others."""
@@ -38,6 +41,35 @@ def drain(placement: ChangingOwners) -> list[BalancingMove]:
             placement.move(step)
             steps.append(step)
     return steps
+
+
+def why_it_stays(cluster: Cluster, placement: ChangingOwners, vm: VirtualMachine) -> str:
+    """Return why `drain` has left a VM on its node, as a clause."""
+    of = placement.of
+    if vm.id not in of.vm_ids:
+        unmovable = (
+            (not vm.is_running, "it isn't running, and a plan only has live migrations"),
+            (not vm.highly_available, "it isn't clustered"),
+            (vm.task is not None, "another task is in progress for it"),
+            (bool(neighbours(cluster, vm)), "it shares a LUN with other virtual machines"),
+        )
+        held = "its move type, a device of its node or an affinity rule keeps it from being live migrated alone"
+        return next((why for applies, why in unmovable if applies), held)
+    row = of.vm_ids.index(vm.id)
+    apart = np.array([not placement.meets(row, node) for node in range(of.nodes)])
+    tests = (
+        (of.serves, "no other node accepts virtual machines"),
+        (of.goes[of.vm_class[row]], "no other node is a possible owner with the processor, storage and switches it needs"),
+        (of.rate[of.network[row], of.owner[row]] > 0.0, "no network connects its node to one that could host it"),
+        (apart, "every node that could host it has a virtual machine that it is kept apart from"),
+        (of.memory_bytes[row] <= placement.free, "no node that could host it has enough memory left"),
+    )
+    able = np.ones(of.nodes, dtype=np.bool_)
+    for passed, why in tests:
+        able &= passed
+        if not able.any():
+            return why
+    return "no node that could host it can run more virtual processors or virtual machines"
 
 
 def _targets(placement: ChangingOwners, vm: int) -> Rows:

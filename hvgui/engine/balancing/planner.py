@@ -8,7 +8,7 @@ import msgspec
 import numpy as np
 from msgspec.structs import replace
 
-from hvgui.cluster.assessment import Aspect, Assessment
+from hvgui.cluster.assessment import Aspect, Assessment, Rating, Statement
 from hvgui.cluster.balance_plan import BalancePlan, LeftOut, NodeBalance, PlannedMove, Policy
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.ids import NodeId, VmId
@@ -18,7 +18,7 @@ from hvgui.engine.balancing.ceilings import ceilings, undone
 from hvgui.engine.balancing.cheaper import cheaper
 from hvgui.engine.balancing.coverage import Coverage
 from hvgui.engine.balancing.descent import Descent, Guard
-from hvgui.engine.balancing.emptying import LEAST_NODES, drain, pack
+from hvgui.engine.balancing.emptying import LEAST_NODES, drain, pack, why_it_stays
 from hvgui.engine.balancing.loads import Loads
 from hvgui.engine.balancing.placement import BalancingMove, ChangingOwners
 from hvgui.engine.balancing.population import Mask, Population, population
@@ -27,6 +27,7 @@ from hvgui.engine.balancing.score import N1_WEIGHT, BalancedColumns
 from hvgui.engine.physics.migration_time import GuestMemoryColumns, guests_of, predicted
 from hvgui.requests.assessing import assess, with_statements
 from hvgui.requests.spare_capacity import SpareCapacity
+from hvgui.requests.storage_names import vm_names
 
 Tell = Callable[[float], None]
 """Called often with the progress of a plan (0..1, and 0 while unknown). It may raise an exception to cancel."""
@@ -72,7 +73,25 @@ def plan(cluster: Cluster, loads: Loads, wish: Wish | None = None, tell: Tell = 
     order = in_rounds(of, steps, timing.usual_seconds)
     made = _written(cluster, of, wish, order, timing, emptied)
     made = _with_present_cover(made, population(cluster, loads, absent=wish.stay)) if wish.emptied else made
-    return _as_assessed(cluster, made)
+    return _as_assessed(cluster, _with_those_left(cluster, made, wish, place))
+
+
+def _with_those_left(cluster: Cluster, made: BalancePlan, wish: Wish, place: ChangingOwners) -> BalancePlan:
+    """Return the plan with a reason for each VM that stays on a node that was to be emptied, and a warning."""
+    left_out, warnings = list(made.left_out), []
+    ends, explained = {move.vm: move.target for move in made.moves}, {one.vm for one in left_out}
+    for node in sorted(wish.emptied.intersection(place.of.node_ids)):
+        stay = [cluster.vms[vm] for vm in sorted(cluster.vms_on(node)) if ends.get(vm, node) == node]
+        for vm in (one for one in stay if one.id not in explained):
+            why = "it was selected to stay" if vm.id in wish.stay else why_it_stays(cluster, place, vm)
+            left_out.append(LeftOut(vm.id, node, node, why))
+        running = [vm.id for vm in stay if vm.state.holds_memory]
+        if running:
+            name = cluster.nodes[node].name
+            title = f"{name} won't be empty"
+            text = f"{title}: {vm_names(cluster, running)} will still run there."
+            warnings.append(Statement(Aspect.NODE_STATE, Rating.WARNING, title, text, text, name, node=node))
+    return replace(made, left_out=tuple(left_out), assessment=with_statements(made.assessment, warnings))
 
 
 def _as_assessed(cluster: Cluster, made: BalancePlan) -> BalancePlan:

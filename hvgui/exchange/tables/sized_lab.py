@@ -41,7 +41,7 @@ from hvgui.exchange.guest_defaults import (
 )
 from hvgui.exchange.mac_addresses import MacPools
 from hvgui.exchange.tables.machine_list import ListedVm, MachineList
-from hvgui.exchange.tables.sizing import Sizing, SizingPlan, sized
+from hvgui.exchange.tables.sizing import Sizing, SizingPlan, node_records, sized
 
 _LINK = 10 * GIGABIT
 _PLACES_PER_CONTROLLER = 64
@@ -78,7 +78,7 @@ class _PlannedCluster:
         self._plan, self._sizing, self._findings = plan, sizing, findings
         self._profile = profile_named(plan.profile)
         self._platform = Platform.of(self._profile)
-        self._nodes = _nodes(sizing)
+        self._nodes = node_records(sizing.nodes)
         self._macs = MacPools(node_address(node.id) for node in self._nodes)
         self._guids: set[str] = set()
         self._memory: dict[tuple[int, float, float], tuple[GuestMemory, Load]] = {}
@@ -234,19 +234,3 @@ class _PlannedCluster:
         if usual_quorum(len(self._nodes), self._profile).needs_disk:
             luns.append(Lun(LunId(len(luns)), "Witness", SanId(0), GIB, LunUse.WITNESS, NodeId(0)))
         return tuple(luns), tuple(volumes)
-
-
-def _nodes(sizing: Sizing) -> tuple[Node, ...]:
-    return tuple(
-        Node(
-            NodeId(row),
-            node.name,
-            processor=node.processor,
-            memory_bytes=node.memory_bytes,
-            root_reserve_bytes=usual_root_reserve_bytes(node.memory_bytes),
-            domain="corp.example",
-            manufacturer=node.manufacturer or "Contoso",
-            model=node.server or "Rack 2U",
-        )
-        for row, node in enumerate(sizing.nodes)
-    )

@@ -11,16 +11,25 @@ import numpy as np
 from numpy.typing import NDArray
 
 from hvgui.cluster.assessment import Statement
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.ids import LunId, NodeId, SanId, VmId
+from hvgui.cluster.machines import VirtualMachine, VmState
+from hvgui.cluster.memory import GuestMemory, MemorySettings
+from hvgui.cluster.networks import GIGABIT
+from hvgui.cluster.quorum import QuorumSettings
+from hvgui.cluster.records import ClusterRecord
+from hvgui.cluster.storage import Lun, LunUse, San
+from hvgui.exchange.generated import usual_links, usual_networks, usual_quorum
 from hvgui.cluster.guest_identity import is_computer_name
 from hvgui.cluster.load_watch import LoadWatch
-from hvgui.cluster.nodes import LEAST_NODE_BYTES, Processor, usual_root_reserve_bytes
+from hvgui.cluster.nodes import LEAST_NODE_BYTES, Node, Processor, usual_root_reserve_bytes
 from hvgui.cluster.processor_models import PROCESSOR_MODELS
 from hvgui.cluster.profiles import PROFILES
 from hvgui.cluster.units import GIB, MIB, format_bytes
 from hvgui.exchange.hardware import assumed_features, processor_vendor
 from hvgui.exchange.tables.machine_list import ListedHost, ListedVm, MachineList
 from hvgui.requests.assessing import memory_overload
-from hvgui.requests.spare_capacity import left_without_node
+from hvgui.requests.spare_capacity import SpareCapacity, left_without_node
 
 MOST_GROWTH_PERCENT = 1_000.0
 _MEMORY_STEP = 2 * MIB
@@ -256,9 +265,8 @@ def sized(listed: MachineList, plan: SizingPlan) -> Sizing:
     problem = plan_problem(listed, plan)
     if problem:
         raise ValueError(problem)
-    return _sized_on(
-        planned_nodes(listed, plan), _moving(listed, plan), plan, plan.storage_bytes or _storage_of_today(listed, plan)
-    )
+    storage_bytes = plan.storage_bytes or _storage_of_today(listed, plan)
+    return _assessed(_sized_on(planned_nodes(listed, plan), _moving(listed, plan), plan, storage_bytes), plan)
 
 
 def proposed(listed: MachineList, plan: SizingPlan) -> Proposal:
@@ -286,7 +294,57 @@ def proposed(listed: MachineList, plan: SizingPlan) -> Proposal:
             enough = count
         else:
             too_few, step = count, step * 2
-    return Proposal(node, enough if enough <= most else None)
+    for count in range(enough, most + 1):
+        if _assessed(_sized_on((node,) * count, vms, plan, None), plan).has_spare_node:
+            return Proposal(node, count)
+    return Proposal(node, None)
+
+
+def _assessed(sizing: Sizing, plan: SizingPlan) -> Sizing:
+    """Return the sizing with the failures that the assessment of the planned cluster finds, too. It knows all limits of
+    the platform, but not the planned overcommitment."""
+    if not sizing.has_spare_node:
+        return sizing
+    cluster = _bare_cluster(sizing, plan)
+    spare, losses = SpareCapacity(cluster), []
+    for node in cluster.nodes:
+        found = spare.without((node,))
+        if found.answer == "no":
+            losses.append(NodeLoss(node, tuple(cluster.vms_on(node)) if found.homeless is None else (found.homeless,)))
+    return msgspec.structs.replace(sizing, losses=tuple(losses))
+
+
+def _bare_cluster(sizing: Sizing, plan: SizingPlan) -> Cluster:
+    """Return the planned cluster with all VMs running, and with only what matters when a node fails."""
+    profile, count = PROFILES[plan.profile], len(sizing.nodes)
+    memory = {size: GuestMemory(MemorySettings(size)) for size in {vm.memory_bytes for vm in sizing.vms}}
+    vms = tuple(
+        VirtualMachine(
+            id=VmId(place),
+            name=vm.name,
+            guid=str(place),
+            owner=NodeId(owner),
+            state=VmState.RUNNING,
+            vcpus=vm.vcpus,
+            memory=memory[vm.memory_bytes],
+            assigned_bytes=vm.memory_bytes,
+        )
+        for place, (vm, owner) in enumerate(zip(sizing.vms, sizing.owners, strict=True))
+        if owner is not None and not vm.is_template
+    )
+    record = ClusterRecord(
+        name=plan.cluster,
+        domain="corp.example",
+        profile=profile,
+        nodes=node_records(sizing.nodes),
+        vms=vms,
+        sans=(San(SanId(0), "SAN1", GIGABIT),),
+        luns=(Lun(LunId(0), "Witness", SanId(0), GIB, LunUse.WITNESS, NodeId(0)),),
+        networks=usual_networks(),
+        links=usual_links(count, GIGABIT),
+        quorum=QuorumSettings(usual_quorum(count, profile)),
+    )
+    return Cluster(record)
 
 
 def _moving(listed: MachineList, plan: SizingPlan) -> tuple[ListedVm, ...]:
@@ -426,6 +484,23 @@ def planned_nodes(listed: MachineList, plan: SizingPlan) -> tuple[PlannedNode, .
     return tuple(
         PlannedNode(name, _processor(host), host.memory_bytes, host.manufacturer, host.server)
         for name, host in zip(names, hosts, strict=True)
+    )
+
+
+def node_records(nodes: Sequence[PlannedNode]) -> tuple[Node, ...]:
+    """Return the planned nodes as those of a cluster."""
+    return tuple(
+        Node(
+            NodeId(row),
+            node.name,
+            processor=node.processor,
+            memory_bytes=node.memory_bytes,
+            root_reserve_bytes=usual_root_reserve_bytes(node.memory_bytes),
+            domain="corp.example",
+            manufacturer=node.manufacturer or "Contoso",
+            model=node.server or "Rack 2U",
+        )
+        for row, node in enumerate(nodes)
     )
 
 

@@ -38,9 +38,10 @@ class Expected:
         for move in moves:
             self._place[move.vm] = move.target
 
-    def differences(self, cluster: Cluster, under_way: Iterable[VmId] = ()) -> tuple[str, ...]:
-        """Return the differences as sentences, nodes first. `under_way` contains VMs that the plan is moving."""
-        return (*self._of_nodes(cluster), *self._of_vms(cluster, frozenset(under_way)))
+    def differences(self, cluster: Cluster, under_way: Iterable[VmId] = (), balanced: Iterable[VmId] = ()) -> tuple[str, ...]:
+        """Return the differences as sentences, nodes first. `under_way` contains VMs that the plan is moving, and
+        `balanced` those that may be on any node because load balancing has moved them."""
+        return (*self._of_nodes(cluster), *self._of_vms(cluster, frozenset(under_way), frozenset(balanced)))
 
     def _of_nodes(self, cluster: Cluster) -> Iterable[str]:
         for node in cluster.nodes.values():
@@ -55,7 +56,7 @@ class Expected:
             if node_id not in cluster.nodes:
                 yield tr("{node} was removed.", node=name)
 
-    def _of_vms(self, cluster: Cluster, under_way: frozenset[VmId]) -> Iterable[str]:
+    def _of_vms(self, cluster: Cluster, under_way: frozenset[VmId], balanced: frozenset[VmId]) -> Iterable[str]:
         for vm, place in self._place.items():
             record = cluster.vms.get(vm)
             if vm in under_way:
@@ -64,7 +65,7 @@ class Expected:
                 yield tr("{vm} was deleted.", vm=self._names[vm])
             elif not record.state.holds_memory:
                 yield tr("{vm} is {state}.", vm=record.name, state=vm_status(cluster, record).lower())
-            elif record.owner != place:
+            elif record.owner != place and vm not in balanced:
                 yield tr("{vm} is on {node}.", vm=record.name, node=node_name(cluster, record.owner))
         for record in cluster.vms.values():
             if record.state.holds_memory and record.id not in self._place:

@@ -87,6 +87,9 @@ def nothing_to_move(cluster: Cluster) -> str:
 
 def left_out_words(cluster: Cluster, one: LeftOut) -> str:
     """Describe a VM that can't be moved, with the reason."""
+    if one.target == one.source:
+        vm, node = vm_name(cluster, one.vm), node_name(cluster, one.source)
+        return tr("{vm} stays on {node}: {reason}.", vm=vm, node=node, reason=one.reason)
     return tr(
         "{vm} to {node}: {reason}.",
         vm=vm_name(cluster, one.vm),

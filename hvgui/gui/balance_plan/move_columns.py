@@ -51,7 +51,7 @@ def look(run: MoveRun) -> tuple[str, str]:
     if run.went_well:
         return ("circle-check", "good")
     if run.is_over:
-        cancelled = run.last is not None and run.last.state is TaskState.CANCELLED
+        cancelled = run.is_skipped or (run.last is not None and run.last.state is TaskState.CANCELLED)
         return ("x", "muted") if cancelled else ("circle-x", "bad")
     return ("circle", "muted") if run.last is None else ("arrow-move-right", "accent")
 
@@ -148,7 +148,7 @@ MOVE_FIELDS: Fields = {
 def taken_seconds(runs: Sequence[MoveRun]) -> float | None:
     """Return the total duration of all rounds without the time between them, or None if a move hasn't ended."""
     spans: dict[int, tuple[int, int]] = {}
-    for run in runs:
+    for run in (one for one in runs if not one.is_skipped):
         if run.last is None or run.last.ended_ns is None:
             return None
         asked, ended = spans.get(run.move.round, (run.last.asked_ns, run.last.ended_ns))

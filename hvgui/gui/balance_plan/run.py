@@ -1,5 +1,8 @@
 """Runs a plan in rounds. Each round starts after the previous one has ended and the cluster was checked again. The run
-belongs to the lab and continues if its window is closed."""
+belongs to the lab and continues if its window is closed.
+
+Load balancing that runs by itself has priority: the plan skips the moves that it has overtaken, and goes on.
+"""
 
 from __future__ import annotations
 
@@ -10,6 +13,7 @@ from PySide6.QtCore import QObject, Signal
 
 from hvgui.cluster.balance_plan import BalancePlan, PlannedMove
 from hvgui.cluster.events import Event
+from hvgui.cluster.ids import VmId
 from hvgui.cluster.units import format_clock
 from hvgui.gui.balance_plan.expected import Expected, told
 from hvgui.gui.look.translate import counted, tr
@@ -18,8 +22,12 @@ from hvgui.gui.model.followed import Followed, FollowedRuns
 from hvgui.lab.balancing.plans import request_of
 from hvgui.lab.messages.frames import Opening
 from hvgui.requests.migration import CancelMigration
+from hvgui.requests.placement import hosts_anti_affined
 from hvgui.requests.problems import blockers
-from hvgui.requests.request import vm_name
+from hvgui.requests.request import node_name, vm_name
+from hvgui.requests.storage_names import vm_names
+
+_BALANCING_EVENTS = ("vm-balanced", "tip-carried-out")
 
 
 class PlanStanding(enum.Enum):
@@ -42,6 +50,8 @@ class MoveRun(Followed):
     """One move of the plan."""
 
     move: PlannedMove
+    is_skipped: bool = False
+    """Load balancing has overtaken it. `refused` says how."""
 
 
 class PlanRun(QObject):
@@ -68,12 +78,14 @@ class PlanRun(QObject):
         """The last round that was started."""
         self.is_watched = False
         """Whether a window shows the plan."""
+        self.balanced: dict[VmId, None] = {}
+        """VMs that load balancing has begun to move since the plan was made."""
         self._goes_on = False
         self._rounds: list[FollowedRuns] = []
         self._present_ns, self._branch = bridge.time_ns, self._present_branch
         bridge.frame_arrived.connect(self._note_present)
         bridge.world_replaced.connect(self._take_world)
-        bridge.events_arrived.connect(self._look_for_crash)
+        bridge.events_arrived.connect(self._take_events)
 
     @property
     def is_under_way(self) -> bool:
@@ -128,14 +140,15 @@ class PlanRun(QObject):
             following.leave()
         self._bridge.frame_arrived.disconnect(self._note_present)
         self._bridge.world_replaced.disconnect(self._take_world)
-        self._bridge.events_arrived.disconnect(self._look_for_crash)
+        self._bridge.events_arrived.disconnect(self._take_events)
         self.setParent(None)
         self.deleteLater()
 
     def whats_changed(self) -> tuple[str, ...]:
-        """Return what differs from the plan's expectations, except for its own moves."""
+        """Return what differs from the plan's expectations, except for its own moves and, once it has begun,
+        those of load balancing."""
         under_way = [run.move.vm for run in self.of_round(self.round) if not run.is_over]
-        return self._expected.differences(self._bridge.cluster, under_way)
+        return self._expected.differences(self._bridge.cluster, under_way, self.balanced if self.has_begun else ())
 
     # Rounds
 
@@ -153,6 +166,7 @@ class PlanRun(QObject):
             self._rest(PlanStanding.CHANGED, tr("The cluster has changed. {what}", what=told(changed)))
             return
         wanted = self.of_round(self.round + 1)
+        self._skip_overtaken(wanted)
         hindered = self._hindered(wanted)
         if hindered:
             self._rest(PlanStanding.FAILED, hindered)
@@ -164,10 +178,29 @@ class PlanRun(QObject):
         following.changed.connect(self._look)
         following.submit()
 
+    def _skip_overtaken(self, runs: list[MoveRun]) -> None:
+        for run in runs if self.balanced else ():
+            why = self._overtaken(run)
+            if why:
+                run.is_skipped, run.refused = True, tr("Skipped: {why}", why=why)
+
+    def _overtaken(self, run: MoveRun) -> str:
+        """Return why a move is no longer right after what load balancing did. Empty: it still is."""
+        cluster, move = self._bridge.cluster, run.move
+        if move.vm in self.balanced:
+            return tr("Load balancing has moved {vm}.", vm=run.name)
+        found = blockers(request_of(move).check(cluster))
+        if found:
+            return found[0].message
+        if hosts_anti_affined(cluster, cluster.vms[move.vm], move.target):
+            node = node_name(cluster, move.target)
+            return tr("{node} now hosts a virtual machine with the same anti-affinity class.", node=node)
+        return ""
+
     def _hindered(self, runs: list[MoveRun]) -> str:
         cluster = self._bridge.cluster
         for run in runs:
-            found = blockers(run.request.check(cluster)) if run.request is not None else ()
+            found = blockers(run.request.check(cluster)) if run.request is not None and not run.is_skipped else ()
             if found:
                 return tr("Can't start round {round}: {why}", round=run.move.round, why=str(found[0]))
         return ""
@@ -177,20 +210,29 @@ class PlanRun(QObject):
         if not self.is_under_way or not all(run.is_over for run in runs):
             self.changed.emit()
             return
-        failed = [run for run in runs if not run.went_well]
+        # Load balancing may have been first between the check of a move and its request.
+        self._skip_overtaken([run for run in runs if run.refused and run.task is None])
+        failed = [run for run in runs if not run.went_well and not run.is_skipped]
         self._expected.moved(run.move for run in runs if run.went_well)
         if failed:
             self._rest(PlanStanding.FAILED, _failure(failed))
         elif self.round == self.plan.rounds:
-            self._rest(
-                PlanStanding.DONE,
-                counted(self.made, "The migration was completed.", "All {count} migrations were completed."),
-                "info",
-            )
+            self._rest(PlanStanding.DONE, self._done_words(), "info")
         elif self._goes_on:
             self._begin_round()
         else:
             self._rest(PlanStanding.READY, self._rest_words(), "info")
+
+    def _done_words(self) -> str:
+        said = counted(self.made, "The migration was completed.", "All {count} migrations were completed.")
+        if self.made < len(self.moves):
+            said = tr("{made} of {all} migrations were completed, and the rest skipped.", made=self.made, all=len(self.moves))
+        cluster = self._bridge.cluster
+        moved = [vm for vm in self.balanced if vm in cluster.vms]
+        if moved:
+            text = "Load balancing moved {vms} meanwhile, so the result differs from the plan."
+            said += " " + tr(text, vms=vm_names(cluster, moved))
+        return said
 
     def _rest_words(self) -> str:
         left = self.plan.rounds - self.round
@@ -232,7 +274,10 @@ class PlanRun(QObject):
             tr("The plan has ended because the lab changed to another moment, {moment}.", moment=moment),
         )
 
-    def _look_for_crash(self, events: tuple[Event, ...]) -> None:
+    def _take_events(self, events: tuple[Event, ...]) -> None:
+        """Note what load balancing moves, and end the plan if the engine has stopped."""
+        if self.standing is not PlanStanding.DONE and not self._is_past:
+            self.balanced.update((one.vm, None) for one in events if one.code in _BALANCING_EVENTS and one.vm is not None)
         crash = next((event for event in events if event.code == "engine-crash"), None)
         if crash is not None and self.is_under_way:
             self._rest(PlanStanding.FAILED, crash.message)

@@ -30,7 +30,7 @@ def standing_words(run: PlanRun, bridge: Bridge, changed: tuple[str, ...]) -> tu
         case PlanStanding.FAILED:
             return f"{run.reason} " + tr(_AGAIN), "bad"
         case PlanStanding.DONE:
-            return _done(run), "good"
+            return _done(run), "warning" if run.balanced else "good"
     return _ready(run, changed)
 
 

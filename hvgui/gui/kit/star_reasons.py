@@ -49,8 +49,8 @@ def why_html(cluster: Cluster, target: Target) -> str:
         return f"<p><b>{name}</b> &nbsp; <span style='color:{scheme.bad}'>{escape(head)}</span></p>{rules}"
     head = f"{escape(stars_words(target.stars))}, {escape(_policy(target))}"
     rows = "".join(_row(left, decides=number == 0) for number, left in enumerate(target.lefts))
-    tint = scheme.warning if target.uncovered else scheme.good
-    sign = "&#9888;" if target.uncovered else "&#10003;"
+    is_good = target.is_cover_known and not target.uncovered
+    tint, sign = (scheme.good, "&#10003;") if is_good else (scheme.warning, "&#9888;")
     cover = f"<p><span style='color:{tint}'>{sign}</span> {escape(_cover(cluster, target))}</p>"
     rules = "".join(_rule(one) for one in target.problems)
     return f"<p><b>{name}</b> &nbsp; {head}</p><table cellspacing='0' cellpadding='2'>{rows}</table>{cover}{rules}"
@@ -97,8 +97,10 @@ def _row(left: Left, *, decides: bool) -> str:
 
 
 def _cover(cluster: Cluster, target: Target) -> str:
+    if not target.uncovered and not target.is_cover_known:
+        return tr("It isn't known whether the cluster keeps its N-1 capacity. What if simulates it.")
     if not target.uncovered:
-        return tr("The cluster can sustain the failure of any one node as before.")
+        return tr("The cluster can sustain the same node failures as before.")
     names = ", ".join(node_name(cluster, node) for node in target.uncovered[:3])
     return tr(
         "If {nodes} failed, the other nodes couldn't host all of its virtual machines. The rating is one star lower.",

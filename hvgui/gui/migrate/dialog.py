@@ -253,7 +253,11 @@ class MigrateDialog(LiveDialog):
             self.graphs.show_scene(scene)
         words, tone = self._verdict(scene)
         worse = self._consequences() if tone in ("good", "warning") else Assessment()
-        self.verdict.say(*worse.added_to(words, tone), worse.basis)
+        words, tone = worse.added_to(words, tone)
+        if tone == "good" and self.runs is None and self._preview is None:
+            rest = tr("Checking N-1 capacity...") if self.forecast.is_coming else tr("N-1 capacity wasn't checked.")
+            words, tone = f"{words} {rest}", "muted"
+        self.verdict.say(words, tone, worse.basis)
         if self.page.list is not None:
             self.page.list.refresh()
         elif scene is not None:

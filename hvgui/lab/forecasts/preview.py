@@ -142,67 +142,96 @@ def preview(
     clock: Callable[[], float] = time.thread_time,
 ) -> Preview:
     """Make the requests in `fork`, which is changed, and follow them to their end. `pause` is called between steps."""
-    asked_ns, deadline, before = fork.now_ns, clock() + MAX_WORK_SECONDS, set(fork.cluster.vms)
+    trial = _Trial(fork, question, pause, clock)
     at_first = fork.cluster.fork() if question.assesses else None
-    recording = _Recording(question.metrics)
-    recording.take(fork)
-    begun: set[TaskId] = set()
-
-    def refusal_of(requests: tuple[Request, ...]) -> Preview | None:
-        """Make requests until one is refused."""
-        for request in requests:
-            outcome = run.apply(fork, request, recording)
-            if not outcome.accepted:
-                return Preview(asked_ns, outcome.problems, np.zeros(0), {one: np.zeros(0) for one in question.metrics})
-            begun.update(one for one in (outcome.task, outcome.operation) if one is not None)
-        return None
-
-    if refusal := refusal_of(question.requests):
-        return refusal
-    vm = fork.cluster.vms.get(question.migrating) if question.migrating is not None else None
-    if vm is not None and vm.task in fork.cluster.tasks:
-        recording.migration = fork.cluster.tasks[vm.task]
-        begun.add(vm.task)
-
-    new = fork.cluster.vms.keys() - before
-
-    def is_complete() -> bool:
-        # The start of a new VM follows its import as a task of its own.
-        begun.update(task.id for task in fork.cluster.tasks.values() if task.vm in new and task.kind is TaskKind.START)
-        return begun.isdisjoint(fork.cluster.tasks) and all(
-            one.id not in begun for one in fork.cluster.operations.running
-        )
-
-    def is_late() -> bool:
-        pause()
-        recording.note_phase(fork)
-        return clock() >= deadline
-
-    def complete() -> None:
-        if not is_complete():
-            horizon_ns = asked_ns + nanoseconds(_HORIZON_SECONDS)
-            run.advance_to(fork, horizon_ns, recording, lambda: is_late() or is_complete())
-
-    complete()
-    if question.then and is_complete():
-        if refusal := refusal_of(question.then):
-            return refusal
-        complete()
-    duration_seconds = in_seconds(fork.now_ns - asked_ns) if is_complete() else None
+    refusals = trial.carry_out()
+    if refusals is not None:
+        return Preview(trial.asked_ns, refusals, np.zeros(0), {one: np.zeros(0) for one in question.metrics})
+    duration_seconds = in_seconds(fork.now_ns - trial.asked_ns) if trial.is_complete() else None
     worse = Assessment() if at_first is None else consequences(at_first, fork)
     if duration_seconds is not None:
-        whole_seconds = max(question.min_seconds, duration_seconds + question.seconds_after)
-        run.advance_to(fork, asked_ns + nanoseconds(whole_seconds), recording, is_late)
-    return Preview(
-        asked_ns,
-        (),
-        (np.array(recording.times_ns) - asked_ns) / 1e9,
-        dict(zip(question.metrics, np.array(recording.rows).T, strict=True)),
-        duration_seconds,
-        tuple(task for task in recording.tasks if task.id in begun),
-        tuple(recording.events),
-        tuple(vm for vm in fork.cluster.vms.values() if vm.id in question.vms or vm.id not in before),
-        progress=tuple(recording.progress),
-        phases=tuple(recording.phases),
-        consequences=worse,
-    )
+        trial.record_until(max(question.min_seconds, duration_seconds + question.seconds_after))
+    return trial.result(duration_seconds, worse)
+
+
+class _Trial:
+    """Makes the requests of a question in a copy of the simulation, and follows their tasks."""
+
+    def __init__(
+        self, fork: World, question: PreviewQuestion, pause: Callable[[], None], clock: Callable[[], float]
+    ) -> None:
+        self.asked_ns = fork.now_ns
+        self._fork, self._question, self._pause, self._clock = fork, question, pause, clock
+        self._deadline = clock() + MAX_WORK_SECONDS
+        self._old_vms, self._new_vms = set(fork.cluster.vms), set[VmId]()
+        self._begun: set[TaskId] = set()
+        self._recording = _Recording(question.metrics)
+        self._recording.take(fork)
+
+    def carry_out(self) -> tuple[Problem, ...] | None:
+        """Make all requests and wait for their end. Return why one was refused, or None."""
+        refusals = self._make(self._question.requests)
+        if refusals is not None:
+            return refusals
+        self._follow_migration()
+        self._new_vms = self._fork.cluster.vms.keys() - self._old_vms
+        self._complete()
+        if self._question.then and self.is_complete():
+            refusals = self._make(self._question.then)
+            if refusals is None:
+                self._complete()
+        return refusals
+
+    def is_complete(self) -> bool:
+        """Return whether all tasks and operations of the requests have ended."""
+        cluster, begun = self._fork.cluster, self._begun
+        # The start of a new VM follows its import as a task of its own.
+        begun.update(one.id for one in cluster.tasks.values() if one.vm in self._new_vms and one.kind is TaskKind.START)
+        return begun.isdisjoint(cluster.tasks) and all(one.id not in begun for one in cluster.operations.running)
+
+    def record_until(self, seconds: float) -> None:
+        """Let time pass until so long after the first request."""
+        run.advance_to(self._fork, self.asked_ns + nanoseconds(seconds), self._recording, self._is_late)
+
+    def result(self, duration_seconds: float | None, worse: Assessment) -> Preview:
+        """Return what was recorded."""
+        question, recording, vms = self._question, self._recording, self._fork.cluster.vms.values()
+        return Preview(
+            self.asked_ns,
+            (),
+            (np.array(recording.times_ns) - self.asked_ns) / 1e9,
+            dict(zip(question.metrics, np.array(recording.rows).T, strict=True)),
+            duration_seconds,
+            tuple(task for task in recording.tasks if task.id in self._begun),
+            tuple(recording.events),
+            tuple(vm for vm in vms if vm.id in question.vms or vm.id not in self._old_vms),
+            progress=tuple(recording.progress),
+            phases=tuple(recording.phases),
+            consequences=worse,
+        )
+
+    def _make(self, requests: tuple[Request, ...]) -> tuple[Problem, ...] | None:
+        """Make requests until one is refused, and return why."""
+        for request in requests:
+            outcome = run.apply(self._fork, request, self._recording)
+            if not outcome.accepted:
+                return outcome.problems
+            self._begun.update(one for one in (outcome.task, outcome.operation) if one is not None)
+        return None
+
+    def _follow_migration(self) -> None:
+        cluster, migrating = self._fork.cluster, self._question.migrating
+        vm = cluster.vms.get(migrating) if migrating is not None else None
+        if vm is not None and vm.task in cluster.tasks:
+            self._recording.migration = cluster.tasks[vm.task]
+            self._begun.add(vm.task)
+
+    def _complete(self) -> None:
+        if not self.is_complete():
+            horizon_ns = self.asked_ns + nanoseconds(_HORIZON_SECONDS)
+            run.advance_to(self._fork, horizon_ns, self._recording, lambda: self._is_late() or self.is_complete())
+
+    def _is_late(self) -> bool:
+        self._pause()
+        self._recording.note_phase(self._fork)
+        return self._clock() >= self._deadline

@@ -9,6 +9,7 @@ from collections.abc import Callable
 from pathlib import Path
 
 from hypothesis import HealthCheck, given, settings
+import pytest
 from msgspec.structs import replace
 from PySide6.QtCore import QObject
 
@@ -132,6 +133,32 @@ def test_the_next_round_waits_for_the_last_move_of_the_one_before(
     office_bridge.tick()
     assert run.round == 2
     assert [one.vm for one in stand_in.submitted if isinstance(one, LiveMigrate)] == [one.move.vm for one in run.moves]
+
+
+@pytest.mark.parametrize(("is_planned", "is_balanced"), [(False, True), (True, True), (False, False)])
+def test_only_load_balancing_may_move_a_vm_in_mid_plan(
+    office_bridge: Bridge, stand_in: StandInSession, *, is_planned: bool, is_balanced: bool
+) -> None:
+    run, vms = _begun(office_bridge, stand_in), office_bridge.cluster.vms
+    first, second = run.moves
+    others = (vm for vm in vms.values() if vm.is_running and vm.id not in (first.vm, second.vm))
+    moved = vms[second.move.vm] if is_planned else next(vm for vm in others if not vm.anti_affinity)
+    task = _task_of(first)
+    stand_in.put(task, replace(moved, owner=NodeId((moved.owner + 2) % 3)))
+    if is_balanced:
+        stand_in.say(events=(Event(-1, 0, Level.INFORMATION, "vm-balanced", "It moves.", vm=moved.id),))
+    office_bridge.tick()
+    stand_in.cluster.put(replace(vms[first.move.vm], owner=first.move.target))
+    stand_in.end(replace(task, state=TaskState.SUCCEEDED, phase=Phase.ENDED, ended_ns=0))
+    office_bridge.tick()
+    if not is_balanced:
+        assert (run.standing, len(stand_in.submitted)) == (PlanStanding.CHANGED, 1)
+    elif is_planned:
+        assert (run.standing, len(stand_in.submitted)) == (PlanStanding.DONE, 1)
+        assert second.refused == f"Skipped: Load balancing has moved {moved.name}."
+        assert run.reason.startswith("1 of 2 migrations were completed")
+    else:
+        assert (run.standing, len(stand_in.submitted)) == (PlanStanding.RUNNING, 2)
 
 
 def test_failed_move_ends_the_plan(office_bridge: Bridge, stand_in: StandInSession) -> None:
