@@ -13,6 +13,7 @@ from hvgui.cli.exits import BadInputError
 from hvgui.cli.options import Options
 from hvgui.cli.terminal import progress
 from hvgui.cluster.events import Level
+from hvgui.cluster.profiles import PROFILES
 from hvgui.cluster.units import format_bytes, parse_bytes
 from hvgui.exchange.findings import Finding
 from hvgui.exchange.tables.any_table import ColumnMeaning, OpenQuestionError
@@ -20,7 +21,7 @@ from hvgui.exchange.tables.machine_list import ColumnUse, MachineList, TableQues
 from hvgui.exchange.tables.opening import open_table
 from hvgui.exchange.tables.sized_lab import SizedLab, sized_lab
 from hvgui.exchange.tables.sizing import NewNodes, Proposal, Sizing, SizingPlan, proposed, sized
-from hvgui.exchange.tables.table import TableError
+from hvgui.exchange.tables.table import TableError, VmLimit
 
 _MOST_NAMED = 5
 _MOST_UNUSED = 12
@@ -63,7 +64,7 @@ def planned_lab(options: Options) -> TablePlan:
 
 def _machines(options: Options) -> MachineList:
     with progress("Reading") as shown:
-        opened = open_table(Path(options.file), lambda what: shown.reached(0, 1, what))
+        opened = open_table(Path(options.file), lambda what: shown.reached(0, 1, what), _limit(options))
     columns = dict(opened.columns)
     for text in options.columns or ():
         name, equals, heading = text.partition("=")
@@ -91,6 +92,20 @@ def _machines(options: Options) -> MachineList:
                 f"--answer: there is no question about '{subject[:60]}'. Questions: {', '.join(asked) or 'none'}"
             )
     return listed
+
+
+def _limit(options: Options) -> VmLimit | None:
+    """Return the limit on the VMs that the options select. None: the release is unknown, which the plan reports."""
+    profile, patterns = PROFILES.get(options.profile or SizingPlan().profile), options.clusters
+
+    def is_chosen(cluster: str) -> bool:
+        return patterns is None or any(_matches(cluster, pattern) for pattern in patterns)
+
+    return None if profile is None else VmLimit(profile, is_chosen, with_off=options.include_off)
+
+
+def _matches(cluster: str, pattern: str) -> bool:
+    return fnmatchcase(cluster.casefold(), pattern.casefold())
 
 
 def _how_to_answer(question: TableQuestion) -> str:
@@ -127,7 +142,7 @@ def _clusters(patterns: Sequence[str] | None, listed: MachineList) -> tuple[str,
         return None
     found = []
     for pattern in patterns:
-        matching = [one for one in listed.clusters if fnmatchcase(one.casefold(), pattern.casefold())]
+        matching = [one for one in listed.clusters if _matches(one, pattern)]
         if not matching:
             there = ", ".join(one or "''" for one in listed.clusters[:10])
             raise ValueError(f"The cluster '{pattern[:60]}' wasn't found in {listed.source}. Available: {there}.")

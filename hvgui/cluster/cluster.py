@@ -19,6 +19,7 @@ from hvgui.cluster.ids import LunId, NetworkId, NodeId, SanId, TaskId, VmId, Vol
 from hvgui.cluster.load_watch import LoadWatch, Tips
 from hvgui.cluster.machines import VirtualMachine
 from hvgui.cluster.maintenance import MaintenancePlan
+from hvgui.cluster.memory_files import memory_file_bytes, memory_file_lun
 from hvgui.cluster.migration_settings import MigrationSettings
 from hvgui.cluster.networks import Link, Network
 from hvgui.cluster.nodes import Node
@@ -423,8 +424,16 @@ class Cluster:
         return self._on_storage.vms_on_lun(lun)
 
     def lun_used_bytes(self, lun: LunId) -> int:
-        """Return how much of a LUN without a Cluster Shared Volume the virtual disk files use."""
-        return self._on_storage.lun_used_bytes(lun)
+        """Return how much of a LUN without a Cluster Shared Volume the virtual disk files use, and the memory files
+        as far as there is room for them."""
+        disk_bytes = self._on_storage.lun_used_bytes(lun)
+        vms = (self.vms[vm] for vm in self._on_storage.vms_on_lun(lun))
+        memory_bytes = sum(memory_file_bytes(self.profile, vm) for vm in vms if memory_file_lun(vm) == lun)
+        return (
+            disk_bytes + min(memory_bytes, max(0, self.luns[lun].size_bytes - disk_bytes))
+            if memory_bytes
+            else disk_bytes
+        )
 
 
 _ALL_SLOTS = attrgetter(*Cluster.__slots__)

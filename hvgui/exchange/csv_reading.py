@@ -47,7 +47,7 @@ class AmbiguousNumberError(ValueError):
     """Raised for a number like `1.234` if the file doesn't show whether the dot separates thousands or decimals."""
 
 
-class CsvRow(msgspec.Struct, frozen=True):
+class CsvRow(msgspec.Struct, frozen=True, gc=False):
     """One row, and the line of the file on which it ends."""
 
     line: int
@@ -74,11 +74,12 @@ def read_csv(text: str) -> CsvTable:
 def _rows(text: str, separator: str, before: int = 0) -> list[CsvRow]:
     csv.field_size_limit(_LONGEST_CELL)
     reader = csv.reader(io.StringIO(text, newline=""), delimiter=separator, strict=True)
+    has_guards = "'" in text
     try:
         return [
-            CsvRow(reader.line_num + before, [without_guard(cell) for cell in cells])
+            CsvRow(reader.line_num + before, [without_guard(cell) for cell in cells] if has_guards else cells)
             for cells in reader
-            if any(cell.strip() for cell in cells)
+            if "".join(cells).strip()
         ]
     except csv.Error as error:
         raise NotCsvError(reader.line_num + before, str(error)) from None

@@ -144,7 +144,7 @@ class _Builder:
         if not vm.highly_available:
             return vm
         lun = LunId(len(self._luns))
-        size = _stepped(sum(disk.size_bytes for disk in vm.disks))
+        size = _stepped(sum(disk.size_bytes for disk in vm.disks) + vm.memory.settings.most_bytes)
         san = SanId(self._plan.site_of(vm.owner) if self._plan.storage_per_site else 0)
         self._luns.append(Lun(lun, f"LUN {vm.name}", san, size, LunUse.VM, vm.owner))
         return msgspec.structs.replace(

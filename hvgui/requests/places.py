@@ -139,7 +139,16 @@ class Places:
             explanation += f", but the other nodes could no longer host all virtual machines of {names} if it failed"
         stars = max(LEAST_STARS, stars)
         return Target(
-            node, stars, problems, explanation, scarcest.resource.value, left, lefts, uncovered, policy=self.policy, is_cover_known="unknown" not in changed.values()
+            node,
+            stars,
+            problems,
+            explanation,
+            scarcest.resource.value,
+            left,
+            lefts,
+            uncovered,
+            policy=self.policy,
+            is_cover_known="unknown" not in changed.values(),
         )
 
     # Remaining capacity

@@ -11,7 +11,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.ids import LunId, NodeId, VolumeId
 from hvgui.cluster.labels import label
 from hvgui.cluster.machines import VirtualMachine, VmState
-from hvgui.cluster.memory_files import memory_file_bytes, memory_file_volume
+from hvgui.cluster.memory_files import memory_file_bytes, memory_file_lun, memory_file_volume
 from hvgui.cluster.profiles import capabilities
 from hvgui.cluster.shared_disks import others_with
 from hvgui.cluster.storage import DiskKey, DiskKind, LunUse, VirtualDisk
@@ -147,7 +147,7 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
     def _room(self, cluster: Cluster, going: Relocation) -> Iterator[Problem]:
         place = place_of(cluster, VirtualDisk("", 0, volume=self.volume, lun=self.lun))
         vm = cluster.vms[self.vm]
-        arrives = self.volume not in (None, memory_file_volume(vm))
+        arrives = self.volume not in (None, memory_file_volume(vm)) or self.lun not in (None, memory_file_lun(vm))
         needed_bytes = going.size_bytes + (memory_file_bytes(cluster.profile, vm) if arrives else 0)
         there = replace(vm, disks=(*vm.disks, *(file for _, file in going.files)))
         yield from slow_storage_problems(cluster, there)

@@ -6,7 +6,7 @@ from __future__ import annotations
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.machines import VirtualMachine, VmState
-from hvgui.cluster.memory_files import memory_file_volume, reserves_memory_file
+from hvgui.cluster.memory_files import memory_file_lun, memory_file_volume, reserves_memory_file
 from hvgui.cluster.slow_storage import slow_san
 from hvgui.cluster.storage import DiskKind, VirtualDisk
 from hvgui.cluster.units import MIB, format_bytes, format_seconds
@@ -84,11 +84,12 @@ def save_room_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, .
 
 
 def _file_problems(cluster: Cluster, vm: VirtualMachine, refusal: str, remedy: str) -> tuple[Problem, ...]:
-    found = memory_file_volume(vm)
-    volume = None if found is None else cluster.volumes.get(found)
-    if volume is None or vm.memory_bytes <= volume.size_bytes - volume.used_bytes:
+    volume, lun = memory_file_volume(vm), memory_file_lun(vm)
+    is_there = volume in cluster.volumes or lun in cluster.luns
+    place = place_of(cluster, VirtualDisk("", 0, volume=volume, lun=lun)) if is_there else None
+    if place is None or vm.memory_bytes <= place[2]:
         return ()
-    text = f"{refusal} because {volume.name} has less than {format_bytes(vm.memory_bytes)} free for its memory file."
+    text = f"{refusal} because {place[0]} has less than {format_bytes(vm.memory_bytes)} free for its memory file."
     return (Problem("no-room", text, remedy),)
 
 

@@ -14,6 +14,7 @@ from hvgui.cluster.consistency import inconsistencies
 from hvgui.cluster.guest_disks import DiskContents, Partition, PartitionStyle
 from hvgui.cluster.ids import LunId, NodeId, SanId, VmId, VolumeId
 from hvgui.cluster.machines import VirtualMachine
+from hvgui.cluster.memory_files import memory_file_lun
 from hvgui.cluster.net_changes import NetChanges
 from hvgui.cluster.nodes import NodeState
 from hvgui.cluster.records import Changes, ClusterRecord
@@ -223,7 +224,8 @@ def test_index_always_matches_a_recount(steps: list[tuple[int, list[tuple[str, i
             assert checked.vms_on_volume(VOLUME) == ids(vms, lambda disk: disk.volume == VOLUME)
             assert checked.vms_on_lun(LunId(1)) == ids(vms, lambda disk: disk.lun == LunId(1))
             files = (disk for vm in vms for disk in vm.disks if disk.lun == 1 and disk.kind is not DiskKind.PHYSICAL)
-            assert checked.lun_used_bytes(LunId(1)) == sum(disk.file_bytes for disk in files)
+            memory_bytes = sum(vm.memory_bytes for vm in vms if memory_file_lun(vm) == 1)
+            assert checked.lun_used_bytes(LunId(1)) == memory_bytes + sum(disk.file_bytes for disk in files)
 
 
 def ids(vms: list[VirtualMachine], matches: Callable[[VirtualDisk], bool]) -> tuple[VmId, ...]:

@@ -9,6 +9,7 @@ import pytest
 from msgspec.structs import replace
 
 from hvgui import Lab, RefusedError
+from hvgui.cluster.ids import LunId
 from hvgui.cluster.machines import VmState
 from hvgui.cluster.membership import standing
 from hvgui.cluster.units import GIB
@@ -214,6 +215,18 @@ def test_vm_cannot_start_without_room_for_its_memory_file() -> None:
     lab.run_until_idle()
     with pytest.raises(RefusedError, match="can't be saved"):
         lab.quick_migrate("APP", "NODE2")
+
+
+def test_memory_file_takes_room_on_a_dedicated_lun() -> None:
+    lab = Lab.sample("article-lab")
+    cluster, vm = lab.world.cluster, lab.world.cluster.vms[lab.vms["FS01"].id]
+    lun = cluster.luns[vm.disks[0].lun or LunId(0)]
+    running_bytes = cluster.lun_used_bytes(lun.id)
+    lab.turn_off("FS01")
+    assert running_bytes - cluster.lun_used_bytes(lun.id) == vm.memory_bytes
+    cluster.put(replace(lun, size_bytes=running_bytes - GIB))
+    with pytest.raises(RefusedError, match="LUN FS01 has less than 2 GB free for its memory file"):
+        lab.start("FS01")
 
 
 # Latency

@@ -130,7 +130,7 @@ def test_snapshot_of_a_saved_vm_copies_its_memory_and_needs_space() -> None:
 def test_snapshot_memory_takes_space_on_a_lun_too() -> None:
     lab = snapshot_lab(busy_guest(lun=OWN), state=VmState.RUNNING)
     taken(lab)
-    assert lab.world.cluster.lun_used_bytes(OWN) == 12 * GIB
+    assert lab.world.cluster.lun_used_bytes(OWN) == 14 * GIB, "the disk, the memory file, and the saved memory"
     every_byte_is_counted(lab)
 
 

@@ -11,7 +11,7 @@ from engine_world import Lab
 from hvgui.cluster.consistency import inconsistencies
 from hvgui.cluster.ids import NodeId, VmId, VolumeId
 from hvgui.cluster.machines import VirtualMachine, VmState
-from hvgui.cluster.memory_files import memory_file_bytes, memory_file_volume
+from hvgui.cluster.memory_files import memory_file_bytes, memory_file_lun, memory_file_volume
 from hvgui.cluster.snapshots import by_id, children, shown
 from hvgui.cluster.storage import DiskKind, VirtualDisk
 from hvgui.cluster.units import GIB, NANOSECONDS
@@ -239,7 +239,10 @@ class SnapshotsInAnyOrder(RuleBasedStateMachine):
         assert cluster.volumes[VolumeId(VOLUME1)].used_bytes == sum(
             size for disk, size in sizes if disk.volume == VOLUME1
         )
-        assert cluster.lun_used_bytes(OWN) == sum(size for disk, size in sizes if disk.lun == OWN)
+        on_lun = sum(
+            memory_file_bytes(cluster.profile, vm) for vm in cluster.vms.values() if memory_file_lun(vm) == OWN
+        )
+        assert cluster.lun_used_bytes(OWN) == on_lun + sum(size for disk, size in sizes if disk.lun == OWN)
         for disk in files:
             footer = 512 if disk.kind is DiskKind.FIXED else 0
             assert 0 <= disk.rewritten_bytes <= disk.file_bytes <= disk.size_bytes + footer

@@ -3,16 +3,20 @@
 from __future__ import annotations
 
 import random
+from pathlib import Path
 
 import pytest
 from msgspec.structs import replace
 
 from hvgui.cluster.consistency import inconsistencies
 from hvgui.cluster.machines import VmState
+from hvgui.cluster.profiles import PROFILES
 from hvgui.cluster.units import GIB, TIB
 from hvgui.exchange.tables.machine_list import ListedDisk, ListedHost, ListedVm, MachineList
+from hvgui.exchange.tables.opening import open_table
 from hvgui.exchange.tables.sized_lab import sized_lab
 from hvgui.exchange.tables.sizing import NewNodes, SizingPlan, plan_problem, proposed, sized
+from hvgui.exchange.tables.table import TableError, VmLimit
 
 NODES = NewNodes(count=3, memory_bytes=72 * GIB)
 """64 GB for VMs each."""
@@ -145,3 +149,21 @@ def test_too_many_vms_are_refused_but_one_source_cluster_can_be_planned() -> Non
     listed = replace(listed, vms=(*listed.vms[1:], replace(listed.vms[0], cluster="TEST")))
     assert "up to 8,000 VMs, not 8,001. Select one cluster" in plan_problem(listed, SizingPlan(new_nodes=NODES))
     assert sized(listed, SizingPlan(new_nodes=NODES, clusters=("TEST",))).survives_one
+
+
+@pytest.mark.parametrize("headings", ["Name,State,Cluster,Memory GB,Template", "VM,Powerstate,Cluster,Memory,Template"])
+def test_too_many_vms_are_refused_before_the_rest_is_read(tmp_path: Path, headings: str) -> None:
+    profile, path = PROFILES["2008 R2"], tmp_path / "vms.csv"
+    most = profile.limits.vms
+    rows = [f"VM{row},poweredOn,North,1024,False" for row in range(most)]
+    rows += ["OLD,poweredOff,North,1024,False", "BASE,poweredOn,North,1024,True", "FAR,poweredOn,South,1024,False"]
+    path.write_text("\n".join([headings, *rows]))
+
+    def read(*clusters: str, with_off: bool = False) -> MachineList:
+        opened = open_table(path, limit=VmLimit(profile, clusters.__contains__, with_off=with_off))
+        return opened.read(opened.columns)
+
+    assert len(read("North").vms) == most + 3
+    for clusters, with_off in ((("North", "South"), False), (("North",), True)):
+        with pytest.raises(TableError, match=f"up to {most:,} VMs, and the table has more. Select one cluster"):
+            read(*clusters, with_off=with_off)

@@ -7,7 +7,7 @@ from msgspec.structs import replace
 from hvgui.cluster.consistency import inconsistencies
 from hvgui.cluster.ids import VmId
 from hvgui.cluster.machines import VirtualMachine, VmState
-from hvgui.cluster.memory_files import memory_file_volume, memory_files
+from hvgui.cluster.memory_files import memory_file_bytes, memory_file_lun, memory_file_volume, memory_files
 from hvgui.cluster.profiles import PROFILES, Profile
 from hvgui.cluster.snapshots import by_id
 from hvgui.cluster.storage import DiskKind
@@ -62,7 +62,8 @@ def every_byte_is_counted(lab: MemoryLab) -> None:
     own = memory_files(cluster.profile, (vm,))[VOLUME1]
     own -= lab.world.uncounted_bytes.get(vm.id, 0) if memory_file_volume(vm) == VOLUME1 else 0
     assert cluster.volumes[VOLUME1].used_bytes == own + sum(size for disk, size in sizes if disk.volume == VOLUME1)
-    assert cluster.lun_used_bytes(OWN) == sum(size for disk, size in sizes if disk.lun == OWN)
+    on_lun = memory_file_bytes(cluster.profile, vm) if memory_file_lun(vm) == OWN else 0
+    assert cluster.lun_used_bytes(OWN) == on_lun + sum(size for disk, size in sizes if disk.lun == OWN)
     paths = [disk.path for disk in (*files, *loose) if disk.kind is not DiskKind.PHYSICAL]
     assert len(set(paths)) == len(paths)
     every_parent_is_there(vm)

@@ -284,7 +284,9 @@ def test_sizing_and_its_proposal_never_promise_more_than_the_assessment(seed: in
     """Without a planned overcommitment, the platform's own limits on virtual processors decide."""
     dice = random.Random(seed)
     vms = tuple(
-        ListedVm(f"VM{row}", vcpus=dice.choice([2, 4]), memory_bytes=dice.choice([1, 1, 2] if seed % 2 else [1, 20]) * GIB)
+        ListedVm(
+            f"VM{row}", vcpus=dice.choice([2, 4]), memory_bytes=dice.choice([1, 1, 2] if seed % 2 else [1, 20]) * GIB
+        )
         for row in range(dice.randint(20, 40))
     )
     nodes = NewNodes(dice.randint(2, 6), "xeon-e5540", 1, 128 * GIB)

@@ -59,7 +59,10 @@ def why_it_stays(cluster: Cluster, placement: ChangingOwners, vm: VirtualMachine
     apart = np.array([not placement.meets(row, node) for node in range(of.nodes)])
     tests = (
         (of.serves, "no other node accepts virtual machines"),
-        (of.goes[of.vm_class[row]], "no other node is a possible owner with the processor, storage and switches it needs"),
+        (
+            of.goes[of.vm_class[row]],
+            "no other node is a possible owner with the processor, storage and switches it needs",
+        ),
         (of.rate[of.network[row], of.owner[row]] > 0.0, "no network connects its node to one that could host it"),
         (apart, "every node that could host it has a virtual machine that it is kept apart from"),
         (of.memory_bytes[row] <= placement.free, "no node that could host it has enough memory left"),

@@ -1,4 +1,4 @@
-"""Counts the memory files of VMs on their volumes, and warns of volumes that are almost full."""
+"""Counts the memory files of VMs on their volumes and LUNs, and warns of those that are almost full."""
 
 from __future__ import annotations
 
@@ -7,9 +7,9 @@ from typing import TYPE_CHECKING
 from msgspec.structs import replace
 
 from hvgui.cluster.events import Level
-from hvgui.cluster.ids import VolumeId
+from hvgui.cluster.ids import LunId, VolumeId
 from hvgui.cluster.machines import VirtualMachine, VmState
-from hvgui.cluster.memory_files import memory_file_bytes, memory_file_volume
+from hvgui.cluster.memory_files import memory_file_bytes, memory_file_lun, memory_file_volume
 from hvgui.cluster.units import format_bytes
 from hvgui.requests.storage_room import CRITICAL_FREE_BYTES, LOW_SHARE
 
@@ -24,6 +24,9 @@ def follow_memory_file(world: World, before: VirtualMachine | None, after: Virtu
         return
     old, was_on = (0, None) if before is None else (memory_file_bytes(profile, before), memory_file_volume(before))
     new, is_on = (0, None) if after is None else (memory_file_bytes(profile, after), memory_file_volume(after))
+    has_stopped = after is None or not after.state.holds_memory or not new
+    if old != new:
+        _watch_lun(world, memory_file_lun(vm), new - old, may_help=has_stopped)
     if (old, was_on) == (new, is_on):
         return
     counted = old - world.uncounted_bytes.pop(vm.id, 0)
@@ -32,7 +35,6 @@ def follow_memory_file(world: World, before: VirtualMachine | None, after: Virtu
         counted = 0
     if after is None or after.state is not VmState.CRITICAL or was_on != is_on:
         # Dynamic Memory changes thousands of files per second, so VMs that wait for space aren't rechecked each time.
-        has_stopped = after is None or not after.state.holds_memory or not new
         counted += _count(world, is_on, new - counted, may_help=has_stopped)
     if counted != new:
         world.uncounted_bytes[vm.id] = new - counted
@@ -51,6 +53,19 @@ def _count(world: World, volume_id: VolumeId | None, more_bytes: int, *, may_hel
         world.storage_changed[volume.lun] = None
     warn_if_low(world, volume.name, volume.size_bytes, before, after)
     return min(more_bytes, before)
+
+
+def _watch_lun(world: World, lun_id: LunId | None, more_bytes: int, *, may_help: bool) -> None:
+    """Follow up on a changed memory file on a dedicated LUN, whose used space follows from the records."""
+    lun = None if lun_id is None else world.cluster.luns.get(lun_id)
+    if lun is None:
+        return
+    after = lun.size_bytes - world.cluster.lun_used_bytes(lun.id)
+    is_awaited = may_help and more_bytes < 0 and bool(world.homeless)
+    if is_awaited or min(after, after + more_bytes) < CRITICAL_FREE_BYTES:
+        world.storage_changed[lun.id] = None
+    if after > 0:  # On a full LUN the file hasn't grown by that much.
+        warn_if_low(world, lun.name, lun.size_bytes, after + more_bytes, after)
 
 
 def warn_if_low(world: World, name: str, size_bytes: int, before_bytes: int, after_bytes: int) -> None:

@@ -33,6 +33,7 @@ from hvgui.exchange.tables.table import (
     SourceTable,
     TableError,
     Tables,
+    VmLimit,
     flag_in,
     is_total,
     power_of,
@@ -86,7 +87,9 @@ def first_table(tables: Tables) -> SourceTable:
     return best[1]
 
 
-def read_any_table(title: str, table: SourceTable, columns: Mapped, answers: Answers | None = None) -> MachineList:
+def read_any_table(
+    title: str, table: SourceTable, columns: Mapped, answers: Answers | None = None, limit: VmLimit | None = None
+) -> MachineList:
     """Return the VMs of a table by its columns. Raises TableError with a sentence that names the line or column."""
     places: dict[ColumnMeaning, int] = {}
     for field, heading in columns.items():
@@ -97,7 +100,28 @@ def read_any_table(title: str, table: SourceTable, columns: Mapped, answers: Ans
         places[field] = place
     if ColumnMeaning.NAME not in places:
         raise TableError(f"{title}: no column with the names of the VMs was recognized. Select the column.")
+    if limit is not None:
+        _count_vms(table, places, limit)
     return _ListedRows(title, table, places, answers or {}).read()
+
+
+def _count_vms(table: SourceTable, places: Mapping[ColumnMeaning, int], limit: VmLimit) -> None:
+    """Count the rows that surely are VMs, which takes much less time than reading them. Raises TableError."""
+    meanings = (ColumnMeaning.NAME, ColumnMeaning.HOST, ColumnMeaning.CLUSTER, ColumnMeaning.STATE)
+    columns, template = [places.get(one) for one in meanings], places.get(ColumnMeaning.TEMPLATE)
+    headings = [text_in(table.headings, place) for place in columns]
+    stopped: set[tuple[str, str, str]] = set()
+    for row in table.rows:
+        name, host, cluster, state = (text_in(row, place) for place in columns)
+        if name and name != headings[0] and not is_total(name):
+            vm = name.casefold(), host, cluster
+            # Further rows of a VM can be its disks, without a state.
+            is_on = vm not in stopped and (not state or power_of(state, headings[3]) is True)
+            is_template = bool(flag_in(row, template))
+            if is_template or not is_on:
+                stopped.add(vm)
+            if not is_template:
+                limit.count(vm, cluster, is_on=is_on)
 
 
 class _ListedRows:

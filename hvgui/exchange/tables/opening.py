@@ -17,7 +17,7 @@ from hvgui.exchange.tables.hosts import HOST_HEADINGS, hosts_in, is_host_sheet
 from hvgui.exchange.tables.json_table import JsonTable
 from hvgui.exchange.tables.machine_list import ColumnUse, ListedHost, MachineList
 from hvgui.exchange.tables.rvtools import exports_in, is_rvtools, is_vinfo, read_rvtools
-from hvgui.exchange.tables.table import SourceTable, TableError, Tables, Told
+from hvgui.exchange.tables.table import SourceTable, TableError, Tables, Told, VmLimit
 from hvgui.exchange.tables.workbook import Workbook
 
 TABLES = (FileKind.TABLE, FileKind.RVTOOLS_FOLDER)
@@ -35,28 +35,30 @@ class OpenedTable(msgspec.Struct):
     """Guessed from the headings."""
     beside: MachineList | None = None
     """What the table's other sheets contain: its hosts."""
+    limit: VmLimit | None = None
 
     def read(self, columns: Mapping[ColumnMeaning, str], answers: Answers | None = None) -> MachineList:
         """Return its VMs. Raises TableError, which is an OpenQuestionError if an answer would help."""
         if self.machines is not None or self.table is None:
             return self.machines or MachineList(self.title, ())
-        listed, beside = read_any_table(self.title, self.table, columns, answers), self.beside
+        listed, beside = read_any_table(self.title, self.table, columns, answers, self.limit), self.beside
         if beside is None:
             return listed
         findings, uses = (*listed.findings, *beside.findings), (*listed.columns, *beside.columns)
         return msgspec.structs.replace(listed, hosts=beside.hosts, findings=findings, columns=uses)
 
 
-def open_table(path: Path, told: Told = lambda _: None) -> OpenedTable:
-    """Open a table. `told` is called with the name of each sheet as it is read. Raises TableError."""
+def open_table(path: Path, told: Told = lambda _: None, limit: VmLimit | None = None) -> OpenedTable:
+    """Open a table. `told` is called with the name of each sheet as it is read. `limit`: for a caller that already knows
+    which VMs it wants. Raises TableError."""
     told(path.name)
     tables, vinfo = _tables(path)
     if is_rvtools(tables):
-        return OpenedTable(path.name, read_rvtools(tables, told, vinfo))
+        return OpenedTable(path.name, read_rvtools(tables, told, vinfo, limit))
     table = first_table(tables)
     if is_vinfo(table.headings):
-        return OpenedTable(path.name, read_rvtools(tables, told, table.name))
-    return OpenedTable(path.name, None, table, guessed(table.headings), _beside(tables, table.name))
+        return OpenedTable(path.name, read_rvtools(tables, told, table.name, limit))
+    return OpenedTable(path.name, None, table, guessed(table.headings), _beside(tables, table.name), limit)
 
 
 def _beside(tables: Tables, vm_sheet: str) -> MachineList:

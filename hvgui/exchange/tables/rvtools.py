@@ -33,6 +33,7 @@ from hvgui.exchange.tables.table import (
     TableError,
     Tables,
     Told,
+    VmLimit,
     flag_in,
     is_total,
     power_of,
@@ -87,7 +88,9 @@ def is_rvtools(tables: Tables) -> bool:
     return "vinfo" in sheet_names(tables)
 
 
-def read_rvtools(tables: Tables, told: Told = lambda _: None, vinfo: str = "") -> MachineList:
+def read_rvtools(
+    tables: Tables, told: Told = lambda _: None, vinfo: str = "", limit: VmLimit | None = None
+) -> MachineList:
     """Return the VMs and hosts of all exports, or of the one whose vInfo has that name. Raises TableError."""
     exports = exports_in(tables)
     findings = Findings()
@@ -98,7 +101,7 @@ def read_rvtools(tables: Tables, told: Told = lambda _: None, vinfo: str = "") -
             findings.doubt(", ".join(others[:5]), "This is another export. To read it too, open the folder.")
     elif len(exports) > 1:
         findings.note(tables.title, f"There are {len(exports)} exports. They were read together.")
-    parts = [_Export(tables, told, sheets, findings).read() for sheets in exports]
+    parts = [_Export(tables, told, sheets, findings, limit).read() for sheets in exports]
     # An export that is present twice, or was made on two days, must not duplicate anything.
     vms: list[ListedVm] = []
     for part in parts:
@@ -149,9 +152,11 @@ class _Machine(msgspec.Struct):
 
 
 class _Export:
-    def __init__(self, tables: Tables, told: Told, sheets: dict[str, str], findings: Findings) -> None:
+    def __init__(
+        self, tables: Tables, told: Told, sheets: dict[str, str], findings: Findings, limit: VmLimit | None
+    ) -> None:
         self._tables, self._told, self._sheets = tables, told, sheets
-        self._findings = findings
+        self._findings, self._limit = findings, limit
         self._read: list[SourceTable] = []
         self._machines: list[_Machine] = []
         self._by_key: dict[str, _Machine] = {}
@@ -245,6 +250,9 @@ class _Export:
                 networks=[network for place in networks if (network := text_in(row, place))],
             )
             self._machines.append(machine)
+            if self._limit is not None and not is_template:
+                cluster = machine.info["cluster"]
+                self._limit.count((name, machine.info["guid"] or cluster), cluster, is_on=machine.is_on)
             for key in (*keys(row), _named(name)):
                 self._by_key.setdefault(key, machine)
             if len(self._machines) > MOST_VMS:

@@ -35,18 +35,20 @@ def last_cell(file: zipfile.ZipFile, member: str, most_bytes: int) -> tuple[int,
     if _is_longer(file, member, most_bytes):
         raise TooManyRowsError
     for text in _whole_rows(file, member, most_bytes):
-        start = 0
-        for end in _ROW_END.finditer(text):
-            first, start = start, end.end()
-            if text.find(b"v>", first, start) < 0 and text.find(b"t>", first, start) < 0:
-                continue
-            # The last cell of a row is the rightmost one, except in deliberately malformed files.
-            places = _PLACE.finditer(text, text.rfind(b' r="', first, start), start)
-            if _FAR.search(text, first, start):
-                places = _PLACE.finditer(text, first, start)
-            for place in places:
-                last_row, last_column = max(last_row, int(place[2])), max(last_column, _number_of(place[1]))
+        for place in _last_places(text):
+            last_row, last_column = max(last_row, int(place[2])), max(last_column, _number_of(place[1]))
     return last_row, last_column
+
+
+def _last_places(text: bytes) -> Iterator[re.Match[bytes]]:
+    """Return the places of the cells that may be the farthest of each row that holds anything."""
+    start, has_far = 0, _FAR.search(text) is not None
+    for end in _ROW_END.finditer(text):
+        first, start = start, end.end()
+        if text.find(b"v>", first, start) >= 0 or text.find(b"t>", first, start) >= 0:
+            # The last cell of a row is the rightmost one, except in deliberately malformed files.
+            is_far = has_far and _FAR.search(text, first, start)
+            yield from _PLACE.finditer(text, first if is_far else text.rfind(b' r="', first, start), start)
 
 
 def _is_longer(file: zipfile.ZipFile, member: str, most_bytes: int) -> bool:

@@ -16,7 +16,6 @@ from hvgui.cluster.load import Load
 from hvgui.cluster.machines import Guest, NetworkAdapter, VirtualMachine, VmState
 from hvgui.cluster.memory import GuestMemory, MemorySettings
 from hvgui.cluster.networks import GIGABIT
-from hvgui.cluster.nodes import Node, usual_root_reserve_bytes
 from hvgui.cluster.profiles import profile_named
 from hvgui.cluster.quorum import QuorumSettings
 from hvgui.cluster.records import ClusterRecord

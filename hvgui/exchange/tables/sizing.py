@@ -12,20 +12,20 @@ from numpy.typing import NDArray
 
 from hvgui.cluster.assessment import Statement
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.guest_identity import is_computer_name
 from hvgui.cluster.ids import LunId, NodeId, SanId, VmId
+from hvgui.cluster.load_watch import LoadWatch
 from hvgui.cluster.machines import VirtualMachine, VmState
 from hvgui.cluster.memory import GuestMemory, MemorySettings
 from hvgui.cluster.networks import GIGABIT
-from hvgui.cluster.quorum import QuorumSettings
-from hvgui.cluster.records import ClusterRecord
-from hvgui.cluster.storage import Lun, LunUse, San
-from hvgui.exchange.generated import usual_links, usual_networks, usual_quorum
-from hvgui.cluster.guest_identity import is_computer_name
-from hvgui.cluster.load_watch import LoadWatch
 from hvgui.cluster.nodes import LEAST_NODE_BYTES, Node, Processor, usual_root_reserve_bytes
 from hvgui.cluster.processor_models import PROCESSOR_MODELS
 from hvgui.cluster.profiles import PROFILES
+from hvgui.cluster.quorum import QuorumSettings
+from hvgui.cluster.records import ClusterRecord
+from hvgui.cluster.storage import Lun, LunUse, San
 from hvgui.cluster.units import GIB, MIB, format_bytes
+from hvgui.exchange.generated import usual_links, usual_networks, usual_quorum
 from hvgui.exchange.hardware import assumed_features, processor_vendor
 from hvgui.exchange.tables.machine_list import ListedHost, ListedVm, MachineList
 from hvgui.requests.assessing import memory_overload

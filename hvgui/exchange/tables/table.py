@@ -3,9 +3,10 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Hashable, Iterable, Sequence
 from typing import Protocol
 
+from hvgui.cluster.profiles import Profile
 from hvgui.exchange.csv_reading import NumberStyle, heading_key
 
 Told = Callable[[str], None]
@@ -156,6 +157,27 @@ class SourceTable:
             if type(error) is not ValueError:
                 raise
             return None
+
+
+class VmLimit:
+    """Counts the VMs that will be chosen while a table is read, to refuse too many before the rest is read."""
+
+    def __init__(self, profile: Profile, is_chosen: Callable[[str], bool], *, with_off: bool) -> None:
+        """`is_chosen`: whether the VMs of the cluster with this name are."""
+        self._profile, self._is_chosen, self._with_off = profile, is_chosen, with_off
+        self._seen: set[Hashable] = set()
+
+    def count(self, vm: Hashable, cluster: str, *, is_on: bool) -> None:
+        """Count a VM that isn't a template, once however often it's listed. Raises TableError."""
+        if (is_on or self._with_off) and self._is_chosen(cluster):
+            self._seen.add(vm)
+        most = self._profile.limits.vms
+        if len(self._seen) > most:
+            fewer = "Select one cluster of the table, or split" if cluster else "Split"
+            raise TableError(
+                f"A cluster on Windows Server {self._profile.title} has up to {most:,} VMs, and the table has more. "
+                f"{fewer} them into several clusters."
+            )
 
 
 def too_many_rows(title: str) -> TableError:

@@ -38,7 +38,9 @@ class Expected:
         for move in moves:
             self._place[move.vm] = move.target
 
-    def differences(self, cluster: Cluster, under_way: Iterable[VmId] = (), balanced: Iterable[VmId] = ()) -> tuple[str, ...]:
+    def differences(
+        self, cluster: Cluster, under_way: Iterable[VmId] = (), balanced: Iterable[VmId] = ()
+    ) -> tuple[str, ...]:
         """Return the differences as sentences, nodes first. `under_way` contains VMs that the plan is moving, and
         `balanced` those that may be on any node because load balancing has moved them."""
         return (*self._of_nodes(cluster), *self._of_vms(cluster, frozenset(under_way), frozenset(balanced)))

@@ -226,7 +226,9 @@ class PlanRun(QObject):
     def _done_words(self) -> str:
         said = counted(self.made, "The migration was completed.", "All {count} migrations were completed.")
         if self.made < len(self.moves):
-            said = tr("{made} of {all} migrations were completed, and the rest skipped.", made=self.made, all=len(self.moves))
+            said = tr(
+                "{made} of {all} migrations were completed, and the rest skipped.", made=self.made, all=len(self.moves)
+            )
         cluster = self._bridge.cluster
         moved = [vm for vm in self.balanced if vm in cluster.vms]
         if moved:
@@ -277,7 +279,9 @@ class PlanRun(QObject):
     def _take_events(self, events: tuple[Event, ...]) -> None:
         """Note what load balancing moves, and end the plan if the engine has stopped."""
         if self.standing is not PlanStanding.DONE and not self._is_past:
-            self.balanced.update((one.vm, None) for one in events if one.code in _BALANCING_EVENTS and one.vm is not None)
+            self.balanced.update(
+                (one.vm, None) for one in events if one.code in _BALANCING_EVENTS and one.vm is not None
+            )
         crash = next((event for event in events if event.code == "engine-crash"), None)
         if crash is not None and self.is_under_way:
             self._rest(PlanStanding.FAILED, crash.message)

@@ -254,7 +254,8 @@ class MigrateDialog(LiveDialog):
         words, tone = self._verdict(scene)
         worse = self._consequences() if tone in ("good", "warning") else Assessment()
         words, tone = worse.added_to(words, tone)
-        if tone == "good" and self.runs is None and self._preview is None:
+        is_checked = self._preview is not None and self._preview.duration_seconds is not None
+        if tone == "good" and self.runs is None and not is_checked:
             rest = tr("Checking N-1 capacity...") if self.forecast.is_coming else tr("N-1 capacity wasn't checked.")
             words, tone = f"{words} {rest}", "muted"
         self.verdict.say(words, tone, worse.basis)

@@ -62,7 +62,7 @@ def _new_lun(record: ClusterRecord, vm: VirtualMachine, use: LunUse) -> Lun:
     san = _san_of(record, vm)
     if san is None:
         raise ValueError(f"{vm.name} has no disk on a SAN")
-    size = sum(disk.size_bytes for disk in vm.disks if _movable(disk)) + GIB
+    size = sum(disk.size_bytes for disk in vm.disks if _movable(disk)) + vm.memory.settings.most_bytes + GIB
     return Lun(LunId(len(record.luns)), f"LUN of {vm.name}", san, size, use, vm.owner)
 
 

@@ -119,6 +119,7 @@ class _Draft:
         self._names.add(name.casefold())
         number = VmId(max(self._vms, default=-1) + 1)
         owner = the_one(table, "node", table.needed("node", table.text("node")), "node", self._nodes)
+        memory = read_memory(table, None)
         blank = VirtualMachine(
             id=number,
             name=name,
@@ -126,8 +127,8 @@ class _Draft:
             owner=owner.id,
             state=VmState.RUNNING,
             vcpus=1,
-            memory=read_memory(table, None),
-            disks=(self._disk(table, name, owner),),
+            memory=memory,
+            disks=(self._disk(table, name, owner, memory.settings.most_bytes),),
             adapters=self._adapters(number),
         )
         self._vms[number] = self._changed(table, blank)
@@ -173,7 +174,7 @@ class _Draft:
         first = next(iter(open_to_clients or networks), None)
         return (NetworkAdapter("Network Adapter", mac_text(_LOCAL_MACS + number), None if first is None else first.id),)
 
-    def _disk(self, table: Table, name: str, owner: Node) -> VirtualDisk:
+    def _disk(self, table: Table, name: str, owner: Node, memory_bytes: int) -> VirtualDisk:
         size = table.size("disk") or 40 * GIB
         storage = (
             table.choice("storage", {"shared volume": "volume", "lun": "lun", "local": "local", "share": "share"})
@@ -188,7 +189,7 @@ class _Draft:
             raise table.error("there is no SAN for its disk. Use 'storage = \"local\"', or add a [[san]].", "storage")
         san = self._san(table)
         if storage == "lun":
-            lun = self._add_lun(f"LUN-{name}", size, LunUse.VM, owner, san)
+            lun = self._add_lun(f"LUN-{name}", size + memory_bytes, LunUse.VM, owner, san)
             return msgspec.structs.replace(disk, path=f"E:\\{name}\\{disk.name}", lun=lun)
         volume = self._volume(owner, san, is_share=storage == "share")
         self._volumes[volume] = self._filled(self._volumes[volume], size)

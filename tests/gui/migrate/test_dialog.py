@@ -6,6 +6,7 @@ from collections.abc import Callable, Iterator
 from concurrent.futures import Future
 
 import msgspec
+import numpy as np
 import pytest
 from PySide6.QtCore import QEvent, Qt
 from PySide6.QtGui import QGuiApplication
@@ -24,6 +25,7 @@ from hvgui.gui.kit.tiles import Tiles
 from hvgui.gui.look.screen_room import fit_on_screen
 from hvgui.gui.migrate.dialog import MigrateDialog, open_migrate_dialog
 from hvgui.gui.model.bridge import Bridge
+from hvgui.lab.forecasts.preview import Preview
 from hvgui.lab.messages.frames import Forecast, Frame, Pace, Receipt, Span
 from hvgui.requests.migration import CancelMigration, LiveMigrate, QuickMigrate
 from hvgui.requests.problems import Problem
@@ -128,10 +130,15 @@ def test_dialog_proposes_the_best_node_and_forecasts_immediately(context: OpenDi
     assert context.forecast() == LiveMigrate(vm=VmId(0), to=NodeId(1))
     figures = _figures(dialog)
     assert (figures["Passes"], figures["Connections"], figures["Video stall"]) == ("3", "none lost", "none")
-    assert _verdict(dialog) == ("Clients won't notice: VM00 will pause for 120 ms and run on NODE2 after 43 s.", "good")
+    said = "Clients won't notice: VM00 will pause for 120 ms and run on NODE2 after 43 s."
+    assert _verdict(dialog) == (f"{said} Checking N-1 capacity...", "muted")
     assert [bar.title for bar in dialog.graphs.passes.bars] == ["Pass 1", "Pass 2", "Pass 3", "Paused"]
     assert dialog.command.commands == "Move-ClusterVirtualMachineRole -Name 'VM00' -Node 'NODE2'"
     assert dialog.migrate_button.isEnabled()
+    context.qtbot.waitUntil(lambda: bool(context.session.previews))
+    context.session.previews[-1][1].set_result(Preview(0, (), np.zeros(0), {}, duration_seconds=43.0))
+    context.bridge.tick()
+    assert _verdict(dialog) == (said, "good")
 
 
 def test_drag_onto_a_node_preselects_the_target(context: OpenDialogs) -> None:

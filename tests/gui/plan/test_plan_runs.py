@@ -8,8 +8,8 @@ import time
 from collections.abc import Callable
 from pathlib import Path
 
-from hypothesis import HealthCheck, given, settings
 import pytest
+from hypothesis import HealthCheck, given, settings
 from msgspec.structs import replace
 from PySide6.QtCore import QObject
 
