@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Callable
 from pathlib import Path
 
 from hvgui.cli.exits import WELL, BadInputError
@@ -10,6 +11,7 @@ from hvgui.cli.labs import record_of, write_lab
 from hvgui.cli.options import Options
 from hvgui.cli.outputs import check_output
 from hvgui.cli.terminal import say, say_json, say_lines
+from hvgui.cluster.assessment import Assessment
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.events import Level
 from hvgui.cluster.records import ClusterRecord
@@ -59,7 +61,7 @@ def _plan_for_table(options: Options, path: Path) -> int:
     plan = planned_lab(options)
     lab = plan.lab
     write_lab(lab.record, path, seed=1, name=lab.record.name)
-    _tell(options, path, lab.record, lab.findings, as_json(plan), tuple(lines_of(plan)))
+    _tell(options, path, lab.record, lab.findings, as_json(plan), tuple(lines_of(plan)), amended=plan.sizing.applied_to)
     return WELL
 
 
@@ -71,6 +73,7 @@ def _tell(
     plan: dict[str, object],
     verdict: tuple[str, ...],
     changes: tuple[InventoryChange, ...] | None = None,
+    amended: Callable[[Assessment], Assessment] = lambda found: found,
 ) -> None:
     if not options.json:
         say_lines((*report_lines(record, findings), *verdict))
@@ -83,7 +86,7 @@ def _tell(
     counts = {"nodes": len(record.nodes), "vms": len(record.vms), "volumes": len(record.volumes)}
     about: dict[str, object] = {"lab": str(path), "cluster": record.name, "platform": record.profile.name, **counts}
     since = {} if changes is None else {"changes": changes}
-    about["assessment"] = assess(Cluster(record)).for_programs()
+    about["assessment"] = amended(assess(Cluster(record))).for_programs()
     say_json({**about, "findings": found, **({"plan": plan} if plan else {}), **since})
 
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import random
 from html import escape
+from pathlib import Path
 
 import pytest
 from msgspec.structs import replace
@@ -297,6 +298,15 @@ def test_sizing_and_its_proposal_never_promise_more_than_the_assessment(seed: in
     for one in (plan, enough):
         if sized(listed, one).n_minus_1 == "yes":
             assert assess(Cluster(sized_lab(listed, one).record)).n_minus_1 == "yes"
+
+
+def test_json_of_a_table_has_one_answer_on_n_minus_1(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    table = tmp_path / "vms.csv"
+    table.write_text("Name,Memory GB,Disk GB\nAPP,4,500\n")
+    for storage, answer in (("100GB", "no"), ("1TB", "yes")):
+        main(["inventory", str(table), "-o", str(tmp_path / f"{storage}.hvlab"), "--storage", storage, "--json"])
+        told = json.loads(capsys.readouterr().out)
+        assert told["plan"]["n_minus_1"] == told["assessment"]["n_minus_1"] == answer
 
 
 def test_plan_says_why_each_vm_stays_on_a_node_that_was_to_be_emptied() -> None:

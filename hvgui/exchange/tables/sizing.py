@@ -10,7 +10,7 @@ import msgspec
 import numpy as np
 from numpy.typing import NDArray
 
-from hvgui.cluster.assessment import Statement
+from hvgui.cluster.assessment import Aspect, Assessment, Rating, Statement
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.guest_identity import is_computer_name
 from hvgui.cluster.ids import LunId, NodeId, SanId, VmId
@@ -28,7 +28,7 @@ from hvgui.cluster.units import GIB, MIB, format_bytes
 from hvgui.exchange.generated import usual_links, usual_networks, usual_quorum
 from hvgui.exchange.hardware import assumed_features, processor_vendor
 from hvgui.exchange.tables.machine_list import ListedHost, ListedVm, MachineList
-from hvgui.requests.assessing import memory_overload
+from hvgui.requests.assessing import memory_overload, with_statements
 from hvgui.requests.spare_capacity import SpareCapacity, left_without_node
 
 MOST_GROWTH_PERCENT = 1_000.0
@@ -199,6 +199,19 @@ class Sizing(msgspec.Struct, frozen=True):
     def survives_one(self) -> bool:
         """Whether N-1 is certain."""
         return self.n_minus_1 == "yes"
+
+    def applied_to(self, assessment: Assessment) -> Assessment:
+        """Return the assessment of the planned cluster with no better N-1 capacity than the sizing has, which also
+        counts growing disks, VMs that are off and the overcommitment."""
+        if self.n_minus_1 in ("yes", assessment.n_minus_1) or assessment.n_minus_1 == "no":
+            return assessment
+        if self.n_minus_1 == "unknown":
+            rating, title, why = Rating.UNKNOWN, "N-1 capacity is unknown", "the memory of some VMs isn't given"
+        else:
+            why = "the storage is too small" if self.has_spare_node else "the nodes can't host all VMs of the plan"
+            rating, title = Rating.WARNING, "No N-1 capacity"
+        rest = msgspec.structs.replace(assessment.without(Aspect.N_MINUS_1), n_minus_1=self.n_minus_1)
+        return with_statements(rest, (Statement(Aspect.N_MINUS_1, rating, title, f"{title}: {why}."),))
 
 
 class Proposal(msgspec.Struct, frozen=True):
