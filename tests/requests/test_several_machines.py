@@ -123,7 +123,7 @@ def test_nodes_are_rated_by_remaining_resources_and_rules() -> None:
     nodes = tuple(replace(one, state=NodeState.PAUSED) if one.id == 2 else one for one in record.nodes)
     machine = replace(_machine("NEW", 0, VOLUME1, 10, 7), possible_owners=(NodeId(0), NodeId(2)))
     rated = {one.node: one for one in Places(Cluster(replace(record, nodes=nodes))).for_new(machine)}
-    assert rated[NodeId(0)].stars == 5.0
+    assert (rated[NodeId(0)].stars, rated[NodeId(0)].uncovered) == (4.0, (0,)), "its other owner is paused"
     assert "isn't a possible owner" in rated[NodeId(1)].explanation
     assert "because it is paused" in rated[NodeId(2)].explanation
     assert rated[NodeId(1)].stars == rated[NodeId(2)].stars == 0.0

@@ -49,7 +49,7 @@ class OpenedTable(msgspec.Struct):
 
 
 def open_table(path: Path, told: Told = lambda _: None, limit: VmLimit | None = None) -> OpenedTable:
-    """Open a table. `told` is called with the name of each sheet as it is read. `limit`: for a caller that already knows
+    """Open a table. `told` is called with the name of each sheet as it is read. `limit`: for a caller that knows
     which VMs it wants. Raises TableError."""
     told(path.name)
     tables, vinfo = _tables(path)
