@@ -147,10 +147,18 @@ def volume_state(cluster: Cluster, volume: Volume) -> VolumeState:
         return volume.state
     if _all_reach(cluster, volume):
         return VolumeState.DIRECT
+    if has_failed(cluster, volume):
+        return VolumeState.OFFLINE
     ways = [volume_access(cluster, node, volume) for node in cluster.nodes if is_working(cluster, node)]
     if not any(way.is_there for way in ways):
         return VolumeState.OFFLINE
     return VolumeState.DIRECT if all(way is Access.DIRECT for way in ways) else VolumeState.REDIRECTED
+
+
+def has_failed(cluster: Cluster, volume: Volume) -> bool:
+    """Return whether the LUN of a volume or its SAN is down, so that no node can access it."""
+    lun = cluster.luns[volume.lun]
+    return not (lun.up and cluster.sans[lun.san].up)
 
 
 def _all_reach(cluster: Cluster, volume: Volume) -> bool:

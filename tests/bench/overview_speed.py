@@ -1,8 +1,8 @@
 """How quick the overview is with 8,000 VMs and 100 live migrations, by hand: `python tests/bench/overview_speed.py`.
 
-Aims: a frame takes less than 16 ms, no event holds the main thread for 100 ms, and a paused lab paints nothing. All
-figures are the main thread's processor time, so other load on the machine matters little. The exit code is 1 if an aim
-is missed.
+Aims: a frame takes less than 16 ms, no event holds the main thread for 100 ms, and a paused lab uses no processor
+time. The last is measured for the whole process, the others for the main thread, as processor time, so other load on
+the machine matters little. The exit code is 1 if an aim is missed.
 """
 
 from __future__ import annotations
@@ -16,6 +16,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parent))
 
 from PySide6.QtCore import QEventLoop, Qt, QTimer
 from PySide6.QtGui import QPaintEvent
+from shiboken6 import isValid
 from window_speed import Opened, say
 
 from hvgui.gui.cards.canvas import CardsCanvas
@@ -23,9 +24,12 @@ from hvgui.gui.model.objects import node_ref
 from hvgui.gui.overview.colouring import Colouring
 from hvgui.requests.migration import LiveMigrate
 from hvgui.requests.migration_settings import SetMigrationSettings
+from hvgui.requests.storage_faults import FailSan
 
 _MIGRATIONS = 100
 _FRAME_MS, _HELD_MS = 16.0, 100.0
+_IDLE_SHARE = 0.0005
+"""The measurement itself has to wake up once."""
 _SECONDS = 8.0
 _frames: list[float] = []
 
@@ -75,6 +79,22 @@ def _once(words: str, app: Opened, act: Callable[[], object]) -> float:
     return took
 
 
+def _pause(app: Opened) -> bool:
+    """Returns whether the paused lab uses no processor time, once its background work has ended."""
+    app.bridge.session.pause()
+    timers = (*app.app.findChildren(QTimer), *app.window.findChildren(QTimer))
+    for _ in range(30):
+        app.wait(2.0)
+        if not any(isValid(one) and one.isActive() for one in timers):
+            break
+    _frames.clear()
+    began = time.process_time()
+    app.wait(_SECONDS)
+    share = (time.process_time() - began) / _SECONDS
+    say(f"paused: {len(_frames)} frames, all threads together use {share:.3%} of a core")
+    return not _frames and share < _IDLE_SHARE
+
+
 def main() -> int:
     """See the top of the file."""
     _time_frames()
@@ -96,13 +116,7 @@ def main() -> int:
         median, p99 = frames[len(frames) // 2], frames[len(frames) * 99 // 100]
         say(f"a frame: median {median:.1f}, p99 {p99:.1f}, max {frames[-1]:.1f} ms")
         say(f"main thread held, whole window: max {held:.0f} ms")
-        session.pause()
-        app.wait(4.0)
-        _frames.clear()
-        began = time.thread_time()
-        app.wait(3.0)
-        idle = len(_frames)
-        say(f"paused: {idle} frames, main thread of the whole window {(time.thread_time() - began) / 3:.1%} busy")
+        is_idle = _pause(app)
         first = next(iter(app.bridge.cluster.vms))
         # The tree has searched the VMs before the overview gets the filter.
         for vm in app.bridge.cluster.vms:
@@ -114,8 +128,16 @@ def main() -> int:
             _once("a drag begins", app, lambda: cards.drops.begin((first,), [*map(node_ref, cards.placed.cards)])),
             _once("another size", app, lambda: cards.resize(cards.width() - 40, cards.height())),
         )
-    is_met = lines >= _MIGRATIONS and p99 < _FRAME_MS and max(held, *acts) < _HELD_MS
-    return 0 if is_met and not idle else 1
+        for san in app.bridge.cluster.sans:
+            app.bridge.submit(FailSan(san))
+        session.set_speed(10.0)
+        session.play()
+        held_down = _longest_hold(2 * _SECONDS)
+        down = len(panes.cluster_view.incidents.unavailable)
+        say(f"{down:,} VMs unavailable, with the band: main thread held for max {held_down:.0f} ms")
+        is_idle = _pause(app) and is_idle
+    is_met = lines >= _MIGRATIONS and p99 < _FRAME_MS and max(held, held_down, *acts) < _HELD_MS
+    return 0 if is_met and is_idle else 1
 
 
 if __name__ == "__main__":

@@ -91,7 +91,8 @@ def test_a_migration_shows_pass_percent_and_time_left(
     assert words[7] == "20 s – 40 s"
     cell = model.cell(model.index(0, 2))
     assert cell is not None
-    assert cell.per_mille == 250
+    # The bar covers the whole migration: setup, the first pass, and an eighth of the step for later passes.
+    assert cell.per_mille == round(1000 * (1.0 + 3.0 + 2.5 / 8) / 9.5)
     assert "pass 2, 25 %" in vm_doing(office_facts, office_facts.cluster.vms[VmId(3)])
 
 

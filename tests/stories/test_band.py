@@ -221,9 +221,14 @@ def test_failing_roles_back_has_a_band_until_they_are_back(story: Story) -> None
     story.offers("node.fail-back")
     story.press("band node.fail-back")
     story.says("NODE1 gets its VMs back. 0 virtual machines are on it.")
-    story.panes.cluster_view.bridge.session.skip_to(story.now_ns + 600 * NANOSECONDS)
-    story.until(story.band.isHidden)
+    story.until(lambda: words(story.band, "band aside"))
+    forecast, began_ns = words(story.band, "band aside"), story.now_ns
+    story.press("band time.skip")
+    story.says("failed back to it.")
+    assert forecast == f"About {span(story.events('failed-back')[0].time_ns - began_ns)} left"
     assert len(cluster_of(story.app).vms_on(NodeId(0))) == 6
+    story.press("close band")
+    story.until(story.band.isHidden)
 
 
 def test_every_kind_of_failure_is_named_and_has_a_remedy(story: Story) -> None:

@@ -7,7 +7,8 @@ from collections.abc import Callable
 
 import pytest
 from msgspec.structs import replace
-from PySide6.QtCore import Qt
+from PySide6.QtCore import Qt, QTimer
+from PySide6.QtWidgets import QApplication
 from pytestqt.qtbot import QtBot
 
 from by_hand import cluster_of, give, in_sight
@@ -16,13 +17,16 @@ from hvgui.cluster.clients import Clients
 from hvgui.cluster.ids import NodeId, VmId
 from hvgui.cluster.records import ClusterRecord
 from hvgui.cluster.units import GIB
+from hvgui.gui.details.state_line import state_line
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.overview.large_graph import TotalPanel
 from hvgui.gui.overview.tab import OverviewTab
 from hvgui.gui.overview.totals import Total
 from hvgui.gui.shell.application import Application
+from hvgui.lab.running.engine_loop import EngineLoop
 from hvgui.lab.running.session import Session
 from hvgui.requests.faults import CrashNode
+from hvgui.requests.migration import LiveMigrate
 from hvgui.requests.node_service import DrainNode
 from site_labs import NORTH, stored, two_sites
 
@@ -142,6 +146,8 @@ def test_a_failover_lands_on_its_outlines_and_the_timeline_replays_it(story: Sto
     assert card.state.startswith("Isolated, ")
     assert (card.footer, {tile.tone for tile in card.tiles}) == ("3 VMs unmonitored", {"warning"})
     assert graphs.graphs[2].figure == "30"
+    assert story.app.window.panes is not None
+    assert state_line(story.app.window.panes.cluster_view, Ref(Kind.CLUSTER)).state == "NODE1 is isolated."
     assert "3 VMs are unavailable" in story.verdicts()
     story.run_until(lambda: all(vm.is_running for vm in cluster_of(story.app).vms.values()))
     after = story.owners()
@@ -162,3 +168,62 @@ def test_a_failover_lands_on_its_outlines_and_the_timeline_replays_it(story: Sto
     give(story.app, "time.present")
     story.until(lambda: tiles_of(cards) == after and not outlines_of(cards))
     assert graphs.totals.series(Total.STORAGE, 0.0)[0][-1] > isolated_ns / 1e9
+
+
+def test_tiles_keep_their_places_through_a_node_and_the_past(story: Story) -> None:
+    cards, bridge, panes, past = story.cards, story.app.bridge, story.app.window.panes, story.app.window.context.past
+    assert bridge is not None
+    assert panes is not None
+    assert past is not None
+
+    def order() -> dict[int, object]:
+        return {node: card.rows for node, card in cards.placed.cards.items()}
+
+    story.run_until(lambda: bridge.time_ns > 3e9, speed=20.0)
+    first, first_ns = order(), bridge.time_ns - 1
+    # They arrive in an order in which a new packing wouldn't put them.
+    for vm in (2, 0, 4):
+        story.session.submit(LiveMigrate(VmId(vm), NodeId(1 + (vm == 2))))
+        story.run_until(lambda vm=vm: story.owners()[vm] == 1 + (vm == 2) and not cluster_of(story.app).tasks)  # type: ignore[misc]
+    story.session.submit(LiveMigrate(VmId(0), NodeId(0)))
+    story.run_until(lambda: story.owners()[0] == 0 and not cluster_of(story.app).tasks)
+    last = order()
+    assert last[0] != first[0]
+    past.look_at(first_ns)
+    story.until(lambda: past.is_looking and story.owners()[2] == 0 and story.agrees())
+    assert order() == first
+    give(story.app, "time.present")
+    story.until(lambda: story.owners()[2] == 2 and story.agrees())
+    assert order() == last
+    panes.reveal(node_ref(1))
+    story.until(lambda: len(cards.placed.cards) == 1)
+    panes.reveal(Ref(Kind.CLUSTER))
+    story.until(story.agrees)
+    assert order() == last
+
+
+def test_a_paused_lab_wakes_no_timer_and_no_thread(story: Story, monkeypatch: pytest.MonkeyPatch) -> None:
+    turns: list[float | None] = []
+    turn = EngineLoop.turn
+
+    def counted(loop: EngineLoop) -> float | None:
+        turns.append(turn(loop))
+        return turns[-1]
+
+    def awake() -> list[str]:
+        timers = (*story.app.findChildren(QTimer), *story.app.window.findChildren(QTimer))
+        return [one.objectName() for one in timers if one.isActive()]
+
+    def sleeps() -> None:
+        assert (awake(), turns[-1]) == ([], None)
+
+    monkeypatch.setattr(EngineLoop, "turn", counted)
+    story.session.submit(DrainNode(NodeId(0)))
+    story.run_until(lambda: story.cards.routes and story.cards.routes[0].migration.copied_share > 0, speed=10.0)
+    story.verdicts()
+    story.qtbot.waitUntil(sleeps, timeout=20_000)
+    before = len(turns)
+    for _ in range(100):
+        QApplication.processEvents()
+    assert len(turns) == before
+    story.run_until(lambda: not cluster_of(story.app).tasks)

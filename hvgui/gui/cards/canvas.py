@@ -42,7 +42,9 @@ class CardsCanvas(QWidget):
         self.setAttribute(Qt.WidgetAttribute.WA_OpaquePaintEvent)
         self.inks = Inks(colours(), self.font())
         self.placed = CardsLayout()
-        """The picture with the positions of its parts."""
+        """The picture with the places of its parts."""
+        self._seen = self.placed
+        """The layout that the user saw last."""
         self.routes: tuple[Route, ...] = ()
         self.pointed_task: int | None = None
         """The migration whose label is always shown."""
@@ -66,12 +68,13 @@ class CardsCanvas(QWidget):
         """Whether frames are painted although the picture doesn't change."""
         return self._timer.isActive()
 
-    def show_picture(self, picture: ClusterPicture) -> None:
-        """Show another picture. Tiles glide to their new places."""
+    def show_picture(self, picture: ClusterPicture, places: CardsLayout | None = None) -> None:
+        """Show another picture. Tiles glide to their new places, or back to those that they have in `places`."""
         before = self.placed
-        if picture == before.picture:
+        if picture == before.picture and places is None:
             return
-        self._lay_out(picture)
+        self._seen = places or self._seen
+        self._lay_out(picture, places)
         if self.isVisible() and not wants_less_motion():
             self._begin_moves(before)
             self._begin_flashes(before)
@@ -84,8 +87,9 @@ class CardsCanvas(QWidget):
         self._lay_out(self.placed.picture)
 
     def places_to_keep(self) -> CardsLayout:
-        """Return the layout whose tile positions should be kept. For subclasses."""
-        return self.placed
+        """Return the layout whose places tiles keep. For subclasses."""
+        # While panes open and close, the widget passes through sizes that are never painted.
+        return self.placed if self.placed.size == self._seen.size else self._seen
 
     def ground(self) -> QColor:
         """Return the background color behind the cards. For subclasses."""
@@ -100,9 +104,9 @@ class CardsCanvas(QWidget):
     def paint_notes(self, painter: QPainter) -> None:
         """Paint over everything else. For subclasses."""
 
-    def _lay_out(self, picture: ClusterPicture) -> None:
+    def _lay_out(self, picture: ClusterPicture, places: CardsLayout | None = None) -> None:
         before, known = self.placed, self.routes
-        self.placed = lay_out(picture, QSizeF(self.size()), self.inks.line, self.places_to_keep())
+        self.placed = lay_out(picture, QSizeF(self.size()), self.inks.line, places or self.places_to_keep())
         self.routes = routes_of(self.placed, self.inks, before, known)
         if [one.path for one in known] != [one.path for one in self.routes] or before.size != self.placed.size:
             self._thin_lines = None
@@ -183,6 +187,7 @@ class CardsCanvas(QWidget):
     # Qt functions
 
     def paintEvent(self, event: QPaintEvent) -> None:
+        self._seen = self.placed
         painter = QPainter(self)
         painter.drawPixmap(0, 0, self._ground_picture())
         self._paint_cards(painter)

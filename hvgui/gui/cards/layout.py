@@ -27,8 +27,11 @@ _MOST_LARGE_ROWS = 2
 _LEAST_PITCH, _MOST_PITCH = 3, 18
 _LEAST_WELL = 0.3
 """The smallest node gets at least this share of the area of the largest one."""
-_SAME_SCALE = 1.3
-"""Rows are packed again when the scale has changed by more than this factor."""
+_SAME_WIDTH, _SAME_HEIGHT = 1.3, 2.0
+"""Rows are packed again when the width or height of the memory has changed by more than these factors. Bands and panes
+that open change the height by less."""
+_PACKED_SHARE = 0.8
+"""Rows are packed for this share of the height, so that they keep their names when a band takes some of it."""
 _GAUGE_WIDTH = 3
 
 
@@ -44,8 +47,8 @@ class PlacedCard:
     """The rectangle of each tile, followed by those of the VMs that use no memory."""
     rows: Rows = ()
     slots: Slots = ()
-    packed_scale: float = 0.0
-    """Square pixels per byte when the rows were made."""
+    packed_for: tuple[float, float] = (1.0, 1.0)
+    """The width, and the height per byte, that the rows are made for."""
     scale: float = 0.0
     """Square pixels per byte, or on a small card the distance between squares."""
 
@@ -311,15 +314,23 @@ class _Placer:
         sizes = {tile.vm: max(1, tile.size_bytes) for tile in card.tiles}
         # A forecast can put more on a node than it has now: dynamic memory shrinks, or other VMs leave first.
         scale = well.width() * well.height() / max(1, card.capacity_bytes, sum(sizes.values()))
-        packer = RowPacker({vm: size * scale for vm, size in sizes.items()}, well.width(), self._line - 1)
         kept: Rows = ()
-        packed_scale = scale
-        if old is not None and 1 / _SAME_SCALE < scale / old.packed_scale < _SAME_SCALE:
-            kept, packed_scale = old.rows, old.packed_scale
-        rows = packer.rows(kept, frozenset(tile.vm for tile in card.tiles if tile.is_outline))
-        at = packer.rects(rows, well)
+        across, down = well.width(), _PACKED_SHARE * scale / well.width()
+        if old is not None:
+            old_across, old_down = old.packed_for
+            if (
+                1 / _SAME_WIDTH < across / old_across < _SAME_WIDTH
+                and 1 / _SAME_HEIGHT < down / old_down < _SAME_HEIGHT
+            ):
+                kept, across, down = old.rows, old_across, old_down
+        late = frozenset(tile.vm for tile in card.tiles if tile.is_outline)
+        rows = self._packer(sizes, across * down, across).rows(kept, late)
+        at = self._packer(sizes, scale, well.width()).rects(rows, well)
         width = min(4.0 * self._line, well.width() / max(1, len(card.resting)))
         top = self._size.height() - PADDING - self._line + 1
         resting = (QRectF(well.left() + one * width, top, width, self._line + 1) for one in range(len(card.resting)))
         rects = (*(at[tile.vm] for tile in card.tiles), *resting)
-        return PlacedCard(card, rect, well, rects, rows, packed_scale=packed_scale, scale=scale)
+        return PlacedCard(card, rect, well, rects, rows, packed_for=(across, down), scale=scale)
+
+    def _packer(self, sizes: dict[int, int], scale: float, width: float) -> RowPacker:
+        return RowPacker({vm: size * scale for vm, size in sizes.items()}, width, self._line - 1)

@@ -3,14 +3,14 @@ copied."""
 
 from __future__ import annotations
 
-import math
 from dataclasses import dataclass, replace
+from itertools import product
 
-from PySide6.QtCore import QPointF, QRectF, Qt
+from PySide6.QtCore import QLineF, QPointF, QRectF, Qt
 from PySide6.QtGui import QPainter, QPainterPath, QPainterPathStroker, QPen
 
 from hvgui.gui.cards.inks import CENTER, Inks, box, faded, text_width, write
-from hvgui.gui.cards.layout import GAP, PADDING, CardsLayout
+from hvgui.gui.cards.layout import GAP, PADDING, CardsLayout, PlacedCard
 from hvgui.gui.cards.painting import paint_tile, tile_face
 from hvgui.gui.cards.picture import MigrationLine, VmTile
 
@@ -18,7 +18,7 @@ MOST_BOLD = 12
 """More lines than this are thin, so that they don't hide the cards."""
 _MOST_LABELS = 3
 _DOT_DISTANCE, _DOT_PIXELS_PER_SECOND = 56.0, 70.0
-_CORNER = 22.0
+_CORNER = 14.0
 
 
 @dataclass(frozen=True)
@@ -46,6 +46,9 @@ def routes_of(
         for node, placed in layout.cards.items()
         if node in old and old[node].rects is placed.rects and old[node].rect == placed.rect
     }
+    if not layout.is_small and len(still) < len(layout.cards):
+        # A line also gives way to the tiles of the cards that it passes.
+        still = set()
     kept = {one.migration.task: one for one in known if {one.migration.source, one.migration.target} <= still}
     found = (
         replace(kept[one.task], migration=one, label=None) if one.task in kept else _route(one, layout)
@@ -54,8 +57,11 @@ def routes_of(
     routes = [route for route in found if route is not None]
     if len(routes) <= _MOST_LABELS:
         taken = [rect for one in routes for rect in (one.source, one.target) if rect is not None]
-        for placed in layout.cards.values() if routes and not layout.is_small else ():
-            taken += (rect.translated(placed.rect.topLeft()) for tile, rect in placed.tiles() if tile.is_outline)
+        if routes and not layout.is_small:
+            taken += (*map(_filled, layout.cards.values()), *(rect for _, rect in layout.volumes))
+            for placed in layout.cards.values():
+                resting = placed.rects[len(placed.card.tiles) :]
+                taken += [resting[0].united(resting[-1]).translated(placed.rect.topLeft())] if resting else []
         for number, route in enumerate(routes):
             taken.append(_label(route.migration.label, route.path, layout, inks, taken))
             routes[number] = replace(route, label=taken[-1])
@@ -68,7 +74,7 @@ def _route(migration: MigrationLine, layout: CardsLayout) -> Route | None:
     target = None if end is None else end.rect_of(migration.vm)
     if start is not None and end is not None and source is not None and target is not None:
         lane = (0, -3, 3)[migration.task % 3] if len(layout.picture.migrations) > 1 else 0
-        path = _arc(source, target) if layout.is_small else _around(source, target, start.rect, end.rect, lane)
+        path = _arc(source, target) if layout.is_small else _around(source, target, start, end, layout, lane)
     elif (placed := start or end) is not None and (only := source or target) is not None:
         inner = _end(only, placed.rect, 1)
         outer = QPointF(layout.size.width(), inner.y())
@@ -103,33 +109,67 @@ def _arc(source: QRectF, target: QRectF) -> QPainterPath:
     return path
 
 
-def _around(source: QRectF, target: QRectF, start_card: QRectF, end_card: QRectF, lane: int) -> QPainterPath:
-    """Return a line that leaves into the gap beside its card, and crosses other cards at the height of its target,
-    where they are most likely empty."""
-    is_above = start_card.left() == end_card.left()
-    side = 1 if end_card.left() > start_card.left() or (is_above and not start_card.left()) else -1
-    start, end = _end(source, start_card, side), _end(target, end_card, side if is_above else -side)
-    gap = start_card.center().x() + side * (start_card.width() + GAP) / 2 + lane
-    down = math.copysign(min(_CORNER, abs(end.y() - start.y()) / 2), end.y() - start.y())
-    path = QPainterPath(start)
-    path.lineTo(gap - side * min(_CORNER, abs(gap - start.x())), start.y())
-    path.quadTo(gap, start.y(), gap, start.y() + down)
-    path.lineTo(gap, end.y() - down)
-    path.quadTo(gap, end.y(), gap + math.copysign(min(_CORNER, abs(end.x() - gap)), end.x() - gap), end.y())
-    path.lineTo(end)
+def _filled(placed: PlacedCard) -> QRectF:
+    """Return the part of a card that its head and the tiles in its memory take."""
+    bottom = max((rect.bottom() for rect in placed.rects[: len(placed.card.tiles)]), default=placed.well.top())
+    return QRectF(placed.rect.left(), placed.rect.top(), placed.rect.width(), bottom)
+
+
+def _around(
+    source: QRectF, target: QRectF, start: PlacedCard, end: PlacedCard, layout: CardsLayout, lane: int
+) -> QPainterPath:
+    """Return a line that runs in the gaps between cards, and crosses other cards below their tiles."""
+    is_above = start.rect.left() == end.rect.left()
+    side = 1 if end.rect.left() > start.rect.left() or (is_above and not start.rect.left()) else -1
+    first, last = _end(source, start.rect, side), _end(target, end.rect, side if is_above else -side)
+    near = start.rect.center().x() + side * (start.rect.width() + GAP) / 2 + lane
+    far = end.rect.center().x() - side * (end.rect.width() + GAP) / 2 + lane
+    passed = [
+        one
+        for one in layout.cards.values()
+        if one.rect.top() == end.rect.top() and min(near, far) < one.rect.center().x() < max(near, far)
+    ]
+    if is_above or not passed:
+        return _rounded(first, QPointF(near, first.y()), QPointF(near, last.y()), last)
+    across = max(last.y(), *(round(_filled(one).bottom()) + 8 + lane for one in passed))
+    if across > min(one.rect.top() + one.well.bottom() for one in passed) - layout.line - 8:
+        # The free memory has only room for its own text.
+        across = end.rect.bottom() - 2 + lane
+    corners = (QPointF(near, first.y()), QPointF(near, across), QPointF(far, across), QPointF(far, last.y()))
+    return _rounded(first, *(corners[:2] if across == last.y() else corners), last)
+
+
+def _rounded(*points: QPointF) -> QPainterPath:
+    """Return a line through points, with round corners."""
+    path = QPainterPath(points[0])
+    for before, corner, after in zip(points, points[1:], points[2:], strict=False):
+        ends = (
+            corner + (one - corner) * min(0.5, _CORNER / max(1.0, QLineF(one, corner).length()))
+            for one in (before, after)
+        )
+        path.lineTo(next(ends))
+        path.quadTo(corner, next(ends))
+    path.lineTo(points[-1])
     return path
 
 
 def _label(text: str, path: QPainterPath, layout: CardsLayout, inks: Inks, taken: list[QRectF]) -> QRectF:
-    """Return a label's rectangle: below the lower end of its line, and below anything that it would cover."""
-    bounds = path.boundingRect()
-    rect = QRectF(0, round(bounds.bottom() + 9), text_width(inks.small_bold, text) + 20, inks.line + 6)
-    rect.moveLeft(round(max(0.0, min(bounds.center().x() - rect.width() / 2, layout.size.width() - rect.width()))))
-    for other in sorted(taken, key=QRectF.top):
-        if other.intersects(rect):
-            rect.moveTop(round(other.bottom() + 4))
-    rect.moveTop(min(rect.top(), max(layout.size.height(), layout.least_height) - rect.height()))
-    return rect
+    """Return the place of a label: as near to the lower end of its line as it can be without covering what is taken."""
+    bounds, width, height = path.boundingRect(), text_width(inks.small_bold, text) + 20, inks.line + 6
+    wanted = QPointF(bounds.center().x() - width / 2, bounds.bottom() + 7)
+    right, bottom = layout.size.width() - width, max(layout.size.height(), layout.least_height) - height
+    near = [one for one in taken if one.left() < bounds.right() + width and one.right() > bounds.left() - width]
+    lefts = {wanted.x(), *(one.center().x() - width / 2 for one in near)}
+    tops = {wanted.y(), *(y for one in near for y in (one.bottom() + 3, one.top() - height - 3) if y > 0)}
+
+    def cost(rect: QRectF) -> float:
+        covered = sum(part.width() * part.height() for part in map(rect.intersected, near))
+        return covered + QLineF(rect.topLeft(), wanted).length()
+
+    places = product(sorted(lefts), sorted(tops))
+    return min(
+        (QRectF(round(max(0.0, min(x, right))), round(min(y, bottom)), width, height) for x, y in places), key=cost
+    )
 
 
 def route_at(routes: tuple[Route, ...], point: QPointF) -> Route | None:

@@ -147,7 +147,7 @@ def _lettering(painter: QPainter, tile: VmTile, face: QRectF, ink: QColor, inks:
     line, room = inks.line - 3, face.width() - 2
     if face.height() < line - 3 or room < line:
         return
-    if face.height() >= 2 * line + 1 and text_width(inks.small_bold, tile.name) <= room - 2:
+    if face.height() >= 2 * line + 5 and text_width(inks.small_bold, tile.name) <= room - 2:
         upper = QRectF(face.left(), face.center().y() - line, face.width(), line)
         below = next(
             (one for one in (tile.state, format_bytes(tile.size_bytes)) if one and text_width(inks.small, one) <= room),

@@ -16,7 +16,7 @@ from hvgui.cluster.storage_access import Access, volume_access, volume_state
 from hvgui.cluster.tasks import Phase, Task, TaskKind, TaskState
 from hvgui.cluster.units import format_bytes, format_clock, format_seconds
 from hvgui.gui.details.band_content import ALERT, Happening, WayOut, listed, sentence
-from hvgui.gui.details.maintenance_story import maintenance_in_progress, maintenance_result, shut_down
+from hvgui.gui.details.maintenance_story import failback_result, maintenance_in_progress, maintenance_result, shut_down
 from hvgui.gui.details.outage_story import outage_in_progress, outage_result
 from hvgui.gui.look.translate import counted, tr
 from hvgui.gui.model.cluster_view import ClusterView
@@ -43,7 +43,7 @@ def happening_of(cluster_view: ClusterView, ref: Ref, ended: Task | None = None)
     in_progress = stopped or outage_in_progress(cluster_view, ref) or maintenance_in_progress(cluster_view, ref)
     if in_progress is not None:
         return in_progress
-    results = filter(None, (outage_result(cluster_view, ref), maintenance_result(cluster_view, ref)))
+    results = filter(None, (tell(cluster_view, ref) for tell in (outage_result, maintenance_result, failback_result)))
     result = max(results, key=lambda one: one.result_of.first.serial if one.result_of else 0, default=None)
     own = _own(cluster_view, ref)
     if result is None or own is None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterable
 
 from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.events import Level
 from hvgui.cluster.ids import NodeId
 from hvgui.cluster.machines import VirtualMachine
 from hvgui.cluster.maintenance import PlanStep
@@ -78,8 +79,7 @@ class DrainProgress:
     def words(self, cluster: Cluster) -> str:
         """Return how many VMs have moved, which are moving, and how many clients the remaining ones have."""
         done = tr("{done} of {all} virtual machines have moved.", done=f"{len(self.moved):,}", all=f"{self.count:,}")
-        names = [cluster.vms[task.vm].name for task in self.moving if task.vm in cluster.vms]
-        moving = counted(len(names), "{names} is moving.", "{names} are moving.", names=listed(names)) if names else ""
+        moving = _are_moving(cluster, self.moving)
         count, lost = sum(vm.clients.connections for vm in self.left), _lost(self.moved)
         clients = counted(count, "The remaining VMs have {count} client.", "The remaining VMs have {count} clients.")
         return joined(done, moving, clients if count else "", lost_connections(lost) if lost else "")
@@ -89,6 +89,11 @@ def _still_there(cluster: Cluster, node: NodeId) -> list[VirtualMachine]:
     """Return the VMs that a drain has to migrate. Those that are off change their node at once."""
     vms = (cluster.vms[vm] for vm in cluster.vms_on(node))
     return [vm for vm in vms if vm.highly_available and (vm.state.holds_memory or vm.task is not None)]
+
+
+def _are_moving(cluster: Cluster, tasks: Iterable[Task]) -> str:
+    names = [cluster.vms[task.vm].name for task in tasks if task.kind.is_migration and task.vm in cluster.vms]
+    return counted(len(names), "{names} is moving.", "{names} are moving.", names=listed(names)) if names else ""
 
 
 def _lost(tasks: Iterable[Task]) -> int:
@@ -117,21 +122,23 @@ def maintenance_in_progress(view: ClusterView, ref: Ref) -> Happening | None:
         return _plan(view, cluster.nodes[plan.present])
     draining = (node for node in cluster.nodes.values() if node.drain is DrainState.IN_PROGRESS)
     nodes = [node for node in draining if _concerns(cluster, ref, (node.id,))]
-    return _draining(view, nodes) if nodes else _failing_back(cluster, ref)
+    return _draining(view, nodes) if nodes else _failing_back(view, ref)
 
 
-def _failing_back(cluster: Cluster, ref: Ref) -> Happening | None:
+def _failing_back(view: ClusterView, ref: Ref) -> Happening | None:
+    cluster = view.cluster
     resumed = (one.node for one in cluster.operations.running if one.request == "resume-node")
     node = next((one for one in resumed if one is not None and _concerns(cluster, ref, (one,))), None)
     if node is None or ref.kind is Kind.VM or not cluster.nodes[node].is_up:
         return None
     tasks = (task for task in cluster.tasks_on(node) if task.target == node and task.state is TaskState.RUNNING)
-    names = [cluster.vms[task.vm].name for task in tasks if task.kind.is_migration and task.vm in cluster.vms]
     text = joined(
         counted(len(cluster.vms_on(node)), "{count} virtual machine is on it.", "{count} virtual machines are on it."),
-        counted(len(names), "{names} is moving.", "{names} are moving.", names=listed(names)) if names else "",
+        _are_moving(cluster, tasks),
     )
-    return Happening(tr("{node} gets its VMs back.", node=node_name(cluster, node)), text, icon="tool")
+    title = tr("{node} gets its VMs back.", node=node_name(cluster, node))
+    end_ns = view.incidents.milestones().nodes.get(("failed-back", node))
+    return Happening(title, text, icon="tool", aside=_time_left(view, end_ns), ways=(skip_way(),), next_ns=end_ns)
 
 
 def shut_down(view: ClusterView) -> Happening | None:
@@ -236,6 +243,18 @@ def maintenance_result(view: ClusterView, ref: Ref) -> Happening | None:
         return None
     took = span(last.last.time_ns - last.first.time_ns)
     return _drained(cluster, last, took) if isinstance(last, DrainIncident) else _maintained(cluster, last, took)
+
+
+def failback_result(view: ClusterView, ref: Ref) -> Happening | None:
+    """Return the result of the last failback if it concerned an object, unless it was closed."""
+    failback = view.incidents.log.failback
+    if failback is None or failback.first.node is None or ref.kind is Kind.VM or view.incidents.is_closed(failback):
+        return None
+    if not _concerns(view.cluster, ref, (failback.first.node,)):
+        return None
+    title, _, text = failback.first.message.partition(". ")
+    tone, icon = ("good", "circle-check") if failback.first.level is Level.INFORMATION else ("warning", ALERT)
+    return Happening(sentence(title), text, tone, icon, result_of=failback)
 
 
 def _noticed(moves: list[Task]) -> str:

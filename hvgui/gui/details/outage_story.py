@@ -10,7 +10,8 @@ from hvgui.cluster.ids import NodeId, VmId
 from hvgui.cluster.machines import VirtualMachine, VmState
 from hvgui.cluster.nodes import Node, NodeState, ServiceState
 from hvgui.cluster.resiliency import stays_until_ns
-from hvgui.cluster.storage_access import Access
+from hvgui.cluster.shared_disks import needed_disks
+from hvgui.cluster.storage_access import Access, disk_access, has_failed
 from hvgui.cluster.units import nanoseconds
 from hvgui.gui.details.band_content import (
     ALERT,
@@ -30,7 +31,7 @@ from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.objects import Kind, Ref, node_ref, place_at
 from hvgui.gui.model.wording import is_pending, node_name, shows_unmonitored
 from hvgui.lab.messages.incidents import Outage, is_restarting
-from hvgui.requests.storage_losses import storage_pause_seconds, worst_access
+from hvgui.requests.storage_losses import storage_pause_seconds
 
 _MOST_REPAIRS = 2
 _GROUPS = {Kind.NODES: Kind.NODE, Kind.STORAGE: Kind.SAN, Kind.VOLUMES: Kind.VOLUME, Kind.NETWORKS: Kind.NETWORK}
@@ -57,7 +58,8 @@ class Affected:
     """When each unmonitored VM leaves its isolated node."""
     fail_at_ns: list[int] = field(default_factory=list)
     """When each VM without its disks fails."""
-    _access: dict[object, bool] = field(default_factory=dict)
+    _is_lost: dict[object, bool] = field(default_factory=dict)
+    """By volume for all nodes, and by the way from one node to a disk."""
 
     def add(self, cluster: Cluster, outage: Outage, vm: VirtualMachine) -> None:
         """Count a VM that is unavailable, unmonitored or without its disks."""
@@ -73,20 +75,26 @@ class Affected:
             self.pending.append(vm.pending)
         elif shows_unmonitored(cluster, vm):
             self.stay_until_ns.append(stays_until_ns(cluster, vm) or 0)
-        elif vm.state.holds_memory and self._lacks_disks(cluster, vm):
+        elif vm.state.holds_memory and self.lacks_disks(cluster, vm):
             since_ns = outage.waiting.get(vm.id, outage.without_disks.get(vm.id))
             if since_ns is not None:
                 self.fail_at_ns.append(since_ns + nanoseconds(storage_pause_seconds(cluster, vm)))
 
-    def _lacks_disks(self, cluster: Cluster, vm: VirtualMachine) -> bool:
-        """Return whether a VM can't access its disks.
-
-        Thousands of VMs share few nodes and volumes, so each path is checked only once.
-        """
-        way = (vm.owner, *[(disk.volume, disk.lun, disk.shared) for disk in vm.disks])
-        if way not in self._access:
-            self._access[way] = worst_access(cluster, vm) is Access.NONE
-        return self._access[way]
+    def lacks_disks(self, cluster: Cluster, vm: VirtualMachine) -> bool:
+        """Return whether a VM can't access a disk that it needs. Thousands of VMs are on few nodes and volumes, so each
+        way is looked at once."""
+        known = self._is_lost
+        for disk in needed_disks(cluster, vm):
+            if disk.volume is not None and disk.volume not in known:
+                known[disk.volume] = has_failed(cluster, cluster.volumes[disk.volume])
+            if known.get(disk.volume):
+                return True
+            way = (vm.owner, disk.volume, disk.lun, disk.local_node)
+            if way not in known:
+                known[way] = disk_access(cluster, vm.owner, disk) is Access.NONE
+            if known[way]:
+                return True
+        return False
 
 
 def _affected(cluster: Cluster, outage: Outage, unavailable: set[VmId]) -> Affected:
@@ -98,7 +106,7 @@ def _affected(cluster: Cluster, outage: Outage, unavailable: set[VmId]) -> Affec
         if vm is None or vm.is_failed:
             continue
         is_waiting = one in unavailable or (one in outage.waiting and not vm.is_running and vm.task is not None)
-        lacks_disks = one in outage.without_disks and vm.is_running and worst_access(cluster, vm) is Access.NONE
+        lacks_disks = one in outage.without_disks and vm.is_running and found.lacks_disks(cluster, vm)
         if is_waiting or lacks_disks or shows_unmonitored(cluster, vm):
             found.add(cluster, outage, vm)
     return found

@@ -60,6 +60,10 @@ def _cluster(cluster_view: ClusterView) -> StateLine:
     )
     if not cluster_view.standing.active:
         return StateLine(rest, tr("Stopped."), "bad")
+    isolated = [node.name for node in cluster.nodes.values() if node.isolated_since_ns is not None]
+    if isolated:
+        words = counted(len(isolated), "{name} is isolated.", "{count} nodes are isolated.", name=isolated[0])
+        return StateLine(rest, words, "warning")
     upgrade = upgrade_words(cluster)
     return StateLine("", upgrade, "warning") if upgrade else StateLine(rest)
 

@@ -74,17 +74,22 @@ def _vm(cluster_view: ClusterView, ref: Ref) -> tuple[FigureTile, ...]:
         cpu = figure(sample.vm_cpu_share, ref.number)
         demand = figure(sample.vm_memory_demand_bytes, ref.number)
         iops = figure(sample.vm_iops, ref.number)
-    in_use = (
-        tr("{demand} of {assigned}", demand=format_bytes(demand), assigned=format_bytes(vm.assigned_bytes))
-        if demand >= 0 and vm.assigned_bytes
-        else "–"
-    )
     return (
         FigureTile(tr("CPU usage"), percent(cpu), trend="cpu"),
-        FigureTile(tr("Memory in use"), in_use, trend="memory"),
+        _vm_memory(demand, vm.assigned_bytes),
         FigureTile(tr("Disk"), tr("{iops} IOPS", iops=f"{iops:,.0f}") if iops >= 0 else "–", trend="disk"),
         FigureTile(tr("Clients"), f"{vm.clients.connections:,}"),
     )
+
+
+def _vm_memory(demand_bytes: float, assigned_bytes: int) -> FigureTile:
+    """A guest with Dynamic Memory can demand more than it has, but not use it."""
+    if demand_bytes < 0 or not assigned_bytes:
+        return FigureTile(tr("Memory in use"), "–", trend="memory")
+    demand, assigned = format_bytes(demand_bytes), format_bytes(assigned_bytes)
+    is_short = demand_bytes > assigned_bytes and demand != assigned
+    words = tr("{assigned}, needs {demand}" if is_short else "{demand} of {assigned}", demand=demand, assigned=assigned)
+    return FigureTile(tr("Memory in use"), words, "warning" if is_short else "", "memory")
 
 
 def _node(cluster_view: ClusterView, ref: Ref) -> tuple[FigureTile, ...]:

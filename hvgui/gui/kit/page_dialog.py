@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import shiboken6
 from PySide6.QtCore import QSize, Qt
 from PySide6.QtGui import QPalette
 from PySide6.QtWidgets import QFrame, QWidget
@@ -49,10 +50,12 @@ class PageDialog(OwnWindow):
 
     def reject(self) -> None:
         """Close the dialog, unless the page has to complete something first."""
-        if self.page.left():
+        # When the program ends, the page may be deleted before its dialog is closed.
+        if not shiboken6.isValid(self.page) or self.page.left():
             super().reject()
 
     def done(self, result: int) -> None:
         """Stop all background work when the dialog closes."""
-        self.page.rest()
+        if shiboken6.isValid(self.page):
+            self.page.rest()
         super().done(result)

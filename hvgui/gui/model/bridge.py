@@ -1,9 +1,9 @@
 """Connects the session's thread with the window: collects its messages, keeps a copy of the cluster, and emits signals
 in the main thread.
 
-The session fills an outbox on its own thread, where no Qt code runs. Thirty times a second the bridge empties it,
+The session fills an outbox on its own thread, and wakes the bridge. Up to thirty times a second the bridge empties it,
 combines the messages into one frame, and updates its copy of the cluster. Only then does it emit signals, so that every
-receiver sees the cluster as it is after the changes.
+receiver sees the cluster as it is after the changes. While nothing happens, the bridge sleeps.
 """
 
 from __future__ import annotations
@@ -16,13 +16,13 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, Any
 
 import shiboken6
-from PySide6.QtCore import QObject, Qt, QTimer, Signal
+from PySide6.QtCore import QObject, Signal
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.metrics import MetricsSample
 from hvgui.gui.look.translate import tr
 from hvgui.gui.model.coalesce import one_frame
-from hvgui.gui.model.slices import Slices
+from hvgui.gui.model.slices import SleepingTimer, Slices
 from hvgui.lab.messages.frames import Opening, Pace, Receipt, Timeline
 from hvgui.lab.messages.incidents import IncidentLog
 from hvgui.requests.problems import blockers
@@ -105,14 +105,11 @@ class Bridge(QObject):
         self._sending = Slices("send requests", self)
         self._silent: set[Future[Receipt]] = set()
         """Requests whose refusal is reported by their sender."""
-        self._timer = QTimer(self)
-        self._timer.setObjectName("bridge tick")
-        self._timer.setTimerType(Qt.TimerType.CoarseTimer)
-        self._timer.setInterval(TICK_MS)
-        self._timer.timeout.connect(self.tick)
+        self._timer = SleepingTimer("bridge tick", TICK_MS, self, self.tick)
 
     def start(self) -> None:
         """Start reading the outbox. The owner of the session starts the session itself."""
+        self.session.on_news = self._timer.wake
         self._timer.start()
 
     def stop(self) -> None:
@@ -166,6 +163,7 @@ class Bridge(QObject):
         submission = Submission(request, request.title(self.cluster), request.powershell_at(self.cluster, self.time_ns))
         answer = self.session.submit(request, undo_step)
         self._sent.append((answer, submission))
+        answer.add_done_callback(self._timer.wake)
         return answer
 
     def follow(self, future: Future[Any], slot: Callable[[Future[Any]], None]) -> None:
@@ -175,6 +173,7 @@ class Bridge(QObject):
         deleted.
         """
         self._followed.append((future, weakref.WeakMethod(slot)))
+        future.add_done_callback(self._timer.wake)
 
     def tick(self) -> None:
         """Process the outbox, then the futures."""
@@ -239,6 +238,8 @@ class Bridge(QObject):
                 self.request_refused.emit(Refusal(submission, sentences))
             else:
                 self.request_accepted.emit(submission)
+        if told >= _MOST_TOLD:
+            self._timer.wake()
 
     def _answer_followed(self) -> None:
         waiting, self._followed, told = self._followed, [], 0
@@ -251,6 +252,8 @@ class Bridge(QObject):
             owner = getattr(slot, "__self__", None)
             if slot is not None and isinstance(owner, QObject) and shiboken6.isValid(owner):
                 slot(future)
+        if told >= _MOST_TOLD:
+            self._timer.wake()
         if told:
             self.answered.emit()
 

@@ -12,7 +12,7 @@ from dataclasses import dataclass, field
 from typing import Any, TypeVar
 
 from msgspec.structs import replace
-from PySide6.QtCore import QObject, QTimer, Signal
+from PySide6.QtCore import QObject, Signal
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.heartbeat import HeartbeatSettings
@@ -33,6 +33,7 @@ from hvgui.gui.model.folders import Folders
 from hvgui.gui.model.gathered_vms import GatheredVms
 from hvgui.gui.model.incidents import Incidents
 from hvgui.gui.model.objects import Ref
+from hvgui.gui.model.slices import SleepingTimer
 from hvgui.gui.model.wording import vm_status
 from hvgui.lab.messages.frames import Frame, Opening
 
@@ -92,10 +93,7 @@ class ClusterView(QObject):
         self._begin()
         self._new = Refresh()
         self._turns = 0
-        self._timer = QTimer(self)
-        self._timer.setObjectName("cluster view refresh")
-        self._timer.setInterval(REFRESH_MS)
-        self._timer.timeout.connect(self.flush)
+        self._timer = SleepingTimer("cluster view refresh", REFRESH_MS, self, self.flush)
         bridge.world_replaced.connect(self._take_world)
         bridge.cluster_changed.connect(self._take_changes)
         bridge.tasks_ended.connect(self._take_ended)
@@ -163,6 +161,7 @@ class ClusterView(QObject):
         self._turns += 1
         if refresh.metrics and self._turns % _TURNS_A_FIGURE:
             refresh.metrics, self._new.metrics = False, True
+            self._timer.wake()
             if not refresh:
                 return
         refresh.vms.intersection_update(self.cluster.vms)
@@ -332,6 +331,8 @@ class ClusterView(QObject):
             self._new.vms.add(task.vm)
 
     def _take_frame(self, frame: Frame) -> None:
+        # A frame is emitted after the changes and the finished tasks that it contains.
+        self._timer.wake()
         for progress in frame.migrations:
             task = self.cluster.tasks.get(progress.task)
             if task is not None:

@@ -101,6 +101,7 @@ class Incidents(QObject):
         about = (
             [(node.state, node.service, node.drain, node.silent_since_ns) for node in cluster.nodes.values()],
             any(task.kind is TaskKind.FAILOVER for task in cluster.tasks.values()),
+            [one.id for one in cluster.operations.running],
             timeline.commands[-1:] if timeline is not None else (),
         )
         left = {

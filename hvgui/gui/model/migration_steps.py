@@ -66,6 +66,9 @@ def steps_in(task: Task, progress: MigrationProgress | None) -> tuple[ProgressSt
         return _one_step(progress)
     here = _place(plan, task)
     done = pass_per_mille(progress) / 1000 if progress is not None and task.phase is Phase.COPYING else 0.0
+    if task.kind is TaskKind.LIVE_MIGRATION and task.phase is Phase.COPYING and task.pass_number > 1:
+        # The number of passes isn't known. Each fills half of the rest of their step, so the bar never restarts.
+        done = 1.0 - (1.0 - done / 2) * 0.5 ** (task.pass_number - 2)
     return tuple(
         ProgressStep(
             tr(title), weight, 1.0 if place < here else done if place == here else 0.0, place == here, number=number

@@ -1,11 +1,14 @@
-"""Splits long work of the main thread into slices, so that the window stays responsive."""
+"""Splits long work of the main thread into slices, so that the window stays responsive, and lets it sleep while
+there is none."""
 
 from __future__ import annotations
 
+import contextlib
+import threading
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 
-from PySide6.QtCore import QObject, QTimer
+from PySide6.QtCore import QObject, Qt, QTimer, Signal
 
 STEPS = 200
 """Number of steps in a slice if each takes microseconds."""
@@ -75,3 +78,52 @@ class Slices(QObject):
             if number % _LOOK_EVERY == 0 and time.thread_time() > end:
                 break
         self._timer.start()
+
+
+class SleepingTimer(QObject):
+    """Calls `work` in the main thread after `wake`, at most once per interval. Otherwise it sleeps."""
+
+    _woken = Signal()
+
+    def __init__(self, name: str, interval_ms: int, parent: QObject, work: Callable[[], object]) -> None:
+        super().__init__(parent)
+        # Reentrant, because Python may run a signal handler or a finalizer anywhere, and their errors wake a timer.
+        self._lock = threading.RLock()
+        self._is_started = self._is_awake = self._is_wanted = False
+        self._timer = QTimer(self)
+        self._timer.setObjectName(name)
+        self._timer.setInterval(interval_ms)
+        self._timer.timeout.connect(self._sleep_unless_wanted)
+        self._timer.timeout.connect(work)
+        self._woken.connect(self._get_up, Qt.ConnectionType.QueuedConnection)
+
+    def start(self) -> None:
+        """Call `work` once, and from now on after each `wake`."""
+        self._is_started = True
+        self.wake()
+
+    def stop(self) -> None:
+        """Ignore `wake` from now on."""
+        with self._lock:
+            self._is_started = self._is_awake = False
+        self._timer.stop()
+
+    def wake(self, _cause: object = None) -> None:
+        """Request a call. Any thread may call this, also as the callback of a future."""
+        with self._lock:
+            self._is_wanted = True
+            if self._is_started and not self._is_awake:
+                self._is_awake = True
+                with contextlib.suppress(RuntimeError):  # It was deleted with its parent.
+                    self._woken.emit()
+
+    def _get_up(self) -> None:
+        if self._is_awake:
+            self._timer.start()
+
+    def _sleep_unless_wanted(self) -> None:
+        """Stay awake for one more interval after a request, so that a stream of them is served at an even pace."""
+        with self._lock:
+            self._is_awake, self._is_wanted = self._is_wanted, False
+            if not self._is_awake:
+                self._timer.stop()

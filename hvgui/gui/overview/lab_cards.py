@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import deque
 from concurrent.futures import Future
 
 from PySide6.QtCore import QPointF, QRectF
@@ -9,6 +10,7 @@ from PySide6.QtGui import QDragEnterEvent, QDragLeaveEvent, QDragMoveEvent, QDro
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.ids import NodeId, VmId, VolumeId
+from hvgui.gui.cards.layout import CardsLayout
 from hvgui.gui.cards.view import CardsView
 from hvgui.gui.kit.lab_questions import LabQuestions
 from hvgui.gui.look.translate import counted, tr
@@ -20,6 +22,31 @@ from hvgui.gui.tables.chosen_rows import drag_many
 from hvgui.gui.tables.inventory_model import vms_as_mime, vms_of_mime
 
 _REST_MS = 250
+_MOST_LAYOUTS = 200
+
+
+class _PlacesOverTime:
+    """Remembers where the tiles of the cluster were, so that each moment looks as it did when it was the present."""
+
+    def __init__(self) -> None:
+        self._since_ns: deque[tuple[int, CardsLayout]] = deque(maxlen=_MOST_LAYOUTS)
+
+    def note(self, time_ns: int, layout: CardsLayout) -> None:
+        """Remember the layout of the present. Later ones were undone, or belong to another branch."""
+        known = self._since_ns
+        while known and known[-1][0] > time_ns:
+            known.pop()
+        if not known or _order(known[-1][1]) != _order(layout):
+            known.append((time_ns, layout))
+
+    def at(self, time_ns: int) -> CardsLayout | None:
+        """Return the layout of a moment, or the oldest one if that was earlier."""
+        known = self._since_ns
+        return next((one for since_ns, one in reversed(known) if since_ns <= time_ns), known[0][1] if known else None)
+
+
+def _order(layout: CardsLayout) -> list[object]:
+    return [(card.rows, card.slots, card.packed_for) for card in layout.cards.values()]
 
 
 class LabCards(CardsView):
@@ -42,6 +69,9 @@ class LabCards(CardsView):
         self._landings: dict[VmId, tuple[NodeId, NodeId]] = {}
         """The forecast: the node that each VM leaves, and its next one."""
         self._asked_about: object = None
+        self._places = _PlacesOverTime()
+        self._shown = cluster_view.cluster, self.lab.only
+        """The cluster is another object after each jump in time."""
         self._asker = LabQuestions[dict[VmId, NodeId]](cluster_view.bridge, self, self._ask, "ask landings", _REST_MS)
         self._asker.answered.connect(self._take_landings)
 
@@ -53,7 +83,12 @@ class LabCards(CardsView):
         if self.drop_target is not None and self.drop_target.kind is Kind.NODE:
             landings |= dict.fromkeys(self.drops.plan(self.drop_target).vms, self.drop_target.node)
         self.lab.landings, self.lab.offers = landings, self.drops.said()
-        self.show_picture(self.lab.picture())
+        view, (cluster, only), is_whole = self._view, self._shown, self.lab.only is None
+        has_jumped = cluster is not view.cluster or only != self.lab.only
+        self._shown, timeline = (view.cluster, self.lab.only), view.bridge.timeline
+        self.show_picture(self.lab.picture(), self._places.at(view.time_ns) if has_jumped and is_whole else None)
+        if is_whole and (timeline is None or timeline.looking_at_ns is None):
+            self._places.note(view.time_ns, self.placed)
 
     def describe(self, ref: Ref) -> tuple[str, ...]:
         return self.lab.describe(ref)

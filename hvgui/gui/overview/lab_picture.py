@@ -22,6 +22,7 @@ from hvgui.gui.look.translate import counted, tr
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.figures import figure, percent
 from hvgui.gui.model.filter_words import FilterWords
+from hvgui.gui.model.inventory_order import name_key
 from hvgui.gui.model.node_labels import grouped_nodes, node_look, node_state, node_tone, short_node_state
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.model.states import PHASES, TASK_KINDS
@@ -85,7 +86,8 @@ class PictureMaker:
             for title, place, members in grouped_nodes(nodes)
         )
         states = self._view.of_hardware(words_of_volumes)
-        volumes = tuple(self._volume(one, *states.get(one.id, ("", ""))) for one in cluster.volumes.values())
+        by_name = sorted(cluster.volumes.values(), key=lambda one: name_key(one.name))
+        volumes = tuple(self._volume(one, *states.get(one.id, ("", ""))) for one in by_name)
         lines = tuple(self._line(task) for task in _arriving(cluster) if _is_under_way(task))
         return ClusterPicture(groups, volumes, lines, self._view.bridge.pace.playing)
 

@@ -24,7 +24,7 @@ _COLOURING = "overview/color"
 _EDGE = 16
 _WIDE = 900
 """Minimum width for the caption of the colors."""
-_LOW, _HIGH = 340, 480
+_LOW, _HIGH = 435, 540
 """Below the first height the graphs are hidden in favor of the cards, and below the second they are shorter."""
 
 

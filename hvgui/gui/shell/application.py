@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+import contextlib
 import signal
+import socket
 import sys
+from collections.abc import Iterator
 from functools import partial
 from types import FrameType
 from typing import TYPE_CHECKING
 
-from PySide6.QtCore import QEvent, QObject, QTimer, Signal
+from PySide6.QtCore import QEvent, QObject, QSocketNotifier, QTimer, Signal
 from PySide6.QtGui import QFileOpenEvent
 from PySide6.QtWidgets import QApplication
 
@@ -64,12 +67,29 @@ def run_window(argument: str | None) -> int:
     app.open_first(argument)
     app.window.show()
     before = {number: signal.signal(number, app.end) for number in (signal.SIGINT, signal.SIGTERM)}
-    code = application.exec()
+    with _woken_by_signals():
+        code = application.exec()
     app.close()
     log.close()
     for number, handler in before.items():
         signal.signal(number, handler)
     return code
+
+
+@contextlib.contextmanager
+def _woken_by_signals() -> Iterator[None]:
+    """Let Ctrl+C wake the event loop. Python only handles a signal while it runs, and an idle window runs none."""
+    reader, writer = socket.socketpair()
+    with reader, writer:
+        writer.setblocking(False)
+        notifier = QSocketNotifier(reader.fileno(), QSocketNotifier.Type.Read)
+        notifier.activated.connect(lambda: reader.recv(1))
+        before = signal.set_wakeup_fd(writer.fileno())
+        try:
+            yield
+        finally:
+            signal.set_wakeup_fd(before)
+            notifier.setEnabled(False)
 
 
 def prepare(application: QApplication) -> None:

@@ -338,7 +338,7 @@ class CommandPalette(QFrame):
         now = context.bridge.name if context.bridge is not None else ""
         box.setText(tr("Do you want to open {lab} instead of {now}?", lab=choice.title, now=now))
         box.setInformativeText(tr("{now} will be closed. All changes are saved in its file.", now=now))
-        box.addButton(QMessageBox.StandardButton.Cancel)
+        box.addButton(tr("Cancel"), QMessageBox.ButtonRole.RejectRole)
         go = box.addButton(tr("Open"), QMessageBox.ButtonRole.AcceptRole)
         go.setObjectName("open the other lab")
         box.setDefaultButton(go)

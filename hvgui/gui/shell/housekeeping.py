@@ -10,20 +10,24 @@ import traceback
 from collections import deque
 from types import TracebackType
 
-from PySide6.QtCore import QObject, QTimer, Signal
+from PySide6.QtCore import QAbstractEventDispatcher, QObject, QTimer, Signal
 
 from hvgui.gui.look.translate import tr
+from hvgui.gui.model.slices import SleepingTimer
 
 _log = logging.getLogger(__name__)
 _COLLECT_MS = 1000
 _MIDDLE_EVERY = 10
 _FULL_EVERY = 120
-_LOOK_MS = 250
+_FEW_OBJECTS = 700
+"""Fewer new objects than this aren't worth a collection. Python's own collector waits for at least as many."""
+_TELL_MS = 250
 _TRACES = 8
 
 
 class Collector(QObject):
-    """Replaces Python's garbage collector, which might delete widgets on a worker thread, with a timer."""
+    """Replaces Python's garbage collector, which might delete widgets on a worker thread, with a timer. The timer
+    only runs while objects are created."""
 
     def __init__(self, parent: QObject | None = None) -> None:
         super().__init__(parent)
@@ -33,8 +37,28 @@ class Collector(QObject):
         self._timer = QTimer(self)
         self._timer.setObjectName("garbage")
         self._timer.setInterval(_COLLECT_MS)
-        self._timer.timeout.connect(self.collect)
+        self._timer.timeout.connect(self._collect_or_sleep)
         self._timer.start()
+        self._is_asleep = False
+
+    def _collect_or_sleep(self) -> None:
+        if gc.get_count()[0] >= _FEW_OBJECTS:
+            self.collect()
+        else:
+            self._timer.stop()
+            self._set_asleep(True)
+
+    def _wake_if_needed(self) -> None:
+        if gc.get_count()[0] >= _FEW_OBJECTS:
+            self._set_asleep(False)
+            self._timer.start()
+
+    def _set_asleep(self, is_asleep: bool) -> None:
+        """Asleep, it counts the objects whenever something else has woken the main thread."""
+        if is_asleep != self._is_asleep:
+            self._is_asleep = is_asleep
+            turn_ended = QAbstractEventDispatcher.instance().aboutToBlock
+            (turn_ended.connect if is_asleep else turn_ended.disconnect)(self._wake_if_needed)
 
     def collect(self) -> None:
         """Collect young objects every second, and old ones less often, because they are many and rarely garbage."""
@@ -51,6 +75,7 @@ class Collector(QObject):
     def stop(self) -> None:
         """Return to Python's own garbage collection."""
         self._timer.stop()
+        self._set_asleep(False)
         gc.unfreeze()
         if self._was_enabled:
             gc.enable()
@@ -67,14 +92,11 @@ class Faults(QObject):
         self._heard: deque[str] = deque()
         self.traces: deque[str] = deque(maxlen=_TRACES)
         """The traces, the newest last."""
+        self._timer = SleepingTimer("faults", _TELL_MS, self, self.tell)
+        self._timer.start()
         self._hooks = (sys.excepthook, threading.excepthook)
         sys.excepthook = self._hear
         threading.excepthook = self._hear_thread
-        self._timer = QTimer(self)
-        self._timer.setObjectName("faults")
-        self._timer.setInterval(_LOOK_MS)
-        self._timer.timeout.connect(self.tell)
-        self._timer.start()
 
     def tell(self) -> None:
         """Report the collected errors."""
@@ -97,6 +119,7 @@ class Faults(QObject):
                 error=f"{kind.__name__}: {error}" if str(error) else kind.__name__,
             )
         )
+        self._timer.wake()
 
     def _hear_thread(self, heard: threading.ExceptHookArgs) -> None:
         if heard.exc_value is not None and heard.exc_type is not SystemExit:

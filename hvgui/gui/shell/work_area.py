@@ -16,8 +16,8 @@ if TYPE_CHECKING:
     from hvgui.gui.shell.object_page import ObjectPage
 
 _LEAST_TREE, _MOST_TREE = 240, 480
-_BELOW = 158
-"""Height of five tasks and the heading."""
+_BELOW = 122
+"""Height of three tasks and the heading."""
 _ACROSS, _DOWN, _TREE = "layout/across", "layout/below", "layout/tree"
 
 

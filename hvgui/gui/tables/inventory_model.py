@@ -68,6 +68,8 @@ _FLAGS_BY_KIND = {
     Kind.SERVICES: _FLAGS | Qt.ItemFlag.ItemIsDropEnabled,
     Kind.FOLDER: _FLAGS | Qt.ItemFlag.ItemIsDropEnabled | Qt.ItemFlag.ItemIsDragEnabled,
 }
+_MOST_SINGLE_VMS = 500
+"""If more VMs have changed, repainting all rows is quicker than finding theirs."""
 _ROOT = tree_key(Ref(Kind.CLUSTER))
 
 
@@ -342,7 +344,7 @@ class InventoryModel(QAbstractItemModel):
         self.layoutChanged.emit()
 
     def _tell_changed(self, refresh: Refresh) -> None:
-        if refresh.replaced:
+        if refresh.replaced or len(refresh.vms) > _MOST_SINGLE_VMS:
             self._tell_all()
             return
         keys = [tree_key(vm_ref(vm)) for vm in refresh.vms]
@@ -372,6 +374,8 @@ class InventoryModel(QAbstractItemModel):
                 self.dataChanged.emit(self.index(low, 0, above), self.index(high, 1, above))
 
     def _tell_all(self) -> None:
+        root = self.index_of(_ROOT)
+        self.dataChanged.emit(root, root.siblingAtColumn(1))
         for parent in self._branches.parents():
             above, rows = self.index_of(parent), len(self._branches.children(parent))
             if above.isValid() and rows:

@@ -5,10 +5,11 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from hvgui.cluster.operations import Operation
-from hvgui.cluster.tasks import MigrationResult, Phase, Task, TaskState
+from hvgui.cluster.tasks import MigrationResult, Phase, Task, TaskKind, TaskState
 from hvgui.cluster.units import format_bytes, format_seconds, in_seconds
 from hvgui.gui.look.translate import counted, tr
 from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.migration_steps import share_done
 from hvgui.gui.model.states import PHASES, TASK_KINDS, TASK_STATES
 from hvgui.gui.model.wording import node_name, pass_per_mille, rough_time_left, time_left
 from hvgui.gui.tables.column import Column, TableKind
@@ -65,6 +66,9 @@ def status_of(view: ClusterView, row: TaskRow) -> str:
         return ", ".join(filter(None, (_phase(view, row), left[:1].lower() + left[1:])))
     if task.state is TaskState.SUCCEEDED and isinstance(task, Task) and task.result is not None:
         return ", ".join((tr("Succeeded"), *_noticed(task.result)))
+    if task.state is TaskState.SUCCEEDED and isinstance(task, Task) and task.kind is TaskKind.FAILOVER:
+        # Its message only repeats the name and the task.
+        return tr("Succeeded")
     return task.message or tr(TASK_STATES[task.state])
 
 
@@ -100,6 +104,14 @@ def _per_mille(view: ClusterView, row: TaskRow) -> int | None:
     if isinstance(task, Operation) or task.state.has_ended or progress is None:
         return None
     return pass_per_mille(progress) if task.phase in _COUNTED or task.kind in CANCELLABLE else None
+
+
+def _bar(view: ClusterView, row: TaskRow) -> int | None:
+    """Return the progress in per mille. That of a live migration covers all its passes."""
+    task = row.task
+    if isinstance(task, Task) and task.kind is TaskKind.LIVE_MIGRATION and task.state is TaskState.RUNNING:
+        return round(1000 * share_done(view, task))
+    return _per_mille(view, row)
 
 
 def _elapsed(view: ClusterView, row: TaskRow) -> str:
@@ -165,7 +177,7 @@ TASK_TABLE = TableKind(
             "name", "Name", lambda _, row: row.name, 28, icon=lambda _, row: _STATE_ICONS[row.task.state], is_name=True
         ),
         Column("task", "Task", what_of, 26),
-        Column("status", "Status", status_of, 30, tint=_tint, per_mille=_per_mille, takes_rest=True),
+        Column("status", "Status", status_of, 30, tint=_tint, per_mille=_bar, takes_rest=True),
         Column("cancel", "", _cancel, 9, is_link=True, explanation="Cancel"),
         Column("elapsed", "Time", _elapsed, 8, numeric=True, explanation="Time since the task started"),
         Column("way", "From – to", _way, 18, shown=False),

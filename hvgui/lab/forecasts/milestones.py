@@ -1,4 +1,4 @@
-"""Forecasts when drains end, nodes join and failed VMs run again, by letting a copy of the simulation run."""
+"""Forecasts when drains and failbacks end, nodes join and failed VMs run again, on a copy of the simulation."""
 
 from __future__ import annotations
 
@@ -18,7 +18,7 @@ from hvgui.lab.messages.frames import Milestones
 HORIZON_SECONDS = 86_400.0
 MOST_SECONDS = 4.0
 """Processor time after which the forecast returns what it has found so far."""
-_CODES = frozenset({"node-removed", "quorum-lost", "node-up", "node-waits", "node-on", "hang-recovery"})
+_CODES = frozenset({"node-removed", "quorum-lost", "node-up", "node-waits", "node-on", "hang-recovery", "failed-back"})
 
 
 class _Notes(Silent):
@@ -41,7 +41,7 @@ def milestones(world: World, tell: Callable[[float], None] = lambda _: None) -> 
     draining = {node.id for node in fork.cluster.nodes.values() if node.drain is DrainState.IN_PROGRESS}
     restarts, recovered_ns = _restarts(fork), None
     end_ns = fork.now_ns + nanoseconds(HORIZON_SECONDS)
-    while (draining or restarts or _nodes_wait(fork)) and fork.now_ns < end_ns:
+    while (draining or restarts or fork.returns or _nodes_wait(fork)) and fork.now_ns < end_ns:
         used = time.process_time() - began
         if used > MOST_SECONDS:
             break

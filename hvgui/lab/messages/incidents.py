@@ -130,7 +130,7 @@ _OF_PLAN = frozenset(
 )
 _MOVES = frozenset({"live-migrate-queued", "live-migrate-began", "quick-migrate-began", "move-began"})
 NEEDED_CODES = frozenset(
-    {"cluster-stopped", "failover-began", "drain-began", "maintenance-began"}.union(
+    {"cluster-stopped", "failover-began", "drain-began", "maintenance-began", "failed-back"}.union(
         CAUSES, _OF_LOST_NODE, _REPAIRS, _STOPS, _RESTARTS, _RESUMPTIONS, _GIVEN_UP, _DRAIN_ENDINGS, _PLAN_ENDINGS
     )
 )
@@ -234,6 +234,8 @@ class IncidentLog:
         self.outage: Outage | None = None
         self.maintenance: Maintenance | None = None
         self.drains: dict[NodeId, DrainIncident] = {}
+        self.failback: Incident | None = None
+        """The end of the latest failback outside a rolling maintenance, until a node leaves again."""
         self.shut_down_ns: int | None = None
         """When the whole cluster was stopped on purpose. None: it wasn't, or a node has joined since."""
         self.of_event: dict[int, Incident] = {}
@@ -289,6 +291,10 @@ class IncidentLog:
             return self._take_of_vm(event, event.vm) or self._take_of_task(event, sources)
         if event.code in ("cluster-stopped", "node-up"):
             self.shut_down_ns = event.time_ns if event.code == "cluster-stopped" else None
+        if event.code == "failed-back" and (self.maintenance is None or self.maintenance.ending):
+            self.failback = Incident(event)
+        elif event.code in ("drain-began", "maintenance-began", "cluster-stopped", *_ON_NODE):
+            self.failback = None
         maintained = self._take_maintenance(event)
         return self._take_failure(event) or maintained
 

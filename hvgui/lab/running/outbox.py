@@ -63,6 +63,11 @@ class Outbox:
         """Return whether the window has read the last progress, so that new values are needed."""
         return self._wanted
 
+    @property
+    def has_news(self) -> bool:
+        """Return whether `drain` would return a frame."""
+        return self._fresh
+
     def event(self, event: Event) -> None:
         """Send an event. None is ever lost."""
         with self._lock:

@@ -82,6 +82,8 @@ class Session(QuestionsOnCopies):
         super().__init__(Forecasters(), ThreadPoolExecutor(1, thread_name_prefix="hvgui-figures"))
         self.path, self.name, self.is_read_only, self.notice = path, name, is_read_only, ""
         self._outbox = Outbox()
+        self.on_news: Callable[[], object] = lambda: None
+        """Called on the simulation's thread when there is something to `drain`. It must return at once."""
         self._wake, self._closing = threading.Event(), threading.Event()
         self._looks = NewestOnly()
         self._loop = EngineLoop(
@@ -196,7 +198,7 @@ class Session(QuestionsOnCopies):
         if not self._takes_turns:
             self._takes_turns = True
             self._loop.post(self._loop.begin)
-        rest = self._loop.turn()
+        rest = self._turn()
         if rest is None:
             return False
         if rest > 0.0 and self._wake.wait(rest):
@@ -445,11 +447,17 @@ class Session(QuestionsOnCopies):
         elif answer is not None:
             answer.cancel()
 
+    def _turn(self) -> float | None:
+        rest = self._loop.turn()
+        if self._outbox.has_news:
+            self.on_news()
+        return rest
+
     def _run(self) -> None:
         """Run the engine thread: take a turn, then wait until the next one is due or a message arrives."""
         self._loop.post(self._loop.begin)
         while not self._closing.is_set():
-            rest = self._loop.turn()
+            rest = self._turn()
             if self._wake.wait(rest):
                 self._wake.clear()
         self._close_loop()

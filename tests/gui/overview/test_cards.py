@@ -18,6 +18,7 @@ from hvgui.cluster.units import GIB
 from hvgui.gui.cards import canvas
 from hvgui.gui.cards.inks import Inks
 from hvgui.gui.cards.layout import CardsLayout, lay_out
+from hvgui.gui.cards.lines import routes_of
 from hvgui.gui.cards.painting import paint_cards
 from hvgui.gui.cards.picture import CardGroup, ClusterPicture, MigrationLine, NodeCard, VmTile, VolumeCard
 from hvgui.gui.cards.view import CardsView
@@ -75,6 +76,28 @@ def test_tiles_keep_their_places_when_an_outline_becomes_a_tile() -> None:
     arrived = replace(card, tiles=(replace(outline, is_outline=False), *card.tiles))
     assert _places(lay_out(_picture(arrived, *others), SIZE, LINE, second)) == _places(second)
     assert _places(lay_out(_picture(card, *others), SIZE, LINE, second)) == _places(first)
+
+
+@pytest.mark.parametrize("height", [300, 360, 600])
+def test_tiles_keep_their_rows_when_the_height_changes(height: int) -> None:
+    sizes = {vm: (64, 32, 16, 16, 8, 8, 4)[vm % 7] for vm in range(20)}
+    picture = _picture(_card(0, sizes), *(_card(node, {}) for node in (1, 2, 3)))
+    first = lay_out(picture, SIZE, LINE)
+    other = lay_out(picture, QSizeF(SIZE.width(), height), LINE, first)
+    assert other.cards[0].rows == first.cards[0].rows
+    assert _places(lay_out(picture, SIZE, LINE, other)) == _places(first)
+
+
+def test_a_migration_spares_the_tiles_of_the_cards_that_it_passes(qtbot: QtBot) -> None:
+    target = replace(_card(2, {}), tiles=(VmTile(0, "VM0", 64 * GIB, is_outline=True),))
+    picture = _picture(_card(0, {0: 64}), _card(1, dict.fromkeys(range(1, 9), 32)), target)
+    line = MigrationLine(0, 0, 0, 2, 0.5, "Pass 1, 2 GB to copy")
+    layout = lay_out(replace(picture, migrations=(line,)), SIZE, LINE)
+    (route,) = routes_of(layout, Inks(LIGHT, QFont()))
+    assert route.label is not None
+    for _, rect in layout.tiles_of(frozenset(range(1, 9))):
+        assert not rect.intersects(route.label)
+        assert not any(rect.contains(route.path.pointAtPercent(step / 100)) for step in range(101))
 
 
 def _maximum() -> ClusterPicture:
