@@ -13,6 +13,7 @@ The exit code is 0 if everything passed, 1 if something failed, and 2 if Wine ca
 from __future__ import annotations
 
 import argparse
+import re
 import shutil
 import subprocess
 import sys
@@ -25,7 +26,7 @@ from pathlib import Path
 
 from groundwork.telling import TOP, SetupError, heading, say
 from shipping import project, windows_installer
-from wine import Wine, why_not
+from wine import ExitCodeError, Wine, why_not
 
 Parts = dict[str, Callable[[], str | None]]
 """Checks by their names. Each returns details for the summary, if it has any, or raises SetupError."""
@@ -45,6 +46,9 @@ DIALOG_STORIES = (
 _LONG_SECONDS = 4 * 3_600
 """For the tests and for freezing. Limits only end what hangs: a busy machine must not reach them."""
 _WAIT_SECONDS = 900
+_TESTS_FAILED = 1
+"""Exit code of pytest."""
+_TIMEOUT = re.compile(r"Timeout|timed out|\b[Ww]aited\b|\bin time\b")
 _SOURCE = ("python", "-m", "hvgui")
 _INSTALLED = r"C:\Program folder\hvgui"
 _CONSOLE = (rf"{_INSTALLED}\hvgui-console.exe",)
@@ -114,35 +118,69 @@ def run_parts(parts: Parts, clean_up: Callable[[], None]) -> bool:
 
 
 def run_tests(wine: Wine, *arguments: str) -> str:
-    """Run pytest and return its counts with the reasons for skipping. Raises SetupError with them if it fails."""
+    """Run pytest and return its counts with the reasons for skipping. Raises SetupError with them if it fails.
+
+    A process takes several times longer to start under Wine, so on a busy machine a test may give up waiting for one.
+    If that is all that went wrong, those tests get a second try, one at a time, and the summary names them.
+    """
     heading("Tests under Wine")
-    report = wine.drive / "tests.xml"
-    report.unlink(missing_ok=True)
-    command = ("python", "-m", "pytest", "-q", "--color=no", "-n", "2", "--dist", "loadfile", "--durations=15", "-rfE")
-    command_line = (*command, r"--junitxml=C:\tests.xml", *arguments)
+    code, report = _pytest(wine, "tests.xml", "-n", "2", "--dist", "loadfile", "--durations=15", *arguments)
+    summary = report.summary()
+    if code == _TESTS_FAILED and report.has_only_timeouts:
+        heading("Tests that ran out of time, once more")
+        code, again = _pytest(wine, "again.xml", *report.failed)
+        summary += f"\nSecond try of those that ran out of time: {again.summary()}"
+    if code != 0:
+        raise SetupError(f"{summary}\npytest ended with {code}.")
+    return summary
+
+
+def _pytest(wine: Wine, report_name: str, *arguments: str) -> tuple[int, Report]:
+    path = wine.drive / report_name
+    path.unlink(missing_ok=True)
+    command = ("python", "-m", "pytest", "-q", "--color=no", "-rfE", rf"--junitxml=C:\{report_name}", *arguments)
     try:
-        wine.run(*command_line, folder=wine.project, seconds=_LONG_SECONDS, shown=True)
-    except SetupError as problem:
-        if not report.exists():
+        wine.run(*command, folder=wine.project, seconds=_LONG_SECONDS, shown=True)
+    except ExitCodeError as problem:
+        if not path.exists():
             raise
-        raise SetupError(summary_of(report)) from problem
-    return summary_of(report)
+        return problem.code, Report(path)
+    return 0, Report(path)
 
 
-def summary_of(report: Path) -> str:
-    """Return the counts in a JUnit report of pytest, the failed tests, and how many were skipped for each reason."""
-    passed, failed, skipped = 0, dict[str, None](), Counter[str]()
-    for case in ET.parse(report).iter("testcase"):  # noqa: S314  our own pytest has just written it
-        if case.find("failure") is not None or case.find("error") is not None:
-            failed[f"{case.get('classname')}::{case.get('name')}"] = None
-        elif (skip := case.find("skipped")) is not None:
-            skipped[skip.get("message", "")] += 1
-        else:
-            passed += 1
-    lines = [f"{passed:,} passed, {len(failed):,} failed, {skipped.total():,} skipped"]
-    lines += [f"failed: {name}" for name in failed]
-    lines += [f"{count:,} skipped: {reason}" for reason, count in skipped.most_common()]
-    return "\n".join(lines)
+class Report:
+    """The results in a JUnit report of pytest."""
+
+    def __init__(self, path: Path) -> None:
+        self.passed, self.skipped = 0, Counter[str]()
+        self.failed: dict[str, str] = {}
+        """The messages of each failed test, by its ID."""
+        for case in ET.parse(path).iter("testcase"):  # noqa: S314  our own pytest has just written it
+            if problems := [one.get("message", "") for one in case if one.tag in ("failure", "error")]:
+                name = _test_id(case.get("classname", ""), case.get("name", ""))
+                self.failed[name] = self.failed.get(name, "") + "\n".join(problems)
+            elif (skip := case.find("skipped")) is not None:
+                self.skipped[skip.get("message", "")] += 1
+            else:
+                self.passed += 1
+
+    @property
+    def has_only_timeouts(self) -> bool:
+        """Whether tests failed, and each of them because it gave up waiting."""
+        return bool(self.failed) and all(_TIMEOUT.search(message) for message in self.failed.values())
+
+    def summary(self) -> str:
+        """Return the counts, the failed tests, and how many were skipped for each reason."""
+        lines = [f"{self.passed:,} passed, {len(self.failed):,} failed, {self.skipped.total():,} skipped"]
+        lines += [f"failed: {name}" for name in self.failed]
+        lines += [f"{count:,} skipped: {reason}" for reason, count in self.skipped.most_common()]
+        return "\n".join(lines)
+
+
+def _test_id(dotted: str, name: str) -> str:
+    """Return the ID by which pytest selects a test. The report has dots between folders, file and class."""
+    module, *classes = re.split(r"\.(?=[A-Z])", dotted)
+    return "::".join((f"{module.replace('.', '/')}.py", *classes, name))
 
 
 def other_stories_ignored() -> list[str]:

@@ -28,6 +28,14 @@ _CHECKERS = ("mypy", "ruff", "import-linter", "types-")
 """They give the same answer on every system."""
 
 
+class ExitCodeError(SetupError):
+    """A program ended with an exit code that wasn't expected."""
+
+    def __init__(self, sentence: str, code: int) -> None:
+        super().__init__(sentence)
+        self.code = code
+
+
 def why_not() -> str:
     """Return why Wine can't be set up on this machine, or an empty text."""
     if (sys.platform, platform.machine()) != ("linux", "x86_64"):
@@ -96,7 +104,7 @@ class Wine:
         reader.join(1.0)
         output = "".join(lines)
         if code not in codes:
-            raise SetupError(f"'{' '.join(command)}' ended with {code}. {'' if shown else output[-600:]}")
+            raise ExitCodeError(f"'{' '.join(command)}' ended with {code}. {'' if shown else output[-600:]}", code)
         return output
 
     def registry(self, key: str, name: str = "") -> str:

@@ -85,9 +85,20 @@ def test_draft_of_another_process_is_left_alone(tmp_path: Path) -> None:
 def test_file_that_only_looks_like_a_draft_is_kept(tmp_path: Path) -> None:
     for name in ("notes.part", ".notes.part", ".notes.0123456z.part"):
         (tmp_path / name).mkdir()
+    target = exported(tmp_path)
+    assert {path.name for path in tmp_path.iterdir()} == {
+        "notes.part",
+        ".notes.part",
+        ".notes.0123456z.part",
+        target.name,
+    }
+
+
+@pytest.mark.skipif(os.name == "nt", reason="links need a right of their own on Windows")
+def test_link_that_is_named_like_a_draft_is_kept(tmp_path: Path) -> None:
     outside = tmp_path / "outside"
     outside.mkdir()
     (tmp_path / ".link.01234567.part").symlink_to(outside)
     target = exported(tmp_path)
     names = {path.name for path in tmp_path.iterdir()}
-    assert names == {"notes.part", ".notes.part", ".notes.0123456z.part", "outside", ".link.01234567.part", target.name}
+    assert names == {"outside", ".link.01234567.part", target.name}

@@ -23,7 +23,7 @@ def test_wrapped_label_shrinks_again_when_widened(qtbot: QtBot) -> None:
     one_line = label.height()
     window.resize(200, 300)
     QApplication.processEvents()
-    assert label.height() >= 3 * one_line
+    assert label.height() > 2 * one_line  # Three lines, which overlap by a pixel in some fonts.
     window.resize(1200, 300)
     QApplication.processEvents()
     assert label.height() == one_line

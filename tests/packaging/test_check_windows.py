@@ -3,15 +3,17 @@
 from __future__ import annotations
 
 from pathlib import Path
+from types import SimpleNamespace
 
 import check_windows
 import pytest
 from groundwork.telling import TOP, SetupError
+from wine import ExitCodeError
 
 REPORT = """<testsuites><testsuite>
-<testcase classname="a" name="good"/>
-<testcase classname="a" name="bad"><failure message="no"/></testcase>
-<testcase classname="a" name="bad"><error message="and a leak"/></testcase>
+<testcase classname="tests.a.TestB" name="good"/>
+<testcase classname="tests.a.TestB" name="bad"><failure message="no"/></testcase>
+<testcase classname="tests.a.TestB" name="bad"><error message="and a leak"/></testcase>
 <testcase classname="b" name="one"><skipped message="needs links"/></testcase>
 <testcase classname="b" name="two"><skipped message="needs PowerShell"/></testcase>
 <testcase classname="c" name="three"><skipped message="needs PowerShell"/></testcase>
@@ -28,9 +30,9 @@ def test_the_tests_that_it_names_exist() -> None:
 
 def test_summary_has_counts_failures_and_reasons(tmp_path: Path) -> None:
     (tmp_path / "report.xml").write_text(REPORT)
-    assert check_windows.summary_of(tmp_path / "report.xml").splitlines() == [
+    assert check_windows.Report(tmp_path / "report.xml").summary().splitlines() == [
         "1 passed, 1 failed, 3 skipped",
-        "failed: a::bad",
+        "failed: tests/a.py::TestB::bad",
         "2 skipped: needs PowerShell",
         "1 skipped: needs links",
     ]
@@ -47,3 +49,25 @@ def test_a_failed_part_does_not_stop_the_next(capsys: pytest.CaptureFixture[str]
     said = capsys.readouterr().out
     for words in ("Tests: FAILED", "1 failed", "Installer: passed", "The Windows build FAILED"):
         assert words in said
+
+
+@pytest.mark.parametrize(
+    ("messages", "has_passed"),
+    [(["TimeoutError", ""], True), (["TimeoutError", "TimeoutError"], False), (["assert 1 == 2"], False)],
+)
+def test_only_a_timeout_gets_a_second_try(tmp_path: Path, messages: list[str], has_passed: bool) -> None:
+    commands = []
+
+    def run(*command: str, **_: object) -> None:
+        message = messages[len(commands)]
+        commands.append(command)
+        name = next(word for word in command if word.startswith("--junitxml")).rpartition("\\")[2]
+        failure = f'<failure message="{message}"/>' if message else ""
+        (tmp_path / name).write_text(f'<testcase classname="tests.a" name="slow">{failure}</testcase>')
+        if message:
+            raise ExitCodeError("failed", 1)
+
+    wine = SimpleNamespace(drive=tmp_path, project=tmp_path, run=run)
+    assert check_windows.run_parts({"Tests": lambda: check_windows.run_tests(wine)}, lambda: None) is has_passed
+    assert len(commands) == len(messages)
+    assert all(command[-1] == "tests/a.py::slow" for command in commands[1:])

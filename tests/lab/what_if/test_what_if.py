@@ -317,7 +317,7 @@ def test_dask_comes_to_the_same(tmp_path: Path) -> None:
     script.write_text(DASK.format(paths=paths), encoding="utf-8")
     environment = {**os.environ, "PYTHONPATH": os.pathsep.join([*paths, *sys.path])}
     ended = subprocess.run(
-        [sys.executable, str(script)], env=environment, capture_output=True, text=True, timeout=240, check=False
+        [sys.executable, str(script)], env=environment, capture_output=True, text=True, timeout=900, check=False
     )
     assert ended.returncode == 0, ended.stderr
     assert ended.stdout.strip().endswith("the same")
