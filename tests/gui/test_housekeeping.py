@@ -9,7 +9,7 @@ from collections.abc import Callable
 from contextlib import AbstractContextManager
 
 import pytest
-from PySide6.QtCore import QObject, Qt
+from PySide6.QtCore import QEventLoop, QObject, Qt, QTimer
 from PySide6.QtWidgets import QApplication
 from pytestqt.qtbot import QtBot
 
@@ -119,3 +119,20 @@ def test_f6_cycles_through_the_panes(qtbot: QtBot, window: MainWindow) -> None:
     assert stops("view.previous-pane") == ["filter", "timeline", "tasks", "table vms", tabs, header, "tree"]
     qtbot.keyClick(panes.inventory.tree, Qt.Key.Key_Home)
     assert panes.details.ref == Ref(Kind.CLUSTER)
+
+
+def test_the_collector_sleeps_until_objects_are_created(qtbot: QtBot) -> None:
+    collector = Collector()
+    (timer,) = collector.findChildren(QTimer)
+    timer.setInterval(1)
+    qtbot.waitUntil(lambda: not timer.isActive())
+    cycles: list[list[object]] = [[] for _ in range(2_000)]
+    cycles[0].append(cycles)
+    del cycles
+    assert gc.get_count()[0] > 1_000
+    loop = QEventLoop()
+    timer.timeout.connect(loop.quit)
+    QTimer.singleShot(20_000, loop, loop.quit)
+    loop.exec()
+    assert gc.get_count()[0] < 1_000
+    collector.stop()

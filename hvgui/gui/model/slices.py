@@ -14,6 +14,7 @@ STEPS = 200
 """Number of steps in a slice if each takes microseconds."""
 _MOST_SECONDS = 0.025
 """Processor time after which a slice of slow steps ends early."""
+_GIVE_WAY_MS = 5
 _LOOK_EVERY = 8
 """Number of steps between checks of the elapsed time."""
 
@@ -84,6 +85,7 @@ class SleepingTimer(QObject):
     """Calls `work` in the main thread after `wake`, at most once per interval. Otherwise it sleeps."""
 
     _woken = Signal()
+    _due = Signal()
 
     def __init__(self, name: str, interval_ms: int, parent: QObject, work: Callable[[], object]) -> None:
         super().__init__(parent)
@@ -94,7 +96,14 @@ class SleepingTimer(QObject):
         self._timer.setObjectName(name)
         self._timer.setInterval(interval_ms)
         self._timer.timeout.connect(self._sleep_unless_wanted)
-        self._timer.timeout.connect(work)
+        self._timer.timeout.connect(self._call_or_give_way)
+        self._later = QTimer(self)
+        self._later.setObjectName(f"{name}, later")
+        self._later.setSingleShot(True)
+        self._later.setInterval(_GIVE_WAY_MS)
+        self._later.timeout.connect(self._due)
+        self._fired_at = 0.0
+        self._due.connect(work)
         self._woken.connect(self._get_up, Qt.ConnectionType.QueuedConnection)
 
     def start(self) -> None:
@@ -107,6 +116,7 @@ class SleepingTimer(QObject):
         with self._lock:
             self._is_started = self._is_awake = False
         self._timer.stop()
+        self._later.stop()
 
     def wake(self, _cause: object = None) -> None:
         """Request a call. Any thread may call this, also as the callback of a future."""
@@ -119,7 +129,18 @@ class SleepingTimer(QObject):
 
     def _get_up(self) -> None:
         if self._is_awake:
+            self._fired_at = time.monotonic()
             self._timer.start()
+
+    def _call_or_give_way(self) -> None:
+        """Let input and painting go first if other work has just held the main thread, so that the two don't add up."""
+        before, self._fired_at = self._fired_at, time.monotonic()
+        if self._later.isActive():
+            return
+        if self._fired_at - before - self._timer.interval() / 1000 > _MOST_SECONDS:
+            self._later.start()
+        else:
+            self._due.emit()
 
     def _sleep_unless_wanted(self) -> None:
         """Stay awake for one more interval after a request, so that a stream of them is served at an even pace."""
