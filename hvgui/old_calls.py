@@ -24,7 +24,7 @@ def now(path: str) -> Any:
 def _handle(world: World, kind: str, *values: Any, **named: Any) -> Any:
     """Call the handler of a request or of a planned event, without any check."""
     importlib.import_module("hvgui.engine.run")
-    return now("engine.state.handlers:HANDLERS")[now(kind)](world, now(kind)(*values, **named))
+    return now("engine.state.agenda:HANDLERS")[now(kind)](world, now(kind)(*values, **named))
 
 
 def _reordered(kind: str, fields: str) -> Callable[..., Any]:
@@ -34,19 +34,21 @@ def _reordered(kind: str, fields: str) -> Callable[..., Any]:
 
 def _beginnings(names: str) -> dict[type, Callable[..., Any]]:
     """Return a table of the functions that begin these requests."""
-    return {now("requests.catalogue:REQUEST_TYPES")[name]: now("engine.requests:begin") for name in names.split()}
+    return {
+        now("requests.catalogue:REQUEST_TYPES")[name]: now("engine.procedures.dispatch:begin") for name in names.split()
+    }
 
 
 def _readers(*names: str) -> dict[str, Callable[..., Any]]:
     """Return a table of the functions that read these request fields from a scenario."""
-    return {name: now("lab.scenarios.scenario_requests:READERS").get(name) or partial(_field, name) for name in names}
+    return {name: now("lab.scenarios.requests:READERS").get(name) or partial(_field, name) for name in names}
 
 
 def _field(name: str, table: Any, record: Any, vm: Any) -> Any:
     kinds = now("requests.catalogue:REQUEST_TYPES")
     fields = (one for tag in ("set-owners", "set-failover-policy", "dismiss-tip") for one in _fields(kinds[tag]))
     kind = next(one.type for one in fields if one.name == name)
-    value = now("lab.scenarios.scenario_fields:read_field")(table, name, kind, record)
+    value = now("lab.scenarios.fields:read_field")(table, name, kind, record)
     return getattr(vm, name, None) if value is None else value
 
 
@@ -74,44 +76,44 @@ def _plain(**values: Any) -> Any:
 
 def _check_entries(entries: Any, cluster: Any, halted: Any, joining: Any) -> None:
     plain = _plain(halted=dict.fromkeys(halted), joining=dict.fromkeys(joining, 0))
-    now("engine.saving.checkpoint_checks:check_entries")(entries, cluster, plain)
+    now("engine.saving.loading:check_entries")(entries, cluster, plain)
 
 
 def _check_storage(cluster: Any, waits: Waits, redirected: Any, background: Any) -> None:
     plain = _plain(**waits._asdict(), background=background)
-    now("engine.saving.checkpoint_checks:check_storage")(cluster, plain, redirected)
+    now("engine.saving.loading:check_storage")(cluster, plain, redirected)
 
 
 def _check_under_way(cluster: Any, procedures: Any, streams: Any, recoveries: Any, flows: Any, redirected: Any) -> None:
     plain = _plain(streams=streams, recoveries=recoveries)
-    now("engine.saving.checkpoint_checks:check_under_way")(cluster, procedures, plain, flows, redirected)
+    now("engine.saving.loading:check_under_way")(cluster, procedures, plain, flows, redirected)
 
 
 def _relief(cluster: Any, of: Any, source: int, watched: int, limits: Any, margin: float, targets: Any) -> Any:
-    return now("engine.balancing.relief:ReliefFinder")(cluster, of).find(source, watched, limits, margin, targets)
+    return now("engine.balancing.planner:ReliefFinder")(cluster, of).find(source, watched, limits, margin, targets)
 
 
 def _recovery_due(world: World, task: int) -> bool:
     is_there = task in world.recoveries
     if is_there:
-        _handle(world, "engine.state.recovery:RecoveryDue", task)
+        _handle(world, "engine.state.streams:RecoveryDue", task)
     return is_there
 
 
 def _begin_maintenance(world: World, wanted: Any, *, restarts: bool, offline_seconds: float) -> None:
-    _handle(world, "requests.maintenance:PatchNodes", wanted, restarts, offline_seconds)
+    _handle(world, "requests.nodes.maintenance:PatchNodes", wanted, restarts, offline_seconds)
 
 
 def _read_failover(table: Any, vm: Any, nodes: Any) -> dict[str, Any]:
     names = ("preferred_owners", "possible_owners", "anti_affinity", "start_delay_seconds")
-    cluster = now("cluster.records:ClusterRecord")(nodes=tuple(nodes))
-    read = now("lab.scenarios.scenario_fields:with_written")(table, vm, *names, cluster=cluster)
-    policy = now("lab.scenarios.scenario_failover:read_policy")(table, vm.failover)
+    cluster = now("cluster.records.changes:ClusterRecord")(nodes=tuple(nodes))
+    read = now("lab.scenarios.fields:with_given_fields")(table, vm, *names, cluster=cluster)
+    policy = now("lab.scenarios.vms:read_policy")(table, vm.failover)
     return {name: getattr(read, name) for name in names} | {"failover": policy}
 
 
 def _read_setting_up(table: Any, node: Any) -> Any:
-    with_written = now("lab.scenarios.scenario_fields:with_written")
+    with_written = now("lab.scenarios.fields:with_given_fields")
     node = with_written(table, node, "domain", "system_drive", "hardware_virtualisation")
     installation = with_written(table, node.installation, *node.installation.__struct_fields__)
     return _replace(node, system_drive=node.system_drive.upper(), installation=installation)
@@ -119,59 +121,67 @@ def _read_setting_up(table: Any, node: Any) -> Any:
 
 def _outcome_of(asked: Any) -> Any:
     """Without the cluster, the network of a migration has no name."""
-    cluster = now("cluster.cluster:Cluster")(now("cluster.records:ClusterRecord")())
+    cluster = now("cluster.cluster:Cluster")(now("cluster.records.changes:ClusterRecord")())
     return now("lab.batch.request_outcome:outcome_of")(asked, cluster)
 
 
 def _inventory_machines(
     self: Any, nodes: Any, roles: Any, devices: Any, migration_order: Any, system: str, findings: Any
 ) -> None:
-    profiles, platform = now("cluster.profiles:PROFILES").values(), now("exchange.generated:Platform")
+    profiles, platform = now("cluster.releases.profiles:PROFILES").values(), now("exchange.building.generated:Platform")
     profile = next(
-        (one for one in profiles if platform.of(one).server == system), now("cluster.profiles:DEFAULT_PROFILE")
+        (one for one in profiles if platform.of(one).server == system), now("cluster.releases.profiles:DEFAULT_PROFILE")
     )
     type(self).__init__(self, nodes, roles, devices, migration_order, profile, findings)
 
 
 def _sans(self: Any) -> Any:
-    return self.placed(now("exchange.powershell_json:PsObject")({}, "", now("exchange.findings:Findings")()))[0]
+    return self.placed(now("exchange.inventory.powershell_json:PsObject")({}, "", now("exchange.findings:Findings")()))[
+        0
+    ]
 
 
 def _sample_definition(*values: Any, heartbeats_missed: Any = None, **named: Any) -> Any:
     if heartbeats_missed is not None or any(one is not None for one in values[12:13]):
         raise TypeError("A sample can't set 'heartbeats_missed' anymore. It has the heartbeats of its release.")
     fields = "title description order cluster domain profile generate node network san volume witness vm"
-    return _reordered("exchange.sample_definition:SampleDefinition", fields)(*values[:12], *values[13:], **named)
+    return _reordered("exchange.building.samples:SampleDefinition", fields)(*values[:12], *values[13:], **named)
 
 
 def _image(path: Any, file: Any, footer: Any, parent: Any = None) -> Any:
-    image = now("exchange.vhd.vhd_image:VhdImage")(path, file, footer)
+    image = now("exchange.vhd.image:VhdImage")(path, file, footer)
     image.parent = parent
     return image
 
 
 def _candidates(child: Any, file: Any, header: Any) -> Any:
-    texts = now("exchange.vhd.parents:locator_paths")(file, header)
-    return now("exchange.vhd.parents:candidates")(child, texts, header.parent_name)
+    texts = now("exchange.vhd.vhd_format:locator_paths")(file, header)
+    return now("exchange.vhd.vhd_format:parent_candidates")(child, texts, header.parent_name)
 
 
 CALLS: dict[str, Callable[..., Any]] = {
     "engine.balancing.relief:relief": _relief,
-    "engine.chaos:due": lambda world: _handle(world, "engine.upkeep.chaos:ChaosDue", 0, 0),
-    "engine.chaos:mend": lambda world, request: _handle(world, "engine.upkeep.chaos:MendDue", request),
+    "engine.chaos:due": lambda world: _handle(world, "engine.procedures.nodes.random_failures:ChaosDue", 0, 0),
+    "engine.chaos:mend": lambda world, request: _handle(
+        world, "engine.procedures.nodes.random_failures:MendDue", request
+    ),
     "engine.checkpoint_checks:Waits": Waits,
     "engine.checkpoint_checks:check_entries": _check_entries,
     "engine.checkpoint_checks:check_storage": _check_storage,
     "engine.checkpoint_checks:check_under_way": _check_under_way,
-    "engine.drains:go_on": lambda world: now("engine.upkeep.drains:go_on")(world, (), anywhere=True),
+    "engine.drains:go_on": lambda world: now("engine.automation.drain:go_on")(world, (), anywhere=True),
     "engine.due:counts": lambda world, entry: entry.counts(world),
-    "engine.failback:due": lambda world: _handle(world, "engine.cluster_service.failback_looks:FailbackDue", 0),
-    "engine.load_watch:dismiss": lambda world, tip: _handle(world, "requests.load_watch:DismissTip", tip.id),
-    "engine.load_watch:set_watch": lambda world, watch: _handle(world, "requests.load_watch:SetLoadWatch", watch),
+    "engine.failback:due": lambda world: _handle(world, "engine.cluster_service.failover:FailbackDue", 0),
+    "engine.load_watch:dismiss": lambda world, tip: _handle(
+        world, "requests.balancing.load_balancing:DismissTip", tip.id
+    ),
+    "engine.load_watch:set_watch": lambda world, watch: _handle(
+        world, "requests.balancing.load_balancing:SetLoadWatch", watch
+    ),
     "engine.maintenance:begin": _begin_maintenance,
-    "engine.maintenance:cancel": lambda world: _handle(world, "requests.maintenance:CancelMaintenance"),
+    "engine.maintenance:cancel": lambda world: _handle(world, "requests.nodes.maintenance:CancelMaintenance"),
     "engine.maintenance:patched": lambda world, node: _handle(
-        world, "engine.procedures.maintenance:PatchedDue", node, 0
+        world, "engine.procedures.nodes.maintenance:PatchedDue", node, 0
     ),
     "engine.membership:heartbeats_lost": lambda world, node: _handle(
         world, "engine.cluster_service.membership:HeartbeatsLost", node, 0
@@ -183,21 +193,21 @@ CALLS: dict[str, Callable[..., Any]] = {
         world, "engine.cluster_service.membership:SilenceDue", since_ns
     ),
     "engine.procedures.handovers:lun_due": lambda world, lun_id: _handle(
-        world, "engine.storage.handovers:LunDue", lun_id, 0
+        world, "engine.storage.coordinators:LunDue", lun_id, 0
     ),
     "engine.procedures.handovers:volume_due": lambda world, volume_id: _handle(
-        world, "engine.storage.handovers:VolumeDue", volume_id, 0
+        world, "engine.storage.coordinators:VolumeDue", volume_id, 0
     ),
     "engine.procedures.network_faults:hang_service": lambda world, node: _handle(
-        world, "requests.network_faults:HangClusterService", node
+        world, "requests.nodes.failures:HangClusterService", node
     ),
     "engine.procedures.network_faults:hung_long_enough": lambda world, node: _handle(
-        world, "engine.procedures.service_faults:HangDue", node, 0
+        world, "engine.procedures.nodes.failures:HangDue", node, 0
     ),
     "engine.recovery:due": _recovery_due,
-    "engine.servers:take_away": lambda world, node: _handle(world, "requests.remove_server:RemoveServer", node),
+    "engine.servers:take_away": lambda world, node: _handle(world, "requests.nodes.servers:RemoveServer", node),
     "engine.storage_watch:waited_long_enough": lambda world, vm: _handle(
-        world, "engine.storage.watch:DiskDue", vm, world.stopped[vm]
+        world, "engine.storage.lost_access:DiskDue", vm, world.stopped[vm]
     ),
     "lab.request_outcome:outcome_of": _outcome_of,
     "lab.scenario_failover_policy:read_failover": _read_failover,
@@ -223,38 +233,44 @@ def _has(
 
 SAME_NAMES: dict[str, SameName] = {
     "engine.procedures.inside_guests:delete_partition": SameName(
-        lambda world, vm, slot, number: _handle(world, "requests.guest_disks:DeletePartition", vm, slot, number),
+        lambda world, vm, slot, number: _handle(
+            world, "requests.storage.guest_disks:DeletePartition", vm, slot, number
+        ),
         _has(1, "vm", int),
     ),
     "engine.procedures.inside_guests:initialise": SameName(
-        lambda world, vm, slot, style: _handle(world, "requests.guest_disks:InitialiseDisk", vm, slot, style),
+        lambda world, vm, slot, style: _handle(world, "requests.storage.guest_disks:InitialiseDisk", vm, slot, style),
         _has(1, "vm", int),
     ),
     "engine.procedures.inside_guests:set_online": SameName(
-        lambda world, vm, slot, *, online: _handle(world, "requests.guest_disks:SetDiskOnline", vm, slot, online),
+        lambda world, vm, slot, *, online: _handle(
+            world, "requests.storage.guest_disks:SetDiskOnline", vm, slot, online
+        ),
         _has(1, "vm", int),
     ),
     "engine.procedures.snapshot_merging:merge_now": SameName(
-        lambda world, vm_id: _handle(world, "requests.snapshot_merges:MergeSnapshots", vm_id), _has(1, "vm_id", int)
+        lambda world, vm_id: _handle(world, "requests.vms.snapshots:MergeSnapshots", vm_id), _has(1, "vm_id", int)
     ),
     "engine.state.guests:Guests.rebuild": SameName(
-        lambda self, node, processor: self.rebuild(node, processor, now("cluster.profiles:DEFAULT_PROFILE").limits),
+        lambda self, node, processor: self.rebuild(
+            node, processor, now("cluster.releases.profiles:DEFAULT_PROFILE").limits
+        ),
         lambda values, named: len(values) + len(named) == 3,
     ),
     "exchange.inventory_machines:InventoryMachines.__init__": SameName(_inventory_machines, _has(5, "system", str)),
     "exchange.inventory_quorum:quorum_of": SameName(
-        lambda root, luns, findings: now("exchange.inventory_quorum:quorum_of")(
-            root, luns, now("cluster.profiles:DEFAULT_PROFILE"), findings
+        lambda root, luns, findings: now("exchange.inventory.failover:quorum_of")(
+            root, luns, now("cluster.releases.profiles:DEFAULT_PROFILE"), findings
         ),
         lambda values, named: len(values) + len(named) == 3,
     ),
     "exchange.inventory_quorum:with_votes": SameName(
-        lambda nodes, root, profile, findings: now("exchange.inventory_quorum:with_votes")(nodes, root, profile),
+        lambda nodes, root, profile, findings: now("exchange.inventory.failover:with_votes")(nodes, root, profile),
         _has(3, "findings"),
     ),
     "exchange.inventory_roles:Role": SameName(
         _reordered(
-            "exchange.inventory_roles:Role",
+            "exchange.inventory.failover:Role",
             "name where vm_guid owner online priority preferred_owners possible_owners anti_affinity failover certain "
             "matched",
         ),
@@ -264,7 +280,7 @@ SAME_NAMES: dict[str, SameName] = {
     "exchange.sample_definition:SampleDefinition": SameName(_sample_definition, _has(11, "heartbeats_missed", bool)),
     "exchange.sample_definition:VmTable": SameName(
         _reordered(
-            "exchange.sample_definition:VmTable",
+            "exchange.building.samples:VmTable",
             "name kind owner memory vcpus volume system_disk data_disk guest state dynamic_maximum regions "
             "cold_zero_share cpu_factor connections guest_cluster video clustered possible_owners preferred_owners "
             "anti_affinity priority notes tags",
@@ -273,7 +289,7 @@ SAME_NAMES: dict[str, SameName] = {
     ),
     "exchange.vhd.image:Image": SameName(_image, _has(2, "footer")),
     "exchange.vhd.image:Image.own_sectors": SameName(
-        lambda self, block: now("exchange.vhd.vhd_image:VhdImage").own_sectors(self, block),
+        lambda self, block: now("exchange.vhd.image:VhdImage").own_sectors(self, block),
         lambda _values, _named: True,
     ),
     "exchange.vhd.parents:candidates": SameName(
@@ -281,7 +297,8 @@ SAME_NAMES: dict[str, SameName] = {
     ),
     "lab.request_outcome:Asked": SameName(
         _reordered(
-            "lab.batch.request_outcome:Asked", "timed vm source to node result message warnings task_id task ended_ns"
+            "lab.batch.request_outcome:SubmittedRequest",
+            "timed vm source to node result message warnings task_id task ended_ns",
         ),
         lambda values, _named: len(values) == 11,
     ),

@@ -32,15 +32,15 @@ Parts = dict[str, Callable[[], str | None]]
 """Checks by their names. Each returns details for the summary, if it has any, or raises SetupError."""
 
 SHORT_TESTS = (
-    "tests/lab/test_lab_file.py",
-    "tests/exchange/test_sparse_files.py",
-    "tests/exchange/test_export.py",
+    "tests/lab/file/test_lab_file.py",
+    "tests/exchange/files/test_sparse_files.py",
+    "tests/exchange/export/test_writing.py",
 )
 DIALOG_STORIES = (
-    "tests/stories/test_migrate_stories.py",
-    "tests/stories/test_add_disk.py",
-    "tests/stories/test_dynamic_memory_dialog.py",
-    "tests/stories/test_imports.py",
+    "tests/stories/migration/test_live_migration.py",
+    "tests/stories/storage/test_add_disk.py",
+    "tests/stories/vms/test_dynamic_memory_dialog.py",
+    "tests/stories/vms/test_import.py",
 )
 """The other stories would double the time."""
 _LONG_SECONDS = 4 * 3_600

@@ -22,7 +22,7 @@ from PySide6.QtWidgets import QApplication
 from take_guide_pictures import Stage, run
 
 from hvgui.gui.model.objects import node_ref, vm_ref
-from hvgui.gui.tables.inventory_model import vms_as_mime
+from hvgui.gui.tables.tree_model import vms_as_mime
 
 _VM, _TARGET = "RDS05", "HOST3"
 _SPEED, _FASTER = 2.0, 4.0

@@ -19,22 +19,22 @@ from pathlib import Path
 from PySide6.QtCore import QDeadlineTimer, QEvent, QSettings, Qt, QThread
 from PySide6.QtWidgets import QApplication, QWidget
 
-from hvgui.cli.off_screen import draw_off_screen
-from hvgui.cluster.ids import VmId
-from hvgui.cluster.tasks import TaskKind
+from hvgui.cli.window import draw_off_screen
+from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.values.ids import VmId
+from hvgui.exchange.building.samples import sample, sample_title
 from hvgui.exchange.export.plan import plan_export
 from hvgui.exchange.export.writing import export_vm
-from hvgui.exchange.samples import sample, sample_title
-from hvgui.gui.balance_plan.window import PlanWindow
-from hvgui.gui.copies.import_dialog import ImportDialog
-from hvgui.gui.details.failure_outlook import FailureOutlook
-from hvgui.gui.disks.add_dialog import AddDiskDialog
-from hvgui.gui.memory.dialog import DynamicMemoryDialog
-from hvgui.gui.migrate.dialog import MigrateDialog
+from hvgui.gui.details.summary_tab import FailureForecast
+from hvgui.gui.features.balancing.optimize.window import PlanWindow
+from hvgui.gui.features.migration.live_migration_dialog import MigrateDialog
+from hvgui.gui.features.storage.disks.add_disk_dialog import AddDiskDialog
+from hvgui.gui.features.vms.import_export.import_dialog import ImportDialog
+from hvgui.gui.features.vms.memory.dynamic_memory_dialog import DynamicMemoryDialog
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.shell.application import Application, prepare
-from hvgui.gui.shell.lab_panes import LabPanes
+from hvgui.gui.shell.panes.lab_panes import LabPanes
 from hvgui.lab.running.session import Session
 
 TOP = Path(__file__).resolve().parents[1]
@@ -133,7 +133,7 @@ class Tale(Stage):
         session.set_speed(1.0)
         panes.reveal(vm_ref(_VM))
         self._rest(1500)
-        self._wait(lambda: any(one.said.tone != "muted" for one in window.findChildren(FailureOutlook)))
+        self._wait(lambda: any(one.said.tone != "muted" for one in window.findChildren(FailureForecast)))
         self._rest(300)
         self._take("window", window)
         self._migrate(session)

@@ -15,7 +15,7 @@ if sys.dont_write_bytecode:
     os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
     sys.dont_write_bytecode = False
 
-from hvgui.cli.off_screen import draw_off_screen
+from hvgui.cli.window import draw_off_screen
 
 if "QT_QPA_PLATFORM" not in os.environ:
     # Before any import of Qt: without a display and without a platform it aborts the process.

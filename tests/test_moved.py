@@ -11,23 +11,37 @@ from typing import Any
 import pytest
 
 from hvgui import Lab
-from hvgui.cluster.guest_disks import PartitionStyle
-from hvgui.cluster.load_watch import LoadWatch, WatchMode
+from hvgui.cluster.records.balancing import LoadWatch, WatchMode
+from hvgui.cluster.records.storage import PartitionStyle
 from hvgui.exchange.findings import Findings
-from hvgui.exchange.powershell_json import PsObject
-from hvgui.exchange.vhd.layout import VhdType
-from hvgui.exchange.vhd.writing import create
-from hvgui.lab.scenarios.scenario_table import ScenarioText, Table
-from hvgui.moved import MODULES, NAMES
+from hvgui.exchange.inventory.powershell_json import PsObject
+from hvgui.exchange.vhd.vhd_format import VhdType
+from hvgui.exchange.vhd.writing import create_disk
+from hvgui.lab.scenarios.toml_tables import ScenarioText, Table
+from hvgui.moved import old_modules, old_names
 from hvgui.old_calls import CALLS, SAME_NAMES, VALUES
-from hvgui.requests.faults import PauseNode
+from hvgui.requests.nodes.pause_and_drain import PauseNode
 
 
-@pytest.mark.parametrize("old", MODULES)
-def test_old_path_leads_to_the_module(old: str) -> None:
-    before, present = importlib.import_module(f"hvgui.{old}"), importlib.import_module(f"hvgui.{MODULES[old]}")
-    same = [name for name in vars(present) if name[0] != "_" and f"{old}:{name}" not in {*NAMES, *CALLS, *SAME_NAMES}]
-    assert [name for name in same if getattr(before, name) is not getattr(present, name)] == []
+@pytest.mark.parametrize("path", old_modules())
+def test_old_path_leads_to_its_names(path: str) -> None:
+    before = importlib.import_module(path)
+    adapted = {key.partition(":")[2] for key in (*CALLS, *VALUES, *SAME_NAMES) if f"hvgui.{key}".startswith(f"{path}:")}
+    for name, (module, present) in old_names(path).items():
+        assert name in adapted or getattr(before, name) is getattr(importlib.import_module(module), present)
+    assert all(hasattr(before, name) for name in before.__all__)
+
+
+def test_table_is_not_read_by_a_program_that_uses_nothing_old() -> None:
+    code = (
+        "import hvgui, hvgui.moved\n"
+        "hvgui.Lab.new(nodes=2, vms=2).run(seconds=5)\n"
+        "print(hvgui.moved.old_modules.cache_info().currsize)\n"
+        "import hvgui.engine.world\n"
+        "print(hvgui.moved.old_modules.cache_info().currsize)"
+    )
+    printed = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True).stdout
+    assert printed.split() == ["0", "1"]
 
 
 def test_names_can_be_imported_from_old_paths() -> None:
@@ -38,7 +52,7 @@ def test_names_can_be_imported_from_old_paths() -> None:
         "print(World.__module__, session.Session.__module__, checkpoint.restore.__module__)"
     )
     told = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True).stdout
-    assert told.split() == ["hvgui.engine.state.world", "hvgui.lab.running.session", "hvgui.engine.saving.checkpoint"]
+    assert told.split() == ["hvgui.engine.state.world", "hvgui.lab.running.session", "hvgui.engine.saving.saved_world"]
 
 
 def test_unknown_path_is_not_found() -> None:
@@ -52,7 +66,7 @@ def old(key: str) -> Any:
 
 
 def test_every_old_name_resolves() -> None:
-    assert all(old(key) for key in (*NAMES, *CALLS, *VALUES))
+    assert all(old(key) for key in (*CALLS, *VALUES))
     assert old("lab.frames:Comparison") is old("lab.messages.frames:BranchComparison")
     with pytest.raises(AttributeError, match="nonsense"):
         old("engine.physics.storage:nonsense")
@@ -108,7 +122,7 @@ def test_records_accept_old_and_new_argument_order(tmp_path: Path) -> None:
     first = ("A", "web", "HV01", "4 GB", 2, "")
     assert table(*first, "80 GB") == table(*first, False, "80 GB")
     assert isinstance(table(*first), table)
-    create(tmp_path / "a.vhd", VhdType.DYNAMIC, 2**24)
+    create_disk(tmp_path / "a.vhd", VhdType.DYNAMIC, 2**24)
     with (tmp_path / "a.vhd").open("rb") as file:
         image = old("exchange.vhd.image:Image")(tmp_path / "a.vhd", file, old("exchange.vhd.image:read_footer")(file))
         assert (image.size_bytes, image.own_sectors(0)) == (2**24, None)

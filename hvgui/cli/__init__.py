@@ -11,10 +11,9 @@ import sys
 from collections.abc import Callable, Sequence
 from importlib import import_module
 
-from hvgui.cli.exits import BAD_INPUT, INTERRUPTED, PIPE_CLOSED, BadInputError, OutputError, let_go_of_output
-from hvgui.cli.options import Options, parse
-from hvgui.cli.terminal import flush
-from hvgui.cluster.one_line import one_line
+from hvgui.cli.arguments import Options, parse
+from hvgui.cli.terminal import BAD_INPUT, INTERRUPTED, PIPE_CLOSED, BadInputError, OutputError, discard_output, flush
+from hvgui.cluster.values.units import one_line
 
 
 def main(argv: Sequence[str] | None = None) -> int:
@@ -27,10 +26,10 @@ def main(argv: Sequence[str] | None = None) -> int:
         sys.stderr.write(f"hvgui: {one_line(str(error))}\n")
         return BAD_INPUT
     except BrokenPipeError:
-        let_go_of_output()
+        discard_output()
         return PIPE_CLOSED
     except OutputError as error:
-        let_go_of_output()
+        discard_output()
         sys.stderr.write(f"hvgui: can't write the output: {error}.\n")
         return BAD_INPUT
     except KeyboardInterrupt:
@@ -48,32 +47,31 @@ def _choose_encoding() -> None:
             stream.reconfigure(encoding=encoding, errors="backslashreplace")
 
 
-_DOORS = {
-    "rehearse": "rehearse:rehearse",
-    "compare-measured": "compare:compare",
-    "collect": "collecting:collect_inventory",
-    "inventory": "inventory:take_inventory",
-    "verify": "verify:verify",
-    "validate": "validate:validate_cluster",
-    "new": "new:new_lab",
-    "vhd": "vhd:work_on_disk",
-    "export": "exporting:export",
-    "import": "importing:bring_in",
-    "ask": "ask:ask",
-    "balance": "balance:balance",
-    "whatif": "whatif:what_if",
-    "runbook": "runbook:runbook",
+_COMMANDS = {
+    "rehearse": "commands.rehearse:run_rehearse",
+    "compare-measured": "commands.compare_measured:run_compare_measured",
+    "collect": "commands.inventory:run_collect",
+    "inventory": "commands.inventory:run_inventory",
+    "verify": "commands.verify:run_verify",
+    "validate": "commands.validate:run_validate",
+    "new": "commands.new:run_new",
+    "vhd": "commands.vhd:run_vhd",
+    "export": "commands.import_export:run_export",
+    "import": "commands.import_export:run_import",
+    "ask": "commands.ask:run_ask",
+    "balance": "commands.balance:run_balance",
+    "whatif": "commands.what_if:run_what_if",
+    "runbook": "commands.runbook:run_runbook",
 }
 """Module and function of each command."""
 
 
 def _run(argv: list[str]) -> int:
     options = parse(argv)
-    if options.command in _DOORS:
-        module, _, name = _DOORS[options.command].partition(":")
+    if options.command in _COMMANDS:
+        module, _, name = _COMMANDS[options.command].partition(":")
         door: Callable[[Options], int] = getattr(import_module(f"hvgui.cli.{module}"), name)
         return door(options)
-    from hvgui.cli.smoke import try_out
-    from hvgui.cli.window import open_window
+    from hvgui.cli.window import open_window, run_smoke_test
 
-    return try_out() if options.smoke else open_window(options.opened)
+    return run_smoke_test() if options.smoke else open_window(options.opened)

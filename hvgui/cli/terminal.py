@@ -1,4 +1,4 @@
-"""The output of commands: tables for people, JSON for programs, and progress."""
+"""The output of commands: tables, JSON, progress, error messages and exit codes."""
 
 from __future__ import annotations
 
@@ -12,22 +12,38 @@ from collections.abc import Iterable, Iterator, Sequence
 from contextlib import contextmanager
 from typing import Protocol
 
-from hvgui.cli.exits import OutputError
-from hvgui.cluster.one_line import one_line
+from hvgui.cluster.values.units import one_line
 
 _QUIET_SECONDS = 2.0
 """Seconds between progress lines when there is no terminal."""
 
+SUCCESS = 0
+FAILURE = 1
+BAD_INPUT = 2
+INTERRUPTED = 130
+PIPE_CLOSED = 141
 
-def say(text: str) -> None:
+EXIT_CODES = """\
+exit codes:
+  0    success: the window was closed, the rehearsal was completed, the lab was saved
+  1    a negative result: a request of 'ask', an import or the smoke test failed; a lab that was verified doesn't match
+       its replay; a disk that was checked is damaged; files to import have problems; or, with --strict, a request of
+       a rehearsal didn't succeed, a measurement is outside its tolerance, or a validation test failed
+  2    invalid input: a file that can't be read or isn't valid, a wrong argument, or no display for the window;
+       a sentence on standard error explains the problem, and no files are written
+  130  interrupted with Ctrl+C
+  141  the program that reads the output has ended"""
+
+
+def print_line(text: str) -> None:
     """Print one line."""
     _write(f"{one_line(text)}\n")
 
 
-def say_lines(lines: Iterable[str]) -> None:
+def print_lines(lines: Iterable[str]) -> None:
     """Print several lines."""
     for line in lines:
-        say(line)
+        print_line(line)
 
 
 def flush() -> None:
@@ -62,7 +78,7 @@ def _output() -> Iterator[None]:
         raise OutputError(error.strerror or str(error)) from None
 
 
-def say_json(value: object) -> None:
+def print_json(value: object) -> None:
     """Print a value as indented JSON. Characters that the output's encoding lacks are escaped."""
     import msgspec
 
@@ -79,7 +95,7 @@ def _escaped(text: str, encoding: str) -> str:
     return text
 
 
-def table(heads: Sequence[str], rows: Sequence[Sequence[str]]) -> list[str]:
+def format_table(heads: Sequence[str], rows: Sequence[Sequence[str]]) -> list[str]:
     """Return a table as lines. Columns that begin with digits are aligned to the right."""
     lines = [tuple(heads), *(tuple(one_line(cell) for cell in row) for row in rows)]
     widths = [max(len(line[column]) for line in lines) for column in range(len(heads))]
@@ -148,3 +164,18 @@ def _bar(what: str) -> Iterator[Progress]:
                 bars.update(task, completed=done, total=total, text=escape(text))
 
         yield Bar()
+
+
+class BadInputError(Exception):
+    """The input can't be used. The message says in a sentence what is wrong, where, and what to do."""
+
+
+class OutputError(Exception):
+    """Writing to standard output failed for a reason other than a closed pipe."""
+
+
+def discard_output() -> None:
+    """Discard the rest of the output, so that Python doesn't report the closed pipe again when it exits."""
+    void = os.open(os.devnull, os.O_WRONLY)
+    os.dup2(void, sys.stdout.fileno())
+    os.close(void)

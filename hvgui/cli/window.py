@@ -1,14 +1,16 @@
-"""Opens the window from the command line. Qt is only imported if there is a display."""
+"""Opens the window, or tests it without a screen for `hvgui --smoke`. Qt is imported only then."""
 
 from __future__ import annotations
 
 import difflib
 import os
 import sys
+from collections.abc import MutableMapping
 from pathlib import Path
 
-from hvgui.cli.exits import BadInputError
-from hvgui.cli.options import COMMANDS
+from hvgui.cli.arguments import COMMANDS
+from hvgui.cli.terminal import FAILURE, SUCCESS, BadInputError, flush, print_line
+from hvgui.cluster.values.units import one_line
 
 OLDEST_WINDOWS_BUILD = 17763
 
@@ -48,7 +50,7 @@ def check_opened(opened: str) -> None:
             return
     except OSError as error:
         raise BadInputError(f"Can't open {opened}: {(error.strerror or str(error)).lower()}.") from None
-    from hvgui.exchange.samples import sample_names
+    from hvgui.exchange.building.samples import sample_names
 
     names = sample_names()
     if opened not in names:
@@ -61,3 +63,32 @@ def has_display() -> bool:
     """Return whether there is a display. Qt would abort the process without one."""
     has_always = sys.platform in ("win32", "darwin")
     return has_always or any(os.environ.get(name) for name in ("DISPLAY", "WAYLAND_DISPLAY", "QT_QPA_PLATFORM"))
+
+
+def run_smoke_test() -> int:
+    """Open a sample, live migrate a VM and close the window. Returns 1 with a sentence if something fails."""
+    draw_off_screen()
+    try:
+        check_windows_version()
+        from hvgui.gui.shell.smoke_test import run_smoke
+
+        trouble = run_smoke(_tell)
+    except Exception as error:  # noqa: BLE001  whatever an installation lacks, one sentence says it
+        trouble = f"{type(error).__name__}: {error}"
+    if not trouble:
+        return SUCCESS
+    sys.stderr.write(f"hvgui: the smoke test failed: {one_line(trouble)}\n")
+    return FAILURE
+
+
+def _tell(line: str) -> None:
+    """Print a line immediately, so that the duration of each step can be seen."""
+    print_line(line)
+    flush()
+
+
+def draw_off_screen(variables: MutableMapping[str, str] = os.environ, system: str = sys.platform) -> None:
+    """Make Qt draw without a screen. On Windows, it also has to be told where the fonts are."""
+    variables["QT_QPA_PLATFORM"] = "offscreen"
+    if system == "win32":
+        variables.setdefault("QT_QPA_FONTDIR", variables.get("SYSTEMROOT", "C:\\Windows") + "\\Fonts")

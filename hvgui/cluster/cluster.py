@@ -1,4 +1,4 @@
-"""A whole cluster in memory: all records by ID, with sums that checks need quickly.
+"""A whole cluster in memory: all records by ID, with the sums and indexes that checks need quickly.
 
 The engine holds one and changes it; the window holds a mirror of it that follows the engine's changes. Both pass it to
 the same checks, so what the window disables is what the engine would refuse.
@@ -6,38 +6,23 @@ the same checks, so what the window disables is what the engine would refuse.
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from operator import attrgetter
 from typing import Any
 
-from hvgui.cluster.affinity import AffinityRules
-from hvgui.cluster.auto_balancer import AutoBalancer
-from hvgui.cluster.chaos import Chaos
-from hvgui.cluster.group_sets import GroupSets
-from hvgui.cluster.guest_identity import Copies
-from hvgui.cluster.heartbeat import HeartbeatSettings
-from hvgui.cluster.ids import LunId, NetworkId, NodeId, SanId, TaskId, VmId, VolumeId
-from hvgui.cluster.load_watch import LoadWatch, Tips
-from hvgui.cluster.machines import VirtualMachine
-from hvgui.cluster.maintenance import MaintenancePlan
-from hvgui.cluster.memory_files import memory_file_bytes, memory_file_lun
-from hvgui.cluster.migration_settings import MigrationSettings
-from hvgui.cluster.networks import Link, Network
-from hvgui.cluster.nodes import Node
-from hvgui.cluster.operations import Operations
-from hvgui.cluster.power_saving import PowerCourse
-from hvgui.cluster.profiles import DEFAULT_PROFILE, Profile
-from hvgui.cluster.quorum import QuorumSettings
-from hvgui.cluster.records import Changes, ClusterRecord, Record
-from hvgui.cluster.resiliency import ResiliencySettings
-from hvgui.cluster.storage import DetachedDisk, DiskKey, Lun, San, StoragePath, Volume
-from hvgui.cluster.storage_index import StorageIndex
-from hvgui.cluster.surroundings import LabSurroundings
-from hvgui.cluster.switches import VirtualSwitch
-from hvgui.cluster.tasks import Task, TaskState
-from hvgui.cluster.units import MIB
-
-__all__ = ["DEFAULT_PROFILE", "Changes", "Cluster", "ClusterRecord", "LinkKey", "PathKey", "Record"]
-"""Programs import the records and the usual profile from here, too."""
+from hvgui.cluster.records.balancing import AutoBalancer, LoadWatch, PowerCourse, Tips
+from hvgui.cluster.records.changes import Changes, ClusterRecord, Record
+from hvgui.cluster.records.failover import AffinityRules, GroupSets, ResiliencySettings
+from hvgui.cluster.records.network import LabSurroundings, Link, Network, VirtualSwitch
+from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.quorum import HeartbeatSettings, QuorumSettings
+from hvgui.cluster.records.settings import Chaos, MaintenancePlan, MigrationSettings
+from hvgui.cluster.records.storage import DetachedDisk, DiskKey, DiskKind, Lun, San, StoragePath, VirtualDisk, Volume
+from hvgui.cluster.records.tasks import Operations, Task, TaskState
+from hvgui.cluster.records.vms import Copies, VirtualMachine, memory_file_bytes, memory_file_lun
+from hvgui.cluster.releases.profiles import Profile
+from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, TaskId, VmId, VolumeId
+from hvgui.cluster.values.units import MIB
 
 LinkKey = tuple[NodeId, NetworkId]
 PathKey = tuple[NodeId, SanId]
@@ -75,6 +60,9 @@ _SETTINGS: dict[type, str] = {
     ResiliencySettings: "resiliency",
 }
 """The records of which a cluster has exactly one each."""
+
+_Home = tuple[bool, int]
+"""(True, a volume's ID) or (False, a LUN's ID)."""
 
 
 class Cluster:
@@ -434,6 +422,85 @@ class Cluster:
             if memory_bytes
             else disk_bytes
         )
+
+
+class StorageIndex:
+    """Keeps the index up to date with each changed record. A VM whose disks haven't changed takes no time."""
+
+    __slots__ = ("_used", "_vms")
+
+    def __init__(self) -> None:
+        self._vms: dict[_Home, dict[VmId, None]] = {}
+        self._used: dict[LunId, int] = {}
+
+    def fork(self) -> StorageIndex:
+        """Return an independent copy."""
+        copy = StorageIndex.__new__(StorageIndex)
+        copy._vms = {home: vms.copy() for home, vms in self._vms.items()}
+        copy._used = self._used.copy()
+        return copy
+
+    def count_vm(self, before: VirtualMachine | None, after: VirtualMachine | None) -> None:
+        """Take a changed VM into account. None: there was no such VM before, or there is none after."""
+        old = before.disks if before is not None else ()
+        new = after.disks if after is not None else ()
+        if before is None or after is None or before.snapshots is not after.snapshots:
+            self._count_frozen(before, -1)
+            self._count_frozen(after, +1)
+        if old is new:
+            return
+        self._count(old, -1)
+        self._count(new, +1)
+        one = after if after is not None else before
+        if one is None:
+            return
+        left, come = _homes(old), _homes(new)
+        for home in left:
+            if home not in come:
+                self._vms[home].pop(one.id, None)
+        for home in come:
+            self._vms.setdefault(home, {})[one.id] = None
+
+    def _count_frozen(self, vm: VirtualMachine | None, sign: int) -> None:
+        """Count the files of a VM's snapshots, and their saved memory, which is stored with the first disk."""
+        for one in vm.snapshots if vm is not None else ():
+            self._count(one.disks, sign)
+            for disk in one.disks[:1]:
+                if disk.lun is not None and disk.volume is None:
+                    self._used[disk.lun] = self._used.get(disk.lun, 0) + sign * one.memory_bytes
+
+    def count_detached(self, before: DetachedDisk | None, after: DetachedDisk | None) -> None:
+        """Take a changed detached disk into account."""
+        for record, sign in ((before, -1), (after, +1)):
+            if record is not None:
+                self._count((record.disk,), sign)
+
+    def vms_on_volume(self, volume: VolumeId) -> tuple[VmId, ...]:
+        """Return the VMs with disks on a volume, by ID."""
+        return tuple(sorted(self._vms.get((True, volume), ())))
+
+    def vms_on_lun(self, lun: LunId) -> tuple[VmId, ...]:
+        """Return the VMs with disks on a LUN itself, by ID."""
+        return tuple(sorted(self._vms.get((False, lun), ())))
+
+    def lun_used_bytes(self, lun: LunId) -> int:
+        """Return how much of a LUN files use."""
+        return self._used.get(lun, 0)
+
+    def _count(self, disks: Iterable[VirtualDisk], sign: int) -> None:
+        for disk in disks:
+            if disk.lun is not None and disk.volume is None and disk.kind is not DiskKind.PHYSICAL:
+                self._used[disk.lun] = self._used.get(disk.lun, 0) + sign * disk.file_bytes
+
+
+def _homes(disks: Iterable[VirtualDisk]) -> dict[_Home, None]:
+    homes: dict[_Home, None] = {}
+    for disk in disks:
+        if disk.volume is not None:
+            homes[(True, disk.volume)] = None
+        elif disk.lun is not None:
+            homes[(False, disk.lun)] = None
+    return homes
 
 
 _ALL_SLOTS = attrgetter(*Cluster.__slots__)

@@ -1,23 +1,25 @@
-"""The words for values such as states, in the middle of a sentence. Files have other words for them, which never
-change."""
+"""Labels: the text that people see for states and other enumerations. Files use other words, which never change."""
 
 from __future__ import annotations
 
 import enum
 
-from hvgui.cluster.auto_balancer import BalancerLevel, BalancerMode
-from hvgui.cluster.balance_plan import Policy
-from hvgui.cluster.guest_disks import PartitionStyle
-from hvgui.cluster.load_watch import WatchedResource, WatchMode
-from hvgui.cluster.machines import VmState
-from hvgui.cluster.memory import WritePattern
-from hvgui.cluster.nodes import STATE_WORDS, NodeState
-from hvgui.cluster.quorum import QuorumModel
-from hvgui.cluster.storage import Controller, DiskKind, LunUse, VolumeState
-from hvgui.cluster.switches import SwitchKind
-from hvgui.cluster.tasks import Phase, TaskState
-from hvgui.cluster.validation import Category, Verdict
-from hvgui.cluster.vm_settings import CheckpointType, MoveType, StartAction, StartDevice, StopAction
+from hvgui.cluster.records.balancing import BalancerLevel, BalancerMode, Policy, WatchedResource, WatchMode
+from hvgui.cluster.records.network import SwitchKind
+from hvgui.cluster.records.nodes import STATE_WORDS, NodeState
+from hvgui.cluster.records.quorum import QuorumModel
+from hvgui.cluster.records.storage import Controller, DiskKind, LunUse, PartitionStyle, VolumeState
+from hvgui.cluster.records.tasks import Phase, TaskState
+from hvgui.cluster.records.vm_settings import (
+    CheckpointType,
+    MoveType,
+    StartAction,
+    StartDevice,
+    StopAction,
+    WritePattern,
+)
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.results.validation import Category, Verdict
 
 _LABELS: dict[enum.Enum, str] = {
     BalancerMode.OFF: "off",

@@ -15,12 +15,12 @@ import numpy as np
 from msgspec.structs import replace
 from numpy.typing import NDArray
 
-from hvgui.cluster.ids import NodeId, VmId
+from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.engine.physics import balloon
 from hvgui.engine.physics.balloon import Column, Rows
-from hvgui.engine.physics.guests import Use
-from hvgui.engine.state.memory_outlook import CalmSeconds
-from hvgui.engine.state.volume_space import follow_memory_file
+from hvgui.engine.physics.guest_load import Use
+from hvgui.engine.state.columns import CalmSeconds
+from hvgui.engine.state.register import follow_memory_file
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World

@@ -1,5 +1,6 @@
-"""The version of the simulation. Another one can lead to other results, so labs remember which one they were made
-with."""
+"""The version of the simulation. Labs remember it, because another version can lead to other results."""
+
+from __future__ import annotations
 
 GENERATION = 3
 """Raised, at most once per release, whenever a change makes the same world develop differently: a formula, the order of

@@ -14,37 +14,28 @@ from collections.abc import Callable
 
 import msgspec
 
-from hvgui.cluster.events import Event, Level
-from hvgui.cluster.ids import TaskId
-from hvgui.engine import dynamic_memory, requests
+import hvgui.engine.procedures.handlers  # noqa: F401 - registers them
+from hvgui.cluster.records.events import Event, Level
+from hvgui.cluster.values.ids import TaskId
+from hvgui.engine import dynamic_memory
+from hvgui.engine.automation import automatic_moves, drain, failback
 from hvgui.engine.cluster_service import failover, membership
-from hvgui.engine.cluster_service.failover_procedure import start_queued
-from hvgui.engine.procedures import maintenance, shutdowns, snapshot_merging
-from hvgui.engine.procedures.queue import start_waiting
-from hvgui.engine.state import ended_tasks, operations, streams
-from hvgui.engine.state.agenda import AgendaEntry, Class, Item
+from hvgui.engine.cluster_service.failover import start_queued
+from hvgui.engine.procedures import dispatch
+from hvgui.engine.procedures.balancing import load_balancing, power_optimization
+from hvgui.engine.procedures.migration.queue import start_waiting
+from hvgui.engine.procedures.nodes import maintenance, shutdown
+from hvgui.engine.procedures.vms import snapshots
+from hvgui.engine.state import operations, streams
+from hvgui.engine.state.agenda import HANDLERS, AgendaEntry, Class, Item
 from hvgui.engine.state.flows import NEVER, stream_of, task_of
-from hvgui.engine.state.handlers import HANDLERS
 from hvgui.engine.state.procedure import ProcedureDue
-from hvgui.engine.state.sink import Sink
-from hvgui.engine.state.world import World
-from hvgui.engine.storage import handovers
+from hvgui.engine.state.world import Sink, World
+from hvgui.engine.storage import coordinators, lost_access
 from hvgui.engine.storage import io as storage_io
-from hvgui.engine.storage import watch as storage_watch
-from hvgui.engine.upkeep import (  # noqa: F401 - chaos, failback, following: handlers
-    auto_balancer,
-    chaos,
-    drains,
-    failback,
-    following,
-    load_watch,
-    power_saving,
-    protected_networks,
-    returns,
-)
-from hvgui.requests.problems import Problem, blockers
-from hvgui.requests.request import Request
-from hvgui.requests.storage_losses import vms_above
+from hvgui.requests.checks.storage_checks import vms_above
+from hvgui.requests.core.problems import Problem, blockers
+from hvgui.requests.core.request import Request
 
 
 class Outcome(msgspec.Struct, frozen=True):
@@ -71,7 +62,7 @@ def apply(world: World, request: Request, sink: Sink, should_stop: Callable[[], 
         world.tell("request-refused", text, Level.WARNING)
         _deliver(world, sink)
         return Outcome(False, stopped_by)
-    task = requests.begin(world, request)
+    task = dispatch.begin(world, request)
     operation = operations.begin(world, request) if task is None else None
     _finish_entry(world, sink, should_stop)
     return Outcome(True, problems, task, operation)
@@ -177,10 +168,10 @@ def _tick(world: World, tick_ns: int, sink: Sink) -> None:
     world.guests.reach(world.guests.tick + 1, world.cluster, world.seed)
     storage_io.tick(world)
     dynamic_memory.tick(world)
-    load_watch.tick(world)
-    auto_balancer.tick(world)
-    power_saving.tick(world)
-    protected_networks.tick(world)
+    load_balancing.tick(world)
+    load_balancing.tick_auto_balancer(world)
+    power_optimization.tick(world)
+    automatic_moves.tick(world)
     if world.news or _is_unsettled(world):
         _finish_entry(world, sink)
     sink.tick(world)
@@ -193,7 +184,7 @@ def _flow_ended(world: World, row: int) -> None:
         world.procedures[task].flow_ended(world)
 
 
-_TOGETHER = (storage_watch.DiskDue, handovers.LunDue, membership.NodeDue, ProcedureDue, handovers.VolumeDue)
+_TOGETHER = (lost_access.DiskDue, coordinators.LunDue, membership.NodeDue, ProcedureDue, coordinators.VolumeDue)
 """Entries that occur in large numbers at one instant, when a SAN fails or a building gets its power back.
 
 Their consequences are processed once for all of them, because each would otherwise examine the whole cluster.
@@ -214,24 +205,24 @@ def _finish_entry(world: World, sink: Sink, should_stop: Callable[[], bool] | No
         if world.regroup:
             world.regroup = False
             membership.look(world)
-        concerned = snapshot_merging.concerned(world)
+        concerned = snapshots.vms_to_merge(world)
         if world.lost and not world.unplaced:
             above = (vm for lun in world.storage_changed for vm in vms_above(world.cluster, lun))
             world.hopeful.update(dict.fromkeys(vm for vm in above if vm in world.lost))
-        storage_watch.look_again(world)
-        snapshot_merging.start_merges(world, concerned)
+        lost_access.look_again(world)
+        snapshots.start_merges(world, concerned)
         nodes, world.freed = world.freed, {}
         start_waiting(world, nodes)
         start_queued(world, nodes)
         failover.place_lost(world, nodes, anywhere=anywhere)
         if world.drains:
-            drains.go_on(world, nodes, anywhere=anywhere)
+            drain.go_on(world, nodes, anywhere=anywhere)
         if world.cut_off:
-            protected_networks.go_on(world)
+            automatic_moves.move_disconnected_vms(world)
         if world.returns:
-            returns.go_on(world)
+            failback.return_drained_vms(world)
         if world.shutdowns:
-            shutdowns.go_on(world)
+            shutdown.go_on(world)
         maintenance.go_on(world)
         if should_stop is not None and should_stop():
             _deliver(world, sink)
@@ -258,5 +249,5 @@ def _deliver(world: World, sink: Sink) -> None:
         if isinstance(one, Event):
             sink.event(one)
         else:
-            ended_tasks.remember(world, one)
+            operations.remember_task(world, one)
             sink.task_ended(one)

@@ -1,1 +1,1 @@
-"""WHAT COMES AND GOES: inventories and samples in; runbooks and reports out."""
+"""Files in and out: inventories, samples, VM imports and exports, disk files, runbooks and reports."""

@@ -1,12 +1,12 @@
-"""Findings: what an import could not match, lacked or had to assume. Nothing is dropped or guessed in silence."""
+"""Findings: what an import couldn't match, didn't find or had to assume."""
 
 from __future__ import annotations
 
 import msgspec
 
-from hvgui.cluster.events import Level
+from hvgui.cluster.records.events import Level
 
-MOST_FINDINGS = 5_000
+MAX_FINDINGS = 5_000
 """Findings beyond this number are only counted."""
 
 _NAMED = 5
@@ -46,7 +46,7 @@ class Findings:
 
     def assumed(self, sentence: str, of: str, severity: Level = Level.INFORMATION) -> None:
         """Add an assumption that can apply to many objects. `of` is the object that it applies to this time."""
-        if sentence in self._assumed or len(self._assumed) < MOST_FINDINGS:
+        if sentence in self._assumed or len(self._assumed) < MAX_FINDINGS:
             self._assumed.setdefault(sentence, (severity, []))[1].append(of)
         else:
             self._beyond += 1
@@ -59,7 +59,7 @@ class Findings:
         return tuple(sorted(found, key=lambda finding: -finding.severity))
 
     def _add(self, severity: Level, where: str, sentence: str) -> None:
-        if len(self._found) < MOST_FINDINGS:
+        if len(self._found) < MAX_FINDINGS:
             self._found.append(Finding(severity, where, sentence))
         else:
             self._beyond += 1

@@ -1,4 +1,4 @@
-"""The one door for files: what a file or folder is, told from its content and not from its name.
+"""Recognizes the type of a file or folder by its content, not by its name.
 
 Supported files have a `FileKind`. For any other file, the error names its format and says what to do instead.
 """
@@ -11,9 +11,8 @@ import zipfile
 import zlib
 from pathlib import Path
 
-from hvgui.exchange.csv_reading import NotCsvError, read_csv
-from hvgui.exchange.imports.contents import is_machine_archive, is_machine_json, other_product
-from hvgui.exchange.text_encoding import DamagedTextError, as_utf8
+from hvgui.exchange.files.csv_files import NotCsvError, read_csv
+from hvgui.exchange.files.text_encoding import DamagedTextError, as_utf8
 
 _HEAD_BYTES = 64 * 1024
 _TOML = re.compile(r"\s*(\[\[?[\w.-]+\]\]?\s*$|[\w.-]+\s*=\s*\S)")
@@ -23,6 +22,35 @@ _JSON_OF_HYPER_V = re.compile(
     r'"(?:ProcessorCount|MemoryStartup|format)"\s*:|\A\{\s*"(?:vms|nodes|hosts)"', re.IGNORECASE
 )
 _VINFO = re.compile(r"(?:.*[-_. ])?(?:rvtools_)?(?:tab)?vinfo", re.IGNORECASE)
+
+_CONVERT = "Convert it to VHDX first, for example with qemu-img."
+_UNPACK = "Extract it, and open a file from it."
+_FOREIGN: tuple[tuple[int, bytes, str, str], ...] = (
+    (0, b"KDMV", "a VMware disk", _CONVERT),
+    (0, b"# Disk DescriptorFile", "a VMware disk descriptor", _CONVERT),
+    (0, b"QFI\xfb", "a QEMU disk", _CONVERT),
+    (0, b"<<< ", "a VirtualBox disk", _CONVERT),
+    (0, b"\x1f\x8b", "a compressed file", _UNPACK),
+    (0, b"7z\xbc\xaf\x27\x1c", "a 7z archive", _UNPACK),
+    (0, b"Rar!", "a RAR archive", _UNPACK),
+    (0, b"%PDF", "a PDF document", "Export the table itself, as a workbook or as CSV."),
+    (0, b"\x89PNG", "a picture", "Export the table itself, as a workbook or as CSV."),
+    (0, b"\xff\xd8\xff", "a picture", "Export the table itself, as a workbook or as CSV."),
+    (0, b"MZ", "a program", "Select the file that it writes."),
+)
+
+HEAD_BYTES = 64 * 1024
+"""How many bytes from the start of a file callers should pass."""
+_PROXMOX = re.compile(rb'"type"\s*:\s*"(?:qemu|lxc)"')
+_PACKED = ((b"\x1f\x8b", "a compressed archive"), (b"PK\x03\x04", "a ZIP archive"), (b"7z\xbc\xaf", "a 7z archive"))
+_DISKS = (
+    (b"vhdxfile", "a VHDX disk"),
+    (b"conectix", "a VHD disk"),
+    (b"KDMV", "a VMware disk"),
+    (b"# Disk Descriptor", "a VMware disk"),
+    (b"QFI\xfb", "a QEMU disk"),
+    (b"<<< ", "a VirtualBox disk"),
+)
 
 
 class FileKind(enum.Enum):
@@ -57,28 +85,13 @@ _SIGNATURES: tuple[tuple[int, bytes, FileKind], ...] = (
     (0, b"\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1", FileKind.TABLE),
 )
 """The last is an Excel workbook of before 2007, or one with a password."""
-_CONVERT = "Convert it to VHDX first, for example with qemu-img."
-_UNPACK = "Extract it, and open a file from it."
-_FOREIGN: tuple[tuple[int, bytes, str, str], ...] = (
-    (0, b"KDMV", "a VMware disk", _CONVERT),
-    (0, b"# Disk DescriptorFile", "a VMware disk descriptor", _CONVERT),
-    (0, b"QFI\xfb", "a QEMU disk", _CONVERT),
-    (0, b"<<< ", "a VirtualBox disk", _CONVERT),
-    (0, b"\x1f\x8b", "a compressed file", _UNPACK),
-    (0, b"7z\xbc\xaf\x27\x1c", "a 7z archive", _UNPACK),
-    (0, b"Rar!", "a RAR archive", _UNPACK),
-    (0, b"%PDF", "a PDF document", "Export the table itself, as a workbook or as CSV."),
-    (0, b"\x89PNG", "a picture", "Export the table itself, as a workbook or as CSV."),
-    (0, b"\xff\xd8\xff", "a picture", "Export the table itself, as a workbook or as CSV."),
-    (0, b"MZ", "a program", "Select the file that it writes."),
-)
 
 
 class UnknownFileError(ValueError):
     """Raised for an unsupported file. The message says what it is and what to do instead."""
 
 
-def what_is(path: Path) -> FileKind:
+def recognize_file(path: Path) -> FileKind:
     """Return the kind of file at a path. Raises UnknownFileError if it is unsupported or missing."""
     try:
         if path.is_dir():
@@ -103,10 +116,10 @@ def what_is(path: Path) -> FileKind:
     return _by_signature(path, head, tail) or _by_text(path, head)
 
 
-def named_instead(path: Path, *wanted: FileKind) -> str:
+def unsupported_file_message(path: Path, *wanted: FileKind) -> str:
     """Return a sentence on what a file is and what to do with it, if it is clearly none of the wanted kinds."""
     try:
-        kind = what_is(path)
+        kind = recognize_file(path)
     except UnknownFileError:
         return ""  # its reader can best explain what is wrong with it
     return "" if kind in wanted else f"{path.name} is {kind.value}. {INSTEAD[kind]}"
@@ -123,7 +136,7 @@ def _by_signature(path: Path, head: bytes, tail: bytes) -> FileKind | None:
     for place, mark, kind in _SIGNATURES:
         if head.startswith(mark, place):
             return kind
-    if is_machine_archive(head):
+    if is_ova_file(head):
         return FileKind.MACHINES
     for place, mark, what, instead in _FOREIGN:
         if head.startswith(mark, place):
@@ -166,7 +179,7 @@ def _by_text(path: Path, head: bytes) -> FileKind:
     if text.startswith("<"):
         return _markup(path, text)
     if text.startswith(("{", "[{", "[\n", "[\r", "[ ", "[]")):
-        if is_machine_json(head):
+        if is_proxmox_json(head):
             return FileKind.MACHINES
         return FileKind.TABLE if _JSON_VCPUS.search(text) and not _JSON_OF_HYPER_V.search(text) else FileKind.INVENTORY
     if other_product(head):
@@ -208,3 +221,42 @@ def _is_table(text: str) -> bool:
         return True  # an open quote at the end of the sample; the reader reports real errors
     widths = [len(row.cells) for row in rows if len(row.cells) > 1]
     return len(widths) > 1 and max(map(widths.count, set(widths))) > 1
+
+
+def is_proxmox_json(head: bytes) -> bool:
+    """Return whether JSON text is an importable list of Proxmox VE machines.
+
+    The output of Compare-VM and Get-VM can be either an import or an inventory, so the caller has to decide.
+    """
+    text = head.replace(b"\0", b"")
+    return _PROXMOX.search(text) is not None and b'"vmid"' in text
+
+
+def is_ova_file(head: bytes) -> bool:
+    """Return whether a file is an OVA archive, whose OVF file can be read directly."""
+    return is_tar_archive(head)
+
+
+def other_product(head: bytes) -> str:
+    """Return the product that wrote a VM's file in a format that isn't supported, or an empty text."""
+    text = head.replace(b"\0", b"").lower()
+    if b"virtualhw.version" in text:
+        return "VMware"
+    return "VirtualBox" if b"<virtualbox" in text else ""
+
+
+def archive_kind(head: bytes) -> str:
+    """Return the type of archive if a file has to be extracted first, or an empty text."""
+    return next((what for mark, what in _PACKED if head.startswith(mark)), "")
+
+
+def disk_kind(head: bytes, tail: bytes) -> str:
+    """Return the type of disk that a file contains, by its first and last 512 bytes, or an empty text."""
+    if tail.startswith(b"conectix"):
+        return "a VHD disk"
+    return next((what for mark, what in _DISKS if head.startswith(mark)), "")
+
+
+def is_tar_archive(head: bytes) -> bool:
+    """Return whether a file begins like a TAR archive, which an OVA file is."""
+    return head[257:262] == b"ustar"

@@ -1,1 +1,1 @@
-"""WHAT IS SEEN: the window. The only room that knows Qt and pyqtgraph."""
+"""The window: the only package that uses Qt and pyqtgraph."""

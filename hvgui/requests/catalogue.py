@@ -1,62 +1,43 @@
-"""Finds all request types by itself: a new request in one of these modules needs no entry here."""
+"""The catalogue of all request types, by name. It imports every module that defines requests."""
 
 from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from hvgui.cluster.every_kind import any_of, every_kind
-from hvgui.requests import (  # noqa: F401 - imported for the requests that they define
-    adapters,
-    affinity,
-    auto_balancer,
-    automatic_actions,
-    chaos,
-    cloning,
-    devices,
-    disks,
-    dvd,
-    fabric_setup,
-    failover_policy,
-    fault_domains,
-    faults,
-    gpus,
-    group_sets,
-    guest_disks,
-    guests,
-    imports,
-    integration,
-    lifecycle,
-    load_watch,
-    maintenance,
-    memory,
-    migration,
-    migration_settings,
-    misconfigurations,
-    network_faults,
-    new_server,
-    new_vm,
-    node_service,
-    notes,
-    place_faults,
-    processors,
-    quorum,
-    remove_server,
-    resiliency,
-    shared_volumes,
-    shutdowns,
-    snapshot_merges,
-    snapshots,
-    start_order,
-    storage_faults,
-    storage_migration,
-    switches,
-    tags,
-    templates,
-    upgrade,
-    vm_versions,
-    volume_requests,
-)
-from hvgui.requests.request import Request
+import hvgui.requests.balancing.load_balancing
+import hvgui.requests.checks.disk_plan
+import hvgui.requests.failover.affinity
+import hvgui.requests.failover.failover_policy
+import hvgui.requests.failover.fault_domains
+import hvgui.requests.failover.quorum
+import hvgui.requests.failover.resiliency
+import hvgui.requests.migration.live_migration
+import hvgui.requests.migration.quick_migration
+import hvgui.requests.migration.settings
+import hvgui.requests.migration.storage_migration
+import hvgui.requests.network.adapters
+import hvgui.requests.network.cluster_networks
+import hvgui.requests.network.switches
+import hvgui.requests.nodes.failures
+import hvgui.requests.nodes.maintenance
+import hvgui.requests.nodes.membership
+import hvgui.requests.nodes.pause_and_drain
+import hvgui.requests.nodes.random_failures
+import hvgui.requests.nodes.servers
+import hvgui.requests.nodes.shutdown
+import hvgui.requests.storage.disks
+import hvgui.requests.storage.guest_disks
+import hvgui.requests.storage.sans
+import hvgui.requests.storage.shared_volumes
+import hvgui.requests.vms.create_and_delete
+import hvgui.requests.vms.gpus
+import hvgui.requests.vms.import_and_clone
+import hvgui.requests.vms.lifecycle
+import hvgui.requests.vms.memory_and_processors
+import hvgui.requests.vms.settings
+import hvgui.requests.vms.snapshots  # noqa: F401 - imported for the requests that they define
+from hvgui.cluster.values.ids import any_of, every_kind
+from hvgui.requests.core.request import Request
 
 REQUEST_TYPES: dict[str, type[Request]] = every_kind(Request)
 """Each request by its name (`live-migrate`, `crash-node` ...)."""

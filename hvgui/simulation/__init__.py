@@ -19,6 +19,8 @@ A `Lab` holds a simulated cluster and its clock. Time passes only when you let i
   `validate` answer questions and leave the lab as it is.
 """
 
+from __future__ import annotations
+
 from hvgui.simulation.errors import RefusedError, WrongRequestError
 from hvgui.simulation.figures import Figures
 from hvgui.simulation.lab import Lab

@@ -1,5 +1,4 @@
-"""The answers of `assess`, `forecast`, `what_if`, `balance_plan` and `validate`. They have all values, and print as
-short tables."""
+"""The answers of `assess`, `forecast`, `what_if`, `balance_plan` and `validate`, which print as short tables."""
 
 from __future__ import annotations
 
@@ -7,16 +6,16 @@ from typing import NamedTuple, TypeVar
 
 import msgspec
 
-from hvgui.cluster.assessment import Assessment
-from hvgui.cluster.balance_plan import BalancePlan
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.units import format_seconds
-from hvgui.cluster.validation import ValidationReport
-from hvgui.cluster.what_if import WhatIfOutcome, WhatIfReport
-from hvgui.exchange.what_if_report import case_title
+from hvgui.cluster.results.assessment import Assessment
+from hvgui.cluster.results.balance_plan import BalancePlan
+from hvgui.cluster.results.validation import ValidationReport
+from hvgui.cluster.results.what_if import WhatIfOutcome, WhatIfReport
+from hvgui.cluster.values.units import format_seconds
+from hvgui.exchange.reports.what_if_report import case_title
 from hvgui.lab.messages.frames import Forecast
-from hvgui.requests.request import node_name, vm_name
-from hvgui.simulation.printed import MOST_ROWS, as_html, as_text
+from hvgui.requests.core.request import node_name, vm_name
+from hvgui.simulation.records import MOST_ROWS, as_html, as_text
 
 WHAT_IF_HEADS = ("Scenario", "VMs", "Stay offline", "Longest downtime", "Clients affected", "After", "Overloaded")
 

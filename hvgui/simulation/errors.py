@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from hvgui.lab.messages.errors import LabError
-from hvgui.requests.problems import Problem
+from hvgui.requests.core.problems import Problem
 
 
 class WrongRequestError(LabError, LookupError):

@@ -6,8 +6,8 @@ import msgspec
 import numpy as np
 from numpy.typing import NDArray
 
-from hvgui.cluster.metrics import MetricsSample
-from hvgui.cluster.units import NANOSECONDS
+from hvgui.cluster.results.metrics import MetricsSample
+from hvgui.cluster.values.units import NANOSECONDS
 
 Columns = dict[str, NDArray[np.float64]]
 MOST_VALUES = 4_000_000

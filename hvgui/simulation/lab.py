@@ -9,33 +9,31 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from hvgui.cluster.events import Event
-from hvgui.cluster.ids import TaskId
-from hvgui.cluster.machines import VirtualMachine
-from hvgui.cluster.networks import Network
-from hvgui.cluster.nodes import Node
-from hvgui.cluster.records import ClusterRecord
-from hvgui.cluster.storage import San
-from hvgui.cluster.switch_lookup import every_switch
-from hvgui.cluster.switches import VirtualSwitch
-from hvgui.cluster.tasks import Task
-from hvgui.cluster.units import format_bytes, format_clock, in_seconds, nanoseconds, parse_bytes
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.events import Event
+from hvgui.cluster.records.network import Network, VirtualSwitch
+from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.storage import San
+from hvgui.cluster.records.tasks import Task
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.switches import every_switch
+from hvgui.cluster.values.ids import TaskId
+from hvgui.cluster.values.units import format_bytes, format_clock, in_seconds, nanoseconds, parse_bytes
 from hvgui.engine import run
-from hvgui.engine.figures.observe import metrics_sample
-from hvgui.engine.settling import new_world
-from hvgui.engine.state.sink import Recorder
-from hvgui.exchange.inventory import read_inventory
-from hvgui.exchange.lab_plan import LARGER, mixed
-from hvgui.exchange.new_lab import lab_record
-from hvgui.exchange.samples import sample
-from hvgui.lab.batch.present_cluster import LAB_SUFFIX, present_cluster
-from hvgui.lab.file.new_lab_file import write_lab_of
-from hvgui.lab.file.resumption import world_as_left
+from hvgui.engine.metrics import metrics_sample
+from hvgui.engine.new_world import new_world
+from hvgui.engine.state.world import Recorder
+from hvgui.exchange.building.lab_plan import LARGER, typical_vm_mix
+from hvgui.exchange.building.new_lab import build_lab_cluster
+from hvgui.exchange.building.samples import sample
+from hvgui.exchange.inventory.reading import read_inventory
+from hvgui.lab.batch.cluster_source import LAB_SUFFIX, load_cluster
+from hvgui.lab.file.opening import last_saved_world, write_lab_of
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.scenarios.scenario import read_scenario
-from hvgui.lab.scenarios.scenario_table import LONGEST_SECONDS, ScenarioError
-from hvgui.requests.problems import Problem
-from hvgui.requests.request import Request
+from hvgui.lab.scenarios.toml_tables import LONGEST_SECONDS, ScenarioError
+from hvgui.requests.core.problems import Problem
+from hvgui.requests.core.request import Request
 from hvgui.simulation.errors import RefusedError, WrongRequestError
 from hvgui.simulation.figures import Figures, FiguresKeeper
 from hvgui.simulation.linked_records import LabNode, LabVm, LabVolume, lab_node, lab_vm, lab_volume
@@ -95,13 +93,13 @@ class Lab(Verbs, Questions):
 
         Raises ValueError if such a cluster can't exist.
         """
-        plan = replace(LARGER, nodes=nodes, machines=mixed(vms), profile=platform, seed=seed)
-        return cls(lab_record(replace(plan, memory_bytes=parse_bytes(memory))), seed)
+        plan = replace(LARGER, nodes=nodes, machines=typical_vm_mix(vms), profile=platform, seed=seed)
+        return cls(build_lab_cluster(replace(plan, memory_bytes=parse_bytes(memory))), seed)
 
     @classmethod
     def open(cls, path: str | Path) -> Lab:
         """Return the cluster of a lab file at its last moment. The file is only read. Raises LabError."""
-        return cls._of(world_as_left(Path(path)), _Recorder())
+        return cls._of(last_saved_world(Path(path)), _Recorder())
 
     @classmethod
     def inventory(cls, path: str | Path, seed: int = 1) -> Lab:
@@ -123,7 +121,7 @@ class Lab(Verbs, Questions):
             except ScenarioError as error:
                 raise LabError(str(error)) from None
             return cls(scenario.record, scenario.seed)
-        return cls(present_cluster(str(named)).cluster.record())
+        return cls(load_cluster(str(named)).cluster.record())
 
     def fork(self, seed: int | None = None) -> Lab:
         """Return an independent copy. With another seed, loads vary differently from here on."""

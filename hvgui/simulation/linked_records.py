@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from msgspec.structs import astuple
 
-from hvgui.cluster.machines import VirtualMachine
-from hvgui.cluster.nodes import Node
-from hvgui.cluster.storage import Volume
+from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.storage import Volume
+from hvgui.cluster.records.vms import VirtualMachine
 
 
 class LabNode(Node, frozen=True):

@@ -8,10 +8,9 @@ from pathlib import Path
 import numpy as np
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.lab.scenarios.moment_requests import request_at_this_moment, why_without_target
-from hvgui.lab.scenarios.scenario_requests import requests_of
-from hvgui.lab.scenarios.scenario_table import ScenarioError, ScenarioText, Table
-from hvgui.requests.request import Request
+from hvgui.lab.scenarios.requests import request_at_this_moment, requests_of, why_without_target
+from hvgui.lab.scenarios.toml_tables import ScenarioError, ScenarioText, Table
+from hvgui.requests.core.request import Request
 from hvgui.simulation.errors import WrongRequestError
 
 

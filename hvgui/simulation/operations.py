@@ -4,10 +4,10 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from hvgui.cluster.ids import TaskId
-from hvgui.cluster.operations import Operation
-from hvgui.cluster.units import format_seconds
-from hvgui.simulation.work_in_progress import WorkInProgress
+from hvgui.cluster.records.tasks import Operation
+from hvgui.cluster.values.ids import TaskId
+from hvgui.cluster.values.units import format_seconds
+from hvgui.simulation.tasks import WorkInProgress
 
 if TYPE_CHECKING:
     from hvgui.simulation.lab import Lab

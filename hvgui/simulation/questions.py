@@ -4,16 +4,16 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from hvgui.cluster.balance_plan import Policy
-from hvgui.cluster.machines import VirtualMachine
-from hvgui.lab.balancing.plans import Wish, planned
+from hvgui.cluster.records.balancing import Policy
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.engine.balancing.planner import Wish
+from hvgui.lab.forecasts.balancing import plan_balance
 from hvgui.lab.forecasts.consequences import assess_world
 from hvgui.lab.forecasts.forecast import forecast
-from hvgui.lab.validation.all_tests import ALL_TESTS, chosen_tests
-from hvgui.lab.validation.running import Plan, validate
-from hvgui.lab.what_if.executors import workers
-from hvgui.lab.what_if.study import Watcher, cases_of, study
-from hvgui.requests.request import Request
+from hvgui.lab.validation.running import ALL_TESTS, ValidationPlan, chosen_tests, validate
+from hvgui.lab.what_if.analysis import Watcher, cases_of, run_study
+from hvgui.lab.workers.process_pool import open_executor
+from hvgui.requests.core.request import Request
 from hvgui.simulation.answers import (
     LabAssessment,
     LabBalancePlan,
@@ -83,8 +83,8 @@ class Questions:
         cluster = self.world.cluster
         cases = cases_of(cluster, nodes, drains=not crashes_only, load=not crashes_only)
         vm = Records[VirtualMachine]("VM", cluster.vms.values(), {})[like].id if like else None
-        with workers(processes, scheduler) as executor:
-            report = study(self.world, cases, executor, watch, vm)
+        with open_executor(processes, scheduler) as executor:
+            report = run_study(self.world, cases, executor, watch, vm)
         return with_summary(LabWhatIf, report, what_if_summary(cluster, report))
 
     def balance_plan(self, policy: str = "spread") -> LabBalancePlan:
@@ -94,11 +94,11 @@ class Questions:
         except ValueError:
             names = ", ".join(one.value for one in Policy)
             raise ValueError(f"There is no policy '{policy}'. Available: {names}.") from None
-        plan = planned(self.world, wish)
+        plan = plan_balance(self.world, wish)
         return with_summary(LabBalancePlan, plan, balance_summary(self.world.cluster, plan))
 
     def validate(self, *tests: str) -> LabValidation:
         """Return the report of cluster validation: of all tests, or of those named, such as "network"."""
         chosen = chosen_tests(tests) if tests else ALL_TESTS
-        report = validate(self.world.cluster, Plan(chosen, lab_time_ns=self.world.now_ns))
+        report = validate(self.world.cluster, ValidationPlan(chosen, lab_time_ns=self.world.now_ns))
         return with_summary(LabValidation, report, validation_summary(report))

@@ -1,15 +1,21 @@
-"""The VMs, nodes, events ... of a lab: a list that can be asked by name and prints as a table."""
+"""The VMs, nodes and events of a lab as lists that can be searched by name and print as text or HTML tables."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Mapping, Sequence
+from html import escape
 from typing import Any, Generic, TypeVar, overload
 
-from hvgui.lab.scenarios.scenario_table import nearest
+from hvgui.cluster.values.units import one_line
+from hvgui.lab.scenarios.toml_tables import suggestion_text
 from hvgui.simulation.errors import WrongRequestError
-from hvgui.simulation.printed import MOST_ROWS, as_html, as_text
 
 T = TypeVar("T")
+
+MOST_ROWS = 20
+"""Maximum rows printed for a long list."""
+
+Rows = Sequence[Sequence[str]]
 
 
 class Records(Sequence[T], Generic[T]):
@@ -62,5 +68,30 @@ class Records(Sequence[T], Generic[T]):
         names = {str(getattr(one, "name", "")): one for one in self._records}
         found = names.get(name) or {known.casefold(): one for known, one in names.items()}.get(name.casefold())
         if found is None:
-            raise WrongRequestError(f"The {self._kind} '{name}' wasn't found in this cluster; {nearest(name, names)}")
+            raise WrongRequestError(
+                f"The {self._kind} '{name}' wasn't found in this cluster; {suggestion_text(name, names)}"
+            )
         return found
+
+
+def as_text(heads: Sequence[str], rows: Rows, whole: int) -> str:
+    """Return a table as text, with columns sized to their contents."""
+    if not rows:
+        return "(none)"
+    lines = [[one_line(cell) for cell in row] for row in (heads, *rows)]
+    widths = [max(len(row[column]) for row in lines) for column in range(len(heads))]
+    printed = ["  ".join(cell.ljust(width) for cell, width in zip(row, widths, strict=True)).rstrip() for row in lines]
+    return "\n".join([*printed, *_rest(rows, whole)])
+
+
+def as_html(heads: Sequence[str], rows: Rows, whole: int, conclusion: str = "") -> str:
+    """Return a table as HTML for a notebook, with a sentence below."""
+    head = "".join(f"<th>{escape(cell)}</th>" for cell in heads)
+    body = "".join("<tr>" + "".join(f"<td>{escape(cell)}</td>" for cell in row) + "</tr>" for row in rows)
+    below = [*_rest(rows, whole), *([conclusion] if conclusion else [])]
+    rest = "".join(f"<p>{escape(line)}</p>" for line in below)
+    return (f"<table><thead><tr>{head}</tr></thead><tbody>{body}</tbody></table>" if heads else "") + rest
+
+
+def _rest(rows: Rows, whole: int) -> list[str]:
+    return [f"... and {whole - len(rows):,} more"] if whole > len(rows) else []

@@ -1,18 +1,68 @@
-"""Tasks of a lab, such as a migration, a start or a clone."""
+"""Tasks of a lab, such as a migration, a start or a clone, and what they have in common with operations."""
 
 from __future__ import annotations
 
+from abc import ABC, abstractmethod
 from collections.abc import Iterable
 from typing import TYPE_CHECKING
 
-from hvgui.cluster.ids import TaskId
-from hvgui.cluster.tasks import MigrationResult, Task
-from hvgui.cluster.units import format_seconds
-from hvgui.simulation.records import Records
-from hvgui.simulation.work_in_progress import WorkInProgress
+from hvgui.cluster.records.tasks import MigrationResult, Operation, Task, TaskState
+from hvgui.cluster.values.ids import TaskId
+from hvgui.cluster.values.units import format_seconds, in_seconds
+from hvgui.simulation.records import Records, as_html, as_text
 
 if TYPE_CHECKING:
     from hvgui.simulation.lab import Lab
+
+TASK_HEADS = ("task", "VM", "node", "state", "duration", "message")
+
+
+class WorkInProgress(ABC):
+    """A task or an operation. Its values follow the lab's clock: ask again after time has passed."""
+
+    _lab: Lab
+
+    @property
+    @abstractmethod
+    def record(self) -> Task | Operation:
+        """Its full current record."""
+
+    @property
+    def state(self) -> str:
+        """One of queued, running, succeeded, failed and cancelled."""
+        return self.record.state.value
+
+    @property
+    def has_ended(self) -> bool:
+        """Whether it has finished."""
+        return self.record.state.has_ended
+
+    @property
+    def has_succeeded(self) -> bool:
+        """Whether it has succeeded."""
+        return self.record.state is TaskState.SUCCEEDED
+
+    @property
+    def message(self) -> str:
+        """Its progress, or why it finished as it did."""
+        return self.record.message
+
+    @property
+    def duration_seconds(self) -> float:
+        """The time from the request to its end, or until now. Waiting in a queue counts."""
+        record = self.record
+        ended_ns = self._lab.world.now_ns if record.ended_ns is None else record.ended_ns
+        return in_seconds(ended_ns - record.asked_ns)
+
+    def __repr__(self) -> str:
+        return as_text(*self._table(), whole=1)
+
+    def _repr_html_(self) -> str:
+        return as_html(*self._table(), whole=1)
+
+    @abstractmethod
+    def _table(self) -> tuple[tuple[str, ...], list[list[str]]]:
+        """Return the headings and the only row of its table."""
 
 
 class LabTask(WorkInProgress):
@@ -65,9 +115,6 @@ class LabTask(WorkInProgress):
             format_seconds(self.duration_seconds),
             task.message,
         ]
-
-
-TASK_HEADS = ("task", "VM", "node", "state", "duration", "message")
 
 
 def task_records(tasks: Iterable[LabTask]) -> Records[LabTask]:

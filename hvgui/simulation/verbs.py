@@ -4,9 +4,9 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 
-from hvgui.cluster.machines import VirtualMachine
-from hvgui.cluster.nodes import Node
-from hvgui.requests.request import Request
+from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.requests.core.request import Request
 from hvgui.simulation.operations import LabOperation
 from hvgui.simulation.tasks import LabTask
 

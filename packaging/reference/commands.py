@@ -6,8 +6,8 @@ import argparse
 import re
 import textwrap
 
-from hvgui.cli.exits import EXIT_CODES
-from hvgui.cli.options import COMMANDS, parser_of
+from hvgui.cli.arguments import COMMANDS, parser_of
+from hvgui.cli.terminal import EXIT_CODES
 from hvgui.shipped import shipped_folder
 from reference.table import markdown_table
 

@@ -6,9 +6,9 @@ from collections.abc import Callable
 
 import msgspec
 
-from hvgui.cluster.profiles import PROFILES, Features, Limits, Profile
-from hvgui.cluster.units import format_bytes
-from hvgui.lab.scenarios.scenario_fields import key_of
+from hvgui.cluster.releases.profiles import PROFILES, Features, Limits, Profile
+from hvgui.cluster.values.units import format_bytes
+from hvgui.lab.scenarios.fields import key_of
 from reference.table import markdown_table
 
 _UNIT = "_bytes"

@@ -10,15 +10,15 @@ from typing import Any, get_args, get_origin
 
 import msgspec
 
-from hvgui.cluster.ids import LunId, NetworkId, NodeId, SanId, VmId, VolumeId
-from hvgui.cluster.records import ClusterRecord
-from hvgui.exchange.samples import sample
-from hvgui.lab.scenarios.scenario_fields import read_field, words_of
-from hvgui.lab.scenarios.scenario_requests import READERS
-from hvgui.lab.scenarios.scenario_table import ScenarioError, ScenarioText, Table
-from hvgui.requests.cancelling import CancelRequest
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VmId, VolumeId
+from hvgui.exchange.building.samples import sample
+from hvgui.lab.scenarios.fields import choice_names, read_field
+from hvgui.lab.scenarios.requests import READERS
+from hvgui.lab.scenarios.toml_tables import ScenarioError, ScenarioText, Table
+from hvgui.requests.cancel import CancelRequest
 from hvgui.requests.catalogue import REQUEST_TYPES
-from hvgui.requests.request import Request
+from hvgui.requests.core.request import Request
 from reference.table import markdown_table
 
 _NAMED: dict[object, str] = {
@@ -186,7 +186,7 @@ def _asked(name: str, kind: Any, record: ClusterRecord) -> dict[str, str]:
 def _list_of(kind: Any) -> str:
     if kind in _NAMED:
         return f"a list of {_NAMED[kind]}s"
-    return f"a list of {_one_of(list(words_of(kind)))}" if kind is not str else "a list of texts"
+    return f"a list of {_one_of(list(choice_names(kind)))}" if kind is not str else "a list of texts"
 
 
 def request_keys() -> str:

@@ -16,12 +16,11 @@ sys.path.insert(0, str(Path(__file__).parents[1] / "harness"))
 
 from hbal_text import ask_hbal, drawn, population_of
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.profiles import PROFILES
-from hvgui.engine.balancing.descent import Descent
-from hvgui.engine.balancing.loads import usual_loads
-from hvgui.engine.balancing.placement import ChangingOwners
+from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.engine.balancing.planner import plan
-from hvgui.exchange.generated import generated
+from hvgui.engine.balancing.score import usual_loads
+from hvgui.engine.balancing.search import ChangingOwners, Descent
+from hvgui.exchange.building.generated import generate_cluster
 
 DRAWN = ((64, 320, 1, None), (64, 320, 2, None), (200, 400, 1, None), (64, 1280, 1, 25))
 
@@ -35,7 +34,7 @@ def say(line: str) -> None:
 def plans() -> None:
     """Whole plans of generated clusters, and bare descents of drawn, very uneven ones."""
     for nodes, vms in ((64, 1280), (1000, 20_000)):
-        cluster = Cluster(generated(nodes, vms, PROFILES["2022"]))
+        cluster = Cluster(generate_cluster(nodes, vms, PROFILES["2022"]))
         took = []
         for _ in range(3):
             began = time.perf_counter()

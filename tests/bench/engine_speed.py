@@ -13,23 +13,30 @@ import time
 
 import msgspec
 
-from hvgui.cluster.ids import NetworkId, NodeId, SanId, VmId
-from hvgui.cluster.load import CurveKind, Load, LoadCurve
-from hvgui.cluster.load_watch import LoadWatch, WatchMode
-from hvgui.cluster.machines import VirtualMachine, VmState
-from hvgui.cluster.memory import GuestMemory, MemoryRegion, MemorySettings, WritePattern
-from hvgui.cluster.networks import GIGABIT, Link, Network
-from hvgui.cluster.nodes import Node
-from hvgui.cluster.profiles import PROFILES
-from hvgui.cluster.records import ClusterRecord
-from hvgui.cluster.storage import San
-from hvgui.cluster.units import GIB, MIB, NANOSECONDS
+from hvgui.cluster.records.balancing import LoadWatch, WatchMode
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.network import GIGABIT, Link, Network
+from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.storage import San
+from hvgui.cluster.records.vm_settings import (
+    CurveKind,
+    GuestMemory,
+    Load,
+    LoadCurve,
+    MemoryRegion,
+    MemorySettings,
+    WritePattern,
+)
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.values.ids import NetworkId, NodeId, SanId, VmId
+from hvgui.cluster.values.units import GIB, MIB, NANOSECONDS
+from hvgui.engine.new_world import new_world
 from hvgui.engine.run import advance_to, apply, is_quiet
-from hvgui.engine.saving.checkpoint import restore, snapshot
-from hvgui.engine.settling import new_world
-from hvgui.engine.state.sink import Recorder
-from hvgui.exchange.samples import sample
-from hvgui.requests.migration import LiveMigrate
+from hvgui.engine.saving.saved_world import restore, snapshot
+from hvgui.engine.state.world import Recorder
+from hvgui.exchange.building.samples import sample
+from hvgui.requests.migration.live_migration import LiveMigrate
 
 _CURVES = (
     LoadCurve(level=0.2, noise=0.3),

@@ -20,12 +20,12 @@ sys.path[:0] = [str(Path(__file__).parents[2]), str(Path(__file__).parents[1] / 
 
 from PySide6.QtWidgets import QApplication  # noqa: E402  the paths come first
 
-from hvgui.cluster.ids import NodeId, VmId  # noqa: E402
-from hvgui.cluster.units import NANOSECONDS  # noqa: E402
-from hvgui.gui.graphs.history import history_of  # noqa: E402
-from hvgui.gui.graphs.metric_history import MetricHistory  # noqa: E402
-from hvgui.gui.graphs.panel import REFRESH_MS, GraphPanel  # noqa: E402
-from hvgui.gui.graphs.panels import CoursePanel, NodePanel, VmPanel  # noqa: E402
+from hvgui.cluster.values.ids import NodeId, VmId  # noqa: E402
+from hvgui.cluster.values.units import NANOSECONDS  # noqa: E402
+from hvgui.gui.graphs.graph_panel import REFRESH_MS, GraphPanel  # noqa: E402
+from hvgui.gui.graphs.history import MetricHistory, history_of  # noqa: E402
+from hvgui.gui.graphs.live_migration_panel import LiveMigrationPanel  # noqa: E402
+from hvgui.gui.graphs.metric_panels import NodePanel, VmPanel  # noqa: E402
 from hvgui.gui.model.bridge import Bridge  # noqa: E402
 from hvgui.lab.messages.frames import Frame, Pace  # noqa: E402
 from scripted_session import Script, ScriptedSession, live_task, play, sample  # noqa: E402
@@ -61,7 +61,7 @@ def panels(seconds: float) -> None:
     play(bridge, session, (Frame(n * NANOSECONDS, Pace(), samples=(sample(n * NANOSECONDS),)) for n in range(3600)))
     play(bridge, session, Script(live_task(), begin_ns=3600 * NANOSECONDS, frames_a_second=30).frames())
     made = {
-        "migration": CoursePanel(bridge, VmId(0)),
+        "migration": LiveMigrationPanel(bridge, VmId(0)),
         "node": NodePanel(bridge, NodeId(0)),
         "VM": VmPanel(bridge, VmId(0)),
     }

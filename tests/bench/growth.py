@@ -19,11 +19,11 @@ from typing import NamedTuple
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "harness"))
 
-from hvgui.cluster.ids import VmId
+from hvgui.cluster.values.ids import VmId
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from hvgui.lab.running.session import Session
-from hvgui.requests.lifecycle import ShutDownVm
-from hvgui.requests.storage_faults import FailSan
+from hvgui.requests.storage.sans import FailSan
+from hvgui.requests.vms.lifecycle import ShutDownVm
 from mass_events import CASES, SAN, Course, TooLongError, go_through, lab_of
 
 NODES = {100: 4, 1000: 16, 8000: 64}

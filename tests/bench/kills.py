@@ -20,14 +20,15 @@ import tempfile
 import time
 from pathlib import Path
 
-from hvgui.cluster.ids import NodeId, VmId
-from hvgui.exchange.samples import sample
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.exchange.building.samples import sample
 from hvgui.lab.batch.verification import verify
-from hvgui.lab.file.lab_reading import read_lab
+from hvgui.lab.file.reading import read_lab
 from hvgui.lab.running.session import Session
-from hvgui.requests.lifecycle import PauseVm, ResumeVm, StartVm, TurnOffVm
-from hvgui.requests.migration import LiveMigrate, QuickMigrate
-from hvgui.requests.request import Request
+from hvgui.requests.core.request import Request
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.migration.quick_migration import QuickMigrate
+from hvgui.requests.vms.lifecycle import PauseVm, ResumeVm, StartVm, TurnOffVm
 
 ROOT = Path(__file__).parents[2]
 ROUNDS_A_LAB = 20

@@ -20,24 +20,22 @@ from pathlib import Path
 
 from msgspec.structs import replace
 
-from hvgui.cluster.ids import NodeId
-from hvgui.cluster.machines import VmState
-from hvgui.cluster.metrics import MetricsSample
-from hvgui.cluster.units import NANOSECONDS
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.results.metrics import MetricsSample
+from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine import run
-from hvgui.engine.figures.observe import metrics_sample
-from hvgui.engine.settling import new_world
-from hvgui.engine.state.sink import Silent
-from hvgui.engine.state.world import World
-from hvgui.exchange.samples import sample
-from hvgui.lab.file import history
-from hvgui.lab.file.keeper import Keeper
+from hvgui.engine.metrics import metrics_sample
+from hvgui.engine.new_world import new_world
+from hvgui.engine.state.world import Silent, World
+from hvgui.exchange.building.samples import sample
+from hvgui.lab.file import metric_chunks
+from hvgui.lab.file.autosave import Autosave
 from hvgui.lab.file.lab_file import LabFile
-from hvgui.lab.running.outbox import Outbox
+from hvgui.lab.running.outbox import Outbox, OutboxSink
 from hvgui.lab.running.session import Session
-from hvgui.lab.running.telling import Telling
-from hvgui.requests.migration import LiveMigrate
-from hvgui.requests.problems import blockers
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.migration.live_migration import LiveMigrate
 
 LOOKS = 60
 PIECE_SECONDS = 0.05
@@ -47,8 +45,8 @@ def lived(path: Path, name: str, days: float, an_hour: int) -> None:
     """Lives the days, an hour at a time, as the engine's loop does but without rests."""
     dice = random.Random(5)
     world = new_world(sample(name), seed=1)
-    keeper = Keeper(LabFile.create(path, name="A week", seed=1), None, time.monotonic)
-    telling = Telling(Outbox(), keeper, time.monotonic)
+    keeper = Autosave(LabFile.create(path, name="A week", seed=1), None, time.monotonic)
+    telling = OutboxSink(Outbox(), keeper, time.monotonic)
     keeper.checkpoint(world)
     for hour in range(round(days * 24)):
         for _ in range(an_hour):
@@ -71,7 +69,7 @@ class Hour(Silent):
 
     def tick(self, world: World) -> None:
         """See Sink.tick."""
-        if history.is_coarse(world.now_ns):
+        if metric_chunks.is_coarse(world.now_ns):
             self.samples.append(metrics_sample(world))
 
 
@@ -80,7 +78,7 @@ def told_of_figures(path: Path, name: str, days: int) -> None:
     world, hour = new_world(sample(name), seed=1), Hour()
     run.advance_to(world, 3_600 * NANOSECONDS, hour)
     file = LabFile.create(path, name="A year", seed=1)
-    keeper = Keeper(file, None, lambda: 0.0)
+    keeper = Autosave(file, None, lambda: 0.0)
     began = time.thread_time()
     for minute in range(1, days * 1_440 + 1):
         figures = hour.samples[minute % len(hour.samples)]
@@ -97,7 +95,7 @@ def told_of_figures(path: Path, name: str, days: int) -> None:
     file.close()
 
 
-def ask(world: World, keeper: Keeper, telling: Telling, dice: random.Random) -> None:
+def ask(world: World, keeper: Autosave, telling: OutboxSink, dice: random.Random) -> None:
     """One live migration of a VM that can be migrated now."""
     running = [vm for vm in world.cluster.vms.values() if vm.state is VmState.RUNNING]
     for _ in range(20):

@@ -15,13 +15,13 @@ sys.path.insert(0, str(Path(__file__).parents[1] / "harness"))
 
 from msgspec.structs import replace
 
-from hvgui.cluster.ids import NodeId
-from hvgui.cluster.records import ClusterRecord
-from hvgui.cluster.units import GIB, NANOSECONDS
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.units import GIB, NANOSECONDS
 from hvgui.engine import dynamic_memory
+from hvgui.engine.new_world import new_world
 from hvgui.engine.run import advance_to
-from hvgui.engine.settling import new_world
-from hvgui.engine.state.sink import Silent
+from hvgui.engine.state.world import Silent
 from memory_labs import TODAY, breathing
 from small_cluster import small_record
 

@@ -29,14 +29,14 @@ from collections.abc import Callable, Sequence
 from multiprocessing.connection import Connection
 from pathlib import Path
 
-from hvgui.cluster.ids import NodeId, VmId
-from hvgui.exchange.samples import sample
-from hvgui.lab.file.row_checks import checksum
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.exchange.building.samples import sample
 from hvgui.lab.file.salvage import salvage
+from hvgui.lab.file.schema import checksum
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.running.session import Session
-from hvgui.requests.lifecycle import PauseVm, ResumeVm
-from hvgui.requests.migration import LiveMigrate
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.vms.lifecycle import PauseVm, ResumeVm
 
 MOST_SECONDS = 30
 MOST_BYTES = 1_500_000_000

@@ -20,11 +20,11 @@ from shiboken6 import isValid
 from window_speed import Opened, say
 
 from hvgui.gui.cards.canvas import CardsCanvas
+from hvgui.gui.features.overview.top_line import TileColoring
 from hvgui.gui.model.objects import node_ref
-from hvgui.gui.overview.colouring import Colouring
-from hvgui.requests.migration import LiveMigrate
-from hvgui.requests.migration_settings import SetMigrationSettings
-from hvgui.requests.storage_faults import FailSan
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.migration.settings import SetMigrationSettings
+from hvgui.requests.storage.sans import FailSan
 
 _MIGRATIONS = 100
 _FRAME_MS, _HELD_MS = 16.0, 100.0
@@ -124,7 +124,7 @@ def main() -> int:
         acts = (
             _once("filter", app, lambda: tab.show_filter("17")),
             _once("filter emptied", app, lambda: tab.show_filter("")),
-            _once("color by volume", app, lambda: tab.colours.chosen.emit(Colouring.VOLUME)),
+            _once("color by volume", app, lambda: tab.colours.chosen.emit(TileColoring.VOLUME)),
             _once("a drag begins", app, lambda: cards.drops.begin((first,), [*map(node_ref, cards.placed.cards)])),
             _once("another size", app, lambda: cards.resize(cards.width() - 40, cards.height())),
         )

@@ -18,12 +18,12 @@ from PySide6.QtGui import QDrag
 from PySide6.QtWidgets import QApplication, QDialog
 from window_speed import Opened, say
 
-from hvgui.cluster.machines import VmState
-from hvgui.cluster.tasks import TaskKind
+from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.records.vms import VmState
 from hvgui.gui.model.objects import Kind, Ref, node_ref, tree_key
-from hvgui.gui.shell.all_commands import BY_ID
-from hvgui.gui.shell.command_menus import ChoiceMenu
-from hvgui.gui.tables import chosen_rows
+from hvgui.gui.shell.menus.all_commands import BY_ID
+from hvgui.gui.shell.menus.command_menus import ChoiceMenu
+from hvgui.gui.tables import cells
 
 _LOOK_SECONDS = 4.0
 _CHOSEN = 500
@@ -140,7 +140,7 @@ def menus(hands: Hands) -> None:
     hands.close_dialogs()
     table = hands.rows()
     table.selectAll()
-    chosen_rows.QDrag = DragOfNobody
+    cells.QDrag = DragOfNobody
     hands.does("drag begun", lambda: table.startDrag(Qt.DropAction.MoveAction))
 
 

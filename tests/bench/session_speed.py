@@ -16,13 +16,13 @@ from collections.abc import Callable
 from pathlib import Path
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.ids import NodeId
-from hvgui.cluster.machines import VmState
-from hvgui.exchange.samples import sample
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.values.ids import NodeId
+from hvgui.exchange.building.samples import sample
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from hvgui.lab.running.session import Session
-from hvgui.requests.migration import LiveMigrate
-from hvgui.requests.problems import blockers
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.migration.live_migration import LiveMigrate
 
 SECONDS = float(os.environ.get("SECONDS_A_PART", "15"))
 

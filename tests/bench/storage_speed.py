@@ -16,28 +16,27 @@ from msgspec.structs import replace
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QApplication, QMainWindow
 
-from hvgui.cluster.guest_disks import DiskContents, Partition, PartitionStyle
-from hvgui.cluster.guest_view import guest_disks
-from hvgui.cluster.ids import VmId, VolumeId
-from hvgui.cluster.load import Load, LoadCurve
-from hvgui.cluster.records import ClusterRecord
-from hvgui.cluster.storage import Controller, DiskKind, VirtualDisk
-from hvgui.cluster.units import GIB, TIB
-from hvgui.engine.figures.observe import metrics_sample
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.storage import Controller, DiskContents, DiskKind, Partition, PartitionStyle, VirtualDisk
+from hvgui.cluster.records.vm_settings import Load, LoadCurve
+from hvgui.cluster.rules.guests import guest_disks
+from hvgui.cluster.values.ids import VmId, VolumeId
+from hvgui.cluster.values.units import GIB, TIB
+from hvgui.engine.metrics import metrics_sample
+from hvgui.engine.new_world import new_world
 from hvgui.engine.run import advance_to, apply
-from hvgui.engine.settling import new_world
-from hvgui.engine.state.sink import Recorder
+from hvgui.engine.state.world import Recorder
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.disks.add_dialog import AddDiskDialog
-from hvgui.gui.disks.management import DiskManagement
+from hvgui.gui.features.storage.disks.add_disk_dialog import AddDiskDialog
+from hvgui.gui.features.storage.disks.disk_management import DiskManagement
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.objects import disk_ref
 from hvgui.gui.shell.application import prepare
-from hvgui.gui.tables.disk_columns import DISK_TABLE
 from hvgui.gui.tables.record_table import RecordTable
-from hvgui.requests.disks import AddDisks, RemoveDisk
-from hvgui.requests.new_disks import NewDisk
+from hvgui.gui.tables.storage_columns import DISK_TABLE
+from hvgui.requests.checks.disk_plan import NewDisk
+from hvgui.requests.storage.disks import AddDisks, RemoveDisk
 from small_cluster import small_record, small_vm
 from stand_in import StandInSession
 

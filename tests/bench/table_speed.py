@@ -13,8 +13,7 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).parents[1] / "harness"))
 
 from hvgui.exchange.tables.opening import open_table
-from hvgui.exchange.tables.sized_lab import sized_lab
-from hvgui.exchange.tables.sizing import SizingPlan, sized
+from hvgui.exchange.tables.sizing import SizingPlan, build_sized_lab, calculate_sizing
 from rvtools_export import rvtools_sheets
 from workbook_writing import write_workbook
 
@@ -34,9 +33,9 @@ def main() -> None:
         assert listed is not None
         say("read", began)
         plan = SizingPlan(vcpus_per_core=0)
-        sizing = sized(listed, plan)
+        sizing = calculate_sizing(listed, plan)
         say("with the answer", began)
-        record = sized_lab(listed, plan, sizing).record
+        record = build_sized_lab(listed, plan, sizing).record
         say(f"with the lab of {len(record.vms):,} VMs", began)
 
 

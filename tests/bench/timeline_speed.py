@@ -22,8 +22,8 @@ from PySide6.QtCore import QEventLoop, QTimer
 from PySide6.QtGui import QPixmap
 from PySide6.QtWidgets import QApplication
 
-from hvgui.cluster.events import Event, Level
-from hvgui.cluster.units import NANOSECONDS
+from hvgui.cluster.records.events import Event, Level
+from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.shell.application import Application, prepare
 

@@ -19,10 +19,10 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
 from PySide6.QtCore import QCoreApplication, QObject, QTimer
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.exchange.samples import sample
-from hvgui.exchange.validation_report import validation_html
-from hvgui.gui.kit.validation_work import Done, ValidationWork
-from hvgui.lab.validation.running import Paced, Plan, validate
+from hvgui.exchange.building.samples import sample
+from hvgui.exchange.reports.validation_report import validation_html
+from hvgui.gui.widgets.validation_page import FinishedValidation, ValidationWork
+from hvgui.lab.validation.running import PacedProgress, ValidationPlan, validate
 
 _BEAT_MS = 10
 _ROUNDS = 20
@@ -51,13 +51,13 @@ def beside_the_window(cluster: Cluster, folder: Path) -> list[float]:
     beat, work, rounds = Beat(), ValidationWork(application), [0]
     os.environ["XDG_DATA_HOME"] = str(folder)
 
-    def again(_done: Done | None = None) -> None:
+    def again(_done: FinishedValidation | None = None) -> None:
         if rounds[0] == _ROUNDS:
             application.quit()
             return
         rounds[0] += 1
         copy = cluster.fork()
-        work.begin(lambda: copy, Plan(), folder / "bench.hvlab")
+        work.begin(lambda: copy, ValidationPlan(), folder / "bench.hvlab")
 
     work.ended.connect(again)
     QTimer.singleShot(0, again)
@@ -75,11 +75,11 @@ def main() -> None:
     """Prints the figures."""
     name = sys.argv[1] if len(sys.argv) > 1 else "todays-maximum"
     cluster = Cluster(sample(name))
-    report = validate(cluster, Plan())
+    report = validate(cluster, ValidationPlan())
     say(f"{name}: {len(report.results)} tests in {report.seconds:.2f} s flat out")
     for result in sorted(report.results, key=lambda one: -one.seconds)[:3]:
         say(f"  {result.id} {1000 * result.seconds:.0f} ms")
-    say(f"with rests {validate(cluster, Plan(), Paced(lambda: False)).seconds:.2f} s")
+    say(f"with rests {validate(cluster, ValidationPlan(), PacedProgress(lambda: False)).seconds:.2f} s")
     began = time.monotonic()
     size = len(validation_html(report))
     say(f"report of {size / 1e6:.1f} MB in {time.monotonic() - began:.2f} s")

@@ -12,19 +12,19 @@ import sys
 import time
 from concurrent.futures import ProcessPoolExecutor
 
-from hvgui.cluster.profiles import PROFILES
-from hvgui.engine.settling import new_world
-from hvgui.exchange.generated import generated
-from hvgui.lab.what_if.study import cases_of, study
+from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.engine.new_world import new_world
+from hvgui.exchange.building.generated import generate_cluster
+from hvgui.lab.what_if.analysis import cases_of, run_study
 
 
 def main(nodes: int = 16, vms: int = 1000) -> None:
     """One study."""
-    world = new_world(generated(nodes, vms, PROFILES["2022"]), 1)
+    world = new_world(generate_cluster(nodes, vms, PROFILES["2022"]), 1)
     cases = cases_of(world.cluster, 2, drains=False, load=False)
     began = time.perf_counter()
     with ProcessPoolExecutor(2, mp_context=multiprocessing.get_context("spawn")) as pool:
-        report = study(world, cases, pool)
+        report = run_study(world, cases, pool)
     took = time.perf_counter() - began
     used = sum(
         figures.ru_utime + figures.ru_stime

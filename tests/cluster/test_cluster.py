@@ -7,10 +7,10 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.ids import NodeId, TaskId, VmId
-from hvgui.cluster.machines import VmState
-from hvgui.cluster.tasks import Phase, Task, TaskKind, TaskState
-from hvgui.cluster.units import GIB
+from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.values.ids import NodeId, TaskId, VmId
+from hvgui.cluster.values.units import GIB
 from small_cluster import small_record, small_vm
 
 VMS = tuple(small_vm(number, owner=number % 3) for number in range(5))

@@ -9,11 +9,11 @@ import pytest
 from msgspec.structs import replace
 
 from hvgui import Lab, RefusedError
-from hvgui.cluster.ids import LunId
-from hvgui.cluster.machines import VmState
-from hvgui.cluster.membership import standing
-from hvgui.cluster.units import GIB
-from hvgui.requests.assessing import assess
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.rules.quorum import quorum_status
+from hvgui.cluster.values.ids import LunId
+from hvgui.cluster.values.units import GIB
+from hvgui.requests.checks.assessment import assess
 from hvgui.simulation import LabOperation
 
 SHARE = {"model": "node and file share majority", "share": r"\\FILER\witness"}
@@ -295,7 +295,7 @@ def test_witness_fails_with_its_site(site: str, survives: bool) -> None:
     lab.ask("fail-fault-domain", site="North")
     assert ("witness-without-site" in warned(lab)) is (not site)
     lab.run(minutes=1)
-    assert bool(standing(lab.world.cluster).active) is survives
+    assert bool(quorum_status(lab.world.cluster).active) is survives
     lab.ask("restore-fault-domain", site="North")
     assert lab.world.cluster.quorum.share_up
 
@@ -306,7 +306,7 @@ def test_witness_on_a_node_fails_with_it() -> None:
     assert assess(lab.world.cluster).n_minus_1 == "no"
     lab.crash("NODE1")
     lab.run(minutes=1)
-    assert not standing(lab.world.cluster).active
+    assert not quorum_status(lab.world.cluster).active
 
 
 def test_move_type_decides_how_a_vm_leaves_and_returns() -> None:

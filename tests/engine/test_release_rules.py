@@ -6,40 +6,39 @@ import pytest
 from msgspec.structs import replace
 
 from engine_world import NODE1, NODE2, NODE3, VM, Lab, guest, lab_record
-from hvgui.cluster.affinity import AffinityKind
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.devices import DeviceKind, HostDevice
-from hvgui.cluster.fault_domains import fault_domains
-from hvgui.cluster.ids import NodeId, VmId
-from hvgui.cluster.machines import Guest, VirtualMachine, VmState
-from hvgui.cluster.memory import MemorySettings
-from hvgui.cluster.nodes import DrainState
-from hvgui.cluster.profiles import PROFILES, Transport
-from hvgui.cluster.releases import usual_generation
-from hvgui.cluster.tasks import TaskKind
-from hvgui.cluster.transports import migration_timings, transport_of
-from hvgui.cluster.units import GIB
-from hvgui.cluster.validation import Verdict
-from hvgui.engine.balancing.loads import usual_loads
+from hvgui.cluster.records.failover import AffinityKind
+from hvgui.cluster.records.nodes import DrainState
+from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.records.vm_settings import DeviceKind, Guest, HostDevice, MemorySettings
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.releases.profiles import PROFILES, Transport
+from hvgui.cluster.results.validation import Verdict
+from hvgui.cluster.rules.live_migration import migration_timings, transport_of
+from hvgui.cluster.rules.quorum import fault_domains
+from hvgui.cluster.rules.versions import usual_generation
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import GIB
 from hvgui.engine.balancing.planner import plan
-from hvgui.exchange.lab_layout import plan_problems
-from hvgui.exchange.lab_plan import LARGER
-from hvgui.lab.validation.subject import Subject
+from hvgui.engine.balancing.score import usual_loads
+from hvgui.exchange.building.lab_plan import LARGER
+from hvgui.exchange.building.new_lab import plan_problems
+from hvgui.lab.validation.definitions import ValidatedCluster
 from hvgui.lab.validation.system_configuration import TESTS
-from hvgui.requests.affinity import AddAffinityRule, SetAntiAffinity
-from hvgui.requests.fault_domains import SetFaultDomain
-from hvgui.requests.faults import CrashNode, ResumeNode
-from hvgui.requests.lifecycle import ResetVm, StartVm
-from hvgui.requests.memory import SetMemory
-from hvgui.requests.migration import LiveMigrate
-from hvgui.requests.migration_settings import SetMigrationSettings
-from hvgui.requests.node_service import AddNode, DrainNode, StartClusterService, StopClusterService
-from hvgui.requests.placement import place
-from hvgui.requests.places import rate_targets
-from hvgui.requests.problems import blockers
-from hvgui.requests.processors import SetProcessors
-from hvgui.requests.request import Request
-from hvgui.requests.snapshots import ApplySnapshot, TakeSnapshot
+from hvgui.requests.balancing.host_rating import rate_targets
+from hvgui.requests.checks.failover_placement import place
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.core.request import Request
+from hvgui.requests.failover.affinity import AddAffinityRule, SetAntiAffinity
+from hvgui.requests.failover.fault_domains import SetFaultDomain
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.migration.settings import SetMigrationSettings
+from hvgui.requests.nodes.failures import CrashNode
+from hvgui.requests.nodes.membership import AddNode, StartClusterService, StopClusterService
+from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
+from hvgui.requests.vms.lifecycle import ResetVm, StartVm
+from hvgui.requests.vms.memory_and_processors import SetMemory, SetProcessors
+from hvgui.requests.vms.snapshots import ApplySnapshot, TakeSnapshot
 
 OTHER = VmId(1)
 
@@ -380,7 +379,7 @@ def test_clusters_need_no_domain_from_2016_on_and_live_migrate_without_one_from_
     name: str, verdict: Verdict | None
 ) -> None:
     """Microsoft's "Workgroup and multi-domain clusters in Windows Server 2016"."""
-    subject = Subject(Cluster(lab_record(profile=PROFILES[name])))
+    subject = ValidatedCluster(Cluster(lab_record(profile=PROFILES[name])))
     check = next(one.check for one in TESTS if one.id == "system.active-directory")
     assert {finding.verdict for finding in check(subject)} == ({verdict} if verdict else set())
 

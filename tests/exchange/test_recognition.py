@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from hvgui.exchange.recognition import INSTEAD, FileKind, UnknownFileError, named_instead, what_is
+from hvgui.exchange.recognition import INSTEAD, FileKind, UnknownFileError, recognize_file, unsupported_file_message
 
 FILES = Path(__file__).parents[1] / "data" / "files"
 
@@ -33,7 +33,7 @@ FILES = Path(__file__).parents[1] / "data" / "files"
 def test_format_is_detected_by_content_not_name(tmp_path: Path, content: bytes, kind: FileKind) -> None:
     path = tmp_path / "export.dat"
     path.write_bytes(content)
-    assert what_is(path) is kind
+    assert recognize_file(path) is kind
     assert INSTEAD[kind].endswith(".")
 
 
@@ -55,7 +55,7 @@ def test_unsupported_formats_are_named_with_a_remedy(tmp_path: Path, content: by
     path = tmp_path / "inventory.json"
     path.write_bytes(content)
     with pytest.raises(UnknownFileError) as refused:
-        what_is(path)
+        recognize_file(path)
     assert words in str(refused.value)
     assert "\n" not in str(refused.value)
 
@@ -69,24 +69,26 @@ def test_archives_are_told_apart(tmp_path: Path, member: str, words: str) -> Non
     with zipfile.ZipFile(path, "w") as file:
         file.writestr(member, "x")
     if not words:
-        assert what_is(path) is FileKind.TABLE
+        assert recognize_file(path) is FileKind.TABLE
         return
     with pytest.raises(UnknownFileError, match=words):
-        what_is(path)
+        recognize_file(path)
 
 
 def test_folders_and_missing_files(tmp_path: Path) -> None:
-    assert what_is(tmp_path) is FileKind.MACHINES
+    assert recognize_file(tmp_path) is FileKind.MACHINES
     (tmp_path / "RVTools_tabvInfo.csv").write_text("VM,Host\n")
-    assert what_is(tmp_path) is FileKind.RVTOOLS_FOLDER
+    assert recognize_file(tmp_path) is FileKind.RVTOOLS_FOLDER
     with pytest.raises(UnknownFileError, match=r"doesn't exist\. Check the name\.$"):
-        what_is(tmp_path / "missing.xlsx")
+        recognize_file(tmp_path / "missing.xlsx")
 
 
 def test_wrong_command_suggests_the_right_one(tmp_path: Path) -> None:
     table, garbage = tmp_path / "vms.csv", tmp_path / "a.vhd"
     table.write_text("VM;CPU\nA;1\nB;2\n")
     garbage.write_bytes(b"\x01\x02\0\0\x03" * 300)
-    assert "is a table. Plan a cluster from it with 'hvgui inventory'" in named_instead(table, FileKind.MACHINES)
-    assert named_instead(table, FileKind.TABLE) == ""
-    assert named_instead(garbage, FileKind.MACHINES) == ""
+    assert "is a table. Plan a cluster from it with 'hvgui inventory'" in unsupported_file_message(
+        table, FileKind.MACHINES
+    )
+    assert unsupported_file_message(table, FileKind.TABLE) == ""
+    assert unsupported_file_message(garbage, FileKind.MACHINES) == ""

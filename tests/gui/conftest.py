@@ -8,13 +8,13 @@ import pytest
 from PySide6.QtWidgets import QApplication
 from pytestqt.qtbot import QtBot
 
-from hvgui.cluster.records import ClusterRecord
-from hvgui.exchange.samples import sample
-from hvgui.gui.look.icons import forget_icons
-from hvgui.gui.look.theme import Theme
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.exchange.building.samples import sample
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.shell.main_window import MainWindow
+from hvgui.gui.style.icons import forget_icons
+from hvgui.gui.style.theme import Theme
 from stand_in import StandInSession
 
 

@@ -10,8 +10,8 @@ from collections.abc import Sequence
 
 import msgspec
 
-from hvgui.cluster.memory import GuestMemory
-from hvgui.cluster.profiles import MigrationTimings, PassRule
+from hvgui.cluster.records.vm_settings import GuestMemory
+from hvgui.cluster.releases.profiles import MigrationTimings, PassRule
 from hvgui.engine.physics import precopy
 from hvgui.engine.physics.precopy import PassRecord, StepKind
 

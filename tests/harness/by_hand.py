@@ -9,9 +9,9 @@ from PySide6.QtWidgets import QLabel, QPushButton, QWidget
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.gui.kit.form_page import FormPage
 from hvgui.gui.model.objects import Ref
 from hvgui.gui.shell.application import Application
+from hvgui.gui.widgets.forms.form_page import FormPage
 
 W = TypeVar("W", bound=QWidget)
 

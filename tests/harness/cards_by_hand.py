@@ -6,10 +6,10 @@ from PySide6.QtCore import QPoint, QPointF, Qt
 from PySide6.QtGui import QDragEnterEvent, QDragMoveEvent, QDropEvent
 from PySide6.QtWidgets import QApplication
 
-from hvgui.cluster.ids import VmId
+from hvgui.cluster.values.ids import VmId
 from hvgui.gui.cards.canvas import CardsCanvas
 from hvgui.gui.model.objects import Kind, Ref
-from hvgui.gui.tables.inventory_model import vms_as_mime
+from hvgui.gui.tables.tree_model import vms_as_mime
 
 _HELD = (Qt.MouseButton.LeftButton, Qt.KeyboardModifier.NoModifier)
 

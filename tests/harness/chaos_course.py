@@ -8,34 +8,34 @@ from random import Random
 import msgspec
 
 from chaos_labs import SAN, drawn, settle, wrongs
-from hvgui.cluster.ids import LunId, NodeId, VmId, VolumeId
-from hvgui.cluster.memory_files import memory_file_volume, memory_files
-from hvgui.cluster.quorum import QuorumModel
-from hvgui.cluster.tasks import TaskKind
-from hvgui.cluster.units import MIB, NANOSECONDS, nanoseconds
-from hvgui.cluster.vm_settings import MoveType, StopAction
+from hvgui.cluster.records.quorum import QuorumModel
+from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.records.vm_settings import MoveType, StopAction
+from hvgui.cluster.records.vms import memory_file_volume, memory_files
+from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId
+from hvgui.cluster.values.units import MIB, NANOSECONDS, nanoseconds
+from hvgui.engine.new_world import new_world
 from hvgui.engine.run import advance_to, apply
-from hvgui.engine.saving.checkpoint import restore, snapshot
-from hvgui.engine.settling import new_world
-from hvgui.engine.state.sink import Recorder
-from hvgui.engine.state.world import World
+from hvgui.engine.saving.saved_world import restore, snapshot
+from hvgui.engine.state.world import Recorder, World
 from hvgui.engine.storage import growth as storage_growth
-from hvgui.requests.adapters import SetAdapter
-from hvgui.requests.automatic_actions import SetAutomaticActions
-from hvgui.requests.chaos import StartChaos
-from hvgui.requests.fabric_setup import SetSanLatency
-from hvgui.requests.failover_policy import SetMoveType
-from hvgui.requests.faults import PowerOnNode, ResumeNode
-from hvgui.requests.group_sets import SetGroupSet
-from hvgui.requests.lifecycle import SaveVm, ShutDownVm, StartVm, TurnOffVm
-from hvgui.requests.maintenance import PatchNodes
-from hvgui.requests.migration import LiveMigrate, MoveVm, QuickMigrate
-from hvgui.requests.node_service import DrainNode, StopClusterService
-from hvgui.requests.problems import blockers
-from hvgui.requests.quorum import SetQuorum
-from hvgui.requests.request import Request
-from hvgui.requests.shutdowns import ShutDownCluster, ShutDownNode, StartCluster
-from hvgui.requests.storage_migration import MoveStorage
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.core.request import Request
+from hvgui.requests.failover.failover_policy import SetGroupSet, SetMoveType
+from hvgui.requests.failover.quorum import SetQuorum
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
+from hvgui.requests.migration.storage_migration import MoveStorage
+from hvgui.requests.network.adapters import SetAdapter
+from hvgui.requests.nodes.failures import PowerOnNode
+from hvgui.requests.nodes.maintenance import PatchNodes
+from hvgui.requests.nodes.membership import StopClusterService
+from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode
+from hvgui.requests.nodes.random_failures import StartChaos
+from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode, StartCluster
+from hvgui.requests.storage.sans import SetSanLatency
+from hvgui.requests.vms.lifecycle import SaveVm, ShutDownVm, StartVm, TurnOffVm
+from hvgui.requests.vms.settings import SetAutomaticActions
 from who_runs import WhoRuns, waits_for_room
 
 

@@ -7,45 +7,47 @@ from random import Random
 from msgspec.structs import replace
 
 from engine_world import guest, lab_record
-from hvgui.cluster import hearing
-from hvgui.cluster.affinity import AffinityKind, AffinityRule, AffinityRules
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.consistency import inconsistencies
-from hvgui.cluster.ids import LunId, NodeId, SanId, VolumeId
-from hvgui.cluster.load import LoadCurve
-from hvgui.cluster.load_watch import LoadWatch
-from hvgui.cluster.machines import Failback, FailoverPolicy, Priority, VirtualMachine, VmState
-from hvgui.cluster.membership import standing
-from hvgui.cluster.memory import MemorySettings
-from hvgui.cluster.memory_files import memory_files
-from hvgui.cluster.misconfigurations import Misconfiguration
-from hvgui.cluster.networks import NetworkRole
-from hvgui.cluster.nodes import NodeState
-from hvgui.cluster.profiles import PROFILES
-from hvgui.cluster.records import ClusterRecord
-from hvgui.cluster.resiliency import ResiliencyLevel, ResiliencySettings
-from hvgui.cluster.storage import Controller, DiskKind, Lun, LunUse, VirtualDisk, VolumeState
-from hvgui.cluster.storage_access import is_unmonitored
-from hvgui.cluster.tasks import TaskKind
-from hvgui.cluster.units import GIB, NANOSECONDS
+from hvgui.cluster.records.balancing import LoadWatch
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.failover import (
+    AffinityKind,
+    AffinityRule,
+    AffinityRules,
+    ResiliencyLevel,
+    ResiliencySettings,
+)
+from hvgui.cluster.records.network import NetworkRole
+from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.storage import Controller, DiskKind, Lun, LunUse, VirtualDisk, VolumeState
+from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.records.vm_settings import LoadCurve, MemorySettings
+from hvgui.cluster.records.vms import Failback, FailoverPolicy, Priority, VirtualMachine, VmState, memory_files
+from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.rules import connectivity
+from hvgui.cluster.rules.consistency import inconsistencies
+from hvgui.cluster.rules.misconfigurations import Misconfiguration
+from hvgui.cluster.rules.quorum import quorum_status
+from hvgui.cluster.rules.storage_access import is_unmonitored
+from hvgui.cluster.values.ids import LunId, NodeId, SanId, VolumeId
+from hvgui.cluster.values.units import GIB, NANOSECONDS
 from hvgui.engine.run import advance_to, apply
-from hvgui.engine.state.sink import Recorder
-from hvgui.engine.state.world import World
-from hvgui.requests.chaos import StopChaos
-from hvgui.requests.fabric_setup import PresentLun, SetNetworkRole, SetSanLatency
-from hvgui.requests.faults import PowerOnNode, RestoreLink, ResumeNode
-from hvgui.requests.lifecycle import ResumeVm
-from hvgui.requests.load_watch import SetLoadWatch
-from hvgui.requests.maintenance import CancelMaintenance
-from hvgui.requests.misconfigurations import SetNodeRight
-from hvgui.requests.network_faults import HealNetwork, RestoreWitnessShare, SetHeartbeatLoss
-from hvgui.requests.node_service import AddNode, StartClusterService
-from hvgui.requests.placement import moving_group, place, refusal
-from hvgui.requests.problems import blockers
-from hvgui.requests.request import Request
-from hvgui.requests.resiliency import ClearQuarantine
-from hvgui.requests.storage_faults import RestoreLun, RestorePath, RestoreSan
-from hvgui.requests.storage_room import CRITICAL_FREE_BYTES
+from hvgui.engine.state.world import Recorder, World
+from hvgui.requests.balancing.load_balancing import SetLoadWatch
+from hvgui.requests.checks.failover_placement import moving_group, place, refusal
+from hvgui.requests.checks.storage_checks import CRITICAL_FREE_BYTES
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.core.request import Request
+from hvgui.requests.failover.quorum import RestoreWitnessShare
+from hvgui.requests.failover.resiliency import ClearQuarantine
+from hvgui.requests.network.cluster_networks import HealNetwork, RestoreLink, SetHeartbeatLoss, SetNetworkRole
+from hvgui.requests.nodes.failures import PowerOnNode, SetNodeRight
+from hvgui.requests.nodes.maintenance import CancelMaintenance
+from hvgui.requests.nodes.membership import AddNode, StartClusterService
+from hvgui.requests.nodes.pause_and_drain import ResumeNode
+from hvgui.requests.nodes.random_failures import StopChaos
+from hvgui.requests.storage.sans import PresentLun, RestoreLun, RestorePath, RestoreSan, SetSanLatency
+from hvgui.requests.vms.lifecycle import ResumeVm
 
 AFTERMATH_SECONDS = 3_600
 """After everything is mended: nodes boot, the cluster forms, VMs are placed, one after the other where they must."""
@@ -198,9 +200,9 @@ def wrongs(world: World) -> list[str]:
     for vm in cluster.vms.values():
         if vm.state.holds_memory:
             found += _wrong_place(cluster, vm)
-    alive = [node for node in cluster.nodes if hearing.is_alive(cluster, node) and node not in world.missing]
-    if alive and len(hearing.sides(cluster, alive)) > 1:
-        found.append(f"two sides are the cluster at once: {hearing.sides(cluster, alive)}")
+    alive = [node for node in cluster.nodes if connectivity.is_alive(cluster, node) and node not in world.missing]
+    if alive and len(connectivity.sides(cluster, alive)) > 1:
+        found.append(f"two sides are the cluster at once: {connectivity.sides(cluster, alive)}")
     said = {node.id: node.silent_since_ns for node in cluster.nodes.values() if node.silent_since_ns is not None}
     if said != world.missing:
         found.append(f"heartbeats are missed since {world.missing}, and the nodes' records say {said}")
@@ -278,7 +280,7 @@ def settle(world: World, sink: Recorder, seconds: int = AFTERMATH_SECONDS) -> li
     cluster = world.cluster
     found = [*wrongs(world), *_still_broken(cluster)]
     found += [f"{node.name} is {node.state.value}" for node in cluster.nodes.values() if node.state is not NodeState.UP]
-    if not standing(cluster).active:
+    if not quorum_status(cluster).active:
         found.append("there is no quorum")
     found += [f"{task.kind.value} of VM {task.vm} is still {task.phase.value}" for task in cluster.tasks.values()]
     found += [f"{one.request} of {one.subject} is still in progress" for one in cluster.operations.running]
@@ -320,7 +322,7 @@ def _not_running(cluster: Cluster, vm: VirtualMachine) -> str:
 def needs_power(world: World) -> list[str]:
     """VMs that wait for room while a node that would take them stays off to save power, and none that boots will."""
     cluster = world.cluster
-    if not standing(cluster).active:
+    if not quorum_status(cluster).active:
         return []
     off = [node.id for node in cluster.nodes.values() if node.saves_power]
     fork = cluster.fork()

@@ -7,15 +7,15 @@ from random import Random
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from hvgui.cluster.ids import NodeId
-from hvgui.cluster.load import Load, LoadCurve
-from hvgui.cluster.machines import VirtualMachine, VmState
-from hvgui.cluster.memory import GuestMemory, MemoryRegion, MemorySettings, WritePattern
-from hvgui.cluster.networks import Link
-from hvgui.cluster.nodes import NodeState, Processor
-from hvgui.cluster.profiles import PROFILES
-from hvgui.cluster.records import ClusterRecord
-from hvgui.cluster.units import GIB, MIB
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.network import Link
+from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.vm_settings import GuestMemory, Load, LoadCurve, MemoryRegion, MemorySettings, WritePattern
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.releases.processors import Processor
+from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.units import GIB, MIB
 from small_cluster import CLIENTS, MIGRATION, small_record, small_vm
 
 _OLD = Processor(features=("cmov", "sse", "sse2"))

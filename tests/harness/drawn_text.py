@@ -15,7 +15,7 @@ from PySide6.QtGui import QPainter
 from PySide6.QtSvg import QSvgGenerator
 from PySide6.QtWidgets import QAbstractItemView, QListView, QMenu, QWidget
 
-from hvgui.cluster.records import ClusterRecord
+from hvgui.cluster.records.changes import ClusterRecord
 
 HARM = "P&Q<b>"
 """What every name begins with: as HTML it is a bold P&Q, and in a menu PQ with an underlined Q."""

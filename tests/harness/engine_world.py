@@ -10,19 +10,25 @@ from typing import Any
 from msgspec.structs import replace
 
 import hvgui
-from hvgui.cluster.clients import Clients
-from hvgui.cluster.events import Event
-from hvgui.cluster.ids import NodeId, VmId
-from hvgui.cluster.load import Load, LoadCurve
-from hvgui.cluster.machines import NetworkAdapter, VirtualMachine, VmState
-from hvgui.cluster.memory import GuestMemory, MemoryRegion, MemorySettings
-from hvgui.cluster.profiles import DEFAULT_PROFILE, Profile
-from hvgui.cluster.records import ClusterRecord
-from hvgui.cluster.tasks import Task
-from hvgui.cluster.units import GIB, NANOSECONDS, nanoseconds
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.events import Event
+from hvgui.cluster.records.tasks import Task
+from hvgui.cluster.records.vm_settings import (
+    Clients,
+    GuestMemory,
+    Load,
+    LoadCurve,
+    MemoryRegion,
+    MemorySettings,
+    NetworkAdapter,
+)
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.releases.profiles import DEFAULT_PROFILE, Profile
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import GIB, NANOSECONDS, nanoseconds
 from hvgui.engine.run import Outcome, advance_to
 from hvgui.engine.state.world import World
-from hvgui.requests.request import Request
+from hvgui.requests.core.request import Request
 from hvgui.simulation import LabOperation, LabTask
 from small_cluster import CLIENTS, MIGRATION, small_record, small_vm
 

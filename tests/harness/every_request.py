@@ -3,54 +3,65 @@
 from __future__ import annotations
 
 from failover_labs import ONE_OF_EACH_ON_THE_CLUSTER
-from hvgui.cluster.affinity import AffinityKind
-from hvgui.cluster.auto_balancer import BalancerLevel, BalancerMode
-from hvgui.cluster.clients import Clients, VideoStream
-from hvgui.cluster.devices import DeviceKind
-from hvgui.cluster.ids import LunId, NodeId, SanId, TaskId, VmId, VolumeId
-from hvgui.cluster.load import Load
-from hvgui.cluster.load_watch import LoadWatch, WatchMode
-from hvgui.cluster.machines import Scheduling, VmState
-from hvgui.cluster.memory import MemorySettings
-from hvgui.cluster.misconfigurations import Misconfiguration
-from hvgui.cluster.networks import NetworkRole
-from hvgui.cluster.profiles import Transport
-from hvgui.cluster.resiliency import ResiliencyLevel, ResiliencySettings
-from hvgui.cluster.switches import SwitchKind
-from hvgui.cluster.units import GIB
-from hvgui.cluster.vm_settings import (
+from hvgui.cluster.records.balancing import BalancerLevel, BalancerMode, LoadWatch, WatchMode
+from hvgui.cluster.records.failover import AffinityKind, ResiliencyLevel, ResiliencySettings
+from hvgui.cluster.records.network import NetworkRole, SwitchKind
+from hvgui.cluster.records.vm_settings import (
     CheckpointType,
+    Clients,
+    DeviceKind,
     IntegrationService,
+    Load,
+    MemorySettings,
     MoveType,
+    Scheduling,
     StartAction,
     StopAction,
+    VideoStream,
     start_order_of,
 )
-from hvgui.requests.adapters import AddAdapter, RemoveAdapter, SetAdapter
-from hvgui.requests.affinity import AddAffinityRule, RemoveAffinityRule, SetAffinityRule, SetAntiAffinity
-from hvgui.requests.auto_balancer import SetAutoBalancer
-from hvgui.requests.automatic_actions import SetAutomaticActions
-from hvgui.requests.cloning import CloneVm
-from hvgui.requests.devices import AssignDevice, ReleaseDevices
-from hvgui.requests.dvd import SetDvdDrive
-from hvgui.requests.fabric_setup import (
-    PresentLun,
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.releases.profiles import Transport
+from hvgui.cluster.rules.misconfigurations import Misconfiguration
+from hvgui.cluster.values.ids import LunId, NodeId, SanId, TaskId, VmId, VolumeId
+from hvgui.cluster.values.units import GIB
+from hvgui.requests.balancing.load_balancing import DismissTip, ImplementTip, SetAutoBalancer, SetLoadWatch
+from hvgui.requests.core.request import Request
+from hvgui.requests.failover.affinity import AddAffinityRule, RemoveAffinityRule, SetAffinityRule, SetAntiAffinity
+from hvgui.requests.failover.failover_policy import RemoveGroupSet, SetGroupSet, SetMoveType
+from hvgui.requests.failover.fault_domains import (
+    FailPlace,
+    RestorePlace,
+    SetFaultDomain,
+    SetPreferredSite,
+    SetSanFaultDomain,
+)
+from hvgui.requests.failover.resiliency import ClearQuarantine, SetResiliency, SetVmResiliency
+from hvgui.requests.migration.live_migration import CancelMigration, LiveMigrate
+from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
+from hvgui.requests.migration.settings import SetMigrationSettings
+from hvgui.requests.migration.storage_migration import CancelStorageMigration, MoveStorage
+from hvgui.requests.network.adapters import AddAdapter, RemoveAdapter, SetAdapter
+from hvgui.requests.network.cluster_networks import (
+    CutLink,
+    RestoreLink,
     SetAddress,
     SetLinkLatency,
+    SetLinkSpeed,
     SetNetworkRole,
-    SetReservations,
-    SetSanLatency,
-    SetSanNetwork,
 )
-from hvgui.requests.failover_policy import SetMoveType
-from hvgui.requests.fault_domains import SetFaultDomain, SetPreferredSite, SetSanFaultDomain
-from hvgui.requests.faults import CrashNode, CutLink, PauseNode, PowerOnNode, RestoreLink, ResumeNode, SetLinkSpeed
-from hvgui.requests.gpus import SetGpus
-from hvgui.requests.group_sets import RemoveGroupSet, SetGroupSet
-from hvgui.requests.guests import SetClients, SetLoad
-from hvgui.requests.imports import CancelImport, ImportVm, RecordExport
-from hvgui.requests.integration import InstallIntegrationServices, SetIntegrationServices
-from hvgui.requests.lifecycle import (
+from hvgui.requests.network.switches import AddSwitch, RemoveSwitch, SetSwitch
+from hvgui.requests.nodes.failures import CrashNode, MisconfigureNode, PowerOnNode, SetNodeRight
+from hvgui.requests.nodes.maintenance import UpdateFunctionalLevel, UpgradeNodes
+from hvgui.requests.nodes.pause_and_drain import PauseNode, ResumeNode
+from hvgui.requests.nodes.servers import ReplaceProcessors
+from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode, StartCluster
+from hvgui.requests.storage.sans import PresentLun, SetReservations, SetSanLatency, SetSanNetwork
+from hvgui.requests.storage.shared_volumes import AddFileShare
+from hvgui.requests.vms.create_and_delete import DeleteVm, NewVm
+from hvgui.requests.vms.gpus import AssignDevice, ReleaseDevices, SetGpus
+from hvgui.requests.vms.import_and_clone import CancelImport, CloneVm, Generalise, ImportVm, RecordExport, SetTemplate
+from hvgui.requests.vms.lifecycle import (
     DeleteSavedState,
     PauseVm,
     ResetVm,
@@ -60,28 +71,29 @@ from hvgui.requests.lifecycle import (
     StartVm,
     TurnOffVm,
 )
-from hvgui.requests.load_watch import DismissTip, ImplementTip, SetLoadWatch
-from hvgui.requests.memory import SetMemory
-from hvgui.requests.migration import CancelMigration, LiveMigrate, MoveVm, QuickMigrate
-from hvgui.requests.migration_settings import SetMigrationSettings
-from hvgui.requests.misconfigurations import MisconfigureNode, SetNodeRight
-from hvgui.requests.new_vm import NewVm
-from hvgui.requests.notes import SetNotes
-from hvgui.requests.place_faults import FailPlace, RestorePlace
-from hvgui.requests.processors import ReplaceProcessors, SetProcessors
-from hvgui.requests.request import Request
-from hvgui.requests.resiliency import ClearQuarantine, SetResiliency, SetVmResiliency
-from hvgui.requests.shared_volumes import AddFileShare
-from hvgui.requests.shutdowns import ShutDownCluster, ShutDownNode, StartCluster
-from hvgui.requests.snapshot_merges import CancelSnapshot, MergeSnapshots
-from hvgui.requests.snapshots import ApplySnapshot, DeleteSnapshot, RenameSnapshot, RevertVm, TakeSnapshot
-from hvgui.requests.start_order import SetStartOrder
-from hvgui.requests.storage_migration import CancelStorageMigration, MoveStorage
-from hvgui.requests.switches import AddSwitch, RemoveSwitch, SetSwitch
-from hvgui.requests.tags import ChangeTags
-from hvgui.requests.templates import DeleteVm, Generalise, RenameVm, SetTemplate
-from hvgui.requests.upgrade import UpdateFunctionalLevel, UpgradeNodes
-from hvgui.requests.vm_versions import SetCheckpointType, SetDomainController, UpdateVmVersion
+from hvgui.requests.vms.memory_and_processors import SetClients, SetLoad, SetMemory, SetProcessors
+from hvgui.requests.vms.settings import (
+    ChangeTags,
+    InstallIntegrationServices,
+    RenameVm,
+    SetAutomaticActions,
+    SetCheckpointType,
+    SetDomainController,
+    SetDvdDrive,
+    SetIntegrationServices,
+    SetNotes,
+    SetStartOrder,
+    UpdateVmVersion,
+)
+from hvgui.requests.vms.snapshots import (
+    ApplySnapshot,
+    CancelSnapshot,
+    DeleteSnapshot,
+    MergeSnapshots,
+    RenameSnapshot,
+    RevertVm,
+    TakeSnapshot,
+)
 from small_cluster import MIGRATION, small_vm
 from storage_labs import ONE_OF_EACH_ON_STORAGE
 

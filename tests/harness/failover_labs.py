@@ -5,32 +5,31 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from engine_world import Lab, guest, lab_record
-from hvgui.cluster.chaos import FaultKind
-from hvgui.cluster.heartbeat import HeartbeatSettings
-from hvgui.cluster.ids import NodeId, SanId, VmId
-from hvgui.cluster.machines import Failback, FailoverPolicy, Priority, VirtualMachine, VmState
-from hvgui.cluster.nodes import NodeState
-from hvgui.cluster.profiles import DEFAULT_PROFILE, Profile
-from hvgui.cluster.quorum import QuorumModel
-from hvgui.cluster.records import ClusterRecord
-from hvgui.cluster.units import GIB
-from hvgui.requests.chaos import StartChaos, StopChaos
-from hvgui.requests.failover_policy import SetFailoverPolicy, SetOwners
-from hvgui.requests.maintenance import CancelMaintenance, PatchNodes
-from hvgui.requests.network_faults import (
-    CrashClusterService,
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.quorum import HeartbeatSettings, QuorumModel
+from hvgui.cluster.records.settings import FaultKind
+from hvgui.cluster.records.vms import Failback, FailoverPolicy, Priority, VirtualMachine, VmState
+from hvgui.cluster.releases.profiles import DEFAULT_PROFILE, Profile
+from hvgui.cluster.values.ids import NodeId, SanId, VmId
+from hvgui.cluster.values.units import GIB
+from hvgui.requests.core.request import Request
+from hvgui.requests.failover.failover_policy import SetFailoverPolicy, SetOwners
+from hvgui.requests.failover.quorum import (
     FailWitnessShare,
-    HangClusterService,
-    HealNetwork,
-    PartitionNetwork,
+    ForceQuorum,
     RestoreWitnessShare,
-    SetHeartbeatLoss,
+    SetHeartbeat,
+    SetNodeVote,
+    SetQuorum,
 )
-from hvgui.requests.new_server import NewServer, ServerLink, ServerPath
-from hvgui.requests.node_service import AddNode, DrainNode, EvictNode, StartClusterService, StopClusterService
-from hvgui.requests.quorum import ForceQuorum, SetHeartbeat, SetNodeVote, SetQuorum
-from hvgui.requests.remove_server import RemoveServer
-from hvgui.requests.request import Request
+from hvgui.requests.network.cluster_networks import HealNetwork, PartitionNetwork, SetHeartbeatLoss
+from hvgui.requests.nodes.failures import CrashClusterService, HangClusterService
+from hvgui.requests.nodes.maintenance import CancelMaintenance, PatchNodes
+from hvgui.requests.nodes.membership import AddNode, EvictNode, StartClusterService, StopClusterService
+from hvgui.requests.nodes.pause_and_drain import DrainNode
+from hvgui.requests.nodes.random_failures import StartChaos, StopChaos
+from hvgui.requests.nodes.servers import NewServer, RemoveServer, ServerLink, ServerPath
 from small_cluster import MIGRATION
 
 ONE_OF_EACH_ON_THE_CLUSTER: tuple[Request, ...] = (

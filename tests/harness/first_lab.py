@@ -12,11 +12,10 @@ import msgspec
 import pytest
 from msgspec.structs import replace
 
-from hvgui.cluster.profiles import PROFILES, Features, Profile
-from hvgui.cluster.records import ClusterRecord
-from hvgui.exchange import samples
-from hvgui.exchange.sample_building import build_sample
-from hvgui.exchange.sample_definition import SampleDefinition
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.releases.profiles import PROFILES, Features, Profile
+from hvgui.exchange.building import samples
+from hvgui.exchange.building.samples import SampleDefinition, build_sample
 
 _FILE = Path(__file__).parent.parent / "data" / "first_lab.toml"
 _NAME = "article-lab"

@@ -13,8 +13,8 @@ from random import Random
 import msgspec
 import numpy as np
 
-from hvgui.cluster.ids import NodeId, VmId
-from hvgui.cluster.units import MIB
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import MIB
 from hvgui.engine.balancing.population import Population
 
 NODE_MEMORY_MIB = (65_536, 98_304)

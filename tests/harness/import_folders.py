@@ -12,18 +12,18 @@ from xml.sax.saxutils import escape
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.guest_disks import DiskContents, Partition, PartitionStyle
-from hvgui.cluster.ids import NodeId, VmId
-from hvgui.cluster.machines import Priority, Scheduling, VirtualMachine, VmState
-from hvgui.cluster.records import ClusterRecord
-from hvgui.cluster.storage import Controller, DiskKind, VirtualDisk
-from hvgui.cluster.units import GIB, MIB
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.storage import Controller, DiskContents, DiskKind, Partition, PartitionStyle, VirtualDisk
+from hvgui.cluster.records.vm_settings import Scheduling
+from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import GIB, MIB
 from hvgui.exchange.export.configuration import IDE, SCSI
 from hvgui.exchange.export.plan import plan_export
 from hvgui.exchange.export.writing import export_vm
-from hvgui.exchange.vhd.layout import VhdType
-from hvgui.exchange.vhd.writing import create
-from hvgui.requests.snapshots import ApplySnapshot, TakeSnapshot
+from hvgui.exchange.vhd.vhd_format import VhdType
+from hvgui.exchange.vhd.writing import create_disk
+from hvgui.requests.vms.snapshots import ApplySnapshot, TakeSnapshot
 from memory_labs import MemoryLab
 from storage_labs import VOLUME1, busy_guest, storage_record
 
@@ -146,12 +146,12 @@ def hyper_v_export(folder: Path, *, snapshots: bool = True) -> Path:
     for name in ("Virtual Machines", "Virtual Hard Disks", "Snapshots"):
         (folder / name).mkdir(parents=True)
     base, data = folder / "Virtual Hard Disks" / "System.vhd", folder / "Virtual Hard Disks" / "data.vhd"
-    create(base, VhdType.DYNAMIC, 20 * GIB)
-    create(data, VhdType.FIXED, 3 * MIB)
+    create_disk(base, VhdType.DYNAMIC, 20 * GIB)
+    create_disk(data, VhdType.FIXED, 3 * MIB)
     now = "C:\\VMs\\SQL01\\system.vhd"
     if snapshots:
         frozen, above = uuid.UUID(int=7), folder / "Snapshots" / "system_1234.avhd"
-        create(above, VhdType.DIFFERENCING, parent=base)
+        create_disk(above, VhdType.DIFFERENCING, parent=base)
         inner = hyper_v_xml("before the patch", str(frozen), {("IDE", 0, 0): now}, memory="2048", kind="Snapshots")
         (folder / "Snapshots" / f"{str(frozen).upper()}.xml").write_bytes(inner)
         now = "C:\\VMs\\SQL01\\Snapshots\\system_1234.avhd"
@@ -165,7 +165,7 @@ def exp_export(folder: Path) -> Path:
     for name in ("Virtual Machines", "Virtual Hard Disks", "Snapshots"):
         (folder / name).mkdir(parents=True)
     for name in ("old.vhd", "data.vhd"):
-        create(folder / "Virtual Hard Disks" / name, VhdType.DYNAMIC, GIB)
+        create_disk(folder / "Virtual Hard Disks" / name, VhdType.DYNAMIC, GIB)
     (folder / "config.xml").write_text("<configuration/>", encoding="utf-8")
     place = folder / "Virtual Machines" / "11111111-2222-3333-4444-555555555555.exp"
     place.write_text(exp_text(), encoding="utf-16")

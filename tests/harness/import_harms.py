@@ -10,11 +10,11 @@ import shutil
 from collections.abc import Callable, Sequence
 from pathlib import Path
 
-from hvgui.cluster.units import GIB
-from hvgui.exchange.sparse_files import has_data, make_sparse, set_length
-from hvgui.exchange.vhd import layout, vhdx_layout
-from hvgui.exchange.vhd.layout import VhdType
-from hvgui.exchange.vhd.writing import create
+from hvgui.cluster.values.units import GIB
+from hvgui.exchange.files.sparse_files import has_data, make_sparse, set_length
+from hvgui.exchange.vhd import vhd_format, vhdx_format
+from hvgui.exchange.vhd.vhd_format import VhdType
+from hvgui.exchange.vhd.writing import create_disk
 from import_folders import exp_export, exported, hyper_v_export, ovf_text, tar_of, world_with_snapshots
 from large_files import resize
 
@@ -73,8 +73,8 @@ def _of_vhdx(folder: Path) -> Path:
     disks, machines = folder / "Virtual Hard Disks", folder / "Virtual Machines"
     disks.mkdir(parents=True)
     machines.mkdir()
-    create(disks / "base.vhdx", VhdType.DYNAMIC, GIB)
-    create(disks / "child.avhdx", VhdType.DIFFERENCING, parent=disks / "base.vhdx")
+    create_disk(disks / "base.vhdx", VhdType.DYNAMIC, GIB)
+    create_disk(disks / "child.avhdx", VhdType.DIFFERENCING, parent=disks / "base.vhdx")
     drives = [{"Path": "D:\\VM\\child.avhdx", "ControllerType": 1, "ControllerNumber": 0, "ControllerLocation": 0}]
     told = {"Name": "NEW1", "Generation": 2, "ProcessorCount": 4, "MemoryStartup": GIB, "HardDrives": drives}
     (machines / "x.vmcx").write_bytes(b"\x14\x20\x28\x01")
@@ -171,14 +171,14 @@ def _sealed_disk(folder: Path, outside: Path, dice: random.Random) -> None:
                 place = dice.choice((8, 16, 24, 28, 32, 40, 576, 580, 584, 592))
                 raw[place : place + 4] = dice.choice((b"\xff" * 4, b"\0" * 4, b"\x7f\xff\xff\xff", dice.randbytes(4)))
                 file.seek(512)
-                file.write(layout.with_checksum(bytes(raw), slice(36, 40)))
+                file.write(vhd_format.with_checksum(bytes(raw), slice(36, 40)))
                 continue
             end = path.stat().st_size - 512
             file.seek(end)
             raw = bytearray(file.read(512))
             place = dice.choice((8, 16, 40, 48, 56, 60))
             raw[place : place + 8] = dice.choice((b"\xff" * 8, bytes(8), b"\0\0\1" + bytes(5), dice.randbytes(8)))
-            sealed = layout.with_checksum(bytes(raw), slice(64, 68))
+            sealed = vhd_format.with_checksum(bytes(raw), slice(64, 68))
             for at in (0, end):
                 file.seek(at)
                 file.write(sealed)
@@ -186,7 +186,7 @@ def _sealed_disk(folder: Path, outside: Path, dice: random.Random) -> None:
 
 def _seal_vhdx(path: Path, dice: random.Random) -> None:
     """Likewise in a VHDX: both headers or both region tables, or the parts without a checksum."""
-    twins, length = dice.choice(((vhdx_layout.HEADERS_AT, 4_096), (vhdx_layout.REGIONS_AT, 65_536), ((), 0)))
+    twins, length = dice.choice(((vhdx_format.HEADERS_AT, 4_096), (vhdx_format.REGIONS_AT, 65_536), ((), 0)))
     with path.open("r+b") as file:
         for place in twins or dice.sample(_VHDX_PARTS[4:], 1):
             file.seek(place)
@@ -194,7 +194,7 @@ def _seal_vhdx(path: Path, dice: random.Random) -> None:
             at = dice.randrange(8, 80) & ~3
             raw[at : at + 4] = dice.choice((b"\xff" * 4, b"\0" * 4, b"\xff\xff\xff\x7f", dice.randbytes(4)))
             file.seek(place)
-            file.write(vhdx_layout.sealed(bytes(raw)) if twins and len(raw) == length else raw)
+            file.write(vhdx_format.with_crc32c(bytes(raw)) if twins and len(raw) == length else raw)
 
 
 def _disk_size(folder: Path, outside: Path, dice: random.Random) -> None:

@@ -8,17 +8,17 @@ import stat
 from pathlib import Path
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.consistency import inconsistencies
-from hvgui.cluster.ids import NodeId
-from hvgui.cluster.records import ClusterRecord
-from hvgui.cluster.units import nanoseconds
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.rules.consistency import inconsistencies
+from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.units import nanoseconds
+from hvgui.engine.new_world import new_world
 from hvgui.engine.run import advance_to, apply
-from hvgui.engine.settling import new_world
-from hvgui.engine.state.sink import Recorder
-from hvgui.exchange.imports.found import Found, FoundMachine, ImportRefusedError
-from hvgui.exchange.imports.looking import look_into
-from hvgui.exchange.imports.plan import ImportChoices, planned
-from hvgui.requests.problems import blockers
+from hvgui.engine.state.world import Recorder
+from hvgui.exchange.imports.found_vms import FoundVm, ImportRefusedError, ScanResult
+from hvgui.exchange.imports.plan import ImportChoices, plan_import
+from hvgui.exchange.imports.scanning import scan_for_vms
+from hvgui.requests.core.problems import blockers
 from import_harms import OUTSIDE
 from storage_labs import storage_record
 
@@ -28,7 +28,7 @@ GUID = "00000000-0000-4000-8000-00000000c0de"
 def judged(path: Path) -> str:
     """What came of looking into a folder and importing what is there. Raises AssertionError for what must not be."""
     try:
-        found = look_into(path)
+        found = scan_for_vms(path)
     except ImportRefusedError as error:
         _is_sentence(str(error))
         return "refused"
@@ -46,15 +46,15 @@ def _is_sentence(text: str) -> None:
     assert OUTSIDE not in text
 
 
-def _imported(found: Found) -> str:
+def _imported(found: ScanResult) -> str:
     results = [_one_imported(one, storage_record()) for one in found.machines]
     return next((one for one in ("imported", "refused by the cluster") if one in results), "blocked")
 
 
-def _one_imported(one: FoundMachine, record: ClusterRecord) -> str:
+def _one_imported(one: FoundVm, record: ClusterRecord) -> str:
     choices = ImportChoices(node=NodeId(0), guid=GUID)
     try:
-        plan = planned(one, choices, Cluster(record))
+        plan = plan_import(one, choices, Cluster(record))
     except ImportRefusedError as error:
         _is_sentence(str(error))
         assert not one.is_importable

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from hvgui.exchange.sparse_files import make_sparse, set_length
+from hvgui.exchange.files.sparse_files import make_sparse, set_length
 
 
 def resize(path, size_bytes):

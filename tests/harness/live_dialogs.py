@@ -10,9 +10,9 @@ from PySide6.QtWidgets import QApplication, QMenu
 from by_hand import choose
 from cut_text import cut_texts
 from hvgui.gui.graphs.live_chart import MAIN_PLOT_HEIGHT
-from hvgui.gui.kit.live_dialog import SIZE
-from hvgui.gui.look.plain_text import without_mnemonic
-from hvgui.gui.shell.inventory_tree import Tree
+from hvgui.gui.shell.panes.tree_view import Tree
+from hvgui.gui.style.plain_text import without_mnemonic
+from hvgui.gui.widgets.live_dialog import SIZE
 
 LONG_MS = 60_000
 

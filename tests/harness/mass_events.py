@@ -10,23 +10,30 @@ from collections.abc import Callable, Iterable
 
 from msgspec.structs import replace
 
-from hvgui.cluster.events import Event
-from hvgui.cluster.ids import LunId, NetworkId, NodeId, SanId, VmId
-from hvgui.cluster.profiles import PROFILES
-from hvgui.cluster.records import ClusterRecord
-from hvgui.cluster.tasks import Task
-from hvgui.cluster.units import MIB, NANOSECONDS
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.events import Event
+from hvgui.cluster.records.tasks import Task
+from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VmId
+from hvgui.cluster.values.units import MIB, NANOSECONDS
+from hvgui.engine.new_world import new_world
 from hvgui.engine.run import advance_to, apply
-from hvgui.engine.settling import new_world
 from hvgui.engine.state.world import World
-from hvgui.exchange.generated import generated
-from hvgui.requests.faults import CrashNode, CutLink, PowerOnNode, RestoreLink
-from hvgui.requests.lifecycle import ShutDownVm, StartVm
-from hvgui.requests.migration import LiveMigrate, QuickMigrate
-from hvgui.requests.network_faults import HangClusterService, HealNetwork, PartitionNetwork, SetHeartbeatLoss
-from hvgui.requests.node_service import DrainNode
-from hvgui.requests.request import Request
-from hvgui.requests.storage_faults import FailLun, FailPath, FailSan, RestoreLun, RestorePath, RestoreSan
+from hvgui.exchange.building.generated import generate_cluster
+from hvgui.requests.core.request import Request
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.migration.quick_migration import QuickMigrate
+from hvgui.requests.network.cluster_networks import (
+    CutLink,
+    HealNetwork,
+    PartitionNetwork,
+    RestoreLink,
+    SetHeartbeatLoss,
+)
+from hvgui.requests.nodes.failures import CrashNode, HangClusterService, PowerOnNode
+from hvgui.requests.nodes.pause_and_drain import DrainNode
+from hvgui.requests.storage.sans import FailLun, FailPath, FailSan, RestoreLun, RestorePath, RestoreSan
+from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
 
 LINK_BYTES_PER_SECOND = 1.25e9
 SAN, CLIENT = SanId(0), NetworkId(0)
@@ -146,7 +153,7 @@ CASES: dict[str, Callable[[World], list[Step]]] = {
 
 def lab_of(case: str, nodes: int, vms: int) -> ClusterRecord:
     """The cluster that a case begins with."""
-    record = generated(
+    record = generate_cluster(
         nodes,
         vms,
         PROFILES["2022"],

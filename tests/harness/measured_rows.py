@@ -6,9 +6,9 @@ import csv
 from dataclasses import dataclass
 from pathlib import Path
 
-from hvgui.cluster.memory import GuestMemory, MemoryRegion, MemorySettings, WritePattern
-from hvgui.cluster.profiles import MigrationTimings, PassRule, StopRule
-from hvgui.cluster.units import MIB, PAGE_BYTES
+from hvgui.cluster.records.vm_settings import GuestMemory, MemoryRegion, MemorySettings, WritePattern
+from hvgui.cluster.releases.profiles import MigrationTimings, PassRule, StopRule
+from hvgui.cluster.values.units import MIB, PAGE_BYTES
 
 DATA = Path(__file__).parents[1] / "data"
 ROM_PAGES = 130

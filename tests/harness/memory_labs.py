@@ -7,16 +7,15 @@ from collections.abc import Sequence
 from msgspec.structs import replace
 
 from engine_world import Lab
-from hvgui.cluster.ids import NodeId, VmId
-from hvgui.cluster.load import Load, LoadCurve
-from hvgui.cluster.machines import VirtualMachine, VmState
-from hvgui.cluster.memory import GuestMemory, MemorySettings
-from hvgui.cluster.profiles import PROFILES, Transport
-from hvgui.cluster.records import ClusterRecord
-from hvgui.cluster.units import GIB, MIB, NANOSECONDS
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.vm_settings import GuestMemory, Load, LoadCurve, MemorySettings
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.releases.profiles import PROFILES, Transport
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import GIB, MIB, NANOSECONDS
 from hvgui.engine.run import Outcome, apply
-from hvgui.requests.guests import SetLoad
-from hvgui.requests.request import Request
+from hvgui.requests.core.request import Request
+from hvgui.requests.vms.memory_and_processors import SetLoad
 from small_cluster import small_record, small_vm
 
 SP1 = PROFILES["2008 R2 SP1"]

@@ -14,7 +14,7 @@ from typing import NamedTuple
 import tree_sitter
 import tree_sitter_powershell
 
-from hvgui.cluster.profiles import PROFILES
+from hvgui.cluster.releases.profiles import PROFILES
 from powershell_releases import SWITCHES, WINDOWS, WINDOWS_SINCE_2012, Parameter, ParameterSet, sets_of
 
 _LANGUAGE = tree_sitter.Language(tree_sitter_powershell.language())
@@ -174,7 +174,7 @@ def _bind(given: _Given, profile: str, text: str) -> None:
     if sets is None:
         raise JudgeError(
             f"{profile} has no {given.name}: {text}\nWrite a comment that describes the manual step there (see "
-            "hvgui/requests/powershell.py), or add the cmdlet to tests/harness/powershell_releases.py if it is one."
+            "hvgui/requests/core/powershell.py), or add the cmdlet to tests/harness/powershell_releases.py."
         )
     fits = [(one, bound) for one in sets if (bound := _bound(given, one)) is not None]
     if len(fits) > 1:

@@ -7,7 +7,7 @@ import json
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from hvgui.cluster.profiles import PROFILES
+from hvgui.cluster.releases.profiles import PROFILES
 
 DATA = Path(__file__).parents[1] / "data" / "cmdlets.json"
 

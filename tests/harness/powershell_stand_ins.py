@@ -14,7 +14,7 @@ import subprocess
 from pathlib import Path
 from typing import Any, NamedTuple
 
-from hvgui.cluster.profiles import PROFILES
+from hvgui.cluster.releases.profiles import PROFILES
 from powershell_releases import SWITCHES, WINDOWS, WINDOWS_SINCE_2012, Parameter, Sets, sets_of
 
 _INSTALLED = Path.home() / ".cache" / "hvgui-powershell" / "bin" / "pwsh"

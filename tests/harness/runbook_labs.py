@@ -8,18 +8,18 @@ from msgspec.structs import replace
 
 from engine_world import Lab, guest
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.ids import NodeId, VmId
-from hvgui.cluster.machines import VirtualMachine, VmState
-from hvgui.cluster.profiles import PROFILES
-from hvgui.cluster.quorum import QuorumModel, QuorumSettings
-from hvgui.cluster.records import ClusterRecord
-from hvgui.cluster.storage import Controller, DetachedDisk, VirtualDisk
-from hvgui.cluster.units import GIB, MIB
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings
+from hvgui.cluster.records.storage import Controller, DetachedDisk, VirtualDisk
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import GIB, MIB
 from hvgui.exchange.runbook.plan import Runbook
-from hvgui.exchange.runbook.script import script_of
-from hvgui.lab.batch.runbook import replayed
-from hvgui.lab.file.lab_reading import LoggedRequest
-from hvgui.requests.request import Request
+from hvgui.exchange.runbook.script import runbook_script
+from hvgui.lab.batch.runbook import replay_as_runbook
+from hvgui.lab.file.reading import LoggedRequest
+from hvgui.requests.core.request import Request
 from stand_in_state import State, state_of
 from storage_labs import VOLUME1, VOLUME2, storage_record
 
@@ -77,7 +77,7 @@ class Rehearsed(NamedTuple):
     @property
     def script(self) -> str:
         """The runbook as PowerShell."""
-        return script_of(self.runbook)
+        return runbook_script(self.runbook)
 
     @property
     def profile(self) -> str:
@@ -113,5 +113,5 @@ def rehearsed(
         if waits or request is requests[-1]:
             _finish(lab)
     cluster = start.world.cluster.fork()
-    runbook = replayed(start.world, commands, lab.world.now_ns)
+    runbook = replay_as_runbook(start.world, commands, lab.world.now_ns)
     return Rehearsed(runbook, state_of(cluster), state_of(lab.world.cluster), cluster)

@@ -9,20 +9,19 @@ from dataclasses import dataclass, field
 import msgspec
 import numpy as np
 
-from hvgui.cluster.clients import Clients, VideoStream
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.ids import NodeId, TaskId, VmId
-from hvgui.cluster.machines import VirtualMachine
-from hvgui.cluster.metrics import MetricsSample, MigrationProgress, StreamProgress
-from hvgui.cluster.records import Changes, ClusterRecord
-from hvgui.cluster.tasks import MemoryPass, MigrationResult, Phase, Task, TaskKind, TaskState
-from hvgui.cluster.units import GIB, MIB, NANOSECONDS, nanoseconds
-from hvgui.cluster.watch_figures import WatchFigures
+from hvgui.cluster.records.changes import Changes, ClusterRecord
+from hvgui.cluster.records.tasks import MemoryPass, MigrationResult, Phase, Task, TaskKind, TaskState
+from hvgui.cluster.records.vm_settings import Clients, VideoStream
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.metrics import BalancingMetrics, MetricsSample, MigrationProgress, StreamProgress
+from hvgui.cluster.values.ids import NodeId, TaskId, VmId
+from hvgui.cluster.values.units import GIB, MIB, NANOSECONDS, nanoseconds
 from hvgui.gui.model.bridge import Bridge
 from hvgui.lab.forecasts.preview import Preview, PreviewQuestion
-from hvgui.lab.forecasts.storage_variants import Variant
+from hvgui.lab.forecasts.storage import Variant
 from hvgui.lab.messages.frames import Forecast, Frame, Opening, Pace, Receipt, Span
-from hvgui.requests.request import Request
+from hvgui.requests.core.request import Request
 from small_cluster import small_record, small_vm
 
 LINK = 117.7e6
@@ -71,7 +70,7 @@ class ScriptedSession:
         self.previews.append((question, future))
         return future
 
-    def watch_figures(self) -> Future[WatchFigures]:
+    def watch_figures(self) -> Future[BalancingMetrics]:
         """Nobody answers."""
         return Future()
 

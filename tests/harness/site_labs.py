@@ -5,13 +5,13 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from engine_world import guest
-from hvgui.cluster.ids import LunId, NodeId, SanId, VolumeId
-from hvgui.cluster.machines import VirtualMachine
-from hvgui.cluster.profiles import PROFILES
-from hvgui.cluster.quorum import QuorumModel, QuorumSettings
-from hvgui.cluster.records import ClusterRecord
-from hvgui.cluster.storage import Lun, LunUse, San, Volume
-from hvgui.cluster.units import TIB
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings
+from hvgui.cluster.records.storage import Lun, LunUse, San, Volume
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.values.ids import LunId, NodeId, SanId, VolumeId
+from hvgui.cluster.values.units import TIB
 from small_cluster import small_record
 
 MIRRORED, NORTH, SOUTH = VolumeId(0), VolumeId(1), VolumeId(2)

@@ -6,14 +6,14 @@ import os
 import threading
 from pathlib import Path
 
-from hvgui.engine.saving import checkpoint
-from hvgui.lab.forecasts.forecasters import Tell
+from hvgui.engine.saving import saved_world
+from hvgui.lab.forecasts.forecast_pool import Tell
 
 
 def nodes_of(data: bytes, tell: Tell) -> int:
     """How many nodes there are."""
     tell(1.0)
-    return len(checkpoint.restore(data).cluster.nodes)
+    return len(saved_world.restore(data).cluster.nodes)
 
 
 def endless(_: bytes, tell: Tell) -> int:

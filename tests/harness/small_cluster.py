@@ -2,15 +2,15 @@
 
 from __future__ import annotations
 
-from hvgui.cluster.ids import LunId, NetworkId, NodeId, SanId, VmId, VolumeId
-from hvgui.cluster.machines import VirtualMachine, VmState
-from hvgui.cluster.memory import GuestMemory, MemorySettings
-from hvgui.cluster.networks import Link, Network
-from hvgui.cluster.nodes import Node
-from hvgui.cluster.profiles import DEFAULT_PROFILE, Profile
-from hvgui.cluster.records import ClusterRecord
-from hvgui.cluster.storage import Lun, LunUse, San, VirtualDisk, Volume
-from hvgui.cluster.units import GIB, TIB
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.network import Link, Network
+from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.storage import Lun, LunUse, San, VirtualDisk, Volume
+from hvgui.cluster.records.vm_settings import GuestMemory, MemorySettings
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.releases.profiles import DEFAULT_PROFILE, Profile
+from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VmId, VolumeId
+from hvgui.cluster.values.units import GIB, TIB
 
 CLIENTS, MIGRATION = NetworkId(0), NetworkId(1)
 

@@ -4,14 +4,20 @@ from __future__ import annotations
 
 from msgspec.structs import replace
 
-from hvgui.cluster.consistency import inconsistencies
-from hvgui.cluster.ids import VmId
-from hvgui.cluster.machines import VirtualMachine, VmState
-from hvgui.cluster.memory_files import memory_file_bytes, memory_file_lun, memory_file_volume, memory_files
-from hvgui.cluster.profiles import PROFILES, Profile
-from hvgui.cluster.snapshots import by_id
-from hvgui.cluster.storage import DiskKind
-from hvgui.requests.snapshots import TakeSnapshot
+from hvgui.cluster.records.snapshots import by_id
+from hvgui.cluster.records.storage import DiskKind
+from hvgui.cluster.records.vms import (
+    VirtualMachine,
+    VmState,
+    memory_file_bytes,
+    memory_file_lun,
+    memory_file_volume,
+    memory_files,
+)
+from hvgui.cluster.releases.profiles import PROFILES, Profile
+from hvgui.cluster.rules.consistency import inconsistencies
+from hvgui.cluster.values.ids import VmId
+from hvgui.requests.vms.snapshots import TakeSnapshot
 from memory_labs import MemoryLab
 from storage_labs import OWN, VOLUME1, busy_guest, storage_record
 

@@ -6,16 +6,15 @@ from concurrent.futures import Future
 from pathlib import Path
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.events import Event
-from hvgui.cluster.ids import NodeId, VmId
-from hvgui.cluster.metrics import MetricsSample, MigrationProgress
-from hvgui.cluster.records import Changes, ClusterRecord, Record
-from hvgui.cluster.tasks import Task
-from hvgui.cluster.watch_figures import WatchFigures
-from hvgui.lab.forecasts.storage_variants import Variant
+from hvgui.cluster.records.changes import Changes, ClusterRecord, Record
+from hvgui.cluster.records.events import Event
+from hvgui.cluster.records.tasks import Task
+from hvgui.cluster.results.metrics import BalancingMetrics, MetricsSample, MigrationProgress
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.lab.forecasts.storage import Variant
 from hvgui.lab.messages.frames import Forecast, Frame, Opening, Pace, Receipt
-from hvgui.requests.problems import blockers
-from hvgui.requests.request import Request
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.core.request import Request
 
 NO_CHANGES = Changes()
 
@@ -66,7 +65,7 @@ class StandInSession:
         """Never answered."""
         return Future()
 
-    def watch_figures(self) -> Future[WatchFigures]:
+    def watch_figures(self) -> Future[BalancingMetrics]:
         """See Session.watch_figures; never answered."""
         return Future()
 
@@ -94,19 +93,19 @@ class StandInSession:
         """See Session.play: told, and nothing goes."""
         self.calls.append("play")
         self.pace = Pace(playing=True, wanted_speed=self.pace.wanted_speed, effective_speed=self.pace.wanted_speed)
-        self.say()
+        self.show_message()
 
     def pause(self) -> None:
         """See Session.pause."""
         self.calls.append("pause")
         self.pace = Pace(wanted_speed=self.pace.wanted_speed)
-        self.say()
+        self.show_message()
 
     def set_speed(self, speed: float) -> None:
         """See Session.set_speed."""
         self.calls.append(f"speed {speed:g}")
         self.pace = Pace(self.pace.playing, speed, self.pace.effective_speed)
-        self.say()
+        self.show_message()
 
     def step(self) -> None:
         """See Session.step."""
@@ -123,22 +122,22 @@ class StandInSession:
         """Records become as given."""
         for record in records:
             self.cluster.put(record)
-        self.say(changes=self.cluster.drain_changes())
+        self.show_message(changes=self.cluster.drain_changes())
 
     def remove(self, vm: VmId) -> None:
         """A VM goes."""
         self.cluster.remove_vm(vm)
-        self.say(changes=self.cluster.drain_changes())
+        self.show_message(changes=self.cluster.drain_changes())
 
     def remove_node(self, node: NodeId) -> None:
         """A server goes."""
         self.cluster.remove_node(node)
-        self.say(changes=self.cluster.drain_changes())
+        self.show_message(changes=self.cluster.drain_changes())
 
     def end(self, task: Task) -> None:
         """A task ends as given."""
         self.cluster.end_task(task.id)
-        self.say(changes=self.cluster.drain_changes(), ended_tasks=(task,))
+        self.show_message(changes=self.cluster.drain_changes(), ended_tasks=(task,))
 
     def say(
         self,

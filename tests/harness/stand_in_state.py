@@ -11,19 +11,26 @@ from typing import Any
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.devices import DeviceKind
-from hvgui.cluster.ids import NodeId, VmId
-from hvgui.cluster.machines import Failback, NetworkAdapter, VirtualMachine, VmState
-from hvgui.cluster.membership import model_of, witness_lun
-from hvgui.cluster.memory import GuestMemory, MemorySettings
-from hvgui.cluster.nodes import Node, NodeState
-from hvgui.cluster.quorum import QuorumModel
-from hvgui.cluster.snapshots import Snapshot, files, shown, shown_parent
-from hvgui.cluster.storage import Controller, LunUse, VirtualDisk, VolumeState
-from hvgui.cluster.switch_lookup import possible_switches, switch_name
-from hvgui.cluster.switches import SwitchKind
-from hvgui.cluster.vm_settings import IntegrationService, MoveType, StartDevice, start_order_of
-from hvgui.requests.vm_versions import checkpoint_type
+from hvgui.cluster.records.network import SwitchKind
+from hvgui.cluster.records.nodes import Node, NodeState
+from hvgui.cluster.records.quorum import QuorumModel
+from hvgui.cluster.records.snapshots import Snapshot, files, shown, shown_parent
+from hvgui.cluster.records.storage import Controller, LunUse, VirtualDisk, VolumeState
+from hvgui.cluster.records.vm_settings import (
+    DeviceKind,
+    GuestMemory,
+    IntegrationService,
+    MemorySettings,
+    MoveType,
+    NetworkAdapter,
+    StartDevice,
+    start_order_of,
+)
+from hvgui.cluster.records.vms import Failback, VirtualMachine, VmState
+from hvgui.cluster.rules.quorum import model_of, witness_lun
+from hvgui.cluster.rules.switches import possible_switches, switch_name
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.requests.vms.settings import checkpoint_type
 
 State = dict[str, Any]
 _UNSET = 4_294_967_295

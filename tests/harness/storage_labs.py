@@ -5,13 +5,15 @@ from __future__ import annotations
 from msgspec.structs import replace
 
 from engine_world import guest
-from hvgui.cluster.ids import LunId, NodeId, SanId, TaskId, VmId, VolumeId
-from hvgui.cluster.load import LoadCurve
-from hvgui.cluster.machines import VirtualMachine
-from hvgui.cluster.records import ClusterRecord
-from hvgui.cluster.storage import Controller, DiskKind, Lun, LunUse, San, VirtualDisk, Volume
-from hvgui.cluster.units import GIB, TIB
-from hvgui.requests.disks import (
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.storage import Controller, DiskKind, Lun, LunUse, San, VirtualDisk, Volume
+from hvgui.cluster.records.vm_settings import LoadCurve
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.values.ids import LunId, NodeId, SanId, TaskId, VmId, VolumeId
+from hvgui.cluster.values.units import GIB, TIB
+from hvgui.requests.checks.disk_plan import NewDisk
+from hvgui.requests.core.request import Request
+from hvgui.requests.storage.disks import (
     AddController,
     AddDisks,
     CancelAddDisks,
@@ -19,7 +21,7 @@ from hvgui.requests.disks import (
     RemoveController,
     RemoveDisk,
 )
-from hvgui.requests.guest_disks import (
+from hvgui.requests.storage.guest_disks import (
     ChangeDriveLetter,
     CreatePartition,
     DeletePartition,
@@ -27,21 +29,15 @@ from hvgui.requests.guest_disks import (
     InitialiseDisk,
     SetDiskOnline,
 )
-from hvgui.requests.new_disks import NewDisk
-from hvgui.requests.request import Request
-from hvgui.requests.shared_volumes import AddSharedVolume, CreateLun, EnableSharedVolumes, MoveLun, RemoveSharedVolume
-from hvgui.requests.storage_faults import (
-    FailLun,
-    FailPath,
-    FailSan,
-    RestoreLun,
-    RestorePath,
-    RestoreSan,
-    SetPathSpeed,
-)
-from hvgui.requests.volume_requests import (
+from hvgui.requests.storage.sans import FailLun, FailPath, FailSan, RestoreLun, RestorePath, RestoreSan, SetPathSpeed
+from hvgui.requests.storage.shared_volumes import (
+    AddSharedVolume,
     BringVolumeOnline,
+    CreateLun,
+    EnableSharedVolumes,
     MoveCoordinator,
+    MoveLun,
+    RemoveSharedVolume,
     TakeVolumeOffline,
     TurnOffMaintenance,
     TurnOffRedirectedAccess,

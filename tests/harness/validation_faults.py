@@ -7,19 +7,17 @@ from dataclasses import dataclass
 
 from msgspec.structs import replace
 
-from hvgui.cluster.ids import LunId, NetworkId, NodeId, SanId
-from hvgui.cluster.installations import InstallationOption
-from hvgui.cluster.machines import VirtualMachine, VmState
-from hvgui.cluster.networks import Link, NetworkRole
-from hvgui.cluster.nodes import Node, NodeState, ServiceState
-from hvgui.cluster.profiles import PROFILES
-from hvgui.cluster.quorum import QuorumModel, QuorumSettings
-from hvgui.cluster.records import ClusterRecord
-from hvgui.cluster.storage import Lun, LunUse, StoragePath, Volume, VolumeState
-from hvgui.cluster.switches import SwitchKind, VirtualSwitch
-from hvgui.cluster.units import GIB, MIB
-from hvgui.cluster.vm_settings import DvdImage
-from hvgui.exchange.generated import generated
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.network import Link, NetworkRole, SwitchKind, VirtualSwitch
+from hvgui.cluster.records.nodes import InstallationOption, Node, NodeState, ServiceState
+from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings
+from hvgui.cluster.records.storage import Lun, LunUse, StoragePath, Volume, VolumeState
+from hvgui.cluster.records.vm_settings import DvdImage
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId
+from hvgui.cluster.values.units import GIB, MIB
+from hvgui.exchange.building.generated import generate_cluster
 
 LAST = NodeId(3)
 """The node that most faults are about."""
@@ -27,7 +25,7 @@ LAST = NodeId(3)
 
 def healthy_record() -> ClusterRecord:
     """Four nodes alike, forty VMs, three networks, a SAN with volumes, a witness and two LUNs that nobody uses."""
-    record = generated(4, 40, PROFILES["2008 R2 SP1"], name="SOUND")
+    record = generate_cluster(4, 40, PROFILES["2008 R2 SP1"], name="SOUND")
     first = len(record.luns)
     spare = tuple(
         Lun(LunId(first + row), f"SPARE{row}", SanId(0), 100 * GIB, LunUse.AVAILABLE, NodeId(row)) for row in range(2)

@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.ids import VmId
-from hvgui.cluster.machines import VirtualMachine, VmState
-from hvgui.cluster.units import format_clock
-from hvgui.engine.state.sink import Recorder
-from hvgui.engine.state.world import World
-from hvgui.requests.lifecycle import DeleteSavedState, SaveVm, ShutDownVm, TurnOffVm
-from hvgui.requests.placement import moving_group, place
-from hvgui.requests.request import Request
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.units import format_clock
+from hvgui.engine.state.world import Recorder, World
+from hvgui.requests.checks.failover_placement import moving_group, place
+from hvgui.requests.core.request import Request
+from hvgui.requests.vms.lifecycle import DeleteSavedState, SaveVm, ShutDownVm, TurnOffVm
 
 _STOPPING = (SaveVm, ShutDownVm, TurnOffVm, DeleteSavedState)
 

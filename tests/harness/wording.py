@@ -5,14 +5,14 @@ from __future__ import annotations
 import re
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.events import Event
-from hvgui.cluster.ids import NodeId, VmId
-from hvgui.cluster.profiles import PROFILES
-from hvgui.cluster.records import ClusterRecord
-from hvgui.requests.failover_policy import SetOwners
-from hvgui.requests.maintenance import PatchNodes
-from hvgui.requests.network_faults import PartitionNetwork
-from hvgui.requests.request import Request
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.events import Event
+from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.requests.core.request import Request
+from hvgui.requests.failover.failover_policy import SetOwners
+from hvgui.requests.network.cluster_networks import PartitionNetwork
+from hvgui.requests.nodes.maintenance import PatchNodes
 from small_cluster import MIGRATION, small_record, small_vm
 
 MOST_LETTERS = 200

@@ -10,15 +10,15 @@ import pytest
 from msgspec.structs import replace
 
 from first_lab import first_lab
-from hvgui.cluster.events import Event
-from hvgui.cluster.memory import MemoryRegion, WritePattern
-from hvgui.cluster.records import ClusterRecord
-from hvgui.cluster.units import NANOSECONDS
-from hvgui.engine.settling import new_world
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.events import Event
+from hvgui.cluster.records.vm_settings import MemoryRegion, WritePattern
+from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.engine.new_world import new_world
 from hvgui.engine.state.world import World
-from hvgui.lab.file.keeper import Keeper
+from hvgui.lab.file.autosave import Autosave
 from hvgui.lab.file.lab_file import LabFile
-from hvgui.lab.file.lab_lock import LabLock
+from hvgui.lab.file.locking import LabLock
 from hvgui.lab.messages.frames import Frame
 from hvgui.lab.running.engine_loop import EngineLoop
 from hvgui.lab.running.outbox import Outbox
@@ -42,7 +42,7 @@ class Bench:
 
     loop: EngineLoop
     outbox: Outbox
-    keeper: Keeper
+    keeper: Autosave
     clock: HandClock
     frames: list[Frame] = field(default_factory=list)
 
@@ -92,7 +92,7 @@ def bench(tmp_path: Path, record: ClusterRecord) -> Iterator[Callable[..., Bench
         clock = HandClock(reading)
         world = world if world is not None else new_world(cluster, seed=7)
         file = LabFile.create(path, name="Lab", seed=7) if path is not None else None
-        keeper = Keeper(file, LabLock.taken(path) if path is not None else None, clock)
+        keeper = Autosave(file, LabLock.taken(path) if path is not None else None, clock)
         if file is not None:
             assert keeper.checkpoint(world)
         outbox = Outbox()

@@ -33,8 +33,8 @@ from shipping.man_page import manual
 from shipping.picture_files import icns, ico
 
 import hvgui
-from hvgui.cli.options import COMMANDS
-from hvgui.lab.file import lab_schema
+from hvgui.cli.arguments import COMMANDS
+from hvgui.lab.file import schema
 
 DESKTOP = TOP / "resources" / "desktop"
 SITE = "/env/lib/python3.11/site-packages"
@@ -99,8 +99,8 @@ def test_nothing_that_hvgui_imports_is_excluded() -> None:
 
 def test_dialogs_that_commands_name_as_text_are_frozen_too() -> None:
     own = set(contents.own_modules())
-    assert {"hvgui", "hvgui.cli.rehearse", "hvgui.gui.shell.main_window"} <= own
-    sources = [path.read_text(encoding="utf-8") for path in (TOP / "hvgui" / "gui").rglob("commands.py")]
+    assert {"hvgui", "hvgui.cli.commands.rehearse", "hvgui.gui.shell.main_window"} <= own
+    sources = [path.read_text(encoding="utf-8") for path in (TOP / "hvgui" / "gui").rglob("*commands.py")]
     named = {name for text in sources for name in re.findall(r'"([\w.]+):\w+"', text)}
     assert named
     assert {f"hvgui.gui.{name}" for name in named} <= own
@@ -215,7 +215,7 @@ def test_lab_file_type_is_the_same_everywhere() -> None:
     assert mime is not None and mime.get("type") == kind
     assert [glob.get("pattern") for glob in mime.iter(f"{space}glob")] == ["*.hvlab"]
     marks = [match.get("value") for match in mime.iter(f"{space}match")]
-    assert marks[-1] == hex(lab_schema.APPLICATION_ID)
+    assert marks[-1] == hex(schema.APPLICATION_ID)
     types = mac_plist.info("1")["UTExportedTypeDeclarations"][0]["UTTypeTagSpecification"]
     assert types == {"public.filename-extension": ["hvlab"], "public.mime-type": [kind]}
     assert ElementTree.parse(linux_tree.METAINFO).getroot().findtext("provides/mediatype") == kind

@@ -13,9 +13,9 @@ from typing import Any
 import pytest
 
 from hvgui import Lab, RefusedError, WrongRequestError
-from hvgui.cluster.consistency import inconsistencies
-from hvgui.cluster.profiles import PROFILES
-from hvgui.exchange.inventory_export import write_inventory
+from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.rules.consistency import inconsistencies
+from hvgui.exchange.inventory.writing import write_inventory
 from hvgui.lab.batch.verification import verify
 
 SEED = int(os.environ.get("HVGUI_TEST_SEED", "1"))

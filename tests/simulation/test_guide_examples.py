@@ -11,8 +11,8 @@ from pathlib import Path
 import pytest
 
 import hvgui.simulation
-from hvgui.exchange.inventory_export import write_inventory
-from hvgui.exchange.samples import sample
+from hvgui.exchange.building.samples import sample
+from hvgui.exchange.inventory.writing import write_inventory
 from hvgui.shipped import shipped_file
 
 EXAMPLES = re.findall(r"```python\n(.*?)```", shipped_file("guide/36-python.md").read_text(encoding="utf-8"), re.DOTALL)

@@ -14,13 +14,13 @@ from msgspec.structs import replace
 
 import hvgui
 from hvgui import Lab, RefusedError, WrongRequestError
-from hvgui.cluster.ids import NodeId, VmId
-from hvgui.cluster.machines import VmState
-from hvgui.cluster.nodes import NodeState
+from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.lab.batch.verification import verify
 from hvgui.lab.messages.errors import LabError
 from hvgui.requests.catalogue import REQUEST_TYPES
-from hvgui.requests.migration import LiveMigrate
+from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.simulation.figures import FiguresKeeper
 
 pytestmark = pytest.mark.usefixtures("first_sample")

@@ -10,9 +10,9 @@ from PySide6.QtCore import QEvent
 from PySide6.QtWidgets import QApplication
 from pytestqt.qtbot import QtBot
 
-from hvgui.cluster.records import ClusterRecord
+from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.gui.shell.application import Application, prepare
-from hvgui.gui.shell.housekeeping import Collector
+from hvgui.gui.shell.error_handling import GarbageCollector
 from hvgui.lab.running.session import Session
 
 _LONG_MS = 20_000
@@ -21,7 +21,7 @@ _LONG_MS = 20_000
 @pytest.fixture(autouse=True)
 def _without_settling(monkeypatch: pytest.MonkeyPatch) -> None:
     """Opening a lab would look for garbage among all objects of pytest; `strictness` does that now and then."""
-    monkeypatch.setattr(Collector, "settle", lambda _: None)
+    monkeypatch.setattr(GarbageCollector, "settle", lambda _: None)
 
 
 @pytest.fixture(scope="session")

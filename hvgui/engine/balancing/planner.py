@@ -1,39 +1,55 @@
-"""Makes load balancing plans for a whole cluster, with forecasts."""
+"""Makes load balancing plans in rounds for a whole cluster, and finds the one move that relieves a node.
+
+While a move runs, its VM counts on both nodes: the target reserves memory for it from the beginning, and the source
+keeps it to the end. If VMs wait for each other's memory, one of them moves to a third node first. If that isn't
+possible either, moves are left out.
+
+After receiving a VM, a target must stay below every limit by a margin. At steady load, targets therefore never become
+overloaded, no VM is moved back, and each move reduces the number of overloaded nodes or the load of one of them.
+"""
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from functools import cached_property
+from typing import NamedTuple
 
 import msgspec
 import numpy as np
 from msgspec.structs import replace
 
-from hvgui.cluster.assessment import Aspect, Assessment, Rating, Statement
-from hvgui.cluster.balance_plan import BalancePlan, LeftOut, NodeBalance, PlannedMove, Policy
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.ids import NodeId, VmId
-from hvgui.cluster.metrics import Column
-from hvgui.cluster.transports import migration_timings
-from hvgui.engine.balancing.ceilings import ceilings, undone
-from hvgui.engine.balancing.cheaper import cheaper
-from hvgui.engine.balancing.coverage import Coverage
-from hvgui.engine.balancing.descent import Descent, Guard
-from hvgui.engine.balancing.emptying import LEAST_NODES, drain, pack, why_it_stays
-from hvgui.engine.balancing.loads import Loads
-from hvgui.engine.balancing.placement import BalancingMove, ChangingOwners
-from hvgui.engine.balancing.population import Mask, Population, population
-from hvgui.engine.balancing.rounds import Order, in_rounds
-from hvgui.engine.balancing.score import N1_WEIGHT, BalancedColumns
+from hvgui.cluster.records.balancing import ABOVE_AVERAGE, LIMITS, BalancerMode, Policy, WatchMode
+from hvgui.cluster.results.assessment import Aspect, Assessment, Rating, Statement
+from hvgui.cluster.results.balance_plan import BalancePlan, LeftOut, NodeBalance, PlannedMove
+from hvgui.cluster.results.metrics import Column
+from hvgui.cluster.rules.live_migration import migration_timings
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.engine.balancing.drain_and_fill import MIN_NODES, drain, pack, why_it_stays
+from hvgui.engine.balancing.n_minus_1 import NMinus1Capacity
+from hvgui.engine.balancing.population import Mask, Population, Rows, population
+from hvgui.engine.balancing.score import N1_WEIGHT, BalancedColumns, Loads
+from hvgui.engine.balancing.search import BalancingMove, ChangingOwners, Descent, Guard, cheaper
 from hvgui.engine.physics.migration_time import GuestMemoryColumns, guests_of, predicted
-from hvgui.requests.assessing import assess, with_statements
-from hvgui.requests.spare_capacity import SpareCapacity
-from hvgui.requests.storage_names import vm_names
+from hvgui.requests.checks.assessment import assess, with_statements
+from hvgui.requests.checks.n_minus_1 import SpareCapacity
+from hvgui.requests.core.problems import listed_names, vm_names
 
 Tell = Callable[[float], None]
 """Called often with the progress of a plan (0..1, and 0 while unknown). It may raise an exception to cancel."""
 _DESCENDED, _ARRANGED = 0.7, 0.9
 """Shares of a large plan's time: the descent alone, and together with the exchanges for cheaper moves."""
 _PLANNED_FOR = (Aspect.N_MINUS_1, Aspect.MEMORY, Aspect.PROCESSORS, Aspect.RULES, Aspect.POOL)
+
+MEASURES_WATCHED = (
+    BalancedColumns.PROCESSOR_LOAD,
+    BalancedColumns.MEMORY_LOAD,
+    BalancedColumns.DISK_LOAD,
+    BalancedColumns.NETWORK_LOAD,
+)
+"""The order of `WatchedResource`."""
+_MIN_RELIEF = 0.005
+"""A move that takes less than this share off the node is not worth a migration."""
 
 
 class Wish(msgspec.Struct, frozen=True):
@@ -47,7 +63,7 @@ class Wish(msgspec.Struct, frozen=True):
     """Whether moves must preserve the N-1 capacity of nodes that have it."""
     emptied: frozenset[NodeId] = frozenset()
     """Nodes to be emptied of all their VMs."""
-    least_nodes: int = LEAST_NODES
+    least_nodes: int = MIN_NODES
     """Minimum nodes that PACK leaves in service."""
     stay: frozenset[VmId] = frozenset()
     """VMs that must not move."""
@@ -117,7 +133,7 @@ def _moved(cluster: Cluster, moves: tuple[PlannedMove, ...]) -> Cluster:
 
 def _with_present_cover(made: BalancePlan, now: Population) -> BalancePlan:
     """Return the N-1 capacity as it is before the plan, when nodes that are to be emptied still count."""
-    covered = Coverage(ChangingOwners(now)).covered()
+    covered = NMinus1Capacity(ChangingOwners(now)).covered()
     rows = [replace(row, covered_before=bool(one)) for row, one in zip(made.nodes, covered, strict=True)]
     return replace(made, nodes=tuple(rows))
 
@@ -134,7 +150,7 @@ def arranged(of: Population, wish: Wish, seconds: Column, tell: Tell = _not_told
     drain(place)
     if wish.policy is Policy.PACK:
         return place, pack(place, wish.least_nodes, tell)[1]
-    guard = Coverage(place).keeps if wish.keep_covered else None
+    guard = NMinus1Capacity(place).keeps if wish.keep_covered else None
     cost = wish.score_per_second * seconds if wish.score_per_second > 0.0 else None
     if wish.most_moves is None:
         _separate(place, guard)
@@ -213,7 +229,7 @@ def _written(
     before, after = ChangingOwners(of), ChangingOwners(of)
     for step in steps:
         after.move(step)
-    covers = (Coverage(before).covered(), Coverage(after).covered())
+    covers = (NMinus1Capacity(before).covered(), NMinus1Capacity(after).covered())
     return BalancePlan(
         policy=wish.policy,
         moves=moves,
@@ -274,3 +290,259 @@ def _balances(
             )
         )
     return tuple(rows)
+
+
+class Timed(NamedTuple):
+    """A move with its round, from 1."""
+
+    step: BalancingMove
+    round: int
+    on_the_way: bool
+
+
+class Order(NamedTuple):
+    """The rounds, and the moves that don't fit into any, with the reasons."""
+
+    timed: list[Timed]
+    left_out: list[tuple[BalancingMove, str]]
+
+
+def in_rounds(of: Population, steps: list[BalancingMove], seconds: Column) -> Order:
+    """Order moves into rounds. `seconds`: how long each VM's migration takes; similar ones run together."""
+    waiting = sorted(steps, key=lambda step: (-seconds[step.vm], step.vm))
+    rounds = _Rounds(of)
+    while waiting:
+        waiting = rounds.fill(waiting)
+        if rounds.is_empty() and waiting:
+            waiting = rounds.make_way(waiting)
+        if rounds.is_empty():
+            break
+        rounds.end()
+    return Order(rounds.timed, [(step, rounds.reason(step)) for step in waiting])
+
+
+class _Rounds:
+    """Tracks the placement from round to round."""
+
+    def __init__(self, of: Population) -> None:
+        self.timed: list[Timed] = []
+        self._of = of
+        self._place = ChangingOwners(of)
+        self._number = 1
+        self._running: list[BalancingMove] = []
+        self._slots = of.slots.copy()
+        self._sent: set[int] = set()
+        """VMs that have already moved to a third node, which each may do only once."""
+
+    def is_empty(self) -> bool:
+        """Return whether the present round has no moves."""
+        return not self._running
+
+    def fill(self, waiting: list[BalancingMove]) -> list[BalancingMove]:
+        """Start all moves that are possible in this round, and return the others."""
+        return [step for step in waiting if not self._begin(step, on_the_way=False)]
+
+    def _begin(self, step: BalancingMove, *, on_the_way: bool) -> bool:
+        if self._slots[step.source] <= 0 or self._slots[step.target] <= 0 or self.reason(step):
+            return False
+        # The target reserves everything from now on, and the source frees it at the end of the round.
+        self._take(step, -1.0)
+        self._slots[[step.source, step.target]] -= 1
+        self._running.append(step)
+        self.timed.append(Timed(step, self._number, on_the_way))
+        return True
+
+    def _take(self, step: BalancingMove, sign: float) -> None:
+        place, of = self._place, self._of
+        place.free[step.target] += sign * (of.memory_bytes[step.vm] + of.shadow_bytes[step.target])
+        place.free_vcpus[step.target] += sign * of.vcpus[step.vm]
+        place.free_places[step.target] += sign
+
+    def end(self) -> None:
+        """End the round: its VMs are on their new nodes."""
+        for step in self._running:
+            self._take(step, +1.0)
+            self._place.move(step)
+        self._running, self._slots = [], self._of.slots.copy()
+        self._number += 1
+
+    def make_way(self, waiting: list[BalancingMove]) -> list[BalancingMove]:
+        """Move the smallest possible VM to a third node for a while, because no other move is possible."""
+        for step in sorted(waiting, key=lambda one: (self._of.memory_bytes[one.vm], one.vm)):
+            third = self._third(step)
+            if third is not None:
+                way = BalancingMove(step.vm, step.source, third)
+                if self._begin(way, on_the_way=True):
+                    self._sent.add(step.vm)
+                    rest = [one for one in waiting if one is not step]
+                    return [*rest, BalancingMove(step.vm, third, step.target)]
+        return waiting
+
+    def _third(self, step: BalancingMove) -> int | None:
+        """Return the node with the most capacity from which the VM could move on later."""
+        of, place = self._of, self._place
+        if step.vm in self._sent:
+            return None
+        every = np.arange(of.nodes)
+        fits = place.fits(np.full(len(every), step.vm), every)
+        fits &= of.rate[of.network[step.vm], :, step.target] > 0.0
+        fits[step.target] = False
+        places = every[fits]
+        return int(places[np.argmax(place.free[places])]) if len(places) else None
+
+    def reason(self, step: BalancingMove) -> str:
+        """Return why a move can't begin. Empty: it can."""
+        of, place, (vm, source, target) = self._of, self._place, step
+        met = place.meets(vm, target) or self._meets_coming(vm, target)
+        reasons = (
+            (of.rate[of.network[vm], source, target] <= 0.0, "no network connects the two nodes"),
+            (of.memory_bytes[vm] > place.free[target], "the target node doesn't have enough memory at that time"),
+            (of.vcpus[vm] > place.free_vcpus[target], "the target node can't run more virtual processors"),
+            (place.free_places[target] < 1.0, "the target node can't run more virtual machines"),
+            (met, "the target node hosts a virtual machine with the same anti-affinity class"),
+            (of.slots[source] <= 0 or of.slots[target] <= 0, "one of the two nodes doesn't allow live migrations"),
+        )
+        return next((reason for applies, reason in reasons if applies), "")
+
+    def _meets_coming(self, vm: int, target: int) -> bool:
+        others = self._of.apart.get(vm, ())
+        return any(one.target == target and one.vm in others for one in self._running)
+
+
+def ceilings(cluster: Cluster, place: ChangingOwners) -> Column | None:
+    """Return the maximum share that a plan may fill, by measure and node. None if there is no automatic balancing."""
+    found = _limits(cluster, place)
+    if found is None:
+        return None
+    serves = place.of.serves
+    # If the average exceeds a limit, no node can stay below it, so the best possible result is an even load.
+    mean = place.share[:, serves].mean(axis=1, keepdims=True)
+    found = np.where(mean < found[:, serves].mean(axis=1, keepdims=True), found, mean + ABOVE_AVERAGE)
+    # A node that is overloaded now would move a VM back before the plan has relieved it.
+    found[:, (place.share > found).any(axis=0)] = -np.inf
+    return found
+
+
+def undone(cluster: Cluster, after: ChangingOwners) -> Iterator[Statement]:
+    """Return a warning if load balancing will move VMs again after the plan.
+
+    That happens if one node is overloaded and another has capacity for one of its VMs.
+    """
+    of, limits = after.of, _limits(cluster, after)
+    if limits is None:
+        return
+    room = limits - after.share
+    is_full = np.asarray((room < 0.0).any(axis=0))
+    takers = [row for row, node in enumerate(of.node_ids) if cluster.nodes[node].takes_vms and not is_full[row]]
+
+    def can_give(row: int) -> bool:
+        use = of.use[:, after.on[row]]
+        return any((use * of.scale[:, [to]] <= room[:, [to]]).all(axis=0).any() for to in takers)
+
+    names = [cluster.nodes[of.node_ids[row]].name for row in np.flatnonzero(is_full).tolist() if can_give(row)]
+    if names:
+        sentence = (
+            f"Automatic load balancing will move VMs off {listed_names(names)}, where the load stays above its limit. "
+            "Turn it off to keep this placement."
+        )
+        yield Statement(Aspect.BALANCER, Rating.WARNING, "Load balancing will move VMs", sentence, sentence)
+
+
+def _limits(cluster: Cluster, place: ChangingOwners) -> Column | None:
+    """Return the share above which VMs are moved away automatically, by measure and node."""
+    of, watch, own = place.of, cluster.load_watch, cluster.auto_balancer
+    if not of.serves.any():
+        return None
+    limits = np.full(place.share.shape, np.inf)
+    if watch.mode is WatchMode.AUTOMATIC:
+        limits[BalancedColumns.PROCESSOR_LOAD :] = np.array(watch.limits)[:, np.newaxis]
+        return limits
+    if watch.mode is not WatchMode.OFF or own.mode is not BalancerMode.ALWAYS:
+        return None
+    if not cluster.profile.features.auto_balancing:
+        return None
+    # The cluster compares assigned memory with what a node has for VMs, a plan with all of its memory.
+    for_vms = of.scale[BalancedColumns.MEMORY] / np.maximum(of.scale[BalancedColumns.MEMORY_LOAD], 1e-30)
+    for measure, unit in ((BalancedColumns.PROCESSOR_LOAD, 1.0), (BalancedColumns.MEMORY, for_vms)):
+        limits[measure] = unit * LIMITS.get(own.level, (place.share[measure] / unit).mean() + ABOVE_AVERAGE)
+    return limits
+
+
+class Relief(msgspec.Struct, frozen=True):
+    """The migration with its forecast. Shares are of the overloaded resource."""
+
+    step: BalancingMove
+    seconds: float
+    blackout_seconds: float
+    source_after: float
+    target_before: float
+    target_after: float
+
+
+class ReliefFinder:
+    """Finds the best migration for each overloaded node in turn. Shared values are calculated once."""
+
+    def __init__(self, cluster: Cluster, of: Population) -> None:
+        self._cluster, self._of = cluster, of
+        self._place = ChangingOwners(of)
+
+    @cached_property
+    def _timing(self) -> Timing:
+        return Timing(self._cluster, self._of)
+
+    @cached_property
+    def _guard(self) -> NMinus1Capacity:
+        return NMinus1Capacity(self._place)
+
+    def find(self, source: int, watched: int, limits: Column, margin: float, targets: Mask) -> Relief | None:
+        """Return the best migration for a node that is overloaded in resource number `watched`. None: none helps.
+
+        It is the quickest migration that brings the node below its limit. If no single one does, it is the one that
+        helps most. `limits`: by watched resource. `targets`: nodes that may be given VMs.
+        """
+        place, of = self._place, self._of
+        vms, nodes = _possible(place, source, targets)
+        after = np.array(
+            [
+                place.share[measure, nodes] + of.use[measure, vms] * of.scale[measure, nodes]
+                for measure in MEASURES_WATCHED
+            ]
+        )
+        measure = MEASURES_WATCHED[watched]
+        takes = of.use[measure, vms] * of.scale[measure, source]
+        stays_below = (after <= (limits - margin)[:, np.newaxis]).all(axis=0) & (takes >= _MIN_RELIEF)
+        vms, nodes, after, takes = vms[stays_below], nodes[stays_below], after[:, stays_below], takes[stays_below]
+        if not len(vms):
+            return None
+        source_after = place.share[measure, source] - takes
+        timing = self._timing
+        seconds = timing.usual_seconds[vms]
+        helps = source_after <= limits[watched]
+        worst = (after / limits[:, np.newaxis]).max(axis=0)
+        keys = (nodes, vms, worst, np.where(helps, seconds, source_after), ~helps)
+        for one in np.lexsort(keys).tolist():
+            step = BalancingMove(int(vms[one]), source, int(nodes[one]))
+            if self._guard.keeps(step):
+                took, blackout = timing.of_steps([step], np.ones(1))
+                return Relief(
+                    step,
+                    float(took[0]),
+                    float(blackout[0]),
+                    float(source_after[one]),
+                    float(place.share[measure, nodes[one]]),
+                    float(after[watched, one]),
+                )
+        return None
+
+    def begun(self, step: BalancingMove) -> None:
+        """Count a VM on its new node from now on, for the remaining searches."""
+        self._place.move(step)
+
+
+def _possible(place: ChangingOwners, source: int, targets: Mask) -> tuple[Rows, Rows]:
+    """Return every VM of the node with every node that it can move to."""
+    on = np.array(place.on[source], dtype=np.int64)
+    there = np.flatnonzero(targets)
+    vms, nodes = np.repeat(on, len(there)), np.tile(there, len(on))
+    fits = place.fits(vms, nodes)
+    return vms[fits], nodes[fits]

@@ -1,4 +1,4 @@
-"""The balancing score, as Ganeti's `hbal` calculates it: the more unequal the loads of the nodes, the higher.
+"""The loads of all VMs, and the balancing score of Ganeti's `hbal`: the more unequal the nodes, the higher.
 
 From hbal(1), "Cluster scoring", and the weights that `hbal -v -v -v` prints (Ganeti 3.0): free memory, free disk and
 the ratio of virtual to physical processors count 0.5 as they are and 0.5 as forthcoming, which is the same here; loads
@@ -11,14 +11,22 @@ from __future__ import annotations
 
 import enum
 
+import msgspec
 import numpy as np
 
-from hvgui.cluster.metrics import Column
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.results.metrics import Column
+from hvgui.engine import dynamic_memory
+from hvgui.engine.physics.guest_load import Use
+from hvgui.engine.state.world import World
+from hvgui.engine.storage.io import layout_of
 
 OFFLINE_WEIGHT = 4.0 + 16.0
 """Weight of each VM on a node that is to be emptied."""
 N1_WEIGHT = 1.0
 """Weight of each node whose VMs the other nodes can't host."""
+
+_USES = (Use.CPU, Use.DISK, Use.NETWORK)
 
 
 class BalancedColumns(enum.IntEnum):
@@ -50,3 +58,62 @@ def deviations(shares: Column) -> Column:
 def spread_score(shares: Column) -> float:
     """Return the part of the score that comes from the deviations."""
     return float((WEIGHTS * deviations(shares)).sum())
+
+
+class Loads(msgspec.Struct, frozen=True, eq=False):
+    """The loads of VMs. Row i belongs to the VM with ID i, and is 0 if it isn't running."""
+
+    processors: Column
+    """Its processor demand, in logical processors."""
+    memory_bytes: Column
+    """Its memory demand."""
+    disk_bytes_per_second: Column
+    network_bytes_per_second: Column
+
+
+def present_loads(world: World) -> Loads:
+    """Return what the guests need in the present second."""
+    cpu, disk, network = (world.guests.wanted_now(use, world.cluster, world.seed) for use in _USES)
+    return _loads(world, cpu, dynamic_memory.demand_of(world), disk, network)
+
+
+def loads_in(world: World, ticks: range) -> Loads:
+    """Return the guests' demands in the given seconds, assuming no changes until then, with a row for each second."""
+    cpu, disk, network = (world.guests.wanted_in(use, ticks, world.cluster, world.seed) for use in _USES)
+    memory = world.guests.wanted_in(Use.MEMORY, ticks, world.cluster, world.seed) * world.memory.startup
+    return _loads(world, cpu, memory, disk, network)
+
+
+def _loads(world: World, cpu: Column, memory: Column, disk: Column, network: Column) -> Loads:
+    """Return the loads that result from the guests' demands. Every input used here must also be in `basis_of`."""
+    guests = world.guests
+    _, active, vcpus, assigned = guests.assignment()
+    return Loads(
+        cpu * vcpus * active,
+        np.where(assigned > 0.0, memory, 0.0),
+        np.minimum(disk, guests.most_iops) * layout_of(world).bytes_per_io * active,
+        np.minimum(network, guests.most_network_bytes_per_second) * active,
+    )
+
+
+def basis_of(world: World) -> tuple[int | bytes, ...]:
+    """Return all inputs except time that determine the loads and the nodes they are on."""
+    guests = world.guests
+    owner, active, vcpus, assigned = guests.assignment()
+    tables = (owner, active, vcpus, assigned > 0.0, guests.with_drivers, world.memory.startup)
+    return guests.curve_changes, layout_of(world).bytes_per_io.tobytes(), *(table.tobytes() for table in tables)
+
+
+def usual_loads(cluster: Cluster) -> Loads:
+    """Return the average needs of the guests."""
+    columns = np.zeros((4, cluster.vm_rows))
+    for vm in cluster.vms.values():
+        if vm.state.holds_memory:
+            load = vm.load
+            columns[:, vm.id] = (
+                min(1.0, load.cpu.usual) * vm.vcpus,
+                load.memory.usual * vm.memory.settings.startup_bytes,
+                load.disk_iops.usual * load.disk_bytes_per_io,
+                load.network_bytes_per_second.usual,
+            )
+    return Loads(*columns)

@@ -1,4 +1,4 @@
-"""Restarts VMs after a failure: in which order, on which nodes, and which have to wait.
+"""Failover: restarts the VMs of a failed node on other nodes, preempts others, and plans when they move back.
 
 VMs that have failed (critical), or were interrupted while temporarily off or saved, are listed in `world.lost`. They
 are examined when capacity becomes free or storage or membership changes: by priority, then by ID. A VM that finds no
@@ -6,39 +6,79 @@ node waits, with the reason in its record, and starts automatically as soon as a
 waits until the cluster detects the failure, and nothing happens without quorum. From 2012 on, a node also accepts a VM
 for which others with dynamic memory have to release memory first. Its memory is reserved once it is free, and never
 before.
+
+=========  =====================================  =====================================================================
+Step       What happens                           Target down or out of the cluster; VM's disks lost (no cancel)
+=========  =====================================  =====================================================================
+WAITING    others on the target give memory back  fails, and is placed again; nothing
+MOVING     the group and its LUNs change owner,   fails, the VM is lost as before and is placed again; continues, and
+           then its start delay passes            fails if the target can't reach them then
+QUEUED     as many VMs start on the target as     as above
+           the cluster starts there at one time
+READING    its saved state is read, if it has one  fails, the state stays on the disk, and is placed again; as above
+STARTING   the VM boots                           fails, VM lost, and placed again; as above. Turned off: it is off
+=========  =====================================  =====================================================================
+
+A VM that restarts on the same node doesn't have to move. It isn't affected by what happens to its old node, or by a
+failed link.
+
+They are saved, start again as soon as a node can host them, and never make a VM of their own priority wait. A VM waits
+until the VMs that make room for it are saved; then it is placed like any other.
+
+This module remembers which VMs do that and when. `upkeep.following` migrates them.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+import enum
+from collections.abc import Collection, Iterable
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from hvgui.cluster.events import Level
-from hvgui.cluster.ids import NodeId, VmId
-from hvgui.cluster.machines import Priority, VirtualMachine, VmState
-from hvgui.cluster.membership import members, standing
-from hvgui.cluster.nodes import NodeState, ServiceState
-from hvgui.cluster.resiliency import stays_until_ns
-from hvgui.cluster.units import NANOSECONDS
-from hvgui.cluster.vm_settings import StartAction
-from hvgui.engine.cluster_service import group_sets, preemption
-from hvgui.engine.cluster_service.failover_procedure import fail_over
-from hvgui.engine.state import ownership, register
-from hvgui.engine.state.agenda import AgendaEntry, Class
-from hvgui.engine.state.handlers import handles
-from hvgui.engine.state.under_way import DrainKind
-from hvgui.requests.placement import Placement, Rooms, moving_group, place
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.nodes import NodeState, ServiceState
+from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
+from hvgui.cluster.records.vm_settings import StartAction
+from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
+from hvgui.cluster.rules.quorum import members, quorum_status, stays_until_ns, storage_site
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import NANOSECONDS, format_bytes, nanoseconds
+from hvgui.engine.cluster_service import group_sets
+from hvgui.engine.state import register
+from hvgui.engine.state.agenda import HANDLERS, AgendaEntry, Class, handles
+from hvgui.engine.state.in_progress import DrainKind
+from hvgui.engine.state.procedure import Procedure, keep, keep_until, procedure_fields
+from hvgui.engine.storage import transfers
+from hvgui.requests.checks.failover_placement import (
+    Placement,
+    Rooms,
+    candidates,
+    lacking_bytes,
+    moving_group,
+    place,
+    refusal,
+)
+from hvgui.requests.checks.migration_checks import storage_problems
+from hvgui.requests.core.problems import blockers, vm_names
+from hvgui.requests.vms.lifecycle import SaveVm
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
 HOUR_SECONDS = 3600.0
-MOST_AT_ONCE = 250
+MAX_AT_ONCE = 250
 """Maximum VMs that start failing over in one step. The others follow in the next step, at the same instant."""
 RETRY_SECONDS = HOUR_SECONDS
 """The delay before a failed group is retried (Windows: `RetryPeriodOnFailure`, one hour by default)."""
+
+LOOK_SECONDS = 120.0
+"""How often a VM that is waiting for memory checks whether it can still get any."""
+
+FOLLOWS_AFTER_SECONDS = 60.0
+WAITS_FOR_NODE = -1
+"""No node of that site can host the VM."""
 
 
 def place_lost(world: World, freed: Iterable[NodeId] = (), *, anywhere: bool = False) -> None:
@@ -47,10 +87,10 @@ def place_lost(world: World, freed: Iterable[NodeId] = (), *, anywhere: bool = F
     changed, so that VMs that were off on a failed node may find another one."""
     cluster = world.cluster
     if world.preempted:
-        preemption.take_up(world)
+        take_up(world)
     everybody, world.unplaced = world.unplaced, False
     rooms = Rooms(cluster)
-    preemption.hold_room(world, rooms)
+    hold_room(world, rooms)
     if everybody or anywhere:
         _move_left_behind(world, rooms)
     if not world.lost:
@@ -63,12 +103,12 @@ def place_lost(world: World, freed: Iterable[NodeId] = (), *, anywhere: bool = F
     concerned = world.lost if everybody or room > 0 else [vm for vm in hopeful if vm in world.lost]
     if not concerned:
         return
-    has_quorum, seen, set_out = bool(standing(cluster).active), set[VmId](), 0
+    has_quorum, seen, set_out = bool(quorum_status(cluster).active), set[VmId](), 0
     order = group_sets.StartOrder(world)
     ranks = {vm: -cluster.vms[vm].priority if vm in cluster.vms else 0 for vm in concerned}
     in_turn = sorted(concerned, key=lambda vm: (order.turn(vm), ranks[vm], vm))
     for number, vm_id in enumerate(in_turn):
-        if set_out >= MOST_AT_ONCE:
+        if set_out >= MAX_AT_ONCE:
             world.hopeful.update(dict.fromkeys(one for one in in_turn[number:] if one not in seen))
             return
         vm = cluster.vms.get(vm_id)
@@ -129,7 +169,7 @@ def _bring_back(world: World, vm: VirtualMachine, rooms: Rooms, order: group_set
         elif found.node is None:
             why = found.why.replace(going[0].name, one.name, 1)
             # Computed once per state, because waiting VMs are examined often.
-            if one.pending != why and len(going) == 1 and preemption.make_room(world, one, rooms):
+            if one.pending != why and len(going) == 1 and make_room(world, one, rooms):
                 why = f"{one.name} waits until VMs of lower priority are saved."
             wait(world, one, why)
             if one.id not in world.preempted.values():
@@ -275,7 +315,7 @@ def _move_left_behind(world: World, rooms: Rooms) -> None:
 def _give_away(world: World, vm: VirtualMachine, rooms: Rooms | None = None) -> None:
     to = home_for_resting(world, vm, rooms=rooms)
     if to is not None and to != vm.owner:
-        ownership.give(world, ownership.taken_in(vm, to))
+        register.change_owner(world, register.taken_in(vm, to))
 
 
 def home_for_resting(
@@ -289,3 +329,388 @@ def home_for_resting(
 def lost_vms(world: World) -> dict[VmId, None]:
     """Return the VMs that have to be restarted."""
     return dict.fromkeys(vm.id for vm in world.cluster.vms.values() if vm.is_awaited)
+
+
+class FailoverStep(enum.Enum):
+    """See the table above."""
+
+    WAITING = "waiting"
+    MOVING = "moving"
+    QUEUED = "queued"
+    READING = "reading"
+    STARTING = "starting"
+
+
+class Failover(Procedure, frozen=True, kw_only=True, tag="failover"):
+    """The restart of a failed VM, on another node or its own one."""
+
+    step: FailoverStep = FailoverStep.MOVING
+    flow: int | None = None
+    """The flow that reads its saved state."""
+
+    def timer(self, world: World) -> None:
+        if self.step is FailoverStep.WAITING:
+            _look_for_room(world, self)
+            return
+        if self.step is FailoverStep.MOVING:
+            _arrive(world, self)
+            return
+        _runs(world, self)
+
+    def flow_ended(self, world: World) -> None:
+        _runs(world, self)
+
+    @property
+    def waits_to_start(self) -> bool:
+        return self.step is FailoverStep.QUEUED
+
+    def turn_to_start(self, world: World) -> None:
+        _arrive(world, self)
+
+    def room_made(self, world: World) -> None:
+        """See Procedure.room_made. The memory is reserved from now on, unless something else prevents the start."""
+        vm = world.cluster.vms[self.vm]
+        others = lacking_bytes(world.cluster, (vm,), self.target)
+        why = refusal(world.cluster, (vm,), self.target, could_give_bytes=others)
+        if why:
+            _fail(world, self, f"{world.cluster.nodes[self.target].name} can no longer host it ({why})")
+            return
+        task = replace(world.cluster.tasks[self.task], reserved_bytes=vm.memory_bytes, message="")
+        world.cluster.put(replace(task, phase=_first_phase(vm, self.target)))
+        _set_out(world, self, vm)
+
+    def node_lost(self, world: World, node: NodeId) -> None:
+        if node == self.target:
+            _fail(world, self, f"{world.cluster.nodes[node].name} {world.cluster.nodes[node].fate}")
+
+    def storage_lost(self, world: World, cause: str) -> None:
+        if self.step in (FailoverStep.READING, FailoverStep.STARTING):
+            _fail(world, self, cause)
+
+    def storage_changed(self, world: World) -> None:
+        flow = transfers.reroute_state_flow(world, self, self.flow)
+        if flow != self.flow:
+            keep(world, replace(self, flow=flow))
+
+    def turned_off(self, world: World) -> None:
+        if self.step is FailoverStep.STARTING:
+            register.stop_vm(world, world.cluster.vms[self.vm], VmState.OFF)
+            name = world.cluster.vms[self.vm].name
+            text = f"{name} was turned off while it was starting"
+            register.end_task(world, self.task, TaskState.CANCELLED, text)
+
+
+def fail_over(world: World, vm: VirtualMachine, to: NodeId) -> None:
+    """Begin to restart a failed VM on a node. If memory is short, other VMs release some first."""
+    waits = lacking_bytes(world.cluster, (vm,), to) > 0
+    phase = Phase.WAITING_FOR_MEMORY if waits else _first_phase(vm, to)
+    held = 0 if waits else vm.memory_bytes
+    task = register.open_task(world, TaskKind.FAILOVER, vm, to, phase, reserved_bytes=held)
+    procedure = Failover(**procedure_fields(world, task, vm, to))
+    title = _title(world, procedure)
+    world.tell("failover-began", f"{title} started", Level.WARNING, vm=vm.id, node=to, task=task)
+    if not waits:
+        _set_out(world, procedure, vm)
+        return
+    keep_until(world, replace(procedure, step=FailoverStep.WAITING), LOOK_SECONDS)
+    world.short[task] = None
+    node = world.cluster.nodes[to].name
+    text = f"{vm.name} is waiting for {format_bytes(vm.memory_bytes)} of memory from other virtual machines on {node}"
+    world.tell("failover-waits", text, vm=vm.id, node=to, task=task)
+
+
+def _first_phase(vm: VirtualMachine, to: NodeId) -> Phase:
+    if to != vm.owner or _delay_seconds(vm):
+        return Phase.MOVING_OWNERSHIP
+    return Phase.READING if vm.state is VmState.SAVED else Phase.STARTING
+
+
+def _delay_seconds(vm: VirtualMachine) -> float:
+    """Return the delay before the VM starts. For a VM that isn't clustered, it's that of its automatic start."""
+    return vm.start_delay_seconds + (0.0 if vm.highly_available else vm.automatic.delay_seconds)
+
+
+def _set_out(world: World, procedure: Failover, vm: VirtualMachine) -> None:
+    """Reserve the VM's memory on the node, and move the VM and its LUNs there."""
+    timings, moves = world.cluster.profile.timings, procedure.target != vm.owner
+    seconds = timings.group_move_seconds + register.lun_move_seconds(world.cluster, vm) if moves else 0.0
+    keep_until(world, replace(procedure, step=FailoverStep.MOVING), seconds + _delay_seconds(vm))
+
+
+def _look_for_room(world: World, procedure: Failover) -> None:
+    """Keep waiting as long as other VMs can release enough memory, or else find another node."""
+    cluster, vm = world.cluster, world.cluster.vms[procedure.vm]
+    if lacking_bytes(cluster, (vm,), procedure.target) <= Rooms(cluster).given_up(procedure.target):
+        keep_until(world, procedure, LOOK_SECONDS)
+        return
+    node = cluster.nodes[procedure.target].name
+    _fail(
+        world,
+        procedure,
+        f"it needs {format_bytes(vm.memory_bytes)} of memory, and other virtual machines on {node} can't release more",
+    )
+
+
+def start_queued(world: World, nodes: Iterable[NodeId]) -> None:
+    """Start the VMs that are next on these nodes, because something has become free there."""
+    if not world.boots_on:
+        return
+    for node in nodes:
+        for task in world.cluster.tasks_on(node):
+            if not register.has_boot_slot(world, node):
+                break
+            procedure = world.procedures.get(task.id)
+            if procedure is not None and procedure.waits_to_start and procedure.target == node:
+                procedure.turn_to_start(world)
+
+
+def _arrive(world: World, procedure: Failover) -> None:
+    vm = world.cluster.vms[procedure.vm]
+    if vm.state is not VmState.SAVED and vm.highly_available and not register.has_boot_slot(world, procedure.target):
+        register.enter(world, procedure.task, Phase.WAITING_TO_START)
+        keep(world, replace(procedure, step=FailoverStep.QUEUED))
+        return
+    problems = blockers(storage_problems(world.cluster, vm, procedure.target))
+    if problems:
+        _fail(world, procedure, problems[0].message)
+        return
+    register.release(world, procedure.task)
+    register.change_owner(world, register.taken_in(vm, procedure.target))
+    if vm.state is VmState.SAVED:
+        _read(world, replace(procedure, step=FailoverStep.READING))
+        return
+    register.power_on(world, world.cluster.vms[vm.id], VmState.STARTING)
+    register.enter(world, procedure.task, Phase.STARTING)
+    starting = replace(procedure, step=FailoverStep.STARTING)
+    keep_until(world, starting, register.begin_boot(world, procedure.task, world.cluster.vms[vm.id]))
+
+
+def _read(world: World, procedure: Failover) -> None:
+    vm = register.power_on(world, world.cluster.vms[procedure.vm], VmState.RESTORING)
+    register.enter(world, procedure.task, Phase.READING)
+    flow = transfers.open_state_flow(world, procedure.task, vm)
+    if flow is None:
+        keep_until(world, procedure, transfers.local_seconds(world.cluster, vm))
+    else:
+        keep(world, replace(procedure, flow=flow))
+
+
+def _runs(world: World, procedure: Failover) -> None:
+    if procedure.flow is not None:
+        world.flows.close(procedure.flow)
+    vm = replace(world.cluster.vms[procedure.vm], state=VmState.RUNNING)
+    register.keep_vm(world, vm)
+    text = f"{_title(world, procedure)} succeeded. {vm.name} is running on {world.cluster.nodes[procedure.target].name}"
+    register.end_task(world, procedure.task, TaskState.SUCCEEDED, text)
+    check_storage_site(world, vm.id)
+
+
+def _fail(world: World, procedure: Failover, why: str) -> None:
+    """Leave the VM failed or saved as before. The cluster tries again."""
+    if procedure.flow is not None:
+        world.flows.close(procedure.flow)
+    vm = world.cluster.vms[procedure.vm]
+    if procedure.step is FailoverStep.READING:
+        register.stop_vm(world, vm, VmState.SAVED)
+    if vm.state in (VmState.SAVED, VmState.OFF, VmState.RESTORING):
+        register.start_again(world, procedure.vm)
+    else:
+        register.lose_vm(world, procedure.vm)
+    text = f"{_title(world, procedure)} failed: {why}"
+    register.end_task(world, procedure.task, TaskState.FAILED, text)
+
+
+def _title(world: World, procedure: Failover) -> str:
+    cluster = world.cluster
+    name, node = cluster.vms[procedure.vm].name, cluster.nodes[procedure.target].name
+    return f"Restart of {name} on {node}" if procedure.source == procedure.target else f"Failover of {name} to {node}"
+
+
+def make_room(world: World, vm: VirtualMachine, rooms: Rooms) -> bool:
+    """Save VMs with a lower priority to make room for a VM. Returns False if that doesn't help, or not yet."""
+    cluster = world.cluster
+    if vm.id in world.preempted.values():
+        return True
+    if not cluster.profile.failures.preempts or not vm.highly_available or vm.priority <= rooms.lowest_priority:
+        return False
+    found: list[tuple[int, int, NodeId, list[VirtualMachine]]] = []
+    for rank, node in enumerate(candidates(cluster, (vm,))):
+        if node in world.missing or (node != vm.owner and rooms.unwilling(node)):
+            continue
+        # Saving other VMs may free more than the VM that they are saved for needs. This VM can use the rest.
+        lacks = vm.memory_bytes - rooms.free(node) + min(0, _promised(world, node))
+        giving = _who_gives_way(cluster, vm, node, lacks)
+        is_coming = lacks <= 0 and bool(_to_spare(world, node))
+        if (giving or is_coming) and not refusal(cluster, (vm,), node, could_give_bytes=max(lacks, vm.memory_bytes)):
+            found.append((max((one.priority for one in giving), default=0), rank, node, giving))
+    if not found:
+        return False
+    _, _, node, giving = min(found, key=lambda one: one[:2])
+    if giving:
+        names = vm_names(cluster, [one.id for one in giving])
+        are = "is" if len(giving) == 1 else "are"
+        text = f"{names} {are} saved to make room for {vm.name}, whose priority is higher"
+        world.tell("preempted", text, Level.WARNING, vm=vm.id, node=node)
+    world.preempted.update(dict.fromkeys(_to_spare(world, node), vm.id))
+    for one in giving:
+        world.preempted[one.id] = vm.id
+        HANDLERS[SaveVm](world, SaveVm(one.id))
+    hold_room(world, rooms)
+    return True
+
+
+def hold_room(world: World, rooms: Rooms) -> None:
+    """Reserve the free memory of nodes for the VMs that others are being saved for, so that no less important VM takes
+    it in the meantime. Memory that isn't free yet can't be assigned anyway.
+    """
+    nodes = {world.cluster.vms[one].owner for one in world.preempted}
+    rooms.hold({node: max(0, _promised(world, node)) for node in nodes})
+
+
+def _promised(world: World, node: NodeId) -> int:
+    """Return how much free memory of a node others are already waiting for."""
+    vms = world.cluster.vms
+    giving = {one: to for one, to in world.preempted.items() if vms[one].owner == node}
+    return sum(vms[to].memory_bytes for to in set(giving.values()) if _still_waits(world, to)) - sum(
+        vms[one].assigned_bytes for one in giving
+    )
+
+
+def _to_spare(world: World, node: NodeId) -> list[VmId]:
+    """Return the VMs that are being saved on a node for others that have found room meanwhile."""
+    vms = world.cluster.vms
+    return [one for one, to in world.preempted.items() if vms[one].owner == node and not _still_waits(world, to)]
+
+
+def _still_waits(world: World, vm_id: VmId) -> bool:
+    vm = world.cluster.vms.get(vm_id)
+    return vm is not None and vm.is_awaited and vm.task is None
+
+
+def _who_gives_way(cluster: Cluster, vm: VirtualMachine, node: NodeId, lacks_bytes: int) -> list[VirtualMachine]:
+    """Return the fewest VMs with the lowest priorities that make enough room on a node. Empty: not even all of them
+    would."""
+    # Without the sets that start before its own, it would have to wait for them again.
+    first = {one for before in cluster.group_sets.before(vm.id) for one in before.vms}
+    there = (cluster.vms[one] for one in cluster.vms_on(node) if one not in first)
+    able = [
+        one
+        for one in there
+        if one.priority < vm.priority and one.highly_available and one.state is VmState.RUNNING and one.task is None
+    ]
+    able.sort(key=lambda one: (one.priority, -one.assigned_bytes, one.id))
+    giving: list[VirtualMachine] = []
+    for one in able:
+        if lacks_bytes <= 0:
+            break
+        if not blockers(SaveVm(one.id).check(cluster)):
+            giving.append(one)
+            lacks_bytes -= one.assigned_bytes
+    return giving if lacks_bytes <= 0 else []
+
+
+def take_up(world: World) -> None:
+    """Let a VM that was saved to make room wait for a node."""
+    for one in list(world.preempted):
+        vm = world.cluster.vms.get(one)
+        if vm is None or vm.task is None:
+            del world.preempted[one]
+            if vm is not None and vm.state is VmState.SAVED:
+                register.start_again(world, VmId(one))
+
+
+def abort_tasks(world: World, node: NodeId, *, clustered_only: bool = False) -> None:
+    """Tell all procedures on a node that it has failed, oldest first."""
+    for task in sorted(task.id for task in world.cluster.tasks_on(node)):
+        procedure = world.procedures.get(task)
+        if procedure is None or (clustered_only and not world.cluster.vms[procedure.vm].highly_available):
+            continue
+        procedure.node_lost(world, node)
+        vm = world.cluster.vms.get(procedure.vm)
+        if vm is not None and node == procedure.target != vm.owner and node in vm.preferred_owners:
+            # It was moving back to its home node.
+            register.keep_vm(world, replace(vm, fails_back_to=node))
+
+
+def lose_vms(
+    world: World, node: NodeId, *, clustered_only: bool = False, among: Collection[VmId] | None = None
+) -> None:
+    """Mark all VMs on a failed node as failed, or only the given ones."""
+    cluster = world.cluster
+    world.layout = None
+    for volume in cluster.volumes.values():
+        if node in (volume.coordinator, volume.moving_to):
+            world.storage_changed[volume.lun] = None
+    for vm in sorted(cluster.vms_on(node) if among is None else among):
+        record = cluster.vms[vm]
+        # A VM that still has a task is handled by that task: a handover that no longer needs the source, or a saved
+        # state.
+        if not record.state.holds_memory or record.task is not None or (clustered_only and not record.highly_available):
+            if record.state.holds_memory and record.task is None:
+                world.suspects[vm] = None
+            continue
+        register.lose_vm(world, vm)
+        name = cluster.nodes[node].name
+        why = f"the Cluster service on {name} has stopped" if clustered_only else f"{name} has failed"
+        world.tell("vm-lost", f"{record.name} has failed because {why}", Level.ERROR, vm=vm, node=node)
+
+
+class FollowDue(AgendaEntry, frozen=True, gc=False, tag="follow-storage"):
+    """The moment when a VM tries to follow its storage. Only the last one that was set counts."""
+
+    vm: VmId
+    due_ns: int
+
+    def counts(self, world: World) -> bool:
+        vm = world.cluster.vms.get(self.vm)
+        return vm is not None and vm.follows_storage_ns == self.due_ns
+
+
+def is_away_from_storage(world: World, vm_id: VmId) -> bool:
+    """Return whether a clustered VM runs in a different site from its storage, from 2016 on."""
+    cluster, vm = world.cluster, world.cluster.vms[vm_id]
+    if not (cluster.profile.failures.preferred_site and vm.highly_available and vm.state is VmState.RUNNING):
+        return False
+    site = storage_site(cluster, vm)
+    return bool(site) and cluster.nodes[vm.owner].site != site
+
+
+def check_storage_site(world: World, vm: VmId) -> None:
+    """Let a VM follow its storage in a minute if it has started in another site, or its disks have moved there."""
+    if is_away_from_storage(world, vm):
+        check_storage_site_later(world, vm)
+    elif world.cluster.vms[vm].follows_storage_ns is not None:
+        register.keep_vm(world, replace(world.cluster.vms[vm], follows_storage_ns=None))
+
+
+def check_storage_site_later(world: World, vm: VmId) -> None:
+    """Let the VM try to follow its storage in a minute."""
+    due_ns = world.now_ns + nanoseconds(FOLLOWS_AFTER_SECONDS)
+    register.keep_vm(world, replace(world.cluster.vms[vm], follows_storage_ns=due_ns))
+    world.agenda.add(due_ns, Class.SETTLED, FollowDue(vm, due_ns))
+
+
+def node_takes_vms(world: World) -> None:
+    """Retry VMs that found no node in the site of their storage, because a node accepts VMs again."""
+    for vm in [vm.id for vm in world.cluster.vms.values() if vm.follows_storage_ns == WAITS_FOR_NODE]:
+        check_storage_site_later(world, vm)
+
+
+class FailbackDue(AgendaEntry, frozen=True, gc=False, tag="failback"):
+    """Time to check for failback. Only the latest planned check counts."""
+
+    asked_ns: int
+
+    def counts(self, world: World) -> bool:
+        return world.failback_ns == self.asked_ns
+
+
+def check_failback_now(world: World) -> None:
+    """Check for failback at the end of this moment."""
+    check_failback_in(world, 0.0)
+
+
+def check_failback_in(world: World, seconds: float) -> None:
+    """Check for failback later. This replaces an earlier planned check."""
+    world.failback_ns = world.now_ns
+    world.agenda.add(world.now_ns + nanoseconds(seconds), Class.SETTLED, FailbackDue(world.now_ns))

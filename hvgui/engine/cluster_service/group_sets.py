@@ -5,16 +5,12 @@ from __future__ import annotations
 from functools import cached_property
 from typing import TYPE_CHECKING
 
-from msgspec.structs import replace
-
-from hvgui.cluster.group_sets import GroupSet, GroupSets, StartupSetting
-from hvgui.cluster.ids import VmId
-from hvgui.cluster.machines import VirtualMachine, VmState
-from hvgui.cluster.tasks import TaskKind
-from hvgui.cluster.units import nanoseconds
-from hvgui.engine.state.agenda import AgendaEntry, Class
-from hvgui.engine.state.handlers import handles
-from hvgui.requests.group_sets import RemoveGroupSet, SetGroupSet, with_set
+from hvgui.cluster.records.failover import GroupSet, StartupSetting
+from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.units import nanoseconds
+from hvgui.engine.state.agenda import AgendaEntry, Class, handles
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
@@ -134,21 +130,3 @@ def _look_again(world: World, _entry: GroupSetDue) -> None:
                 world.procedures[task].turn_to_start(world)
     elif not world.lost:
         world.sets_since = {}
-
-
-@handles(SetGroupSet)
-def _set_group_set(world: World, request: SetGroupSet) -> None:
-    world.cluster.put(with_set(world.cluster.group_sets, request.group_set()))
-    world.unplaced = bool(world.lost)
-    world.tell("group-sets-changed", f"The VMs of set {request.name} start in another order")
-
-
-@handles(RemoveGroupSet)
-def _remove_group_set(world: World, request: RemoveGroupSet) -> None:
-    name = request.name.casefold()
-    left = (one for one in world.cluster.group_sets.sets if one.name.casefold() != name)
-    # No set waits for it anymore, or for a later set with the same name.
-    kept = tuple(replace(one, after=tuple(each for each in one.after if each.casefold() != name)) for one in left)
-    world.cluster.put(GroupSets(kept))
-    world.unplaced = bool(world.lost)
-    world.tell("group-sets-changed", f"Set {request.name} was removed")

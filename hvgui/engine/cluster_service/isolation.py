@@ -1,4 +1,4 @@
-"""Isolated nodes: from 2016 on a node that the others no longer hear keeps its VMs for a while (compute resiliency).
+"""Compute resiliency: an isolated node keeps its VMs for a while, and one that is often isolated is quarantined.
 
 =====================================  ============================================================================
 What an isolated node is               What its clustered VMs do meanwhile
@@ -10,6 +10,9 @@ without power                          they are lost, but the others can't know 
 
 If a node returns in time, its VMs continue as they were. Otherwise they start on other nodes, and any that the isolated
 node still has are turned off at that moment, so that no VM runs twice.
+
+As soon as it can communicate with the others again, it live migrates its running VMs away, and then its Cluster service
+stops. The service restarts automatically when the period is over, or when a user clears the quarantine.
 """
 
 from __future__ import annotations
@@ -18,21 +21,26 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from hvgui.cluster import hearing
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.events import Level
-from hvgui.cluster.ids import NodeId
-from hvgui.cluster.membership import standing
-from hvgui.cluster.nodes import DrainState, NodeState, ServiceState
-from hvgui.cluster.resiliency import ResiliencyLevel, isolation_end_ns, isolation_seconds, stays_until_ns
-from hvgui.cluster.storage_access import is_unmonitored
-from hvgui.cluster.tasks import TaskState
-from hvgui.cluster.units import format_seconds, in_seconds
-from hvgui.engine.cluster_service import failover, losses
-from hvgui.engine.state.agenda import AgendaEntry, Class
-from hvgui.engine.state.handlers import handles
-from hvgui.engine.state.under_way import DrainKind
-from hvgui.requests.storage_names import vm_names
+from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.failover import (
+    HOUR_SECONDS,
+    ResiliencyLevel,
+    ends_by_itself,
+    isolation_end_ns,
+    isolation_seconds,
+)
+from hvgui.cluster.records.nodes import DrainState, NodeState, ServiceState
+from hvgui.cluster.records.tasks import TaskState
+from hvgui.cluster.rules import connectivity
+from hvgui.cluster.rules.quorum import members, quorum_status, stays_until_ns
+from hvgui.cluster.rules.storage_access import is_unmonitored
+from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.units import format_clock, format_seconds, in_seconds, nanoseconds
+from hvgui.engine.cluster_service import failover
+from hvgui.engine.state.agenda import AgendaEntry, Class, handles
+from hvgui.engine.state.in_progress import Drain, DrainKind
+from hvgui.requests.core.problems import vm_names
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
@@ -76,7 +84,7 @@ def resumes_paused(world: World, node: NodeId) -> bool:
 def begin(world: World, node: NodeId) -> None:
     """Isolate a node that the others have lost communication with. Its VMs stay on it."""
     cluster, record = world.cluster, world.cluster.nodes[node]
-    is_alive = hearing.is_alive(cluster, node)
+    is_alive = connectivity.is_alive(cluster, node)
     if is_alive:
         paused = resumes_paused(world, node)
         record = replace(record, state=NodeState.ISOLATED, service=ServiceState.RUNNING, drain=DrainState.NONE)
@@ -146,7 +154,7 @@ def _break_off(world: World, node: NodeId) -> None:
 
 
 @handles(IsolationDue)
-def due(world: World, entry: IsolationDue) -> None:
+def isolation_due(world: World, entry: IsolationDue) -> None:
     """Start VMs on other nodes because their isolation period is over."""
     cluster, node = world.cluster, entry.node
     over = [vm for vm in cluster.vms_on(node) if (stays_until_ns(cluster, cluster.vms[vm]) or 0) <= world.now_ns]
@@ -155,7 +163,7 @@ def due(world: World, entry: IsolationDue) -> None:
         cluster.put(replace(cluster.nodes[node], isolated_since_ns=None))
         lasted = format_seconds(in_seconds(world.now_ns - entry.since_ns))
         then = "so its VMs start on other nodes if these can host them"
-        if not standing(cluster).active:
+        if not quorum_status(cluster).active:
             then = "and its VMs can't start on other nodes because the cluster has no quorum"
         world.tell(
             "isolation-over",
@@ -163,13 +171,13 @@ def due(world: World, entry: IsolationDue) -> None:
             Level.ERROR,
             node=node,
         )
-        losses.break_off(world, node, clustered_only=True)
-        losses.lose_vms(world, node, clustered_only=True)
+        failover.abort_tasks(world, node, clustered_only=True)
+        failover.lose_vms(world, node, clustered_only=True)
         failover.move_resting(world, node)
     else:
-        losses.lose_vms(world, node, clustered_only=True, among=over)
+        failover.lose_vms(world, node, clustered_only=True, among=over)
         _plan(world, node, world.now_ns + 1)
-    if unmonitored and standing(cluster).active:
+    if unmonitored and quorum_status(cluster).active:
         names = vm_names(cluster, unmonitored)
         text = f"{names} ran unmonitored on {cluster.nodes[node].name} and will start on another node"
         world.tell("unmonitored-moved", text, Level.WARNING, node=node)
@@ -188,3 +196,104 @@ def end(world: World, node: NodeId) -> None:
     if any(vm.is_running and vm.highly_available for vm in there):
         # Those on Cluster Shared Volumes are still paused at this moment.
         world.tell("vms-monitored", f"The cluster monitors the VMs on {record.name} again", node=node)
+
+
+class QuarantineDue(AgendaEntry, frozen=True, gc=False, tag="quarantine"):
+    """Time when a quarantine ends. It only counts for the same quarantine."""
+
+    node: NodeId
+    until_ns: int
+
+    def counts(self, world: World) -> bool:
+        record = world.cluster.nodes.get(self.node)
+        return record is not None and record.quarantined_until_ns == self.until_ns
+
+
+def resume_quarantines(world: World) -> None:
+    """Restart the quarantines in the cluster's record when a world is created. Earlier failures don't count."""
+    until_ns = world.now_ns + nanoseconds(world.cluster.resiliency.quarantine_seconds)
+    for node in list(world.cluster.nodes.values()):
+        if node.quarantined_until_ns is not None:
+            world.cluster.put(replace(node, quarantined_until_ns=until_ns, isolations_ns=()))
+            world.agenda.add(until_ns, Class.NODE, QuarantineDue(node.id, until_ns))
+        elif node.isolations_ns:
+            world.cluster.put(replace(node, isolations_ns=()))
+
+
+def count_isolation(world: World, node: NodeId) -> None:
+    """Count a loss of communication with a node, isolated or not. Too many of them put it in quarantine."""
+    cluster, settings, record = world.cluster, world.cluster.resiliency, world.cluster.nodes[node]
+    if not cluster.profile.failures.isolates:
+        return
+    since_ns = world.now_ns - nanoseconds(HOUR_SECONDS)
+    losses = (*(moment for moment in record.isolations_ns if moment > since_ns), world.now_ns)
+    cluster.put(replace(record, isolations_ns=losses))
+    quarantined = sum(one.quarantined_until_ns is not None for one in cluster.nodes.values())
+    is_enough = settings.quarantine_threshold and len(losses) >= settings.quarantine_threshold
+    if not is_enough or record.quarantined_until_ns is not None:
+        return
+    if quarantined >= max(1, int(len(members(cluster)) * cluster.profile.failures.quarantined_share)):
+        return
+    until_ns = world.now_ns + nanoseconds(settings.quarantine_seconds)
+    world.agenda.add(until_ns, Class.NODE, QuarantineDue(node, until_ns))
+    text = f"Cluster node '{record.name}' has been quarantined because it failed {len(losses)} times within an hour"
+    lasts = f"for {format_seconds(settings.quarantine_seconds)}"
+    text = f"{text}. It can't join {lasts if ends_by_itself(until_ns) else 'until its quarantine is cleared'}"
+    world.tell("node-quarantined", text, Level.ERROR, node=node)
+    cluster.put(replace(record, quarantined_until_ns=until_ns, isolations_ns=()))
+
+
+def quarantine_applies(cluster: Cluster, node: NodeId) -> bool:
+    """Return whether quarantine keeps a node out of the cluster. Where no other node could host VMs, it doesn't."""
+    is_quarantined = cluster.nodes[node].quarantined_until_ns is not None
+    return is_quarantined and any(one.takes_vms for one in cluster.nodes.values() if one.id != node)
+
+
+def has_vms_to_drain(cluster: Cluster, node: NodeId) -> bool:
+    """Return whether clustered VMs are in the memory of a node."""
+    vms = (cluster.vms[vm] for vm in cluster.vms_on(node))
+    return any(vm.highly_available and vm.state.holds_memory for vm in vms)
+
+
+def refuse_quarantined(world: World, node: NodeId) -> None:
+    """Stop the Cluster service of a quarantined node that tries to join and has no running VMs."""
+    _tell_tried(world, node, "")
+    record = replace(world.cluster.nodes[node], state=NodeState.DOWN, service=ServiceState.STOPPED)
+    world.cluster.put(replace(record, is_unnoticed=False, isolated_since_ns=None))
+    world.freed[node] = None
+    world.regroup = world.unplaced = True
+
+
+def drain_quarantined(world: World, node: NodeId) -> None:
+    """Let a quarantined node that communicates again join for as long as its VMs need to leave it."""
+    _tell_tried(world, node, ". Its VMs move to other nodes")
+    record = world.cluster.nodes[node]
+    was_paused = record.state is NodeState.PAUSED
+    leaves = replace(record, state=NodeState.PAUSED, drain=DrainState.IN_PROGRESS, resumes_paused=was_paused)
+    world.cluster.put(leaves)
+    world.drains[node] = Drain(DrainKind.QUARANTINE)
+    world.unplaced = True
+
+
+def _tell_tried(world: World, node: NodeId, then: str) -> None:
+    record = world.cluster.nodes[node]
+    until_ns = record.quarantined_until_ns or 0
+    until = f" until {format_clock(until_ns)}" if ends_by_itself(until_ns) else ""
+    text = f"Cluster node '{record.name}' can't join the cluster because it is quarantined{until}{then}"
+    world.tell("quarantined-node-tried", text, Level.WARNING, node=node)
+
+
+@handles(QuarantineDue)
+def quarantine_due(world: World, entry: QuarantineDue) -> None:
+    """End a quarantine, so that the node may join again."""
+    end_quarantine(world, entry.node, f"The quarantine of {world.cluster.nodes[entry.node].name} is over")
+
+
+def end_quarantine(world: World, node: NodeId, text: str) -> None:
+    """Let a quarantined node join the cluster again, and log `text`."""
+    record = replace(world.cluster.nodes[node], quarantined_until_ns=None)
+    if record.state is NodeState.DOWN and record.service is ServiceState.STOPPED and record.is_member:
+        record = replace(record, state=NodeState.ISOLATED, service=ServiceState.RUNNING)
+    world.cluster.put(record)
+    world.tell("quarantine-ended", text, node=node)
+    world.regroup = True

@@ -1,4 +1,4 @@
-"""Membership: which nodes are removed because of missed heartbeats, which lose quorum, and which join again.
+"""Membership and quorum: which nodes are removed after missed heartbeats, which have votes, and which join again.
 
 The cluster learns of a node's failure or loss of communication only after a delay. `missing` records since when its
 heartbeats have been missed, and an agenda entry fires when that has lasted long enough. Heartbeats that arrive never
@@ -27,32 +27,32 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from hvgui.cluster import hearing
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.events import Level
-from hvgui.cluster.heartbeat import Distance, waiting_heartbeats
-from hvgui.cluster.ids import NodeId
-from hvgui.cluster.membership import (
-    Standing,
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.nodes import DrainState, NodeState, ServiceState
+from hvgui.cluster.records.quorum import Distance, QuorumModel, waiting_heartbeats
+from hvgui.cluster.rules import connectivity
+from hvgui.cluster.rules.misconfigurations import lacks_domain
+from hvgui.cluster.rules.quorum import (
+    QuorumStatus,
+    assigned_votes,
     knows_configuration,
+    members,
     model_of,
+    quorum_status,
+    quorum_status_among,
     reaches_witness,
-    standing,
-    standing_among,
 )
-from hvgui.cluster.misconfigurations import lacks_domain
-from hvgui.cluster.nodes import DrainState, NodeState, ServiceState
-from hvgui.cluster.quorum import QuorumModel
-from hvgui.cluster.storage_access import reaches_lun
-from hvgui.cluster.units import nanoseconds
-from hvgui.engine.cluster_service import failover, isolation, losses, quarantine, silence, storage_sites
-from hvgui.engine.cluster_service.failback_looks import look_now
-from hvgui.engine.cluster_service.votes import settle_votes
+from hvgui.cluster.rules.storage_access import reaches_lun
+from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.units import nanoseconds
+from hvgui.engine.cluster_service import failover, isolation
+from hvgui.engine.cluster_service.failover import check_failback_now
 from hvgui.engine.physics.randomness import RandomStream, uniform
-from hvgui.engine.state.agenda import AgendaEntry, Class
-from hvgui.engine.state.handlers import handles
-from hvgui.engine.storage import handovers
-from hvgui.requests.joining import why_it_waits
+from hvgui.engine.state.agenda import AgendaEntry, Class, handles
+from hvgui.engine.storage import coordinators
+from hvgui.requests.nodes.membership import why_node_waits
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
@@ -61,6 +61,9 @@ REJOIN_SECONDS = 15.0
 """Estimated time from regaining communication to being a member again: the service restarts and the database is
 updated.
 """
+
+_LONGEST_SECONDS = 10.0 * 365 * 86_400
+"""Anything that would take longer is treated as never happening."""
 
 
 class NodeDue(AgendaEntry, frozen=True, gc=False, tag="node"):
@@ -113,10 +116,10 @@ def settle_in(world: World) -> None:
             world.joining[node.id] = world.now_ns
             world.agenda.add(world.now_ns + nanoseconds(REJOIN_SECONDS), Class.NODE, NodeDue(node.id, world.now_ns))
     isolation.settle_in(world)
-    quarantine.settle_in(world)
+    isolation.resume_quarantines(world)
     settle_votes(world)
-    alive = [node for node in cluster.nodes if hearing.is_alive(cluster, node)]
-    if alive and not standing(cluster).active:
+    alive = [node for node in cluster.nodes if connectivity.is_alive(cluster, node)]
+    if alive and not quorum_status(cluster).active:
         cluster.put(replace(cluster.quorum, forced=tuple(alive)))
     look(world)
 
@@ -124,16 +127,16 @@ def settle_in(world: World) -> None:
 def look(world: World) -> None:
     """Find out whose heartbeats are missed and whose aren't anymore, after communication has changed."""
     cluster = world.cluster
-    alive = [node for node in cluster.nodes if hearing.is_alive(cluster, node)]
+    alive = [node for node in cluster.nodes if connectivity.is_alive(cluster, node)]
     dead = [node.id for node in cluster.nodes.values() if node.is_unnoticed]
-    now = standing_among(cluster, alive)
+    now = quorum_status_among(cluster, alive)
     absent = {*dead, *(node for node in alive if node not in now.active)} if alive else set[NodeId]()
     for node in [one for one in world.missing if one not in absent]:
-        silence.end(world, node)
+        end_silence(world, node)
     fresh = [node for node in sorted(absent) if node not in world.missing]
     if fresh:
         for node in fresh:
-            silence.begin(world, node)
+            begin_silence(world, node)
         seconds = max(_detection_seconds(world, node, now, alive) for node in fresh)
         world.agenda.add(world.now_ns + nanoseconds(seconds), Class.NODE, SilenceDue(world.now_ns))
     if not alive:
@@ -144,7 +147,7 @@ def look(world: World) -> None:
     _let_join(world, alive, now)
 
 
-def _look_at_witness(world: World, now: Standing) -> None:
+def _look_at_witness(world: World, now: QuorumStatus) -> None:
     """Remove the vote of a dynamic witness that no node can access."""
     cluster = world.cluster
     failed = cluster.quorum.witness_failed_ns
@@ -181,7 +184,7 @@ def _plan_witness(world: World, since_ns: int) -> None:
 def witness_due(world: World, entry: WitnessDue) -> None:
     """Try to access the witness again. It gets its vote back if it's available."""
     cluster = world.cluster
-    if not any(reaches_witness(cluster, node) for node in standing(cluster).active):
+    if not any(reaches_witness(cluster, node) for node in quorum_status(cluster).active):
         _plan_witness(world, entry.since_ns)
         return
     cluster.put(replace(cluster.quorum, witness_failed_ns=None))
@@ -189,11 +192,11 @@ def witness_due(world: World, entry: WitnessDue) -> None:
     settle_votes(world)
 
 
-def _detection_seconds(world: World, node: NodeId, now: Standing, alive: list[NodeId]) -> float:
+def _detection_seconds(world: World, node: NodeId, now: QuorumStatus, alive: list[NodeId]) -> float:
     """Return how long it takes to notice that a node is silent. Both the last heartbeat and the next check can be up to
     one delay off."""
     settings = world.cluster.heartbeat
-    distance = hearing.nearest_distance(world.cluster, node, (one for one in (now.active or alive) if one != node))
+    distance = connectivity.nearest_distance(world.cluster, node, (one for one in (now.active or alive) if one != node))
     luck = uniform(world.seed, RandomStream.HEARTBEAT, node, world.now_ns)
     return settings.detection_seconds(distance) + luck * settings.delay_seconds(distance)
 
@@ -203,20 +206,20 @@ def silence_due(world: World, entry: SilenceDue) -> None:
     """Remove silent nodes. Nodes without quorum stop first, then the others continue."""
     gone = [node for node, since in sorted(world.missing.items()) if since == entry.since_ns]
     for node in gone:
-        silence.end(world, node)
+        end_silence(world, node)
     cluster = world.cluster
-    if standing(cluster).by_tie:
+    if quorum_status(cluster).by_tie:
         settle_votes(world)  # Once the other half is gone, nothing would show that this half has won.
-    active = standing(cluster).active
+    active = quorum_status(cluster).active
     isolated = [
         node
         for node in gone
         if active and isolation.applies(cluster, node, cause_is_known=_is_half_heard(cluster, node, active))
     ]
     for node in gone:
-        if hearing.is_alive(cluster, node) and node not in isolated:
+        if connectivity.is_alive(cluster, node) and node not in isolated:
             _stop_for_quorum(world, node)
-    active = standing(cluster).active
+    active = quorum_status(cluster).active
     for node in gone:
         if cluster.nodes[node].is_unnoticed:
             cluster.put(replace(cluster.nodes[node], is_unnoticed=False))
@@ -227,7 +230,9 @@ def silence_due(world: World, entry: SilenceDue) -> None:
 
 def _is_half_heard(cluster: Cluster, node: NodeId, active: Collection[NodeId]) -> bool:
     """Return whether some nodes of the cluster still receive heartbeats of a node that others have lost."""
-    return hearing.is_alive(cluster, node) and any(hearing.hears(cluster, node, one) for one in active)
+    return connectivity.is_alive(cluster, node) and any(
+        connectivity.can_communicate(cluster, node, one) for one in active
+    )
 
 
 def leave_out(world: World, node: NodeId, *, cause_is_known: bool) -> None:
@@ -236,7 +241,7 @@ def leave_out(world: World, node: NodeId, *, cause_is_known: bool) -> None:
     isolates = isolation.applies(cluster, node, cause_is_known=cause_is_known)
     if not isolates:
         stop_service(world, node, NodeState.ISOLATED)
-    _remove(world, node, tuple(one for one in standing(cluster).active if one != node), isolates=isolates)
+    _remove(world, node, tuple(one for one in quorum_status(cluster).active if one != node), isolates=isolates)
     settle_votes(world)
     world.regroup = world.unplaced = True
 
@@ -248,7 +253,7 @@ def _remove(world: World, node: NodeId, active: tuple[NodeId, ...], *, isolates:
     if isolates:
         isolation.begin(world, node)
     if active:
-        quarantine.count(world, node)
+        isolation.count_isolation(world, node)
     leave_storage(world, node)
     if not isolates:
         failover.move_resting(world, node)
@@ -263,11 +268,11 @@ def _tell_removed(world: World, node: NodeId, active: tuple[NodeId, ...]) -> Non
 
 def _stop_for_quorum(world: World, node: NodeId) -> None:
     cluster = world.cluster
-    alive = (one for one in cluster.nodes if hearing.is_alive(cluster, one))
-    votes = standing_among(cluster, alive).tally
+    alive = (one for one in cluster.nodes if connectivity.is_alive(cluster, one))
+    votes = quorum_status_among(cluster, alive).tally
     name = cluster.nodes[node].name
     text = f"The Cluster service on {name} is shutting down because quorum was lost ({votes})"
-    if standing(cluster).active:
+    if quorum_status(cluster).active:
         text = (
             f"The Cluster service on {name} is shutting down because it has lost communication with the other nodes, "
             "which have quorum"
@@ -283,17 +288,17 @@ def stop_service(world: World, node: NodeId, state: NodeState) -> None:
     service = ServiceState.STOPPED if state is NodeState.DOWN else ServiceState.RUNNING
     paused = isolation.resumes_paused(world, node)
     cluster.put(replace(record, state=state, service=service, resumes_paused=paused, drain=DrainState.NONE))
-    silence.end(world, node)
+    end_silence(world, node)
     world.hung.pop(node, None)
     world.drains.pop(node, None)
-    losses.break_off(world, node, clustered_only=True)
-    losses.lose_vms(world, node, clustered_only=True)
+    failover.abort_tasks(world, node, clustered_only=True)
+    failover.lose_vms(world, node, clustered_only=True)
 
 
 def leave_storage(world: World, node: NodeId) -> None:
     """Give the coordinators and LUNs of a removed node to others."""
     cluster = world.cluster
-    active = standing(cluster).active
+    active = quorum_status(cluster).active
     for lun in list(cluster.luns.values()):
         world.storage_changed[lun.id] = None
         if (
@@ -302,7 +307,7 @@ def leave_storage(world: World, node: NodeId) -> None:
             or any(one.lun == lun.id for one in cluster.volumes.values())
         ):
             continue
-        able = [one for one in active if hearing.is_alive(cluster, one) and reaches_lun(cluster, one, lun)]
+        able = [one for one in active if connectivity.is_alive(cluster, one) and reaches_lun(cluster, one, lun)]
         if able:
             owned = [one.owner for one in cluster.luns.values()]
             to = min(able, key=lambda one: (owned.count(one), one))
@@ -313,7 +318,7 @@ def leave_storage(world: World, node: NodeId) -> None:
 # Rejoining
 
 
-def _let_join(world: World, alive: list[NodeId], now: Standing) -> None:
+def _let_join(world: World, alive: list[NodeId], now: QuorumStatus) -> None:
     """Let nodes join that can communicate with the cluster, or could form one together."""
     cluster = world.cluster
     isolated = _isolated(cluster)
@@ -335,7 +340,7 @@ def _isolated(cluster: Cluster) -> list[NodeId]:
     return [node.id for node in nodes if node.service is not ServiceState.CRASHED]
 
 
-def _who_may_join(world: World, wanting: list[NodeId], alive: list[NodeId], now: Standing) -> list[NodeId]:
+def _who_may_join(world: World, wanting: list[NodeId], alive: list[NodeId], now: QuorumStatus) -> list[NodeId]:
     """Return the nodes that can join. They must communicate with all members, or have quorum together if there are
     none. All must be in the cluster's domain."""
     cluster = world.cluster
@@ -343,8 +348,8 @@ def _who_may_join(world: World, wanting: list[NodeId], alive: list[NodeId], now:
     if alive:
         if not now.active:
             return []
-        return [node for node in wanting if all(hearing.hears(cluster, node, one) for one in now.active)]
-    able = standing_among(cluster, wanting, is_running=False).active
+        return [node for node in wanting if all(connectivity.can_communicate(cluster, node, one) for one in now.active)]
+    able = quorum_status_among(cluster, wanting, is_running=False).active
     # A node that is forced to start uses its own copy of the configuration.
     is_forced = not set(able).isdisjoint(cluster.quorum.forced)
     return list(able) if is_forced or knows_configuration(cluster, able) else []
@@ -368,9 +373,9 @@ def node_due(world: World, entry: NodeDue) -> None:
         world.tell("node-on", text, Level.WARNING, node=node)
         world.regroup = world.unplaced = True
         return
-    alive = [one for one in cluster.nodes if hearing.is_alive(cluster, one)]
+    alive = [one for one in cluster.nodes if connectivity.is_alive(cluster, one)]
     waiting = _isolated(cluster)
-    joins = _who_may_join(world, sorted({*waiting, node}), alive, standing_among(cluster, alive))
+    joins = _who_may_join(world, sorted({*waiting, node}), alive, quorum_status_among(cluster, alive))
     world.regroup = True
     if node not in joins:
         record = replace(cluster.nodes[node], state=NodeState.ISOLATED, is_unnoticed=False)
@@ -386,22 +391,22 @@ def node_due(world: World, entry: NodeDue) -> None:
 def tell_if_waiting(world: World, node: NodeId) -> None:
     """Report which nodes a node with a newly started Cluster service is waiting for, unless it can join."""
     cluster = world.cluster
-    alive = [one for one in cluster.nodes if hearing.is_alive(cluster, one)]
-    if node not in _who_may_join(world, _isolated(cluster), alive, standing_among(cluster, alive)):
+    alive = [one for one in cluster.nodes if connectivity.is_alive(cluster, one)]
+    if node not in _who_may_join(world, _isolated(cluster), alive, quorum_status_among(cluster, alive)):
         _tell_waiting(world, node)
 
 
 def _tell_waiting(world: World, node: NodeId) -> None:
-    world.tell("node-waits", why_it_waits(world.cluster, node), Level.WARNING, node=node)
+    world.tell("node-waits", why_node_waits(world.cluster, node), Level.WARNING, node=node)
 
 
 def _join(world: World, node: NodeId) -> None:
     record = world.cluster.nodes[node]
     state = NodeState.PAUSED if record.resumes_paused else NodeState.UP
     world.joining.pop(node, None)
-    is_quarantined = quarantine.applies(world.cluster, node)
-    if is_quarantined and not quarantine.has_vms_to_give_away(world.cluster, node):
-        quarantine.turn_away(world, node)
+    is_quarantined = isolation.quarantine_applies(world.cluster, node)
+    if is_quarantined and not isolation.has_vms_to_drain(world.cluster, node):
+        isolation.refuse_quarantined(world, node)
         return
     record = replace(record, drained_vms=record.drained_vms if record.resumes_paused else ())
     world.cluster.put(
@@ -411,19 +416,19 @@ def _join(world: World, node: NodeId) -> None:
         world.tell("node-up", f"{record.name} has joined the cluster", node=node)
     isolation.end(world, node)
     if is_quarantined:
-        quarantine.give_away(world, node)
+        isolation.drain_quarantined(world, node)
     world.storage_changed.update(dict.fromkeys(world.cluster.luns))
     world.freed[node] = None
     world.unplaced = True
-    look_now(world)
-    storage_sites.node_takes_vms(world)
-    handovers.spread_soon(world)
+    check_failback_now(world)
+    failover.node_takes_vms(world)
+    coordinators.spread_soon(world)
 
 
 # Lost heartbeats
 
 
-def _draw_losses(world: World, now: Standing) -> None:
+def _draw_losses(world: World, now: QuorumStatus) -> None:
     """Draw when each node will have lost too many heartbeats in a row. It's drawn again only if the probability
     changes."""
     shares = _loss_shares(world, now)
@@ -446,14 +451,10 @@ def _distance_of_losses(cluster: Cluster, node: NodeId) -> Distance:
     """Return which settings apply to lost heartbeats. On 2008 R2, hvgui always uses the same-subnet settings."""
     if not cluster.profile.failures.dynamic_witness:
         return Distance.SAME_SUBNET
-    return hearing.distance_of(cluster, node)
+    return connectivity.distance_of(cluster, node)
 
 
-_LONGEST_SECONDS = 10.0 * 365 * 86_400
-"""Anything that would take longer is treated as never happening."""
-
-
-def _loss_shares(world: World, now: Standing) -> dict[NodeId, float]:
+def _loss_shares(world: World, now: QuorumStatus) -> dict[NodeId, float]:
     """Return the probability that a heartbeat of each node is lost. Of two nodes, the one with the worse links counts,
     because it is removed."""
     cluster = world.cluster
@@ -466,7 +467,7 @@ def _loss_shares(world: World, now: Standing) -> dict[NodeId, float]:
     shares: dict[NodeId, float] = {}
     for place, one in enumerate(now.active):
         for other in now.active[place + 1 :]:
-            share = hearing.miss_share(cluster, one, other)
+            share = connectivity.miss_share(cluster, one, other)
             if share > 0.0:
                 worse = one if own[one] > own[other] else other
                 shares[worse] = max(share, shares.get(worse, 0.0))
@@ -479,11 +480,56 @@ def heartbeats_lost(world: World, entry: HeartbeatsLost) -> None:
     cluster, node = world.cluster, entry.node
     del world.lossy[node]
     name = cluster.nodes[node].name
-    others = [one for one in cluster.nodes if one != node and hearing.is_alive(cluster, one)]
-    if not others or not hearing.is_alive(cluster, node):
+    others = [one for one in cluster.nodes if one != node and connectivity.is_alive(cluster, one)]
+    if not others or not connectivity.is_alive(cluster, node):
         return
     text = (
         f"{cluster.heartbeat.threshold(_distance_of_losses(cluster, node))} consecutive heartbeats of {name} were lost"
     )
     world.tell("heartbeats-lost", text, Level.WARNING, node=node)
     leave_out(world, node, cause_is_known=False)
+
+
+def begin_silence(world: World, node: NodeId) -> None:
+    """Remember that the heartbeats of a node are missed from this moment on."""
+    world.missing[node] = world.now_ns
+    world.cluster.put(replace(world.cluster.nodes[node], silent_since_ns=world.now_ns))
+
+
+def end_silence(world: World, node: NodeId) -> None:
+    """Forget that a node was silent: it communicates again, or was removed."""
+    if world.missing.pop(node, None) is not None:
+        world.cluster.put(replace(world.cluster.nodes[node], silent_since_ns=None))
+
+
+def with_silence(cluster: ClusterRecord, missing: dict[NodeId, int]) -> ClusterRecord:
+    """Return an older saved cluster with the silence of its nodes in their records."""
+    nodes = tuple(replace(node, silent_since_ns=missing.get(node.id)) for node in cluster.nodes)
+    return replace(cluster, nodes=nodes) if nodes != cluster.nodes else cluster
+
+
+def settle_votes(world: World) -> None:
+    """Distribute the votes with dynamic quorum among the members, as long as they have quorum, and note who has the
+    latest configuration. Nodes that were forced to start count like others once all of them have a majority."""
+    cluster = world.cluster
+    now = quorum_status(cluster)
+    if not now.active:
+        return
+    if cluster.quorum.forced and not now.forced:
+        cluster.put(replace(cluster.quorum, forced=()))
+    elif now.forced and set(now.active) - set(cluster.quorum.forced):
+        cluster.put(replace(cluster.quorum, forced=tuple(sorted({*now.active, *cluster.quorum.forced}))))
+    for record in assigned_votes(cluster, now.active):
+        cluster.put(record)
+    if cluster.profile.failures.dynamic_witness:
+        informed = now.active if len(now.active) < len(members(cluster)) else ()
+        if cluster.quorum.informed != informed:
+            cluster.put(replace(cluster.quorum, informed=informed))
+
+
+def hand_over_votes(world: World, node: NodeId) -> None:
+    """Distribute the votes before a node leaves in an orderly way."""
+    active = quorum_status(world.cluster).active
+    if node in active:
+        for record in assigned_votes(world.cluster, [one for one in active if one != node]):
+            world.cluster.put(record)

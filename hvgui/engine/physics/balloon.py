@@ -12,8 +12,8 @@ from __future__ import annotations
 import numpy as np
 from numpy.typing import NDArray
 
-from hvgui.cluster.dynamic_memory import HOT_ADD_BYTES_PER_SECOND, QUANTUM_BYTES
-from hvgui.cluster.units import MIB
+from hvgui.cluster.rules.dynamic_memory import HOT_ADD_BYTES_PER_SECOND, QUANTUM_BYTES
+from hvgui.cluster.values.units import MIB
 
 Column = NDArray[np.float64]
 Rows = NDArray[np.int64]

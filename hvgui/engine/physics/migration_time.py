@@ -1,9 +1,14 @@
-"""Estimates the duration of live migrations for many VMs at once, without simulating them.
+"""Estimates how long live migrations and quick migrations take, without simulating them.
 
 This is the pre-copy of `precopy` without page positions. Each pass sends what was dirtied during the previous one: the
 distinct pages of that much work (`dirtying`: min(W, r t) or W (1 - exp(-r t / W))). With the HYPER_V rule, a pass sends
 its whole set, so the result is exactly that of `precopy`. With the THRESHOLD rule, where the rest of a walk joins the
 next set, the two are assumed to overlap randomly.
+
+All of it is blackout. Measured on eight runs (`measured_quick_migrations.csv`): bytes / write rate + flush + bytes /
+read rate + about 0.1 s. The two rates are those of the storage path, which others may use at the same time; so the
+engine takes `state_bytes` and the fixed parts from here and lets flows decide the rest, and `blackout_seconds` is for
+an unshared path.
 """
 
 from __future__ import annotations
@@ -14,14 +19,14 @@ import msgspec
 import numpy as np
 from numpy.typing import NDArray
 
-from hvgui.cluster.memory import GuestMemory, WritePattern
-from hvgui.cluster.portable_math import expm1_each
-from hvgui.cluster.profiles import MigrationTimings, PassRule, StopRule
-from hvgui.cluster.units import PAGE_BYTES
+from hvgui.cluster.records.vm_settings import GuestMemory, WritePattern
+from hvgui.cluster.releases.profiles import MigrationTimings, PassRule, StopRule
+from hvgui.cluster.values.portable_math import expm1_each
+from hvgui.cluster.values.units import PAGE_BYTES
 
 Column = NDArray[np.float64]
 
-_MOST_PASSES = 200
+_MAX_PASSES = 200
 """A migration that hasn't finished after this many passes never does. Its blackout is that of the last pass."""
 
 
@@ -131,7 +136,7 @@ class _Course:
         # Idle pages compress better than written ones, which doesn't make the memory smaller.
         size = wire / self.wire_share * (self.timings.idle_compression / self.timings.busy_compression)
         going = np.ones(len(wire), dtype=np.bool_)
-        limit = min(self.rule.max_passes or _MOST_PASSES, _MOST_PASSES)
+        limit = min(self.rule.max_passes or _MAX_PASSES, _MAX_PASSES)
         for number in range(1, limit + 1):
             rest = self._pass(wire, going, first=number == 1)
             ends = rest < np.maximum(float(PAGE_BYTES), self._threshold)
@@ -158,3 +163,29 @@ class _Course:
         self.passes += going
         rest: Column = left + dirtied - np.minimum(overlap, left)
         return rest
+
+
+class QuickPlan(msgspec.Struct, frozen=True):
+    """The steps of a quick migration, during which the VM is unavailable."""
+
+    state_bytes: int
+    """Written by the source, then read by the target: all assigned memory, dirty or not, and the device state."""
+    flush_seconds: float
+    owner_change_seconds: float
+    """Moving the cluster group, or 0 where the disk stays where it is (a Cluster Shared Volume)."""
+    fixed_seconds: float
+
+    def blackout_seconds(self, write_bytes_per_second: float, read_bytes_per_second: float) -> float:
+        """Return how long the VM is unavailable at constant speeds."""
+        moving = self.state_bytes / write_bytes_per_second + self.state_bytes / read_bytes_per_second
+        return moving + self.flush_seconds + self.owner_change_seconds + self.fixed_seconds
+
+
+def plan_quick(assigned_bytes: int, timings: MigrationTimings, *, moves_owner: bool) -> QuickPlan:
+    """Return the steps for a guest with this much memory. `moves_owner`: its disk isn't on a shared volume."""
+    return QuickPlan(
+        state_bytes=assigned_bytes + timings.device_state_bytes,
+        flush_seconds=timings.quick_flush_seconds,
+        owner_change_seconds=timings.lun_move_seconds if moves_owner else 0.0,
+        fixed_seconds=timings.quick_fixed_seconds,
+    )

@@ -1,5 +1,4 @@
-"""The copying phase of a live migration. Memory is sent in passes while the guest is running, until little enough is
-left to pause it.
+"""The copying phase of a live migration: memory is sent in passes until little enough is left for the blackout.
 
 How a procedure drives it
 -------------------------
@@ -57,12 +56,13 @@ from collections.abc import Iterator, Sequence
 
 import msgspec
 
-from hvgui.cluster.memory import GuestMemory
-from hvgui.cluster.profiles import MigrationTimings, PassRule, StopRule
-from hvgui.cluster.units import PAGE_BYTES
-from hvgui.engine.physics import dirty_set
-from hvgui.engine.physics.dirty_set import DirtySet, DirtySpan
-from hvgui.engine.physics.dirtying import (
+from hvgui.cluster.records.vm_settings import GuestMemory
+from hvgui.cluster.releases.profiles import MigrationTimings, PassRule, StopRule
+from hvgui.cluster.values.units import PAGE_BYTES
+from hvgui.engine.physics import dirty_pages
+from hvgui.engine.physics.dirty_pages import (
+    DirtySet,
+    DirtySpan,
     WrittenRegion,
     phases_after,
     place_writers,
@@ -261,7 +261,7 @@ def end_flow(state: Precopy, bandwidth_bytes_per_second: float) -> Step:
     more = planned - state.planned_bytes
     if more > 0.0:
         return Step(StepKind.MORE, msgspec.structs.replace(state, planned_bytes=planned, flow_bytes=more))
-    left = dirty_set.after_bytes(state.walk, state.planned_bytes)
+    left = dirty_pages.after_bytes(state.walk, state.planned_bytes)
     return _gather(state, left, state.planned_bytes, bandwidth_bytes_per_second)
 
 
@@ -272,13 +272,13 @@ def sent_bytes(state: Precopy, flow_left_bytes: float) -> float:
 
 def rest_bytes(state: Precopy, flow_left_bytes: float) -> float:
     """Return how much memory would still have to be sent if the guest was paused at this moment."""
-    left = dirty_set.in_address_order(dirty_set.after_bytes(state.walk, _walked_bytes(state, flow_left_bytes)))
-    return PAGE_BYTES * dirty_set.page_count(dirty_set.union(left, _log(state)))
+    left = dirty_pages.in_address_order(dirty_pages.after_bytes(state.walk, _walked_bytes(state, flow_left_bytes)))
+    return PAGE_BYTES * dirty_pages.page_count(dirty_pages.union(left, _log(state)))
 
 
 def pass_memory_bytes(state: Precopy) -> float:
     """Return how much of the guest's memory the present pass has to copy."""
-    return PAGE_BYTES * dirty_set.page_count(state.walk)
+    return PAGE_BYTES * dirty_pages.page_count(state.walk)
 
 
 def threshold_bytes(course: Course, bandwidth_bytes_per_second: float) -> float:
@@ -338,11 +338,11 @@ def _threshold_pages(rule: PassRule, bandwidth_bytes_per_second: float) -> float
 
 def _plan(course: Course, walk: Sequence[DirtySpan], bandwidth_bytes_per_second: float, sent: float = 0.0) -> float:
     """Return how much data a pass sends until it may end."""
-    whole = dirty_set.wire_bytes(walk)
+    whole = dirty_pages.wire_bytes(walk)
     if course.rule.stop is StopRule.HYPER_V or bandwidth_bytes_per_second <= 0.0:
         return whole
     unsent = max(0.0, math.ceil(_threshold_pages(course.rule, bandwidth_bytes_per_second)) - 1.0)
-    needed = whole - dirty_set.wire_bytes(dirty_set.last_pages(walk, unsent))
+    needed = whole - dirty_pages.wire_bytes(dirty_pages.last_pages(walk, unsent))
     look = bandwidth_bytes_per_second * course.look_seconds
     if sent > 0.0 and needed - sent < course.page_bytes:
         return sent
@@ -358,11 +358,11 @@ def _gather(
 ) -> Step:
     """Combine the pages that weren't sent with those that have changed, and decide how to continue."""
     course = state.course
-    dirty = dirty_set.union(dirty_set.in_address_order(left), _log(state))
+    dirty = dirty_pages.union(dirty_pages.in_address_order(left), _log(state))
     record = _record(state, left, dirty, walked_bytes, bandwidth_bytes_per_second)
     reason = _reason_to_stop(course, record)
     cursor = left[0].first_page if left else (state.walk[-1].end_page if state.walk else 0.0)
-    walk = tuple(dirty_set.walk_from(dirty, cursor))
+    walk = tuple(dirty_pages.walk_from(dirty, cursor))
     planned = 0.0 if reason else _plan(course, walk, bandwidth_bytes_per_second)
     following = Precopy(
         course=course,
@@ -386,9 +386,9 @@ def _record(
         number=state.pass_number,
         set_bytes=round(pass_memory_bytes(state)),
         sent_bytes=round(walked_bytes),
-        unsent_bytes=round(PAGE_BYTES * dirty_set.page_count(left)),
+        unsent_bytes=round(PAGE_BYTES * dirty_pages.page_count(left)),
         dirtied_bytes=round(PAGE_BYTES * unique_pages(state.course.writers, state.work_seconds)),
-        rest_bytes=round(PAGE_BYTES * dirty_set.page_count(dirty)),
+        rest_bytes=round(PAGE_BYTES * dirty_pages.page_count(dirty)),
         work_seconds=state.work_seconds,
         bandwidth_bytes_per_second=bandwidth_bytes_per_second,
     )
@@ -409,8 +409,8 @@ def _blackout(state: Precopy, reason: StopReason) -> Blackout:
     timings = state.course.timings
     return Blackout(
         reason=reason,
-        rest_pages=dirty_set.page_count(state.walk),
-        rest_wire_bytes=math.ceil(dirty_set.wire_bytes(state.walk)),
+        rest_pages=dirty_pages.page_count(state.walk),
+        rest_wire_bytes=math.ceil(dirty_pages.wire_bytes(state.walk)),
         in_flight_bytes=round(min(state.course.lead_bytes, state.sent_before_bytes)),
         device_state_bytes=timings.device_state_bytes,
         stop_seconds=timings.stop_seconds,

@@ -1,8 +1,13 @@
-"""The disk access of all guests at once: what they need, what SANs and paths allow, and how long an operation takes.
+"""Disk access of all guests: what they need, what SANs and paths allow, latency, and growth of differencing disks.
 
 Disks serve their queues first come, first served, so under contention every guest gets the same share of its demand.
 The time of one operation is L = base / (1 - u), the mean time in an M/M/1 queue at utilization u (Kleinrock, *Queueing
 Systems*, vol. 1, 3.2). It is capped at the point where a real queue is full and its initiators hold back.
+
+The guest's writes go anywhere into the hot part of that data (`cluster.differencing`), a write touches one block, and
+the first one into a block takes the whole block of the file. Of N blocks n writes leave N exp(-n / N) untouched: the
+chance that one stays so is (1 - 1/N)^n (the saturation of `dirtying.unique_random`, in blocks). So the file grows fast
+at first and then ever more slowly, and rewriting never makes it larger than the hot part.
 """
 
 from __future__ import annotations
@@ -11,15 +16,16 @@ import msgspec
 import numpy as np
 from numpy.typing import NDArray
 
-from hvgui.cluster.ids import VmId
-from hvgui.cluster.storage import VirtualDisk
+from hvgui.cluster.records.storage import BLOCK_BYTES, VirtualDisk
+from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.portable_math import expm1
 
 Column = NDArray[np.float64]
 Rows = NDArray[np.int64]
 
 NO_WAY, DIRECT, REDIRECTED = 0, 1, 2
 """Values of `Layout.way`."""
-MOST_UTILISATION = 0.98
+MAX_UTILISATION = 0.98
 """At this utilisation latency stops rising: fifty times the base."""
 
 
@@ -111,7 +117,7 @@ def serve(
 
 def latency_seconds(base_seconds: Column | float, utilisation: Column | float) -> Column:
     """Return how long one operation takes."""
-    return np.asarray(base_seconds / (1.0 - np.minimum(utilisation, MOST_UTILISATION)), dtype=np.float64)
+    return np.asarray(base_seconds / (1.0 - np.minimum(utilisation, MAX_UTILISATION)), dtype=np.float64)
 
 
 def summed(rows: Rows, figures: Column, size: int) -> Column:
@@ -124,3 +130,11 @@ def _part(capacity: Column, wanted_there: Column) -> Column:
     with np.errstate(divide="ignore", invalid="ignore", over="ignore"):
         part = np.maximum(capacity, 0.0) / wanted_there
     return np.where(wanted_there > 0.0, np.minimum(part, 1.0), 1.0)
+
+
+def differencing_growth_bytes(rewritten_bytes: float, hot_bytes: float, writes: float) -> float:
+    """Return how much writing adds to a file that already contains `rewritten_bytes` of the frequently written data."""
+    left = hot_bytes - rewritten_bytes
+    if left <= 0.0 or writes <= 0.0:
+        return 0.0
+    return -left * expm1(-writes * BLOCK_BYTES / hot_bytes)

@@ -1,1 +1,1 @@
-"""The steps of everything that takes time, such as migrations, starting a VM or copying disks."""
+"""Carries out requests: `requests/<subject>/<name>.py` has its handlers in `<subject>/<name>.py` here."""

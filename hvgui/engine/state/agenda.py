@@ -1,15 +1,26 @@
-"""The planned events of a simulation, in their order: by time, then class, then number."""
+"""The agenda of planned events, and `@handles`, which registers the handler of a request or a planned event."""
 
 from __future__ import annotations
 
 import enum
 import heapq
-from typing import TYPE_CHECKING
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Any, TypeVar
 
 import msgspec
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
+
+K = TypeVar("K", bound=msgspec.Struct)
+R = TypeVar("R")
+
+HANDLERS: dict[type[msgspec.Struct], Callable[[World, Any], Any]] = {}
+"""Handlers by kind.
+
+A request's handler gets a world in which its check has passed, and returns the task that carries it out, if there is
+one.
+"""
 
 
 class Class(enum.IntEnum):
@@ -57,3 +68,13 @@ class Agenda:
     def pop(self) -> Item:
         """Remove the next event and return it."""
         return heapq.heappop(self.heap)
+
+
+def handles(kind: type[K]) -> Callable[[Callable[[World, K], R]], Callable[[World, K], R]]:
+    """Register a function as the handler of a kind."""
+
+    def enter(handler: Callable[[World, K], R]) -> Callable[[World, K], R]:
+        HANDLERS[kind] = handler
+        return handler
+
+    return enter

@@ -13,19 +13,21 @@ import numpy as np
 from numpy.typing import NDArray
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.guest_systems import (
-    MOST_EMULATED_IOPS,
-    MOST_EMULATED_NETWORK_BYTES_PER_SECOND,
-    emulation_processors,
+from hvgui.cluster.records.vm_settings import Load, LoadCurve
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.releases.processors import Processor
+from hvgui.cluster.releases.profiles import Limits
+from hvgui.cluster.rules.guests import MAX_EMULATED_IOPS, MAX_EMULATED_NETWORK_BYTES_PER_SECOND, emulation_processors
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.engine.physics.guest_load import (
+    Claims,
+    Curves,
+    Use,
+    processor_capacity,
+    processor_overhead,
+    share_processors,
 )
-from hvgui.cluster.ids import NodeId, VmId
-from hvgui.cluster.load import Load, LoadCurve
-from hvgui.cluster.machines import VirtualMachine, VmState
-from hvgui.cluster.nodes import Processor
-from hvgui.cluster.profiles import Limits
-from hvgui.cluster.units import NANOSECONDS
-from hvgui.engine.physics.guests import Curves, Use
-from hvgui.engine.physics.processors import Claims, capacity, overhead, share_out
 
 Column = NDArray[np.float64]
 _FEW = 32
@@ -202,8 +204,8 @@ class Guests:
 
     def _build(self, node: NodeId, processor: Processor, limits: Limits) -> None:
         logical = limits.used_logical_processors(processor.logical)
-        self._capacities[node] = capacity(processor, logical)
-        self._logical[node], self._translation[node] = logical, overhead(processor)
+        self._capacities[node] = processor_capacity(processor, logical)
+        self._logical[node], self._translation[node] = logical, processor_overhead(processor)
 
     def set_burden(self, node: NodeId, processors: float) -> None:
         """Set how many processors a node uses itself, to compress memory for live migrations."""
@@ -241,12 +243,12 @@ class Guests:
     @property
     def most_iops(self) -> Column:
         """Return the maximum disk operations per second of each VM. Emulated devices are slow."""
-        return np.where(self._with_drivers, np.inf, MOST_EMULATED_IOPS)
+        return np.where(self._with_drivers, np.inf, MAX_EMULATED_IOPS)
 
     @property
     def most_network_bytes_per_second(self) -> Column:
         """Return the maximum speed of each VM's network adapters."""
-        return np.where(self._with_drivers, np.inf, MOST_EMULATED_NETWORK_BYTES_PER_SECOND)
+        return np.where(self._with_drivers, np.inf, MAX_EMULATED_NETWORK_BYTES_PER_SECOND)
 
     def forget_curves(self) -> None:
         """Read the load curves again, because a load has changed."""
@@ -293,7 +295,7 @@ class Guests:
         wanted = self.wanted(Use.CPU, tick, cluster, seed)
         row = tick % most
         wants = np.minimum(wanted[row : row + self._span], self._limit) * (self._vcpus * self._active)
-        delivered = share_out(wants, self._owner, self._left_for_guests(), self._claims())
+        delivered = share_processors(wants, self._owner, self._left_for_guests(), self._claims())
         usual = self._curves[Use.CPU].usual * self._vcpus
         with np.errstate(divide="ignore", invalid="ignore"):
             pace = np.where(usual > 0.0, delivered / usual, self._active)

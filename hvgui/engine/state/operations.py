@@ -1,4 +1,4 @@
-"""Follows operations, which are work on a node, a volume or a LUN, until they are finished.
+"""Follows operations on nodes, volumes and LUNs until they finish, and remembers finished tasks.
 
 =======================================  ==============================================================================
 Request                                  It ends when
@@ -25,28 +25,28 @@ no time.
 
 from __future__ import annotations
 
-from collections.abc import Callable
+import math
+from collections.abc import Callable, Iterable, Sequence
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from hvgui.cluster.events import Event, Level
-from hvgui.cluster.ids import NodeId, TaskId
-from hvgui.cluster.maintenance import PlanState
-from hvgui.cluster.nodes import DrainState, Node, NodeState, ServiceState
-from hvgui.cluster.operations import Operation
-from hvgui.cluster.storage import VolumeState
-from hvgui.cluster.tasks import TaskKind, TaskState
-from hvgui.cluster.terms import in_terms_of
-from hvgui.cluster.units import format_seconds, in_seconds
-from hvgui.requests.faults import ResumeNode
-from hvgui.requests.joining import why_it_waits
-from hvgui.requests.leaving import still_there
-from hvgui.requests.request import Request, node_name, node_names
-from hvgui.requests.shutdowns import ShutDownCluster, StartCluster
-from hvgui.requests.snapshot_merges import why_pending
-from hvgui.requests.storage_names import lun_name, vm_names, volume_name
-from hvgui.requests.volume_requests import users_of
+from hvgui.cluster.records.events import Event, Level
+from hvgui.cluster.records.nodes import DrainState, Node, NodeState, ServiceState
+from hvgui.cluster.records.settings import PlanState
+from hvgui.cluster.records.storage import VolumeState
+from hvgui.cluster.records.tasks import EndedTask, Operation, Task, TaskKind, TaskState
+from hvgui.cluster.releases.profiles import in_terms_of
+from hvgui.cluster.values.ids import NodeId, TaskId, VmId
+from hvgui.cluster.values.units import format_seconds, in_seconds
+from hvgui.requests.checks.drain_checks import still_there
+from hvgui.requests.core.problems import lun_name, vm_names, volume_name
+from hvgui.requests.core.request import Request, node_name, node_names
+from hvgui.requests.nodes.membership import why_node_waits
+from hvgui.requests.nodes.pause_and_drain import ResumeNode
+from hvgui.requests.nodes.shutdown import ShutDownCluster, StartCluster
+from hvgui.requests.storage.shared_volumes import users_of
+from hvgui.requests.vms.snapshots import why_pending
 
 if TYPE_CHECKING:
     from hvgui.cluster.cluster import Cluster
@@ -54,6 +54,27 @@ if TYPE_CHECKING:
 
 End = tuple[TaskState, str]
 _GONE: End = (TaskState.CANCELLED, "The object no longer exists.")
+
+# Snapshots
+
+
+_FOR_A_PERSON = frozenset({"not-off", "branches", "put-off"})
+"""Reasons for unmerged files that only a user can fix. For other reasons, the merge waits automatically."""
+
+AT_ONCE = {
+    "take-snapshot": "snapshot-taken",
+    "apply-snapshot": "snapshot-applied",
+    "revert": "snapshot-applied",
+    "add-disks": "disks-added",
+    "record-export": "vm-exported",
+}
+"""By the request's name, the code of the event that reports its result. An error means that it failed."""
+
+MAX_ENDED = 1_000
+"""How many finished tasks are remembered, regardless of cluster size. The window lists the same number."""
+WITH_PASSES = 6
+"""How many migrations per VM keep their passes for graphs. Passes take the most space."""
+_MAX_NS = 2**62
 
 
 def begin(world: World, request: Request) -> TaskId | None:
@@ -162,7 +183,7 @@ def _cluster_started(world: World, operation: Operation) -> End | None:
     out = [node.id for node in nodes if not node.is_up]
     if len(out) == len(nodes):
         waiting = next((node.id for node in nodes if node.state is NodeState.ISOLATED), None)
-        why = "" if waiting is None else why_it_waits(cluster, waiting)
+        why = "" if waiting is None else why_node_waits(cluster, waiting)
         return TaskState.FAILED, f"{cluster.name} didn't start. {why}".rstrip()
     took = format_seconds(in_seconds(world.now_ns - operation.asked_ns))
     without = f", without {node_names(cluster, out)}" if out else ""
@@ -260,13 +281,6 @@ def _owned(world: World, operation: Operation, name: str, owner: NodeId | None) 
     return TaskState.FAILED, f"Can't move {name} to {to} because the node can't access it."
 
 
-# Snapshots
-
-
-_FOR_A_PERSON = frozenset({"not-off", "branches", "put-off"})
-"""Reasons for unmerged files that only a user can fix. For other reasons, the merge waits automatically."""
-
-
 def _merged(world: World, operation: Operation) -> End | None:
     vm = world.cluster.vms.get(operation.vm) if operation.vm is not None else None
     if vm is None:
@@ -300,7 +314,7 @@ def waits_for(cluster: Cluster, operation: Operation) -> str:
         verb = "is" if len(left) == 1 else "are"
         return f"{vm_names(cluster, left)} {verb} still on {node.name}." if left else ""
     if node.state is NodeState.ISOLATED:
-        return why_it_waits(cluster, node.id)
+        return why_node_waits(cluster, node.id)
     return "" if node.has_power else f"{node.name} is {node.state_words}."
 
 
@@ -325,11 +339,76 @@ ENDINGS: dict[str, Callable[[World, Operation], End | None]] = {
 }
 """By request name: a function that returns the result, or None if the operation isn't finished."""
 
-AT_ONCE = {
-    "take-snapshot": "snapshot-taken",
-    "apply-snapshot": "snapshot-applied",
-    "revert": "snapshot-applied",
-    "add-disks": "disks-added",
-    "record-export": "vm-exported",
-}
-"""By the request's name, the code of the event that reports its result. An error means that it failed."""
+
+def remember_task(world: World, task: Task) -> None:
+    """Remember a finished task."""
+    world.ended[task.id] = _named(world, task)
+    if len(world.ended) > MAX_ENDED:
+        oldest = world.ended.pop(next(iter(world.ended))).task
+        if _has_passes(oldest):
+            _drop_first(world, oldest.vm)
+    if _has_passes(task):
+        world.drawn[task.vm] = drawn = (*world.drawn.get(task.vm, ()), task.id)
+        if len(drawn) > WITH_PASSES:
+            older = world.ended[drawn[0]]
+            world.ended[drawn[0]] = replace(older, task=_without_passes(older.task))
+            _drop_first(world, task.vm)
+
+
+def _drop_first(world: World, vm: VmId) -> None:
+    rest = world.drawn.pop(vm)[1:]
+    if rest:
+        world.drawn[vm] = rest
+
+
+def with_passes(ended: Iterable[EndedTask]) -> dict[VmId, tuple[TaskId, ...]]:
+    """Return the migrations of each VM whose passes are remembered, oldest first."""
+    found: dict[VmId, tuple[TaskId, ...]] = {}
+    for one in ended:
+        if _has_passes(one.task):
+            found[one.task.vm] = (*found.get(one.task.vm, ()), one.task.id)
+    return found
+
+
+def _has_passes(task: Task) -> bool:
+    return task.result is not None and bool(task.result.memory_passes)
+
+
+def _without_passes(task: Task) -> Task:
+    return task if task.result is None else replace(task, result=replace(task.result, memory_passes=()))
+
+
+def ended_by_now(world: World) -> tuple[EndedTask, ...]:
+    """Return all finished tasks, including those whose result isn't final yet."""
+    return (*world.ended.values(), *(_named(world, one.task) for one in world.recoveries.values()))
+
+
+def _named(world: World, task: Task) -> EndedTask:
+    vm = world.cluster.vms.get(task.vm)
+    return EndedTask(task, vm.name if vm is not None else "")
+
+
+def ended_task_by_id(ended: Sequence[EndedTask], last_task: int) -> dict[TaskId, EndedTask]:
+    """Return the remembered tasks by ID. Raises ValueError if they are invalid."""
+    found = {one.task.id: one for one in ended}
+    if (
+        len(found) != len(ended)
+        or len(found) > MAX_ENDED
+        or not all(_makes_sense(one.task, last_task) for one in ended)
+    ):
+        raise ValueError("The checkpoint is damaged: a finished task isn't valid.")
+    return found
+
+
+def _makes_sense(task: Task, last_task: int) -> bool:
+    moments = [task.asked_ns, task.started_ns or 0, task.ended_ns or 0]
+    figures = [0.0]
+    if task.result is not None:
+        figures = [task.result.duration_seconds, task.result.blackout_seconds, task.result.stall_seconds]
+        moments += [moment for one in task.result.memory_passes for moment in (one.started_ns, one.ended_ns)]
+    return (
+        0 <= task.id <= last_task
+        and task.state.has_ended
+        and all(0 <= moment < _MAX_NS for moment in moments)
+        and all(math.isfinite(figure) for figure in figures)
+    )

@@ -1,22 +1,21 @@
-"""The base of all procedures, which are things that take time. Timers, data transfers and failures move them to their
-next step."""
+"""The base of all procedures: work that takes time, which timers, transfers and failures move to its next step."""
 
 from __future__ import annotations
 
-from typing import TYPE_CHECKING, ClassVar, TypeVar
+from typing import TYPE_CHECKING, Any, ClassVar, TypeVar
 
 import msgspec
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import LinkKey
-from hvgui.cluster.ids import NodeId, TaskId, VmId
-from hvgui.cluster.storage import VirtualDisk
-from hvgui.cluster.switch_table import ports
-from hvgui.cluster.units import NANOSECONDS, nanoseconds
-from hvgui.engine.state.agenda import AgendaEntry, Class
-from hvgui.engine.state.handlers import handles
-from hvgui.engine.state.under_way import Before
-from hvgui.requests.cancelling import CancelRequest
+from hvgui.cluster.records.storage import VirtualDisk
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.switches import ports
+from hvgui.cluster.values.ids import NodeId, TaskId, VmId
+from hvgui.cluster.values.units import NANOSECONDS, nanoseconds
+from hvgui.engine.state import streams
+from hvgui.engine.state.agenda import AgendaEntry, Class, handles
+from hvgui.engine.state.in_progress import Before
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
@@ -152,13 +151,6 @@ def seconds_since(world: World, moment_ns: int) -> float:
     return (world.now_ns - moment_ns) / NANOSECONDS
 
 
-@handles(CancelRequest)
-def cancel(world: World, request: CancelRequest) -> TaskId:
-    """Cancel a task."""
-    world.procedures[request.task].cancel(world)
-    return request.task
-
-
 def announce_new_port(world: World, procedure: Procedure) -> None:
     """Report the ARP packet with which a VM that runs on another node now corrects the table of the switch."""
     cluster = world.cluster
@@ -176,3 +168,15 @@ def announce_new_port(world: World, procedure: Procedure) -> None:
             f"{plugged[before]} to port {plugged[after]}"
         )
         world.tell("switch-learned", text, vm=vm.id, node=procedure.target, task=procedure.task)
+
+
+def procedure_fields(world: World, task: TaskId, vm: VirtualMachine, target: NodeId) -> dict[str, Any]:
+    """Return the values that every procedure keeps from its beginning."""
+    return {
+        "task": task,
+        "vm": vm.id,
+        "source": vm.owner,
+        "target": target,
+        "started_ns": world.now_ns,
+        "stalls_before": streams.stream_before(world, vm.id),
+    }

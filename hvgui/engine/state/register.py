@@ -1,4 +1,10 @@
-"""Changes the records of VMs and tasks. All changes are made here, so that tables, streams and sums stay up to date."""
+"""Changes the records of VMs and tasks, and keeps owners, starts, volume space, tables and streams up to date.
+
+A VM that boots alone takes the platform's `boot_seconds`. With other VMs, that time is multiplied by the factor by
+which the booting VMs' demand exceeds their node's processors or their SAN's operations per second. The factor is
+calculated when the boot begins, so the first VM of a boot storm is back soon, and the last one when the work of all is
+done.
+"""
 
 from __future__ import annotations
 
@@ -6,24 +12,45 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from hvgui.cluster.clients import Clients
-from hvgui.cluster.events import Level
-from hvgui.cluster.guest_identity import computer_name_of
-from hvgui.cluster.ids import NetworkId, NodeId, TaskId, VmId
-from hvgui.cluster.mac_pools import free_macs, is_in_pool
-from hvgui.cluster.machines import NetworkAdapter, VirtualMachine, VmState
-from hvgui.cluster.releases import compatible_features
-from hvgui.cluster.shared_disks import attached_again
-from hvgui.cluster.snapshots import taken_up_again
-from hvgui.cluster.tasks import MigrationResult, Phase, Task, TaskKind, TaskState
-from hvgui.engine.state import boots, recovery, streams, volume_space
-from hvgui.requests.twins import twins
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.snapshots import taken_up_again
+from hvgui.cluster.records.storage import Lun, Volume
+from hvgui.cluster.records.tasks import MigrationResult, Phase, Task, TaskKind, TaskState
+from hvgui.cluster.records.vm_settings import Clients, NetworkAdapter
+from hvgui.cluster.records.vms import (
+    VirtualMachine,
+    VmState,
+    computer_name_of,
+    memory_file_bytes,
+    memory_file_lun,
+    memory_file_volume,
+)
+from hvgui.cluster.releases.profiles import MigrationTimings
+from hvgui.cluster.rules.live_migration import migration_timings
+from hvgui.cluster.rules.storage_access import attached_again, guest_slowdown, handover_delay_seconds
+from hvgui.cluster.rules.switches import free_macs, is_in_pool
+from hvgui.cluster.rules.versions import compatible_features
+from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, TaskId, VmId, VolumeId
+from hvgui.cluster.values.units import format_bytes
+from hvgui.engine.physics.guest_load import processor_capacity
+from hvgui.engine.state import streams
+from hvgui.requests.checks.migration_checks import own_luns
+from hvgui.requests.checks.new_vm_checks import duplicate_guests
+from hvgui.requests.checks.storage_checks import CRITICAL_FREE_BYTES, LOW_SHARE
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
 
-
 NO_CLIENTS = Clients()
+
+_LEVELS = {
+    TaskState.SUCCEEDED: Level.INFORMATION,
+    TaskState.CANCELLED: Level.INFORMATION,
+    TaskState.FAILED: Level.ERROR,
+}
+
+_NO_SAN = SanId(-1)
 
 
 def keep_vm(world: World, vm: VirtualMachine) -> None:
@@ -32,7 +59,7 @@ def keep_vm(world: World, vm: VirtualMachine) -> None:
     if vm.lacks_room and vm.state is not VmState.PAUSED_CRITICAL:
         vm = replace(vm, lacks_room=False)
     world.cluster.put(vm)
-    volume_space.follow_memory_file(world, before, vm)
+    follow_memory_file(world, before, vm)
     if before is not None and before.owner != vm.owner and vm.adapters:
         world.macs_from.setdefault(vm.id, before.owner)
     if not vm.is_awaited:
@@ -60,7 +87,7 @@ def _call_coordinators(world: World, vm: VirtualMachine) -> None:
 
 def _tell_of_twins(world: World, vm: VirtualMachine) -> None:
     """Warn that a guest conflicts with another one that has the same computer name and SID."""
-    names = [world.cluster.vms[one].name for one in twins(world.cluster, vm)]
+    names = [world.cluster.vms[one].name for one in duplicate_guests(world.cluster, vm)]
     if names:
         text = (
             f"{vm.name} and {', '.join(names[:3])} run in the same network with the same computer name "
@@ -72,7 +99,7 @@ def _tell_of_twins(world: World, vm: VirtualMachine) -> None:
 def add_vm(world: World, vm: VirtualMachine) -> None:
     """Add a VM that isn't running."""
     world.cluster.put(vm)
-    volume_space.follow_memory_file(world, None, vm)
+    follow_memory_file(world, None, vm)
     world.guests.grow(world.cluster.vm_rows)
     world.memory.grow(world.cluster.vm_rows)
     world.layout = None
@@ -88,7 +115,7 @@ def remove_vm(world: World, vm: VmId) -> None:
     world.homeless.pop(vm, None)
     # VMs that are being saved to make room for it will restart anyway.
     world.preempted.update({one: one for one, to in world.preempted.items() if to == vm})
-    volume_space.follow_memory_file(world, world.cluster.vms[vm], None)
+    follow_memory_file(world, world.cluster.vms[vm], None)
     world.uncounted_bytes.pop(vm, None)
     world.macs_from.pop(vm, None)
     world.cluster.remove_vm(vm)
@@ -257,13 +284,6 @@ def release(world: World, task: TaskId) -> None:
     world.cluster.put(replace(world.cluster.tasks[task], reserved_bytes=0))
 
 
-_LEVELS = {
-    TaskState.SUCCEEDED: Level.INFORMATION,
-    TaskState.CANCELLED: Level.INFORMATION,
-    TaskState.FAILED: Level.ERROR,
-}
-
-
 def end_task(
     world: World, task_id: TaskId, state: TaskState, message: str, result: MigrationResult | None = None
 ) -> None:
@@ -282,13 +302,173 @@ def end_task(
     procedure = world.procedures.pop(task_id)
     world.waiting.pop(task_id, None)
     world.short.pop(task_id, None)
-    boots.end(world, task_id)
+    end_boot(world, task_id)
     vm = world.cluster.vms.get(task.vm)
     if vm is not None and vm.task == task_id:
         keep_vm(world, replace(vm, task=None))
     code = f"{task.kind.value}-{state.value}"
     world.tell(code, message, _LEVELS[state], vm=task.vm, node=task.target, task=task_id)
-    recovery.task_ended(world, task, procedure.stalls_before)
+    streams.task_ended(world, task, procedure.stalls_before)
     world.freed[task.source] = world.freed[task.target] = None
     if vm is not None:
         world.suspects[vm.id] = None
+
+
+def lun_move_seconds(cluster: Cluster, vm: VirtualMachine) -> float:
+    """Return how long it takes to move the VM's dedicated LUNs to another node."""
+    return cluster.profile.timings.lun_move_seconds if own_luns(cluster, vm) else 0.0
+
+
+def timings_for(cluster: Cluster, vm: VirtualMachine) -> MigrationTimings:
+    """Return the durations of a migration, including the move of dedicated LUNs and the wait for slow storage."""
+    timings, more = migration_timings(cluster, vm), lun_move_seconds(cluster, vm)
+    more += handover_delay_seconds(cluster, vm.disks)
+    if not more:
+        return timings
+    return replace(timings, storage_handover_seconds=timings.storage_handover_seconds + more)
+
+
+def taken_in(vm: VirtualMachine, node: NodeId) -> VirtualMachine:
+    """Return the VM with another owner after a failure or a drain. It remembers the preferred owner that it came
+    from."""
+    order, home = vm.preferred_owners, vm.fails_back_to
+    if vm.owner == node or vm.owner not in order:
+        return replace(vm, owner=node)
+    if home is None or home not in order or order.index(vm.owner) < order.index(home):
+        home = vm.owner
+    return replace(vm, owner=node, fails_back_to=home)
+
+
+def change_owner(world: World, vm: VirtualMachine) -> None:
+    """Give a VM to its new owner, with its LUNs."""
+    for lun in own_luns(world.cluster, vm):
+        world.cluster.put(replace(world.cluster.luns[lun], owner=vm.owner))
+        world.layout = None
+        for other in world.cluster.vms_on_lun(lun):
+            _take_along(world, vm, world.cluster.vms[other])
+    resume(world, vm)
+
+
+def _take_along(world: World, vm: VirtualMachine, other: VirtualMachine) -> None:
+    """Move stopped VMs with the LUN that they share."""
+    if other.id != vm.id and other.owner != vm.owner and not other.state.holds_memory and other.task is None:
+        keep_vm(world, replace(other, owner=vm.owner))
+        if other.id in world.lost:
+            # Its new node may have capacity that the previous one lacked.
+            world.hopeful[other.id] = None
+
+
+def home_of(cluster: Cluster, vm: VirtualMachine) -> tuple[Volume | None, Lun] | None:
+    """Return the volume and LUN for a VM's saved state: those of its first shared disk. None: it has none."""
+    for disk in vm.disks:
+        volume = cluster.volumes[disk.volume] if disk.volume is not None else None
+        lun = volume.lun if volume is not None else disk.lun
+        if lun is not None:
+            return volume, cluster.luns[lun]
+    return None
+
+
+def begin_boot(world: World, task: TaskId, vm: VirtualMachine) -> float:
+    """Begin to start a VM. Returns how long it will take, in seconds."""
+    cluster = world.cluster
+    alone, rules = cluster.profile.timings.boot_seconds * guest_slowdown(cluster, vm.disks), cluster.profile.failures
+    if not rules.starts_at_once:
+        return alone
+    san = next((cluster.luns[lun].san for lun in _luns_of(world, vm)), _NO_SAN)
+    world.boots[task] = (vm.owner, san)
+    on_node = world.boots_on[vm.owner] = world.boots_on.get(vm.owner, 0) + 1
+    from_san = world.boots_from[san] = world.boots_from.get(san, 0) + 1
+    wanted = on_node * rules.boot_processors / processor_capacity(cluster.nodes[vm.owner].processor)
+    if san != _NO_SAN:
+        wanted = max(wanted, from_san * rules.boot_iops / cluster.sans[san].iops)
+    return alone * max(1.0, wanted)
+
+
+def shutdown_seconds(world: World, vm: VirtualMachine) -> float:
+    """Return how long a guest takes to shut down."""
+    return world.cluster.profile.timings.shutdown_seconds * guest_slowdown(world.cluster, vm.disks)
+
+
+def end_boot(world: World, task: TaskId) -> None:
+    """Stop counting a VM whose start is finished."""
+    place = world.boots.pop(task, None)
+    if place is not None:
+        world.boots_on[place[0]] -= 1
+        world.boots_from[place[1]] -= 1
+
+
+def has_boot_slot(world: World, node: NodeId) -> bool:
+    """Return whether the cluster may start another VM on a node by itself."""
+    most = world.cluster.profile.failures.starts_at_once
+    return not most or world.boots_on.get(node, 0) < most
+
+
+def _luns_of(world: World, vm: VirtualMachine) -> list[LunId]:
+    volumes = world.cluster.volumes
+    found = (volumes[disk.volume].lun if disk.volume is not None else disk.lun for disk in vm.disks)
+    return [lun for lun in found if lun is not None]
+
+
+def follow_memory_file(world: World, before: VirtualMachine | None, after: VirtualMachine | None) -> None:
+    """Count the memory file of a VM whose record has changed. None: there was no such VM, or there is none anymore."""
+    profile, vm = world.cluster.profile, after or before
+    if vm is None:
+        return
+    old, was_on = (0, None) if before is None else (memory_file_bytes(profile, before), memory_file_volume(before))
+    new, is_on = (0, None) if after is None else (memory_file_bytes(profile, after), memory_file_volume(after))
+    has_stopped = after is None or not after.state.holds_memory or not new
+    if old != new:
+        _watch_lun(world, memory_file_lun(vm), new - old, may_help=has_stopped)
+    if (old, was_on) == (new, is_on):
+        return
+    counted = old - world.uncounted_bytes.pop(vm.id, 0)
+    if was_on != is_on:
+        _count(world, was_on, -counted, may_help=True)
+        counted = 0
+    if after is None or after.state is not VmState.CRITICAL or was_on != is_on:
+        # Dynamic Memory changes thousands of files per second, so VMs that wait for space aren't rechecked each time.
+        counted += _count(world, is_on, new - counted, may_help=has_stopped)
+    if counted != new:
+        world.uncounted_bytes[vm.id] = new - counted
+
+
+def _count(world: World, volume_id: VolumeId | None, more_bytes: int, *, may_help: bool) -> int:
+    """Change the used space of a volume, limited by its free space. Returns the actual change."""
+    volume = None if volume_id is None else world.cluster.volumes.get(volume_id)
+    if volume is None or not more_bytes:
+        return more_bytes
+    used = min(volume.size_bytes, max(0, volume.used_bytes + more_bytes))
+    world.cluster.put(replace(volume, used_bytes=used))
+    before, after = volume.size_bytes - volume.used_bytes, volume.size_bytes - used
+    is_awaited = may_help and more_bytes < 0 and bool(world.homeless)
+    if is_awaited or (before < CRITICAL_FREE_BYTES) != (after < CRITICAL_FREE_BYTES):
+        world.storage_changed[volume.lun] = None
+    warn_if_low(world, volume.name, volume.size_bytes, before, after)
+    return min(more_bytes, before)
+
+
+def _watch_lun(world: World, lun_id: LunId | None, more_bytes: int, *, may_help: bool) -> None:
+    """Follow up on a changed memory file on a dedicated LUN, whose used space follows from the records."""
+    lun = None if lun_id is None else world.cluster.luns.get(lun_id)
+    if lun is None:
+        return
+    after = lun.size_bytes - world.cluster.lun_used_bytes(lun.id)
+    is_awaited = may_help and more_bytes < 0 and bool(world.homeless)
+    if is_awaited or min(after, after + more_bytes) < CRITICAL_FREE_BYTES:
+        world.storage_changed[lun.id] = None
+    if after > 0:  # On a full LUN the file hasn't grown by that much.
+        warn_if_low(world, lun.name, lun.size_bytes, after + more_bytes, after)
+
+
+def warn_if_low(world: World, name: str, size_bytes: int, before_bytes: int, after_bytes: int) -> None:
+    """Report once that a volume or LUN is almost full."""
+    low = LOW_SHARE * size_bytes
+    if before_bytes >= low > after_bytes:
+        text = f"{name} is almost full: {format_bytes(max(0, after_bytes))} of {format_bytes(size_bytes)} is free."
+        then = "A virtual machine is paused when its disk has to grow and finds no room."
+        if world.cluster.profile.failures.full_volume_pauses_all:
+            then = (
+                f"Virtual machines whose disks grow there are paused when less than "
+                f"{format_bytes(CRITICAL_FREE_BYTES)} is free."
+            )
+        world.tell("storage-low", f"{text} {then} Free some space.", Level.WARNING)

@@ -1,4 +1,4 @@
-"""The video streams from VMs to clients.
+"""The video streams from VMs to clients, and how long a migration interrupts them.
 
 A stream's flow never ends; it asks for all it can get while the player's buffer fills and for the bit rate once it is
 full. Its agenda entry is the player's next edge.
@@ -10,23 +10,25 @@ from typing import TYPE_CHECKING
 
 import msgspec
 
-from hvgui.cluster.clients import VideoStream
-from hvgui.cluster.events import Level
-from hvgui.cluster.ids import VmId
-from hvgui.cluster.machines import VirtualMachine, VmState
-from hvgui.cluster.networks import NetworkRole
-from hvgui.cluster.switch_lookup import has_switch
-from hvgui.cluster.units import format_seconds
-from hvgui.engine.physics import video
-from hvgui.engine.physics.video import Mode, Player
-from hvgui.engine.state import recovery
-from hvgui.engine.state.agenda import AgendaEntry, Class
+from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.network import NetworkRole
+from hvgui.cluster.records.tasks import Task
+from hvgui.cluster.records.vm_settings import VideoStream
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.switches import has_switch
+from hvgui.cluster.values.ids import TaskId, VmId
+from hvgui.cluster.values.units import NANOSECONDS, format_seconds
+from hvgui.engine.physics import clients
+from hvgui.engine.physics.clients import Mode, Player, stall_seconds_at
+from hvgui.engine.state.agenda import AgendaEntry, Class, handles
 from hvgui.engine.state.flows import stream_owner
-from hvgui.engine.state.handlers import handles
-from hvgui.engine.state.under_way import Stream
+from hvgui.engine.state.in_progress import Before, Recovery, Stream
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
+
+PATIENCE_NS = 60 * NANOSECONDS
+"""A stall that lasts longer than this after a migration is no longer attributed to it."""
 
 
 class StreamDue(AgendaEntry, frozen=True, gc=False, tag="stream"):
@@ -44,8 +46,8 @@ def first_stream(world: World, vm: VirtualMachine, film: VideoStream) -> Stream:
     """Return the video stream of a VM at the beginning of a simulation."""
     link = _link(world, vm) if _answers(world, vm) else None
     if link is None:
-        return Stream(video.waiting(film, world.now_ns))
-    player = video.watching(film, world.now_ns)
+        return Stream(clients.waiting(film, world.now_ns))
+    player = clients.watching(film, world.now_ns)
     return Stream(player, world.flows.open(stream_owner(vm.id), (link,), player.wanted_bytes_per_second), link)
 
 
@@ -55,19 +57,19 @@ def follow(world: World, vm: VirtualMachine) -> None:
     if wanted is None:
         if stream is not None:
             _disconnect(world, vm.id, stream)
-            recovery.stream_plays(world, vm.id)
+            stream_plays(world, vm.id)
             del world.streams[vm.id]
         return
     if stream is None:
-        stream = world.streams[vm.id] = Stream(video.waiting(wanted, world.now_ns))
+        stream = world.streams[vm.id] = Stream(clients.waiting(wanted, world.now_ns))
     link = _link(world, vm) if _answers(world, vm) else None
     if stream.flow is not None and link != stream.link:
         stream = _disconnect(world, vm.id, stream)
     if stream.player.video != wanted:
         stream = _with_player(world, vm.id, stream, _another_film(stream.player, wanted, world.now_ns))
     if vm.state is VmState.OFF and stream.player.mode is not Mode.WAITING:
-        stream = _with_player(world, vm.id, stream, video.closed(stream.player, world.now_ns))
-        recovery.stream_plays(world, vm.id)
+        stream = _with_player(world, vm.id, stream, clients.closed(stream.player, world.now_ns))
+        stream_plays(world, vm.id)
     if link is not None and stream.flow is None:
         row = world.flows.open(stream_owner(vm.id), (link,), stream.player.wanted_bytes_per_second)
         world.streams[vm.id] = msgspec.structs.replace(stream, flow=row, link=link)
@@ -76,15 +78,15 @@ def follow(world: World, vm: VirtualMachine) -> None:
 def rate_changed(world: World, vm: VmId, bytes_per_second: float) -> None:
     """Update a video stream, because its speed has changed."""
     stream = world.streams[vm]
-    _with_player(world, vm, stream, video.deliver(stream.player, bytes_per_second, world.now_ns))
+    _with_player(world, vm, stream, clients.deliver(stream.player, bytes_per_second, world.now_ns))
 
 
 @handles(StreamDue)
-def due(world: World, entry: StreamDue) -> None:
+def stream_due(world: World, entry: StreamDue) -> None:
     """Update a video stream, because its buffer is empty, full or sufficient."""
     stream = world.streams[entry.vm]
     before = stream.player
-    player = video.pass_edge(before, world.now_ns)
+    player = clients.pass_edge(before, world.now_ns)
     _with_player(world, entry.vm, stream, player)
     _tell(world, world.cluster.vms[entry.vm], before, player)
 
@@ -98,7 +100,7 @@ def _tell(world: World, vm: VirtualMachine, before: Player, after: Player) -> No
             vm=vm.id,
         )
     elif before.mode is Mode.STALLED:
-        recovery.stream_plays(world, vm.id)
+        stream_plays(world, vm.id)
         length = format_seconds(after.ended_stall_seconds - before.ended_stall_seconds)
         world.tell("stream-plays", f"The video stream from {vm.name} continues after {length}", vm=vm.id)
 
@@ -109,7 +111,7 @@ def _with_player(world: World, vm: VmId, stream: Stream, player: Player) -> Stre
     world.streams[vm] = stream
     if stream.flow is not None:
         world.flows.sharing.set_cap(stream.flow, player.wanted_bytes_per_second)
-    edge = video.next_edge_ns(player)
+    edge = clients.next_edge_ns(player)
     if edge is not None:
         world.agenda.add(max(edge, world.now_ns), Class.STREAM, StreamDue(vm, stream.stamp))
     return stream
@@ -120,12 +122,12 @@ def _disconnect(world: World, vm: VmId, stream: Stream) -> Stream:
         return stream
     world.flows.close(stream.flow)
     stream = msgspec.structs.replace(stream, flow=None, link=None)
-    return _with_player(world, vm, stream, video.deliver(stream.player, 0.0, world.now_ns))
+    return _with_player(world, vm, stream, clients.deliver(stream.player, 0.0, world.now_ns))
 
 
 def _another_film(player: Player, wanted: VideoStream, now_ns: int) -> Player:
     """Return the client with other stream settings. The buffer is kept as far as possible."""
-    kept = min(video.buffer_at(player, now_ns), wanted.buffer_seconds)
+    kept = min(clients.buffer_at(player, now_ns), wanted.buffer_seconds)
     return msgspec.structs.replace(player, video=wanted, since_ns=now_ns, buffer_seconds=kept)
 
 
@@ -145,3 +147,58 @@ def _link(world: World, vm: VirtualMachine) -> int | None:
         if network.role is NetworkRole.CLUSTER_AND_CLIENT:
             return world.rows.up((vm.owner, network.id))
     return None
+
+
+class RecoveryDue(AgendaEntry, frozen=True, gc=False, tag="recovery"):
+    """Time to stop waiting for a video stream after a migration."""
+
+    task: TaskId
+
+    def counts(self, world: World) -> bool:
+        return self.task in world.recoveries
+
+
+def stream_before(world: World, vm: VmId) -> Before:
+    """Return how long the VM's video stream was interrupted so far."""
+    stream = world.streams.get(vm)
+    if stream is None:
+        return Before()
+    return Before(stream.player.stalls, stall_seconds_at(stream.player, world.now_ns))
+
+
+def task_ended(world: World, task: Task, stalls: Before) -> None:
+    """Report a finished task, at once or when its video stream plays again."""
+    if task.result is None:
+        world.news.append(task)
+        return
+    recovery = Recovery(task, stalls)
+    stream = world.streams.get(task.vm)
+    if stream is None or stream.player.mode is not Mode.STALLED:
+        _tell_recovery(world, recovery)
+        return
+    world.recoveries[task.id] = recovery
+    world.agenda.add(world.now_ns + PATIENCE_NS, Class.STREAM, RecoveryDue(task.id))
+
+
+def stream_plays(world: World, vm: VmId) -> None:
+    """Report waiting tasks, because the video stream plays again or has ended."""
+    for task, recovery in list(world.recoveries.items()):
+        if recovery.task.vm == vm:
+            del world.recoveries[task]
+            _tell_recovery(world, recovery)
+
+
+@handles(RecoveryDue)
+def recovery_due(world: World, entry: RecoveryDue) -> None:
+    """Report a task although its video stream is still interrupted."""
+    _tell_recovery(world, world.recoveries.pop(entry.task))
+
+
+def _tell_recovery(world: World, recovery: Recovery) -> None:
+    task, now = recovery.task, stream_before(world, recovery.task.vm)
+    if task.result is not None:
+        # A stream that was removed in the meantime has no stalls.
+        stalled = max(0.0, now.stall_seconds - recovery.before.stall_seconds)
+        result = msgspec.structs.replace(task.result, streams_stalled=int(stalled > 0.0), stall_seconds=stalled)
+        task = msgspec.structs.replace(task, result=result)
+    world.news.append(task)

@@ -1,27 +1,25 @@
-"""A running cluster: its records, its clock and everything in progress. It can be copied, saved and replayed."""
+"""The world: a running cluster that can be copied, saved and replayed, and the sinks that receive its events."""
 
 from __future__ import annotations
 
 from copy import copy
-from typing import get_origin
+from typing import Protocol, get_origin
 
 import msgspec
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.events import Event, Level
-from hvgui.cluster.ids import LunId, NodeId, SanId, TaskId, VmId, VolumeId
-from hvgui.cluster.records import ClusterRecord
-from hvgui.cluster.tasks import EndedTask, Task
-from hvgui.cluster.units import NANOSECONDS
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.events import Event, Level
+from hvgui.cluster.records.tasks import EndedTask, Task
+from hvgui.cluster.values.ids import LunId, NodeId, SanId, TaskId, VmId, VolumeId
+from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine.physics.storage import StorageLayout
 from hvgui.engine.state.agenda import Agenda
-from hvgui.engine.state.flows import Flows
+from hvgui.engine.state.columns import LoadColumns, MemoryColumns
+from hvgui.engine.state.flows import Flows, LinkRows
 from hvgui.engine.state.guests import Guests
-from hvgui.engine.state.link_rows import LinkRows
-from hvgui.engine.state.load_columns import LoadColumns
-from hvgui.engine.state.memory_columns import MemoryColumns
+from hvgui.engine.state.in_progress import Drain, Recovery, Return, Shutdown, Stream
 from hvgui.engine.state.procedure import Procedure
-from hvgui.engine.state.under_way import Drain, Recovery, Return, Shutdown, Stream
 
 RedirectionKey = tuple[NodeId, VolumeId]
 
@@ -90,7 +88,7 @@ class PlainState(msgspec.Struct, kw_only=True, eq=False):
     returns: dict[NodeId, Return] = {}
     """Resumed nodes whose VMs move back; see `returns`."""
     unplugged: dict[NodeId, None] = {}
-    """Nodes on which a protected network has failed since the cluster's last check; see `protected_networks`."""
+    """Nodes on which a protected network has failed since the cluster's last check; see `automatic_moves`."""
     cut_off: dict[VmId, None] = {}
     """VMs that wait for their turn to leave such a node."""
     shutdowns: dict[int, Shutdown] = {}
@@ -178,3 +176,47 @@ class World(PlainState, kw_only=True, eq=False):
 _DICTS = [field.name for field in msgspec.structs.fields(World) if get_origin(field.type) is dict]
 _FORKED = [field.name for field in msgspec.structs.fields(World) if hasattr(field.type, "fork")]
 """The fields that a fork copies. The others are never modified, or are only replaced as a whole."""
+
+
+class Sink(Protocol):
+    """The methods that the simulation calls, in the order of what happens."""
+
+    def event(self, event: Event) -> None:
+        """Something has happened."""
+
+    def task_ended(self, task: Task) -> None:
+        """A task has finished. Its record has the result.
+
+        The cluster removes a task immediately. If a video stream is still stalled at that moment, the record is
+        delivered when it plays again (or after a minute), so that the whole stall is counted.
+        """
+
+    def tick(self, world: World) -> None:
+        """A whole second has begun. `metrics_sample(world)` returns its performance data."""
+
+
+class Silent:
+    """Ignores everything."""
+
+    def event(self, event: Event) -> None:
+        """See Sink.event."""
+
+    def task_ended(self, task: Task) -> None:
+        """See Sink.task_ended."""
+
+    def tick(self, world: World) -> None:
+        """See Sink.tick."""
+
+
+class Recorder(Silent):
+    """Collects events and finished tasks."""
+
+    def __init__(self) -> None:
+        self.events: list[Event] = []
+        self.tasks: list[Task] = []
+
+    def event(self, event: Event) -> None:
+        self.events.append(event)
+
+    def task_ended(self, task: Task) -> None:
+        self.tasks.append(task)

@@ -1,5 +1,4 @@
-"""Dynamically expanding and differencing disks grow by what their guests write. This is calculated once per simulated
-minute.
+"""Space on volumes: virtual disks grow as their guests write, and files that move reserve their new place.
 
 A file never grows larger than its disk. A nearly full volume causes a warning. Before it is full, the VMs whose disks
 grow on it are paused (see `storage_watch`), so that no write is lost.
@@ -13,17 +12,17 @@ import numpy as np
 from msgspec.structs import replace
 from numpy.typing import NDArray
 
-from hvgui.cluster.differencing import bottom, hot_bytes
-from hvgui.cluster.ids import LunId, VmId, VolumeId
-from hvgui.cluster.machines import VirtualMachine, VmState
-from hvgui.cluster.shared_disks import others_with
-from hvgui.cluster.snapshots import files
-from hvgui.cluster.storage import DiskKind, VirtualDisk
-from hvgui.engine.physics import differencing as physics
-from hvgui.engine.physics.guests import Use
+from hvgui.cluster.records.snapshots import files
+from hvgui.cluster.records.storage import DiskKind, LunUse, VirtualDisk, base_disk, hot_bytes
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.storage_access import others_with
+from hvgui.cluster.values.ids import LunId, VmId, VolumeId
+from hvgui.engine.physics import storage
+from hvgui.engine.physics.guest_load import Use
 from hvgui.engine.state import register
-from hvgui.engine.state.volume_space import warn_if_low
-from hvgui.requests.storage_room import CRITICAL_FREE_BYTES, GROWING, without_room
+from hvgui.engine.state.register import warn_if_low
+from hvgui.requests.checks.storage_checks import CRITICAL_FREE_BYTES, GROWING, without_room
+from hvgui.requests.migration.storage_migration import Relocation
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
@@ -108,12 +107,12 @@ def _rewritten(vm: VirtualMachine, disk: VirtualDisk, seconds: float) -> int:
     if not vm.current_snapshot or disk.kind is not DiskKind.DIFFERENCING:
         return 0
     known = files(vm.snapshots, vm.disks)
-    first = bottom(known, disk)
+    first = base_disk(known, disk)
     if first.path == disk.path:
         return 0
     load = vm.load
     writes = load.disk_iops.usual * (1.0 - load.disk_read_share) * seconds / len(vm.disks)
-    return round(physics.more_bytes(float(disk.rewritten_bytes), hot_bytes(first), writes))
+    return round(storage.differencing_growth_bytes(float(disk.rewritten_bytes), hot_bytes(first), writes))
 
 
 def with_room(world: World, disk: VirtualDisk, wanted_bytes: int, left_bytes: int = 0) -> int:
@@ -146,3 +145,49 @@ def _watch_lun(world: World, lun_id: LunId, grown_bytes: int) -> None:
     if free < CRITICAL_FREE_BYTES:
         world.storage_changed[lun_id] = None
     warn_if_low(world, lun.name, lun.size_bytes, free + grown_bytes, free)
+
+
+def reserve_relocation(world: World, going: Relocation, sign: int = 1) -> None:
+    """Reserve space for files in their new location. `sign` -1 releases it."""
+    for _, file in going.files:
+        if file.volume is not None:
+            occupy(world, file.volume, sign * file.file_bytes)
+    first = next((file for _, file in going.files), None)
+    if first is not None and first.volume is not None:
+        occupy(world, first.volume, sign * going.memory_bytes)
+
+
+def relocated(world: World, vm: VirtualMachine, going: Relocation) -> VirtualMachine:
+    """Return the VM with its files in the new location. The old ones are deleted."""
+    there = dict(going.files)
+    before = {disk.key: disk for disk in (*vm.disks, *(one for held in vm.snapshots for one in held.disks))}
+    for key, disk in before.items():
+        if disk.volume is not None:
+            occupy(world, disk.volume, -disk.file_bytes)
+        new = there[key]
+        if new.volume is not None:
+            occupy(world, new.volume, disk.file_bytes - new.file_bytes)
+    first = next((disk for held in vm.snapshots for disk in held.disks), None)
+    if first is not None and first.volume is not None:
+        occupy(world, first.volume, -going.memory_bytes)
+
+    def moved(disk: VirtualDisk) -> VirtualDisk:
+        new = there[disk.key]
+        return replace(
+            disk, path=new.path, parent=new.parent, volume=new.volume, lun=new.lun, local_node=new.local_node
+        )
+
+    snapshots = tuple(replace(one, disks=tuple(moved(disk) for disk in one.disks)) for one in vm.snapshots)
+    return replace(vm, disks=tuple(moved(disk) for disk in vm.disks), snapshots=snapshots)
+
+
+def follow_luns(world: World, before: VirtualMachine, vm: VirtualMachine) -> None:
+    """Make unused LUNs available storage, and give new ones to the VM's owner."""
+    cluster = world.cluster
+    for lun in {disk.lun for disk in before.disks if disk.lun is not None}:
+        if not cluster.vms_on_lun(lun):
+            cluster.put(replace(cluster.luns[lun], use=LunUse.AVAILABLE))
+    for lun in {disk.lun for disk in vm.disks if disk.lun is not None}:
+        cluster.put(replace(cluster.luns[lun], use=LunUse.VM, owner=vm.owner))
+    world.layout = None
+    world.suspects[vm.id] = None

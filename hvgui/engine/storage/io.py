@@ -1,4 +1,4 @@
-"""The disk access of guests over time, and how it shares the network and the storage with other transfers.
+"""The disk access of guests over time: its paths, redirected access, and how it shares networks and storage.
 
 Direct I/O needs no flow per guest. A task that saves a state or writes a new disk gets the bandwidth of the SAN and the
 path minus the guests' demand, but never less than half (the two kinds of traffic share it as two equal parties).
@@ -12,29 +12,39 @@ from typing import TYPE_CHECKING
 
 import msgspec
 import numpy as np
+from numpy.typing import NDArray
 
-from hvgui.cluster.cluster import LinkKey
-from hvgui.cluster.disk_activity import DiskActivity
-from hvgui.cluster.ids import NodeId, SanId, VmId, VolumeId
-from hvgui.cluster.load import Load
-from hvgui.cluster.storage import Slot
+from hvgui.cluster.cluster import Cluster, LinkKey
+from hvgui.cluster.records.storage import Lun, LunUse, Slot, Volume, VolumeState
+from hvgui.cluster.records.vm_settings import Load
+from hvgui.cluster.results.metrics import DiskActivity, disks_in_use
+from hvgui.cluster.rules.storage_access import (
+    Access,
+    is_working,
+    lun_access,
+    path_bytes_per_second,
+    reaches_lun,
+    redirection_network,
+    volume_access,
+)
+from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId, VolumeId
 from hvgui.engine.physics import storage
-from hvgui.engine.physics.guests import Use
-from hvgui.engine.physics.storage import REDIRECTED, Column, Served, StorageLayout, Wanted
+from hvgui.engine.physics.guest_load import Use
+from hvgui.engine.physics.storage import DIRECT, NO_WAY, REDIRECTED, Column, Served, StorageLayout, Wanted
 from hvgui.engine.state.flows import redirection_owner
 from hvgui.engine.storage import growth as storage_growth
-from hvgui.engine.storage.layout import layout_of
-from hvgui.engine.storage.redirection import network_rows
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import RedirectionKey, World
 
-LEAST_PART = 0.5
+MIN_PART = 0.5
 """The minimum share that saved states and new disks get of a SAN or path that guests would fill."""
 _READ_SHARE = Load().disk_read_share
 """The share of reads in guests' disk traffic over a network. The rest is writes."""
 FOLLOWED_WITHIN = 0.02
 """A redirected flow is updated once its guests' demand differs by more than this share."""
+
+_WAYS = {Access.DIRECT: DIRECT, Access.REDIRECTED: REDIRECTED, Access.WAITING: NO_WAY, Access.NONE: NO_WAY}
 
 
 def tick(world: World) -> None:
@@ -102,7 +112,7 @@ def disk_traffic(world: World) -> dict[LinkKey, tuple[float, float]]:
 
 
 def _lessen(world: World, row: int, capacity: float, taken: float) -> None:
-    world.flows.sharing.set_capacity(row, max(capacity - taken, LEAST_PART * capacity))
+    world.flows.sharing.set_capacity(row, max(capacity - taken, MIN_PART * capacity))
 
 
 def wanted_now(world: World, layout: StorageLayout) -> Wanted:
@@ -164,7 +174,7 @@ def _redirected_wants(layout: StorageLayout, want: Wanted) -> dict[RedirectionKe
 # Performance data
 
 
-class IoFigures(msgspec.Struct, frozen=True, eq=False):
+class IoMetrics(msgspec.Struct, frozen=True, eq=False):
     """The performance data of one moment. Row i belongs to the VM, LUN or volume with ID i."""
 
     vm_iops: Column
@@ -180,7 +190,7 @@ class IoFigures(msgspec.Struct, frozen=True, eq=False):
     disks: DiskActivity | None = None
 
 
-def figures(world: World, new_bytes_per_second: dict[tuple[VmId, Slot], float] | None = None) -> IoFigures:
+def io_metrics(world: World, new_bytes_per_second: dict[tuple[VmId, Slot], float] | None = None) -> IoMetrics:
     """Return the disk access in the present second, and its latency. `new_bytes_per_second`: see DiskActivity."""
     layout = layout_of(world)
     owner, active, _, _ = world.guests.assignment()
@@ -201,7 +211,7 @@ def figures(world: World, new_bytes_per_second: dict[tuple[VmId, Slot], float] |
     latency = np.where((layout.way > 0).any(axis=0), latency, 0.0) if rows else latency
     longer = latency + _detour_seconds(world, layout, want, served, rows)
     volumes = _Volumes(world, layout)
-    return IoFigures(
+    return IoMetrics(
         vm_iops=vm_iops,
         vm_iops_wanted=vm_wanted,
         lun_iops=lun_iops,
@@ -315,3 +325,104 @@ class _Volumes:
         for volume in self._volumes.values():
             made[volume.id] = volume.size_bytes - volume.used_bytes
         return made
+
+
+def layout_of(world: World) -> StorageLayout:
+    """Return the present layout."""
+    if world.layout is None:
+        world.layout = _read(world.cluster, len(world.guests.work))
+    return world.layout
+
+
+def _read(cluster: Cluster, vms: int) -> StorageLayout:
+    carried = {volume.lun: volume for volume in cluster.volumes.values()}
+    rows = max(cluster.luns, default=-1) + 1
+    entries = _entries(cluster)
+    bytes_per_io = np.zeros(vms)
+    for vm in cluster.vms.values():
+        bytes_per_io[vm.id] = vm.load.disk_bytes_per_io
+    san, volume, coordinator = (np.zeros(rows, dtype=np.int64) for _ in range(3))
+    volume -= 1
+    for lun in cluster.luns.values():
+        san[lun.id] = lun.san
+        if lun.id in carried:
+            volume[lun.id], coordinator[lun.id] = carried[lun.id].id, carried[lun.id].coordinator
+    way = _ways(cluster, carried, rows)
+    sans = sorted(cluster.sans)
+    nodes = max(cluster.nodes, default=-1) + 1
+    paths = [path_bytes_per_second(cluster, NodeId(node), one) for node in range(nodes) for one in sans]
+    return StorageLayout(
+        vm=np.array([one[0] for one in entries], dtype=np.int64),
+        lun=np.array([one[1] for one in entries], dtype=np.int64),
+        share=np.array([one[2] for one in entries], dtype=np.float64),
+        bytes_per_io=bytes_per_io,
+        san=san,
+        volume=volume,
+        coordinator=coordinator,
+        way=way,
+        path_bytes_per_second=np.array(paths, dtype=np.float64),
+        san_bytes_per_second=np.array([cluster.sans[one].bytes_per_second * cluster.sans[one].up for one in sans]),
+        san_iops=np.array([cluster.sans[one].iops * cluster.sans[one].up for one in sans]),
+        san_latency_seconds=np.array([cluster.sans[one].latency_seconds for one in sans]),
+        is_redirected=bool((way == REDIRECTED).any()),
+        disks={vm.id: vm.disks for vm in cluster.vms.values()},
+    )
+
+
+def _entries(cluster: Cluster) -> list[tuple[int, int, float]]:
+    """Return VM, LUN and share for each disk. The access of a guest is distributed evenly over its disks in use."""
+    found: list[tuple[int, int, float]] = []
+    for vm in cluster.vms.values():
+        count: dict[int, int] = {}
+        disks = disks_in_use(vm.disks)
+        for disk in disks:
+            lun = cluster.volumes[disk.volume].lun if disk.volume is not None else disk.lun
+            if lun is not None:
+                count[lun] = count.get(lun, 0) + 1
+        found.extend((vm.id, lun, number / len(disks)) for lun, number in sorted(count.items()))
+    return found
+
+
+def _ways(cluster: Cluster, carried: dict[LunId, Volume], rows: int) -> NDArray[np.int8]:
+    nodes = max(cluster.nodes, default=-1) + 1
+    table = np.zeros((nodes, rows), dtype=np.int8)
+    for lun in cluster.luns.values():
+        volume = carried.get(lun.id)
+        if volume is not None:
+            _volume_ways(cluster, lun, volume, table)
+        elif lun.use is not LunUse.SHARED_VOLUME and lun.owner is not None:
+            table[lun.owner, lun.id] = _WAYS[lun_access(cluster, lun.owner, lun)]
+    return table
+
+
+def _volume_ways(cluster: Cluster, lun: Lun, volume: Volume, table: NDArray[np.int8]) -> None:
+    """Enter how nodes access a volume. They are only examined one by one if something has failed."""
+    plain = volume.state is VolumeState.DIRECT and volume.moving_to is None and lun.paths is None and not volume.share
+    amiss = any(not path.up for path in cluster.paths.values() if path.san == lun.san)
+    coordinator = volume.coordinator
+    if plain and not amiss and is_working(cluster, coordinator) and reaches_lun(cluster, coordinator, lun):
+        table[:, lun.id] = DIRECT
+        return
+    for node in cluster.nodes:
+        table[node, lun.id] = _WAYS[volume_access(cluster, node, volume)]
+
+
+def san_rows(world: World, node: NodeId, san: SanId, *, reads: bool = False) -> tuple[int, int]:
+    """Return the two links that limit a node's access to a SAN: its path (or its network link for iSCSI), and the SAN
+    itself."""
+    network = world.cluster.sans[san].network
+    if network is not None:
+        link = world.rows.down((node, network)) if reads else world.rows.up((node, network))
+        if link is not None:
+            return (link, world.rows.san(san))
+    return (world.rows.path(node, san), world.rows.san(san))
+
+
+def network_rows(world: World, node: NodeId, coordinator: NodeId) -> tuple[int, int] | None:
+    """Return the links from a node to the coordinator on the first network that connects them. None: no network
+    does."""
+    network = redirection_network(world.cluster, node, coordinator)
+    if network is None:
+        return None
+    up, down = world.rows.up((node, network)), world.rows.down((coordinator, network))
+    return None if up is None or down is None else (up, down)

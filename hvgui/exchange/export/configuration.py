@@ -1,19 +1,21 @@
-"""The configuration files of a VM and its snapshots, as Hyper-V of 2008 to 2012 R2 writes them: UTF-16, every leaf with
-its type; and in them a part of hvgui's own, which carries what Hyper-V has no place for."""
+"""The configuration files of an exported VM: Hyper-V's XML, with hvgui's complete record of the VM inside."""
 
 from __future__ import annotations
 
+import json
 import uuid
 from xml.etree import ElementTree
 
 import msgspec
+from msgspec.structs import replace
 
-from hvgui.cluster.machines import NetworkAdapter, VirtualMachine
-from hvgui.cluster.memory import GuestMemory
-from hvgui.cluster.snapshots import Snapshot
-from hvgui.cluster.storage import Controller, DiskKind
-from hvgui.cluster.units import MIB
-from hvgui.exchange.export.kept_machine import file_key
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.snapshots import Snapshot
+from hvgui.cluster.records.storage import Controller, DiskKind, VirtualDisk
+from hvgui.cluster.records.vm_settings import GuestMemory, NetworkAdapter
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import MIB
 
 IDE, SCSI = "83f8638b-8dca-4152-9eda-2ca8b33039b4", "d422512d-2bf2-4752-809d-7b82b5fcb1b4"
 """Device IDs, which are the same on every Hyper-V host."""
@@ -23,8 +25,13 @@ HVGUI, RECORD = "hvgui", "record"
 _VERSION = 1280
 _HUNDRED_PERCENT = 100_000
 
+FORMAT = 1
+"""Format version of this part. Readers refuse higher versions."""
+MAX_TEXT = 8 * 1024 * 1024
+"""Maximum length of a VM's record. A load that repeats a week recorded at one-second intervals takes 5 MB."""
 
-class Surroundings(msgspec.Struct, frozen=True):
+
+class ConfigurationContext(msgspec.Struct, frozen=True):
     """Everything outside the VM that its configuration refers to."""
 
     places: dict[str, str]
@@ -37,7 +44,7 @@ class Surroundings(msgspec.Struct, frozen=True):
     """hvgui's own part, for the VM's own configuration."""
 
 
-def configuration_xml(vm: VirtualMachine, around: Surroundings) -> bytes:
+def configuration_xml(vm: VirtualMachine, around: ConfigurationContext) -> bytes:
     """Return the configuration file of a VM."""
     properties: dict[str, str | int | bool] = {
         "type_id": "Virtual Machines",
@@ -46,7 +53,7 @@ def configuration_xml(vm: VirtualMachine, around: Surroundings) -> bytes:
     return _xml(vm, vm.guid, vm.name, properties, around)
 
 
-def snapshot_xml(vm: VirtualMachine, one: Snapshot, around: Surroundings) -> bytes:
+def snapshot_xml(vm: VirtualMachine, one: Snapshot, around: ConfigurationContext) -> bytes:
     """Return the configuration file of a snapshot, with the settings that the VM had at that time."""
     before = msgspec.structs.replace(
         vm,
@@ -69,7 +76,9 @@ def snapshot_guid(vm: VirtualMachine, number: int) -> str:
     return str(uuid.uuid5(uuid.NAMESPACE_OID, f"{vm.guid.lower()} snapshot {number}")).upper()
 
 
-def _xml(vm: VirtualMachine, guid: str, name: str, more: dict[str, str | int | bool], around: Surroundings) -> bytes:
+def _xml(
+    vm: VirtualMachine, guid: str, name: str, more: dict[str, str | int | bool], around: ConfigurationContext
+) -> bytes:
     root = ElementTree.Element("configuration")
     properties = ElementTree.SubElement(root, "properties")
     leaves = {"global_id": guid.upper(), "name": name, "notes": vm.notes, "version": _version(vm), **more}
@@ -188,3 +197,138 @@ def _adapter(root: ElementTree.Element, identity: str, adapter: NetworkAdapter, 
         ("SwitchName", adapter.switch or ("" if adapter.network is None else networks.get(adapter.network, ""))),
     ):
         _leaf(device, name, value)
+
+
+class ExportedFile(msgspec.Struct, frozen=True, omit_defaults=True):
+    """A disk file and its location."""
+
+    path: str
+    """The simulated path, or the disk's name where it has none: see `file_key`."""
+    place: str = ""
+    """Path within the folder, separated by `/`. Empty if the file isn't in the export."""
+    home: str = ""
+    """Name of the volume, LUN or node that it was stored on."""
+
+
+class ExportedVm(msgspec.Struct, frozen=True, omit_defaults=True):
+    """A VM as it was exported, with names instead of references."""
+
+    format: int
+    machine: VirtualMachine
+    """The VM without IDs of nodes, networks, volumes and LUNs, which are meaningless in another cluster."""
+    owner: str = ""
+    preferred_owners: tuple[str, ...] = ()
+    possible_owners: tuple[str, ...] | None = None
+    migration_networks: tuple[str, ...] = ()
+    networks: tuple[str, ...] = ()
+    """The network of each adapter; empty: none."""
+    files: tuple[ExportedFile, ...] = ()
+    configuration_only: bool = False
+    held_networks: tuple[tuple[str, ...], ...] = ()
+    """The same for the adapters of each snapshot."""
+
+
+def file_key(disk: VirtualDisk) -> str:
+    """Return the key of a disk's file within its VM: its path, or its name if it has no path."""
+    return (disk.path or disk.name).lower()
+
+
+def exported_vm(
+    cluster: Cluster, vm: VirtualMachine, places: dict[str, str], *, configuration_only: bool
+) -> ExportedVm:
+    """Return a VM's record as it is written to the file. `places` is indexed by `file_key`."""
+    frozen = [disk for one in vm.snapshots for disk in one.disks]
+    files = {file_key(disk): _kept_file(cluster, disk, places) for disk in (*frozen, *vm.disks)}
+    names, networks = _node_names(cluster), cluster.networks
+    return ExportedVm(
+        format=FORMAT,
+        machine=without_cluster_references(vm),
+        owner=names.get(vm.owner, ""),
+        preferred_owners=tuple(names[node] for node in vm.preferred_owners if node in names),
+        possible_owners=None
+        if vm.possible_owners is None
+        else tuple(names[node] for node in vm.possible_owners if node in names),
+        migration_networks=tuple(networks[one].name for one in vm.migration_networks if one in networks),
+        networks=_network_names(cluster, vm.adapters),
+        files=tuple(files.values()),
+        configuration_only=configuration_only,
+        held_networks=tuple(
+            _network_names(cluster, () if one.held is None else one.held.adapters) for one in vm.snapshots
+        ),
+    )
+
+
+def _network_names(cluster: Cluster, adapters: tuple[NetworkAdapter, ...]) -> tuple[str, ...]:
+    """Return the name of each adapter's network, or an empty text if it has none."""
+    found = (None if one.network is None else cluster.networks.get(one.network) for one in adapters)
+    return tuple("" if network is None else network.name for network in found)
+
+
+def _kept_file(cluster: Cluster, disk: VirtualDisk, places: dict[str, str]) -> ExportedFile:
+    home = ""
+    if disk.volume is not None:
+        home = cluster.volumes[disk.volume].name
+    elif disk.lun is not None:
+        home = cluster.luns[disk.lun].name
+    elif disk.local_node is not None:
+        home = cluster.nodes[disk.local_node].name
+    return ExportedFile(disk.path or disk.name, places.get(file_key(disk), ""), home)
+
+
+def _node_names(cluster: Cluster) -> dict[NodeId, str]:
+    return {node.id: node.name for node in cluster.nodes.values()}
+
+
+def without_cluster_references(vm: VirtualMachine) -> VirtualMachine:
+    """Return the VM without references to other objects of its cluster and without its history."""
+    return replace(
+        vm,
+        id=VmId(0),
+        owner=NodeId(0),
+        task=None,
+        disks=_unbound_disks(vm.disks),
+        adapters=_unbound_adapters(vm.adapters),
+        snapshots=tuple(_unbound_snapshot(one) for one in vm.snapshots),
+        preferred_owners=(),
+        possible_owners=None,
+        migration_networks=(),
+        pending="",
+        failed_over_ns=(),
+        is_failed=False,
+        failed_ns=-1,
+        starts_again=False,
+        fails_back_to=None,
+    )
+
+
+def _unbound_snapshot(one: Snapshot) -> Snapshot:
+    held = None if one.held is None else replace(one.held, adapters=_unbound_adapters(one.held.adapters))
+    return replace(one, disks=_unbound_disks(one.disks), held=held)
+
+
+def _unbound_adapters(adapters: tuple[NetworkAdapter, ...]) -> tuple[NetworkAdapter, ...]:
+    return tuple(replace(one, network=None) for one in adapters)
+
+
+def _unbound_disks(disks: tuple[VirtualDisk, ...]) -> tuple[VirtualDisk, ...]:
+    return tuple(replace(disk, volume=None, lun=None, local_node=None) for disk in disks)
+
+
+def encode_exported_vm(kept: ExportedVm) -> str:
+    """Return the record as ASCII text, because XML doesn't allow all characters that JSON can contain."""
+    return json.dumps(msgspec.to_builtins(kept), separators=(",", ":"), ensure_ascii=True)
+
+
+def decode_exported_vm(text: str) -> ExportedVm:
+    """Read the record of a VM. Raises ValueError with a sentence fragment. The values still have to be checked."""
+    if len(text) > MAX_TEXT:
+        raise ValueError(f"it has {len(text):,} characters, which is too long for a VM")
+    try:
+        kept = msgspec.json.decode(text, type=ExportedVm)
+    except (msgspec.DecodeError, RecursionError) as error:
+        raise ValueError(f"it isn't valid ({error})") from None
+    if kept.format != FORMAT:
+        raise ValueError(
+            f"it has format version {kept.format}, but this version of hvgui supports only version {FORMAT}"
+        )
+    return kept

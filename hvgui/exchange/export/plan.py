@@ -1,25 +1,33 @@
-"""What an export will write: each file with its place, how large it gets, and what stands in its way."""
+"""Plans an export: its files, their sizes, and the content of the simulated disks.
+
+A simulated guest writes no real data. In each allocated block, one piece contains a mark that identifies the data, and
+bytes generated from that mark. The rest is a hole, which takes no space on file systems with sparse files. Everything
+is derived from the disk's mark (`content_mark`), so a copy's file has the same bytes, ID and time stamp as the
+original.
+"""
 
 from __future__ import annotations
 
+import hashlib
+import math
 import re
+import uuid
+from collections.abc import Iterator
 from pathlib import Path, PureWindowsPath
 
 import msgspec
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.ids import VmId
-from hvgui.cluster.machines import VirtualMachine, VmState
-from hvgui.cluster.releases import version_of
-from hvgui.cluster.storage import DiskKind, VirtualDisk
-from hvgui.exchange.export.configuration import Surroundings
-from hvgui.exchange.export.content import PIECE_BYTES, blocks_of, mark_of, whole_size
-from hvgui.exchange.export.kept_machine import encoded, file_key, kept_machine
+from hvgui.cluster.records.storage import DiskKind, VirtualDisk, content_mark
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.versions import version_of
+from hvgui.cluster.values.ids import VmId
+from hvgui.exchange.export.configuration import ConfigurationContext, encode_exported_vm, exported_vm, file_key
 from hvgui.exchange.vhd.errors import VhdError
-from hvgui.exchange.vhd.layout import BLOCK_BYTES, MOST_BYTES
-from hvgui.requests.busy import busy_problem
-from hvgui.requests.cloning import export_problem
+from hvgui.exchange.vhd.vhd_format import BLOCK_BYTES, MAX_BYTES, SECTOR_BYTES
+from hvgui.requests.core.problems import busy_problem
+from hvgui.requests.vms.import_and_clone import export_problem
 
 DISKS, SNAPSHOTS, MACHINES = "Virtual Hard Disks", "Snapshots", "Virtual Machines"
 """The folders of an export, named as in Hyper-V."""
@@ -30,6 +38,12 @@ _CONFIGURATION_BYTES = 64 * 1024
 _TABLES_BYTES = 4 * 1024 * 1024
 """Headers, log and tables of a disk file, as a VHDX has them. A VHD needs less."""
 _RESERVED = re.compile(r"(con|prn|aux|nul|com\d|lpt\d)(\..*)?", re.IGNORECASE)
+
+PIECE_BYTES = 4096
+_OURS = uuid.uuid5(uuid.NAMESPACE_DNS, "exports.hvgui")
+_GOLDEN = (math.sqrt(5) - 1) / 2
+_FIRST_SECONDS, _SPAN_SECONDS = 315_532_800, 126_230_400
+"""File time stamps fall between 2010 and 2013, the years of the platform, and count from the format's epoch."""
 
 
 class PlannedDisk(msgspec.Struct, frozen=True):
@@ -48,7 +62,7 @@ class ExportPlan(msgspec.Struct, frozen=True):
     """Name of the folder to create."""
     disks: tuple[PlannedDisk, ...]
     """Parent disks come before their children."""
-    around: Surroundings
+    around: ConfigurationContext
     """Everything outside the VM that the configuration files refer to."""
     configuration_only: bool
     shown_bytes: int
@@ -92,13 +106,13 @@ def plan_export(
     memories = vm.saved_bytes + sum(one.memory_bytes for one in vm.snapshots)
     return ExportPlan(
         vm=vm,
-        folder=safe_name(vm.name),
+        folder=safe_file_name(vm.name),
         disks=disks,
-        around=Surroundings(
+        around=ConfigurationContext(
             places=places,
             networks={int(one.id): one.name for one in cluster.networks.values()},
             merges=any(one.is_deleted for one in vm.snapshots),
-            record=encoded(kept_machine(cluster, vm, places, configuration_only=configuration_only)),
+            record=encode_exported_vm(exported_vm(cluster, vm, places, configuration_only=configuration_only)),
         ),
         configuration_only=configuration_only,
         shown_bytes=shown + (0 if configuration_only else memories),
@@ -115,7 +129,7 @@ def _emptied(disks: tuple[VirtualDisk, ...], guid: str) -> tuple[VirtualDisk, ..
             kind=DiskKind.DYNAMIC if disk.kind is DiskKind.FIXED else disk.kind,
             file_bytes=0,
             rewritten_bytes=0,
-            origin=f"empty {mark_of(disk, guid)}",
+            origin=f"empty {disk_mark(disk, guid)}",
         )
         for disk in disks
     )
@@ -123,7 +137,7 @@ def _emptied(disks: tuple[VirtualDisk, ...], guid: str) -> tuple[VirtualDisk, ..
 
 def _written_bytes(disk: VirtualDisk) -> int:
     """Each piece touches two pages of the file system: its own, and that of the bitmap before it."""
-    return blocks_of(disk) * 2 * PIECE_BYTES + 2 * PIECE_BYTES + 4 * (disk.size_bytes // BLOCK_BYTES)
+    return used_blocks(disk) * 2 * PIECE_BYTES + 2 * PIECE_BYTES + 4 * (disk.size_bytes // BLOCK_BYTES)
 
 
 def _disks(vm: VirtualMachine) -> tuple[PlannedDisk, ...]:
@@ -137,7 +151,7 @@ def _disks(vm: VirtualMachine) -> tuple[PlannedDisk, ...]:
                 f"can't export {disk.name} of {vm.name} because it is a pass-through disk, which has no file"
             )
         is_new = _is_vhdx(disk, every)
-        if whole_size(disk) > MOST_BYTES and not is_new:
+        if size_in_whole_sectors(disk) > MAX_BYTES and not is_new:
             raise VhdError(
                 f"can't export {disk.name} of {vm.name} because it is larger than 2,040 GB, the maximum for a VHD"
             )
@@ -155,7 +169,7 @@ def _parents_first(every: dict[str, VirtualDisk]) -> list[tuple[str, VirtualDisk
     for key, disk in every.items():
         depth, above = 0, {key}
         parent = disk.parent.lower()
-        if parent in every and whole_size(every[parent]) != whole_size(disk):
+        if parent in every and size_in_whole_sectors(every[parent]) != size_in_whole_sectors(disk):
             raise VhdError(f"{disk.name} and its parent disk have different sizes")
         while parent in every:
             if parent in above:
@@ -178,7 +192,7 @@ def _is_vhdx(disk: VirtualDisk, every: dict[str, VirtualDisk]) -> bool:
 
 def _place(disk: VirtualDisk, taken: set[str], newer: str) -> str:
     folder = SNAPSHOTS if disk.path.lower().endswith((".avhd", ".avhdx")) else DISKS
-    stem = safe_name(PureWindowsPath(disk.path or disk.name).stem)
+    stem = safe_file_name(PureWindowsPath(disk.path or disk.name).stem)
     ending = ("avhd" if folder == SNAPSHOTS else "vhd") + newer
     place, number, lower = f"{folder}/{stem}.{ending}", 1, {one.lower() for one in taken}
     while place.lower() in lower:
@@ -187,7 +201,7 @@ def _place(disk: VirtualDisk, taken: set[str], newer: str) -> str:
     return place
 
 
-def safe_name(name: str) -> str:
+def safe_file_name(name: str) -> str:
     """Return a file name that is valid on every file system and can't lead to another folder."""
     made = _NOT_IN_NAMES.sub("_", name).strip(" .")[:100]
     made = made.encode("utf-8", errors="replace")[:_NAME_BYTES].decode("utf-8", errors="ignore").strip(" .")
@@ -195,6 +209,56 @@ def safe_name(name: str) -> str:
     return f"_{made}" if _RESERVED.fullmatch(made) else made
 
 
-def target_of(plan: ExportPlan, into: Path) -> Path:
+def export_folder(plan: ExportPlan, into: Path) -> Path:
     """Return the folder that the export will create."""
     return into / plan.folder
+
+
+def disk_mark(disk: VirtualDisk, guid: str) -> str:
+    """Return the mark that distinguishes a disk's data from that of all other disks. See `content_mark`."""
+    return content_mark(disk, guid) if disk.path or disk.origin else f"{guid.lower()} {disk.name.lower()}"
+
+
+def disk_id(mark: str, parent: uuid.UUID | None = None) -> uuid.UUID:
+    """Return the unique ID of a disk's file, which also depends on its parent."""
+    return uuid.uuid5(parent or _OURS, mark)
+
+
+def created_seconds(identity: uuid.UUID) -> int:
+    """Return the time stamp of a disk's file. It is derived from the ID, so that repeated exports are identical."""
+    return _FIRST_SECONDS + identity.int % _SPAN_SECONDS
+
+
+def size_in_whole_sectors(disk: VirtualDisk) -> int:
+    """Return the size of the disk in whole sectors, as a VHD stores it."""
+    return max(SECTOR_BYTES, disk.size_bytes // SECTOR_BYTES * SECTOR_BYTES)
+
+
+def used_blocks(disk: VirtualDisk) -> int:
+    """Return the blocks that contain data, as many as the size of the file implies."""
+    return min(-(-disk.file_bytes // BLOCK_BYTES), -(-size_in_whole_sectors(disk) // BLOCK_BYTES))
+
+
+def block_contents(disk: VirtualDisk, identity: uuid.UUID) -> Iterator[tuple[int, bytes]]:
+    """Offset and bytes of each block's piece, in allocation order, so existing pieces stay the same as a file grows."""
+    size = size_in_whole_sectors(disk)
+    total = -(-size // BLOCK_BYTES)
+    stride = _stride(total)
+    for number in range(used_blocks(disk)):
+        block = number * stride % total
+        offset = block * BLOCK_BYTES
+        yield offset, _piece(identity, block, min(PIECE_BYTES, size - offset))
+
+
+def _stride(total: int) -> int:
+    """Return a step that visits every block once and spreads few blocks over the entire disk."""
+    step = max(1, int(total * _GOLDEN))
+    while math.gcd(step, total) != 1:
+        step += 1
+    return step
+
+
+def _piece(identity: uuid.UUID, block: int, length: int) -> bytes:
+    head = f"{identity} {block}\n".encode()
+    drawn = hashlib.shake_256(head).digest(length)
+    return (head + drawn)[:length]

@@ -1,46 +1,77 @@
-"""Writing an export: into a folder under another name, which takes its own at the end or goes without a trace."""
+"""Writes an export to a temporary folder, which is renamed when it's complete.
+
+The writer holds a lock next to the folder, which the system releases if the process dies. A folder whose lock is free
+was therefore left by a killed export. The next export to the same place removes it, and it is never mistaken for a
+finished export.
+"""
 
 from __future__ import annotations
 
+import re
+import secrets
 import shutil
 import uuid
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from functools import partial
 from pathlib import Path
 from typing import BinaryIO
 
 import msgspec
 
-from hvgui.cluster.guest_identity import identity_of
-from hvgui.cluster.snapshots import shown
-from hvgui.cluster.storage import DiskKind
-from hvgui.cluster.units import format_bytes
-from hvgui.exchange import sparse_files
-from hvgui.exchange.durable import sync
+from hvgui.cluster.records.snapshots import shown
+from hvgui.cluster.records.storage import DiskKind
+from hvgui.cluster.records.vms import identity_of
+from hvgui.cluster.values.units import format_bytes
 from hvgui.exchange.export.configuration import configuration_xml, snapshot_guid, snapshot_xml
-from hvgui.exchange.export.content import created_seconds, disk_id, mark_of, pieces, whole_size
-from hvgui.exchange.export.draft import draft_folder, remove_dead
-from hvgui.exchange.export.plan import DISKS, MACHINES, SNAPSHOTS, ExportPlan, PlannedDisk, safe_name, target_of
-from hvgui.exchange.vhd.any_image import Image
+from hvgui.exchange.export.plan import (
+    DISKS,
+    MACHINES,
+    SNAPSHOTS,
+    ExportPlan,
+    PlannedDisk,
+    block_contents,
+    created_seconds,
+    disk_id,
+    disk_mark,
+    export_folder,
+    safe_file_name,
+    size_in_whole_sectors,
+)
+from hvgui.exchange.files import sparse_files
+from hvgui.exchange.files.atomic_write import sync, sync_folder
+from hvgui.exchange.files.file_lock import FileLock
 from hvgui.exchange.vhd.errors import VhdError
-from hvgui.exchange.vhd.image import open_image
-from hvgui.exchange.vhd.layout import BLOCK_BYTES, VhdType
-from hvgui.exchange.vhd.vhdx_writing import vhdx_writer
-from hvgui.exchange.vhd.writing import Watch, Writer, footer_of, is_vhdx_name, new_file, nobody, writer_for
+from hvgui.exchange.vhd.image import Image, open_image
+from hvgui.exchange.vhd.vhd_format import BLOCK_BYTES, VhdType
+from hvgui.exchange.vhd.writing import (
+    Watch,
+    Writer,
+    footer_of,
+    ignore_progress,
+    is_vhdx_name,
+    new_file,
+    vhdx_writer,
+    writer_for,
+)
 
 _KINDS = {DiskKind.FIXED: VhdType.FIXED, DiskKind.DYNAMIC: VhdType.DYNAMIC, DiskKind.DIFFERENCING: VhdType.DIFFERENCING}
 
+_DRAFT = re.compile(r"\..+\.[0-9a-f]{8}\.part")
+_LOCK = re.compile(r"\..+\.[0-9a-f]{8}\.part-lock")
+_ATTEMPTS = 5
 
-def export_vm(plan: ExportPlan, into: Path, *, watch: Watch = nobody) -> Path:
+
+def export_vm(plan: ExportPlan, into: Path, *, watch: Watch = ignore_progress) -> Path:
     """Write a VM's folder into `into` and return its path. The same plan always produces the same bytes.
 
     Raises VhdError if the target exists, the disk is full or the file system reports an error. No partial files remain,
     however it ends. Leftovers of killed exports in `into` are removed too.
     """
-    target = target_of(plan, into)
+    target = export_folder(plan, into)
     try:
         _check_place(into, target)
-        remove_dead(into)
+        remove_abandoned_exports(into)
         with draft_folder(target) as draft:
             _check_room(plan, into)
             _fill(plan, draft, watch)
@@ -130,11 +161,11 @@ def _pour(plan: ExportPlan, one: PlannedDisk, path: Path, parent: Image | None, 
     kind = _KINDS[one.disk.kind]
     if kind is VhdType.DIFFERENCING and parent is None:
         kind = VhdType.DYNAMIC  # its parent isn't one of this VM's files, so it is written as a standalone disk
-    identity = disk_id(mark_of(one.disk, plan.vm.guid), None if parent is None else parent.unique_id)
+    identity = disk_id(disk_mark(one.disk, plan.vm.guid), None if parent is None else parent.unique_id)
     with new_file(path) as file:
         sparse_files.make_sparse(file)
-        writer = _writer(file, path, kind, whole_size(one.disk), identity, parent)
-        for number, (offset, data) in enumerate(pieces(one.disk, identity)):
+        writer = _writer(file, path, kind, size_in_whole_sectors(one.disk), identity, parent)
+        for number, (offset, data) in enumerate(block_contents(one.disk, identity)):
             if number % 64 == 0:
                 told(min(one.disk.file_bytes, number * BLOCK_BYTES))
             writer.write(offset, data)
@@ -164,7 +195,7 @@ def _writer(
 def _write_machine(plan: ExportPlan, folder: Path) -> None:
     vm = plan.vm
     raw = configuration_xml(vm, plan.around)
-    _write_state(plan, folder, safe_name(vm.guid.upper()), raw, vm.saved_bytes, identity_of(vm))
+    _write_state(plan, folder, safe_file_name(vm.guid.upper()), raw, vm.saved_bytes, identity_of(vm))
 
 
 def _write_state(plan: ExportPlan, folder: Path, name: str, raw: bytes, memory_bytes: int, mark: str) -> None:
@@ -184,3 +215,69 @@ def _write(path: Path, raw: bytes, size_bytes: int | None = None) -> None:
             sparse_files.set_length(file, size_bytes)
         file.flush()
         sync(file.fileno())
+
+
+def is_draft(path: Path) -> bool:
+    """Return whether a folder is an unfinished export."""
+    return _DRAFT.fullmatch(path.name) is not None
+
+
+@contextmanager
+def draft_folder(target: Path) -> Iterator[Path]:
+    """Provide an empty folder next to `target`, which is renamed to `target` on success and deleted otherwise.
+
+    Raises VhdError if the target was created in the meantime or no lock is available, and OSError for file system
+    errors.
+    """
+    draft, lock = _claimed(target)
+    try:
+        draft.mkdir()
+        yield draft
+        if target.exists():
+            raise VhdError(f"{target} was created by another program during the export")
+        sync_folder(draft)
+        draft.rename(target)
+        sync_folder(target.parent)
+    finally:
+        if draft.exists():
+            shutil.rmtree(draft, ignore_errors=True)
+        lock.release()
+
+
+def _claimed(target: Path) -> tuple[Path, FileLock]:
+    """Return an unused folder name and its lock."""
+    stem = target.name.encode("utf-8")[:120].decode("utf-8", errors="ignore")
+    for _ in range(_ATTEMPTS):
+        draft = target.with_name(f".{stem}.{secrets.token_hex(4)}.part")
+        lock = FileLock.taken(_lock_of(draft))
+        if lock is not None:
+            return draft, lock
+    raise VhdError(f"can't write to {target.parent}: new files can't be created or locked there")
+
+
+def _lock_of(draft: Path) -> Path:
+    return draft.with_name(f"{draft.name}-lock")
+
+
+def remove_abandoned_exports(into: Path) -> None:
+    """Delete unfinished exports that were left behind. Exports that are still being written are kept."""
+    try:
+        entries = [path for path in into.iterdir() if path.name.startswith(".") and not path.is_symlink()]
+    except OSError:
+        return
+    for draft in (path for path in entries if is_draft(path) and path.is_dir()):
+        _remove_if_dead(draft, _lock_of(draft))
+    for path in entries:
+        if _LOCK.fullmatch(path.name):
+            _remove_if_dead(path.with_name(path.name.removesuffix("-lock")), path)
+
+
+def _remove_if_dead(draft: Path, lock_path: Path) -> None:
+    lock = FileLock.taken(lock_path)
+    if lock is None:
+        return
+    try:
+        if draft.exists():
+            shutil.rmtree(draft, ignore_errors=True)
+    finally:
+        lock.release()

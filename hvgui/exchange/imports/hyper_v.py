@@ -1,4 +1,7 @@
-"""What a configuration of Hyper-V's (2008 to 2012 R2) says: the machine, its drives, its adapters.
+"""Reads a VM from a Hyper-V configuration, with its disks, network adapters, snapshots and saved memory.
+
+hvgui takes only the size, type and chain of a foreign disk, not the guest's data. The disk's mark is derived from its
+unique ID, so two imports of one file have the same content.
 
 The structure is that of `export.configuration`. These files don't describe the guest's workload, so it is assumed.
 """
@@ -8,34 +11,253 @@ from __future__ import annotations
 import re
 import uuid
 from collections.abc import Iterator
+from pathlib import Path
 from xml.etree.ElementTree import Element
 
 import msgspec
+from msgspec.structs import replace
 
-from hvgui.cluster.ids import NodeId, VmId
-from hvgui.cluster.machines import Guest, NetworkAdapter, Scheduling, VirtualMachine, VmState
-from hvgui.cluster.memory import GuestMemory, MemorySettings
-from hvgui.cluster.one_line import one_line
-from hvgui.cluster.storage import Controller, Slot
-from hvgui.cluster.units import MIB
-from hvgui.exchange.export.configuration import HVGUI, IDE, SCSI
-from hvgui.exchange.guest_defaults import (
+from hvgui.cluster.records.snapshots import Snapshot
+from hvgui.cluster.records.storage import Controller, DiskKind, Slot, VirtualDisk
+from hvgui.cluster.records.vm_settings import Guest, GuestMemory, MemorySettings, NetworkAdapter, Scheduling
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import GIB, MIB, one_line
+from hvgui.exchange.building.workloads import (
     KnownGuest,
     assumed_clients,
     assumed_cold_zero_share,
     assumed_load,
     assumed_regions,
 )
-from hvgui.exchange.imports.bounds import LONGEST_NAME, LONGEST_NOTES, LONGEST_PATH
-from hvgui.exchange.imports.documents import child, children, integer_of, local, text_of, truth_of
-from hvgui.exchange.imports.found import Notes
-from hvgui.exchange.imports.guest_names import unnamed_guest
+from hvgui.exchange.export.configuration import HVGUI, IDE, SCSI
+from hvgui.exchange.imports.assumptions import default_guest
+from hvgui.exchange.imports.found_vms import (
+    LONGEST_NAME,
+    LONGEST_NOTES,
+    LONGEST_PATH,
+    FoundDisk,
+    FoundVm,
+    ImportNotes,
+    SourceFormat,
+    with_value_blockers,
+)
+from hvgui.exchange.imports.source_files import (
+    DiskReader,
+    ImportFolder,
+    OtherFormatError,
+    OutsideFolderError,
+    RealDisk,
+    element_boolean,
+    element_integer,
+    element_text,
+    file_within,
+    find_child,
+    find_children,
+    local_name,
+    short_file_name,
+)
+from hvgui.exchange.vhd.errors import VhdError
+
+DEFAULT_DISK_BYTES = 127 * GIB
+"""Hyper-V Manager's default size for a new disk."""
 
 DEFAULT_MEMORY_MB = 512
 """Hyper-V Manager's default in those releases."""
 _NUMBERED = re.compile(r"(?:controller|drive)([0-9]{1,3})")
 _MAC = re.compile(r"[0-9A-F]{12}")
-_MOST_MB = 2**40
+_MAX_MB = 2**40
+
+MIN_BYTES = 16 * MIB
+"""Every VM of 2016 and later has a `.vmrs` file. A smaller one holds no memory."""
+
+
+class ConfigurationFiles(msgspec.Struct, frozen=True):
+    """The configuration files of one VM, and the folder that contains its disks."""
+
+    file: Path
+    root: Element
+    folder: Path
+    source: SourceFormat
+    snapshots: tuple[tuple[Path, Element], ...] = ()
+    brings_disks: bool = True
+    """Whether disk files are expected. A single configuration file or a configuration-only export has none."""
+
+
+class _Frozen(msgspec.Struct, frozen=True):
+    """A snapshot, or the current state, with the disk files that it uses."""
+
+    disks: tuple[VirtualDisk, ...]
+    real: dict[str, RealDisk]
+    """By the path of the disk."""
+
+    @property
+    def depth(self) -> int:
+        """Return the number of parents of a disk file."""
+        return max((len(one.parents) for one in self.real.values()), default=0)
+
+
+def read_hyper_v_vm(given: ConfigurationFiles) -> FoundVm:
+    """Read a VM from Hyper-V's configuration and its files."""
+    notes = ImportNotes()
+    name = vm_name_of(given.root, notes, given.file.stem)
+    guid = vm_guid_of(given.root, notes, name, f"{name} {given.file.stem}")
+    vm = configured_vm(given.root, notes, name, guid)
+    gathered = _Gathering(given, notes, name)
+    now = gathered.frozen(given.root)
+    before = [(path, root, gathered.frozen(root)) for path, root in given.snapshots]
+    tree, disks = _tree(vm, sorted(before, key=lambda one: (one[2].depth, one[0].name)), now, gathered)
+    saved = saved_bytes(given.file, given.folder, vm.memory.settings.most_bytes)
+    vm = replace(
+        vm,
+        disks=disks,
+        snapshots=tree,
+        current_snapshot=_standing_on(disks, tree),
+        last_snapshot=len(tree),
+        state=VmState.SAVED if saved else VmState.OFF,
+        saved_bytes=saved,
+    )
+    with_value_blockers(vm, notes, given.file.name)
+    return FoundVm(
+        machine=vm,
+        source=given.source,
+        file=str(given.file),
+        disks=tuple(gathered.found.values()),
+        networks=adapters_of(given.root)[1],
+        problems=notes.problems,
+        assumed=notes.assumed,
+    )
+
+
+class _Gathering:
+    """Collects the disks of a VM, reading each file once."""
+
+    def __init__(self, given: ConfigurationFiles, notes: ImportNotes, name: str) -> None:
+        self._given, self.notes, self.name = given, notes, name
+        self.found: dict[str, FoundDisk] = {}
+        self._folder, self._reader = ImportFolder(given.folder), DiskReader(given.folder)
+
+    def frozen(self, root: Element) -> _Frozen:
+        """Return the disks that a configuration names."""
+        disks: list[VirtualDisk] = []
+        real: dict[str, RealDisk] = {}
+        for drive in drives_of(root):
+            if drive.type == "physical":
+                text = f"{self.name} has a pass-through disk, which is a LUN of another cluster."
+                self.notes.doubt("pass-through", text, "The disk was left out. Add a LUN after the import.")
+            elif drive.type != "iso":
+                one = self._look(drive)
+                disks.append(self._disk(drive, one))
+                if one is not None:
+                    real[drive.path] = one
+        return _Frozen(tuple(disks), real)
+
+    def _disk(self, drive: Drive, one: RealDisk | None) -> VirtualDisk:
+        bus, number, location = drive.slot
+        name = short_file_name(drive.path)
+        self.found[drive.path.lower()] = _told(drive.path, name, one)
+        return VirtualDisk(
+            name=name,
+            size_bytes=DEFAULT_DISK_BYTES if one is None else one.size_bytes,
+            kind=DiskKind.DYNAMIC if one is None else one.kind,
+            file_bytes=0 if one is None else one.file_bytes,
+            path=drive.path,
+            controller=bus,
+            controller_number=number,
+            controller_location=location,
+            origin="" if one is None else f"vhd {one.unique_id}",
+        )
+
+    def _look(self, drive: Drive) -> RealDisk | None:
+        what = f"{short_file_name(drive.path)} of {self.name}"
+        assumed = "An empty dynamic disk of 127 GB is used instead."
+        try:
+            path = self._folder.located(drive.path)
+            if path is not None:
+                return self._reader.look_at(path)
+        except OutsideFolderError as error:
+            self.notes.block("outside", f"Can't use {what}: {error}.", "Copy the file itself into the folder.")
+        except OtherFormatError as error:
+            self.notes.doubt("format", f"Can't read {what}: {error}.", assumed)
+        except VhdError as error:
+            remedy = "Export the VM again, or repair the disk with hvgui vhd."
+            self.notes.block("damaged", f"Can't use {what}: {one_line(str(error))}.", remedy)
+        else:
+            self._missing(what, assumed)
+        return None
+
+    def _missing(self, what: str, assumed: str) -> None:
+        if self._given.brings_disks:
+            remedy = "Copy its file to the Virtual Hard Disks folder of the export."
+            self.notes.block("missing-disk", f"{what} is missing.", remedy)
+        else:
+            self.notes.doubt("missing-disk", f"{what} is missing.", assumed)
+
+
+def _told(key: str, name: str, one: RealDisk | None) -> FoundDisk:
+    if one is None:
+        return FoundDisk(key.lower(), name)
+    parents = tuple(parent.name for parent in one.parents)
+    return FoundDisk(key.lower(), name, str(one.path), one.kind, one.size_bytes, one.file_bytes, parents)
+
+
+def _tree(
+    vm: VirtualMachine, before: list[tuple[Path, Element, _Frozen]], now: _Frozen, gathered: _Gathering
+) -> tuple[tuple[Snapshot, ...], tuple[VirtualDisk, ...]]:
+    """Return the snapshots in disk chain order: each snapshot's parent is the one that has its parent disks."""
+    owners: dict[Path, VirtualDisk] = {}
+    tree: list[Snapshot] = []
+    for number, (path, root, frozen) in enumerate(before, start=1):
+        disks = _linked(frozen, owners, gathered)
+        settings = with_snapshot_settings(root, vm)
+        called = (
+            one_line(element_text(root, "properties", "name") or path.stem)[:LONGEST_NAME].strip() or path.stem[:40]
+        )
+        tree.append(
+            Snapshot(
+                id=number,
+                name=called,
+                taken_ns=0,
+                disks=disks,
+                vcpus=settings.vcpus,
+                memory=settings.memory,
+                parent=_standing_on(disks, tuple(tree)),
+                memory_bytes=saved_bytes(path, path.parent, settings.memory.settings.most_bytes),
+                processor_compatibility=settings.processor_compatibility,
+            )
+        )
+        owners |= {one.path.resolve(): disk for disk in disks if (one := frozen.real.get(disk.path)) is not None}
+    return tuple(tree), _linked(now, owners, gathered)
+
+
+def _linked(frozen: _Frozen, owners: dict[Path, VirtualDisk], gathered: _Gathering) -> tuple[VirtualDisk, ...]:
+    """Link differencing disks to their parent disk in a snapshot.
+
+    A disk whose parent belongs to no snapshot is merged with it.
+    """
+    linked = []
+    for disk in frozen.disks:
+        real = frozen.real.get(disk.path)
+        if real is None or disk.kind is not DiskKind.DIFFERENCING:
+            linked.append(disk)
+            continue
+        owner = owners.get(real.parents[0]) if real.parents else None
+        if owner is not None:
+            linked.append(replace(disk, parent=owner.path))
+            continue
+        text = (
+            f"{disk.name} of {gathered.name} has the parent {real.parents[0].name}, which isn't named in any "
+            "configuration file of this VM."
+        )
+        gathered.notes.doubt("own-parent", text, "The two disks are merged into one dynamic disk.")
+        linked.append(replace(disk, kind=DiskKind.DYNAMIC, file_bytes=min(real.all_bytes, 2 * disk.size_bytes)))
+    return tuple(linked)
+
+
+def _standing_on(disks: tuple[VirtualDisk, ...], tree: tuple[Snapshot, ...]) -> int:
+    """Return the number of the snapshot that has the parent disks, or 0 if there is none."""
+    parents = {disk.parent for disk in disks if disk.parent}
+    return next((one.id for one in reversed(tree) if any(disk.path in parents for disk in one.disks)), 0)
 
 
 class Drive(msgspec.Struct, frozen=True):
@@ -47,9 +269,9 @@ class Drive(msgspec.Struct, frozen=True):
     """`vhd`, `physical`, `iso` ..."""
 
 
-def named(root: Element, notes: Notes, otherwise: str) -> str:
+def vm_name_of(root: Element, notes: ImportNotes, otherwise: str) -> str:
     """Return the name of the VM, shortened if necessary."""
-    told = text_of(root, "properties", "name") or ""
+    told = element_text(root, "properties", "name") or ""
     name = one_line(told)[:LONGEST_NAME].strip()
     if not name:
         name = one_line(otherwise)[:LONGEST_NAME].strip() or "unnamed"
@@ -61,9 +283,9 @@ def named(root: Element, notes: Notes, otherwise: str) -> str:
     return name
 
 
-def identity(root: Element, notes: Notes, name: str, drawn_from: str) -> str:
+def vm_guid_of(root: Element, notes: ImportNotes, name: str, drawn_from: str) -> str:
     """Return the ID of the VM. If it is invalid, a new one is derived from the file."""
-    told = text_of(root, "properties", "global_id") or text_of(root, "settings", "global", "logical_id") or ""
+    told = element_text(root, "properties", "global_id") or element_text(root, "settings", "global", "logical_id") or ""
     try:
         return str(uuid.UUID(told.strip("{}")))
     except ValueError:
@@ -72,15 +294,15 @@ def identity(root: Element, notes: Notes, name: str, drawn_from: str) -> str:
         return str(uuid.uuid5(uuid.NAMESPACE_OID, drawn_from))
 
 
-def machine_of(root: Element, notes: Notes, name: str, guid: str) -> VirtualMachine:
+def configured_vm(root: Element, notes: ImportNotes, name: str, guid: str) -> VirtualMachine:
     """Return the VM without its disks and snapshots. It is off."""
     memory = _memory(root, notes, name)
     known = KnownGuest(memory.startup_bytes, running=False)
-    count = integer_of(root, "settings", "processors", "count")
+    count = element_integer(root, "settings", "processors", "count")
     if count is None:
         notes.assume(f"{name}: the number of processors isn't given. One processor was assumed.")
     adapters, _ = adapters_of(root)
-    generation = integer_of(root, HVGUI, "generation") or 1 + (integer_of(root, "properties", "subtype") or 0)
+    generation = element_integer(root, HVGUI, "generation") or 1 + (element_integer(root, "properties", "subtype") or 0)
     notes.assume(
         f"{name}: configuration files don't describe the workload. Typical load and memory activity without "
         "clients were assumed."
@@ -97,11 +319,11 @@ def machine_of(root: Element, notes: Notes, name: str, guid: str) -> VirtualMach
         adapters=adapters,
         guest=_guest(root, notes, name, generation),
         clients=assumed_clients(known),
-        processor_compatibility=truth_of(root, "settings", "processors", "features", "limit") or False,
-        highly_available=truth_of(root, "properties", "highly_available") is not False,
+        processor_compatibility=element_boolean(root, "settings", "processors", "features", "limit") or False,
+        highly_available=element_boolean(root, "properties", "highly_available") is not False,
         generation=generation,
-        notes=text_of(root, "properties", "notes", longest=LONGEST_NOTES)
-        or text_of(root, "notes", longest=LONGEST_NOTES)
+        notes=element_text(root, "properties", "notes", longest=LONGEST_NOTES)
+        or element_text(root, "notes", longest=LONGEST_NOTES)
         or "",
         scheduling=_scheduling(root),
         version=_version(root),
@@ -110,39 +332,39 @@ def machine_of(root: Element, notes: Notes, name: str, guid: str) -> VirtualMach
 
 def _version(root: Element) -> float:
     """Return the configuration version (9.0 is written as 0x900), or 0 if it is missing or invalid."""
-    written = integer_of(root, "properties", "version") or 0
+    written = element_integer(root, "properties", "version") or 0
     version = written // 256 + written % 256 / 10
     return version if 0x500 <= written <= 0x6300 and written % 256 < 10 else 0.0
 
 
-def settings_of(root: Element, before: VirtualMachine) -> VirtualMachine:
+def with_snapshot_settings(root: Element, before: VirtualMachine) -> VirtualMachine:
     """Return a VM with the processors and the memory that a snapshot's configuration names."""
-    notes = Notes()
+    notes = ImportNotes()
     return msgspec.structs.replace(
         before,
-        vcpus=integer_of(root, "settings", "processors", "count") or before.vcpus,
+        vcpus=element_integer(root, "settings", "processors", "count") or before.vcpus,
         memory=msgspec.structs.replace(before.memory, settings=_memory(root, notes, before.name)),
-        processor_compatibility=truth_of(root, "settings", "processors", "features", "limit") or False,
+        processor_compatibility=element_boolean(root, "settings", "processors", "features", "limit") or False,
     )
 
 
-def _memory(root: Element, notes: Notes, name: str) -> MemorySettings:
-    bank = child(root, "settings", "memory", "bank")
+def _memory(root: Element, notes: ImportNotes, name: str) -> MemorySettings:
+    bank = find_child(root, "settings", "memory", "bank")
     if bank is None:
-        bank = child(root, "settings", "memory")
-    size = integer_of(bank, "size")
+        bank = find_child(root, "settings", "memory")
+    size = element_integer(bank, "size")
     if size is None:
         notes.assume(f"{name}: the memory isn't given. {DEFAULT_MEMORY_MB} MB were assumed.")
         size = DEFAULT_MEMORY_MB
-    dynamic = truth_of(bank, "dynamic_memory_enabled") or False
-    least, most = (integer_of(bank, "reservation"), integer_of(bank, "limit")) if dynamic else (None, None)
+    dynamic = element_boolean(bank, "dynamic_memory_enabled") or False
+    least, most = (element_integer(bank, "reservation"), element_integer(bank, "limit")) if dynamic else (None, None)
     return MemorySettings(
         startup_bytes=_bytes(size),
         minimum_bytes=min(_bytes(least or 0), _bytes(size)),
         maximum_bytes=max(_bytes(most), _bytes(size)) if most else 0,
         dynamic=dynamic,
-        buffer_percent=min(2_000, max(5, _or(integer_of(bank, "target_memory_buffer"), 20))),
-        weight=min(10_000, max(0, _or(integer_of(bank, "priority"), 5_000))),
+        buffer_percent=min(2_000, max(5, _or(element_integer(bank, "target_memory_buffer"), 20))),
+        weight=min(10_000, max(0, _or(element_integer(bank, "priority"), 5_000))),
     )
 
 
@@ -151,23 +373,23 @@ def _or(value: int | None, otherwise: int) -> int:
 
 
 def _bytes(megabytes: int) -> int:
-    return max(-1, min(megabytes, _MOST_MB)) * MIB
+    return max(-1, min(megabytes, _MAX_MB)) * MIB
 
 
 def _scheduling(root: Element) -> Scheduling:
     """Shares are in thousandths of a percent."""
-    processors = child(root, "settings", "processors")
+    processors = find_child(root, "settings", "processors")
     return Scheduling(
-        weight=min(10_000, max(1, _or(integer_of(processors, "weight"), 100))),
-        reserve_percent=min(100, max(0, _or(integer_of(processors, "reservation"), 0) // 1_000)),
-        limit_percent=min(100, max(1, _or(integer_of(processors, "limit"), 100_000) // 1_000)),
+        weight=min(10_000, max(1, _or(element_integer(processors, "weight"), 100))),
+        reserve_percent=min(100, max(0, _or(element_integer(processors, "reservation"), 0) // 1_000)),
+        limit_percent=min(100, max(1, _or(element_integer(processors, "limit"), 100_000) // 1_000)),
     )
 
 
-def _guest(root: Element, notes: Notes, name: str, generation: int) -> Guest:
-    system = text_of(root, HVGUI, "guest_system", longest=LONGEST_NAME)
-    components = truth_of(root, HVGUI, "integration_components")
-    guest = Guest(one_line(system)) if system else unnamed_guest(generation)
+def _guest(root: Element, notes: ImportNotes, name: str, generation: int) -> Guest:
+    system = element_text(root, HVGUI, "guest_system", longest=LONGEST_NAME)
+    components = element_boolean(root, HVGUI, "integration_components")
+    guest = Guest(one_line(system)) if system else default_guest(generation)
     if not system:
         notes.assume(f"{name}: the guest operating system isn't given. {guest.system} was assumed.")
     return guest if components is None else msgspec.structs.replace(guest, integration_components=components)
@@ -182,9 +404,9 @@ def drives_of(root: Element) -> list[Drive]:
         for controller in device:
             number = _number(controller)
             for drive in controller if number is not None else ():
-                location, path = _number(drive), text_of(drive, "pathname", longest=LONGEST_PATH + 1)
+                location, path = _number(drive), element_text(drive, "pathname", longest=LONGEST_PATH + 1)
                 if number is not None and location is not None and path:
-                    kind = (text_of(drive, "type") or "vhd").lower()
+                    kind = (element_text(drive, "type") or "vhd").lower()
                     place = (bus, first + number, location)
                     found.append(Drive(place, path, "iso" if path.lower().endswith(".iso") else kind))
             counts[bus] = max(counts[bus], first + (number or 0) + 1)
@@ -198,23 +420,23 @@ def _buses(root: Element) -> Iterator[tuple[Controller, Element]]:
     boxes put all of them in one element, without IDs.
     """
     kinds = {IDE: Controller.IDE, SCSI: Controller.SCSI}
-    for entry in child(root, "manifest") or ():
-        kind = kinds.get((text_of(entry, "device") or "").lower())
-        instance = (text_of(entry, "instance") or "").lower()
+    for entry in find_child(root, "manifest") or ():
+        kind = kinds.get((element_text(entry, "device") or "").lower())
+        instance = (element_text(entry, "instance") or "").lower()
         if kind is not None and instance:
             kinds[instance] = kind
     for device in root:
-        if local(device) == "vm-controllers":
-            yield from ((Controller.SCSI, one) for one in children(device, "scsi"))
+        if local_name(device) == "vm-controllers":
+            yield from ((Controller.SCSI, one) for one in find_children(device, "scsi"))
             yield Controller.IDE, device
         else:
-            bus = kinds.get(local(device).strip("_"))
+            bus = kinds.get(local_name(device).strip("_"))
             if bus is not None:
                 yield bus, device
 
 
 def _number(element: Element) -> int | None:
-    match = _NUMBERED.fullmatch(local(element))
+    match = _NUMBERED.fullmatch(local_name(element))
     return int(match[1]) if match else None
 
 
@@ -222,28 +444,50 @@ def adapters_of(root: Element) -> tuple[tuple[NetworkAdapter, ...], tuple[str, .
     """Return the network adapters and the names of their switches."""
     adapters, switches = [], []
     for device in root:
-        if local(device) == "altswitchname":  # a Vagrant box has one adapter and gives only its switch
+        if local_name(device) == "altswitchname":  # a Vagrant box has one adapter and gives only its switch
             adapters.append(NetworkAdapter("Network Adapter", "", None))
             switches.append(one_line(device.text or "")[:LONGEST_NAME].strip())
-        if not local(device).startswith("_") or local(device) in (f"_{IDE}_", f"_{SCSI}_"):
+        if not local_name(device).startswith("_") or local_name(device) in (f"_{IDE}_", f"_{SCSI}_"):
             continue
-        connection = children(device, "connection")
+        connection = find_children(device, "connection")
         parts = [device, *connection]
-        mac = next((text for part in parts if (text := text_of(part, "MacAddress")) is not None), None)
+        mac = next((text for part in parts if (text := element_text(part, "MacAddress")) is not None), None)
         if mac is None:
             continue
-        named_switches = (text_of(part, tag) for tag in ("AltSwitchName", "SwitchName") for part in parts)
+        named_switches = (element_text(part, tag) for tag in ("AltSwitchName", "SwitchName") for part in parts)
         switch = next((text for text in named_switches if text), "")
-        legacy = truth_of(device, "IsLegacy") or False
-        name = text_of(device, "FriendlyName", longest=LONGEST_NAME) or "Network Adapter"
-        adapters.append(NetworkAdapter(one_line(name), mac_of(mac), None, legacy))
-        switches.append(one_line(switch)[:LONGEST_NAME] if truth_of(device, "IsConnected") is not False else "")
+        legacy = element_boolean(device, "IsLegacy") or False
+        name = element_text(device, "FriendlyName", longest=LONGEST_NAME) or "Network Adapter"
+        adapters.append(NetworkAdapter(one_line(name), normalized_mac(mac), None, legacy))
+        switches.append(one_line(switch)[:LONGEST_NAME] if element_boolean(device, "IsConnected") is not False else "")
     return tuple(adapters), tuple(switches)
 
 
-def mac_of(text: str) -> str:
+def normalized_mac(text: str) -> str:
     """Return a MAC address in hvgui's format, or an empty text if it is invalid or not yet assigned."""
     digits = text.upper().replace("-", "").replace(":", "").strip()
     if not _MAC.fullmatch(digits) or digits == "000000000000":
         return ""
     return "-".join(digits[at : at + 2] for at in range(0, 12, 2))
+
+
+def memory_file(configuration: Path, folder: Path) -> Path | None:
+    """Return the file with the saved memory of a configuration, or None if it is missing."""
+    name = configuration.stem
+    try:
+        return file_within(folder, configuration.parent / name / f"{name}.vsv")
+    except OutsideFolderError:
+        return None
+
+
+def saved_bytes(configuration: Path, folder: Path, most_bytes: int) -> int:
+    """Return the bytes that a foreign VM reads to resume: the file size, capped at its memory. 0 if there are none."""
+    path = memory_file(configuration, folder)
+    try:
+        if path is not None:
+            return max(0, min(path.stat().st_size, most_bytes))
+        states = (configuration.with_suffix(suffix) for suffix in (".vmrs", ".VMRS"))
+        size = max((one.stat().st_size for one in states if one.is_file() and file_within(folder, one)), default=0)
+        return min(size, most_bytes) if size >= MIN_BYTES else 0
+    except (OSError, OutsideFolderError):
+        return 0

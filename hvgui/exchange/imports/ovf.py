@@ -1,4 +1,4 @@
-"""Machines out of an OVF file (DMTF DSP0243), as VMware, VirtualBox, oVirt, XenServer and others write them.
+"""Reads VMs from OVF and OVA files (DMTF DSP0243), as VMware, VirtualBox, oVirt and XenServer write them.
 
 Disks in other formats aren't read. Their sizes come from the OVF file.
 """
@@ -6,40 +6,87 @@ Disks in other formats aren't read. Their sizes come from the OVF file.
 from __future__ import annotations
 
 import hashlib
+import re
 import uuid
 from collections.abc import Iterator
+from functools import cached_property
 from pathlib import Path
+from typing import BinaryIO
 from xml.etree.ElementTree import Element
 
+import msgspec
 from msgspec.structs import replace
 
-from hvgui.cluster.machines import Guest, NetworkAdapter
-from hvgui.cluster.memory import MemorySettings
-from hvgui.cluster.one_line import one_line
-from hvgui.cluster.storage import Controller, Slot, VirtualDisk
-from hvgui.cluster.units import MIB
-from hvgui.exchange.imports.assumed_machine import assumed_machine, places_for
-from hvgui.exchange.imports.bounds import LONGEST_NAME, LONGEST_NOTES
-from hvgui.exchange.imports.documents import attribute, local, text_of
-from hvgui.exchange.imports.found import FoundDisk, FoundMachine, Notes, Source
-from hvgui.exchange.imports.guest_names import guest_called, guest_with_drivers
-from hvgui.exchange.imports.hyper_v import mac_of
-from hvgui.exchange.imports.judged import judged
-from hvgui.exchange.imports.ovf_disks import Meant, OvfDisks
-from hvgui.exchange.imports.ovf_document import Envelope, section, sections
-from hvgui.exchange.imports.ovf_units import bytes_of
-from hvgui.requests.problems import Problem, Severity
+from hvgui.cluster.records.storage import Controller, DiskKind, Slot, VirtualDisk
+from hvgui.cluster.records.vm_settings import Guest, MemorySettings, NetworkAdapter
+from hvgui.cluster.values.units import GIB, MIB, format_bytes, one_line
+from hvgui.exchange.imports.assumptions import assumed_vm, disk_slots_for, guest_system_named, guest_with_drivers
+from hvgui.exchange.imports.found_vms import (
+    LONGEST_NAME,
+    LONGEST_NOTES,
+    LONGEST_PATH,
+    FoundDisk,
+    FoundVm,
+    ImportNotes,
+    ImportRefusedError,
+    SourceFormat,
+    with_value_blockers,
+)
+from hvgui.exchange.imports.hyper_v import normalized_mac
+from hvgui.exchange.imports.source_files import (
+    MAX_BYTES,
+    DiskReader,
+    ImportFolder,
+    OutsideFolderError,
+    RealDisk,
+    attribute_text,
+    element_text,
+    find_child,
+    find_children,
+    local_name,
+    short_file_name,
+)
+from hvgui.exchange.recognition import is_tar_archive
+from hvgui.exchange.vhd.errors import VhdError
+from hvgui.requests.core.problems import Problem, Severity
 
 PROCESSORS, MEMORY, IDE, SCSI, ADAPTER = 3, 4, 5, 6, 10
 """Resource types of CIM_ResourceAllocationSettingData."""
 DISKS = (17, 19, 31, 32)
 """Disk drive, storage extent (XenServer), logical disk and storage volume (2.0)."""
 ADAPTERS = (ADAPTER, 33)
-_MOST_MB_OF_MEMORY = 2**28
+_MAX_MB_OF_MEMORY = 2**28
 """A larger number can't be in MB, so it is read as bytes."""
 
+MAX_SYSTEMS = 100
+_MAX_ITEMS = 1_000
+_ITEMS = ("item", "storageitem", "ethernetportitem")
+_PROPERTY = re.compile(r"\$\{([^{}]{1,200})\}")
+_INTEGER = re.compile(r"\s*([+-]?[0-9]{1,18})(?:\.0*)?\s*")
 
-def ovf_machines(file: Path, root: Element, *, archive: bool = False) -> list[FoundMachine]:
+DEFAULT_BYTES = 127 * GIB
+"""Hyper-V Manager's default size for a new disk."""
+_READ = (".vhd", ".vhdx", ".avhd", ".avhdx")
+
+_FACTOR = re.compile(r"([0-9]{1,15})(?:\^([0-9]{1,2}))?")
+_NAMED = {
+    "": 1,
+    "b": 1,
+    "byte": 1,
+    "bytes": 1,
+    **dict.fromkeys(("kb", "kib", "kbyte", "kbytes", "kilobyte", "kilobytes", "kibibytes", "kbs"), 2**10),
+    **dict.fromkeys(("mb", "mib", "mbyte", "mbytes", "megabyte", "megabytes", "mebibytes", "mbs"), 2**20),
+    **dict.fromkeys(("gb", "gib", "gbyte", "gbytes", "gigabyte", "gigabytes", "gibibytes", "gbs"), 2**30),
+    **dict.fromkeys(("tb", "tib", "tbyte", "tbytes", "terabyte", "terabytes", "tebibytes", "tbs"), 2**40),
+}
+_MOST = 2**62
+
+_BLOCK = 512
+_MAX_MEMBERS = 10_000
+_FILES, _LONG_NAME = (b"0", b"\0", b"7"), b"L"
+
+
+def read_ovf_vms(file: Path, root: Element, *, archive: bool = False) -> list[FoundVm]:
     """Return every virtual system in an envelope. An OVF file from an archive has no files next to it."""
     envelope = Envelope(root)
     disks = OvfDisks(envelope, None if archive else file.parent)
@@ -51,9 +98,9 @@ def ovf_machines(file: Path, root: Element, *, archive: bool = False) -> list[Fo
     return _with_left_out(machines, envelope)
 
 
-def _with_left_out(machines: list[FoundMachine], envelope: Envelope) -> list[FoundMachine]:
+def _with_left_out(machines: list[FoundVm], envelope: Envelope) -> list[FoundVm]:
     """Report unattached disks in the notes of the first VM. Parent disks don't need a drive."""
-    bases = {attribute(one, "parentRef") for one in envelope.disks.values()}
+    bases = {attribute_text(one, "parentRef") for one in envelope.disks.values()}
     lost = [key for key in envelope.disks if key not in envelope.named and key not in bases]
     if not machines or not lost or any(one.code == "no-drives" for one in machines[0].problems):
         return machines
@@ -71,21 +118,21 @@ class _System:
 
     def __init__(self, file: Path, envelope: Envelope, disks: OvfDisks, system: Element) -> None:
         self._file, self._envelope, self._disks, self._system = file, envelope, disks, system
-        hardware = sections(system, "VirtualHardwareSection")
+        hardware = find_sections(system, "VirtualHardwareSection")
         self._hardware = next((one for one in hardware if envelope.items(one)), next(iter(hardware), None))
         self._items = envelope.items(self._hardware)
-        self._kinds = [(envelope.integer(text_of(one, "ResourceType")), one) for one in self._items]
-        self._notes = Notes()
+        self._kinds = [(envelope.integer(element_text(one, "ResourceType")), one) for one in self._items]
+        self._notes = ImportNotes()
         self._found: list[FoundDisk] = []
         self._name = self._called()
 
-    def machine(self, drawn_from: str) -> FoundMachine:
+    def machine(self, drawn_from: str) -> FoundVm:
         """Return the VM that the file describes, with assumptions for everything else."""
         notes, name = self._notes, self._name
         adapters, networks = self._adapters()
         generation = 2 if any(map(_is_efi, self._system.iter())) else 1
-        annotation = section(self._system, "AnnotationSection")
-        vm = assumed_machine(
+        annotation = find_section(self._system, "AnnotationSection")
+        vm = assumed_vm(
             name,
             str(uuid.uuid5(uuid.NAMESPACE_OID, f"ovf {drawn_from}")),
             vcpus=self._processors(),
@@ -94,19 +141,19 @@ class _System:
             adapters=adapters,
             guest=self._guest(generation),
             generation=generation,
-            notes=text_of(annotation, "Annotation", longest=LONGEST_NOTES) or "",
+            notes=element_text(annotation, "Annotation", longest=LONGEST_NOTES) or "",
         )
         if generation == 2:
             notes.assume(f"{name}: its guest boots with UEFI, which requires a generation 2 VM.")
-        count = self._envelope.copies.get(attribute(self._system, "id"), 1)
+        count = self._envelope.copies.get(attribute_text(self._system, "id"), 1)
         if count > 1:
             notes.assume(f"{name}: the file requests {count:,} instances of this VM. One is imported.")
         notes.assume(f"{name}: OVF files have no unique IDs for VMs. An ID was created from its name.")
         notes.assume(f"{name}: the file doesn't describe the workload. A typical load without clients was assumed.")
-        judged(vm, notes, self._file.name)
-        return FoundMachine(
+        with_value_blockers(vm, notes, self._file.name)
+        return FoundVm(
             machine=vm,
-            source=Source.OVF,
+            source=SourceFormat.OVF,
             file=str(self._file),
             disks=tuple(self._found),
             networks=networks,
@@ -116,9 +163,9 @@ class _System:
 
     def _called(self) -> str:
         told = (
-            text_of(self._system, "Name"),
-            text_of(self._hardware, "System", "VirtualSystemIdentifier"),
-            attribute(self._system, "id"),
+            element_text(self._system, "Name"),
+            element_text(self._hardware, "System", "VirtualSystemIdentifier"),
+            attribute_text(self._system, "id"),
             self._file.stem,
         )
         names = (one_line(self._envelope.text(one or ""))[:LONGEST_NAME].strip() for one in told)
@@ -128,7 +175,7 @@ class _System:
         return [one for kind, one in self._kinds if kind in kinds]
 
     def _number(self, item: Element, name: str) -> int | None:
-        return self._envelope.integer(text_of(item, name))
+        return self._envelope.integer(element_text(item, name))
 
     def _processors(self) -> int:
         for one in self._of(PROCESSORS):
@@ -145,40 +192,43 @@ class _System:
         """Return the memory in bytes. The default unit is MB, as in the first OVF version."""
         for one in self._of(MEMORY):
             quantity = self._number(one, "VirtualQuantity")
-            units = self._envelope.text(text_of(one, "VirtualQuantityUnits") or text_of(one, "AllocationUnits") or "")
+            units = self._envelope.text(
+                element_text(one, "VirtualQuantityUnits") or element_text(one, "AllocationUnits") or ""
+            )
             if quantity is None:
                 continue
             if not units:
-                return min(quantity, 2**62) if quantity > _MOST_MB_OF_MEMORY else quantity * MIB
-            size = bytes_of(quantity, units)
+                return min(quantity, 2**62) if quantity > _MAX_MB_OF_MEMORY else quantity * MIB
+            size = size_in_bytes(quantity, units)
             if size is None or 0 < size < MIB:
                 text = f"The memory of {self._name} is {quantity:,} '{one_line(units)[:40]}', which isn't a valid size."
                 self._notes.doubt("units", text, f"{quantity:,} MB were assumed.")
-                return min(quantity, _MOST_MB_OF_MEMORY) * MIB
+                return min(quantity, _MAX_MB_OF_MEMORY) * MIB
             return size
         self._notes.assume(f"{self._name}: the memory isn't given. 512 MB were assumed.")
         return 512 * MIB
 
     def _adapters(self) -> tuple[tuple[NetworkAdapter, ...], tuple[str, ...]]:
         adapters, networks = [], []
-        ports = [one for kind, one in self._kinds if local(one) == "ethernetportitem" or kind in ADAPTERS]
+        ports = [one for kind, one in self._kinds if local_name(one) == "ethernetportitem" or kind in ADAPTERS]
         for one in ports:
-            names = (text_of(one, tag, longest=LONGEST_NAME) for tag in ("ElementName", "Name", "Caption"))
+            names = (element_text(one, tag, longest=LONGEST_NAME) for tag in ("ElementName", "Name", "Caption"))
             name = next((one_line(told) for told in names if told), "Network Adapter")
-            mac = mac_of(text_of(one, "Address") or text_of(one, "MACAddress") or "")
+            mac = normalized_mac(element_text(one, "Address") or element_text(one, "MACAddress") or "")
             adapters.append(NetworkAdapter(name, mac, None))
-            network = self._envelope.text(text_of(one, "Connection", longest=LONGEST_NAME) or "")
+            network = self._envelope.text(element_text(one, "Connection", longest=LONGEST_NAME) or "")
             networks.append(one_line(network)[:LONGEST_NAME])
         return tuple(adapters), tuple(networks)
 
     def _guest(self, generation: int) -> Guest:
         """Identify the guest by VMware's or VirtualBox's exact type, then by the description, then by the number."""
-        told = section(self._system, "OperatingSystemSection")
-        exact = "" if told is None else attribute(told, "osType") or text_of(told, "OSType") or ""
-        description = text_of(told, "Description", longest=LONGEST_NAME) or ""
+        told = find_section(self._system, "OperatingSystemSection")
+        exact = "" if told is None else attribute_text(told, "osType") or element_text(told, "OSType") or ""
+        description = element_text(told, "Description", longest=LONGEST_NAME) or ""
         texts = (exact, description) if "linux" not in exact.lower() else (description, exact)
-        system = guest_called(
-            (*texts, text_of(told, "Info", longest=LONGEST_NAME) or ""), "" if told is None else attribute(told, "id")
+        system = guest_system_named(
+            (*texts, element_text(told, "Info", longest=LONGEST_NAME) or ""),
+            "" if told is None else attribute_text(told, "id"),
         )
         guest = guest_with_drivers(system, generation)
         if system is None:
@@ -190,7 +240,7 @@ class _System:
         self._other_devices()
         controllers = self._controllers()
         wanted = [self._was_at(drive, controllers) for drive, _ in drives]
-        places = places_for(wanted, generation, self._name, self._notes)
+        places = disk_slots_for(wanted, generation, self._name, self._notes)
         disks: list[VirtualDisk] = []
         taken: set[str] = set()
         for (_, meant), slot in zip(drives, places, strict=True):
@@ -206,18 +256,20 @@ class _System:
     def _other_devices(self) -> None:
         """Add a warning for each disk that is attached to a device that Hyper-V doesn't support."""
         for kind, one in self._kinds:
-            if kind in (*DISKS, 14, 15, 16) or not text_of(one, "HostResource"):
+            if kind in (*DISKS, 14, 15, 16) or not element_text(one, "HostResource"):
                 continue
             meant = self._disks.meant(one)
             if meant.told is not None:
-                name = one_line(text_of(one, "ElementName", longest=LONGEST_NAME) or meant.key)
+                name = one_line(element_text(one, "ElementName", longest=LONGEST_NAME) or meant.key)
                 text = f"{name} of {self._name} isn't a disk drive. Hyper-V doesn't support this device."
                 self._notes.doubt("device", text, "The device was left out.")
 
-    def _drives(self) -> Iterator[tuple[Element | None, Meant]]:
+    def _drives(self) -> Iterator[tuple[Element | None, ReferencedDisk]]:
         """Return the drives with their disks, each disk once."""
         own: set[str] = set()
-        drives: list[tuple[Element | None, Meant]] = [(one, self._disks.meant(one)) for one in self._of(*DISKS)]
+        drives: list[tuple[Element | None, ReferencedDisk]] = [
+            (one, self._disks.meant(one)) for one in self._of(*DISKS)
+        ]
         if not drives and len(self._envelope.systems()) == 1 and self._envelope.disks:
             text = f"The file doesn't attach any of its disks to {self._name}."
             self._notes.doubt("no-drives", text, "All disks were attached in the order of the file.")
@@ -225,7 +277,7 @@ class _System:
         for drive, meant in drives:
             if meant.href.lower().endswith(".iso"):
                 continue
-            if meant.told is not None and not attribute(meant.told, "fileRef"):
+            if meant.told is not None and not attribute_text(meant.told, "fileRef"):
                 yield drive, meant  # an empty disk is only a size, so each drive that refers to it gets its own
                 continue
             if meant.key in own and meant.key:
@@ -247,20 +299,340 @@ class _System:
 
         SCSI controllers are numbered as they appear; IDE controllers have an address.
         """
-        found = {text_of(one, "InstanceID"): (Controller.SCSI, number) for number, one in enumerate(self._of(SCSI))}
+        found = {
+            element_text(one, "InstanceID"): (Controller.SCSI, number) for number, one in enumerate(self._of(SCSI))
+        }
         for number, one in enumerate(self._of(IDE)):
             address = self._number(one, "Address")
-            found[text_of(one, "InstanceID")] = (Controller.IDE, number if address is None else address)
+            found[element_text(one, "InstanceID")] = (Controller.IDE, number if address is None else address)
         return {key: place for key, place in found.items() if key}
 
     def _was_at(self, drive: Element | None, controllers: dict[str, tuple[Controller, int]]) -> Slot | None:
         """Return the original location of a drive, if it was on SCSI or IDE."""
-        place = controllers.get(text_of(drive, "Parent") or "") if drive is not None else None
+        place = controllers.get(element_text(drive, "Parent") or "") if drive is not None else None
         return None if place is None or drive is None else (*place, self._number(drive, "AddressOnParent") or 0)
 
 
 def _is_efi(element: Element) -> bool:
     """Return whether the guest boots with UEFI, as VMware or VirtualBox describe it."""
-    if local(element) in ("config", "extraconfig"):
-        return attribute(element, "key") == "firmware" and attribute(element, "value").lower() == "efi"
-    return local(element) == "firmware" and attribute(element, "type").upper().startswith("EFI")
+    if local_name(element) in ("config", "extraconfig"):
+        return attribute_text(element, "key") == "firmware" and attribute_text(element, "value").lower() == "efi"
+    return local_name(element) == "firmware" and attribute_text(element, "type").upper().startswith("EFI")
+
+
+def is_envelope(root: Element) -> bool:
+    """Whether a document is an OVF file."""
+    return local_name(root) == "envelope"
+
+
+class Envelope:
+    """One OVF file."""
+
+    def __init__(self, root: Element) -> None:
+        self._root = root
+        self.option = self._chosen_option()
+        self._values = dict(self._properties(root))
+        references = [one for part in find_sections(root, "References") for one in find_children(part, "File")]
+        self.files = {attribute_text(one, "id"): one for one in references}
+        found = [one for part in find_sections(root, "DiskSection") for one in find_children(part, "Disk")]
+        self.disks = {attribute_text(one, "diskId"): one for one in found}
+
+    @cached_property
+    def named(self) -> frozenset[str]:
+        """Return the disks that the file refers to anywhere, in any deployment option."""
+        texts = [
+            (one.text or "").strip() for one in self._root.iter() if local_name(one) in ("hostresource", "instanceid")
+        ]
+        return frozenset(part for text in texts for part in (text, text.rsplit("/", 1)[-1]) if part in self.disks)
+
+    @cached_property
+    def copies(self) -> dict[str, int]:
+        """Return the requested number of copies of each virtual system, by ID (OVF 2.0)."""
+        told = [one for one in self._root.iter() if local_name(one) == "scaleoutsection"]
+        counts = {attribute_text(one, "id"): find_child(one, "InstanceCount") for one in told}
+        return {
+            key: self.integer(attribute_text(one, "default")) or 1 for key, one in counts.items() if one is not None
+        }
+
+    def systems(self) -> list[Element]:
+        """Return every virtual system, including those in collections."""
+        found: list[Element] = []
+        waiting = [self._root]
+        while waiting and len(found) < MAX_SYSTEMS:
+            for one in waiting.pop(0):
+                if _is(one, "VirtualSystem"):
+                    found.append(one)
+                elif _is(one, "VirtualSystemCollection"):
+                    waiting.append(one)
+        return found[:MAX_SYSTEMS]
+
+    def items(self, hardware: Element | None) -> list[Element]:
+        """Return the hardware items of the selected deployment option.
+
+        An item specific to the option replaces the general item with the same ID.
+        """
+        every = [one for one in hardware if local_name(one) in _ITEMS][:_MAX_ITEMS] if hardware is not None else []
+        counting = [
+            one for one in every if attribute_text(one, "bound").lower() not in ("min", "max") and self.counts(one)
+        ]
+        own = {element_text(one, "InstanceID") for one in counting if attribute_text(one, "configuration")} - {None, ""}
+        return [
+            one
+            for one in counting
+            if attribute_text(one, "configuration") or element_text(one, "InstanceID") not in own
+        ]
+
+    def counts(self, element: Element) -> bool:
+        """Return whether an element applies to the selected deployment option."""
+        wanted = attribute_text(element, "configuration").split()
+        return not wanted or not self.option or self.option in wanted
+
+    def text(self, told: str) -> str:
+        """Return a text with the values of the properties in it. Properties without a value stay as they are."""
+        return _PROPERTY.sub(lambda match: self._values.get(match[1].strip(), match[0]), told) if "$" in told else told
+
+    def integer(self, told: str | None) -> int | None:
+        """Parse a whole number, resolving a reference to a property if there is one."""
+        match = _INTEGER.fullmatch(self.text(told or ""))
+        return int(match[1]) if match else None
+
+    def _chosen_option(self) -> str:
+        options = [one for part in find_sections(self._root, "DeploymentOptionSection") for one in part]
+        options = [one for one in options if local_name(one) == "configuration"]
+        chosen = next((one for one in options if attribute_text(one, "default").lower() in ("true", "1")), None)
+        chosen = chosen if chosen is not None else next(iter(options), None)
+        return "" if chosen is None else attribute_text(chosen, "id")
+
+    def _properties(self, root: Element) -> Iterator[tuple[str, str]]:
+        """Return property defaults by key, both the plain key and the one qualified by class and instance."""
+        for product in (one for one in root.iter() if _is(one, "ProductSection")):
+            kind, instance = attribute_text(product, "class"), attribute_text(product, "instance")
+            for one in find_children(product, "Property"):
+                key, value = attribute_text(one, "key"), attribute_text(one, "value")
+                for other in find_children(one, "Value"):
+                    if attribute_text(other, "configuration") and self.counts(other):
+                        value = attribute_text(other, "value")
+                yield key, value
+                if kind:
+                    yield f"{kind}.{key}{f'.{instance}' if instance else ''}", value
+
+
+def find_sections(parent: Element, name: str) -> list[Element]:
+    """Return the sections with a name, in the notation of any OVF version."""
+    return [one for one in parent if _is(one, name)]
+
+
+def find_section(parent: Element, name: str) -> Element | None:
+    """Return the first section with a name."""
+    return next(iter(find_sections(parent, name)), None)
+
+
+def _is(element: Element, name: str) -> bool:
+    if local_name(element) in ("section", "content"):
+        kind = attribute_text(element, "type").rpartition(":")[2].lower()
+        return kind in (f"{name}_type".lower(), name.lower())
+    return local_name(element) == name.lower()
+
+
+class ReferencedDisk(msgspec.Struct, frozen=True):
+    """The disk that a drive refers to."""
+
+    key: str
+    """The ID of the disk or its file, or empty if the OVF file gives none."""
+    told: Element | None
+    """Its entry in the DiskSection."""
+    reference: Element | None
+    """Its file's entry."""
+    drive: Element | None = None
+    """The drive that refers to it. The size of an empty disk is stored there."""
+
+    @property
+    def href(self) -> str:
+        """Return the name of its file as written in the OVF file."""
+        return "" if self.reference is None else attribute_text(self.reference, "href")
+
+
+class OvfDisks:
+    """Finds the disks of an OVF file and their files."""
+
+    def __init__(self, envelope: Envelope, folder: Path | None) -> None:
+        """`folder` is None if the OVF file came from an archive and has no files next to it."""
+        self._envelope = envelope
+        self._folder = None if folder is None else ImportFolder(folder)
+        self._reader = None if folder is None else DiskReader(folder)
+        self.owners: dict[str, str] = {}
+        """The owner of each disk, by key."""
+
+    def meant(self, drive: Element) -> ReferencedDisk:
+        """Return the disk that a drive refers to: `ovf:/disk/<id>`, `/disk/<id>`, `ovf:/file/<id>` or an image's path.
+
+        XenServer uses the disk's ID as the drive's ID.
+        """
+        disks, files = self._envelope.disks, self._envelope.files
+        resource = self._envelope.text(element_text(drive, "HostResource") or "")
+        names = [resource, resource.rsplit("/", 1)[-1], element_text(drive, "InstanceID") or ""]
+        key = next((one for one in names if one in disks), "")
+        if key:
+            return self.entry(key)
+        key = next((one for one in names[:2] if one in files), "")
+        return ReferencedDisk(key or names[1], None, files.get(key), drive)
+
+    def entry(self, key: str) -> ReferencedDisk:
+        """Return a disk of the DiskSection."""
+        told, files = self._envelope.disks[key], self._envelope.files
+        reference = attribute_text(told, "fileRef")
+        return ReferencedDisk(key, told, files.get(reference) or files.get(reference.rsplit("/", 1)[-1]))
+
+    def disk(self, meant: ReferencedDisk, slot: Slot, name: str, notes: ImportNotes) -> tuple[VirtualDisk, FoundDisk]:
+        """Return the disk as it will be imported, and add warnings about its file."""
+        label = one_line(short_file_name(meant.href) if meant.href else f"disk {meant.key or slot[2]}")
+        size, why = self._capacity(meant.told) if meant.drive is None else (self._asked(meant.drive), "")
+        stem = Path(label if meant.href else one_line(meant.key)).stem[:100].strip() or f"disk{slot[2]}"
+        disk = VirtualDisk(
+            name=f"{stem}.vhd",
+            size_bytes=DEFAULT_BYTES if size is None else size,
+            kind=DiskKind.DYNAMIC,
+            file_bytes=0,
+            path=(meant.href or f"{meant.key or slot[2]}.vhd")[: LONGEST_PATH + 1],
+            controller=slot[0],
+            controller_number=slot[1],
+            controller_location=slot[2],
+        )
+        real = self._real(meant.href, f"{label} of {name}", notes) if meant.href else None
+        if real is not None:
+            return _as_real(disk, real), _told(disk, real)
+        if size is None:
+            notes.doubt("no-size", f"The size of {label} of {name} isn't given{why}.", "A size of 127 GB was assumed.")
+        is_empty = meant.told is not None and not attribute_text(meant.told, "fileRef")
+        kind = DiskKind.DYNAMIC if is_empty else None
+        populated = min(disk.size_bytes, self._populated(meant))
+        return replace(disk, file_bytes=populated), FoundDisk(disk.path.lower(), disk.name, "", kind, disk.size_bytes)
+
+    def _capacity(self, told: Element | None) -> tuple[int | None, str]:
+        """Return a disk's size, or the reason why it is unknown. oVirt writes it in GB, as `size`."""
+        if told is None:
+            return None, ""
+        text, units = attribute_text(told, "capacity"), attribute_text(told, "capacityAllocationUnits")
+        quantity = self._envelope.integer(text)
+        if quantity is None and not text:
+            quantity, units = self._envelope.integer(attribute_text(told, "size")), "GB"
+        size = size_in_bytes(quantity, self._envelope.text(units))
+        if size is not None and size > 0:
+            return -(-size // 512) * 512, ""
+        return None, f" ('{one_line(text)[:40]} {one_line(units)[:40]}')" if text else ""
+
+    def _asked(self, drive: Element) -> int | None:
+        """Return the size of an empty disk if its drive gives it in a byte unit. Other quantities count drives."""
+        units = element_text(drive, "VirtualQuantityUnits") or element_text(drive, "AllocationUnits") or ""
+        size = size_in_bytes(self._envelope.integer(element_text(drive, "VirtualQuantity")), self._envelope.text(units))
+        return -(-size // 512) * 512 if units and size is not None and size > 512 else None
+
+    def _populated(self, meant: ReferencedDisk) -> int:
+        """Return the size of the data that the guest has written, if the file contains it."""
+        for element, name in ((meant.told, "populatedSize"), (meant.reference, "size")):
+            size = None if element is None else self._envelope.integer(attribute_text(element, name))
+            if size is not None and size >= 0:
+                return size
+        return 0
+
+    def _real(self, href: str, what: str, notes: ImportNotes) -> RealDisk | None:
+        """Read a real VHD or VHDX file. Files in other formats are only checked for existence."""
+        told = "The disk is imported with the size that the OVF file gives."
+        if self._folder is None or self._reader is None:
+            return None  # reported once for the whole archive
+        try:
+            path = self._folder.located(href)
+            if path is None:
+                notes.doubt("missing-disk", f"{what} is missing.", told)
+            elif path.suffix.lower() in _READ:
+                return self._reader.look_at(path)
+            else:
+                notes.doubt("format", f"{what} isn't a VHD file and wasn't read.", told)
+        except OutsideFolderError as error:
+            notes.block("outside", f"Can't use {what}: {error}.", "Copy the file itself to the folder of the OVF file.")
+        except VhdError as error:
+            notes.block("damaged", f"Can't use {what}: {one_line(str(error))}.", "Export the VM again.")
+        return None
+
+
+def _told(disk: VirtualDisk, real: RealDisk) -> FoundDisk:
+    return FoundDisk(disk.path.lower(), disk.name, str(real.path), real.kind, real.size_bytes, real.file_bytes)
+
+
+def _as_real(disk: VirtualDisk, real: RealDisk) -> VirtualDisk:
+    kind = DiskKind.FIXED if real.kind is DiskKind.FIXED else DiskKind.DYNAMIC
+    size = min(real.all_bytes, 2 * real.size_bytes)
+    return replace(disk, size_bytes=real.size_bytes, kind=kind, file_bytes=size, origin=f"vhd {real.unique_id}")
+
+
+def bytes_per_unit(units: str) -> int | None:
+    """Return how many bytes a unit has. None: it's unknown."""
+    first, *rest = units.lower().replace(" ", "").replace("x", "*").split("*")
+    factor = _NAMED.get(first)
+    for part in rest:
+        match = _FACTOR.fullmatch(part)
+        if match is None or factor is None:
+            return None
+        power = int(match[2] or 1)
+        if int(match[1]) > 1 and power * int(match[1]).bit_length() > 128:
+            return None
+        factor = min(_MOST, factor * int(match[1]) ** power)
+    return factor
+
+
+def size_in_bytes(quantity: int | None, units: str) -> int | None:
+    """Return a size in bytes, or None if it is missing or its units are unknown."""
+    factor = bytes_per_unit(units)
+    return None if quantity is None or factor is None else max(-1, min(quantity * factor, _MOST))
+
+
+def read_ovf_from_ova(path: Path) -> bytes:
+    """Return the OVF file in an archive. Raises ImportRefusedError if there is none or the archive is truncated.
+
+    Headers are read one by one and members are skipped. Nothing is extracted, and stated sizes aren't trusted.
+    """
+    name = one_line(path.name)[:200]
+    try:
+        with path.open("rb") as file:
+            found = _first_ovf(file, path.stat().st_size)
+    except ValueError as error:
+        raise ImportRefusedError(f"{name} is a damaged archive: {error}. Copy the file again.") from None
+    if found is None:
+        raise ImportRefusedError(
+            f"{name} is an archive without an OVF file. Extract it, and open the extracted folder."
+        )
+    return found
+
+
+def _first_ovf(file: BinaryIO, file_bytes: int) -> bytes | None:
+    place, long_name = 0, ""
+    for _ in range(_MAX_MEMBERS):
+        file.seek(place)
+        head = file.read(_BLOCK)
+        if place and not head.strip(b"\0"):
+            return None
+        if len(head) < _BLOCK or not is_tar_archive(head):
+            raise ValueError("it contains an invalid entry")
+        size = _size(head[124:136])
+        if place + _BLOCK + size > file_bytes:
+            raise ValueError("it is truncated")
+        kind, told = head[156:157], long_name or _text(head[:100])
+        long_name = _text(file.read(min(size, 4_096))) if kind == _LONG_NAME else ""
+        if kind in _FILES and told.lower().endswith(".ovf"):
+            if size > MAX_BYTES:
+                raise ValueError(f"its OVF file is too large ({format_bytes(size)})")
+            return file.read(size)
+        place += _BLOCK + -(-size // _BLOCK) * _BLOCK
+    return None
+
+
+def _size(field: bytes) -> int:
+    """Parse a size field: octal digits, or a binary number if the highest bit is set."""
+    if field[0] & 0x80:
+        return int.from_bytes(bytes([field[0] & 0x7F]) + field[1:], "big")
+    digits = field.strip(b" \0")
+    return int(digits, 8) if digits else 0
+
+
+def _text(raw: bytes) -> str:
+    return raw.split(b"\0", 1)[0].decode("utf-8", errors="replace")

@@ -1,8 +1,9 @@
-"""From what was found and what a person chose to the request that brings it into a cluster."""
+"""Turns a found VM and the user's choices into an import request, or into a numbered series of them."""
 
 from __future__ import annotations
 
-from collections.abc import Mapping
+import re
+from collections.abc import Mapping, Sequence
 from pathlib import PureWindowsPath
 from typing import TypeVar
 
@@ -10,25 +11,28 @@ import msgspec
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.guest_identity import computer_name_of, identity_of
-from hvgui.cluster.ids import LunId, NetworkId, NodeId, VolumeId
-from hvgui.cluster.machines import Guest, NetworkAdapter, VirtualMachine, VmState
-from hvgui.cluster.one_line import one_line
-from hvgui.cluster.snapshots import Snapshot
-from hvgui.cluster.storage import Controller, DiskKey, DiskKind, VirtualDisk
-from hvgui.cluster.switch_lookup import joined, possible_switches
-from hvgui.exchange.export.content import mark_of
-from hvgui.exchange.export.kept_machine import file_key
-from hvgui.exchange.export.plan import safe_name
-from hvgui.exchange.imports.found import FoundMachine, ImportRefusedError
-from hvgui.requests.imports import ImportVm
-from hvgui.requests.machine_checks import files_of
-from hvgui.requests.new_disks import extension, lun_root
-from hvgui.requests.new_vm import has_generation_2
-from hvgui.requests.problems import blockers
+from hvgui.cluster.records.snapshots import Snapshot
+from hvgui.cluster.records.storage import Controller, DiskKey, DiskKind, VirtualDisk
+from hvgui.cluster.records.vm_settings import Guest, NetworkAdapter
+from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of, identity_of
+from hvgui.cluster.rules.switches import free_macs, joined_to_switch, possible_switches
+from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VolumeId
+from hvgui.cluster.values.units import one_line
+from hvgui.exchange.export.configuration import file_key
+from hvgui.exchange.export.plan import disk_mark, safe_file_name
+from hvgui.exchange.imports.found_vms import FoundVm, ImportRefusedError
+from hvgui.requests.balancing.host_rating import HostRatings
+from hvgui.requests.checks.disk_plan import extension, lun_root
+from hvgui.requests.checks.new_vm_checks import files_of, next_id
+from hvgui.requests.core.problems import Problem, blockers
+from hvgui.requests.vms.create_and_delete import has_generation_2
+from hvgui.requests.vms.import_and_clone import ImportVm
 
 _Id = TypeVar("_Id", NodeId, NetworkId)
 _NOTHING: Mapping[str, NetworkId | None] = {}
+
+MOST = 1_000
+_NUMBER = re.compile(r"#+")
 
 
 class ImportChoices(msgspec.Struct, frozen=True, kw_only=True):
@@ -63,14 +67,14 @@ class ImportChoices(msgspec.Struct, frozen=True, kw_only=True):
         return not self.guid
 
 
-class Planned(msgspec.Struct, frozen=True):
+class ImportPlan(msgspec.Struct, frozen=True):
     """The request that imports a VM, and a sentence for each difference from its files."""
 
     request: ImportVm
     changed: tuple[str, ...]
 
 
-def planned(found: FoundMachine, choices: ImportChoices, cluster: Cluster) -> Planned:
+def plan_import(found: FoundVm, choices: ImportChoices, cluster: Cluster) -> ImportPlan:
     """Return the import request for a VM. The request's `check` says whether it is allowed.
 
     Raises ImportRefusedError if the VM can't be imported at all, or if a choice refers to something that doesn't exist.
@@ -111,7 +115,7 @@ class _Home(msgspec.Struct, frozen=True):
 class _Planning:
     """Plans the import of one VM."""
 
-    def __init__(self, found: FoundMachine, choices: ImportChoices, cluster: Cluster) -> None:
+    def __init__(self, found: FoundVm, choices: ImportChoices, cluster: Cluster) -> None:
         self._choices, self._cluster = choices, cluster
         self._changed: list[str] = []
         if found.machine.generation == 2 and not has_generation_2(cluster.profile):
@@ -144,7 +148,7 @@ class _Planning:
         )
         return replace(vm, version=0.0)
 
-    def planned(self) -> Planned:
+    def planned(self) -> ImportPlan:
         """Return the request and the changes."""
         before, choices = self._found.machine, self._choices
         vm = replace(before, name=self._name(), owner=choices.node, guid=choices.guid or before.guid)
@@ -153,7 +157,7 @@ class _Planning:
             self._changed.append(f"The saved memory of {before.name} isn't imported. The VM will be off.")
         vm = replace(vm, guest=self._guest(before), adapters=self._adapters(before.adapters))
         vm = self._placed_machine(self._with_owners(vm))
-        return Planned(ImportVm(vm, copies=not choices.in_place), tuple(self._changed))
+        return ImportPlan(ImportVm(vm, copies=not choices.in_place), tuple(self._changed))
 
     # Identity
 
@@ -162,7 +166,7 @@ class _Planning:
         taken = {vm.name.casefold() for vm in self._cluster.vms.values()}
         if self._choices.name:
             return wanted
-        usable = safe_name(wanted)
+        usable = safe_file_name(wanted)
         name, number = usable, 1
         while name.casefold() in taken:
             number += 1
@@ -197,7 +201,7 @@ class _Planning:
             if names is None and switch and chosen is None and switch not in self._choices.networks:
                 text = f"{adapter.name} was connected to {switch}, which doesn't exist in this cluster"
                 self._changed.append(f"{text}. It is imported without a network.")
-            arrived = joined(self._cluster, adapter, chosen, self._choices.node)
+            arrived = joined_to_switch(self._cluster, adapter, chosen, self._choices.node)
             if names is None and adapter.switch and arrived.switch is None:
                 text = (
                     f"{adapter.name} was connected to the virtual switch {adapter.switch}, which doesn't exist in "
@@ -271,8 +275,8 @@ class _Planning:
         ending = ending.lower() if ending.lower() in ("vhd", "avhd", "vhdx", "avhdx") else extension(self._cluster)
         if extension(self._cluster) == "vhd":
             ending = ending.removesuffix("x")
-        folder = f"{home.root}\\{safe_name(self._choices.subfolder or name)}"
-        stem, path, number = safe_name(stem or file), "", 0
+        folder = f"{home.root}\\{safe_file_name(self._choices.subfolder or name)}"
+        stem, path, number = safe_file_name(stem or file), "", 0
         while not path or home.key(path) in self._taken:
             number += 1
             path = f"{folder}\\{stem}{f'-{number}' if number > 1 else ''}.{ending}"
@@ -327,7 +331,7 @@ class _Planning:
         """Return the disk at its new location."""
         key, before = file_key(disk), self._found.machine
         home, path = self._placed[key], self._names[key]
-        mark = mark_of(disk, before.guid)
+        mark = disk_mark(disk, before.guid)
         parent, kind = self._names.get(disk.parent.lower(), ""), disk.kind
         if kind is DiskKind.DIFFERENCING and not parent:
             kind, parent = self._without_parent(disk)
@@ -346,7 +350,7 @@ class _Planning:
             shared=False,
             away=False,
         )
-        return moved if mark_of(moved, vm.guid) == mark else replace(moved, origin=mark)
+        return moved if disk_mark(moved, vm.guid) == mark else replace(moved, origin=mark)
 
     def _without_parent(self, disk: VirtualDisk) -> tuple[DiskKind, str]:
         """Attach a differencing disk to its parent if that exists, and otherwise make it standalone, like its file."""
@@ -355,3 +359,90 @@ class _Planning:
         text = f"The parent of {disk.name}, {PureWindowsPath(disk.parent).name or 'another disk'}, is missing"
         self._changed.append(f"{text}. The disk is imported as a dynamic disk.")
         return DiskKind.DYNAMIC, ""
+
+
+def numbered_names(pattern: str, count: int) -> tuple[str, ...]:
+    """Return names from a pattern: `WEB-##` gives `WEB-01`, `WEB-02` ... Without `#`, several names get `-1`, `-2`
+    appended.
+
+    An empty pattern gives empty names, which keep the VM's original name. Raises ImportRefusedError for a count out of
+    range.
+    """
+    if not 1 <= count <= MOST:
+        raise ImportRefusedError(f"Can't create {count:,} VMs at once. Select 1 to {MOST:,}.")
+    if count > 1 and pattern and not _NUMBER.search(pattern):
+        pattern = f"{pattern}-{'#' * len(str(count))}"
+    match = _NUMBER.search(pattern)
+    if match is None:
+        return (pattern,) * count
+    head, tail = pattern[: match.start()], pattern[match.end() :]
+    return tuple(f"{head}{number:0{len(match[0])}d}{tail}" for number in range(1, count + 1))
+
+
+def plan_import_series(
+    found: FoundVm,
+    choices: ImportChoices,
+    beside: Cluster,
+    names: Sequence[str],
+    guids: Sequence[str],
+    *,
+    nodes: Sequence[NodeId] = (),
+) -> tuple[ImportPlan, ...]:
+    """Return a plan for each name.
+
+    `beside` is a fork of the cluster, to which each planned VM is added. With `nodes`, each VM goes to the best-rated
+    node that can host it. Otherwise all go to the node in `choices`.
+
+    Raises ImportRefusedError with the reason for the first VM that can't be created.
+    """
+    plans = []
+    spread = _Spread(beside, nodes or (choices.node,))
+    for name, guid in zip(names, guids, strict=True):
+        plan = _first_that_fits(found, replace(choices, name=name, guid=guid), beside, spread)
+        plans.append(plan)
+        spread.took(plan.request.machine)
+        _add(beside, plan.request.machine)
+    return tuple(plans)
+
+
+class _Spread:
+    """Ranks nodes for a series of VMs by the usual rating. VMs that are off count as running."""
+
+    def __init__(self, cluster: Cluster, nodes: Sequence[NodeId]) -> None:
+        self._places = HostRatings(cluster.fork())
+        self._nodes = tuple(dict.fromkeys(nodes))
+
+    def order(self, machine: VirtualMachine) -> list[NodeId]:
+        """Return the nodes to try for the next VM, best first."""
+        known = [node for node in self._places.order_for(machine) if node in self._nodes]
+        return known or list(self._nodes)
+
+    def took(self, vm: VirtualMachine) -> None:
+        """Record that a VM was placed on its owner."""
+        self._places.take(vm, vm.owner)
+
+
+def _first_that_fits(found: FoundVm, choices: ImportChoices, cluster: Cluster, spread: _Spread) -> ImportPlan:
+    why: tuple[Problem, ...] = ()
+    name = choices.name or found.machine.name
+    for node in spread.order(found.machine):
+        plan = plan_import(found, replace(choices, node=node), cluster)
+        wrong = blockers(plan.request.check(cluster))
+        if not wrong:
+            return plan
+        name, why = plan.request.machine.name, why or wrong
+    more = f" (and {len(why) - 1} more)" if len(why) > 1 else ""
+    raise ImportRefusedError(f"Can't import {name}: {why[0] if why else 'there is no node'}{more}")
+
+
+def _add(cluster: Cluster, machine: VirtualMachine) -> None:
+    """Add the planned VM to the copy of the cluster, so that the next VM gets other names and addresses."""
+    macs = iter(free_macs(cluster, machine.owner, sum(not one.mac for one in machine.adapters)))
+    adapters = tuple(one if one.mac else replace(one, mac=next(macs)) for one in machine.adapters)
+    cluster.put(replace(machine, id=next_id(cluster), adapters=adapters))
+    frozen = [disk for one in machine.snapshots for disk in one.disks]
+    for disk in (*frozen, *machine.disks):
+        if disk.volume is not None:
+            volume = cluster.volumes[disk.volume]
+            used = min(volume.size_bytes, volume.used_bytes + disk.file_bytes)
+            cluster.put(replace(volume, used_bytes=used))

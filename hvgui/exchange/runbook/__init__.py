@@ -1,1 +1,1 @@
-"""A rehearsal to take home: a PowerShell script that runs its steps on the real cluster, and a report to hand in."""
+"""Runbooks: PowerShell scripts that repeat the steps of a rehearsal on the real cluster."""

@@ -1,20 +1,98 @@
-"""Checks of the script: calls of the functions in resources/runbook/functions.ps1, each with its names as literals."""
+"""The PowerShell checks before and after a runbook step: its preconditions, and proof that its change was made."""
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterable, Iterator
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.ids import NodeId, VmId
-from hvgui.cluster.machines import VirtualMachine, VmState
-from hvgui.cluster.storage import VolumeState
-from hvgui.cluster.units import MIB
-from hvgui.requests.leaving import bound_vms, not_clustered
-from hvgui.requests.powershell import is_2012, quoted, quoted_list, role_name
-from hvgui.requests.request import node_name
-from hvgui.requests.storage_names import lun_name
+from hvgui.cluster.records.failover import AffinityKind, StartupSetting
+from hvgui.cluster.records.network import SwitchKind
+from hvgui.cluster.records.quorum import QuorumModel
+from hvgui.cluster.records.snapshots import by_id, shown, shown_parent
+from hvgui.cluster.records.storage import DiskKind, LunUse, VirtualDisk, VolumeState
+from hvgui.cluster.records.vm_settings import DeviceKind, IntegrationService, MoveType, start_order_of
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.storage_access import others_with
+from hvgui.cluster.rules.switches import switch_name, switch_named
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import MIB
+from hvgui.exchange.runbook.plan import ONE, constant_assignments
+from hvgui.requests.checks.drain_checks import bound_vms, not_clustered
+from hvgui.requests.core.powershell import (
+    HAS_FILE,
+    get,
+    get_drive,
+    get_role,
+    get_vm,
+    get_vm_resource,
+    is_2012,
+    is_2016,
+    on_file,
+    on_host,
+    quoted,
+    quoted_list,
+    role_name,
+    truth,
+    vm_by_wmi,
+    where_name_is,
+    wherever_it_is,
+)
+from hvgui.requests.core.problems import lun_name
+from hvgui.requests.core.request import Request, node_name
+from hvgui.requests.failover import affinity, failover_policy
+from hvgui.requests.failover.failover_policy import MOVE_TYPES
+from hvgui.requests.failover.fault_domains import SetFaultDomain
+from hvgui.requests.failover.quorum import SetQuorum
+from hvgui.requests.migration import settings
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
+from hvgui.requests.network import switches
+from hvgui.requests.nodes.maintenance import UpdateFunctionalLevel
+from hvgui.requests.storage import shared_volumes
+from hvgui.requests.storage.disks import DeleteDetachedDisk, RemoveDisk
+from hvgui.requests.vms import lifecycle
+from hvgui.requests.vms.create_and_delete import DeleteVm, NewVm
+from hvgui.requests.vms.gpus import SetGpus
+from hvgui.requests.vms.import_and_clone import home_folder
+from hvgui.requests.vms.settings import (
+    CHECKPOINTS_IN_POWERSHELL,
+    IN_BIOS,
+    START_IN_POWERSHELL,
+    STOP_IN_POWERSHELL,
+    RenameVm,
+    boot_devices,
+    checkpoint_type,
+    get_service,
+)
+from hvgui.requests.vms.snapshots import ApplySnapshot, OneSnapshot, RevertVm
 
 _ONLINE = (VmState.RUNNING, VmState.PAUSED, VmState.PAUSED_CRITICAL, VmState.STARTING, VmState.RESTORING)
+
+Expected = str | int | bool | list[str]
+
+_STATES = {
+    VmState.RUNNING: ("Running", 2),
+    VmState.OFF: ("Off", 3),
+    VmState.PAUSED: ("Paused", 32768),
+    VmState.SAVED: ("Saved", 32769),
+}
+"""VM states as the Hyper-V module and as WMI on 2008 R2 report them."""
+_LEADS_TO: dict[type[Request], VmState] = {
+    **dict.fromkeys((lifecycle.StartVm, lifecycle.ResumeVm, lifecycle.ResetVm), VmState.RUNNING),
+    **dict.fromkeys((lifecycle.ShutDownVm, lifecycle.TurnOffVm, lifecycle.DeleteSavedState), VmState.OFF),
+    lifecycle.PauseVm: VmState.PAUSED,
+    lifecycle.SaveVm: VmState.SAVED,
+}
+_RULE_NUMBERS = {
+    AffinityKind.SAME_FAULT_DOMAIN: "1",
+    AffinityKind.SAME_NODE: "2",
+    AffinityKind.DIFFERENT_FAULT_DOMAIN: "3",
+    AffinityKind.DIFFERENT_NODE: "4",
+}
+_TRIGGERS = {StartupSetting.DELAY: ["Delay", "1"], StartupSetting.ONLINE: ["Online", "2"]}
+_VM_TYPE = "Get-ClusterResourceType -Name 'Virtual Machine'"
+_DISK_FILES = "@($vm | Get-VMHardDiskDrive | ForEach-Object { $_.Path })"
 
 
 def node_is(cluster: Cluster, node: NodeId, state: str) -> str:
@@ -39,7 +117,7 @@ def is_drained(cluster: Cluster, node: NodeId) -> str:
     return f"{check} -Except {stay}" if stay else check
 
 
-def takes_no_vm_down(cluster: Cluster, node: NodeId) -> tuple[str, ...]:
+def has_no_unclustered_vms(cluster: Cluster, node: NodeId) -> tuple[str, ...]:
     """Check that no unclustered VM runs on a node, except those that went down with it in the rehearsal."""
     known = quoted_list(cluster.vms[vm].name for vm in not_clustered(cluster, node))
     check = f"Assert-NoLocalVM {quoted(node_name(cluster, node))}{f' -Except {known}' if known else ''}"
@@ -92,10 +170,489 @@ def pool_is_repaired(cluster: Cluster, *, is_paused: bool = False) -> tuple[str,
     return ("Wait-Pool -Paused" if is_paused else "Wait-Pool",) if is_2012(cluster) else ()
 
 
-def runs_elsewhere(cluster: Cluster, node: NodeId) -> str:
+def script_runs_elsewhere(cluster: Cluster, node: NodeId) -> str:
     """Check that the script isn't running on a node that it takes down."""
     return f"Assert-Elsewhere {quoted(node_name(cluster, node))}"
 
 
 def _megabytes(size_bytes: int) -> int:
     return -(-size_bytes // MIB)
+
+
+def value_is(what: str, reading: str, expected: Expected, how: str = "") -> str:
+    """Return a check that a PowerShell expression has the expected value. `how` is a switch of `Assert-Value`."""
+    if isinstance(expected, list):
+        value = f"@({', '.join(map(quoted, expected))})"
+    else:
+        value = truth(expected) if isinstance(expected, bool) else str(expected)
+        value = quoted(expected) if isinstance(expected, str) else value
+    return f"Assert-Value {quoted(what)} {reading} {value} {how}".rstrip()
+
+
+def _count_is(what: str, lookup: str, count: int) -> str:
+    return value_is(f"The number of {what}", f"@({lookup}).Count", count)
+
+
+def _each(lookup: str, value: str) -> str:
+    return f"@({lookup} | ForEach-Object {{ {value} }})"
+
+
+def _parameter(lookup: str, name: str) -> str:
+    return f"({lookup} | Get-ClusterParameter -Name {name}).Value"
+
+
+def _new_lines(before: Iterable[str], after: Iterable[str]) -> list[str]:
+    known = set(before)
+    return [line for line in after if line not in known]
+
+
+# Before a step
+
+
+def preconditions(request: Request, cluster: Cluster) -> Iterator[str]:
+    """Yield checks that the real cluster matches the lab wherever a difference could make the request harmful.
+
+    They also record the values that are compared afterwards.
+    """
+    if not is_2012(cluster):
+        return
+    if isinstance(request, switches.SetSwitch) and _is_rebound(request, cluster):
+        yield f"Save-Value {_bound_adapters(cluster, request.switch)}"
+    if isinstance(request, DeleteDetachedDisk) and (detached := cluster.detached_disks.get(request.key)):
+        yield from _unused(cluster, [detached.disk])
+    lun = cluster.luns.get(request.lun) if isinstance(request, shared_volumes.MoveLun) else None
+    if lun is not None and lun.use is not LunUse.WITNESS:
+        known = quoted_list(lun_name(cluster, one.id) for one in cluster.luns.values())
+        unknown = f"$_.OwnerGroup.GroupType -eq 'AvailableStorage' -and @({known}) -notcontains $_.Name"
+        disks = _each(f"Get-ClusterResource | Where-Object {{ {unknown} }}", "$_.Name")
+        yield value_is("The list of disks that would move along and aren't in the lab", disks, "")
+    if (vm := cluster.vms.get(getattr(request, "vm", VmId(-1)))) is not None:
+        yield from _vm_preconditions(request, cluster, vm)
+
+
+def _vm_preconditions(request: Request, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+    found = []
+    if isinstance(request, DeleteVm):
+        found.append(value_is(f"The state of {vm.name}", "$vm.State", ["Off", "Saved", "OffCritical"], "-OneOf"))
+    if isinstance(request, DeleteVm | RemoveDisk) and vm.disks:
+        found.append(_count_is(f"disks of {vm.name}", "$vm | Get-VMHardDiskDrive", len(vm.disks)))
+    if isinstance(request, DeleteVm) and request.delete_files:
+        paths = quoted_list(one.path for one in vm.disks if one.path)
+        found += [f"Assert-Files $vm {paths}"] if paths else []
+        found += _unused(cluster, [one for one in vm.disks if not others_with(cluster, one, vm.id)], "$vm")
+    if isinstance(request, RemoveDisk) and request.delete_file and (disk := request.disk(cluster)) is not None:
+        found += _unused(cluster, [disk], "$vm")
+    if isinstance(request, OneSnapshot) and (one := request.found(cluster)) is not None:
+        found += _checkpoints(vm, [one.name])
+    if isinstance(request, RevertVm):
+        found.append(_base(vm))
+    if isinstance(request, ApplySnapshot | RevertVm):
+        found.append(f"Save-Value {_DISK_FILES}")
+    if found:
+        yield from (_found(cluster, vm), *found)
+
+
+def _unused(cluster: Cluster, disks: Iterable[VirtualDisk], but: str = "") -> Iterator[str]:
+    """Yield checks that no VM uses the files of these disks, except the VM in the variable `but`."""
+    by_node: dict[NodeId | None, list[str]] = {}
+    for disk in (one for one in disks if one.path and one.lun is None):
+        by_node.setdefault(disk.local_node, []).append(disk.path)
+    for node, paths in by_node.items():
+        where = "" if node is None else f" -On {quoted(node_name(cluster, node))}"
+        yield f"Assert-Unused {quoted_list(paths)}{where}{f' -Except {but}' if but else ''}"
+
+
+def name_is_free(cluster: Cluster, name: str) -> tuple[str, ...]:
+    """Return the checks that no VM has a name yet. Later steps find a new VM by it."""
+    return (value_is(f"The number of VMs named {name}", f"(Get-VMCount {quoted(name)})", 0),) * is_2012(cluster)
+
+
+# After a step
+
+
+def cluster_property_checks(commands: Iterable[str]) -> Iterator[str]:
+    """Yield a check for each property of the cluster that commands set."""
+    for lookup, name, value in constant_assignments(commands):
+        if name == "EnableSharedVolumes":
+            yield value_is(name, f"{lookup}.{name}", ["Enabled", "Enabled/NoticeRead"], "-OneOf")
+        elif name != "Name":  # the lookup has the old one
+            yield f"Assert-Value {quoted(name)} {lookup}.{name} {value}"
+
+
+def vm_result_checks(
+    request: Request, old: VirtualMachine | None, before: Cluster, vm: VmId, after: Cluster
+) -> list[str]:
+    """Return the checks of a VM that a request has changed, created or deleted. `old` is its earlier state."""
+    new = after.vms.get(vm)
+    if new is None:
+        return [] if old is None else list(_is_gone(request, before, old))
+    role = _new_lines(_role(before, old) if old else (), _role(after, new) if old or is_2012(after) else ())
+    found = list(_state(request, after, old, new))
+    if is_2012(after) and old is None:
+        found += _as_created(request, after, new)
+    elif is_2012(after) and old is not None:
+        names = list(dict.fromkeys(one.name for one in (*shown(old.snapshots), *shown(new.snapshots))))
+        found += _new_lines(_settings(before, old, names), _settings(after, new, names))
+        if isinstance(request, ApplySnapshot | RevertVm):
+            # The lab doesn't know the settings in a checkpoint from an inventory.
+            found = [*_state(request, after, old, new), *_new_lines(_checkpoints(old, names), _checkpoints(new, names))]
+            found += [_base(new), f"Assert-Changed {quoted(f'the disk files of {new.name}')} {_DISK_FILES}"]
+        if isinstance(request, RemoveDisk) and request.delete_file and (disk := request.disk(before)) is not None:
+            found += _file_is_gone(before, disk.local_node, disk.path)
+    return [*([_found(after, new), *found] if found else []), *role]
+
+
+def _found(cluster: Cluster, vm: VirtualMachine) -> str:
+    """Return the command that puts a VM into `$vm`. A clustered one is searched on all nodes."""
+    lookup = get_vm(cluster, vm.id) if is_2012(cluster) else vm_by_wmi(cluster, vm.id, "Msvm_ComputerSystem", "Name")
+    return f"$vm = {wherever_it_is(cluster, vm.id, lookup) if vm.highly_available else lookup}{ONE}"
+
+
+def _state(request: Request, cluster: Cluster, old: VirtualMachine | None, new: VirtualMachine) -> Iterator[str]:
+    if isinstance(request, LiveMigrate | QuickMigrate | MoveVm) and new.highly_available:
+        return  # its role tells
+    state = _LEADS_TO.get(type(request), new.state if old is None or old.state is not new.state else None)
+    state = VmState.RUNNING if old is None and getattr(request, "then_start", False) else state
+    if state in _STATES and state is not None:
+        name, number = _STATES[state]
+        what = f"The state of {new.name}"
+        yield value_is(what, "$vm.State", name) if is_2012(cluster) else value_is(what, "$vm.EnabledState", number)
+    if isinstance(request, lifecycle.ResetVm):
+        seconds = "$vm.Uptime.TotalSeconds" if is_2012(cluster) else "($vm.OnTimeInMilliseconds / 1000)"
+        yield f"Assert-Started {quoted(new.name)} {seconds}"
+    if isinstance(request, RenameVm) and not is_2012(cluster):
+        yield value_is("The name of the VM", "$vm.ElementName", new.name, "-Exact")
+
+
+def _is_gone(request: Request, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+    if vm.highly_available:
+        yield _count_is(f"roles named {vm.role_name}", f"Get-ClusterGroup | {where_name_is(vm.role_name)}", 0)
+    if is_2012(cluster):
+        others = sum(one.name.casefold() == vm.name.casefold() for one in cluster.vms.values()) - 1
+        yield value_is(f"The number of VMs named {vm.name}", f"(Get-VMCount {quoted(vm.name)})", others)
+    if isinstance(request, DeleteVm) and request.delete_files:
+        first = vm.snapshots[0].disks if vm.snapshots else vm.disks
+        for disk in (one for one in first if not one.shared and one.lun is None):
+            yield from _file_is_gone(cluster, disk.local_node, disk.path)
+
+
+def _file_is_gone(cluster: Cluster, node: NodeId | None, path: str) -> tuple[str, ...]:
+    is_there = on_file(cluster, node, HAS_FILE, path)
+    return (value_is(f"The existence of {path}", f"({is_there})", False),) if path else ()
+
+
+def _as_created(request: Request, cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+    """Yield the checks of a new VM. Settings that came from an export aren't checked."""
+    yield value_is(f"The node of {vm.name}", "$vm.ComputerName", node_name(cluster, vm.owner))
+    if isinstance(request, NewVm):
+        yield from (*_processors(vm)[:1], *_memory(vm)[:1], *_disc(vm))
+    yield value_is(f"The switches of {vm.name}", _adapters("$_.SwitchName"), _switches(cluster, vm), "-AnyOrder")
+    if getattr(request, "copies", True) and not any(disk.lun is not None for disk in vm.disks):
+        yield from _disks(vm)
+        if vm.disks and vm.highly_available:
+            root = home_folder(cluster, vm).rpartition("\\")[0]
+            yield f"Assert-Below {quoted(f'The configuration of {vm.name}')} $vm.ConfigurationLocation {quoted(root)}"
+
+
+def _adapters(value: str) -> str:
+    return _each("$vm | Get-VMNetworkAdapter | Where-Object { $_.SwitchName }", value)
+
+
+def _switches(cluster: Cluster, vm: VirtualMachine) -> list[str]:
+    return [name for one in vm.adapters if (name := switch_name(cluster, one))]
+
+
+def _settings(cluster: Cluster, vm: VirtualMachine, checkpoints: list[str]) -> Iterator[str]:
+    """Yield a check for every VM setting that Hyper-V reports."""
+
+    def own(name: str, expected: Expected, how: str = "") -> str:
+        return value_is(name, f"$vm.{name}", expected, how)
+
+    yield own("Name", vm.name, "-Exact")
+    yield own("Notes", vm.notes, "-Exact")
+    if not vm.highly_available:
+        yield own("ComputerName", node_name(cluster, vm.owner))
+    yield from (*_processors(vm), *_memory(vm), *_disks(vm), *_disc(vm), *_checkpoints(vm, checkpoints))
+    if cluster.profile.features.rescales_dynamic_processors and vm.processor_compatibility:
+        mode = "MinimumFeatureSet" if vm.minimum_features else "CommonClusterFeatureSet"
+        yield value_is("CompatibilityForMigrationMode", "($vm | Get-VMProcessor).CompatibilityForMigrationMode", mode)
+    yield _count_is("SCSI controllers", "$vm | Get-VMScsiController", vm.scsi_controller_count)
+    yield _count_is("network adapters", "$vm | Get-VMNetworkAdapter", len(vm.adapters))
+    yield value_is("The list of switches", _adapters("$_.SwitchName"), _switches(cluster, vm), "-AnyOrder")
+    vlans = _each("$vm | Get-VMNetworkAdapter", "$_.VlanSetting.AccessVlanId | Where-Object { $_ }")
+    yield value_is("The list of VLANs", vlans, [str(one.vlan) for one in vm.adapters if one.vlan], "-AnyOrder")
+    for what, name, count in (
+        ("unprotected adapters", "-not $_.ClusterMonitored", sum(not one.protected for one in vm.adapters)),
+        ("static MAC addresses", "-not $_.DynamicMacAddressEnabled", sum(one.static_mac for one in vm.adapters)),
+    ):
+        yield _count_is(what, f"$vm | Get-VMNetworkAdapter | Where-Object {{ {name} }}", count)
+    for service in IntegrationService:
+        yield value_is(f"{service.value} enabled", f"({get_service(service)}).Enabled", service not in vm.services_off)
+    yield own("AutomaticStartAction", START_IN_POWERSHELL[vm.automatic.start])
+    yield own("AutomaticStartDelay", round(vm.automatic.delay_seconds))
+    yield own("AutomaticStopAction", STOP_IN_POWERSHELL[vm.automatic.stop])
+    order = start_order_of(vm.generation, vm.start_order)
+    if vm.generation == 1:
+        yield value_is("The startup order", "($vm | Get-VMBios).StartupOrder", [IN_BIOS[one] for one in order])
+    else:
+        devices = _each("($vm | Get-VMFirmware).BootOrder", "$_.Device.Id")
+        yield f"Assert-Value 'The boot order' {devices} {_each(boot_devices(order), '$_.Id')}"
+    if not is_2016(cluster):
+        return
+    yield own("CheckpointType", CHECKPOINTS_IN_POWERSHELL[checkpoint_type(cluster, vm)])
+    yield own("Version", f"{vm.version or cluster.profile.vm_version:.1f}")
+    if vm.storage_pause_seconds is not None:
+        minutes = round(vm.storage_pause_seconds / 60.0)
+        yield own("AutomaticCriticalErrorAction", "Pause" if minutes else "None")
+        yield from (own("AutomaticCriticalErrorActionTimeout", minutes),) * bool(minutes)
+    kinds = Counter(one.kind for one in vm.devices)
+    yield _count_is("assigned devices", "Get-VMAssignableDevice -VM $vm", kinds[DeviceKind.ASSIGNED])
+    yield _count_is("GPU partitions", "Get-VMGpuPartitionAdapter -VM $vm", kinds[DeviceKind.PARTITION])
+
+
+def _processors(vm: VirtualMachine) -> list[str]:
+    values: dict[str, Expected] = {
+        "Count": vm.vcpus,
+        "RelativeWeight": vm.scheduling.weight,
+        "Reserve": vm.scheduling.reserve_percent,
+        "Maximum": vm.scheduling.limit_percent,
+        "CompatibilityForMigrationEnabled": vm.processor_compatibility,
+    }
+    return [value_is(f"Processor: {name}", f"($vm | Get-VMProcessor).{name}", one) for name, one in values.items()]
+
+
+def _memory(vm: VirtualMachine) -> list[str]:
+    memory = vm.memory.settings
+    values: dict[str, Expected] = {"Startup": memory.startup_bytes, "DynamicMemoryEnabled": memory.dynamic}
+    if memory.dynamic:
+        values |= {"Minimum": memory.least_bytes, "Maximum": memory.most_bytes, "Buffer": memory.buffer_percent}
+        values["Priority"] = memory.weight // 100
+    return [value_is(f"Memory: {name}", f"($vm | Get-VMMemory).{name}", one) for name, one in values.items()]
+
+
+def _disks(vm: VirtualMachine) -> Iterator[str]:
+    """Check only the parent folder, because Hyper-V names checkpoint files itself and may add a subfolder."""
+    yield _count_is(f"disks of {vm.name}", "$vm | Get-VMHardDiskDrive", len(vm.disks))
+    for disk in vm.disks:
+        folder = disk.path.rpartition("\\")[0]
+        if folder and disk.kind is not DiskKind.PHYSICAL and disk.lun is None:
+            what = f"The disk at {disk.controller.value} {disk.controller_number}:{disk.controller_location}"
+            yield f"Assert-Below {quoted(what)} ({get_drive('$vm', disk.slot)}).Path {quoted(folder)}"
+
+
+def _disc(vm: VirtualMachine) -> list[str]:
+    discs = _each("$vm | Get-VMDvdDrive | Where-Object { $_.Path }", "$_.Path")
+    return [value_is("The disc in the DVD drive", discs, "" if vm.dvd is None else vm.dvd.path)]
+
+
+def _checkpoints(vm: VirtualMachine, names: Iterable[str]) -> list[str]:
+    count = Counter(one.name.casefold() for one in shown(vm.snapshots))
+    return [
+        _count_is(f"checkpoints '{name}'", f"Get-VMSnapshot -VM $vm | {where_name_is(name)}", count[name.casefold()])
+        for name in names
+    ]
+
+
+def _base(vm: VirtualMachine) -> str:
+    base = by_id(vm.snapshots).get(shown_parent(vm.snapshots, vm.current_snapshot))
+    return value_is(f"The checkpoint that {vm.name} is based on", "$vm.ParentSnapshotName", base.name if base else "")
+
+
+def _role(cluster: Cluster, vm: VirtualMachine) -> Iterator[str]:
+    """Yield the checks of a VM's role that `cluster_property_checks` can't make."""
+    if not vm.highly_available:
+        return
+    role = get_role(cluster, vm.id)
+    yield value_is("The name of the role", f"({role}).Name", vm.role_name)
+    yield value_is("AntiAffinityClassNames", f"({role}).AntiAffinityClassNames", list(vm.anti_affinity), "-AnyOrder")
+    if any(one.kind is DeviceKind.ASSIGNED for one in vm.devices):
+        yield value_is("OfflineAction", _parameter(get_vm_resource(cluster, vm.id), "OfflineAction"), 3)
+    if is_2012(cluster):
+        is_quick = (
+            f"({_parameter(get_vm_resource(cluster, vm.id), 'DefaultMoveType')} -eq {MOVE_TYPES[MoveType.QUICK]})"
+        )
+        yield value_is("The move type is quick migration", is_quick, vm.move_type is MoveType.QUICK)
+    names = [node_name(cluster, node) for node in vm.preferred_owners]
+    yield value_is("The list of preferred owners", f"({role} | Get-ClusterOwnerNode).OwnerNodes", names)
+    possible = vm.possible_owners or [node.id for node in cluster.nodes.values() if node.is_member]
+    owners = f"({get_vm_resource(cluster, vm.id)} | Get-ClusterOwnerNode).OwnerNodes"
+    yield value_is("The list of possible owners", owners, [node_name(cluster, node) for node in possible], "-AnyOrder")
+
+
+def cluster_result_checks(request: Request, before: Cluster, after: Cluster) -> Iterator[str]:
+    """Yield the checks of what a request has changed besides VMs and the states of nodes."""
+    match request:
+        case affinity.AddAffinityRule() | affinity.SetAffinityRule() | affinity.RemoveAffinityRule():
+            yield from _rule(after, request.name)
+        case failover_policy.SetGroupSet() | failover_policy.RemoveGroupSet():
+            yield from _group_set(after, request.name)
+        case switches.AddSwitch() | switches.SetSwitch() | switches.RemoveSwitch() if is_2012(after):
+            yield from _switch_results(request, before, after)
+        case shared_volumes.VolumeRequest() if not before.volumes[request.volume].share:
+            yield from _volume(request, request.names(before)["resource"], after)
+            saved = (
+                shared_volumes.users_of(before, request.volume)
+                if isinstance(request, shared_volumes.LeaveRequest)
+                else ()
+            )
+            yield from (vm_is(before, vm, "Offline") for vm in saved if before.vms[vm].highly_available)
+        case shared_volumes.AddSharedVolume():
+            name = lun_name(after, request.lun)
+            yield _count_is(f"volumes named {name}", f"Get-ClusterSharedVolume | {where_name_is(name)}", 1)
+        case shared_volumes.MoveLun():
+            for name in (lun_name(after, one.id) for one in request.moved(before)):
+                owner = f"({get('Get-ClusterResource', name)}).OwnerNode"
+                yield value_is(f"The owner of {name}", owner, node_name(after, request.to))
+        case DeleteDetachedDisk() if (detached := before.detached_disks.get(request.key)) and detached.disk.lun is None:
+            yield from _file_is_gone(before, request.key[0], detached.disk.path)
+        case _:
+            yield from _settings_results(request, after)
+
+
+def _settings_results(request: Request, after: Cluster) -> Iterator[str]:
+    match request:
+        case SetQuorum():
+            yield from _quorum(request, after)
+        case SetFaultDomain():
+            chain = [one for one in (request.site, request.rack, request.chassis) if one]
+            for name, parent in zip((*chain, node_name(after, request.node)), ("", *chain), strict=True):
+                yield value_is(f"The parent of {name}", f"({get('Get-ClusterFaultDomain', name)}).ParentName", parent)
+        case settings.SetMigrationSettings():
+            yield from _migration_settings(request, after)
+        case SetGpus() if request.partitions:
+            gpus = f"Get-VMHostPartitionableGpu -CimSession {quoted(node_name(after, request.node))}"
+            yield value_is(
+                "PartitionCount", _each(gpus, "$_.PartitionCount"), [str(request.partitions)] * request.count
+            )
+        case UpdateFunctionalLevel():
+            yield value_is(
+                "The functional level", "(Get-Cluster).ClusterFunctionalLevel", after.profile.functional_level
+            )
+
+
+def _rule(cluster: Cluster, name: str) -> Iterator[str]:
+    lookup = f"Get-ClusterAffinityRule | {where_name_is(name)}"
+    rule = next((one for one in cluster.affinity.rules if one.name.casefold() == name.casefold()), None)
+    yield _count_is(f"rules named {name}", lookup, int(rule is not None))
+    if rule is not None:
+        kinds = [affinity.RULE_TYPES[rule.kind], _RULE_NUMBERS[rule.kind]]
+        yield value_is("RuleType", f"({lookup}).RuleType", kinds, "-OneOf")
+        yield value_is("Enabled", f"([int] ({lookup}).Enabled)", int(rule.enabled))
+        # The group of a volume has a name that the lab doesn't know.
+        yield _count_is(f"members of {name}", f"({lookup}).Groups", len(rule.vms) + len(rule.volumes))
+        for role in (cluster.vms[vm].role_name for vm in rule.vms):
+            yield value_is(f"The membership of {role}", f"(({lookup}).Groups -contains {quoted(role)})", True)
+
+
+def _group_set(cluster: Cluster, name: str) -> Iterator[str]:
+    lookup, one = f"Get-ClusterGroupSet | {where_name_is(name)}", cluster.group_sets.named(name)
+    yield _count_is(f"sets named {name}", lookup, int(one is not None))
+    if one is not None:
+        roles = [cluster.vms[vm].role_name for vm in one.vms]
+        yield value_is("GroupNames", f"({lookup}).GroupNames", roles, "-AnyOrder")
+        yield value_is("ProviderNames", f"({lookup}).ProviderNames", list(one.after), "-AnyOrder")
+        yield value_is("StartupDelayTrigger", f"({lookup}).StartupDelayTrigger", _TRIGGERS[one.startup], "-OneOf")
+        yield value_is("StartupCount", f"({lookup}).StartupCount", one.startup_count or failover_policy.ALL_GROUPS)
+        yield value_is("StartupDelay", f"({lookup}).StartupDelay", round(one.startup_delay_seconds))
+        yield value_is("IsGlobal", f"([bool] ({lookup}).IsGlobal)", one.is_global)
+        for other in cluster.group_sets.sets:
+            names = f"(Get-ClusterGroupSet | {where_name_is(other.name)}).GroupNames"
+            shared = f"{names} | Where-Object {{ ({lookup}).GroupNames -contains $_ }}"
+            yield from (_count_is(f"its roles in {other.name}", shared, 0),) * (other is not one)
+
+
+def _switch_results(
+    request: switches.AddSwitch | switches.SetSwitch | switches.RemoveSwitch, before: Cluster, after: Cluster
+) -> Iterator[str]:
+    names = [one for one in (getattr(request, "switch", None), getattr(request, "name", None)) if one]
+    for node in (one.id for one in after.nodes.values() if one.has_power):
+        for name in dict.fromkeys(names):
+            yield from _new_lines(_switch(before, name, node), _switch(after, name, node))
+    if isinstance(request, switches.SetSwitch) and _is_rebound(request, before):
+        what = quoted(f"the adapters of {request.switch}")
+        yield f"Assert-Changed {what} {_bound_adapters(after, names[-1])}"
+
+
+def _switch(cluster: Cluster, name: str, node: NodeId) -> Iterator[str]:
+    switch, host = switch_named(cluster, name), node_name(cluster, node)
+    lookup = switches.get_switch(name, quoted(host))
+    yield _count_is(f"switches {name} on {host}", lookup, int(switch is not None and switch.is_on(node)))
+    if switch is not None and switch.is_on(node):
+        yield value_is(f"The type of {name} on {host}", f"({lookup}).SwitchType", switch.kind.value.capitalize())
+        if switch.kind is SwitchKind.EXTERNAL:
+            yield value_is(f"AllowManagementOS on {host}", f"({lookup}).AllowManagementOS", switch.host_shares)
+        if switches.has_host_adapter(switch):
+            vlan = f"([int] ({switches.get_host_adapter(name, quoted(host))}).VlanSetting.AccessVlanId)"
+            yield value_is(f"The VLAN of {host}", vlan, switch.host_vlan)
+
+
+def _is_rebound(request: switches.SetSwitch, cluster: Cluster) -> bool:
+    old = switch_named(cluster, request.switch)
+    new = None if old is None else request.made(old)
+    if old is None or new is None or new.kind is not SwitchKind.EXTERNAL:
+        return False
+    return (old.network, old.team) != (new.network, new.team)
+
+
+def _bound_adapters(cluster: Cluster, name: str) -> str:
+    switch = switch_named(cluster, name)
+    hosts = ", ".join(quoted(one.name) for one in cluster.nodes.values() if switch and switch.is_on(one.id))
+    return _each(
+        switches.get_switch(name, hosts), "$_.NetAdapterInterfaceDescription; $_.NetAdapterInterfaceDescriptions"
+    )
+
+
+def _volume(request: shared_volumes.VolumeRequest, name: str, after: Cluster) -> Iterator[str]:
+    lookup = f"Get-ClusterSharedVolume | {where_name_is(name)}"
+
+    def flag(key: str, *, is_on: bool) -> str:
+        return value_is(f"{key} of {name}", f"@(({lookup}).SharedVolumeInfo)[0].{key}", is_on)
+
+    match request:
+        case shared_volumes.MoveCoordinator():
+            yield value_is(f"The coordinator of {name}", f"({lookup}).OwnerNode", node_name(after, request.to))
+        case shared_volumes.TurnOnRedirectedAccess() | shared_volumes.TurnOffRedirectedAccess():
+            yield flag("RedirectedAccess", is_on=isinstance(request, shared_volumes.TurnOnRedirectedAccess))
+        case shared_volumes.TurnOnMaintenance() | shared_volumes.TurnOffMaintenance():
+            yield flag("MaintenanceMode", is_on=isinstance(request, shared_volumes.TurnOnMaintenance))
+        case shared_volumes.TakeVolumeOffline() | shared_volumes.BringVolumeOnline():
+            state = "Online" if isinstance(request, shared_volumes.BringVolumeOnline) else "Offline"
+            yield value_is(f"The state of {name}", f"({lookup}).State", state)
+        case shared_volumes.RemoveSharedVolume():
+            yield _count_is(f"volumes named {name}", lookup, 0)
+
+
+def _quorum(request: SetQuorum, after: Cluster) -> Iterator[str]:
+    model, witness = request.quorum_model, "(Get-ClusterQuorum).QuorumResource"
+    if model.needs_disk:
+        disks = [lun.name for lun in after.luns.values() if lun.use is LunUse.WITNESS]
+        yield value_is(
+            "The witness", witness, disks if request.lun is None else [lun_name(after, request.lun)], "-OneOf"
+        )
+        is_alone = "(\"$((Get-ClusterQuorum).QuorumType)\" -eq 'DiskOnly')"
+        yield value_is("Disk Only", is_alone, model is QuorumModel.DISK_ONLY)
+    elif model is QuorumModel.NODE_AND_SHARE:
+        yield value_is("The witness", _parameter(witness, "SharePath"), request.witness_share)
+    elif model is QuorumModel.NODE_AND_CLOUD:
+        yield value_is("The witness", _parameter(witness, "AccountName"), request.cloud_account)
+    else:
+        yield value_is("The witness", witness, "")
+    yield "Assert-Witness"
+
+
+def _migration_settings(request: settings.SetMigrationSettings, cluster: Cluster) -> Iterator[str]:
+    by_hosts = settings.host_settings(cluster, request)
+    for node in (one for one in cluster.nodes.values() if one.is_member):
+        for name, value in by_hosts.items():
+            yield value_is(f"{name} of {node.name}", f"(Get-VMHost {on_host(cluster, node.id)}).{name}", value)
+        limit = settings.smb_limit_of(cluster, node.id, request.smb_limit_share)
+        if limit is not None:
+            limits = f"Get-SmbBandwidthLimit -CimSession {quoted(node.name)}"
+            own = _each(f"{limits} | Where-Object {{ $_.Category -eq 'LiveMigration' }}", "$_.BytesPerSecond")
+            yield value_is(f"The SMB limit of {node.name}", own, limit or "")
+    if request.move_type_threshold is not None:
+        yield value_is("MoveTypeThreshold", _parameter(_VM_TYPE, "MoveTypeThreshold"), request.move_type_threshold)
+    if request.networks is not None:
+        ids = _each(f"{_parameter(_VM_TYPE, 'MigrationNetworkOrder')} -split ';'", "$id = $_; {0}")
+        names = ids.replace("{0}", "Get-ClusterNetwork | Where-Object { $_.Id -eq $id }")
+        yield value_is("The list of networks", names, [cluster.networks[one].name for one in request.networks])

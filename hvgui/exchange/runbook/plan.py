@@ -1,12 +1,15 @@
-"""A runbook as data: its steps in their order, what each needs, does and leaves, and how it went in the rehearsal."""
+"""A runbook as data: its steps, its parameters, and commands that can run unattended."""
 
 from __future__ import annotations
 
-from collections.abc import Collection
+import re
+from collections.abc import Callable, Collection, Iterable, Iterator, Sequence
 
 import msgspec
+from msgspec.structs import replace
 
-from hvgui.cluster.units import format_seconds
+from hvgui.cluster.values.units import format_seconds
+from hvgui.requests.core.powershell import commands_of
 
 FINAL_TITLE = "Check the final state"
 """The title of the last step of every runbook."""
@@ -15,6 +18,20 @@ BY_HAND = "Wait-ByHand"
 """Pauses the script until the operator has done what the preceding comments say."""
 WORK = "Invoke-Work"
 """Runs the administrator's own script for a drained node, or waits for the administrator if there is none."""
+
+ONE = " | Confirm-One"
+"""Stops the script unless exactly one object comes down the pipeline."""
+
+_QUOTE = "['\u2018\u2019\u201a\u201b]"
+_TEXT = re.compile(f"{_QUOTE}(?:[^{_QUOTE[1:]}|{_QUOTE}{{2}})*{_QUOTE}|(?<!\\S)#.*")
+"""A string literal or a comment. These contain names, which must never be mistaken for code."""
+_HIDDEN = re.compile("\0(\\d+)\0")
+_CHANGE = re.compile(r" \| (?!(?:Get|Where|Sort|Select|ForEach|Measure|Out|Confirm)-)(?=[A-Z]\w+-[A-Z])")
+_BY_NAME = re.compile("Where-Object { \\$_\\.\\w*Name -eq \0\\d+\0 }(?! \\| (?:Sort-Object|Confirm-One))")
+_KEPT_LOOKUP = re.compile(r"\s*(\$\w+) = ((?:\$\w+ \| )?Get-.*)")
+_VARIABLE_ALONE = re.compile(r"(?:^|[{(])\s*\$\w+$")
+_QUESTION = re.compile("\\$(\\w+) = Read-Host -Prompt \0(\\d+)\0")
+_ASSIGNMENT = re.compile(r"(\(Get-.*\)|\$\w+)\.(\w+) = ([^$]+)")
 
 
 class Parameter(msgspec.Struct, frozen=True):
@@ -129,3 +146,87 @@ class Runbook(msgspec.Struct, frozen=True):
     def seconds(self) -> float:
         """Return the total duration of its steps."""
         return sum(step.forecast.seconds for step in self.steps)
+
+
+def _in_code(command: str, change: Callable[[str, list[str]], str]) -> str:
+    """Apply `change` to the code of a command only. It gets the code with numbered placeholders, and their texts."""
+    texts: list[str] = []
+
+    def hidden(text: re.Match[str]) -> str:
+        texts.append(text[0])
+        return f"\0{len(texts) - 1}\0"
+
+    return _shown(change(_TEXT.sub(hidden, command), texts), texts)
+
+
+def _shown(code: str, texts: list[str]) -> str:
+    return _HIDDEN.sub(lambda number: texts[int(number[1])], code)
+
+
+def _with_single_objects(code: str, _: list[str]) -> str:
+    code = _CHANGE.sub(lambda pipe: pipe[0] if _VARIABLE_ALONE.search(code[: pipe.start()]) else f"{ONE} | ", code)
+    code = _BY_NAME.sub(rf"\g<0>{ONE}", code)
+    return f"{code}{ONE}" if _KEPT_LOOKUP.fullmatch(code) and not code.endswith(ONE) else code
+
+
+def literals_and_comments(commands: Iterable[str]) -> set[str]:
+    """Return the string literals and comments of commands, as they are written."""
+    return {text for command in commands for text in _TEXT.findall(command)}
+
+
+def _question(command: str) -> Parameter | None:
+    found = _QUESTION.fullmatch(_TEXT.sub("\x000\0", command))
+    return None if found is None else Parameter(found[1], _TEXT.findall(command)[0])
+
+
+def prompts_of(text: str) -> tuple[Parameter, ...]:
+    """Return what the commands of a request ask for."""
+    return tuple(dict.fromkeys(filter(None, map(_question, commands_of(text)))))
+
+
+def unattended_commands(text: str) -> tuple[str, ...]:
+    """Return the commands of a request without its questions. Each lookup must find exactly one object, and the script
+    waits behind each comment until a person has done what it says."""
+    commands = [one for one in commands_of(text) if _question(one) is None]
+    found = []
+    for command, following in zip(commands, (*commands[1:], ""), strict=True):
+        found.append(_in_code(command, _with_single_objects))
+        if command.startswith("#") and not following.startswith("#"):
+            found.append(BY_HAND)
+    return tuple(found)
+
+
+def constant_assignments(commands: Iterable[str]) -> Iterator[tuple[str, str, str]]:
+    """Yield the properties that commands set to a constant: the lookup in brackets, the property and the value."""
+    lookups: dict[str, str] = {}
+    for command in commands:
+        parts: list[str] = []
+
+        def split(code: str, texts: list[str], parts: list[str] = parts) -> str:
+            found = _KEPT_LOOKUP.fullmatch(code) or _ASSIGNMENT.fullmatch(code)
+            parts.extend(_shown(part, texts) for part in (found.groups() if found else ()))
+            return code
+
+        _in_code(command, split)
+        if len(parts) == 2:
+            lookups[parts[0]] = f"({parts[1]})"
+        elif parts:
+            yield lookups.get(parts[0], parts[0]), parts[1], parts[2]
+
+
+def with_unique_parameters(steps: Sequence[RunbookStep]) -> Iterator[RunbookStep]:
+    """Yield the steps with a parameter for each different question: `ExportFolder`, `ExportFolder2`."""
+    prompts: dict[str, list[str]] = {}
+    for step in steps:
+        run, parameters = step.run, []
+        for one in step.parameters:
+            known = prompts.setdefault(one.name, [])
+            known += [] if one.prompt in known else [one.prompt]
+            number = known.index(one.prompt) + 1
+            parameters.append(replace(one, name=f"{one.name}{number if number > 1 else ''}"))
+            run = tuple(_renamed(command, one.name, parameters[-1].name) for command in run)
+        yield replace(step, run=run, parameters=tuple(parameters))
+
+
+def _renamed(command: str, old: str, new: str) -> str:
+    return _in_code(command, lambda code, _: re.sub(rf"\${old}\b", f"${new}", code))

@@ -1,13 +1,16 @@
-"""The runbook as one PowerShell script: a header for people, functions that every runbook has, then the steps."""
+"""Writes a runbook as a PowerShell script, and compares the transcript of a run with the forecast."""
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator
+import re
+from collections.abc import Iterable, Iterator, Sequence
+from pathlib import Path
 
-from hvgui.cluster.one_line import one_line
-from hvgui.cluster.units import format_seconds
+import msgspec
+
+from hvgui.cluster.values.units import format_seconds, one_line
 from hvgui.exchange.runbook.plan import FINAL_TITLE, Parameter, Runbook, RunbookStep, StepForecast
-from hvgui.requests.powershell import quoted, quoted_list
+from hvgui.requests.core.powershell import quoted, quoted_list
 from hvgui.shipped import shipped_folder
 
 _REFUSAL = """\
@@ -22,8 +25,14 @@ if ($PSVersionTable.PSVersion.Major -ge 6) {
 MARK = "\ufeff"
 """The byte order mark. Without it, Windows PowerShell reads a script in the legacy code page."""
 
+MAX_BYTES = 64 * 1024 * 1024
+_ENTRY = re.compile(
+    r"^\S+\s+Step (\d{1,6}) (?:(begins)|done after (\d{1,9}) s|(failed): (.*)|was (left out|done earlier))",
+    re.MULTILINE,
+)
 
-def script_of(runbook: Runbook, name: str = "runbook.ps1") -> str:
+
+def runbook_script(runbook: Runbook, name: str = "runbook.ps1") -> str:
     """Return the whole script. `name` is its file name."""
     files = ("functions.ps1", "since-2012.ps1" if runbook.has_modules else "2008-r2.ps1")
     parts = [
@@ -36,7 +45,7 @@ def script_of(runbook: Runbook, name: str = "runbook.ps1") -> str:
     return "\n\n".join(parts) + "\n"
 
 
-def forecast_in_words(forecast: StepForecast) -> str:
+def step_forecast_text(forecast: StepForecast) -> str:
     """`2 min 5 s, VMs interrupted for up to 0.3 s, 4 connections lost`."""
     words = [forecast.duration]
     if len(forecast.moves) > 1:
@@ -136,7 +145,7 @@ def _steps(runbook: Runbook) -> Iterator[str]:
 def _step(step: RunbookStep) -> Iterator[str]:
     for remark in step.remarks:
         yield f"# {one_line(remark)}"
-    forecast = quoted(step.duration if step.is_by_hand else forecast_in_words(step.forecast))
+    forecast = quoted(step.duration if step.is_by_hand else step_forecast_text(step.forecast))
     head = f"Invoke-Step {step.number} {quoted(one_line(step.title))} -Forecast {forecast}"
     blocks = (("Before", step.before), ("Run", step.run), ("After", step.after))
     end = f" -Minutes {step.patience_minutes}"
@@ -153,3 +162,64 @@ def _call(head: str, blocks: Iterable[tuple[str, tuple[str, ...]]], end: str = "
             yield from (f"    {line}" for line in lines)
             head = "}"
     yield f"{head}{end}"
+
+
+class TranscriptError(Exception):
+    """Raised if a file isn't a transcript of this runbook. The message is one sentence."""
+
+
+class ComparedStep(msgspec.Struct, frozen=True):
+    """One step with its forecast and its actual result."""
+
+    number: int
+    title: str
+    forecast_seconds: float
+    seconds: float | None
+    """None: it didn't finish."""
+    result: str
+    """`done`, `done earlier` (a repeated step found its result), `failed`, `left out`, `not finished` or `not run`."""
+    message: str = ""
+
+
+def read_transcript(path: Path) -> str:
+    """Return the text of a transcript in any encoding that PowerShell uses. Raises TranscriptError."""
+    try:
+        if path.stat().st_size > MAX_BYTES:
+            raise TranscriptError(f"{path} is too large for a transcript of a runbook.")
+        raw = path.read_bytes()
+    except OSError as error:
+        raise TranscriptError(f"Can't read {path}: {(error.strerror or str(error)).lower()}.") from None
+    encoding = "utf-16" if raw[:2] in (b"\xff\xfe", b"\xfe\xff") else "utf-8-sig"
+    return raw.decode(encoding, errors="replace").replace("\r\n", "\n")
+
+
+def compare_transcript(runbook: Runbook, transcript: str) -> tuple[ComparedStep, ...]:
+    """Return each step of a runbook with its result in the transcript. For a repeated step, the last run counts.
+
+    Raises TranscriptError if the transcript mentions no step.
+    """
+    found: dict[int, tuple[str, float | None, str]] = {}
+    for entry in _ENTRY.finditer(transcript):
+        number, begins, seconds, failed, message, left_out = entry.groups()
+        if begins:
+            found[int(number)] = ("not finished", None, "")
+        elif failed:
+            found[int(number)] = ("failed", None, message.strip())
+        elif left_out != "done earlier" or found.get(int(number), ("",))[0] != "done":
+            found[int(number)] = (left_out or "done", None if left_out else float(seconds), "")
+    if not found:
+        raise TranscriptError(
+            "That file has no entries of a runbook. Select the transcript that the script has written."
+        )
+    steps = [(step.number, step.title, step.forecast.seconds) for step in runbook.steps]
+    return tuple(
+        ComparedStep(number, title, forecast_seconds, seconds, result, message)
+        for number, title, forecast_seconds in (*steps, (runbook.last_number, FINAL_TITLE, 0.0))
+        for result, seconds, message in [found.get(number, ("not run", None, ""))]
+    )
+
+
+def total_seconds(rows: Sequence[ComparedStep]) -> tuple[float, float]:
+    """Forecast and real seconds of all steps that were done."""
+    done = [row for row in rows if row.seconds is not None]
+    return sum(row.forecast_seconds for row in done), sum(row.seconds or 0.0 for row in done)

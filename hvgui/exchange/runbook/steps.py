@@ -1,4 +1,4 @@
-"""What a request of the rehearsal becomes in a runbook: one step, or for rolling maintenance three for each node."""
+"""Turns each request of a rehearsal into runbook steps."""
 
 from __future__ import annotations
 
@@ -7,58 +7,17 @@ from collections.abc import Collection, Iterator
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.ids import NodeId, VmId
-from hvgui.cluster.machines import VirtualMachine
-from hvgui.cluster.nodes import NodeState
-from hvgui.cluster.profiles import capabilities
-from hvgui.exchange.inventory_profile import first_build
-from hvgui.exchange.runbook import checks, results
-from hvgui.exchange.runbook.commands import questions, texts_in, unattended
-from hvgui.exchange.runbook.plan import WORK, RunbookStep
-from hvgui.requests.cancelling import CancelRequest
-from hvgui.requests.chaos import StartChaos, StopChaos
-from hvgui.requests.fabric_setup import SetLinkLatency, SetSanLatency
-from hvgui.requests.fault_domains import SetSanFaultDomain
-from hvgui.requests.faults import (
-    CrashNode,
-    CutLink,
-    NodeRequest,
-    PauseNode,
-    PowerOnNode,
-    RestoreLink,
-    ResumeNode,
-    SetLinkSpeed,
-    resume_with_failback,
-)
-from hvgui.requests.guests import SetClients, SetLoad
-from hvgui.requests.leaving import bound_vms
-from hvgui.requests.lifecycle import (
-    DeleteSavedState,
-    PauseVm,
-    ResetVm,
-    ResumeVm,
-    SaveVm,
-    ShutDownVm,
-    StartVm,
-    TurnOffVm,
-    VmRequest,
-)
-from hvgui.requests.load_watch import DismissTip
-from hvgui.requests.maintenance import RESTART_MINUTES, UNTIL_RESTARTED, CancelMaintenance, PatchNodes
-from hvgui.requests.migration import LiveMigrate, MoveVm, QuickMigrate
-from hvgui.requests.misconfigurations import MisconfigureNode, SetNodeRight
-from hvgui.requests.network_faults import (
-    CrashClusterService,
-    FailWitnessShare,
-    HangClusterService,
-    HealNetwork,
-    PartitionNetwork,
-    RestoreWitnessShare,
-    SetHeartbeatLoss,
-)
-from hvgui.requests.node_service import AddNode, DrainNode, EvictNode, StartClusterService, StopClusterService
-from hvgui.requests.place_faults import FailPlace, RestorePlace
-from hvgui.requests.powershell import (
+from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.releases.profiles import capabilities
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.exchange.inventory.nodes import first_build
+from hvgui.exchange.runbook import checks
+from hvgui.exchange.runbook.plan import WORK, RunbookStep, literals_and_comments, prompts_of, unattended_commands
+from hvgui.requests.balancing.load_balancing import DismissTip
+from hvgui.requests.cancel import CancelRequest
+from hvgui.requests.checks.drain_checks import bound_vms
+from hvgui.requests.core.powershell import (
     commands_of,
     comment,
     get,
@@ -69,14 +28,66 @@ from hvgui.requests.powershell import (
     stop_if,
     wherever_it_is,
 )
-from hvgui.requests.quorum import ForceQuorum
-from hvgui.requests.request import Request, node_name
-from hvgui.requests.resiliency import ClearQuarantine
-from hvgui.requests.shutdowns import ShutDownCluster, ShutDownNode, StartCluster
-from hvgui.requests.snapshot_merges import MergeSnapshots
-from hvgui.requests.storage_faults import FailLun, FailPath, FailSan, RestoreLun, RestorePath, RestoreSan, SetPathSpeed
-from hvgui.requests.upgrade import UpgradeNodes, installation_of, name_of_next
-from hvgui.requests.vm_versions import SetDomainController
+from hvgui.requests.core.request import NodeRequest, Request, node_name
+from hvgui.requests.failover.fault_domains import FailPlace, RestorePlace, SetSanFaultDomain
+from hvgui.requests.failover.quorum import FailWitnessShare, ForceQuorum, RestoreWitnessShare
+from hvgui.requests.failover.resiliency import ClearQuarantine
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
+from hvgui.requests.network.cluster_networks import (
+    CutLink,
+    HealNetwork,
+    PartitionNetwork,
+    RestoreLink,
+    SetHeartbeatLoss,
+    SetLinkLatency,
+    SetLinkSpeed,
+)
+from hvgui.requests.nodes.failures import (
+    CrashClusterService,
+    CrashNode,
+    HangClusterService,
+    MisconfigureNode,
+    PowerOnNode,
+    SetNodeRight,
+)
+from hvgui.requests.nodes.maintenance import (
+    RESTART_MINUTES,
+    UNTIL_RESTARTED,
+    CancelMaintenance,
+    PatchNodes,
+    UpgradeNodes,
+    installation_of,
+    name_of_next,
+)
+from hvgui.requests.nodes.membership import AddNode, EvictNode, StartClusterService, StopClusterService
+from hvgui.requests.nodes.pause_and_drain import DrainNode, PauseNode, ResumeNode, resume_with_failback
+from hvgui.requests.nodes.random_failures import StartChaos, StopChaos
+from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode, StartCluster
+from hvgui.requests.storage.sans import (
+    FailLun,
+    FailPath,
+    FailSan,
+    RestoreLun,
+    RestorePath,
+    RestoreSan,
+    SetPathSpeed,
+    SetSanLatency,
+)
+from hvgui.requests.vms.lifecycle import (
+    DeleteSavedState,
+    PauseVm,
+    ResetVm,
+    ResumeVm,
+    SaveVm,
+    ShutDownVm,
+    StartVm,
+    TurnOffVm,
+    VmRequest,
+)
+from hvgui.requests.vms.memory_and_processors import SetClients, SetLoad
+from hvgui.requests.vms.settings import SetDomainController
+from hvgui.requests.vms.snapshots import MergeSnapshots
 
 ONLY_SIMULATED: tuple[type[Request], ...] = (
     *(CrashNode, CutLink, PowerOnNode, RestoreLink, SetLinkSpeed, SetLoad, SetClients, StartChaos, StopChaos),
@@ -102,7 +113,7 @@ CHOSEN_BY_CLUSTER: tuple[type[Request], ...] = (DrainNode, PatchNodes, StopClust
 def step_of(
     request: Request, cluster: Cluster, *, is_placed: bool = True, now_ns: int = 0, stopped: Collection[VmId] = ()
 ) -> RunbookStep:
-    """Return the step for a request, which `with_results` completes.
+    """Return the step for a request, which `with_result_checks` completes.
 
     `cluster` is the state before the request. `is_placed` says whether its VM is certain to be on the same node in
     reality. For `stopped`, see `checks.is_healthy`.
@@ -119,36 +130,38 @@ def step_of(
     vm = _clustered(request, cluster)
     if vm is not None and not is_placed:
         text = wherever_it_is(cluster, vm.id, text)
-    run = unattended(text)
-    before = (*_before(request, cluster, is_placed=is_placed), *results.preconditions(request, cluster))
+    run = unattended_commands(text)
+    before = (*_before(request, cluster, is_placed=is_placed), *checks.preconditions(request, cluster))
     step = RunbookStep(
         request.title(cluster),
         run,
         tuple(dict.fromkeys(before)),
-        (*_after(request, cluster), *results.settings_set(run)),
-        parameters=questions(text),
+        (*_after(request, cluster), *checks.cluster_property_checks(run)),
+        parameters=prompts_of(text),
     )
     if isinstance(request, StopClusterService | EvictNode | ShutDownNode):
         step = _taking_out(step, request, cluster, stopped)
     if isinstance(request, ShutDownNode):
-        step = replace(step, before=(*step.before, *checks.takes_no_vm_down(cluster, request.node)))
+        step = replace(step, before=(*step.before, *checks.has_no_unclustered_vms(cluster, request.node)))
         step = replace(step, patience_minutes=RESTART_MINUTES, takes_down=node_name(cluster, request.node))
     if isinstance(request, ResumeNode) and request.failback:
         step = replace(step, after=(*step.after, checks.is_healthy(cluster, stopped)[0]), patience_minutes=60)
     return _with_hosts(step, cluster)
 
 
-def with_results(step: RunbookStep, request: Request, before: Cluster, after: Cluster, vm: VmId | None) -> RunbookStep:
+def with_result_checks(
+    step: RunbookStep, request: Request, before: Cluster, after: Cluster, vm: VmId | None
+) -> RunbookStep:
     """Return the step with checks for what its request changed in the lab.
 
     `vm` is the VM that it affects or created.
     """
-    found, needs = list(results.cluster_results(request, before, after)), step.before
+    found, needs = list(checks.cluster_result_checks(request, before, after)), step.before
     if vm is not None:
         old = before.vms.get(vm)
-        found += results.vm_results(request, old, before, vm, after)
+        found += checks.vm_result_checks(request, old, before, vm, after)
         if vm in after.vms and (old is None or old.name.casefold() != after.vms[vm].name.casefold()):
-            needs = (*needs, *results.name_is_free(before, after.vms[vm].name))
+            needs = (*needs, *checks.name_is_free(before, after.vms[vm].name))
     return replace(step, before=needs, after=(*step.after, *found))
 
 
@@ -161,7 +174,7 @@ def _clustered(request: Request, cluster: Cluster) -> VirtualMachine | None:
 
 def _with_hosts(step: RunbookStep, cluster: Cluster) -> RunbookStep:
     """The step with the servers that its commands and checks name."""
-    texts = texts_in((*step.before, *step.run))
+    texts = literals_and_comments((*step.before, *step.run))
     named = [node for node in cluster.nodes.values() if quoted(node.name) in texts]
     return replace(
         step,
@@ -191,8 +204,8 @@ def maintenance_steps(
         drained = (checks.node_is(cluster, node, "Paused"), checks.is_drained(cluster, node))
         ready = (*drained, *checks.is_healthy(cluster, resting), *checks.pool_is_repaired(cluster, is_paused=True))
         if request.restarts or is_upgrade:
-            spared = checks.takes_no_vm_down(cluster, node)
-            drain = replace(drain, before=(checks.runs_elsewhere(cluster, node), *drain.before, *spared))
+            spared = checks.has_no_unclustered_vms(cluster, node)
+            drain = replace(drain, before=(checks.script_runs_elsewhere(cluster, node), *drain.before, *spared))
             ready = (*ready, *spared)
         yield node, DRAIN, drain
         if is_upgrade:
@@ -211,7 +224,7 @@ def _resume_step(cluster: Cluster, request: ResumeNode, resting: Collection[VmId
     moved = checks.is_healthy(cluster, resting)[:1] if request.failback else ()
     after = (checks.node_is(cluster, node, "Up"), *checks.has_storage(cluster), *moved)
     before = (checks.node_is(cluster, node, "Paused"),)
-    step = RunbookStep(request.title(cluster), unattended(text), before, after, 60 if request.failback else 5)
+    step = RunbookStep(request.title(cluster), unattended_commands(text), before, after, 60 if request.failback else 5)
     return _with_hosts(step, cluster)
 
 
@@ -229,7 +242,7 @@ def drain_step(cluster: Cluster, node: NodeId, stopped: Collection[VmId] = ()) -
     still_online = checks.is_healthy(cluster, (*stopped, *bound_vms(cluster, node)))[0]
     step = RunbookStep(
         f"Drain {node_name(cluster, node)}",
-        unattended(run),
+        unattended_commands(run),
         (*checks.can_be_drained(cluster, node), *checks.is_healthy(cluster, stopped)),
         (checks.node_is(cluster, node, "Paused"), checks.is_drained(cluster, node), still_online),
         60,
@@ -254,7 +267,7 @@ def _restart_step(cluster: Cluster, node: NodeId, ready: tuple[str, ...]) -> Run
             f"Save-Value {booted}",
             f"{restart} {UNTIL_RESTARTED}" if is_2012(cluster) else restart,
         ),
-        (*ready, checks.runs_elsewhere(cluster, node)),
+        (*ready, checks.script_runs_elsewhere(cluster, node)),
         (f"Assert-Changed {quoted(f'the boot time of {name}')} {booted}", checks.node_is(cluster, node, "Paused")),
         RESTART_MINUTES,
         hosts=(name,),
@@ -269,16 +282,16 @@ def _installation_step(cluster: Cluster, node: NodeId, ready: tuple[str, ...]) -
     If the step is repeated after the eviction, it continues from there.
     """
     name = node_name(cluster, node)
-    evict, *install = unattended(steps(*installation_of(cluster, node)))
+    evict, *install = unattended_commands(steps(*installation_of(cluster, node)))
     is_member = f"Test-Member {quoted(name)}"
     build = f"([int] ({get('Get-ClusterNode', name)}).BuildNumber -gt {first_build(capabilities(cluster.profile))})"
     return RunbookStep(
         f"Install {name_of_next(cluster)} on {name}",
         (f"if ({is_member}) {{ {evict} }}", stop_if(is_member, f"{name} wasn't evicted."), *install),
-        (f"if ({is_member}) {{ {'; '.join(ready)} }}", checks.runs_elsewhere(cluster, node)),
+        (f"if ({is_member}) {{ {'; '.join(ready)} }}", checks.script_runs_elsewhere(cluster, node)),
         (
             checks.node_is(cluster, node, "Up"),
-            results.value_is(f"A later release on {name}", build, True),
+            checks.value_is(f"A later release on {name}", build, True),
             *checks.has_storage(cluster),
         ),
         RESTART_MINUTES,
@@ -331,7 +344,7 @@ def _after(request: Request, cluster: Cluster) -> Iterator[str]:
             yield checks.node_is(cluster, request.node, "'Up', 'Paused'" if is_paused else "Up")
         case EvictNode():
             name = node_name(cluster, request.node)
-            yield results.value_is(f"The membership of {name}", f"(Test-Member {quoted(name)})", False)
+            yield checks.value_is(f"The membership of {name}", f"(Test-Member {quoted(name)})", False)
         case StopClusterService():
             yield checks.node_is(cluster, request.node, "Down")
         case ShutDownNode():
@@ -339,4 +352,4 @@ def _after(request: Request, cluster: Cluster) -> Iterator[str]:
             if request.node in cluster.nodes and cluster.nodes[request.node].is_member:
                 yield checks.node_is(cluster, request.node, "Down")
             answers = f"(Test-Connection -ComputerName {quoted(name)} -Count 1 -Quiet)"
-            yield results.value_is(f"The answer of {name} to a ping", answers, False)
+            yield checks.value_is(f"The answer of {name} to a ping", answers, False)

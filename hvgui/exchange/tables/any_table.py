@@ -1,65 +1,67 @@
-"""Reads any list of VMs by its columns, and asks where a value can mean several things.
+"""Reads any list of VMs: guesses the meaning of its columns, and asks where a value is ambiguous.
 
 Few tables state the unit of a size. A unit in a cell or heading is used if there is one. Otherwise it is inferred from
 the column's values, since VMs don't have 4,096 GB of memory each.
+
+Get-VM, Virtual Machine Manager, PowerCLI and handwritten tables use different names for the same thing. Known headings
+come first; the others are recognized by their form.
 """
 
 from __future__ import annotations
 
+import enum
 import re
 import statistics
 from collections.abc import Callable, Mapping, Sequence
 
 import msgspec
 
-from hvgui.cluster.events import Level
-from hvgui.cluster.units import GIB, KIB, MIB, TIB, format_bytes
-from hvgui.exchange.csv_reading import AmbiguousNumberError
+from hvgui.cluster.records.events import Level
+from hvgui.cluster.values.units import GIB, KIB, MIB, TIB, format_bytes
+from hvgui.exchange.files.csv_files import AmbiguousNumberError, heading_key
 from hvgui.exchange.findings import Findings
-from hvgui.exchange.tables.columns import ColumnMeaning, Mapped, guessed, is_one_disk, known_headings, may_be_disk
-from hvgui.exchange.tables.hosts import is_host_sheet
-from hvgui.exchange.tables.machine_list import (
+from hvgui.exchange.tables.rvtools import is_host_sheet
+from hvgui.exchange.tables.table import (
+    MAX_VMS,
     PLAUSIBLE_DISK_BYTES,
     PLAUSIBLE_MEMORY_BYTES,
     ColumnUse,
     ListedDisk,
+    ListedInventory,
     ListedVm,
-    MachineList,
-    TableQuestion,
-    note_implausible,
-)
-from hvgui.exchange.tables.table import (
-    MOST_VMS,
     SourceTable,
     TableError,
+    TableQuestion,
     Tables,
     VmLimit,
     flag_in,
     is_total,
-    power_of,
+    note_implausible,
     text_in,
     too_many_rows,
     unit_of,
+    uses_memory,
 )
-
-__all__ = [
-    "MOST_VMS",
-    "ColumnMeaning",
-    "Mapped",
-    "OpenQuestionError",
-    "first_table",
-    "guessed",
-    "read_any_table",
-    "unit_of",
-]
 
 Answers = Mapping[str, str]
 """The answer to each question, by its subject."""
 _UNITS = {"bytes": 1, "KB": KIB, "MB": MIB, "GB": GIB, "TB": TIB}
 _SEVERAL_SIZES = re.compile(r"\s*(?:[;|+\n]|,\s|(?<=[Bb]),)\s*")
-_MOST_STATES_ASKED = 8
+_MAX_STATES_ASKED = 8
 _NUMBERS = "numbers"
 """The subject of the question about the number format."""
+
+_UnitByValues = Callable[[float, float], int]
+"""Infers a unit from the typical and the largest number of a column."""
+
+_ASSIGNED = "MemoryAssigned; Assigned Memory; Current Memory"
+
+_OF = r"(?:vm|guest|total|virtual|allocated|provisioned|configured|sizes?|capacity|amount|space)"
+_DISK = r"(?:(?:v|hard)?(?:disk|drive)s?|hdds?|vhdx?s?|vmdks?|storage|festplatten?|volume)"
+_ONE_DISK = re.compile(
+    rf"{_OF}*(?:{_DISK}{_OF}*#?(?:\d+|[c-z]){_OF}*|(?:os|system|boot|data|logs?|additional|second|[c-z]){_DISK}\d*{_OF}*)"
+)
+"""`Disk 2 size`, `OS disk`, `D: drive`."""
 
 
 class OpenQuestionError(TableError):
@@ -70,26 +72,26 @@ class OpenQuestionError(TableError):
         self.question = question
 
 
-def first_table(tables: Tables) -> SourceTable:
+def best_vm_table(tables: Tables) -> SourceTable:
     """Return the table whose headings best match a VM list. Raises TableError if all tables are empty."""
     best: tuple[tuple[bool, int, int], SourceTable] | None = None
     for name in tables.names[:20]:
         table = tables.table(name, known_headings())
         if table is not None:
-            score = not is_host_sheet(name), len(guessed(table.headings)), sum(map(bool, table.headings))
+            score = not is_host_sheet(name), len(guess_columns(table.headings)), sum(map(bool, table.headings))
             if best is None or score > best[0]:
                 best = score, table
     if best is None:
         raise TableError(f"{tables.title} is empty. Select a table with a row for each VM.")
     best[1].rows = [list(row) for row in best[1].rows]
-    if len(best[1].rows) > MOST_VMS:
+    if len(best[1].rows) > MAX_VMS:
         raise too_many_rows(tables.title)
     return best[1]
 
 
 def read_any_table(
     title: str, table: SourceTable, columns: Mapped, answers: Answers | None = None, limit: VmLimit | None = None
-) -> MachineList:
+) -> ListedInventory:
     """Return the VMs of a table by its columns. Raises TableError with a sentence that names the line or column."""
     places: dict[ColumnMeaning, int] = {}
     for field, heading in columns.items():
@@ -116,7 +118,7 @@ def _count_vms(table: SourceTable, places: Mapping[ColumnMeaning, int], limit: V
         if name and name != headings[0] and not is_total(name):
             vm = name.casefold(), host, cluster
             # Further rows of a VM can be its disks, without a state.
-            is_on = vm not in stopped and (not state or power_of(state, headings[3]) is True)
+            is_on = vm not in stopped and (not state or uses_memory(state, headings[3]) is True)
             is_template = bool(flag_in(row, template))
             if is_template or not is_on:
                 stopped.add(vm)
@@ -134,7 +136,7 @@ class _ListedRows:
         self._rows = [row for row in table.rows if self._is_vm(row)]
         self._dynamic = table.place("DynamicMemoryEnabled", "Dynamic Memory", "DynamicMemory Enabled")
 
-    def read(self) -> MachineList:
+    def read(self) -> ListedInventory:
         """Read every row that has a name. Several rows for one VM are its disks."""
         if not self._rows:
             raise TableError(
@@ -171,7 +173,7 @@ class _ListedRows:
             self._findings.doubt(self._title, "The table contains no disk sizes. The VMs were read without disks.")
         vms = tuple(note_implausible(vm, self._findings) for vm in machines.values())
         uses = (ColumnUse(self._table.name, one, self._uses.get(at, "")) for at, one in enumerate(self._table.headings))
-        return MachineList(
+        return ListedInventory(
             self._title,
             vms,
             findings=self._findings.gathered(),
@@ -200,7 +202,7 @@ class _ListedRows:
             self._findings.assumed("This row has no name. It was left out.", f"Row '{first[:40]}'", Level.ERROR)
             return False
         is_heading = name == self._table.headings[self._places[ColumnMeaning.NAME]]
-        if is_heading or (is_total(name) and power_of(self._text(row, ColumnMeaning.STATE)) is None):
+        if is_heading or (is_total(name) and uses_memory(self._text(row, ColumnMeaning.STATE)) is None):
             self._findings.loss(name, "This row is a total or a separator, not a VM. It was left out.")
             return False
         return True
@@ -248,10 +250,10 @@ class _ListedRows:
 
     def _is_on(self, row: Sequence[object], name: str) -> bool:
         state = self._text(row, ColumnMeaning.STATE)
-        known = power_of(state, self._table.headings[self._places[ColumnMeaning.STATE]]) if state else True
+        known = uses_memory(state, self._table.headings[self._places[ColumnMeaning.STATE]]) if state else True
         if known is not None:
             return known
-        if state in self._questions or len(self._questions) < _MOST_STATES_ASKED:
+        if state in self._questions or len(self._questions) < _MAX_STATES_ASKED:
             answer = self._ask(state, f"Does a VM with the state '{state}' run?", ("running", "off"), "running")
             if self._questions[state].is_answered:
                 return answer == "running"
@@ -346,10 +348,6 @@ class _ListedRows:
         return _UNITS[answer]
 
 
-_UnitByValues = Callable[[float, float], int]
-"""Infers a unit from the typical and the largest number of a column."""
-
-
 def _memory_unit(usual: float, largest: float) -> int:
     if largest >= 256 * MIB or usual >= 128 * MIB:
         return 1
@@ -367,3 +365,119 @@ def _disks(sizes: Sequence[int], used_bytes: int) -> tuple[ListedDisk, ...]:
     """Return disks that share what the VM uses, or half full if that isn't given."""
     share = min(1.0, used_bytes / sum(sizes)) if used_bytes and sizes else 0.5
     return tuple(ListedDisk(size, round(size * share)) for size in sizes)
+
+
+class ColumnMeaning(enum.Enum):
+    """What a column can mean; the values are those of `hvgui inventory --column`."""
+
+    NAME = "name"
+    VCPUS = "processors"
+    MEMORY = "memory"
+    ASSIGNED = "assigned"
+    """The memory that a VM with Dynamic Memory has at present."""
+    DISK = "disk"
+    USED = "used"
+    STATE = "state"
+    TEMPLATE = "template"
+    GENERATION = "generation"
+    HOST = "host"
+    CLUSTER = "cluster"
+    SYSTEM = "system"
+    NETWORK = "network"
+
+
+Mapped = Mapping[ColumnMeaning, str]
+"""The heading that each field is taken from."""
+
+_HEADINGS: dict[ColumnMeaning, tuple[str, ...]] = {
+    meaning: tuple(headings.split("; "))
+    for meaning, headings in {
+        ColumnMeaning.NAME: "VM; VMName; Virtual Machine; Virtual Machine Name; Name; Server; Server Name; Machine; "
+        "Machine Name; Computer Name; Hostname; Guest; Guest Name; Display Name; Name Label",
+        ColumnMeaning.VCPUS: "CPUs; ProcessorCount; vCPU; vCPUs; CPUCount; NumCPU; # CPU; # CPUs; Virtual CPU; "
+        "Virtual CPUs; vCPU Count; CPU(s); CPU Cores; VM CPUs; Allocated CPU; CPU; Processors; Cores; "
+        "Virtual Processors; vProc; Number of CPUs; vCores; Prozessoren",
+        ColumnMeaning.MEMORY: "MemoryStartup; Memory; RAM; Memory Size; vRAM; Startup Memory; Mem; "
+        "Provisioned Memory; Memory Provisioned; Memory Capacity; Allocated Memory; Total Memory; VM Memory; "
+        f"Configured Memory; Arbeitsspeicher; {_ASSIGNED}",
+        ColumnMeaning.ASSIGNED: _ASSIGNED,
+        ColumnMeaning.DISK: "Provisioned; Disk; Disk Size; Storage; Total disk capacity; HDD; Virtual Disk Size; "
+        "Total Disk Size; Guest VM Disk Capacity; Total Disk; Allocated Disk; Disk Capacity; Provisioned Space; "
+        "TotalSize; Capacity; Disks Size; Disk Space",
+        ColumnMeaning.USED: "In Use; Used; Used Space; FileSize; Disk Used; Used Storage; Virtual Disk Used; Consumed",
+        ColumnMeaning.STATE: "Powerstate; State; VirtualMachineState; StatusString; Power Status; Status; Power",
+        ColumnMeaning.TEMPLATE: "Template; Is Template",
+        ColumnMeaning.GENERATION: "Generation; VM Generation; Firmware; Boot type",
+        ColumnMeaning.HOST: "ComputerName; ESXi Host; ESX Host; VMHost; Host; HostName; Hypervisor; Owner Node; Node",
+        ColumnMeaning.CLUSTER: "Cluster; Cluster Name; HostCluster",
+        ColumnMeaning.SYSTEM: "OS; VM OS; OS Name; Operating System; Guest OS; Guest OS Name; Guest System; "
+        "Betriebssystem; System",
+        ColumnMeaning.NETWORK: "Network; SwitchName; Switch; Network #1; Port Group; Virtual Switch; "
+        "Virtual Network; VMNetwork",
+    }.items()
+}
+"""The headings of each field, most reliable first. A trailing unit is ignored."""
+
+_FORMS = {
+    ColumnMeaning.VCPUS: re.compile(
+        r"(?:vm|total|num(?:ber)?(?:of)?|noof|#(?:of)?|virtual|logical)*v?(?:cpus?|processors?|cores?)+(?:count|num|qty)?"
+    ),
+    ColumnMeaning.MEMORY: re.compile(rf"(?:{_OF}|startup|static)*(?:memory|v?ram|mem)(?:{_OF}|startup)*"),
+    ColumnMeaning.DISK: re.compile(rf"{_OF}*{_DISK}{_OF}*"),
+}
+_LAST_RESORT = {ColumnMeaning.DISK: "size"}
+
+
+def known_headings() -> list[str]:
+    """Return the headings that identify the heading row."""
+    sized = (*_HEADINGS[ColumnMeaning.MEMORY], *_HEADINGS[ColumnMeaning.DISK])
+    return [
+        *(name for names in _HEADINGS.values() for name in names),
+        *(f"{name} {unit}" for name in sized for unit in ("GB", "MB")),
+    ]
+
+
+def guess_columns(headings: Sequence[str]) -> dict[ColumnMeaning, str]:
+    """Return the fields that can be recognized from the headings. No heading is used twice."""
+    by_key: dict[str, str] = {}
+    # Prefer headings with a unit: `MemoryGB` is more reliable than `Memory`, and `Disk GB` than `Disk`.
+    for heading in sorted(headings, key=lambda one: unit_of(one)[1] is None):
+        for form in (heading, unit_of(heading)[0]):
+            if form.strip():
+                by_key.setdefault(heading_key(form), heading)
+    found: dict[ColumnMeaning, str] = {}
+    for field, names in _HEADINGS.items():
+        fitting = [by_key[key] for key in map(heading_key, names) if key in by_key]
+        if field is ColumnMeaning.DISK:
+            fitting += [heading for heading in headings if is_one_disk(heading)]
+        if field in _FORMS:
+            # `Disks` and `Hard drives` count them, or list their names.
+            fitting += [one for one in headings if _FORMS[field].fullmatch(_key(one)) and not _is_count(one, field)]
+        fitting += [one for one in headings if _key(one) == _LAST_RESORT.get(field)]
+        told = next((one for one in fitting if one not in found.values()), "")
+        if told:
+            found[field] = told
+    return found
+
+
+def is_one_disk(heading: str) -> bool:
+    """Return whether a column has the size of one of several disks."""
+    key = _key(heading)
+    return _ONE_DISK.fullmatch(key) is not None and not _FORMS[ColumnMeaning.DISK].fullmatch(key)
+
+
+def may_be_disk(heading: str) -> bool:
+    """Return whether a column that isn't recognized could have the size of a disk."""
+    key = heading_key(heading)
+    is_size = unit_of(heading)[1] is not None or re.search("size|capacity", key) is not None
+    is_other = re.search("use|free|consumed|read|write|sector|block|file|mem|ram|total|provisioned", key) is not None
+    return is_size and not is_other and re.search(rf"{_DISK}|data|lun", key) is not None
+
+
+def _is_count(heading: str, field: ColumnMeaning) -> bool:
+    is_plural = _key(heading).endswith("s") or _key(heading) == "volume"
+    return field is ColumnMeaning.DISK and is_plural and unit_of(heading)[1] is None
+
+
+def _key(heading: str) -> str:
+    return heading_key(unit_of(heading)[0])

@@ -1,4 +1,4 @@
-"""Exports of RVTools: a workbook with a sheet a subject, or a folder with a CSV file each.
+"""Reads RVTools exports, and the host and datastore sheets of similar tools.
 
 Versions differ: sizes are called `MB` up to 4.0 and `MiB` later, columns come and go, and administrators add their own.
 With `-DBColumnNames`, headings begin with the name of their sheet. Nutanix Collector writes much the same sheets. Only
@@ -12,23 +12,19 @@ from collections.abc import Callable, Iterable, Iterator, Sequence
 
 import msgspec
 
-from hvgui.cluster.events import Level
-from hvgui.cluster.units import MIB
-from hvgui.exchange.csv_reading import AmbiguousNumberError, heading_key
+from hvgui.cluster.records.events import Level
+from hvgui.cluster.values.units import GIB, KIB, MIB, format_bytes
+from hvgui.exchange.files.csv_files import AmbiguousNumberError, heading_key
 from hvgui.exchange.findings import Findings
-from hvgui.exchange.tables.hosts import HOST_HEADINGS, datastores_in, hosts_in
-from hvgui.exchange.tables.machine_list import (
+from hvgui.exchange.tables.table import (
+    MAX_BYTES,
+    MAX_VMS,
     ColumnUse,
     ListedDatastore,
     ListedDisk,
     ListedHost,
+    ListedInventory,
     ListedVm,
-    MachineList,
-    note_implausible,
-)
-from hvgui.exchange.tables.table import (
-    MOST_BYTES,
-    MOST_VMS,
     SourceTable,
     TableError,
     Tables,
@@ -36,12 +32,13 @@ from hvgui.exchange.tables.table import (
     VmLimit,
     flag_in,
     is_total,
-    power_of,
+    note_implausible,
     text_in,
     too_many_rows,
+    uses_memory,
 )
 
-MOST_DISKS_PER_VM = 256
+MAX_DISKS_PER_VM = 256
 _SHEET = re.compile(r"(.*[-_. ])??(?:rvtools_)?(?:tab)?(v[a-z]+)", re.IGNORECASE)
 """`vInfo`, `RVTools_tabvInfo`, `site1_RVTools_tabvInfo`."""
 _ASSUMED_MEMORY = 2048 * MIB
@@ -51,6 +48,20 @@ _WHERE = (*_NAMES, "Host", "Cluster", "Datacenter", "Powerstate", "Template")
 _KEYS = ("VM UUID", "VM ID", "Object ID", "MOID", "UUID")
 _SOURCE = ("VI SDK UUID", "VI SDK Server")
 """For files with exports of several vCenters, where IDs such as `vm-12` occur in each."""
+
+HOST_HEADINGS = (
+    "Host",
+    "Host Name",
+    "Name",
+    "Cluster",
+    "Cluster Name",
+    "# CPU",
+    "CPU Sockets",
+    "CPU Cores",
+    "# Memory",
+)
+_HOST_SHEET = re.compile(r"(?:esxi?|hyperv|v|vm)?(?:hosts?|nodes?|hypervisors?)(?:list|info)?")
+_TRADE_MARKS = re.compile(r"\((?:r|tm|c)\)|\bCPU\b|@.*$", re.IGNORECASE)
 
 
 def sheet_names(tables: Tables) -> dict[str, str]:
@@ -90,7 +101,7 @@ def is_rvtools(tables: Tables) -> bool:
 
 def read_rvtools(
     tables: Tables, told: Told = lambda _: None, vinfo: str = "", limit: VmLimit | None = None
-) -> MachineList:
+) -> ListedInventory:
     """Return the VMs and hosts of all exports, or of the one whose vInfo has that name. Raises TableError."""
     exports = exports_in(tables)
     findings = Findings()
@@ -115,7 +126,7 @@ def read_rvtools(
     datastores = [one for at, part in enumerate(parts) for one in part.datastores if not _is_in(one, parts[:at])]
     columns = [one for part in parts for one in part.columns]
     read = {one.sheet for one in columns}
-    return MachineList(
+    return ListedInventory(
         tables.title,
         tuple(vms),
         tuple(hosts.values()),
@@ -130,7 +141,7 @@ def _identity(vm: ListedVm) -> tuple[str, str]:
     return vm.name, vm.guid or vm.cluster or vm.host
 
 
-def _is_in(datastore: ListedDatastore, parts: Sequence[MachineList]) -> bool:
+def _is_in(datastore: ListedDatastore, parts: Sequence[ListedInventory]) -> bool:
     return any((one.name, one.hosts) == (datastore.name, datastore.hosts) for part in parts for one in part.datastores)
 
 
@@ -161,7 +172,7 @@ class _Export:
         self._machines: list[_Machine] = []
         self._by_key: dict[str, _Machine] = {}
 
-    def read(self) -> MachineList:
+    def read(self) -> ListedInventory:
         """Read all sheets in turn."""
         try:
             self._read_info()
@@ -181,7 +192,7 @@ class _Export:
             for place, heading in enumerate(table.headings)
             if heading
         )
-        return MachineList(self._tables.title, vms, hosts, datastores=datastores, columns=columns)
+        return ListedInventory(self._tables.title, vms, hosts, datastores=datastores, columns=columns)
 
     # Sheets of VMs
 
@@ -220,7 +231,7 @@ class _Export:
         keys = self._keys(table)
         for row in table.rows:
             name, state = text_in(row, names), text_in(row, power)
-            is_on = power_of(state, "Powerstate")
+            is_on = uses_memory(state, "Powerstate")
             if not name:
                 continue
             if is_on is None and (is_total(name) or name == table.headings[names]):
@@ -255,7 +266,7 @@ class _Export:
                 self._limit.count((name, machine.info["guid"] or cluster), cluster, is_on=machine.is_on)
             for key in (*keys(row), _named(name)):
                 self._by_key.setdefault(key, machine)
-            if len(self._machines) > MOST_VMS:
+            if len(self._machines) > MAX_VMS:
                 raise too_many_rows(self._tables.title)
         if not self._machines:
             raise TableError(f"{self._tables.title}: vInfo contains no VMs. Export the VMs again with RVTools.")
@@ -310,7 +321,7 @@ class _Export:
         size, thin = table.use("Capacity"), table.use("Thin", "Thin Provisioned")
         for machine, row in self._of_vms(table):
             capacity = table.size(row, size, MIB)
-            if capacity > 0 and len(machine.disks) < MOST_DISKS_PER_VM:
+            if capacity > 0 and len(machine.disks) < MAX_DISKS_PER_VM:
                 machine.disks.append(ListedDisk(capacity, 0, flag_in(row, thin) is not False))
 
     def _read_partitions(self) -> None:
@@ -421,7 +432,7 @@ class _Export:
 
 def _bytes(mib: float | None) -> int:
     """Convert a size in RVTools' unit to bytes."""
-    return min(MOST_BYTES, round((mib or 0.0) * MIB))
+    return min(MAX_BYTES, round((mib or 0.0) * MIB))
 
 
 def _mib(table: SourceTable, row: Sequence[object], place: int | None) -> float:
@@ -432,3 +443,73 @@ def _mib(table: SourceTable, row: Sequence[object], place: int | None) -> float:
 def _named(name: str) -> str:
     """Return a key for a VM's name that can't collide with an ID."""
     return f"name {name.casefold()}" if name else ""
+
+
+def is_host_sheet(name: str) -> bool:
+    """Return whether a sheet lists hosts, by its name."""
+    return _HOST_SHEET.fullmatch(heading_key(name)) is not None
+
+
+def hosts_in(table: SourceTable, findings: Findings) -> Iterator[ListedHost]:
+    """Return the hosts of a sheet, each once. Raises AmbiguousNumberError."""
+    names = table.use("Host", "Host Name", "Name", "Node", "Computer Name")
+    cluster, model = table.use("Cluster", "Cluster Name"), table.use("CPU Model", "CPU Description", "Processor")
+    sockets = table.use("# CPU", "CPU Sockets", "Sockets", "NumCpu", "CPUs")
+    cores = table.use("Cores per CPU", "Cores per Socket")
+    all_cores, threads = table.use("# Cores", "CPU Cores", "NumCpuCores", "Cores"), table.use("HT Active")
+    memory = table.use("# Memory", "Memory", "Memory Size", "Memory Capacity", "Total Memory", "RAM")
+    maker, server = table.use("Vendor", "Manufacturer"), table.use("Model")
+    table.expect_numbers(sockets, cores, all_cores, memory, are_whole=table.unit(memory) in (None, 1, KIB, MIB))
+    known: set[str] = set()
+    for row in table.rows:
+        name = text_in(row, names)
+        if not name or name.casefold() in known or is_total(name):
+            continue
+        known.add(name.casefold())
+        number = table.number(row, memory)
+        unit = table.unit(memory) or _memory_unit(number or 0.0)
+        size = table.size(row, memory, unit)
+        if not size:
+            findings.assumed("The host's memory isn't given. It was left out.", name, Level.ERROR)
+            continue
+        if number and table.unit(memory) is None and unit != MIB:
+            said = format_bytes(unit).removeprefix("1 ")
+            findings.assumed(f"The memory of the host has no unit. {said} was assumed.", name)
+        count = int(table.number(row, sockets) or 1) or 1
+        each = int(table.number(row, cores) or (table.number(row, all_cores) or 0) / count)
+        if not each:
+            findings.assumed("The host's cores aren't given. 1 per socket was assumed.", name, Level.WARNING)
+        yield ListedHost(
+            name,
+            text_in(row, cluster),
+            " ".join(_TRADE_MARKS.sub("", text_in(row, model)).split()),
+            min(count, 64),
+            min(each or 1, 1024),
+            2 if flag_in(row, threads) else 1,
+            size,
+            text_in(row, maker),
+            text_in(row, server),
+        )
+
+
+def _memory_unit(number: float) -> int:
+    """Return the unit that makes a number a plausible server memory size, from 8 GB to 6 TB."""
+    return next((unit for unit in (1, KIB, MIB) if number * unit >= 7 * GIB), GIB)
+
+
+def datastores_in(table: SourceTable, findings: Findings) -> Iterator[ListedDatastore]:
+    """Return the datastores of a sheet that can be accessed. Raises AmbiguousNumberError."""
+    names, capacity = table.use("Name", "Datastore", "Datastore Name"), table.use("Capacity")
+    accessible, hosts = table.use("Accessible"), table.use("Hosts", "Host Names")
+    count = table.use("# Hosts", "Number of Hosts")
+    table.expect_numbers(capacity, are_whole=table.unit(capacity) in (None, 1, KIB, MIB))
+    for row in table.rows:
+        name, size = text_in(row, names), table.size(row, capacity, MIB)
+        if not size or is_total(name) or (names is not None and not name):
+            continue
+        if flag_in(row, accessible) is False:
+            findings.assumed("The datastore isn't accessible. It doesn't count as storage.", name, Level.WARNING)
+            continue
+        listed = row[hosts] if hosts is not None and hosts < len(row) else ""
+        seen_by = tuple(re.findall(r"[^\s,;]+", listed)) if isinstance(listed, str) else ()
+        yield ListedDatastore(name, size, seen_by, len(seen_by) or int(table.number(row, count) or 0))

@@ -1,4 +1,4 @@
-"""A table out of a workbook or a CSV file: its headings, and rows whose cells are read by column."""
+"""A table with its headings and rows, and the VMs, hosts and datastores that it lists."""
 
 from __future__ import annotations
 
@@ -6,19 +6,24 @@ import re
 from collections.abc import Callable, Hashable, Iterable, Sequence
 from typing import Protocol
 
-from hvgui.cluster.profiles import Profile
-from hvgui.exchange.csv_reading import NumberStyle, heading_key
+import msgspec
+
+from hvgui.cluster.records.events import Level
+from hvgui.cluster.releases.profiles import Profile
+from hvgui.cluster.values.units import MIB, TIB
+from hvgui.exchange.files.csv_files import NumberStyle, heading_key
+from hvgui.exchange.findings import Finding, Findings
 
 Told = Callable[[str], None]
 """Called periodically with what is being read. It can stop the reading by raising an exception."""
 LONGEST_TEXT = 256
-MOST_BYTES = 2**50
+MAX_BYTES = 2**50
 """Maximum for a size in a table: more than any VM has."""
 _MOST = 2.0**60
 _CONTROL = re.compile(r"[\x00-\x1f\x7f]+")
-MOST_VMS = 100_000
+MAX_VMS = 100_000
 """Maximum VMs per table. A subset of them can be selected."""
-MOST_ROWS = 200_000
+MAX_ROWS = 200_000
 """Maximum rows per sheet or file, which can have a row for each disk."""
 _YES = "true 1 yes y x on wahr ja vrai oui verdadero sí vero verdadeiro waar sant sand tosi prawda pravda igaz истина"
 _NO = "false 0 no n off falsch nein faux non falso onwaar falskt usann falsk epätosi fałsz nepravda hamis ложь"
@@ -45,6 +50,10 @@ _TOTAL = r"(?:(?:grand |sub-?)?totals?|(?:gesamt|zwischen)?summe|(?:gesamt|teil)
 _TOTALS = re.compile(
     rf"{_TOTAL}(?:[ :(].*)?|.* {_TOTAL}:?|(?:grandtotal|sum|somme|suma|average|count):?|[\W_]+", re.IGNORECASE
 )
+
+PLAUSIBLE_MEMORY_BYTES = range(32 * MIB, 2 * TIB + 1)
+PLAUSIBLE_DISK_BYTES = range(MIB * 128, 64 * TIB + 1)
+"""The plausible range for a typical VM. Outside it, a wrong unit is more likely."""
 
 
 class TableError(Exception):
@@ -78,7 +87,7 @@ class SourceTable:
         separator: str = ",",
     ) -> None:
         self.name = name
-        self.headings = tuple(text_of(heading) for heading in headings)
+        self.headings = tuple(cell_text(heading) for heading in headings)
         self.rows = rows
         self._separator = separator
         self._style = NumberStyle((), separator)
@@ -133,7 +142,7 @@ class SourceTable:
         if written is not None:
             cell, unit = written[1], _unit_called(written[2])
         number = self.number((cell,), 0)
-        return None if number is None else min(MOST_BYTES, round(number * unit))
+        return None if number is None else min(MAX_BYTES, round(number * unit))
 
     def number(self, row: Sequence[object], place: int | None) -> float | None:
         """Return the number in a cell, or None if it isn't a valid count or measurement.
@@ -183,7 +192,7 @@ class VmLimit:
 def too_many_rows(title: str) -> TableError:
     """Return the error for a table that is too long."""
     return TableError(
-        f"{title} has too many rows. A table can list up to {MOST_VMS:,} VMs in {MOST_ROWS:,} rows, and a cluster has "
+        f"{title} has too many rows. A table can list up to {MAX_VMS:,} VMs in {MAX_ROWS:,} rows, and a cluster has "
         "up to 8,000 VMs. Export only the VMs of one cluster."
     )
 
@@ -206,13 +215,13 @@ def is_total(name: str) -> bool:
     return _TOTALS.fullmatch(name) is not None
 
 
-def power_of(state: str, heading: str = "") -> bool | None:
+def uses_memory(state: str, heading: str = "") -> bool | None:
     """Return whether a VM in this state uses memory. None: the state is unknown."""
     key = heading_key(state)
     return _POWER.get(key, _POWER_NUMBERS.get(heading_key(heading), {}).get(key))
 
 
-def text_of(cell: object, longest: int = LONGEST_TEXT) -> str:
+def cell_text(cell: object, longest: int = LONGEST_TEXT) -> str:
     """Return a cell as one line of text; whole numbers without decimals."""
     if isinstance(cell, str) and cell.isprintable() and len(cell) <= longest:
         return cell.strip()
@@ -225,9 +234,126 @@ def text_of(cell: object, longest: int = LONGEST_TEXT) -> str:
 
 def text_in(row: Sequence[object], place: int | None) -> str:
     """Return a row's text in a column; empty where there is none."""
-    return text_of(row[place]) if place is not None and place < len(row) else ""
+    return cell_text(row[place]) if place is not None and place < len(row) else ""
 
 
 def flag_in(row: Sequence[object], place: int | None) -> bool | None:
     """Return the Boolean in a row's column, which many programs write as text, or None if it isn't one."""
     return _FLAGS.get(text_in(row, place).casefold())
+
+
+class ListedDisk(msgspec.Struct, frozen=True, gc=False):
+    """A disk. `used_bytes` is the space that it takes up on the storage."""
+
+    size_bytes: int
+    used_bytes: int
+    is_thin: bool = True
+
+
+class ListedVm(msgspec.Struct, frozen=True, gc=False):
+    """A VM."""
+
+    name: str
+    vcpus: int
+    memory_bytes: int
+    disks: tuple[ListedDisk, ...] = ()
+    cluster: str = ""
+    """Where it runs today; empty: the table doesn't say."""
+    host: str = ""
+    system: str = ""
+    """Its guest's operating system; empty: not given."""
+    networks: tuple[str, ...] = ()
+    guid: str = ""
+    generation: int = 1
+    """2: its firmware is UEFI."""
+    is_on: bool = True
+    is_template: bool = False
+    busy_share: float | None = None
+    """How much of its processors it uses (0..1)."""
+    used_memory_bytes: int | None = None
+    """The memory that its guest uses."""
+    is_memory_known: bool = True
+    """False: its memory is assumed or implausible, so it is unknown whether the VM fits."""
+
+    @property
+    def runs(self) -> bool:
+        """Whether it's running."""
+        return self.is_on and not self.is_template
+
+    @property
+    def disk_bytes(self) -> int:
+        """Return the maximum total size of its disks."""
+        return sum(disk.size_bytes for disk in self.disks)
+
+
+class ListedHost(msgspec.Struct, frozen=True, gc=False):
+    """A server that runs VMs today."""
+
+    name: str
+    cluster: str
+    model: str
+    sockets: int
+    cores_per_socket: int
+    threads_per_core: int
+    memory_bytes: int
+    manufacturer: str = ""
+    server: str = ""
+
+
+class ListedDatastore(msgspec.Struct, frozen=True, gc=False):
+    """Storage of the existing hosts."""
+
+    name: str
+    capacity_bytes: int
+    hosts: tuple[str, ...] = ()
+    host_count: int = 0
+    """How many hosts can access it. 0: not given."""
+
+
+class ColumnUse(msgspec.Struct, frozen=True, gc=False):
+    """A column of a table. Without a heading, it stands for a whole sheet that wasn't read."""
+
+    sheet: str
+    heading: str
+    used_as: str = ""
+    """Empty: it isn't used."""
+
+
+class TableQuestion(msgspec.Struct, frozen=True):
+    """Something in a table that can mean several things."""
+
+    subject: str
+    """What the question is about, such as a heading. Answers are keyed by it."""
+    sentence: str
+    options: tuple[str, ...]
+    answer: str
+    """What was answered or assumed. Empty: nothing can be assumed."""
+    is_answered: bool = False
+
+
+def note_implausible(vm: ListedVm, findings: Findings) -> ListedVm:
+    """Return the VM, marked if its memory is too small to be true. Too much can't lead to a wrong "it fits"."""
+    if vm.memory_bytes >= PLAUSIBLE_MEMORY_BYTES.start:
+        return vm
+    findings.assumed("The VM has less than 32 MB of memory, which is unlikely. Check the unit.", vm.name, Level.WARNING)
+    return msgspec.structs.replace(vm, is_memory_known=False)
+
+
+class ListedInventory(msgspec.Struct, frozen=True):
+    """Everything that was read from a table."""
+
+    source: str
+    """The name of the file or folder."""
+    vms: tuple[ListedVm, ...]
+    hosts: tuple[ListedHost, ...] = ()
+    storage_bytes: int = 0
+    """Capacity of all datastores that several hosts can access; 0: not given."""
+    findings: tuple[Finding, ...] = ()
+    datastores: tuple[ListedDatastore, ...] = ()
+    columns: tuple[ColumnUse, ...] = ()
+    questions: tuple[TableQuestion, ...] = ()
+
+    @property
+    def clusters(self) -> tuple[str, ...]:
+        """Return the names of its VMs' clusters, with an empty text for VMs outside any cluster."""
+        return tuple(sorted({vm.cluster for vm in self.vms}, key=str.casefold))

@@ -1,29 +1,52 @@
-"""What is wrong with a virtual hard disk, finding by finding: every structure is looked at, past the first fault."""
+"""Checks every structure of a VHD or VHDX file and lists all damage."""
 
 from __future__ import annotations
 
 import os
+import uuid
 from collections.abc import Iterator
 from itertools import pairwise
 from pathlib import Path
 from typing import BinaryIO
 
+import msgspec
 import numpy as np
 from numpy.typing import NDArray
 
-from hvgui.exchange.vhd import layout
-from hvgui.exchange.vhd.damage import Damage, each_block
+from hvgui.cluster.values.units import MIB
+from hvgui.exchange.vhd import vhd_format, vhdx_format
 from hvgui.exchange.vhd.errors import VhdError
-from hvgui.exchange.vhd.image import is_vhdx, open_alone, open_image
-from hvgui.exchange.vhd.layout import ABSOLUTE, NO_OFFSET, RELATIVE, SECTOR_BYTES, UNUSED, Footer, Header, VhdType
-from hvgui.exchange.vhd.parents import last_part, locator_text
-from hvgui.exchange.vhd.vhdx_checking import vhdx_damages
+from hvgui.exchange.vhd.image import is_vhdx, open_image, open_without_parents
+from hvgui.exchange.vhd.vhd_format import (
+    ABSOLUTE,
+    NO_OFFSET,
+    RELATIVE,
+    SECTOR_BYTES,
+    UNUSED,
+    Footer,
+    Header,
+    VhdType,
+    file_name_of,
+    locator_text,
+)
+from hvgui.exchange.vhd.vhdx_format import (
+    Region,
+    ReplayedLog,
+    VhdxHeader,
+    VhdxParameters,
+    newest_header,
+    read_parameters,
+    replay_log,
+)
 
-MOST_ENTRIES = layout.MOST_BYTES // (512 * 1024)
+MAX_VHD_ENTRIES = vhd_format.MAX_BYTES // (512 * 1024)
 """Enough for the largest disk with the smallest blocks. Without a limit, memory use would be unbounded."""
 
+MAX_VHDX_ENTRIES = 2**26 + 2**14
+"""Enough for 64 TB in blocks of 1 MB."""
 
-def check(path: Path) -> tuple[Damage, ...]:
+
+def check_disk(path: Path) -> tuple[Damage, ...]:
     """Return all errors in a file and its parents. Raises VhdError if the file can't be read at all."""
     return check_file(path) or tuple(_parents(path))
 
@@ -41,10 +64,10 @@ def check_file(path: Path) -> tuple[Damage, ...]:
 
 def _structures(file: BinaryIO) -> Iterator[Damage]:
     size = os.fstat(file.fileno()).st_size
-    raw = _piece(file, max(0, size - layout.FOOTER_BYTES), layout.FOOTER_BYTES)
+    raw = _piece(file, max(0, size - vhd_format.FOOTER_BYTES), vhd_format.FOOTER_BYTES)
     footer, damage = _footer(raw, "footer")
     yield from damage
-    first = _piece(file, 0, layout.FOOTER_BYTES)
+    first = _piece(file, 0, vhd_format.FOOTER_BYTES)
     if footer is None:
         copy, _ = _footer(first, "footer copy")
         if copy is None or copy.kind is VhdType.FIXED:
@@ -64,12 +87,12 @@ def _structures(file: BinaryIO) -> Iterator[Damage]:
 
 def _footer(raw: bytes, where: str) -> tuple[Footer | None, list[Damage]]:
     try:
-        footer = layout.decode_footer(raw)
+        footer = vhd_format.decode_footer(raw)
     except VhdError as error:
         return None, [Damage(where, str(error))]
-    found = [] if layout.is_footer_intact(raw) else [Damage(where, "its checksum doesn't match")]
+    found = [] if vhd_format.is_footer_intact(raw) else [Damage(where, "its checksum doesn't match")]
     try:
-        layout.check_size(footer.size_bytes)
+        vhd_format.check_size(footer.size_bytes)
     except VhdError as error:
         found.append(Damage(where, str(error)))
     return footer, found
@@ -78,7 +101,7 @@ def _footer(raw: bytes, where: str) -> tuple[Footer | None, list[Damage]]:
 def _fixed(footer: Footer, size: int) -> Iterator[Damage]:
     if footer.data_offset != NO_OFFSET:
         yield Damage("footer", "it refers to a header, but fixed disks have none")
-    held = size - layout.FOOTER_BYTES
+    held = size - vhd_format.FOOTER_BYTES
     if held != footer.size_bytes:
         yield Damage(
             "footer", f"it states a size of {footer.size_bytes:,} bytes, but the file has room for only {held:,}"
@@ -86,25 +109,25 @@ def _fixed(footer: Footer, size: int) -> Iterator[Damage]:
 
 
 def _sparse(file: BinaryIO, footer: Footer, size: int) -> Iterator[Damage]:
-    if footer.data_offset % SECTOR_BYTES or footer.data_offset + layout.HEADER_BYTES > size:
+    if footer.data_offset % SECTOR_BYTES or footer.data_offset + vhd_format.HEADER_BYTES > size:
         yield Damage("footer", f"it refers to an invalid location for the header ({footer.data_offset:,})")
         return
-    raw = _piece(file, footer.data_offset, layout.HEADER_BYTES)
+    raw = _piece(file, footer.data_offset, vhd_format.HEADER_BYTES)
     try:
-        header = layout.decode_header(raw)
+        header = vhd_format.decode_header(raw)
     except VhdError as error:
         yield Damage("header", str(error))
         return
-    if not layout.is_header_intact(raw):
+    if not vhd_format.is_header_intact(raw):
         yield Damage("header", "its checksum doesn't match")
     needed = -(-footer.size_bytes // header.block_bytes)
     if header.entries < needed:
         yield Damage("header", f"its block table has {header.entries:,} entries, but {needed:,} are required")
         return
-    if header.entries > MOST_ENTRIES:
+    if header.entries > MAX_VHD_ENTRIES:
         yield Damage("header", f"its block table has {header.entries:,} entries, which is more than any disk needs")
         return
-    if header.table_offset % SECTOR_BYTES or header.table_offset + 4 * header.entries > size - layout.FOOTER_BYTES:
+    if header.table_offset % SECTOR_BYTES or header.table_offset + 4 * header.entries > size - vhd_format.FOOTER_BYTES:
         yield Damage(
             "header", f"its block table can't be at byte {header.table_offset:,} because the file is too small"
         )
@@ -120,23 +143,23 @@ def _table(file: BinaryIO, footer: Footer, header: Header, size: int) -> Iterato
     starts = table[blocks] * SECTOR_BYTES
     length = header.bitmap_bytes + header.block_bytes
     metadata = max(
-        layout.FOOTER_BYTES, footer.data_offset + layout.HEADER_BYTES, header.table_offset + header.table_bytes
+        vhd_format.FOOTER_BYTES, footer.data_offset + vhd_format.HEADER_BYTES, header.table_offset + header.table_bytes
     )
     needed = -(-footer.size_bytes // header.block_bytes)
-    yield from each_block("block table", blocks[starts < metadata], "it points into the file header for block")
-    yield from each_block(
+    yield from damage_of_blocks("block table", blocks[starts < metadata], "it points into the file header for block")
+    yield from damage_of_blocks(
         "block table", blocks[starts + length > size], "it points beyond the end of the file for block"
     )
-    yield from each_block(
+    yield from damage_of_blocks(
         "block table", blocks[blocks >= needed], "it has an entry beyond the end of the disk for block"
     )
     order = np.argsort(starts, kind="stable")
     gaps = np.diff(starts[order])
-    yield from each_block(
+    yield from damage_of_blocks(
         "block table", blocks[order][1:][gaps == 0], "it repeats the location of another block for block"
     )
     overlapping = (gaps > 0) & (gaps < length)
-    yield from each_block("block table", blocks[order][1:][overlapping], "the previous block overlaps block")
+    yield from damage_of_blocks("block table", blocks[order][1:][overlapping], "the previous block overlaps block")
     inside = (starts >= metadata) & (starts + length <= size)
     yield from _bitmaps(file, footer, header, blocks[inside], starts[inside])
 
@@ -160,13 +183,15 @@ def _locators(file: BinaryIO, header: Header, size: int) -> Iterator[Damage]:
         yield Damage("header", "it doesn't name the parent")
     readable = False
     for number, one in enumerate(header.locators, start=1):
-        if one.offset + one.length_bytes > size or one.offset < layout.FOOTER_BYTES:
+        if one.offset + one.length_bytes > size or one.offset < vhd_format.FOOTER_BYTES:
             yield Damage("locator", f"no. {number} points beyond the end of the file")
         elif one.code in (RELATIVE, ABSOLUTE):
             text = locator_text(file, one)
             if not text:
                 yield Damage("locator", f"no. {number} contains an invalid path")
-            elif last_part(text).casefold() != last_part(header.parent_name).casefold():  # Windows writes full paths
+            elif (
+                file_name_of(text).casefold() != file_name_of(header.parent_name).casefold()
+            ):  # Windows writes full paths
                 yield Damage("locator", f"no. {number} names {text!r}, but the header names {header.parent_name!r}")
             readable = readable or bool(text)
         elif not one.code.isascii() or not one.code.strip().isalnum():
@@ -188,7 +213,7 @@ def _parents(path: Path) -> list[Damage]:
             parents = [one.path for one in chain[1:]]
     except VhdError as error:
         try:
-            open_alone(path).close()
+            open_without_parents(path).close()
         except VhdError as own:
             return [Damage("footer", str(own))]
         return [Damage("parent", str(error))]
@@ -203,3 +228,184 @@ def _piece(file: BinaryIO, place: int, length: int) -> bytes:
         return b""
     file.seek(place)
     return file.read(length)
+
+
+class _FileWithLog:
+    """The file with its log applied."""
+
+    def __init__(self, file: BinaryIO) -> None:
+        self._file, self.log = file, ReplayedLog()
+        self.size = os.fstat(file.fileno()).st_size
+
+    @property
+    def whole_size(self) -> int:
+        """Return the size of the file after its log is applied."""
+        return max(self.size, self.log.file_bytes)
+
+    def read(self, place: int, length: int) -> bytes:
+        """Read bytes. Raises VhdError beyond the end of the file."""
+        if place + length > self.whole_size:
+            raise VhdError(f"it is truncated: it has {self.size:,} bytes, but refers to byte {place:,}")
+        self._file.seek(min(place, self.size))
+        out = bytearray(self._file.read(length).ljust(length, b"\0"))
+        self.log.over(memoryview(out), place)
+        return bytes(out)
+
+
+def vhdx_damages(raw: BinaryIO) -> Iterator[Damage]:
+    """Everything that is wrong with the structures of one file."""
+    file = _FileWithLog(raw)
+    try:
+        header = newest_header(file.read)  # one is enough: they are written alternately to survive power failures
+    except VhdError as error:
+        yield Damage("header", str(error))
+        return
+    try:
+        file.log = replay_log(header, file.size, file.read)
+    except VhdError as error:
+        yield Damage("log", str(error))
+        return
+    regions, damages = _regions(file)
+    yield from damages
+    if regions is None:
+        return
+    wrong = list(_places(file, header, regions))
+    yield from wrong
+    if wrong:
+        return
+    try:
+        told = read_parameters(file.read, regions)
+    except VhdError as error:
+        yield Damage("metadata", str(error))
+        return
+    yield from _vhdx_table_damage(file, header, regions, told)
+    if told.has_parent:
+        yield from _parent(told)
+
+
+def _regions(file: _FileWithLog) -> tuple[dict[uuid.UUID, Region] | None, list[Damage]]:
+    """Return the file's regions, and the errors in the two region tables."""
+    found, wrong = None, []
+    for place in vhdx_format.REGIONS_AT:
+        try:
+            one = vhdx_format.decode_regions(file.read(place, vhdx_format.REGIONS_BYTES))
+        except VhdError as error:
+            wrong.append(str(error))
+        else:
+            found = found or one
+    if found is None:
+        return None, [Damage("region table", wrong[0])]
+    return found, [Damage("region table", f"{text}. Its copy is valid") for text in wrong]
+
+
+def _places(file: _FileWithLog, header: VhdxHeader, regions: dict[uuid.UUID, Region]) -> Iterator[Damage]:
+    """Check that each region is inside the file, is aligned to megabytes and overlaps no other."""
+    parts = [("log", header.log_offset, header.log_bytes)]
+    parts += [
+        ("block table" if one == vhdx_format.BLOCK_TABLE else "metadata", region.offset, region.length)
+        for one, region in regions.items()
+        if one in (vhdx_format.BLOCK_TABLE, vhdx_format.METADATA)
+    ]
+    end, before = vhdx_format.FIRST_BYTES, "file header"
+    for name, offset, length in sorted(parts, key=lambda one: one[1]):
+        if offset % MIB or length % MIB or not length:
+            yield Damage(
+                "region table",
+                f"the {name} is at byte {offset:,} with {length:,} bytes, but both must be multiples of 1 MB",
+            )
+        elif offset < end:
+            yield Damage("region table", f"the {name} overlaps the {before}")
+        elif offset + length > file.whole_size:
+            yield Damage("region table", f"the {name} is beyond the end of the file, which is truncated")
+        end, before = max(end, offset + length), name
+
+
+def _vhdx_table_damage(
+    file: _FileWithLog, header: VhdxHeader, regions: dict[uuid.UUID, Region], told: VhdxParameters
+) -> Iterator[Damage]:
+    region = regions[vhdx_format.BLOCK_TABLE]
+    if 8 * told.entries > region.length or told.entries > MAX_VHDX_ENTRIES:
+        yield Damage("block table", f"it has {region.length // 8:,} entries, but the disk needs {told.entries:,}")
+        return
+    table = np.frombuffer(file.read(region.offset, 8 * told.entries), dtype="<u8").astype(np.uint64)
+    numbers = np.arange(len(table))
+    is_bitmap = numbers % (told.blocks_a_bitmap + 1) == told.blocks_a_bitmap
+    states = (table & np.uint64(7)).astype(np.int64)
+    starts = (table >> np.uint64(20)).astype(np.int64) * MIB
+    blocks = numbers - numbers // (told.blocks_a_bitmap + 1)
+    known = np.isin(states, list(vhdx_format.STATES)) & ~is_bitmap
+    known |= is_bitmap & np.isin(states, (vhdx_format.ABSENT, vhdx_format.PRESENT))
+    yield from damage_of_blocks("block table", blocks[~known], "it gives an invalid state to block")
+    if not told.has_parent:
+        parted = blocks[(states == vhdx_format.PARTIAL) & ~is_bitmap]
+        yield from damage_of_blocks(
+            "block table", parted, "the disk has no parent, but the table requires one for block"
+        )
+    else:
+        yield from _vhdx_bitmap_damage(told, states, is_bitmap, blocks)
+    held = (states == vhdx_format.PRESENT) | (states == vhdx_format.PARTIAL)
+    lengths = np.where(is_bitmap, vhdx_format.BITMAP_BYTES, told.block_bytes)
+    taken = [(header.log_offset, header.log_bytes), *((one.offset, one.length) for one in regions.values())]
+    yield from _overlaps(file, blocks[held], starts[held], lengths[held], taken)
+
+
+def _vhdx_bitmap_damage(
+    told: VhdxParameters, states: NDArray[np.int64], is_bitmap: NDArray[np.bool_], blocks: NDArray[np.int64]
+) -> Iterator[Damage]:
+    """Check that every partially present block has a sector bitmap."""
+    parted = blocks[(states == vhdx_format.PARTIAL) & ~is_bitmap]
+    entries = parted // told.blocks_a_bitmap * (told.blocks_a_bitmap + 1) + told.blocks_a_bitmap
+    missing = parted[states[np.minimum(entries, len(states) - 1)] != vhdx_format.PRESENT]
+    yield from damage_of_blocks("block table", missing, "it has no sector bitmap for block")
+
+
+def _overlaps(
+    file: _FileWithLog,
+    blocks: NDArray[np.int64],
+    starts: NDArray[np.int64],
+    lengths: NDArray[np.int64],
+    taken: list[tuple[int, int]],
+) -> Iterator[Damage]:
+    where = "block table"
+    inside = starts < vhdx_format.FIRST_BYTES
+    for offset, length in taken:
+        inside |= (starts < offset + length) & (starts + lengths > offset)
+    yield from damage_of_blocks(where, blocks[inside], "it points into other structures of the file for block")
+    beyond = starts + lengths > file.whole_size
+    yield from damage_of_blocks(
+        where, blocks[beyond], "it points beyond the end of the file, which is truncated, for block"
+    )
+    order = np.argsort(starts, kind="stable")
+    gaps = np.diff(starts[order])
+    yield from damage_of_blocks(
+        where, blocks[order][1:][gaps == 0], "it repeats the location of another block for block"
+    )
+    reaching = (gaps > 0) & (gaps < lengths[order][:-1])
+    yield from damage_of_blocks(where, blocks[order][1:][reaching], "the previous block overlaps block")
+
+
+def _parent(told: VhdxParameters) -> Iterator[Damage]:
+    if vhdx_format.parse_guid(told.locator.get("parent_linkage", "")) is None:
+        yield Damage("locator", "it doesn't say which disk is the parent")
+    if not any(told.locator.get(key) for key in ("relative_path", "absolute_win32_path", "volume_path")):
+        yield Damage("locator", "no entry names the location of the parent")
+
+
+class Damage(msgspec.Struct, frozen=True):
+    """One error in the structure of a virtual hard disk."""
+
+    where: str
+    """`footer`, `footer copy`, `header`, `log`, `region table`, `metadata`, `block table`, `bitmap`, `locator` or
+    `parent`."""
+    what: str
+    """A sentence fragment that describes the error."""
+
+    def __str__(self) -> str:
+        return f"{self.where}: {self.what}"
+
+
+def damage_of_blocks(where: str, blocks: NDArray[np.int64], what: str) -> Iterator[Damage]:
+    """Return an error for the first of several blocks, with the number of the others."""
+    if len(blocks):
+        more = f" and {len(blocks) - 1:,} more" if len(blocks) > 1 else ""
+        yield Damage(where, f"{what} {int(blocks[0]):,}{more}")

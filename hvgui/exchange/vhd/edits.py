@@ -1,4 +1,4 @@
-"""What Hyper-V Manager's "Edit disk" does: convert, compact, expand, merge, and giving a disk its parent again.
+"""Edit Disk, as in Hyper-V Manager: convert, compact, expand, merge and reconnect.
 
 Each operation writes a new file that replaces the old one at the end, so an interruption leaves the disks unchanged.
 """
@@ -9,17 +9,18 @@ from pathlib import Path
 
 import numpy as np
 
-from hvgui.exchange.vhd.any_image import Image
 from hvgui.exchange.vhd.errors import VhdError
-from hvgui.exchange.vhd.image import open_alone, open_image
-from hvgui.exchange.vhd.layout import SECTOR_BYTES, VhdType
-from hvgui.exchange.vhd.writing import Watch, Writer, new_disk_writer, new_file, nobody, same_disk_writer
+from hvgui.exchange.vhd.image import Image, open_image, open_without_parents
+from hvgui.exchange.vhd.vhd_format import SECTOR_BYTES, VhdType
+from hvgui.exchange.vhd.writing import Watch, Writer, ignore_progress, new_disk_writer, new_file, same_disk_writer
 
 _GRAIN = 128 * SECTOR_BYTES
 """Zeros are detected in chunks of this size."""
 
 
-def convert(source: Path, target: Path, kind: VhdType, *, watch: Watch = nobody, overwrite: bool = False) -> None:
+def convert(
+    source: Path, target: Path, kind: VhdType, *, watch: Watch = ignore_progress, overwrite: bool = False
+) -> None:
     """Write a fixed or dynamic disk with the full content of the source, including its parents.
 
     Zeros become holes. The new file's extension decides between VHD and VHDX.
@@ -34,7 +35,7 @@ def convert(source: Path, target: Path, kind: VhdType, *, watch: Watch = nobody,
             writer.finish()
 
 
-def compact(path: Path, *, watch: Watch = nobody) -> int:
+def compact(path: Path, *, watch: Watch = ignore_progress) -> int:
     """Remove all-zero blocks from a dynamic disk, or empty blocks from a differencing disk.
 
     Returns the number of bytes saved.
@@ -53,7 +54,7 @@ def compact(path: Path, *, watch: Watch = nobody) -> int:
     return before - path.stat().st_size
 
 
-def expand(path: Path, size_bytes: int, *, watch: Watch = nobody) -> None:
+def expand(path: Path, size_bytes: int, *, watch: Watch = ignore_progress) -> None:
     """Enlarge a fixed or dynamic disk. A disk with children must not be expanded."""
     with new_file(path, overwrite=True) as file, open_image(path) as image:
         if image.kind is VhdType.DIFFERENCING:
@@ -67,7 +68,7 @@ def expand(path: Path, size_bytes: int, *, watch: Watch = nobody) -> None:
         writer.finish()
 
 
-def merge(path: Path, target: Path | None = None, *, watch: Watch = nobody, overwrite: bool = False) -> Path:
+def merge(path: Path, target: Path | None = None, *, watch: Watch = ignore_progress, overwrite: bool = False) -> Path:
     """Merge a differencing disk with its parents, into a new dynamic disk or, if `target` is None, into its parent.
 
     Returns the merged file. The differencing disk is kept; after merging into the parent it can be deleted.
@@ -100,7 +101,7 @@ def _into_parent(child: Path, place: Path, watch: Watch) -> None:
             raise AssertionError("a differencing disk has a parent")
         writer = same_disk_writer(file, parent, place, parent.parent, content_id=image.content_id)
         if parent.parent is not None:
-            _pour_own(parent, writer, nobody)
+            _pour_own(parent, writer, ignore_progress)
             _pour_own(image, writer, watch)
         else:
             _pour(image, writer, watch)
@@ -109,7 +110,7 @@ def _into_parent(child: Path, place: Path, watch: Watch) -> None:
 
 def reconnect(path: Path, parent: Path) -> None:
     """Reconnect a differencing disk to a parent that has moved. Raises VhdError if that is a different disk."""
-    with new_file(path, overwrite=True) as file, open_alone(path) as child, open_image(parent) as image:
+    with new_file(path, overwrite=True) as file, open_without_parents(path) as child, open_image(parent) as image:
         if child.kind is not VhdType.DIFFERENCING:
             raise VhdError(f"can't reconnect {path.name} because it isn't a differencing disk")
         if image.content_id not in child.parent_ids:
@@ -119,7 +120,7 @@ def reconnect(path: Path, parent: Path) -> None:
         if path.resolve() in {one.path.resolve() for one in image.chain}:
             raise VhdError(f"can't reconnect {path.name} to {parent.name} because it would become its own ancestor")
         writer = same_disk_writer(file, child, path, image)
-        _pour_own(child, writer, nobody)
+        _pour_own(child, writer, ignore_progress)
         writer.finish()
 
 

@@ -1,4 +1,4 @@
-"""What goes wrong with a virtual hard disk, as a sentence."""
+"""The errors of virtual hard disks."""
 
 from __future__ import annotations
 

@@ -1,9 +1,10 @@
-"""Making disks: fixed, dynamic, differencing. A file comes to be whole under another name, and takes its own at the
-end; whatever breaks off before leaves nothing behind."""
+"""Creates fixed, dynamic and differencing disks as VHD or VHDX, completely or not at all."""
 
 from __future__ import annotations
 
 import os
+import shutil
+import sys
 import uuid
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
@@ -14,26 +15,36 @@ import msgspec
 import numpy as np
 from numpy.typing import NDArray
 
-from hvgui.exchange.durable import sync
-from hvgui.exchange.sparse_files import make_sparse, set_length
-from hvgui.exchange.vhd import layout
-from hvgui.exchange.vhd.any_image import Image
+from hvgui.cluster.values.units import MIB, format_bytes
+from hvgui.exchange.files import sparse_files
+from hvgui.exchange.files.atomic_write import sync, temporary_path_beside
+from hvgui.exchange.files.sparse_files import make_sparse, set_length
+from hvgui.exchange.vhd import vhd_format, vhdx_format
 from hvgui.exchange.vhd.errors import VhdError
-from hvgui.exchange.vhd.fixed_disks import check_room_for_fixed
-from hvgui.exchange.vhd.image import open_image
-from hvgui.exchange.vhd.layout import NO_OFFSET, SECTOR_BYTES, UNUSED, Footer, Header, VhdType
-from hvgui.exchange.vhd.parents import locators_for
-from hvgui.exchange.vhd.vhd_image import VhdImage
-from hvgui.exchange.vhd.vhdx_image import VhdxImage
-from hvgui.exchange.vhd.vhdx_writing import vhdx_writer
-from hvgui.exchange.whole_file import draft_of
+from hvgui.exchange.vhd.image import Image, VhdImage, VhdxImage, open_image
+from hvgui.exchange.vhd.vhd_format import (
+    NO_OFFSET,
+    SECTOR_BYTES,
+    UNUSED,
+    Footer,
+    Header,
+    VhdType,
+    locators_for,
+    path_texts,
+)
+from hvgui.exchange.vhd.vhdx_format import Region, VhdxHeader, VhdxParameters
 
 Watch = Callable[[int, int], None]
 """Called with the bytes done and the total. May raise StoppedError."""
-_TABLE_AT = layout.FOOTER_BYTES + layout.HEADER_BYTES
+_VHD_TABLE_AT = vhd_format.FOOTER_BYTES + vhd_format.HEADER_BYTES
+
+DYNAMIC_BLOCK, CHILD_BLOCK = 32 * MIB, 2 * MIB
+"""Hyper-V's block sizes for dynamic and for differencing disks."""
+_METADATA_AT, _VHDX_TABLE_AT = 2 * MIB, 3 * MIB
+_CREATOR = "hvgui"
 
 
-def nobody(_done: int, _whole: int) -> None:
+def ignore_progress(_done: int, _whole: int) -> None:
     """Ignore the progress."""
 
 
@@ -120,7 +131,7 @@ def new_file(path: Path, *, overwrite: bool = False) -> Iterator[BinaryIO]:
     if path.exists() and not overwrite:
         raise VhdError(f"{path} already exists")
     try:
-        with draft_of(path) as draft:
+        with temporary_path_beside(path) as draft:
             with draft.open("xb") as file:
                 yield file
                 file.flush()
@@ -148,13 +159,13 @@ def _take_place(draft: Path, path: Path, *, overwrite: bool) -> None:
 
 def footer_of(kind: VhdType, size_bytes: int, unique_id: uuid.UUID | None = None) -> Footer:
     """Return a new disk's footer. Raises VhdError if the size isn't valid for a VHD."""
-    layout.check_size(size_bytes)
+    vhd_format.check_size(size_bytes)
     return Footer(
         kind=kind,
         size_bytes=size_bytes,
         unique_id=unique_id or uuid.uuid4(),
-        data_offset=NO_OFFSET if kind is VhdType.FIXED else layout.FOOTER_BYTES,
-        created_seconds=layout.now_seconds(),
+        data_offset=NO_OFFSET if kind is VhdType.FIXED else vhd_format.FOOTER_BYTES,
+        created_seconds=vhd_format.now_seconds(),
         original_bytes=size_bytes,
     )
 
@@ -169,12 +180,12 @@ def writer_for(
     if footer.kind is VhdType.FIXED:
         check_room_for_fixed(path, footer.size_bytes)
         return FixedWriter(file, footer)
-    entries = -(-footer.size_bytes // layout.BLOCK_BYTES)
-    header, locators = Header(_TABLE_AT, entries), b""
+    entries = -(-footer.size_bytes // vhd_format.BLOCK_BYTES)
+    header, locators = Header(_VHD_TABLE_AT, entries), b""
     if parent is not None:
         if not isinstance(parent, VhdImage):
             raise VhdError(f"the parent of a VHD must be a VHD, but {parent.path.name} is a VHDX. Convert it first")
-        found, locators = locators_for(path, parent.path, _TABLE_AT + header.table_bytes, portable=portable)
+        found, locators = locators_for(path, parent.path, _VHD_TABLE_AT + header.table_bytes, portable=portable)
         header = msgspec.structs.replace(
             header,
             parent_id=parent.footer.unique_id,
@@ -197,12 +208,12 @@ def new_disk_writer(
     size_bytes: int,
     parent: Image | None = None,
     *,
-    sector_bytes: int = layout.SECTOR_BYTES,
+    sector_bytes: int = SECTOR_BYTES,
 ) -> Writer:
     """Start a new disk in an empty file. The extension decides between VHD and VHDX. Raises VhdError."""
     if is_vhdx_name(path):
         return vhdx_writer(file, kind, size_bytes, path, parent=parent, sector_bytes=sector_bytes)
-    if sector_bytes != layout.SECTOR_BYTES:
+    if sector_bytes != SECTOR_BYTES:
         raise VhdError(
             f"a VHD requires sectors of 512 bytes, but the disk has sectors of {sector_bytes:,} bytes. Use a VHDX"
         )
@@ -241,11 +252,11 @@ def same_disk_writer(
         )
     if not isinstance(image, VhdImage):
         raise AssertionError("a disk is a VHD or a VHDX")
-    layout.check_size(size)
+    vhd_format.check_size(size)
     return writer_for(file, msgspec.structs.replace(image.footer, size_bytes=size), path, parent)
 
 
-def create(
+def create_disk(
     path: Path, kind: VhdType, size_bytes: int | None = None, parent: Path | None = None, *, overwrite: bool = False
 ) -> None:
     """Create an empty disk, VHD or VHDX by its extension. A differencing disk takes its size from its parent.
@@ -267,3 +278,166 @@ def create(
             raise VhdError(f"{path.name} can't be its own parent")
         with new_file(path, overwrite=overwrite) as file:
             new_disk_writer(file, path, kind, image.size_bytes, image, sector_bytes=image.sector_bytes).finish()
+
+
+class VhdxWriter:
+    """Writes guest data into a new VHDX. Blocks are allocated on their first write."""
+
+    def __init__(self, file: BinaryIO, parameters: VhdxParameters, content_id: uuid.UUID) -> None:
+        self._file, self._parameters, self._content_id = file, parameters, content_id
+        blocks = parameters.blocks
+        self._table_bytes = -(-8 * parameters.entries // MIB) * MIB
+        self._end = _VHDX_TABLE_AT + self._table_bytes
+        self._states: NDArray[np.uint64] = np.zeros(blocks, dtype=np.uint64)
+        self._places: NDArray[np.uint64] = np.zeros(blocks, dtype=np.uint64)
+        self._bits: dict[int, NDArray[np.uint8]] = {}
+        if parameters.keeps_blocks:
+            make_sparse(file)
+            self._states[:] = vhdx_format.PRESENT
+            self._places[:] = self._end + np.arange(blocks, dtype=np.uint64) * np.uint64(parameters.block_bytes)
+            self._end += blocks * parameters.block_bytes
+
+    def write(self, offset: int, data: bytes) -> None:
+        """See Writer.write."""
+        block_bytes, done = self._parameters.block_bytes, 0
+        while done < len(data):
+            block, within = divmod(offset + done, block_bytes)
+            part = min(block_bytes - within, len(data) - done)
+            self._write_block(block, within, data[done : done + part])
+            done += part
+
+    def finish(self) -> None:
+        """See Writer.finish."""
+        told = self._parameters
+        entries = self._entries()
+        self._put(0, vhdx_format.SIGNATURE + _CREATOR.encode("utf-16-le"))
+        header = VhdxHeader(1, uuid.uuid5(self._content_id, "new file"), self._content_id)
+        regions = {
+            vhdx_format.BLOCK_TABLE: Region(_VHDX_TABLE_AT, self._table_bytes),
+            vhdx_format.METADATA: Region(_METADATA_AT, MIB),
+        }
+        for number, place in enumerate(vhdx_format.HEADERS_AT):
+            self._put(place, msgspec.structs.replace(header, sequence=number + 1).encoded())
+        for place in vhdx_format.REGIONS_AT:
+            self._put(place, vhdx_format.encode_region_table(regions))
+        self._put(_METADATA_AT, vhdx_format.encode_metadata(told))
+        self._put(_VHDX_TABLE_AT, entries.astype("<u8").tobytes())
+        set_length(self._file, self._end)
+
+    def _put(self, place: int, raw: bytes) -> None:
+        self._file.seek(place)
+        self._file.write(raw)
+
+    def _write_block(self, block: int, within: int, data: bytes) -> None:
+        told = self._parameters
+        length = min(told.block_bytes, told.size_bytes - block * told.block_bytes)
+        if not self._places[block]:
+            if len(data) == length and data.count(0) == length:
+                self._states[block] = vhdx_format.ZERO  # recorded without using space
+                return
+            self._places[block] = self._end
+            self._end += told.block_bytes
+            was_zero = self._states[block] == vhdx_format.ZERO
+            self._states[block] = vhdx_format.PARTIAL if told.has_parent and not was_zero else vhdx_format.PRESENT
+            if self._states[block] == vhdx_format.PARTIAL:
+                self._bits[block] = np.zeros(told.block_bytes // told.sector_bytes, dtype=np.uint8)
+        self._put(int(self._places[block]) + within, data)
+        bits = self._bits.get(block)
+        if bits is not None:
+            bits[within // told.sector_bytes : -(-(within + len(data)) // told.sector_bytes)] = 1
+            if bits[: length // told.sector_bytes].all():
+                self._states[block] = vhdx_format.PRESENT
+                del self._bits[block]
+
+    def _entries(self) -> NDArray[np.uint64]:
+        """The block table, with the sector bitmaps of a differencing disk among the blocks."""
+        told = self._parameters
+        entries = np.zeros(told.entries, dtype=np.uint64)
+        blocks = np.arange(told.blocks)
+        entries[blocks + blocks // told.blocks_a_bitmap] = self._places | self._states
+        shared: dict[int, list[int]] = {}
+        for block in self._bits:
+            shared.setdefault(block // told.blocks_a_bitmap, []).append(block)
+        for number, members in sorted(shared.items()):
+            place, self._end = self._end, self._end + vhdx_format.BITMAP_BYTES
+            set_length(self._file, self._end)
+            for block in members:
+                raw = np.packbits(self._bits[block], bitorder="little").tobytes()
+                self._put(place + block % told.blocks_a_bitmap * len(raw), raw)
+            entries[number * (told.blocks_a_bitmap + 1) + told.blocks_a_bitmap] = place | vhdx_format.PRESENT
+        return entries
+
+
+def vhdx_writer(
+    file: BinaryIO,
+    kind: VhdType,
+    size_bytes: int,
+    path: Path,
+    *,
+    parent: Image | None = None,
+    disk_id: uuid.UUID | None = None,
+    content_id: uuid.UUID | None = None,
+    sector_bytes: int = 512,
+    block_bytes: int = 0,
+    portable: bool = False,
+) -> VhdxWriter:
+    """Start a VHDX in an empty file that will end up at `path`. The block size defaults to Hyper-V's.
+
+    Raises VhdError for an invalid size or a parent in another format.
+    """
+    vhdx_format.check_vhdx_size(size_bytes, sector_bytes)
+    if parent is not None and parent.format != "VHDX":
+        raise VhdError(f"the parent of a VHDX must be a VHDX, but {parent.path.name} is a VHD. Convert it first")
+    if kind is VhdType.FIXED:
+        check_room_for_fixed(path, size_bytes)
+    parameters = VhdxParameters(
+        size_bytes=size_bytes,
+        block_bytes=_block_bytes(kind, size_bytes, block_bytes or DYNAMIC_BLOCK),
+        disk_id=disk_id or uuid.uuid4(),
+        keeps_blocks=kind is VhdType.FIXED,
+        has_parent=parent is not None,
+        sector_bytes=sector_bytes,
+        locator={} if parent is None else _locator(path, parent, portable=portable),
+    )
+    return VhdxWriter(file, parameters, content_id or uuid.uuid4())
+
+
+def _block_bytes(kind: VhdType, size_bytes: int, block: int) -> int:
+    """Choose the block size. For a fixed disk it must divide the disk size, since there is no space beyond its end."""
+    if kind is VhdType.DIFFERENCING:
+        return CHILD_BLOCK
+    while kind is VhdType.FIXED and block > MIB and size_bytes % block:
+        block //= 2
+    return block
+
+
+def _locator(path: Path, parent: Image, *, portable: bool) -> dict[str, str]:
+    relative, absolute = path_texts(path, parent.path)
+    found = {"parent_linkage": f"{{{parent.content_id}}}", "relative_path": relative}
+    return found if portable else {**found, "absolute_win32_path": absolute}
+
+
+def check_room_for_fixed(path: Path, size_bytes: int) -> None:
+    """Raise VhdError if the disk would take its full size, and that doesn't fit. Raises OSError."""
+    free_bytes = shutil.disk_usage(path.parent).free
+    if size_bytes > free_bytes and not sparse_files.can_have_holes(path.parent):
+        raise VhdError(
+            f"{path.name} would take {format_bytes(size_bytes)} because its drive can't store sparse files, and "
+            f"{format_bytes(free_bytes)} is available. Use a dynamic disk, which only takes the space of its data"
+        )
+
+
+def note_on_fixed(path: Path, size_bytes: int, system: str = sys.platform) -> str:
+    """Return a notice to show before a fixed size disk is written to this path, or an empty text."""
+    try:
+        is_sparse = sparse_files.can_have_holes(path.parent)
+    except OSError:  # Writing the disk will report the error.
+        return ""
+    if not is_sparse:
+        return (
+            f"{path.name} will take its full {format_bytes(size_bytes)} because its drive can't store sparse files. "
+            "A dynamic disk only takes the space of its data."
+        )
+    if system == "win32":
+        return f"{path.name} will be a sparse file, which Hyper-V doesn't attach. A dynamic disk isn't sparse."
+    return ""

@@ -10,22 +10,30 @@ from PySide6.QtCore import QRectF, QSize, QSizeF, Qt
 from PySide6.QtGui import QColor, QPainter, QPaintEvent
 from PySide6.QtWidgets import QButtonGroup, QFrame, QPushButton, QScrollArea, QSizePolicy, QWidget
 
-from hvgui.cluster.ids import NodeId, VmId
-from hvgui.cluster.machines import VirtualMachine
-from hvgui.cluster.nodes import Node
-from hvgui.gui.cards.inks import LEFT, text_width, write
+from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.cards.layout import CardsLayout, lay_out
 from hvgui.gui.cards.painting import paint_tile
-from hvgui.gui.cards.picture import RAMP_SHADES, CardGroup, ClusterPicture, MigrationLine, NodeCard, VmTile
+from hvgui.gui.cards.picture import (
+    LEFT,
+    RAMP_SHADES,
+    CardGroup,
+    ClusterPicture,
+    MigrationLine,
+    NodeCard,
+    VmTile,
+    text_width,
+    write,
+)
 from hvgui.gui.cards.view import CardsView
-from hvgui.gui.kit.boxes import called, hbox, vbox
-from hvgui.gui.kit.buttons import push_button
-from hvgui.gui.look.translate import counted, tr
-from hvgui.gui.model.node_labels import grouped_nodes, node_look, short_node_state
+from hvgui.gui.model.labels.nodes import grouped_nodes, node_look, short_node_state
 from hvgui.gui.model.objects import Kind, Ref, vm_ref
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.controls import hbox, push_button, vbox, with_name
 
 _STAYS, _MOVES = 0, RAMP_SHADES - 2
-_MOST_LINES = 12
+_MAX_LINES = 12
 _SWATCH = 14
 
 
@@ -52,7 +60,7 @@ class ChangeCards(CardsView):
     def __init__(self, name: str, parent: QWidget) -> None:
         self.change: ClusterChange | None = None
         super().__init__(parent)
-        called(self, name, tr("Nodes before and after"))
+        with_name(self, name, tr("Nodes before and after"))
         self.is_after = True
         self._marked: tuple[VmId, ...] = ()
         self._tiles: dict[bool, dict[NodeId, list[VmTile]]] = {}
@@ -95,7 +103,7 @@ class ChangeCards(CardsView):
             self.show_picture(ClusterPicture())
             return
         vms = change.vms
-        going = [] if self.is_after else [vm for vm in self._marked if vm in change.targets and vm in vms][:_MOST_LINES]
+        going = [] if self.is_after else [vm for vm in self._marked if vm in change.targets and vm in vms][:_MAX_LINES]
         self.show_picture(self._picture(change, going, is_after=self.is_after))
 
     def _picture(self, change: ClusterChange, going: list[VmId], *, is_after: bool) -> ClusterPicture:

@@ -9,19 +9,27 @@ from PySide6.QtCore import QEvent, QPointF, QRectF, QSizeF, Qt, QTimer
 from PySide6.QtGui import QColor, QHideEvent, QPainter, QPaintEvent, QPixmap, QResizeEvent, QShowEvent
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
-from hvgui.gui.cards.inks import Inks, box, faded
 from hvgui.gui.cards.layout import CardsLayout, PlacedCard, lay_out
-from hvgui.gui.cards.lines import MOST_BOLD, Route, paint_routes, paint_thin_lines, routes_of
-from hvgui.gui.cards.painting import paint_card, paint_surroundings, paint_tile, tile_face
-from hvgui.gui.cards.picture import ClusterPicture, VmTile
-from hvgui.gui.look.motion import wants_less_motion
-from hvgui.gui.look.theme import colours
+from hvgui.gui.cards.painting import (
+    MAX_BOLD,
+    Route,
+    paint_card,
+    paint_routes,
+    paint_surroundings,
+    paint_thin_lines,
+    paint_tile,
+    routes_of,
+    tile_face,
+)
+from hvgui.gui.cards.picture import CardStyle, ClusterPicture, VmTile, box, faded
+from hvgui.gui.style.reduced_motion import wants_less_motion
+from hvgui.gui.style.theme import colors
 
 MOVE_SECONDS, FLASH_SECONDS = 0.2, 0.5
 _FRAME_MS, _DOTS_MS = 16, 33
-_MOST_REDRAWN = 5
+_MAX_REDRAWN = 5
 """Maximum number of small cards redrawn per frame. Others show their previous picture for a few more frames."""
-_MOST_MOVING = 200
+_MAX_MOVING = 200
 """If more tiles move at once, they jump."""
 
 
@@ -40,7 +48,7 @@ class CardsCanvas(QWidget):
         super().__init__(parent)
         self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Expanding)
         self.setAttribute(Qt.WidgetAttribute.WA_OpaquePaintEvent)
-        self.inks = Inks(colours(), self.font())
+        self.inks = CardStyle(colors(), self.font())
         self.placed = CardsLayout()
         """The picture with the places of its parts."""
         self._seen = self.placed
@@ -82,7 +90,7 @@ class CardsCanvas(QWidget):
 
     def redraw(self) -> None:
         """Draw everything again in the current scheme and font."""
-        self.inks = Inks(colours(), self.font())
+        self.inks = CardStyle(colors(), self.font())
         self._drawn, self._ground, self._thin_lines = {}, None, None
         self._lay_out(self.placed.picture)
 
@@ -143,7 +151,7 @@ class CardsCanvas(QWidget):
                 start = was.get((tile.vm, node)) or (None if tile.is_outline else was.get((tile.vm, None)))
                 if start is not None and _distance(start, end) > 2:
                     moves.setdefault(node, {})[tile.vm] = _Move(tile, shade, start, end)
-        self._moves = moves if sum(map(len, moves.values())) <= _MOST_MOVING else {}
+        self._moves = moves if sum(map(len, moves.values())) <= _MAX_MOVING else {}
         self._moves_began = time.monotonic()
 
     def _begin_flashes(self, before: CardsLayout) -> None:
@@ -199,7 +207,7 @@ class CardsCanvas(QWidget):
         self._paint_flashes(painter)
         if not self._moves:
             self.paint_marks(painter)
-        if len(self.routes) > MOST_BOLD:
+        if len(self.routes) > MAX_BOLD:
             painter.drawPixmap(0, 0, self._thin_lines_picture())
         paint_routes(painter, self.placed, self.routes, self.inks, self._dots_seconds, self.pointed_task)
         self.paint_notes(painter)
@@ -208,7 +216,7 @@ class CardsCanvas(QWidget):
     def _paint_cards(self, painter: QPainter) -> None:
         is_small = self.placed.is_small
         # A frame that redraws the lines has no time left for cards.
-        redrawn = _MOST_REDRAWN if len(self.routes) > MOST_BOLD and self._thin_lines is None else 0
+        redrawn = _MAX_REDRAWN if len(self.routes) > MAX_BOLD and self._thin_lines is None else 0
         # The card that was drawn longest ago comes first, so that each gets its turn.
         for node in [*self._drawn, *(self.placed.cards.keys() - self._drawn.keys())]:
             placed = self.placed.cards[node]
@@ -221,7 +229,7 @@ class CardsCanvas(QWidget):
             old, picture = self._drawn.get(node, (None, None))
             fits = old is not None and old.rect.size() == placed.rect.size()
             is_current = old is not None and fits and old.rects is placed.rects and old.card == placed.card
-            if picture is None or not fits or (not is_current and (redrawn < _MOST_REDRAWN or not is_small)):
+            if picture is None or not fits or (not is_current and (redrawn < _MAX_REDRAWN or not is_small)):
                 picture = self._blank(placed.rect.size())
                 drawing = QPainter(picture)
                 paint_card(drawing, placed, self.inks, is_small=is_small)

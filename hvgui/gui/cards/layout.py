@@ -21,11 +21,11 @@ _LARGE_WIDTH, _SMALL_WIDTH, _VOLUME_WIDTH = 10.5, 7.0, 9.0
 _LARGE_HEIGHT = 9.0
 _HIGH = 32
 """At this height and above, in lines of text, volumes may take two rows."""
-_MOST_TILES = 150
+_MAX_TILES = 150
 """With more VMs per node, cards are small."""
-_MOST_LARGE_ROWS = 2
-_LEAST_PITCH, _MOST_PITCH = 3, 18
-_LEAST_WELL = 0.3
+_MAX_LARGE_ROWS = 2
+_MIN_PITCH, _MAX_PITCH = 3, 18
+_MIN_WELL = 0.3
 """The smallest node gets at least this share of the area of the largest one."""
 _SAME_WIDTH, _SAME_HEIGHT = 1.3, 2.0
 """Rows are packed again when the width or height of the memory has changed by more than these factors. Bands and panes
@@ -146,7 +146,7 @@ def lay_out(picture: ClusterPicture, size: QSizeF, line: int, before: CardsLayou
     counts = [len(card.tiles) + len(card.resting) for card in cards]
     fitting = max(1, int((width + GAP) // (_LARGE_WIDTH * line + GAP)))
     own = sum(not tile.is_outline for card in cards for tile in card.tiles) if len(cards) <= 2 * fitting else 0
-    is_small = len(cards) > 1 and (len(cards) > max(4, _MOST_LARGE_ROWS * fitting) or own > _MOST_TILES * len(cards))
+    is_small = len(cards) > 1 and (len(cards) > max(4, _MAX_LARGE_ROWS * fitting) or own > _MAX_TILES * len(cards))
     gap = SMALL_GAP if is_small else GAP
     if is_small:
         fitting = min(int((width + gap) // (_SMALL_WIDTH * line + gap)), max(4, math.ceil(math.sqrt(len(cards)))))
@@ -240,8 +240,8 @@ def _small_well(size: QSizeF, line: int) -> QRectF:
 
 
 def _least_small_height(count: int, width: float, line: int) -> float:
-    columns = max(1, (math.floor(width) - 9) // _LEAST_PITCH)
-    return line + 3 + _LEAST_PITCH * max(5, math.ceil(count / columns))
+    columns = max(1, (math.floor(width) - 9) // _MIN_PITCH)
+    return line + 3 + _MIN_PITCH * max(5, math.ceil(count / columns))
 
 
 def _squares(well: QRectF, pitch: int) -> int:
@@ -273,9 +273,9 @@ class _Placer:
         old = next(iter(self._before.values()), None)
         if old is not None and old.well == well and count <= _squares(well, int(old.scale)):
             return int(old.scale)
-        pitches = range(_MOST_PITCH, _LEAST_PITCH, -1)
-        roomy = next((one for one in pitches if _squares(well, one) >= 1.1 * count), _LEAST_PITCH)
-        return roomy + 1 if roomy == _LEAST_PITCH and _squares(well, roomy + 1) >= count else roomy
+        pitches = range(_MAX_PITCH, _MIN_PITCH, -1)
+        roomy = next((one for one in pitches if _squares(well, one) >= 1.1 * count), _MIN_PITCH)
+        return roomy + 1 if roomy == _MIN_PITCH and _squares(well, roomy + 1) >= count else roomy
 
     def place(self, card: NodeCard, corner: QPointF) -> PlacedCard:
         """Return a card positioned at this corner."""
@@ -297,7 +297,7 @@ class _Placer:
         """
         top = 2 * self._line + 20
         height = self._size.height() - top - PADDING - self._resting_height
-        share = max(_LEAST_WELL, card.capacity_bytes / self._largest_bytes)
+        share = max(_MIN_WELL, card.capacity_bytes / self._largest_bytes)
         return QRectF(PADDING, top, self._size.width() - 2 * PADDING, round(height * share))
 
     def _small(self, card: NodeCard, rect: QRectF, well: QRectF, old: PlacedCard | None) -> PlacedCard:

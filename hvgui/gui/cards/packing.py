@@ -1,4 +1,4 @@
-"""Packs the tiles of one card, so that they keep their places when others come and go.
+"""Packs the tiles of a card so that they keep their places, and paints miniatures of a cluster with them.
 
 A large card has rows of tiles whose areas are proportional to their memory. A small card has a grid of equal squares.
 Both remember their order, and use it as the starting point for the next packing.
@@ -10,6 +10,10 @@ import math
 from collections.abc import Mapping, Sequence
 
 from PySide6.QtCore import QRectF
+from PySide6.QtGui import QPainter
+
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.gui.cards.picture import RAMP_SHADES, CardStyle, NodeCard, VmTile, box
 
 Rows = tuple[tuple[int, ...], ...]
 """The VMs of each row."""
@@ -20,10 +24,13 @@ _ASPECT = 4.0
 """The width-to-height ratio of a tile that suits a name."""
 _THIN = 0.8
 """A row below this share of its preferred height is thin, and accepts new tiles."""
-_MOST_THIN = 2
+_MAX_THIN = 2
 """If more rows than this are too short for a name, their tiles are repacked."""
 _ALIKE = 1.25
 """A tile joins a row only if its preferred height is at most this multiple of the row's."""
+
+_MAX_IN_ONE_ROW = 4
+_TILE_HEIGHT = 9.0
 
 
 class RowPacker:
@@ -37,7 +44,7 @@ class RowPacker:
         come last, so that a forecast that is withdrawn leaves no gaps."""
         areas = self._areas
         rows = [row for row in ([vm for vm in old if vm in areas] for old in before) if row]
-        if sum(map(self._is_sliver, rows)) > _MOST_THIN:
+        if sum(map(self._is_sliver, rows)) > _MAX_THIN:
             rows = [row for row in rows if not self._is_sliver(row)]
         placed = {vm for row in rows for vm in row}
         unfilled = [row for row in rows[-1:] if self._is_thin(row)]
@@ -106,3 +113,42 @@ def slots_for(vms: Sequence[int], before: Slots, most: int) -> Slots:
     while slots and slots[-1] is None:
         slots.pop()
     return tuple(slots) if len(slots) <= most else tuple(vm for vm in slots if vm is not None)
+
+
+def miniature_of(record: ClusterRecord) -> tuple[NodeCard, ...]:
+    """Return the nodes of a cluster that isn't running yet. A shade is the VM's CPU usage in its busiest hour."""
+    vms = {node.id: [vm for vm in record.vms if vm.owner == node.id and vm.state.holds_memory] for node in record.nodes}
+    return tuple(
+        NodeCard(
+            node.id,
+            node.name,
+            node.memory_for_vms_bytes,
+            tuple(VmTile(vm.id, vm.name, vm.memory_bytes) for vm in vms[node.id]),
+            bytes(min(RAMP_SHADES - 1, int(vm.load.cpu.busiest * RAMP_SHADES)) for vm in vms[node.id]),
+        )
+        for node in record.nodes
+    )
+
+
+def paint_miniature(painter: QPainter, cards: tuple[NodeCard, ...], rect: QRectF, inks: CardStyle) -> None:
+    """Fill a rectangle with the nodes."""
+    is_few = len(cards) <= _MAX_IN_ONE_ROW
+    rows = 1 if is_few else max(1, round(math.sqrt(len(cards) / _MAX_IN_ONE_ROW)))
+    columns, gap, padding = math.ceil(len(cards) / rows), 6 if is_few else 3, 3 if is_few else 1
+    across, down = (rect.width() + gap) / max(1, columns), (rect.height() + gap) / rows
+    for number, card in enumerate(cards):
+        left, top = rect.left() + number % columns * across, rect.top() + number // columns * down
+        well = QRectF(round(left), round(top), math.floor(across - gap), math.floor(down - gap))
+        box(painter, well, 4 if is_few else 2, inks.page, inks.border if inks.is_contrast else None)
+        inside = well.adjusted(padding, padding, -padding, -padding)
+        scale = (
+            inside.width() * inside.height() / max(1, card.capacity_bytes, sum(one.size_bytes for one in card.tiles))
+        )
+        areas = {tile.vm: max(1, tile.size_bytes) * scale for tile in card.tiles}
+        packer = RowPacker(areas, inside.width(), _TILE_HEIGHT if is_few else 0.0)
+        places = packer.rects(packer.rows(()), inside)
+        for tile, shade in zip(card.tiles, card.shades, strict=True):
+            if is_few:
+                box(painter, places[tile.vm].adjusted(0.75, 0.75, -0.75, -0.75), 2.5, inks.squares[shade])
+            else:
+                painter.fillRect(places[tile.vm], inks.squares[shade])

@@ -1,11 +1,17 @@
-"""A picture of cards that can be used with mouse, keyboard and screen reader: select, open, drag, right-click."""
+"""A picture of cards that can be used with mouse, keyboard and screen reader: select, open, drag, right-click.
+
+Each is represented by an invisible widget at its position, so that Qt's own interfaces do the work. There are widgets
+only while a screen reader is active. Among thousands of small squares, only the focused one has a widget.
+"""
 
 from __future__ import annotations
 
 from collections.abc import Iterable
 
-from PySide6.QtCore import QEvent, QPointF, QRectF, Qt, Signal
+from PySide6.QtCore import QEvent, QObject, QPointF, QRectF, Qt, QTimer, Signal
 from PySide6.QtGui import (
+    QAccessible,
+    QAccessibleEvent,
     QContextMenuEvent,
     QFocusEvent,
     QHelpEvent,
@@ -16,21 +22,23 @@ from PySide6.QtGui import (
 )
 from PySide6.QtWidgets import QApplication, QToolTip, QWidget
 
-from hvgui.cluster.units import format_bytes
+from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.cards.canvas import CardsCanvas
-from hvgui.gui.cards.inks import box, faded
-from hvgui.gui.cards.lines import route_at
-from hvgui.gui.cards.painting import paint_offer, tile_face
-from hvgui.gui.cards.spoken import SpokenCards
-from hvgui.gui.look.translate import tr
+from hvgui.gui.cards.painting import paint_offer, route_at, tile_face
+from hvgui.gui.cards.picture import box, faded
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
+from hvgui.gui.style.accessibility import set_accessible_role
+from hvgui.gui.style.translate import tr
 
 _ARROWS = {Qt.Key.Key_Left: (-1, 0), Qt.Key.Key_Right: (1, 0), Qt.Key.Key_Up: (0, -1), Qt.Key.Key_Down: (0, 1)}
 _ADDING = Qt.KeyboardModifier.ControlModifier | Qt.KeyboardModifier.ShiftModifier
-_MOST_FRAMED = 150
+_MAX_FRAMED = 150
 """More selected tiles than this get a plain border, which is faster."""
 _OFFER_LINES = 16
 """The width of a drop hint that doesn't fit in its card, in lines of text."""
+
+_MAX_TILES = 300
+_REST_MS = 1000
 
 
 class CardsView(CardsCanvas):
@@ -60,7 +68,7 @@ class CardsView(CardsCanvas):
         self._before_frame: tuple[Ref, ...] = ()
         self._uses_keys = False
         super().__init__(parent)
-        self.spoken = SpokenCards(self)
+        self.spoken = AccessibleCards(self)
         self.setFocusPolicy(Qt.FocusPolicy.StrongFocus)
         self.setMouseTracking(True)
 
@@ -132,7 +140,7 @@ class CardsView(CardsCanvas):
         if self._selected_rects is None:
             vms = frozenset(ref.number for ref in self._selected_vms())
             self._selected_rects = [rect if placed.is_small else tile_face(rect) for _, rect in placed.tiles_of(vms)]
-        if len(self._selected_rects) > _MOST_FRAMED:
+        if len(self._selected_rects) > _MAX_FRAMED:
             painter.setRenderHint(QPainter.RenderHint.Antialiasing, False)
             painter.setPen(inks.text)
             painter.setBrush(Qt.BrushStyle.NoBrush)
@@ -331,3 +339,58 @@ def _nearest(stops: dict[Ref, QRectF], here: QRectF, across: int, down: int) -> 
             if best is None or distance < best[0]:
                 best = distance, ref
     return None if best is None else best[1]
+
+
+class AccessibleCards(QObject):
+    """Belongs to a view."""
+
+    def __init__(self, view: CardsView) -> None:
+        super().__init__(view)
+        self._view = view
+        self.parts: dict[Ref, QWidget] = {}
+        set_accessible_role(view, QAccessible.Role.List)
+        self._timer = QTimer(self)
+        self._timer.setObjectName("name cards")
+        self._timer.setSingleShot(True)
+        self._timer.setInterval(_REST_MS)
+        self._timer.timeout.connect(self.renew)
+
+    def renew_soon(self) -> None:
+        """Follow a new picture, at most once a second."""
+        if QAccessible.isActive() and not self._timer.isActive():
+            self._timer.start()
+
+    def renew(self, *, names_current: bool = False) -> None:
+        """Set each part's position and name.
+
+        The current part keeps its name, or a screen reader would repeat it after each change.
+        """
+        view = self._view
+        stops = dict(view.placed.stops())
+        if sum(ref.kind is Kind.VM for ref in stops) > _MAX_TILES:
+            stops = {ref: rect for ref, rect in stops.items() if ref.kind is not Kind.VM or ref == view.current}
+        for ref in self.parts.keys() - stops.keys():
+            gone = self.parts.pop(ref)
+            gone.hide()
+            gone.deleteLater()
+        for ref, rect in stops.items():
+            part = self.parts.get(ref) or self._new_part(ref)
+            part.setGeometry(rect.toAlignedRect())
+            if ref != view.current or names_current or not part.accessibleName():
+                part.setAccessibleName(", ".join(view.describe(ref)))
+
+    def tell_focus(self) -> None:
+        """Announce the part that has the keyboard focus."""
+        if not QAccessible.isActive():
+            return
+        self.renew(names_current=True)
+        part = None if self._view.current is None else self.parts.get(self._view.current)
+        if part is not None:
+            QAccessible.updateAccessibility(QAccessibleEvent(part, QAccessible.Event.Focus))
+
+    def _new_part(self, ref: Ref) -> QWidget:
+        part = self.parts[ref] = QWidget(self._view)
+        part.setAttribute(Qt.WidgetAttribute.WA_TransparentForMouseEvents)
+        set_accessible_role(part, QAccessible.Role.ListItem)
+        part.show()
+        return part

@@ -1,25 +1,73 @@
-"""Defines commands as data, and determines whether a command is available and if not, why."""
+"""Defines commands as data: their menu, the objects that they act on, and when they are available."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from dataclasses import dataclass, field
 from functools import partial
 from typing import TYPE_CHECKING
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.profiles import PROFILES, TEST_LAB, Profile, capabilities
-from hvgui.gui.commands.inquiry import Availability, Inquiry, Objections
-from hvgui.gui.look.translate import tr
+from hvgui.cluster.releases.profiles import PROFILES, TEST_LAB, Profile, capabilities
 from hvgui.gui.model.objects import Kind, Ref, exists
-from hvgui.requests.problems import Problem, Severity, blockers
-from hvgui.requests.request import Request
+from hvgui.gui.style.translate import tr
+from hvgui.requests.core.problems import Problem, Severity, blockers
+from hvgui.requests.core.request import Request
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
 
 RequestOf = Callable[[Cluster, Ref], Request | None]
 """Returns the request of a command for one selected object, or None if there is none."""
+
+_FIRST = {
+    Kind.VM: "Select a virtual machine first.",
+    Kind.NODE: "Select a node first.",
+    Kind.PLACE: "Select a site or rack first (in the tree, below Nodes).",
+    Kind.NETWORK: "Select a network first (in the tree, below Networks).",
+    Kind.LINK: "Select a node's link to a network first (in the tree, below Networks).",
+    Kind.VOLUME: "Select a Cluster Shared Volume first.",
+    Kind.LUN: "Select a LUN first (in the tree, below Storage).",
+    Kind.SAN: "Select a storage system first (in the tree, below Storage).",
+    Kind.SWITCH: "Select a virtual switch first (in the tree, below Virtual switches).",
+    Kind.CLUSTER: "Select the cluster first.",
+    Kind.DISK: "Select a disk first (on the Disks tab of a virtual machine).",
+    Kind.FOLDER: "Select a folder first.",
+    Kind.SEARCH: "Select a saved search first.",
+    Kind.FILE: "Select a detached disk first (on the Detached disks tab of Storage).",
+}
+
+Objections = Callable[[Cluster, Ref], Iterator[str]]
+"""Returns an object's objection to each way of running the command (for example, one per target node).
+
+An empty string means that this way is possible.
+"""
+_MAX_AHEAD = 500
+
+FILE_MENU = "&File"
+EDIT_MENU = "&Edit"
+VM_MENU = "&Virtual machine"
+CLUSTER_MENU = "&Cluster"
+NODE_MENU = "&Node"
+NETWORK_MENU = "Net&work"
+STORAGE_MENU = "&Storage"
+TIME_MENU = "&Time"
+TASK_MENU = "Tas&k"
+"""Not in the menu bar, only in the context menu of a task."""
+VIEW_MENU = "V&iew"
+HELP_MENU = "&Help"
+
+VM = frozenset({Kind.VM})
+VM_OR_TASK = frozenset({Kind.VM, Kind.TASK})
+TASK = frozenset({Kind.TASK})
+CLUSTER = frozenset({Kind.CLUSTER})
+NODE = frozenset({Kind.NODE})
+PLACE = frozenset({Kind.PLACE})
+NETWORK = frozenset({Kind.NETWORK})
+SWITCH = frozenset({Kind.SWITCH})
+LINK = frozenset({Kind.LINK})
+LUN = frozenset({Kind.LUN})
+SAN = frozenset({Kind.SAN})
 
 
 @dataclass(frozen=True)
@@ -103,7 +151,7 @@ def verdict(command: Command, context: CommandContext) -> Availability:
     said = first_verdict(command, context)
     if said is not None:
         return said
-    inquiry = inquiry_of(command, context)
+    inquiry = availability_check_of(command, context)
     while inquiry.verdict is None:
         inquiry.ask(context.cluster, 1)
     return inquiry.verdict
@@ -111,7 +159,7 @@ def verdict(command: Command, context: CommandContext) -> Availability:
 
 def first_verdict(command: Command, context: CommandContext) -> Availability | None:
     """Return the availability if it doesn't depend on the selected objects, otherwise None."""
-    if lack := release_lack(command, context):
+    if lack := missing_feature_reason(command, context):
         return Availability(False, lack)
     if command.changes_lab and context.past_reason:
         return Availability(False, context.past_reason)
@@ -122,11 +170,11 @@ def first_verdict(command: Command, context: CommandContext) -> Availability | N
     if command.is_global:
         return Availability(True)
     if not chosen(command, context):
-        return Availability(False, nothing_chosen(command))
+        return Availability(False, nothing_selected(command))
     return Availability(True) if command.request is None and command.objections is None else None
 
 
-def release_lack(command: Command, context: CommandContext) -> str:
+def missing_feature_reason(command: Command, context: CommandContext) -> str:
     """Return which release supports the command if the open lab's release doesn't, otherwise an empty string."""
     if command.needs is None or not context.has_lab or command.needs(capabilities(context.cluster.profile)):
         return ""
@@ -135,13 +183,13 @@ def release_lack(command: Command, context: CommandContext) -> str:
     return tr(words, first=first.title, release=context.cluster.profile.title)
 
 
-def inquiry_of(command: Command, context: CommandContext) -> Inquiry:
+def availability_check_of(command: Command, context: CommandContext) -> AvailabilityCheck:
     """Return the check of the selected objects without starting it."""
     if command.objections is not None:
-        return Inquiry(command.objections, chosen(command, context))
+        return AvailabilityCheck(command.objections, chosen(command, context))
     if command.request is None:
         raise ValueError(f"{command.id} asks nothing of objects")
-    return Inquiry(partial(_refusals, command.request), chosen(command, context))
+    return AvailabilityCheck(partial(_refusals, command.request), chosen(command, context))
 
 
 def chosen(command: Command, context: CommandContext) -> tuple[Ref, ...]:
@@ -185,27 +233,9 @@ class Planning:
             self._going.append((request, problems))
 
 
-def nothing_chosen(command: Command) -> str:
+def nothing_selected(command: Command) -> str:
     """Return what must be selected first."""
     return next((tr(words) for kind, words in _FIRST.items() if kind in command.on), tr("Select a task first."))
-
-
-_FIRST = {
-    Kind.VM: "Select a virtual machine first.",
-    Kind.NODE: "Select a node first.",
-    Kind.PLACE: "Select a site or rack first (in the tree, below Nodes).",
-    Kind.NETWORK: "Select a network first (in the tree, below Networks).",
-    Kind.LINK: "Select a node's link to a network first (in the tree, below Networks).",
-    Kind.VOLUME: "Select a Cluster Shared Volume first.",
-    Kind.LUN: "Select a LUN first (in the tree, below Storage).",
-    Kind.SAN: "Select a storage system first (in the tree, below Storage).",
-    Kind.SWITCH: "Select a virtual switch first (in the tree, below Virtual switches).",
-    Kind.CLUSTER: "Select the cluster first.",
-    Kind.DISK: "Select a disk first (on the Disks tab of a virtual machine).",
-    Kind.FOLDER: "Select a folder first.",
-    Kind.SEARCH: "Select a saved search first.",
-    Kind.FILE: "Select a detached disk first (on the Detached disks tab of Storage).",
-}
 
 
 def _refusals(request: RequestOf, cluster: Cluster, ref: Ref) -> Iterator[str]:
@@ -216,3 +246,93 @@ def _refusals(request: RequestOf, cluster: Cluster, ref: Ref) -> Iterator[str]:
         return
     blocking = one.refusals(cluster)
     yield str(blocking[0]) if blocking else ""
+
+
+@dataclass(frozen=True)
+class Availability:
+    """Whether a command is available, with the reason if not."""
+
+    enabled: bool
+    reason: str = ""
+
+
+class AvailabilityCheck:
+    """One command and its selected objects. It is available if one object allows it, and unavailable only if none
+    does."""
+
+    def __init__(self, objections: Objections, refs: tuple[Ref, ...]) -> None:
+        self._objections, self._refs = objections, refs
+        self._at, self._left = 0, len(refs)
+        self._ahead: list[Ref] = []
+        """Objects that have just changed, so that their answer may differ."""
+        self._is_ahead = False
+        self._ways: Iterator[str] | None = None
+        self._first = ""
+        self._once_more = False
+        self.verdict: Availability | None = None
+        """The last reliable answer, or None."""
+        self.rounds = 0
+        """Number of reliable answers so far."""
+
+    @property
+    def is_certain(self) -> bool:
+        """Whether the answer reflects the cluster at the last `renew`."""
+        return self._left == 0
+
+    def renew(self, changed: Sequence[Ref] = ()) -> None:
+        """Start a new round after the cluster has changed. Changed objects are checked first, then the object that
+        allowed the command last time. A running round is completed first; otherwise constant changes would prevent
+        it from ever ending."""
+        self._ahead = [*self._ahead, *changed][-_MAX_AHEAD:] if self.verdict != Availability(True) else []
+        self._once_more = not self.is_certain
+        self._left = self._left or len(self._refs)
+
+    def ask(self, cluster: Cluster, most: int) -> int:
+        """Check a limited number of objects. Return how many were checked."""
+        asked = 0
+        while asked < most and not self.is_certain:
+            if self._ways is None:
+                self._ways = self._objections(cluster, self._next_ref())
+            why = next(self._ways, None)
+            if why is None:
+                self._go_on()
+                continue
+            asked += 1
+            if not why:
+                self._end(Availability(True))
+            elif self._at == 0 and not self._is_ahead:
+                self._first = self._first or why
+        return asked
+
+    def _next_ref(self) -> Ref:
+        self._is_ahead = bool(self._ahead)
+        if self._ahead:
+            return self._ahead.pop()
+        if self._at == 0:
+            self._first = ""
+        return self._refs[self._at]
+
+    def _go_on(self) -> None:
+        """Note that an object doesn't allow the command in any way."""
+        self._ways = None
+        if self._is_ahead:
+            return
+        self._at = (self._at + 1) % len(self._refs)
+        self._left -= 1
+        if self._left == 0:
+            self._end(Availability(False, self._reason()))
+
+    def _end(self, said: Availability) -> None:
+        self.verdict, self._ways = said, None
+        self._left = len(self._refs) if self._once_more else 0
+        self._once_more = False
+        self.rounds += 1
+
+    def _reason(self) -> str:
+        """Return the first object's reason."""
+        more = len(self._refs) - 1
+        return (
+            self._first
+            if more == 0
+            else tr("{reason} ({more} more can't be changed, either.)", reason=self._first, more=f"{more:,}")
+        )

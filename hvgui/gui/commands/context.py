@@ -5,20 +5,20 @@ from __future__ import annotations
 from typing import TYPE_CHECKING, Protocol
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.ids import NodeId, VmId
-from hvgui.cluster.records import ClusterRecord
-from hvgui.cluster.tasks import TaskKind
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.gui.model.objects import Kind, Ref
-from hvgui.requests.request import Request
+from hvgui.requests.core.request import Request
 
 if TYPE_CHECKING:
     from PySide6.QtWidgets import QWidget
 
     from hvgui.gui.commands.command import Command
-    from hvgui.gui.look.theme import Theme
     from hvgui.gui.model.bridge import Bridge
     from hvgui.gui.model.cluster_view import ClusterView
-    from hvgui.gui.model.past import Past
+    from hvgui.gui.model.undo import UndoController
+    from hvgui.gui.style.theme import Theme
 
 
 class Window(Protocol):
@@ -131,7 +131,7 @@ class Window(Protocol):
     def import_vm(self, path: str, target: NodeId | None) -> None:
         """Open the import dialog, optionally with a folder or file."""
 
-    def say(self, text: str, tone: str = "info") -> None:
+    def show_message(self, text: str, tone: str = "info") -> None:
         """Show a notice below the menu bar: `info`, `warning` or `bad`."""
 
     def copy_text(self, text: str, said: str) -> None:
@@ -149,7 +149,7 @@ class CommandContext:
         self.parent = parent
         self.bridge: Bridge | None = None
         self.cluster_view: ClusterView | None = None
-        self.past: Past | None = None
+        self.past: UndoController | None = None
         self.snapshot: tuple[VmId, int] | None = None
         """The checkpoint that is selected on its VM's tab, or 0 for "Now"."""
         self._refs: tuple[Ref, ...] = ()

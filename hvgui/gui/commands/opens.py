@@ -1,5 +1,4 @@
-"""Opens dialogs by name, such as `"disks.add_dialog:AddDiskDialog"`. Their modules are imported only when needed, which
-speeds up the start and avoids imports between features."""
+"""Late loading: opens dialogs by name, so that their modules are imported only when they are needed."""
 
 from __future__ import annotations
 
@@ -9,7 +8,7 @@ from dataclasses import dataclass
 from enum import Enum, auto
 from typing import TYPE_CHECKING, Any
 
-from hvgui.cluster.ids import NodeId, VmId
+from hvgui.cluster.values.ids import NodeId, VmId
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
@@ -18,7 +17,7 @@ SubjectOf = Callable[["CommandContext"], object]
 """Returns the object of a dialog from the selection, or None if it can't be opened."""
 
 
-class Place(Enum):
+class OpenMode(Enum):
     """How a dialog is opened."""
 
     OVER = auto()
@@ -29,7 +28,7 @@ class Place(Enum):
     """Modeless, with a single instance: an open dialog is brought to the front."""
 
 
-def named(name: str) -> Any:
+def import_named(name: str) -> Any:
     """Return the class or function for `"module:name"`. The module path is relative to `hvgui.gui`."""
     module, _, member = name.partition(":")
     return getattr(importlib.import_module(f"hvgui.gui.{module}"), member)
@@ -41,14 +40,14 @@ class Opens:
 
     dialog: str
     subjects: tuple[SubjectOf, ...]
-    place: Place
+    place: OpenMode
 
     def __call__(self, context: CommandContext) -> None:
-        opened = context.parent.findChild(named(self.dialog)) if self.place is Place.ONCE else None
+        opened = context.parent.findChild(import_named(self.dialog)) if self.place is OpenMode.ONCE else None
         dialog = opened or self.made(context)
         if dialog is None:
             return
-        if self.place is Place.OVER:
+        if self.place is OpenMode.OVER:
             dialog.open()
             return
         dialog.show()
@@ -58,10 +57,10 @@ class Opens:
     def made(self, context: CommandContext) -> Any:
         """Return the dialog or its page without opening it, or None if the selection has no object for it."""
         given = [subject(context) for subject in self.subjects]
-        return None if any(one is None for one in given) else named(self.dialog)(*given, context)
+        return None if any(one is None for one in given) else import_named(self.dialog)(*given, context)
 
 
-def opens(dialog: str, *subjects: SubjectOf, place: Place = Place.OVER) -> Opens:
+def opens(dialog: str, *subjects: SubjectOf, place: OpenMode = OpenMode.OVER) -> Opens:
     """Return a `run` function that opens a dialog: `run=opens("memory.page:vm_memory", the_vm)`."""
     return Opens(dialog, subjects, place)
 
@@ -74,7 +73,7 @@ class Calls:
 
     def __call__(self, context: CommandContext) -> Any:
         """See Command.run and Command.choices."""
-        return named(self.function)(context)
+        return import_named(self.function)(context)
 
 
 def calls(function: str) -> Calls:

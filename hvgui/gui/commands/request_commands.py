@@ -5,17 +5,16 @@ from __future__ import annotations
 from collections.abc import Callable, Sequence
 from functools import partial
 
-from hvgui.cluster.units import format_link_speed
-from hvgui.gui.commands.command import MenuEntry
+from hvgui.cluster.values.units import format_link_speed
+from hvgui.gui.commands.availability import FEW
+from hvgui.gui.commands.command import NODE, MenuEntry
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.commands.judge import FEW
-from hvgui.gui.commands.menus import NODE
 from hvgui.gui.commands.opens import opens
-from hvgui.gui.look.translate import tr
 from hvgui.gui.model.objects import Ref
-from hvgui.requests.faults import SetLinkSpeed
-from hvgui.requests.problems import Problem, blockers
-from hvgui.requests.request import Request
+from hvgui.gui.style.translate import tr
+from hvgui.requests.core.problems import Problem, blockers
+from hvgui.requests.core.request import Request
+from hvgui.requests.network.cluster_networks import SetLinkSpeed
 
 
 def no_lab(context: CommandContext) -> str:
@@ -109,7 +108,10 @@ def link_speeds(context: CommandContext, links: tuple[Ref, ...], megabits: Seque
         MenuEntry(format_link_speed(speed), partial(_set_speed, links=links, speed=speed), checked=speeds == {speed})
         for speed in wanted
     )
-    return (*presets, MenuEntry(tr("Other speed..."), opens("network.link_pages:link_speed", lambda _: links)))
+    return (
+        *presets,
+        MenuEntry(tr("Other speed..."), opens("features.network.link_dialogs:link_speed", lambda _: links)),
+    )
 
 
 def _set_speed(context: CommandContext, links: tuple[Ref, ...], speed: float) -> None:

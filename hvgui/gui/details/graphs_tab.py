@@ -11,18 +11,18 @@ from PySide6.QtCore import Qt
 from PySide6.QtGui import QShowEvent
 from PySide6.QtWidgets import QFrame, QScrollArea, QVBoxLayout, QWidget
 
-from hvgui.cluster.ids import LunId, SanId, VolumeId
-from hvgui.gui.kit.soon import soon
-from hvgui.gui.look.translate import tr
+from hvgui.cluster.values.ids import LunId, SanId, VolumeId
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import Kind, Ref
+from hvgui.gui.model.scheduling import soon
+from hvgui.gui.style.translate import tr
 
 if TYPE_CHECKING:
     from hvgui.gui.graphs.history import GraphHistory
-    from hvgui.gui.graphs.rings import Series
+    from hvgui.gui.graphs.ring_buffers import Series
 
 
-class Topic(enum.Enum):
+class GraphTopic(enum.Enum):
     """The subject of a graphs tab. The value is its name in the settings."""
 
     FIGURES = "graphs"
@@ -32,17 +32,17 @@ class Topic(enum.Enum):
 
 
 _NAMES = {
-    Topic.FIGURES: "Graphs",
-    Topic.MIGRATION: "Graphs of the migration",
-    Topic.MEMORY: "Memory",
-    Topic.GLANCE: "Processor and memory",
+    GraphTopic.FIGURES: "Graphs",
+    GraphTopic.MIGRATION: "Graphs of the migration",
+    GraphTopic.MEMORY: "Memory",
+    GraphTopic.GLANCE: "Processor and memory",
 }
 
 
 class GraphsTab(QWidget):
     """Graphs of the selected object. For a virtual machine there are also graphs of its migration."""
 
-    def __init__(self, bridge: Bridge, topic: Topic = Topic.FIGURES, parent: QWidget | None = None) -> None:
+    def __init__(self, bridge: Bridge, topic: GraphTopic = GraphTopic.FIGURES, parent: QWidget | None = None) -> None:
         super().__init__(parent)
         self._bridge = bridge
         self._topic = topic
@@ -86,21 +86,21 @@ class GraphsTab(QWidget):
         self._scroll.setWidget(self._panel)
 
     def _made(self, ref: Ref) -> QWidget:
-        from hvgui.gui.graphs import panels  # noqa: PLC0415  300 ms, which the first paint must not wait for
+        from hvgui.gui.graphs import live_migration_panel, metric_panels  # noqa: PLC0415  300 ms, which the first paint must not wait for
 
-        if self._topic is Topic.MEMORY:
+        if self._topic is GraphTopic.MEMORY:
             return _host_memory(self._bridge, ref)
-        if self._topic is Topic.MIGRATION:
-            return panels.CoursePanel(self._bridge, ref.vm)
-        if self._topic is Topic.GLANCE:
-            return panels.AtAGlance(self._bridge, partial(_glance, ref))
+        if self._topic is GraphTopic.MIGRATION:
+            return live_migration_panel.LiveMigrationPanel(self._bridge, ref.vm)
+        if self._topic is GraphTopic.GLANCE:
+            return metric_panels.SummaryGraphs(self._bridge, partial(_glance, ref))
         made: dict[Kind, Callable[[], QWidget]] = {
-            Kind.NODE: lambda: panels.NodePanel(self._bridge, ref.node),
-            Kind.VOLUME: lambda: panels.VolumePanel(self._bridge, VolumeId(ref.number)),
-            Kind.LUN: lambda: panels.LunPanel(self._bridge, LunId(ref.number)),
-            Kind.SAN: lambda: panels.SanPanel(self._bridge, SanId(ref.number)),
+            Kind.NODE: lambda: metric_panels.NodePanel(self._bridge, ref.node),
+            Kind.VOLUME: lambda: metric_panels.VolumePanel(self._bridge, VolumeId(ref.number)),
+            Kind.LUN: lambda: metric_panels.LunPanel(self._bridge, LunId(ref.number)),
+            Kind.SAN: lambda: metric_panels.SanPanel(self._bridge, SanId(ref.number)),
         }
-        return made.get(ref.kind, lambda: panels.VmPanel(self._bridge, ref.vm))()
+        return made.get(ref.kind, lambda: metric_panels.VmPanel(self._bridge, ref.vm))()
 
 
 def _glance(ref: Ref, history: GraphHistory, since_seconds: float) -> tuple[Series, ...]:
@@ -113,6 +113,6 @@ def _glance(ref: Ref, history: GraphHistory, since_seconds: float) -> tuple[Seri
 
 
 def _host_memory(bridge: Bridge, ref: Ref) -> QWidget:
-    from hvgui.gui.memory.host_panel import HostMemoryPanel  # noqa: PLC0415  as above
+    from hvgui.gui.features.vms.memory.node_memory import HostMemoryPanel  # noqa: PLC0415  as above
 
     return HostMemoryPanel(bridge, ref.node)

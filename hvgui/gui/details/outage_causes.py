@@ -6,20 +6,20 @@ from collections.abc import Iterable, Iterator
 from dataclasses import dataclass, replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.events import Event
-from hvgui.cluster.fault_domains import nodes_in, places, sans_in
-from hvgui.cluster.ids import NodeId
-from hvgui.cluster.nodes import Node, NodeState, ServiceState
-from hvgui.cluster.resiliency import ends_by_itself
-from hvgui.cluster.storage import Lun
-from hvgui.gui.details.band_content import WayOut, clock, joined, listed, sentence
-from hvgui.gui.look.translate import counted, tr
+from hvgui.cluster.records.events import Event
+from hvgui.cluster.records.failover import ends_by_itself
+from hvgui.cluster.records.nodes import Node, NodeState, ServiceState
+from hvgui.cluster.records.storage import Lun
+from hvgui.cluster.rules.quorum import nodes_in, places, sans_in
+from hvgui.cluster.values.ids import NodeId
+from hvgui.gui.details.status import StatusAction, clock, joined, listed, sentence
+from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.objects import Kind, Ref, link_ref, node_ref, place_ref
-from hvgui.gui.model.wording import node_name
+from hvgui.gui.style.translate import counted, tr
 from hvgui.lab.messages.incidents import Outage
-from hvgui.requests.storage_faults import RestorePath
+from hvgui.requests.storage.sans import RestorePath
 
-_MOST_READ = 200
+_MAX_READ = 200
 """Only the latest causes are examined. With random failures, one outage can have thousands."""
 _OF_NODE = {
     "node-down": "{name} failed at {moment}.",
@@ -41,14 +41,14 @@ class Cause:
     refs: frozenset[Ref] = frozenset()
     still: str = ""
     """What hasn't been repaired yet, in sentences."""
-    ways: tuple[WayOut, ...] = ()
+    ways: tuple[StatusAction, ...] = ()
     before: str = ""
     """The earlier failures, in sentences."""
 
 
 def causes_of(cluster: Cluster, outage: Outage, _unavailable: object = None) -> Cause:
     """Return all failures of an outage as one."""
-    events = outage.causes[-_MOST_READ:]
+    events = outage.causes[-_MAX_READ:]
     found = [_cause(cluster, event) for event in events]
     told = list(dict.fromkeys(_told(cluster, events, found)))
     before = told[-3:-1]
@@ -85,9 +85,9 @@ def _told(cluster: Cluster, events: list[Event], found: list[Cause]) -> Iterator
             yield cause.words
 
 
-def _merged(ways: Iterable[WayOut]) -> tuple[WayOut, ...]:
+def _merged(ways: Iterable[StatusAction]) -> tuple[StatusAction, ...]:
     """Return one button for each command, which acts on all its objects."""
-    found: dict[str, WayOut] = {}
+    found: dict[str, StatusAction] = {}
     for way in ways:
         first = found.setdefault(way.command, way)
         refs, requests = (*first.refs, *way.refs), (*first.requests, *way.requests)
@@ -118,17 +118,19 @@ def node_troubles(cluster: Cluster, among: Iterable[NodeId]) -> Cause:
         title = (
             tr("Power on {names}", names=_names(off)) if len(off) < 3 else tr("Power on {count} nodes", count=len(off))
         )
-        ways.append(WayOut(title, "node.power-on", _refs(off), tip=tr("A node starts and then joins the cluster.")))
+        ways.append(
+            StatusAction(title, "node.power-on", _refs(off), tip=tr("A node starts and then joins the cluster."))
+        )
     if stopped:
         still.append(tr("The Cluster service isn't running on {names}.", names=_names(stopped)))
-        ways.append(WayOut(tr("Start Cluster Service"), "node.start-service", _refs(stopped)))
+        ways.append(StatusAction(tr("Start Cluster Service"), "node.start-service", _refs(stopped)))
     if held:
         until_ns = max(node.quarantined_until_ns or 0 for node in held)
         one, many = ("{names} is quarantined.", "{names} are quarantined.")
         if ends_by_itself(until_ns):
             one, many = ("{names} is quarantined until {moment}.", "{names} are quarantined until {moment}.")
         still.append(counted(len(held), one, many, names=_names(held), moment=clock(until_ns)))
-        ways.append(WayOut(tr("Clear quarantine"), "node.clear-quarantine", _refs(held)))
+        ways.append(StatusAction(tr("Clear quarantine"), "node.clear-quarantine", _refs(held)))
     return Cause("", still=joined(*still), ways=tuple(ways))
 
 
@@ -150,15 +152,15 @@ def _cause(cluster: Cluster, event: Event) -> Cause:
     return Cause(words, frozenset(() if event.node is None else (node_ref(event.node),)))
 
 
-def _failed(name: str, event: Event, refs: Iterable[Ref], way: WayOut | None) -> Cause:
+def _failed(name: str, event: Event, refs: Iterable[Ref], way: StatusAction | None) -> Cause:
     words = tr("{name} failed at {moment}.", name=name, moment=clock(event.time_ns))
     if way is None:
         return Cause(words, frozenset(refs))
     return Cause(words, frozenset(refs), tr("{name} is still down.", name=name), (way,))
 
 
-def _restore(name: str, command: str, ref: Ref) -> WayOut:
-    return WayOut(tr("Restore {name}", name=name), command, (ref,))
+def _restore(name: str, command: str, ref: Ref) -> StatusAction:
+    return StatusAction(tr("Restore {name}", name=name), command, (ref,))
 
 
 def _stored_on(cluster: Cluster, luns: list[Lun]) -> Iterator[Ref]:
@@ -193,7 +195,7 @@ def _path(cluster: Cluster, event: Event) -> Cause | None:
     if san is None or event.node is None or (event.node, san.id) not in cluster.paths:
         return None
     name = tr("The path from {node} to {san}", node=node_name(cluster, event.node), san=san.name)
-    way = WayOut(tr("Restore path"), "path.restore", (), requests=(RestorePath(event.node, san.id),))
+    way = StatusAction(tr("Restore path"), "path.restore", (), requests=(RestorePath(event.node, san.id),))
     refs = (node_ref(event.node), Ref(Kind.SAN, san.id))
     return _failed(name, event, refs, None if cluster.paths[event.node, san.id].up else way)
 
@@ -206,7 +208,7 @@ def _link(cluster: Cluster, event: Event) -> Cause | None:
         return None
     ref = link_ref(event.node, network.id)
     name = tr("The link from {node} to {network}", node=node_name(cluster, event.node), network=network.name)
-    way = None if cluster.links[ref.link].up else WayOut(tr("Restore link"), "link.restore", (ref,))
+    way = None if cluster.links[ref.link].up else StatusAction(tr("Restore link"), "link.restore", (ref,))
     return _failed(name, event, (ref, node_ref(event.node), Ref(Kind.NETWORK, network.id)), way)
 
 
@@ -219,12 +221,14 @@ def _partition(cluster: Cluster, event: Event) -> Cause:
     refs = frozenset(Ref(Kind.NETWORK, one.id) for one in networks)
     if not any(one.partition for one in networks):
         return Cause(words, refs)
-    return Cause(words, refs, tr("The partition continues."), (WayOut(tr("Remove partition"), "network.heal-all", ()),))
+    return Cause(
+        words, refs, tr("The partition continues."), (StatusAction(tr("Remove partition"), "network.heal-all", ()),)
+    )
 
 
 def _witness(cluster: Cluster, event: Event) -> Cause:
     name = tr("The cloud witness") if event.code == "cloud-witness-failed" else tr("The file share witness")
-    way = WayOut(tr("Restore witness"), "cluster.restore-share", (Ref(Kind.CLUSTER),))
+    way = StatusAction(tr("Restore witness"), "cluster.restore-share", (Ref(Kind.CLUSTER),))
     return _failed(name, event, (), None if cluster.quorum.share_up else way)
 
 

@@ -3,41 +3,42 @@
 from __future__ import annotations
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.dynamic_memory import why_it_stands
-from hvgui.cluster.ids import LunId, SanId, VolumeId
 from hvgui.cluster.labels import label
-from hvgui.cluster.load import LoadCurve
-from hvgui.cluster.machines import VirtualMachine
-from hvgui.cluster.nodes import Node
-from hvgui.cluster.releases import system_of
-from hvgui.cluster.storage import VirtualDisk
-from hvgui.cluster.switch_lookup import every_switch
-from hvgui.cluster.transports import live_migration_default
-from hvgui.cluster.units import format_bytes, format_link_speed, format_rate, format_seconds
-from hvgui.gui.load_watch.power_labels import is_of_interest, power_rows
-from hvgui.gui.load_watch.summary import watch_sections
-from hvgui.gui.look.translate import tr
+from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.storage import VirtualDisk
+from hvgui.cluster.records.vm_settings import LoadCurve
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.dynamic_memory import why_it_stands
+from hvgui.cluster.rules.live_migration import live_migration_default
+from hvgui.cluster.rules.switches import every_switch
+from hvgui.cluster.rules.versions import system_of
+from hvgui.cluster.values.ids import LunId, SanId, VolumeId
+from hvgui.cluster.values.units import format_bytes, format_link_speed, format_rate, format_seconds
+from hvgui.gui.features.balancing.properties import is_of_interest, load_balancing_sections, power_rows
+from hvgui.gui.features.failover.quorum.votes import quorum_status_text, vote_of
+from hvgui.gui.features.storage import properties as storage_properties
+from hvgui.gui.features.vms.processor_labels import integration_rows, logical_text, slat_text, vcpu_text
 from hvgui.gui.model.cluster_view import ClusterView
-from hvgui.gui.model.failover_labels import failover_rows
-from hvgui.gui.model.heartbeat_labels import heartbeat_rows, heartbeat_sentence
-from hvgui.gui.model.identity_labels import identity_rows
-from hvgui.gui.model.network_labels import link_state, role_of
-from hvgui.gui.model.node_labels import node_state
+from hvgui.gui.model.labels.affinity_rules import rule_rows, set_rows
+from hvgui.gui.model.labels.failover import (
+    failover_rows,
+    heartbeat_rows,
+    heartbeat_sentence,
+    place_of,
+    resiliency_rows,
+    site_rows,
+    vm_resiliency_rows,
+)
+from hvgui.gui.model.labels.network import KIND_WORDS, connection_text, link_state, role_of, switch_of, switch_rows
+from hvgui.gui.model.labels.nodes import misconfiguration_text, node_state, virtualization_text
+from hvgui.gui.model.labels.releases import gpu_text, release_rows
+from hvgui.gui.model.labels.states import LOAD_CURVES
+from hvgui.gui.model.labels.storage import path_text
+from hvgui.gui.model.labels.vms import identity_rows, node_name, uptime, vm_status
 from hvgui.gui.model.objects import Kind, Ref
-from hvgui.gui.model.place_labels import place_of, site_rows
-from hvgui.gui.model.release_labels import gpu_words, release_rows
-from hvgui.gui.model.resiliency_labels import resiliency_rows, vm_resiliency_rows
-from hvgui.gui.model.rule_labels import rule_rows, set_rows
-from hvgui.gui.model.states import LOAD_CURVES
-from hvgui.gui.model.storage_labels import path_words
-from hvgui.gui.model.switch_labels import KIND_WORDS, connection_words, switch_of, switch_rows
-from hvgui.gui.model.wording import node_name, uptime, vm_status
-from hvgui.gui.nodes.misconfiguration_labels import setup_words, virtualisation_words
-from hvgui.gui.processors.labels import integration_rows, logical_words, slat_words, vcpu_words
-from hvgui.gui.quorum.votes import standing_words, vote_of
-from hvgui.gui.storage import properties as storage_properties
+from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.vm_columns import clients_of, storage_of
-from hvgui.requests.migration_checks import live_migration_limit, overridden_limit
+from hvgui.requests.checks.migration_checks import live_migration_limit, overridden_limit
 
 Section = tuple[str, tuple[tuple[str, str], ...]]
 """A heading with its captions and values."""
@@ -132,17 +133,17 @@ def _guest(vm: VirtualMachine) -> tuple[tuple[str, str], ...]:
         ),
         (tr("Processor compatibility"), _yes(vm.processor_compatibility)),
         (tr("Guest operating system"), vm.guest.system),
-        (tr("CPU usage"), curve_in_words(load.cpu, f"{load.cpu.usual * 100:.0f} %")),
-        (tr("Memory demand"), curve_in_words(load.memory, f"{load.memory.usual * 100:.0f} %")),
-        (tr("Disk"), curve_in_words(load.disk_iops, tr("{iops} IOPS", iops=f"{load.disk_iops.usual:,.0f}"))),
+        (tr("CPU usage"), curve_text(load.cpu, f"{load.cpu.usual * 100:.0f} %")),
+        (tr("Memory demand"), curve_text(load.memory, f"{load.memory.usual * 100:.0f} %")),
+        (tr("Disk"), curve_text(load.disk_iops, tr("{iops} IOPS", iops=f"{load.disk_iops.usual:,.0f}"))),
         (
             tr("Network"),
-            curve_in_words(load.network_bytes_per_second, format_rate(load.network_bytes_per_second.usual)),
+            curve_text(load.network_bytes_per_second, format_rate(load.network_bytes_per_second.usual)),
         ),
     )
 
 
-def curve_in_words(curve: LoadCurve, usual: str) -> str:
+def curve_text(curve: LoadCurve, usual: str) -> str:
     """Describe a load curve by its mean and its shape."""
     return f"{usual}, {tr(LOAD_CURVES[curve.kind])}"
 
@@ -152,7 +153,7 @@ def _network(cluster_view: ClusterView, vm: VirtualMachine) -> tuple[tuple[str, 
         (
             adapter.name,
             f"{adapter.mac}, "
-            + connection_words(cluster_view.cluster, adapter)
+            + connection_text(cluster_view.cluster, adapter)
             + (", " + tr("legacy") if adapter.legacy else ""),
         )
         for adapter in vm.adapters
@@ -180,7 +181,7 @@ def _node(cluster_view: ClusterView, ref: Ref) -> tuple[Section, ...]:
     if overridden_limit(cluster, ref.node):
         limit = tr("{limit} (the cluster overrides the host's {own})", limit=limit, own=node.live_migrations)
     return (
-        *watch_sections(cluster_view, ref.node),
+        *load_balancing_sections(cluster_view, ref.node),
         (
             tr("General"),
             (
@@ -191,8 +192,8 @@ def _node(cluster_view: ClusterView, ref: Ref) -> tuple[Section, ...]:
                 (tr("Operating system"), system_of(cluster, node)),
                 (tr("Model"), f"{node.manufacturer} {node.model}".strip() or "–"),
                 (tr("System drive"), node.system_drive),
-                (tr("Hardware virtualization"), virtualisation_words(node)),
-                (tr("Misconfiguration"), setup_words(cluster, node)),
+                (tr("Hardware virtualization"), virtualization_text(node)),
+                (tr("Misconfiguration"), misconfiguration_text(cluster, node)),
                 (tr("Simultaneous live migrations"), limit),
             ),
         ),
@@ -202,13 +203,13 @@ def _node(cluster_view: ClusterView, ref: Ref) -> tuple[Section, ...]:
                 (tr("Processor"), processor.model),
                 (
                     tr("Logical processors"),
-                    logical_words(cluster, node),
+                    logical_text(cluster, node),
                 ),
-                (tr("Second Level Address Translation"), slat_words(processor)),
-                (tr("Virtual processors"), vcpu_words(cluster, node)),
+                (tr("Second Level Address Translation"), slat_text(processor)),
+                (tr("Virtual processors"), vcpu_text(cluster, node)),
                 (tr("Memory"), format_bytes(node.memory_bytes)),
                 (tr("Reserved for the host"), format_bytes(node.root_reserve_bytes)),
-                (tr("GPUs for VMs"), gpu_words(node)),
+                (tr("GPUs for VMs"), gpu_text(node)),
             ),
         ),
         (tr("Heartbeats"), heartbeat_rows(cluster_view, ref.node)),
@@ -236,7 +237,7 @@ def _ties(cluster: Cluster, node: Node) -> tuple[Section, ...]:
         ),
         (
             tr("Storage paths"),
-            tuple((san.name, path_words(cluster, node.id, san)) for san in cluster.sans.values()),
+            tuple((san.name, path_text(cluster, node.id, san)) for san in cluster.sans.values()),
         ),
     )
 
@@ -263,7 +264,7 @@ def _cluster(cluster_view: ClusterView) -> tuple[Section, ...]:
             tr("Quorum and heartbeats"),
             (
                 (tr("Quorum model"), tr(label(cluster_view.standing.model))),
-                (tr("Votes"), standing_words(cluster, cluster_view.standing)),
+                (tr("Votes"), quorum_status_text(cluster, cluster_view.standing)),
                 (tr("Heartbeats"), heartbeat_sentence(cluster)),
             ),
         ),

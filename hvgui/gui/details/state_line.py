@@ -5,21 +5,28 @@ from __future__ import annotations
 from typing import NamedTuple
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.ids import LunId, SanId, VolumeId
-from hvgui.cluster.machines import VirtualMachine, VmState
-from hvgui.cluster.membership import members
-from hvgui.cluster.nodes import NodeState
-from hvgui.cluster.units import format_bytes, format_link_speed, in_seconds
-from hvgui.gui.look.translate import counted, tr
+from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.quorum import members
+from hvgui.cluster.values.ids import LunId, SanId, VolumeId
+from hvgui.cluster.values.units import format_bytes, format_link_speed, in_seconds
 from hvgui.gui.model.cluster_view import ClusterView
-from hvgui.gui.model.load_watch_labels import node_words
-from hvgui.gui.model.network_labels import link_state, network_state, role_of
+from hvgui.gui.model.labels.balancing import node_text
+from hvgui.gui.model.labels.failover import place_contents, place_tint, place_title
+from hvgui.gui.model.labels.network import (
+    KIND_WORDS,
+    lacking_nodes,
+    link_state,
+    network_state,
+    role_of,
+    switch_of,
+    switch_state,
+)
+from hvgui.gui.model.labels.releases import upgrade_text
+from hvgui.gui.model.labels.storage import coordinator_text, lun_text, use_text, volume_text
+from hvgui.gui.model.labels.vms import is_pending, node_name, shows_unmonitored, vm_status
 from hvgui.gui.model.objects import Kind, Ref, place_at
-from hvgui.gui.model.place_labels import place_contents, place_tint, place_title
-from hvgui.gui.model.release_labels import upgrade_words
-from hvgui.gui.model.storage_labels import coordinator_words, lun_words, use_words, volume_words
-from hvgui.gui.model.switch_labels import KIND_WORDS, lacking_nodes, switch_of, switch_state
-from hvgui.gui.model.wording import is_pending, node_name, shows_unmonitored, vm_status
+from hvgui.gui.style.translate import counted, tr
 
 _MINUTE, _HOUR, _DAY = 60, 3_600, 86_400
 
@@ -64,7 +71,7 @@ def _cluster(cluster_view: ClusterView) -> StateLine:
     if isolated:
         words = counted(len(isolated), "{name} is isolated.", "{count} nodes are isolated.", name=isolated[0])
         return StateLine(rest, words, "warning")
-    upgrade = upgrade_words(cluster)
+    upgrade = upgrade_text(cluster)
     return StateLine("", upgrade, "warning") if upgrade else StateLine(rest)
 
 
@@ -127,7 +134,7 @@ def _node(cluster_view: ClusterView, ref: Ref) -> StateLine:
         vms=counted(running, "{count} virtual machine", "{count} virtual machines"),
         memory=format_bytes(node.memory_bytes),
     )
-    state = tr("{state}.", state=node_words(cluster, ref.node))
+    state = tr("{state}.", state=node_text(cluster, ref.node))
     tones = {NodeState.DOWN: "bad", NodeState.ISOLATED: "warning", NodeState.PAUSED: "warning"}
     if node.state in tones and not node.saves_power:
         return StateLine(rest, state, tones[node.state])
@@ -146,15 +153,15 @@ def _thing(cluster_view: ClusterView, ref: Ref) -> StateLine:
     match ref.kind:
         case Kind.VOLUME:
             volume = cluster.volumes[VolumeId(ref.number)]
-            state, tone = volume_words(cluster, volume)
-            coordinator = coordinator_words(cluster, volume)
+            state, tone = volume_text(cluster, volume)
+            coordinator = coordinator_text(cluster, volume)
             return _toned(state, tone, tr("{path}, coordinated by {node}.", path=volume.path, node=coordinator))
         case Kind.LUN:
             lun = cluster.luns[LunId(ref.number)]
-            state, tone = lun_words(cluster, lun)
+            state, tone = lun_text(cluster, lun)
             words = "{use}, not owned by any node." if lun.owner is None else "{use}, owned by {node}."
             owner = "" if lun.owner is None else node_name(cluster, lun.owner)
-            return _toned(state, tone, tr(words, use=use_words(lun), node=owner))
+            return _toned(state, tone, tr(words, use=use_text(lun), node=owner))
         case Kind.SAN:
             san = cluster.sans[SanId(ref.number)]
             luns = sum(lun.san == san.id for lun in cluster.luns.values())

@@ -1,27 +1,47 @@
-"""Selects the few values that stand as tiles at the top of an object's details."""
+"""Tiles with the key values of an object, each with a small graph of the last minute."""
 
 from __future__ import annotations
 
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from typing import TYPE_CHECKING
 
-from hvgui.cluster.ids import LunId, SanId, VolumeId
-from hvgui.cluster.machines import VmState
-from hvgui.cluster.switch_lookup import vms_on_switch
-from hvgui.cluster.units import format_bytes, format_link_speed, format_rate, format_seconds
-from hvgui.gui.look.translate import tr
+from PySide6.QtCore import QPointF, QRectF, QSize, Qt
+from PySide6.QtGui import QColor, QPainter, QPaintEvent, QPen, QPolygonF, QResizeEvent
+from PySide6.QtWidgets import QFrame, QHBoxLayout, QLabel, QSizePolicy, QVBoxLayout, QWidget
+
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.rules.switches import vms_on_switch
+from hvgui.cluster.values.ids import LunId, SanId, VolumeId
+from hvgui.cluster.values.units import format_bytes, format_link_speed, format_rate, format_seconds
 from hvgui.gui.model.cluster_view import ClusterView
-from hvgui.gui.model.figures import count_or_dash, figure, percent, rate_or_dash
-from hvgui.gui.model.network_labels import link_state
+from hvgui.gui.model.labels.network import lacking_nodes, link_state, switch_of
+from hvgui.gui.model.labels.states import count_or_dash, metric_value, percent, rate_or_dash
+from hvgui.gui.model.labels.storage import coordinator_text, lun_text, volume_text
+from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.objects import Kind, Ref
-from hvgui.gui.model.storage_labels import coordinator_words, lun_words, volume_words
-from hvgui.gui.model.switch_labels import lacking_nodes, switch_of
-from hvgui.gui.model.wording import node_name
+from hvgui.gui.style.theme import colors
+from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.network_columns import latency_text
 from hvgui.gui.tables.node_columns import memory_used_bytes, node_cpu
 
+if TYPE_CHECKING:
+    from hvgui.gui.graphs.ring_buffers import Series
+    from hvgui.gui.model.bridge import Bridge
+
+_MAX_TILES, _MIN_TILES = 5, 3
+_GAP = 8
+_AROUND = 26
+"""Margins and border."""
+
+_SECONDS = 60.0
+_SIZE = QSize(58, 30)
+_AIR = 1.15
+"""Space above the largest value, as a factor."""
+
 
 @dataclass(frozen=True)
-class FigureTile:
+class ValueTile:
     """A caption with its value. `tone` is `good`, `warning`, `bad` or empty."""
 
     caption: str
@@ -31,7 +51,7 @@ class FigureTile:
     """Which of the object's `trends` is drawn beside it, or empty for none."""
 
 
-def tiles(cluster_view: ClusterView, ref: Ref) -> tuple[FigureTile, ...]:
+def tiles(cluster_view: ClusterView, ref: Ref) -> tuple[ValueTile, ...]:
     """Return up to five tiles for an object."""
     match ref.kind:
         case Kind.CLUSTER | Kind.SERVICES | Kind.NODES:
@@ -44,7 +64,7 @@ def tiles(cluster_view: ClusterView, ref: Ref) -> tuple[FigureTile, ...]:
             return _thing(cluster_view, ref)
 
 
-def _cluster(cluster_view: ClusterView) -> tuple[FigureTile, ...]:
+def _cluster(cluster_view: ClusterView) -> tuple[ValueTile, ...]:
     cluster = cluster_view.cluster
     up = sum(node.is_up for node in cluster.nodes.values())
     saving = sum(node.saves_power for node in cluster.nodes.values())
@@ -54,128 +74,286 @@ def _cluster(cluster_view: ClusterView) -> tuple[FigureTile, ...]:
     used = sum(cluster.assigned_bytes_on(node) for node in cluster.nodes)
     migrating = sum(task.kind.is_migration for task in cluster.tasks.values())
     return (
-        FigureTile(
+        ValueTile(
             tr("Nodes up"),
             tr("{up} of {all}", up=up, all=len(cluster.nodes)),
             "bad" if up + saving < len(cluster.nodes) else "",
         ),
-        FigureTile(tr("VMs running"), tr("{running} of {all}", running=f"{running:,}", all=f"{len(cluster.vms):,}")),
-        FigureTile(tr("VMs in critical state"), f"{critical:,}", "bad" if critical else ""),
-        FigureTile(tr("Memory assigned"), tr("{used} of {whole}", used=format_bytes(used), whole=format_bytes(whole))),
-        FigureTile(tr("Migrations"), f"{migrating:,}"),
+        ValueTile(tr("VMs running"), tr("{running} of {all}", running=f"{running:,}", all=f"{len(cluster.vms):,}")),
+        ValueTile(tr("VMs in critical state"), f"{critical:,}", "bad" if critical else ""),
+        ValueTile(tr("Memory assigned"), tr("{used} of {whole}", used=format_bytes(used), whole=format_bytes(whole))),
+        ValueTile(tr("Migrations"), f"{migrating:,}"),
     )
 
 
-def _vm(cluster_view: ClusterView, ref: Ref) -> tuple[FigureTile, ...]:
+def _vm(cluster_view: ClusterView, ref: Ref) -> tuple[ValueTile, ...]:
     vm, sample = cluster_view.cluster.vms[ref.vm], cluster_view.sample
     if not vm.state.holds_memory or sample is None:
         cpu = demand = iops = -1.0
     else:
-        cpu = figure(sample.vm_cpu_share, ref.number)
-        demand = figure(sample.vm_memory_demand_bytes, ref.number)
-        iops = figure(sample.vm_iops, ref.number)
+        cpu = metric_value(sample.vm_cpu_share, ref.number)
+        demand = metric_value(sample.vm_memory_demand_bytes, ref.number)
+        iops = metric_value(sample.vm_iops, ref.number)
     return (
-        FigureTile(tr("CPU usage"), percent(cpu), trend="cpu"),
+        ValueTile(tr("CPU usage"), percent(cpu), trend="cpu"),
         _vm_memory(demand, vm.assigned_bytes),
-        FigureTile(tr("Disk"), tr("{iops} IOPS", iops=f"{iops:,.0f}") if iops >= 0 else "–", trend="disk"),
-        FigureTile(tr("Clients"), f"{vm.clients.connections:,}"),
+        ValueTile(tr("Disk"), tr("{iops} IOPS", iops=f"{iops:,.0f}") if iops >= 0 else "–", trend="disk"),
+        ValueTile(tr("Clients"), f"{vm.clients.connections:,}"),
     )
 
 
-def _vm_memory(demand_bytes: float, assigned_bytes: int) -> FigureTile:
+def _vm_memory(demand_bytes: float, assigned_bytes: int) -> ValueTile:
     """A guest with Dynamic Memory can demand more than it has, but not use it."""
     if demand_bytes < 0 or not assigned_bytes:
-        return FigureTile(tr("Memory in use"), "–", trend="memory")
+        return ValueTile(tr("Memory in use"), "–", trend="memory")
     demand, assigned = format_bytes(demand_bytes), format_bytes(assigned_bytes)
     is_short = demand_bytes > assigned_bytes and demand != assigned
     words = tr("{assigned}, needs {demand}" if is_short else "{demand} of {assigned}", demand=demand, assigned=assigned)
-    return FigureTile(tr("Memory in use"), words, "warning" if is_short else "", "memory")
+    return ValueTile(tr("Memory in use"), words, "warning" if is_short else "", "memory")
 
 
-def _node(cluster_view: ClusterView, ref: Ref) -> tuple[FigureTile, ...]:
+def _node(cluster_view: ClusterView, ref: Ref) -> tuple[ValueTile, ...]:
     node, sample = cluster_view.cluster.nodes[ref.node], cluster_view.sample
-    sent = figure(sample.node_sent_bytes_per_second if sample else None, ref.number)
-    received = figure(sample.node_received_bytes_per_second if sample else None, ref.number)
+    sent = metric_value(sample.node_sent_bytes_per_second if sample else None, ref.number)
+    received = metric_value(sample.node_received_bytes_per_second if sample else None, ref.number)
     used = memory_used_bytes(cluster_view, ref)
     return (
-        FigureTile(tr("CPU usage"), percent(node_cpu(cluster_view, ref)), trend="cpu"),
-        FigureTile(
+        ValueTile(tr("CPU usage"), percent(node_cpu(cluster_view, ref)), trend="cpu"),
+        ValueTile(
             tr("Memory in use"),
             tr("{used} of {whole}", used=format_bytes(used), whole=format_bytes(node.memory_bytes))
             if node.has_power
             else "–",
             trend="memory",
         ),
-        FigureTile(tr("Sent"), rate_or_dash(sent), trend="network"),
-        FigureTile(tr("Received"), rate_or_dash(received)),
+        ValueTile(tr("Sent"), rate_or_dash(sent), trend="network"),
+        ValueTile(tr("Received"), rate_or_dash(received)),
     )
 
 
-def _thing(cluster_view: ClusterView, ref: Ref) -> tuple[FigureTile, ...]:
+def _thing(cluster_view: ClusterView, ref: Ref) -> tuple[ValueTile, ...]:
     cluster = cluster_view.cluster
     match ref.kind:
         case Kind.VOLUME:
             volume = cluster.volumes[VolumeId(ref.number)]
             return (
-                FigureTile(tr("State"), *volume_words(cluster, volume)),
-                FigureTile(tr("Coordinator"), coordinator_words(cluster, volume)),
-                FigureTile(tr("Capacity"), format_bytes(volume.size_bytes)),
-                FigureTile(tr("Free"), format_bytes(max(0, volume.size_bytes - volume.used_bytes))),
+                ValueTile(tr("State"), *volume_text(cluster, volume)),
+                ValueTile(tr("Coordinator"), coordinator_text(cluster, volume)),
+                ValueTile(tr("Capacity"), format_bytes(volume.size_bytes)),
+                ValueTile(tr("Free"), format_bytes(max(0, volume.size_bytes - volume.used_bytes))),
             )
         case Kind.SAN:
             san = cluster.sans[SanId(ref.number)]
             return (
-                FigureTile(tr("Bandwidth"), format_rate(san.bytes_per_second)),
-                FigureTile(tr("Latency"), latency_text(san.latency_seconds)),
-                FigureTile(tr("Operations"), tr("{iops} per second", iops=f"{san.iops:,.0f}")),
-                FigureTile(tr("State"), tr("Up") if san.up else tr("Down"), "good" if san.up else "bad"),
+                ValueTile(tr("Bandwidth"), format_rate(san.bytes_per_second)),
+                ValueTile(tr("Latency"), latency_text(san.latency_seconds)),
+                ValueTile(tr("Operations"), tr("{iops} per second", iops=f"{san.iops:,.0f}")),
+                ValueTile(tr("State"), tr("Up") if san.up else tr("Down"), "good" if san.up else "bad"),
             )
         case Kind.LUN:
             lun = cluster.luns[LunId(ref.number)]
             owner = tr("None") if lun.owner is None else node_name(cluster, lun.owner)
             return (
-                FigureTile(tr("State"), *lun_words(cluster, lun)),
-                FigureTile(tr("Owner node"), owner),
-                FigureTile(tr("Capacity"), format_bytes(lun.size_bytes)),
+                ValueTile(tr("State"), *lun_text(cluster, lun)),
+                ValueTile(tr("Owner node"), owner),
+                ValueTile(tr("Capacity"), format_bytes(lun.size_bytes)),
                 *_lun_figures(cluster_view, ref),
             )
         case _:
             return _net(cluster_view, ref)
 
 
-def _lun_figures(cluster_view: ClusterView, ref: Ref) -> tuple[FigureTile, ...]:
+def _lun_figures(cluster_view: ClusterView, ref: Ref) -> tuple[ValueTile, ...]:
     """Return the current load of a LUN."""
     sample = cluster_view.sample
-    iops = figure(sample.lun_iops if sample is not None else None, ref.number)
-    latency = figure(sample.lun_latency_seconds if sample is not None else None, ref.number)
+    iops = metric_value(sample.lun_iops if sample is not None else None, ref.number)
+    latency = metric_value(sample.lun_latency_seconds if sample is not None else None, ref.number)
     waits = format_seconds(latency) if latency > 0 else "–"
-    return (FigureTile(tr("IOPS"), count_or_dash(iops)), FigureTile(tr("Latency"), waits))
+    return (ValueTile(tr("IOPS"), count_or_dash(iops)), ValueTile(tr("Latency"), waits))
 
 
-def _net(cluster_view: ClusterView, ref: Ref) -> tuple[FigureTile, ...]:
+def _net(cluster_view: ClusterView, ref: Ref) -> tuple[ValueTile, ...]:
     cluster = cluster_view.cluster
     if ref.kind is Kind.NETWORK:
         links = [link for link in cluster.links.values() if link.network == ref.network]
         cut = sum(not link.up for link in links)
         return (
-            FigureTile(tr("Address"), cluster.networks[ref.network].address or "–"),
-            FigureTile(tr("Links"), str(len(links))),
-            FigureTile(tr("Links down"), str(cut), "bad" if cut else ""),
+            ValueTile(tr("Address"), cluster.networks[ref.network].address or "–"),
+            ValueTile(tr("Links"), str(len(links))),
+            ValueTile(tr("Links down"), str(cut), "bad" if cut else ""),
         )
     if ref.kind is Kind.SWITCH:
         switch = switch_of(cluster, ref)
         lacking, every = len(lacking_nodes(cluster, switch)), len(cluster.nodes)
         on_nodes = tr("{count} of {every}", count=every - lacking, every=every)
         return (
-            FigureTile(tr("Connected VMs"), f"{len(vms_on_switch(cluster, switch.name)):,}"),
-            FigureTile(tr("Nodes"), on_nodes, "warning" if lacking else ""),
+            ValueTile(tr("Connected VMs"), f"{len(vms_on_switch(cluster, switch.name)):,}"),
+            ValueTile(tr("Nodes"), on_nodes, "warning" if lacking else ""),
         )
     if ref.kind is Kind.LINK:
         link = cluster.links[ref.link]
         return (
-            FigureTile(tr("State"), link_state(link), "good" if link.up else "bad"),
-            FigureTile(tr("Speed"), format_link_speed(link.bytes_per_second)),
-            FigureTile(tr("Latency"), latency_text(link.latency_seconds)),
-            FigureTile(tr("Address"), link.address or "–"),
+            ValueTile(tr("State"), link_state(link), "good" if link.up else "bad"),
+            ValueTile(tr("Speed"), format_link_speed(link.bytes_per_second)),
+            ValueTile(tr("Latency"), latency_text(link.latency_seconds)),
+            ValueTile(tr("Address"), link.address or "–"),
         )
     return ()
+
+
+class TileWidget(QFrame):
+    """One value with its caption."""
+
+    def __init__(self, parent: QWidget) -> None:
+        super().__init__(parent)
+        self.setProperty("role", "tile")
+        self._caption = QLabel(self)
+        self._caption.setProperty("role", "muted")
+        self._figure = QLabel(self)
+        self._figure.setProperty("role", "figure")
+        self._figure.setTextFormat(Qt.TextFormat.PlainText)
+        column = QVBoxLayout()
+        column.setSpacing(1)
+        column.addWidget(self._caption)
+        column.addWidget(self._figure)
+        self.graph = TrendGraph(self)
+        self.graph.hide()
+        row = QHBoxLayout(self)
+        row.setContentsMargins(12, 7, 12, 8)
+        row.setSpacing(_GAP)
+        row.addLayout(column, 1)
+        row.addWidget(self.graph)
+        self._shown: ValueTile | None = None
+
+    def show_trend(self, values: Sequence[float]) -> None:
+        """Draw the last minute of the value, unless the tile is too narrow for both."""
+        room = self.width() >= self.minimumWidth() + _GAP + self.graph.width()
+        self.graph.setVisible(room and len(values) > 1)
+        self.graph.show_values(values)
+
+    def show_tile(self, tile: ValueTile) -> None:
+        """Show a value, and change only what differs."""
+        if tile == self._shown:
+            return
+        if self._shown is None or tile.tone != self._shown.tone:
+            self._figure.setProperty("tone", tile.tone)
+            self._figure.style().unpolish(self._figure)
+            self._figure.style().polish(self._figure)
+        if self._shown is None or tile.caption != self._shown.caption:
+            self.setMinimumWidth(0)
+        self._shown = tile
+        self._caption.setText(tile.caption)
+        self._figure.setText(tile.figure)
+        # The tile grows with its value and never shrinks, so that the row doesn't jump every second.
+        words = max(self._caption.sizeHint().width(), self._figure.sizeHint().width())
+        self.setMinimumWidth(max(self.minimumWidth(), words + _AROUND))
+        self.setAccessibleName(f"{tile.caption}: {tile.figure}")
+
+
+class TileRow(QWidget):
+    """Tiles side by side. A narrow row hides the last ones to leave room for the names in the tree. The Summary tab
+    shows their values as well."""
+
+    def __init__(self, parent: QWidget) -> None:
+        super().__init__(parent)
+        self._tiles = tuple(TileWidget(self) for _ in range(_MAX_TILES))
+        self._row = QHBoxLayout(self)
+        self._row.setContentsMargins(0, 0, 0, 0)
+        self._row.setSpacing(8)
+        for tile in self._tiles:
+            self._row.addWidget(tile, 1)
+        self._wanted = 0
+
+    def show_tiles(self, shown: tuple[ValueTile, ...], trends: Mapping[str, Sequence[float]]) -> None:
+        """Show values, the most important first, with their last minute."""
+        self._wanted = len(shown)
+        for widget, tile in zip(self._tiles, shown, strict=False):
+            widget.show_tile(tile)
+            widget.show_trend(trends.get(tile.trend, ()))
+        self._fit()
+
+    def minimumSizeHint(self) -> QSize:
+        """Return the size of the first tiles."""
+        least = self._tiles[: min(self._wanted, _MIN_TILES)]
+        width = sum(tile.minimumWidth() for tile in least) + self._row.spacing() * max(0, len(least) - 1)
+        height = max((tile.sizeHint().height() for tile in least), default=0)
+        return QSize(width, height)
+
+    def resizeEvent(self, event: QResizeEvent) -> None:
+        """Show as many tiles as fit."""
+        super().resizeEvent(event)
+        self._fit()
+
+    def _fit(self) -> None:
+        room, taken = self.width(), 0
+        for number, tile in enumerate(self._tiles):
+            taken += tile.minimumWidth() + (self._row.spacing() if number else 0)
+            fits = number < _MIN_TILES or taken <= room
+            tile.setVisible(number < self._wanted and fits)
+
+
+def trends(bridge: Bridge, ref: Ref) -> dict[str, Sequence[float]]:
+    """Return the last minute of an object's values, by the names that its tiles use."""
+    # This imports numpy, which the first paint must not wait for.
+    from hvgui.gui.graphs import history as kept  # noqa: PLC0415
+
+    history = kept.history_of(bridge)
+    since = history.now_seconds - _SECONDS
+    if ref.kind is Kind.VM:
+        times, cpu, _, _, demand = history.vm_series(ref.vm, since)
+        seen, iops, _ = history.seen(kept.StoredMetrics.VM_DISKS, ref.vm, since)
+        return {"cpu": _minute(times, cpu), "memory": _minute(times, demand), "disk": _minute(seen, iops)}
+    if ref.kind is Kind.NODE:
+        times, cpu, memory, sent, _ = history.node_series(ref.node, since)
+        return {"cpu": _minute(times, cpu), "memory": _minute(times, memory), "network": _minute(times, sent)}
+    return {}
+
+
+def _minute(times: Series, values: Series) -> list[float]:
+    """Return a value for each second of the last minute. At a high speed, samples are much further apart."""
+    import numpy as np  # noqa: PLC0415  as above
+
+    if not len(times):
+        return []
+    seconds = times[-1] - np.arange(_SECONDS)[::-1]
+    return [float(value) for value in np.interp(seconds[seconds >= times[0]], times, values)]
+
+
+class TrendGraph(QWidget):
+    """A line over a tinted area. It has no scale: it shows how a value changes, not how large it is."""
+
+    def __init__(self, parent: QWidget) -> None:
+        super().__init__(parent)
+        self._values: Sequence[float] = ()
+        self.setFixedSize(_SIZE)
+        self.setSizePolicy(QSizePolicy.Policy.Fixed, QSizePolicy.Policy.Fixed)
+        self.setAttribute(Qt.WidgetAttribute.WA_TransparentForMouseEvents)
+
+    def show_values(self, values: Sequence[float]) -> None:
+        """Show values, the oldest first."""
+        self._values = values
+        self.update()
+
+    def paintEvent(self, event: QPaintEvent) -> None:
+        if len(self._values) < 2:
+            return
+        scheme, painter = colors(), QPainter(self)
+        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+        area = QRectF(self.rect()).adjusted(0, 1, -1, 0)
+        top = max(float(max(self._values)), 1e-9) * _AIR
+        # A minute takes the full width, so a new graph grows from the right.
+        step = area.width() / (_SECONDS - 1)
+        first = area.right() - step * (len(self._values) - 1)
+        line = [
+            QPointF(first + step * place, area.bottom() - area.height() * float(value) / top)
+            for place, value in enumerate(self._values)
+        ]
+        ground = QColor(scheme.accent)
+        ground.setAlphaF(0.14)
+        painter.setPen(Qt.PenStyle.NoPen)
+        painter.setBrush(ground)
+        painter.drawPolygon(QPolygonF([QPointF(first, area.bottom()), *line, QPointF(area.right(), area.bottom())]))
+        painter.setPen(QPen(QColor(scheme.accent), 1.2))
+        painter.setBrush(Qt.BrushStyle.NoBrush)
+        painter.drawPolyline(QPolygonF(line))
+        painter.end()

@@ -1,38 +1,59 @@
-"""Stores recent measurements from the bridge for all graphs."""
+"""Stores the metrics of nodes and VMs for all graphs, and reads older ones from the lab file."""
 
 from __future__ import annotations
 
 import enum
 from collections import deque
-from typing import TYPE_CHECKING
+from collections.abc import Sequence
+from concurrent.futures import Future
+from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 
 import numpy as np
-from PySide6.QtCore import QObject, Signal
+from numpy.typing import NDArray
+from PySide6.QtCore import QObject, QTimer, Signal
 
-from hvgui.cluster.disk_activity import DiskActivity
-from hvgui.cluster.ids import NodeId, VmId
-from hvgui.cluster.metrics import MetricsSample
-from hvgui.cluster.storage import Slot
-from hvgui.cluster.tasks import Task, TaskKind, TaskState
-from hvgui.cluster.units import in_seconds
-from hvgui.gui.graphs.metric_history import FEW_OBJECTS, MetricHistory
-from hvgui.gui.graphs.owner_history import OwnerHistory
-from hvgui.gui.graphs.past_figures import PAST_SECONDS, PastFigures, known
-from hvgui.gui.graphs.recordings import MigrationRecordings
-from hvgui.gui.graphs.rings import Series
-from hvgui.gui.graphs.streams import StreamHistory
-from hvgui.gui.model.lineage import holds_until, shared_until, shown_branch
+from hvgui.cluster.records.storage import Slot
+from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
+from hvgui.cluster.results.metrics import DiskActivity, MetricsSample
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import NANOSECONDS, in_seconds, nanoseconds
+from hvgui.gui.graphs.recordings import MigrationRecordings, StreamHistory
+from hvgui.gui.graphs.ring_buffers import BlockRing, Series
+from hvgui.gui.model.undo import holds_until, shared_until, shown_branch
+from hvgui.lab.file.metric_history import spacing_seconds
 from hvgui.lab.messages.frames import MemoryByVm
 
 if TYPE_CHECKING:
     from hvgui.cluster.cluster import Cluster
     from hvgui.gui.model.bridge import Bridge
-    from hvgui.lab.messages.frames import Frame
+    from hvgui.lab.messages.frames import FigureHistory, Frame, VmFigures
 
 _DISK_SAMPLES_FOR_FEW, _DISK_SAMPLES_FOR_MANY = 240, 60
 
+STEPS_SECONDS = (1.0, 10.0, 60.0)
+"""The step of each tier. The first one stores all samples."""
 
-class Seen(enum.Enum):
+FEW_OBJECTS = 1_000
+_ROWS_FOR_FEW = (600, 360, 240)
+_ROWS_FOR_MANY = (120, 60, 60)
+LONGEST_SECONDS = STEPS_SECONDS[-1] * (_ROWS_FOR_FEW[-1] + 1)
+"""The longest time span that a graph can show."""
+
+_NONE = -1
+
+PAST_SECONDS = 3600.0
+"""Minimum time span to read."""
+_MIN_ROWS = 3
+"""Old measurements are sparse, so a longer time span is read to get enough points for a line."""
+_SETTLE_MS = 300
+"""Delay before reading, because only the moment where the user stops matters."""
+
+_T = TypeVar("_T")
+Columns = tuple[Series, ...]
+"""Times in seconds, and each quantity."""
+
+
+class StoredMetrics(enum.Enum):
     """The measurements stored from each sample."""
 
     NODES = (
@@ -56,16 +77,102 @@ class Seen(enum.Enum):
     )
 
 
-class Rings(dict[Seen, MetricHistory]):
+class MetricHistory:
+    """Stores several quantities of all nodes or VMs over time, using about 38 MB for 8,000 objects with 4 quantities.
+
+    For up to 1,000 objects it covers 10 min by the second, 1 h in steps of 10 s, and 4 h by the minute; for more
+    objects 2 min, 10 min and 1 h. `absent` marks times at which an object didn't exist.
+    """
+
+    def __init__(self, quantities: int, objects: int, absent: float = 0.0) -> None:
+        rows = _ROWS_FOR_FEW if objects <= FEW_OBJECTS else _ROWS_FOR_MANY
+        self._tiers = [
+            _Tier(step, count, quantities, max(1, objects), absent)
+            for step, count in zip(STEPS_SECONDS, rows, strict=True)
+        ]
+        self._latest_seconds = -np.inf
+
+    @property
+    def objects(self) -> int:
+        """The number of objects that it has room for."""
+        return self._tiers[0].ring.objects
+
+    @property
+    def latest_seconds(self) -> float:
+        """The time of the latest sample, or minus infinity if there is none."""
+        return self._latest_seconds
+
+    @property
+    def oldest_seconds(self) -> float:
+        """The time of the oldest stored row, or infinity if there is none."""
+        return min(tier.ring.oldest_seconds for tier in self._tiers)
+
+    def take(self, time_seconds: float, columns: Sequence[Series]) -> None:
+        """Add a sample with one column per object. It must be later than the last one."""
+        longest = max(len(column) for column in columns)
+        if longest > self._tiers[0].ring.objects:
+            for tier in self._tiers:
+                tier.widen(longest)
+        for tier in self._tiers:
+            tier.take(time_seconds, columns)
+        self._latest_seconds = time_seconds
+
+    def series(self, row_of_object: int, quantities: Sequence[int], since_seconds: float) -> tuple[Series, ...]:
+        """Return times and quantities of one object, from the finest tier that reaches back to `since_seconds`.
+
+        Coarse tiers lag by up to one step. The missing end is taken from the finest tier.
+        """
+        tier = self._tier_since(since_seconds)
+        times = tier.times()
+        columns = [tier.values(quantity, row_of_object) for quantity in quantities]
+        finest = self._tiers[0].ring
+        if tier is not finest:
+            tail = finest.times() > tier.youngest_seconds
+            times = np.concatenate((times, finest.times()[tail]))
+            columns = [
+                np.concatenate((column, finest.values(quantity, row_of_object)[tail]))
+                for column, quantity in zip(columns, quantities, strict=True)
+            ]
+        return (times, *columns)
+
+    def table(self, rows_of_objects: NDArray[np.int64], quantity: int, since_seconds: float) -> Series:
+        """Return one quantity of several objects at the times that `series` returns: (times, objects)."""
+        tier, finest = self._tier_since(since_seconds), self._tiers[0].ring
+        table = tier.table(quantity, rows_of_objects)
+        if tier is finest:
+            return table
+        return np.concatenate((table, finest.table(quantity, rows_of_objects)[finest.times() > tier.youngest_seconds]))
+
+    def _tier_since(self, since_seconds: float) -> BlockRing:
+        rings = [tier.ring for tier in self._tiers]
+        for ring in rings:
+            if not ring.has_lost_rows or ring.oldest_seconds <= since_seconds:
+                return ring
+        return rings[-1]
+
+    def forget_after(self, time_seconds: float) -> None:
+        """Forget the samples after a moment, because the lab was rewound."""
+        for tier in self._tiers:
+            tier.forget_after(time_seconds, self._latest_seconds)
+        self._latest_seconds = max(tier.ring.youngest_seconds for tier in self._tiers)
+
+
+class RecentMetrics(dict[StoredMetrics, MetricHistory]):
     """The recent measurements of a cluster, with the owners of its VMs and its video streams."""
 
     def __init__(self, cluster: Cluster) -> None:
         nodes, vms = len(cluster.nodes), len(cluster.vms)
-        counts = {Seen.LUNS: len(cluster.luns), Seen.VOLUMES: cluster.last_volume_id + 1}
-        counts |= {Seen.NODES: nodes, Seen.OVERHEADS: nodes, Seen.VMS: vms, Seen.VM_MEMORY: vms, Seen.VM_DISKS: vms}
-        for one in Seen:
+        counts = {StoredMetrics.LUNS: len(cluster.luns), StoredMetrics.VOLUMES: cluster.last_volume_id + 1}
+        counts |= {
+            StoredMetrics.NODES: nodes,
+            StoredMetrics.OVERHEADS: nodes,
+            StoredMetrics.VMS: vms,
+            StoredMetrics.VM_MEMORY: vms,
+            StoredMetrics.VM_DISKS: vms,
+        }
+        for one in StoredMetrics:
             self[one] = MetricHistory(
-                len(one.value), counts[one], np.nan if one in (Seen.NODES, Seen.OVERHEADS) else 0.0
+                len(one.value), counts[one], np.nan if one in (StoredMetrics.NODES, StoredMetrics.OVERHEADS) else 0.0
             )
         self.owners = OwnerHistory()
         self.streams = StreamHistory()
@@ -77,7 +184,7 @@ class Rings(dict[Seen, MetricHistory]):
     def take(self, sample: MetricsSample) -> None:
         """Add a sample, unless there already is one for that time or later."""
         time = in_seconds(sample.time_ns)
-        if time > self[Seen.NODES].latest_seconds:
+        if time > self[StoredMetrics.NODES].latest_seconds:
             for what, ring in self.items():
                 ring.take(time, [getattr(sample, column) for column in what.value])
             self.owners.take(time, sample.vm_owner_node)
@@ -112,10 +219,10 @@ class GraphHistory(QObject):
         self._cluster = bridge.cluster
         self._time_ns = bridge.time_ns
         self._timeline = bridge.timeline
-        self.rings = self._current = Rings(bridge.cluster)
+        self.rings = self._current = RecentMetrics(bridge.cluster)
         """The measurements for the moment that is shown, and for the current branch."""
         self._hidden_after_ns: int | None = None
-        self._past = PastFigures(bridge, self)
+        self._past = PastMetrics(bridge, self)
         self._past.changed.connect(self.past_came)
         if bridge.time_ns > 0:
             self._past.ask()
@@ -126,12 +233,12 @@ class GraphHistory(QObject):
     @property
     def nodes(self) -> MetricHistory:
         """The measurements of nodes."""
-        return self.rings[Seen.NODES]
+        return self.rings[StoredMetrics.NODES]
 
     @property
     def vms(self) -> MetricHistory:
         """The measurements of VMs."""
-        return self.rings[Seen.VMS]
+        return self.rings[StoredMetrics.VMS]
 
     @property
     def streams(self) -> StreamHistory:
@@ -158,18 +265,18 @@ class GraphHistory(QObject):
 
     def node_series(self, node: NodeId, since_seconds: float) -> tuple[Series, ...]:
         """Return times in seconds and the measurements of a node since it was created."""
-        return self.seen(Seen.NODES, node, since_seconds)
+        return self.seen(StoredMetrics.NODES, node, since_seconds)
 
     def vm_series(self, vm: VmId, since_seconds: float) -> tuple[Series, ...]:
         """Return times in seconds and the measurements of a VM since it was created."""
-        return self.seen(Seen.VMS, vm, since_seconds)
+        return self.seen(StoredMetrics.VMS, vm, since_seconds)
 
     def memory_by_vm(self, node: NodeId, since_seconds: float) -> MemoryByVm:
         """Return the memory that each VM had on a node, whichever node it's on now. VMs that had none since
         `since_seconds` are left out."""
         (times,) = self.vms.series(0, (), since_seconds)
         vms, owned = self.rings.owners.on_node(node, times)
-        assigned = self.vms.table(vms, Seen.VMS.value.index("vm_memory_bytes"), since_seconds) * owned
+        assigned = self.vms.table(vms, StoredMetrics.VMS.value.index("vm_memory_bytes"), since_seconds) * owned
         whole = self._past.memory_by_vm(node, MemoryByVm(times, tuple(vms.tolist()), assigned))
         # One row before the span lets the graph begin at its edge.
         first = max(0, int(np.searchsorted(whole.times_seconds, since_seconds, side="right")) - 1)
@@ -183,9 +290,9 @@ class GraphHistory(QObject):
 
     def overhead_series(self, node: NodeId, since_seconds: float) -> tuple[Series, ...]:
         """Return times, and the hypervisor's use of a node: share of processors, and bytes."""
-        return self.seen(Seen.OVERHEADS, node, since_seconds)
+        return self.seen(StoredMetrics.OVERHEADS, node, since_seconds)
 
-    def seen(self, what: Seen, row: int, since_seconds: float) -> tuple[Series, ...]:
+    def seen(self, what: StoredMetrics, row: int, since_seconds: float) -> tuple[Series, ...]:
         """Return times and the columns of one object. A new object has none before the next sample."""
         kept, quantities = self.rings[what], range(len(what.value))
         recent = tuple(np.empty(0) for _ in (None, *quantities))
@@ -228,7 +335,7 @@ class GraphHistory(QObject):
             parted_ns = shared_until(timeline, measured_on, shown_branch(timeline))
             leads_there &= parted_ns is None or time_ns <= parted_ns
             same_branch = measured_on == timeline.branch
-        self.rings = self._current if leads_there else Rings(self._cluster)
+        self.rings = self._current if leads_there else RecentMetrics(self._cluster)
         if timeline is None or timeline.looking_at_ns is None or not same_branch:
             self._current = self.rings
         if not same_branch:
@@ -261,3 +368,233 @@ def last_migration(bridge: Bridge, vm: VmId) -> Task | None:
     kinds = (TaskKind.LIVE_MIGRATION, TaskKind.QUICK_MIGRATION)
     ended = history_of(bridge).migrations.ended_of(vm)
     return next((one for one in reversed(ended) if one.kind in kinds and one.state is TaskState.SUCCEEDED), None)
+
+
+class _Tier:
+    """A ring buffer of averages over steps of one length."""
+
+    __slots__ = ("_absent", "_count", "_step", "_sums", "_until", "ring")
+
+    def __init__(self, step_seconds: float, rows: int, quantities: int, objects: int, absent: float) -> None:
+        self.ring = BlockRing(rows, quantities, objects, absent)
+        self._absent = absent
+        self._step = step_seconds
+        self._sums = np.zeros((quantities, objects))
+        self._count = 0
+        self._until = -np.inf
+
+    def take(self, time_seconds: float, columns: Sequence[Series]) -> None:
+        if self._step <= 1.0:
+            self.ring.push(time_seconds, columns)
+            return
+        if time_seconds >= self._until:
+            self._flush()
+            self._until = (np.floor(time_seconds / self._step) + 1) * self._step
+        for index, column in enumerate(columns):
+            self._sums[index, : len(column)] += column
+            self._sums[index, len(column) :] += self._absent
+        self._count += 1
+
+    def _flush(self) -> None:
+        if self._count:
+            self.ring.push(self._until - self._step / 2, self._sums / self._count)
+        self._sums[:] = 0.0
+        self._count = 0
+
+    def widen(self, objects: int) -> None:
+        self.ring.widen(objects)
+        # An object that is added during a step has no average for it.
+        wider = np.full((len(self._sums), objects), self._absent if self._count else 0.0)
+        wider[:, : self._sums.shape[1]] = self._sums
+        self._sums = wider
+
+    def forget_after(self, time_seconds: float, last_taken_seconds: float) -> None:
+        """Remove everything that contains later samples."""
+        if self._step <= 1.0:
+            self.ring.forget_after(time_seconds)
+        elif last_taken_seconds > time_seconds:
+            self.ring.forget_after(time_seconds - self._step / 2)
+            self._sums[:] = 0.0
+            self._count, self._until = 0, -np.inf
+
+
+class _OwnerChanges(NamedTuple):
+    """The VMs whose owner changed at one moment, and the nodes that they left."""
+
+    seconds: float
+    vms: NDArray[np.int64]
+    left: NDArray[np.int64]
+
+
+class OwnerHistory:
+    """Stores the current owners and the moves that led to them, because owners rarely change and can't be averaged."""
+
+    def __init__(self) -> None:
+        self._owners = np.zeros(0, dtype=np.int64)
+        self._moves: deque[_OwnerChanges] = deque()
+
+    def take(self, time_seconds: float, owner_nodes: Series) -> None:
+        """Add a sample's owners."""
+        owners = np.full(max(len(owner_nodes), len(self._owners)), _NONE, dtype=np.int64)
+        before = owners.copy()
+        owners[: len(owner_nodes)], before[: len(self._owners)] = owner_nodes, self._owners
+        moved = np.flatnonzero(owners != before)
+        # The first owners also count for the averages whose step began just before the first sample.
+        if len(moved) and len(self._owners):
+            self._moves.append(_OwnerChanges(time_seconds, moved, before[moved]))
+        self._owners = owners
+        while self._moves and self._moves[0].seconds < time_seconds - LONGEST_SECONDS:
+            self._moves.popleft()
+
+    def forget_after(self, time_seconds: float) -> None:
+        """Revert the moves after a moment, because the lab was rewound."""
+        while self._moves and self._moves[-1].seconds > time_seconds:
+            last = self._moves.pop()
+            self._owners[last.vms] = last.left
+
+    def on_node(self, node: NodeId, times: Series) -> tuple[NDArray[np.int64], NDArray[np.bool_]]:
+        """Return the VMs that a node owned at any of the ascending times, and an ownership mask: (times, VMs)."""
+        first = times[0] if len(times) else np.inf
+        moves = [one for one in self._moves if one.seconds > first]
+        ever = self._owners == node
+        for one in moves:
+            ever[one.vms[one.left == node]] = True
+        vms = np.flatnonzero(ever)
+        owned = np.empty((len(times), len(vms)), dtype=np.bool_)
+        owners, end = self._owners.copy(), len(times)
+        for one in reversed(moves):
+            start = int(np.searchsorted(times, one.seconds))
+            owned[start:end], end = owners[vms] == node, start
+            owners[one.vms] = one.left
+        owned[:end] = owners[vms] == node
+        return vms, owned
+
+
+class PastMetrics(QObject):
+    """Belongs to a bridge. Empty until `ask`, and again after `forget`."""
+
+    changed = Signal()
+    """Emitted when data has arrived or can be requested, so that graphs are updated."""
+
+    def __init__(self, bridge: Bridge, parent: QObject) -> None:
+        super().__init__(parent)
+        self._bridge = bridge
+        self._until_ns: int | None = None
+        self._asked: Future[FigureHistory] | None = None
+        self._asked_vms: dict[VmId, Future[VmFigures]] = {}
+        self._nodes: FigureHistory | None = None
+        self._asked_memory: dict[NodeId, Future[MemoryByVm]] = {}
+        self._soon = QTimer(self)
+        self._soon.setObjectName("read past figures")
+        self._soon.setSingleShot(True)
+        self._soon.setInterval(_SETTLE_MS)
+        self._soon.timeout.connect(self._ask_nodes)
+
+    def forget(self) -> None:
+        """Forget the data, because the recorded measurements reach back far enough."""
+        self._soon.stop()
+        self._until_ns = None
+        for asked in (self._asked, *self._asked_vms.values(), *self._asked_memory.values()):
+            if asked is not None:
+                asked.cancel()
+        self._asked, self._nodes = None, None
+        self._asked_vms, self._asked_memory = {}, {}
+
+    def ask(self) -> None:
+        """Request the hour before the moment that is shown, unless it changes soon."""
+        self.forget()
+        self._until_ns = self._bridge.time_ns
+        self._soon.start()
+
+    def preceding(self, names: tuple[str, ...], row: int, recent: Columns) -> Columns:
+        """Return an object's recorded measurements, preceded by those from the file. `names` are the columns of a
+        sample. For a VM, the first call starts reading them."""
+        older = self._of_vm(VmId(row), names) if names[0].startswith("vm_") else self._of_other(row, names)
+        return recent if older is None else _joined(known(older), recent)
+
+    def _of_other(self, row: int, names: tuple[str, ...]) -> Columns | None:
+        figures = self._nodes
+        if figures is None:
+            return None
+        columns = [figures.more[name] if name in figures.more else getattr(figures, name) for name in names]
+        if row >= columns[0].shape[1]:
+            return None
+        return (_seconds(figures.time_ns), *(column[:, row].astype(np.float64) for column in columns))
+
+    def _of_vm(self, vm: VmId, names: tuple[str, ...]) -> Columns | None:
+        asked = self._asked_vms.get(vm)
+        if asked is None and self._until_ns is not None and not self._soon.isActive():
+            begin = self._begin_ns(self._until_ns)
+            asked = self._asked_vms[vm] = self._bridge.session.vm_figures(vm, begin, self._until_ns)
+            self._bridge.follow(asked, self._came)
+        figures = _answer(asked)
+        if figures is None:
+            return None
+        return (_seconds(figures.time_ns), *(getattr(figures, name.removeprefix("vm_")) for name in names))
+
+    def memory_by_vm(self, node: NodeId, recent: MemoryByVm) -> MemoryByVm:
+        """Return a node's recorded memory by VM, preceded by that from the file. The first call starts reading it."""
+        asked = self._asked_memory.get(node)
+        if asked is None and self._until_ns is not None and not self._soon.isActive():
+            begin = self._begin_ns(self._until_ns)
+            asked = self._asked_memory[node] = self._bridge.session.memory_by_vm(node, begin, self._until_ns)
+            self._bridge.follow(asked, self._came)
+        older = _answer(asked)
+        if older is None:
+            return recent
+        vms = sorted({*older.vms, *recent.vms})
+        times, assigned = _joined(_widened(older, vms), _widened(recent, vms))
+        return MemoryByVm(times, tuple(vms), assigned)
+
+    def _came(self, _asked: Future[Any]) -> None:
+        self.changed.emit()
+
+    def _ask_nodes(self) -> None:
+        if self._until_ns is None:
+            return
+        self._asked = self._bridge.session.figures(self._begin_ns(self._until_ns), self._until_ns)
+        self._bridge.follow(self._asked, self._take_nodes)
+        self.changed.emit()
+
+    def _begin_ns(self, until_ns: int) -> int:
+        timeline = self._bridge.timeline
+        age_ns = timeline.present_ns - until_ns if timeline is not None else 0
+        return max(0, until_ns - nanoseconds(max(PAST_SECONDS, _MIN_ROWS * spacing_seconds(age_ns))))
+
+    def _take_nodes(self, asked: Future[FigureHistory]) -> None:
+        if asked is not self._asked or asked.cancelled() or asked.exception() is not None:
+            return
+        figures = asked.result()
+        if len(figures.time_ns):
+            self._nodes = figures
+            self.changed.emit()
+
+
+def _answer(asked: Future[_T] | None) -> _T | None:
+    if asked is None or not asked.done() or asked.cancelled() or asked.exception() is not None:
+        return None
+    return asked.result()
+
+
+def known(columns: Columns) -> Columns:
+    """Remove times at which the object didn't exist, or for which no data was kept."""
+    there = ~np.isnan(columns[1])
+    return columns if there.all() else tuple(column[there] for column in columns)
+
+
+def _seconds(time_ns: NDArray[np.int64]) -> Series:
+    return time_ns / float(NANOSECONDS)
+
+
+def _widened(memory: MemoryByVm, vms: list[VmId]) -> Columns:
+    """Return the times, and the memory with a column for each of these VMs, which are in order."""
+    assigned = np.zeros((len(memory.times_seconds), len(vms)))
+    assigned[:, np.searchsorted(vms, memory.vms)] = memory.assigned_bytes
+    return memory.times_seconds, assigned
+
+
+def _joined(older: Columns, recent: Columns) -> Columns:
+    """Return both parts without duplicates. Recorded measurements take precedence."""
+    begins = recent[0][0] if len(recent[0]) else np.inf
+    reaches = int(np.searchsorted(older[0], begins - 1e-6))
+    return tuple(np.concatenate((old[:reaches], new)) for old, new in zip(older, recent, strict=True))

@@ -11,15 +11,24 @@ from PySide6.QtCore import QLineF, Qt
 from PySide6.QtGui import QBrush, QColor, QPen, QTransform
 from PySide6.QtWidgets import QGraphicsLineItem, QGraphicsPathItem, QGraphicsSimpleTextItem, QWidget
 
+from hvgui.gui.graphs.axes import Quantity, Ticks, ticks_around_now
 from hvgui.gui.graphs.chart import Chart
-from hvgui.gui.graphs.colours import ColourRole, line_colour, stack_colour, tint_colour
-from hvgui.gui.graphs.decimate import decimate
-from hvgui.gui.graphs.drawing import EMPTY_LINE, ChartStyle, Drawing, Line, LineStyle, ShadedBand, as_steps, value_at
-from hvgui.gui.graphs.plot import Plot, pyqtgraph
-from hvgui.gui.graphs.quantities import Quantity, ticks_around_now
-from hvgui.gui.graphs.rulers import Ticks
-from hvgui.gui.look.theme import colours
-from hvgui.gui.look.translate import tr
+from hvgui.gui.graphs.colors import ColorRole, line_color, stack_color, tint_color
+from hvgui.gui.graphs.plot import (
+    EMPTY_LINE,
+    ChartStyle,
+    Drawing,
+    Line,
+    LineStyle,
+    Plot,
+    ShadedBand,
+    as_steps,
+    pyqtgraph,
+    value_at,
+)
+from hvgui.gui.graphs.ring_buffers import decimate
+from hvgui.gui.style.theme import colors
+from hvgui.gui.style.translate import tr
 
 MAIN_PLOT_HEIGHT = 150
 """The minimum height in pixels of the area with the lines, in a dialog's main graph."""
@@ -35,7 +44,7 @@ class Curve:
     """One quantity. Times are seconds on the lab's clock."""
 
     name: str
-    role: ColourRole
+    role: ColorRole
     measured: Line = EMPTY_LINE
     forecast: Line = EMPTY_LINE
     forecast_name: str = ""
@@ -57,7 +66,7 @@ class LimitLine:
 
     value: float
     label: str
-    role: ColourRole = ColourRole.LIMIT
+    role: ColorRole = ColorRole.LIMIT
     always_in_view: bool = True
     """False for a limit that may be so high that the curves would become flat."""
 
@@ -231,19 +240,19 @@ class _LivePlot(Plot):
 
     def dress(self) -> None:
         super().dress()
-        self._now.setPen(_pen(QColor(colours().text), 1.0))
+        self._now.setPen(_pen(QColor(colors().text), 1.0))
         self._hatch.setPen(QPen(Qt.PenStyle.NoPen))
         for place, (style, curve) in enumerate(zip(self._styles, self._curves, strict=True)):
             # pyqtgraph fills an area in strips, whose seams would show with antialiasing. In a tint they are faint.
             curve.opts["antialias"] = style.outlined or not style.stacked
             curve.setZValue(-10 - place / len(self._styles) if style.stacked else 0)
-            pen = _pen(line_colour(style.role), _LINE_WIDTH, dashed=style.dashed)
+            pen = _pen(line_color(style.role), _LINE_WIDTH, dashed=style.dashed)
             curve.setPen(None if (style.stacked and not style.outlined) or style.hatched else pen)
             if style.stacked:
                 curve.setFillLevel(0.0)
-                curve.setBrush(QBrush(tint_colour(style.role) if style.outlined else stack_colour(style.role, place)))
+                curve.setBrush(QBrush(tint_color(style.role) if style.outlined else stack_color(style.role, place)))
             if style.hatched:
-                self._hatch.setBrush(QBrush(line_colour(style.role), Qt.BrushStyle.BDiagPattern))
+                self._hatch.setBrush(QBrush(line_color(style.role), Qt.BrushStyle.BDiagPattern))
 
     def show_hatch(self, edges: Sequence[Line]) -> None:
         """Hatch the area between an upper and a lower line, or nothing without lines."""
@@ -271,7 +280,7 @@ class _LivePlot(Plot):
             line.setVisible(limit is not None and limit.value <= top)
             label.setVisible(line.isVisible())
             if limit is not None:
-                colour = line_colour(limit.role)
+                colour = line_color(limit.role)
                 line.setPen(_pen(colour, 1.0, dashed=True))
                 line.setLine(QLineF(start, limit.value, end, limit.value))
                 label.setBrush(colour)

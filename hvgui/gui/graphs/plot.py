@@ -1,4 +1,4 @@
-"""A typed wrapper for pyqtgraph: one plot with lines and areas in a fixed range.
+"""A typed wrapper for pyqtgraph, and the plain values that describe what it draws.
 
 It is optimized for speed: pens of width 1 without antialiasing, no automatic ranges, no checks for finite values, own
 rulers and grid, and decimated points. pyqtgraph is imported when the first plot is created.
@@ -7,28 +7,33 @@ rulers and grid, and decimated points. pyqtgraph is imported when the first plot
 from __future__ import annotations
 
 import importlib
+from dataclasses import dataclass, field
 from typing import Any
 
+import numpy as np
 from PySide6.QtCore import QObject, QRectF, Qt
 from PySide6.QtGui import QBrush, QColor, QPainterPath, QPen
 from PySide6.QtWidgets import QFrame, QGraphicsPathItem, QGraphicsRectItem, QGridLayout, QWidget
 
-from hvgui.gui.graphs.colours import ColourRole, band_colour, fill_colour, line_colour
-from hvgui.gui.graphs.drawing import Line, LineStyle, ShadedBand
-from hvgui.gui.graphs.rulers import Ruler, Ticks
-from hvgui.gui.look.theme import colours
+from hvgui.gui.graphs.axes import Clock, Quantity, Ruler, Ticks
+from hvgui.gui.graphs.colors import ColorRole, band_color, fill_color, line_color
+from hvgui.gui.graphs.ring_buffers import Series
+from hvgui.gui.style.theme import colors
 
 _BELOW_ZERO = 0.02
 """Space below zero as a share of the top, so that a line at zero is visible."""
-_LEAST_BAND_PIXELS = 3.0
+_MIN_BAND_PIXELS = 3.0
 _WIDE_BAND_PIXELS = 48.0
 _LABEL_PIXELS_A_LETTER = 7.0
 _LABEL_GROUND = 170
 """Opacity of the background of labels that lines may cross."""
 
-_LABEL_ROWS = {ColourRole.BLACKOUT: 1, ColourRole.STALL: 2}
+_LABEL_ROWS = {ColorRole.BLACKOUT: 1, ColorRole.STALL: 2}
 _LABEL_ROW_HEIGHTS = 0.75
 """Distance between rows of labels, relative to their height."""
+
+Line = tuple[Series, Series]
+EMPTY_LINE: Line = (np.empty(0), np.empty(0))
 
 
 def pyqtgraph() -> Any:
@@ -102,18 +107,18 @@ class Plot:
 
     def dress(self) -> None:
         """Use the colors of the current scheme."""
-        scheme = colours()
+        scheme = colors()
         self._view.setBackground(QColor(scheme.base))
         grid = QColor(scheme.border)
         grid.setAlpha(150)
         self._grid.setPen(_cosmetic(grid))
         for style, curve in zip(self._styles, self._curves, strict=True):
-            pen = _cosmetic(line_colour(style.role))
+            pen = _cosmetic(line_color(style.role))
             pen.setStyle(Qt.PenStyle.DashLine if style.dashed else Qt.PenStyle.SolidLine)
             curve.setPen(pen)
             if style.filled:
                 curve.setFillLevel(0.0)
-                curve.setBrush(QBrush(fill_colour(style.role)))
+                curve.setBrush(QBrush(fill_color(style.role)))
         self._cursor.setPen(_cosmetic(QColor(scheme.muted)))
         for band in self._bands:
             band.forget_look()
@@ -197,7 +202,7 @@ class _BandItems:
         self._rectangle.setZValue(-20)
         self._label = pg.TextItem("", anchor=(0.5, 0.0))
         self._label.setZValue(20)
-        self._look: tuple[ColourRole, bool, bool] | None = None
+        self._look: tuple[ColorRole, bool, bool] | None = None
         self._text = ""
         self._place: tuple[float, float, float] | None = None
         item.addItem(self._rectangle, ignoreBounds=True)
@@ -205,7 +210,7 @@ class _BandItems:
 
     def show(self, band: ShadedBand, start: float, end: float, top: float, seconds_a_pixel: float) -> None:
         """Place it in the visible time span, at least a few pixels wide. The label is omitted if it doesn't fit."""
-        least = _LEAST_BAND_PIXELS * seconds_a_pixel
+        least = _MIN_BAND_PIXELS * seconds_a_pixel
         left = band.start_seconds
         right = max(band.end_seconds, left + least)
         visible_left, visible_right = max(left, start), min(right, end)
@@ -218,7 +223,7 @@ class _BandItems:
         room = (visible_right - visible_left) / seconds_a_pixel
         self._dress(band, wide=room > _WIDE_BAND_PIXELS)
         self._rectangle.show()
-        fits = band.role is not ColourRole.STEP or room >= _LABEL_PIXELS_A_LETTER * len(band.label) + 4
+        fits = band.role is not ColorRole.STEP or room >= _LABEL_PIXELS_A_LETTER * len(band.label) + 4
         if not band.label or not fits:
             self._label.hide()
             return
@@ -245,16 +250,16 @@ class _BandItems:
 
     def _dress(self, band: ShadedBand, *, wide: bool) -> None:
         if (band.role, band.strong, wide) != self._look:
-            self._rectangle.setBrush(QBrush(band_colour(band.role, strong=band.strong, wide=wide)))
+            self._rectangle.setBrush(QBrush(band_color(band.role, strong=band.strong, wide=wide)))
             self._look = (band.role, band.strong, wide)
             self._text = ""
 
     def _set_text(self, band: ShadedBand) -> None:
         if band.label != self._text:
-            colour = QColor(colours().muted) if band.role is ColourRole.STEP else line_colour(band.role)
-            ground = QColor(colours().base)
+            colour = QColor(colors().muted) if band.role is ColorRole.STEP else line_color(band.role)
+            ground = QColor(colors().base)
             ground.setAlpha(_LABEL_GROUND)
-            self._label.fill = QBrush(ground if band.role is not ColourRole.STEP else Qt.BrushStyle.NoBrush)
+            self._label.fill = QBrush(ground if band.role is not ColorRole.STEP else Qt.BrushStyle.NoBrush)
             self._label.setText(band.label, color=colour)
             self._text = band.label
 
@@ -262,3 +267,77 @@ class _BandItems:
 def _anchor(middle: float, whole: float, width: float) -> float:
     """Return the horizontal anchor of a label: centered, but inside the plot at its edges."""
     return min(max(0.5, 1 - (whole - middle) / width), middle / width) if width > 0 else 0.5
+
+
+@dataclass(frozen=True)
+class LineStyle:
+    """The name and look of a line."""
+
+    name: str
+    role: ColorRole
+    dashed: bool = False
+    filled: bool = False
+    stepped: bool = False
+    """Whether the line keeps its value until the next point."""
+    stacked: bool = False
+    hatched: bool = False
+    """This and `stacked` are areas without a line. Only a `LiveChart` draws them."""
+    outlined: bool = False
+
+
+@dataclass(frozen=True)
+class ChartStyle:
+    """A chart's title, quantity, clock and lines."""
+
+    title: str
+    quantity: Quantity
+    lines: tuple[LineStyle, ...]
+    clock: Clock = Clock.LAB
+    least_top: float = 0.0
+    """The minimum upper end of the axis."""
+
+
+@dataclass(frozen=True)
+class ShadedBand:
+    """A highlighted time span with a label. Short ones are widened to stay visible."""
+
+    start_seconds: float
+    end_seconds: float
+    role: ColorRole
+    label: str = ""
+    strong: bool = True
+
+
+@dataclass(frozen=True)
+class Drawing:
+    """The contents of a chart: one line for each style, highlighted areas, and the time span."""
+
+    lines: tuple[Line, ...]
+    start_seconds: float
+    end_seconds: float
+    bands: tuple[ShadedBand, ...] = ()
+    words: str = ""
+    """A description for screen readers. If empty, the current values are read."""
+    figures: dict[int, str | None] = field(default_factory=dict)
+    """Values in the legend that aren't simply the line's last value. None omits the line, "" its value."""
+
+
+def value_at(line: Line, moment_seconds: float, *, stepped: bool = False) -> float | None:
+    """Return a line's value at a moment, interpolated as drawn, or None outside the line."""
+    times, values = line
+    if not len(times) or not times[0] <= moment_seconds <= times[-1]:
+        return None
+    after = int(np.searchsorted(times, moment_seconds, side="right"))
+    if stepped or after >= len(times) or after == 0:
+        return float(values[min(max(after - 1, 0), len(values) - 1)])
+    span = times[after] - times[after - 1]
+    share = (moment_seconds - times[after - 1]) / span if span > 0 else 0.0
+    return float(values[after - 1] + share * (values[after] - values[after - 1]))
+
+
+def as_steps(line: Line) -> Line:
+    """Return the line with additional points that draw it as steps."""
+    times, values = line
+    if len(times) < 2:
+        return line
+    return np.repeat(times, 2)[1:], np.repeat(values, 2)[:-1]

@@ -1,5 +1,4 @@
-"""Connects the session's thread with the window: collects its messages, keeps a copy of the cluster, and emits signals
-in the main thread.
+"""Connects the session's thread with the window: collects its messages, copies the cluster and emits signals.
 
 The session fills an outbox on its own thread, and wakes the bridge. Up to thirty times a second the bridge empties it,
 combines the messages into one frame, and updates its copy of the cluster. Only then does it emit signals, so that every
@@ -19,24 +18,24 @@ import shiboken6
 from PySide6.QtCore import QObject, Signal
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.metrics import MetricsSample
-from hvgui.gui.look.translate import tr
-from hvgui.gui.model.coalesce import one_frame
-from hvgui.gui.model.slices import SleepingTimer, Slices
-from hvgui.lab.messages.frames import Opening, Pace, Receipt, Timeline
+from hvgui.cluster.records.changes import Changes, NetChanges
+from hvgui.cluster.results.metrics import MetricsSample
+from hvgui.gui.model.scheduling import SleepingTimer, Slices
+from hvgui.gui.style.translate import tr
+from hvgui.lab.messages.frames import SAMPLES_A_FRAME, Frame, Opening, Pace, Receipt, Timeline
 from hvgui.lab.messages.incidents import IncidentLog
-from hvgui.requests.problems import blockers
-from hvgui.requests.request import Request
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.core.request import Request
 
 if TYPE_CHECKING:
-    from hvgui.cluster.events import Event
-    from hvgui.cluster.tasks import EndedTask
+    from hvgui.cluster.records.events import Event
+    from hvgui.cluster.records.tasks import EndedTask
     from hvgui.lab.running.session import Session
 
 TICK_MS = 33
 """Interval for reading the outbox: thirty times a second."""
 
-_MOST_TOLD = 200
+_MAX_TOLD = 200
 """Maximum number of answers reported at once."""
 
 
@@ -226,7 +225,7 @@ class Bridge(QObject):
     def _answer_sent(self) -> None:
         waiting, self._sent, told = self._sent, [], 0
         for future, submission in waiting:
-            if told >= _MOST_TOLD or not future.done():
+            if told >= _MAX_TOLD or not future.done():
                 self._sent.append((future, submission))
                 continue
             told += 1
@@ -238,13 +237,13 @@ class Bridge(QObject):
                 self.request_refused.emit(Refusal(submission, sentences))
             else:
                 self.request_accepted.emit(submission)
-        if told >= _MOST_TOLD:
+        if told >= _MAX_TOLD:
             self._timer.wake()
 
     def _answer_followed(self) -> None:
         waiting, self._followed, told = self._followed, [], 0
         for future, reference in waiting:
-            if told >= _MOST_TOLD or not future.done():
+            if told >= _MAX_TOLD or not future.done():
                 self._followed.append((future, reference))
                 continue
             told += 1
@@ -252,7 +251,7 @@ class Bridge(QObject):
             owner = getattr(slot, "__self__", None)
             if slot is not None and isinstance(owner, QObject) and shiboken6.isValid(owner):
                 slot(future)
-        if told >= _MOST_TOLD:
+        if told >= _MAX_TOLD:
             self._timer.wake()
         if told:
             self.answered.emit()
@@ -269,3 +268,41 @@ def why_refused(future: Future[Receipt]) -> tuple[str, ...]:
     if receipt.accepted:
         return ()
     return tuple(str(problem) for problem in blockers(receipt.problems)) or (tr("The lab refused the request."),)
+
+
+def one_frame(frames: tuple[Frame, ...]) -> Frame:
+    """Return one frame with the net effect of at least one frame, given oldest first."""
+    last = frames[-1]
+    if len(frames) == 1:
+        return last
+    timeline = next((frame.timeline for frame in reversed(frames) if frame.timeline is not None), None)
+    begun = next((place for place in reversed(range(len(frames))) if frames[place].opening is not None), 0)
+    # Frames before a world replacement belong to the old world.
+    frames = frames[begun:]
+    return Frame(
+        time_ns=last.time_ns,
+        pace=last.pace,
+        changes=_net_changes(frames),
+        events=tuple(event for frame in frames for event in frame.events),
+        ended_tasks=tuple(task for frame in frames for task in frame.ended_tasks),
+        samples=_thinned([sample for frame in frames for sample in frame.samples]),
+        migrations=last.migrations,
+        streams=last.streams,
+        opening=frames[0].opening,
+        timeline=timeline,
+    )
+
+
+def _net_changes(frames: tuple[Frame, ...]) -> Changes:
+    net = NetChanges()
+    for frame in frames:
+        net.add(frame.changes)
+    return net.total()
+
+
+def _thinned(samples: list[MetricsSample]) -> tuple[MetricsSample, ...]:
+    """Return at most `SAMPLES_A_FRAME` samples, evenly spaced, including the newest."""
+    if len(samples) <= SAMPLES_A_FRAME:
+        return tuple(samples)
+    step = len(samples) / SAMPLES_A_FRAME
+    return tuple(samples[int((number + 1) * step) - 1] for number in range(SAMPLES_A_FRAME))

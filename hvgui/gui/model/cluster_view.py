@@ -1,4 +1,4 @@
-"""The view model of the cluster: the latest state of every object, and what has changed.
+"""The view model of the cluster: the latest state of every object, its incidents, and what has changed.
 
 Tree, tables, headers and panes read from here and update on `refreshed`, at most five times a second. A burst of a
 thousand changes costs each view only one repaint.
@@ -6,36 +6,38 @@ thousand changes costs each view only one repaint.
 
 from __future__ import annotations
 
+import time
+import zlib
 from collections import Counter
 from collections.abc import Callable
+from concurrent.futures import Future
 from dataclasses import dataclass, field
 from typing import Any, TypeVar
 
 from msgspec.structs import replace
-from PySide6.QtCore import QObject, Signal
+from PySide6.QtCore import QObject, QTimer, Signal
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.heartbeat import HeartbeatSettings
-from hvgui.cluster.ids import NodeId, TaskId, VmId
-from hvgui.cluster.load_watch import Tips
-from hvgui.cluster.machines import VirtualMachine
-from hvgui.cluster.membership import Standing, shown_standing
-from hvgui.cluster.metrics import MetricsSample, MigrationProgress
-from hvgui.cluster.networks import Link, Network
-from hvgui.cluster.nodes import Node
-from hvgui.cluster.quorum import QuorumSettings
-from hvgui.cluster.records import Changes
-from hvgui.cluster.storage import Lun, San, StoragePath, Volume
-from hvgui.cluster.tasks import Task
-from hvgui.gui.look.translate import use_terms_of
+from hvgui.cluster.records.balancing import Tips
+from hvgui.cluster.records.changes import Changes
+from hvgui.cluster.records.network import Link, Network
+from hvgui.cluster.records.nodes import DrainState, Node
+from hvgui.cluster.records.quorum import HeartbeatSettings, QuorumSettings
+from hvgui.cluster.records.storage import Lun, San, StoragePath, Volume
+from hvgui.cluster.records.tasks import Task, TaskKind
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.results.metrics import MetricsSample, MigrationProgress
+from hvgui.cluster.rules.quorum import QuorumStatus, shown_quorum_status
+from hvgui.cluster.values.ids import NodeId, TaskId, VmId
 from hvgui.gui.model.bridge import Bridge
-from hvgui.gui.model.folders import Folders
-from hvgui.gui.model.gathered_vms import GatheredVms
-from hvgui.gui.model.incidents import Incidents
+from hvgui.gui.model.folders import Folders, GatheredVms
+from hvgui.gui.model.labels.vms import vm_status
 from hvgui.gui.model.objects import Ref
-from hvgui.gui.model.slices import SleepingTimer
-from hvgui.gui.model.wording import vm_status
-from hvgui.lab.messages.frames import Frame, Opening
+from hvgui.gui.model.scheduling import SleepingTimer
+from hvgui.gui.style.settings import remember, remembered_list
+from hvgui.gui.style.translate import use_terms_of
+from hvgui.lab.messages.frames import Frame, Milestones, Opening
+from hvgui.lab.messages.incidents import Incident, IncidentLog, Outage, is_restarting
 
 _T = TypeVar("_T")
 REFRESH_MS = 200
@@ -44,6 +46,13 @@ _ON_HEARING = (Node, Link, Network, QuorumSettings, HeartbeatSettings)
 """Records that determine which nodes can communicate."""
 _ON_VOTES = (*_ON_HEARING, Lun, San, StoragePath)
 """Records that determine which nodes have quorum."""
+
+_CLOSED_KEY, _MAX_CLOSED = "band/closed", 200
+_SLOW_SECONDS, _REST_FOR_WORK = 0.02, 10
+"""An answer that took longer than the first value is reused for that time multiplied by the second, even if the cluster
+changes.
+"""
+_UNKNOWN = Milestones({}, {})
 
 
 @dataclass
@@ -112,7 +121,7 @@ class ClusterView(QObject):
         self._state_of = {vm.id: vm.state for vm in vms}
         self._nodes = {node.id: (node.place, node.is_member) for node in self.cluster.nodes.values()}
         self._isolated = {one.id for one in self.cluster.nodes.values() if one.isolated_since_ns is not None}
-        self._standing: Standing | None = None
+        self._standing: QuorumStatus | None = None
         self._known: dict[Callable[[Cluster], Any], Any] = {}
         self.states = Counter(self._state_of.values())
         """Number of VMs in each state."""
@@ -123,10 +132,10 @@ class ClusterView(QObject):
         return self.bridge.latest
 
     @property
-    def standing(self) -> Standing:
+    def standing(self) -> QuorumStatus:
         """The nodes that form the cluster, and their votes. Computed once for all callers."""
         if self._standing is None:
-            self._standing = shown_standing(self.cluster)
+            self._standing = shown_quorum_status(self.cluster)
         return self._standing
 
     def of_hardware(self, ask: Callable[[Cluster], _T]) -> _T:
@@ -341,3 +350,161 @@ class ClusterView(QObject):
                 self._new.vms.add(task.vm)
         if frame.samples:
             self._new.metrics = True
+
+
+def is_unavailable(cluster: Cluster, vm: VirtualMachine) -> bool:
+    """Return whether a VM has failed, is paused because of its storage, or is being restarted by a failover."""
+    return vm.state is VmState.CRITICAL or vm.state is VmState.PAUSED_CRITICAL or is_restarting(cluster, vm.task)
+
+
+class Incidents(QObject):
+    """Belongs to a bridge. It does nothing while the lab is paused."""
+
+    changed = Signal()
+    """Emitted when a forecast has arrived or a result was dismissed."""
+
+    def __init__(self, bridge: Bridge, parent: QObject) -> None:
+        super().__init__(parent)
+        self._bridge = bridge
+        self._closed = remembered_list(_CLOSED_KEY)
+        self._known: dict[Callable[..., Any], Any] = {}
+        self._resting = QTimer(self)
+        self._resting.setObjectName("outage is counted again")
+        self._resting.setSingleShot(True)
+        self._resting.timeout.connect(self.changed)
+        self._begin()
+        bridge.world_replaced.connect(self._take_world)
+        bridge.cluster_changed.connect(self._take_changes)
+
+    def _begin(self) -> None:
+        cluster = self._bridge.cluster
+        self.unavailable: set[VmId] = {vm.id for vm in cluster.vms.values() if is_unavailable(cluster, vm)}
+        self._known.clear()
+        self._resting.stop()
+        self._known_of: tuple[Outage | None, int] = (None, 0)
+        """The outage that the answers are about, and the number of its causes."""
+        self._revision = -1
+        self._left_at_ask: dict[NodeId, int] = {}
+        self._milestones = _UNKNOWN
+        self._asked_about: object = None
+        self._future: Future[Milestones] | None = None
+
+    @property
+    def log(self) -> IncidentLog:
+        """The incidents up to the moment that is shown."""
+        return self._bridge.incidents
+
+    def of_outage(self, ask: Callable[[Cluster, Outage, set[VmId]], _T], outage: Outage) -> _T:
+        """Return the cached result of a function of the outage and the unavailable VMs.
+
+        It is recomputed only after these change, because it may examine thousands of VMs.
+        """
+        is_new = self._known_of != (outage, len(outage.causes))
+        if is_new or (self._revision != self.log.revision and not self._resting.isActive()):
+            self._known_of, self._revision = (outage, len(outage.causes)), self.log.revision
+            self._known.clear()
+        if ask not in self._known:
+            began = time.thread_time()
+            self._known[ask] = ask(self._bridge.cluster, outage, self.unavailable)
+            seconds = time.thread_time() - began
+            if seconds > _SLOW_SECONDS:
+                self._resting.start(round(1000 * _REST_FOR_WORK * seconds))
+        answer: _T = self._known[ask]
+        return answer
+
+    def milestones(self) -> Milestones:
+        """Return when waiting periods will end, as far as is known.
+
+        The forecast is renewed after each request and each node state change.
+        """
+        cluster, timeline = self._bridge.cluster, self._bridge.timeline
+        about = (
+            [(node.state, node.service, node.drain, node.silent_since_ns) for node in cluster.nodes.values()],
+            any(task.kind is TaskKind.FAILOVER for task in cluster.tasks.values()),
+            [one.id for one in cluster.operations.running],
+            timeline.commands[-1:] if timeline is not None else (),
+        )
+        left = {
+            node.id: len(cluster.vms_on(node.id))
+            for node in cluster.nodes.values()
+            if node.drain is DrainState.IN_PROGRESS
+        }
+        # The end of a long drain may have been too far ahead for the last forecast.
+        unknown = (node for node in left if node not in self._milestones.drained_ns)
+        is_nearer = self._future is None and any(2 * left[node] < self._left_at_ask.get(node, 0) for node in unknown)
+        if about != self._asked_about or is_nearer:
+            self._asked_about, self._milestones, self._left_at_ask = about, _UNKNOWN, left
+            try:
+                self._future = self._bridge.session.milestones()
+            except RuntimeError:  # The lab is being closed.
+                return _UNKNOWN
+            self._bridge.follow(self._future, self._take_milestones)
+        return self._milestones
+
+    def _take_milestones(self, future: Future[Milestones]) -> None:
+        if future is self._future and not future.cancelled() and future.exception() is None:
+            self._milestones, self._future = future.result(), None
+            self.changed.emit()
+
+    # Dismissed results
+
+    def is_closed(self, incident: Incident) -> bool:
+        """Return whether the user has dismissed an incident's result, in this session or an earlier one."""
+        return self._key(incident) in self._closed
+
+    def close(self, incident: Incident) -> None:
+        """Stop showing the result of an incident."""
+        self._keep_closed([*self._closed, self._key(incident)][-_MAX_CLOSED:])
+        self.changed.emit()
+
+    def _key(self, incident: Incident) -> str:
+        """Return a unique key from the lab and the result's time and identity.
+
+        An outage that continues gets a new key.
+        """
+        if isinstance(incident, Outage):
+            time_ns, what = max(incident.causes[-1].time_ns, incident.recovered_ns), incident.causes[-1]
+        else:
+            time_ns, what = incident.first.time_ns, incident.first
+        return f"{self._lab} {time_ns} {what.serial}"
+
+    @property
+    def _lab(self) -> str:
+        return f"{zlib.crc32(str(self._bridge.session.path).encode(errors='replace')):x}"
+
+    def _keep_closed(self, closed: list[str]) -> None:
+        if closed != self._closed:
+            self._closed = closed
+            remember(_CLOSED_KEY, closed)
+
+    # Changes
+
+    def _take_world(self, opening: Opening) -> None:
+        self._begin()
+        timeline = self._bridge.timeline
+        if timeline is None or timeline.looking_at_ns is None:
+            # An operation that was undone shows its result again when it's repeated.
+            last = opening.events[-1].serial if opening.events else 0
+            self._keep_closed([key for key in self._closed if not _is_after(key, self._lab, last)])
+
+    def _take_changes(self, changes: Changes) -> None:
+        cluster = self._bridge.cluster
+        has_changed = bool(changes.removed_vms or changes.removed_nodes)
+        for record in changes.records:
+            if isinstance(record, VirtualMachine):
+                has_changed = has_changed or record.id in self.unavailable
+                if is_unavailable(cluster, record):
+                    self.unavailable.add(record.id)
+                    has_changed = True
+                else:
+                    self.unavailable.discard(record.id)
+            elif not isinstance(record, Task | Volume):
+                has_changed = True
+        self.unavailable.difference_update(changes.removed_vms)
+        if has_changed:
+            self._revision = -1
+
+
+def _is_after(key: str, lab: str, serial: int) -> bool:
+    parts = key.split()
+    return len(parts) == 3 and parts[0] == lab and parts[2].isdecimal() and int(parts[2]) > serial

@@ -1,4 +1,4 @@
-"""Folders and saved searches for VMs in the tree.
+"""Folders, saved searches and the search filter for VMs in the tree.
 
 They belong to the lab, not to the cluster: they are stored in its file and are the same on every branch and at every
 moment. VMs are identified by their unique IDs.
@@ -6,22 +6,30 @@ moment. VMs are identified by their unique IDs.
 
 from __future__ import annotations
 
+import re
 from collections.abc import Iterable, Iterator
+from dataclasses import dataclass
 from typing import TYPE_CHECKING, Protocol
 
 import msgspec
 from msgspec.structs import replace
 from PySide6.QtCore import QObject, Signal
 
-from hvgui.gui.look.translate import tr
+from hvgui.cluster.values.ids import VmId
 from hvgui.gui.model.objects import Kind, Ref
+from hvgui.gui.style.translate import tr
 
 if TYPE_CHECKING:
-    from hvgui.cluster.machines import VirtualMachine
+    from hvgui.cluster.records.vms import VirtualMachine
+    from hvgui.gui.model.cluster_view import ClusterView, Refresh
 
 LONGEST_NAME = 80
-MOST_SEARCHES = 500
+MAX_SEARCHES = 500
 """Maximum number of saved searches, limited by the keys of the tree."""
+
+FIELDS = ("name", "node", "state", "site", "tag")
+"""The fields in the order of `ClusterView.haystack`."""
+_TERM = re.compile(rf'(?<!\S)({"|".join(FIELDS)}):(?:"([^"]*)"?|(\S*))', re.IGNORECASE)
 
 
 class TreeFolder(msgspec.Struct, frozen=True, omit_defaults=True):
@@ -78,7 +86,7 @@ class Folders(QObject):
 
     def _take(self, arrangement: TreeArrangement) -> None:
         self.folders = {one.number: one for one in arrangement.folders if one.number > 0}
-        self.searches = {one.number: one for one in arrangement.searches if 0 < one.number <= MOST_SEARCHES}
+        self.searches = {one.number: one for one in arrangement.searches if 0 < one.number <= MAX_SEARCHES}
         for folder in self.folders.values():
             # In a file that was edited by hand, a folder may have a missing parent or contain itself.
             if folder.above and (folder.above not in self.folders or folder.number in self._way_up(folder.above)):
@@ -169,7 +177,7 @@ class Folders(QObject):
 
     def save_search(self, name: str, text: str, number: int = 0) -> Ref:
         """Save a search under a name, or change the search with that number."""
-        number = number or next(one for one in range(1, MOST_SEARCHES + 1) if one not in self.searches)
+        number = number or next(one for one in range(1, MAX_SEARCHES + 1) if one not in self.searches)
         self.searches[number] = SavedSearch(number, name, text)
         self._keep()
         return Ref(Kind.SEARCH, number)
@@ -205,3 +213,83 @@ def _read(text: str) -> TreeArrangement:
         return msgspec.json.decode(text or "{}", type=TreeArrangement)
     except msgspec.MsgspecError:
         return TreeArrangement()
+
+
+class GatheredVms:
+    """Belongs to a `ClusterView`. Returned sets never change; if the VMs differ, there is a new set."""
+
+    def __init__(self, cluster_view: ClusterView) -> None:
+        self._cluster_view = cluster_view
+        self._found: dict[Ref, frozenset[VmId]] = {}
+
+    def of(self, ref: Ref) -> frozenset[VmId]:
+        """Return the VMs in a folder and the folders in it, or those that a saved search finds now."""
+        found = self._found.get(ref)
+        if found is None:
+            found = self._found[ref] = self._fitting(ref, self._cluster_view.cluster.vms)
+        return found
+
+    def follow(self, refresh: Refresh) -> None:
+        """Update after a refresh."""
+        if refresh.replaced or refresh.removed_vms:
+            self._found.clear()
+        for ref, found in self._found.items():
+            fitting = self._fitting(ref, refresh.vms)
+            if fitting != found & refresh.vms:
+                self._found[ref] = (found - refresh.vms) | fitting
+
+    def forget(self) -> None:
+        """Forget the results after folders or searches were changed."""
+        self._found.clear()
+
+    def _fitting(self, ref: Ref, among: Iterable[VmId]) -> frozenset[VmId]:
+        view, folders = self._cluster_view, self._cluster_view.folders
+        if ref.kind is Kind.SEARCH:
+            search = folders.searches.get(ref.number)
+            wanted = SearchFilter.read(search.text if search is not None else "")
+            return frozenset(vm for vm in among if wanted.fits_vm(view.haystack(vm))) if wanted else frozenset()
+        vms, folder_of, within = view.cluster.vms, folders.folder_of, folders.within(ref.number)
+        return frozenset(vm for vm in among if folder_of(vms[vm]) in within)
+
+
+@dataclass(frozen=True)
+class SearchFilter:
+    """A parsed filter. All of its terms must match."""
+
+    anywhere: str = ""
+    """Words that may match the name, node, state, site or tags."""
+    terms: tuple[tuple[str, str], ...] = ()
+    """Fields with their text."""
+
+    @classmethod
+    def read(cls, text: str) -> SearchFilter:
+        """Parse a filter. Incomplete terms are ignored."""
+        found = [(one[1].casefold(), (one[2] or one[3] or "").casefold()) for one in _TERM.finditer(text)]
+        rest = " ".join(_TERM.sub(" ", text).split()) if found else text.strip()
+        return cls(rest.casefold(), tuple(one for one in found if one[1]))
+
+    def __bool__(self) -> bool:
+        return bool(self.anywhere or self.terms)
+
+    def fits_vm(self, haystack: str) -> bool:
+        """Return whether a VM matches, given its text from `ClusterView.haystack`."""
+        if self.anywhere not in haystack:
+            return False
+        if not self.terms:
+            return True
+        name, node, state, site, *tags = haystack.split("\n")
+        words = {"name": (name,), "node": (node,), "state": (state,), "site": (site,), "tag": tags}
+        return all(any(text in one for one in words[field]) for field, text in self.terms)
+
+    def fits_node(self, name: str, state: str, site: str = "") -> bool:
+        """Return whether a node itself matches, regardless of its VMs. `site`: its site and rack."""
+        name, state, site = name.casefold(), state.casefold(), site.casefold()
+        words = {"name": name, "node": name, "state": state, "site": site}
+        return any(self.anywhere in one for one in (name, state, site)) and all(
+            text in words.get(field, "") for field, text in self.terms
+        )
+
+    def fits_name(self, name: str) -> bool:
+        """Return whether an object that only has a name matches."""
+        name = name.casefold()
+        return self.anywhere in name and all(field == "name" and text in name for field, text in self.terms)

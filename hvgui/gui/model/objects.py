@@ -9,11 +9,11 @@ from operator import attrgetter
 from typing import Any, NamedTuple
 
 from hvgui.cluster.cluster import Cluster, LinkKey
-from hvgui.cluster.fault_domains import FaultDomain, places
-from hvgui.cluster.ids import NetworkId, NodeId, TaskId, VmId
-from hvgui.cluster.records import Record
-from hvgui.cluster.storage import Controller, DiskKey, Slot
-from hvgui.cluster.switch_lookup import possible_switches
+from hvgui.cluster.records.changes import Record
+from hvgui.cluster.records.storage import Controller, DiskKey, Slot
+from hvgui.cluster.rules.quorum import FaultDomain, places
+from hvgui.cluster.rules.switches import possible_switches
+from hvgui.cluster.values.ids import NetworkId, NodeId, TaskId, VmId
 
 
 class Kind(enum.IntEnum):
@@ -209,7 +209,7 @@ def is_branch(kind: Kind) -> bool:
     return kind <= Kind.EVENTS or kind is Kind.SWITCHES
 
 
-def those_there(cluster: Cluster, refs: tuple[Ref, ...]) -> tuple[Ref, ...]:
+def existing_refs(cluster: Cluster, refs: tuple[Ref, ...]) -> tuple[Ref, ...]:
     """Return the objects that still exist. This is fast, because thousands are checked after every change."""
     records = {kind: found(cluster) for kind, found in _RECORDS.items()}
     nothing: Mapping[Any, Record] = {}

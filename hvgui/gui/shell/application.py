@@ -1,4 +1,4 @@
-"""The application: owns the open lab, shows the window first, and collects garbage only where Qt allows it."""
+"""The application: shows the window, owns the open lab, and asks before an unsaved lab is closed."""
 
 from __future__ import annotations
 
@@ -6,30 +6,26 @@ import contextlib
 import signal
 import socket
 import sys
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from functools import partial
 from types import FrameType
 from typing import TYPE_CHECKING
 
-from PySide6.QtCore import QEvent, QObject, QSocketNotifier, QTimer, Signal
+from PySide6.QtCore import QEvent, QObject, QSocketNotifier, Qt, QTimer, Signal
 from PySide6.QtGui import QFileOpenEvent
-from PySide6.QtWidgets import QApplication
+from PySide6.QtWidgets import QApplication, QMessageBox
 
-from hvgui.cluster.units import format_clock
-from hvgui.exchange.file_endings import with_ending
-from hvgui.gui.look.application_style import ApplicationStyle
-from hvgui.gui.look.icons import forget_icons
-from hvgui.gui.look.settings import recent_files, remember_file, remembered_flag
-from hvgui.gui.look.theme import Theme
-from hvgui.gui.look.translate import tr
-from hvgui.gui.shell.housekeeping import Collector, Faults
-from hvgui.gui.shell.log_file import Log
+from hvgui.cluster.values.units import format_clock
+from hvgui.exchange.files.atomic_write import with_extension
+from hvgui.gui.shell.error_handling import ErrorReporter, GarbageCollector, Log
 from hvgui.gui.shell.main_window import MainWindow
-from hvgui.gui.shell.opening import LAB_SUFFIX, Failure, Opened, Opener, WhatToOpen, wish_of
-from hvgui.gui.shell.program_icon import program_icon
-from hvgui.gui.shell.recent_labs import remember_size
-from hvgui.gui.shell.unsaved_lab import UnsavedLab
-from hvgui.gui.shell.welcome_page import SHOWN_AT_START, WelcomePage
+from hvgui.gui.shell.opening import LAB_SUFFIX, Opened, Opener, OpeningFailure, WhatToOpen, remember_size, what_to_open
+from hvgui.gui.shell.start_page import SHOWN_AT_START, StartPage
+from hvgui.gui.style.application_style import ApplicationStyle
+from hvgui.gui.style.icons import forget_icons, program_icon
+from hvgui.gui.style.settings import recent_files, remember_file, remembered_flag
+from hvgui.gui.style.theme import Theme
+from hvgui.gui.style.translate import tr
 
 if TYPE_CHECKING:
     from concurrent.futures import Future
@@ -38,7 +34,6 @@ if TYPE_CHECKING:
     from hvgui.exchange.tables.opening import OpenedTable
     from hvgui.gui.model.bridge import Bridge
     from hvgui.lab.running.session import Session
-
 
 _REPORTED_EVENTS = 30
 
@@ -115,9 +110,9 @@ class Application(QObject):
         self._argument: str | None = None
         self._wish = WhatToOpen()
         self._opener = Opener(self)
-        self._collector = Collector(self)
+        self._collector = GarbageCollector(self)
         self._unsaved = UnsavedLab(self)
-        self.faults = Faults(self)
+        self.faults = ErrorReporter(self)
         self._opener.opened.connect(self._take)
         self._opener.table_found.connect(self._plan_for_table)
         self._opener.reads.connect(self.window.opening_page.show_part)
@@ -135,7 +130,7 @@ class Application(QObject):
         if isinstance(application, QtApplication):
             application.file_wanted.connect(self.window.services.open_path)
 
-    def _follow_first_page(self, page: WelcomePage) -> None:
+    def _follow_first_page(self, page: StartPage) -> None:
         services = self.window.services
         page.open_wanted.connect(services.open_dialog)
         page.sample_wanted.connect(services.open_sample)
@@ -185,7 +180,7 @@ class Application(QObject):
         self.faults.stop()
 
     def _open_argument(self) -> None:
-        self.open(wish_of(self._argument))
+        self.open(what_to_open(self._argument))
 
     def _take(self, opened: Opened) -> None:
         # Both import numpy, which the first paint must not wait for.
@@ -220,39 +215,38 @@ class Application(QObject):
         self.window.services.plan_for_table(table)
 
     def _show_findings(self, opened: Opened) -> None:
-        from hvgui.gui.shell.reading_dialogs import FindingsDialog  # noqa: PLC0415  not before it is wanted
+        from hvgui.gui.shell.help.text_dialogs import FindingsDialog  # noqa: PLC0415  not before it is wanted
 
         FindingsDialog(self._wish.title, opened.findings, self.window).open()
 
-    def _say_failed(self, failure: Failure) -> None:
+    def _say_failed(self, failure: OpeningFailure) -> None:
         self._back()
         if self._wish.path is not None and failure.is_damaged:
             self.window.services.offer_recovery(self._wish.path, failure.sentence)
         else:
-            self.window.say(failure.sentence, "bad")
+            self.window.show_message(failure.sentence, "bad")
 
     def _say_fault(self, sentence: str) -> None:
-        self.window.say(sentence, "bad")
+        self.window.show_message(sentence, "bad")
         self.show_report()
 
     def show_report(self) -> None:
         """Show what went wrong, the versions, and the last events. One dialog collects all problems."""
-        from hvgui.gui.shell.fault_dialog import FaultDialog  # noqa: PLC0415  not before it is wanted
-        from hvgui.gui.shell.fault_report import report_text  # noqa: PLC0415
+        from hvgui.gui.shell.help.problem_report import ProblemReportDialog, report_text  # noqa: PLC0415  not before it is wanted  # noqa: PLC0415
 
         lately = self._log.lately if self._log is not None else ()
         report = report_text(tuple(self.faults.traces), self._last_events(), lately)
-        dialog = self.window.findChild(FaultDialog)
+        dialog = self.window.findChild(ProblemReportDialog)
         if dialog is None:
             heading = tr(
                 "Nothing is sent automatically. To report the problem, copy this text, and remove anything "
                 "confidential: it contains names of files and machines."
             )
             log = self._log.path if self._log is not None and self._log.is_written else None
-            dialog = FaultDialog(heading, report, log, self.window)
+            dialog = ProblemReportDialog(heading, report, log, self.window)
             dialog.open()
         else:
-            dialog.say(report)
+            dialog.show_message(report)
 
     def _last_events(self) -> tuple[str, ...]:
         """Return the latest events of the lab, one per line, the newest last."""
@@ -278,17 +272,17 @@ class Application(QObject):
 
     def _save_as(self, path: Path) -> None:
         if self.session is not None and self.bridge is not None:
-            self.bridge.follow(self.session.save_as(with_ending(path, LAB_SUFFIX)), self._saved)
+            self.bridge.follow(self.session.save_as(with_extension(path, LAB_SUFFIX)), self._saved)
 
     def _saved(self, future: Future[Path]) -> None:
         error = future.exception()
         if error is not None:
-            self.window.say(str(error), "bad")
+            self.window.show_message(str(error), "bad")
             return
         remember_file(str(future.result()))
         self._remember_size()
         self.window.show_keeping()
-        self.window.say(tr("The lab was saved as {path}.", path=future.result()))
+        self.window.show_message(tr("The lab was saved as {path}.", path=future.result()))
 
     def _remember_size(self) -> None:
         if self.session is not None and self.bridge is not None:
@@ -308,3 +302,59 @@ class Application(QObject):
         if self.session is not None:
             self.session.close()
             self.session = None
+
+
+class UnsavedLab(QObject):
+    """Decides whether the window or another lab may close the current one."""
+
+    def __init__(self, app: Application) -> None:
+        super().__init__(app)
+        self._app = app
+        self._may_be_lost = False
+        app.window.installEventFilter(self)
+
+    def let_go(self) -> None:
+        """Allow closing without asking, because the system is ending the program."""
+        self._may_be_lost = True
+
+    def asks_first(self, go_on: Callable[[], object]) -> bool:
+        """Ask the user if necessary. `go_on` is called if the changes may be lost."""
+        session = self._app.session
+        if session is None or not session.why_lost or self._may_be_lost:
+            return False
+        if self._app.window.findChild(QMessageBox, "unsaved lab") is None:
+            self._ask(session.name, session.why_lost, go_on)
+        return True
+
+    def eventFilter(self, watched: QObject, event: QEvent) -> bool:
+        """Ask before the window closes."""
+        if event.type() == QEvent.Type.Close and self.asks_first(self._app.window.close):
+            event.ignore()
+            return True
+        return super().eventFilter(watched, event)
+
+    def _ask(self, name: str, why: str, go_on: Callable[[], object]) -> None:
+        box = QMessageBox(self._app.window)
+        box.setObjectName("unsaved lab")
+        box.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
+        box.setIcon(QMessageBox.Icon.Warning)
+        box.setWindowTitle(tr("Unsaved lab"))
+        box.setTextFormat(Qt.TextFormat.PlainText)
+        box.setText(tr("Do you want to save {lab} before you close it?", lab=name))
+        box.setInformativeText(
+            tr("The file can't be written because {why}. The latest changes are only in memory.", why=why)
+        )
+        save = box.addButton(tr("Save lab as..."), QMessageBox.ButtonRole.AcceptRole)
+        lose = box.addButton(tr("Close without saving"), QMessageBox.ButtonRole.DestructiveRole)
+        box.addButton(tr("Cancel"), QMessageBox.ButtonRole.RejectRole)
+        box.setDefaultButton(save)
+        save.setObjectName("save unsaved")
+        lose.setObjectName("lose unsaved")
+        save.clicked.connect(self._app.window.services.save_as_dialog)
+        lose.clicked.connect(partial(self._lose, go_on))
+        box.open()
+
+    def _lose(self, go_on: Callable[[], object], _is_checked: bool = False) -> None:
+        self._may_be_lost = True
+        go_on()
+        self._may_be_lost = False

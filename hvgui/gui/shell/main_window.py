@@ -6,46 +6,45 @@ from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QPoint, QSize, Qt, Signal
 from PySide6.QtGui import QCloseEvent, QDragEnterEvent, QDropEvent
-from PySide6.QtWidgets import QMainWindow, QStackedWidget, QToolBar, QVBoxLayout, QWidget
+from PySide6.QtWidgets import QDialog, QMainWindow, QStackedWidget, QToolBar, QVBoxLayout, QWidget
 
-from hvgui.cluster.events import Event, Level
-from hvgui.cluster.ids import NodeId, VmId
-from hvgui.cluster.tasks import TaskKind
-from hvgui.cluster.units import format_clock
-from hvgui.gui.chaos.labels import band_words
+from hvgui.cluster.records.events import Event, Level
+from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import format_clock
 from hvgui.gui.commands.command import Command
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.kit.soon import soon
-from hvgui.gui.look.screen_room import fit_on_screen
-from hvgui.gui.look.settings import remember, remembered_bytes
-from hvgui.gui.look.theme import Colours, Theme
-from hvgui.gui.look.translate import tr
-from hvgui.gui.model.objects import Ref, those_there
-from hvgui.gui.model.past import Past
-from hvgui.gui.shell.all_commands import BY_ID
-from hvgui.gui.shell.command_registry import CommandRegistry
-from hvgui.gui.shell.dropped import describes_vms, dropped_file
-from hvgui.gui.shell.lab_windows import close_lab_windows
-from hvgui.gui.shell.menu_tools import MenuTools
-from hvgui.gui.shell.notice_bar import NoticeBar
-from hvgui.gui.shell.opening_page import OpeningPage
-from hvgui.gui.shell.time_commands import set_speed
+from hvgui.gui.features.history.task_commands import CANCELLED_BY
+from hvgui.gui.features.nodes.random_failure_commands import band_text
+from hvgui.gui.model.objects import Ref, existing_refs
+from hvgui.gui.model.scheduling import soon
+from hvgui.gui.model.undo import UndoController
+from hvgui.gui.shell.banners import NoticeBar, TryStrip, WindowBand
+from hvgui.gui.shell.menus.all_commands import BY_ID
+from hvgui.gui.shell.menus.command_registry import CommandRegistry, MenuTools
+from hvgui.gui.shell.menus.time_commands import set_speed
+from hvgui.gui.shell.start_page import OpeningPage
 from hvgui.gui.shell.time_row import TimeRow
-from hvgui.gui.shell.try_strip import TryStrip
-from hvgui.gui.shell.window_band import WindowBand
-from hvgui.gui.shell.window_services import WindowServices
-from hvgui.gui.tasks.commands import CANCELLED_BY
+from hvgui.gui.shell.window_services import WindowServices, describes_vms, dropped_file
+from hvgui.gui.style.application_style import fit_on_screen
+from hvgui.gui.style.settings import remember, remembered_bytes
+from hvgui.gui.style.theme import Colors, Theme
+from hvgui.gui.style.translate import tr
 
 if TYPE_CHECKING:
-    from hvgui.cluster.records import Changes
-    from hvgui.gui.details.band_content import WayOut
+    from hvgui.cluster.records.changes import Changes
+    from hvgui.gui.details.status import StatusAction
+    from hvgui.gui.features.vms.checkpoints.tab import Asked
     from hvgui.gui.model.bridge import Bridge, Refusal, Submission
     from hvgui.gui.model.cluster_view import Refresh
-    from hvgui.gui.shell.lab_panes import LabPanes
-    from hvgui.gui.snapshots.tab import Asked
+    from hvgui.gui.shell.panes.lab_panes import LabPanes
     from hvgui.lab.messages.frames import Frame, Pace
 
 _FIRST_SIZE, _LARGEST, _SMALLEST = QSize(1240, 760), QSize(1800, 1100), QSize(1024, 640)
+
+_CLOSED = ("console", "branches dialog", "import dialog", "maintenance progress")
+_ENDED = ("validation wizard", "plan window", "what-if", "add node wizard")
+"""These windows ask or report something when the user closes them, but not when their lab is closed."""
 
 
 class MainWindow(QMainWindow):
@@ -105,19 +104,19 @@ class MainWindow(QMainWindow):
         """Show a lab in place of the previous one."""
         # The views import numpy, which the first paint must not wait for.
         from hvgui.gui.model.cluster_view import ClusterView, Refresh  # noqa: PLC0415
-        from hvgui.gui.shell.lab_panes import LabPanes  # noqa: PLC0415
+        from hvgui.gui.shell.panes.lab_panes import LabPanes  # noqa: PLC0415
 
         self.drop_lab()
         context = self.context
         context.bridge, context.cluster_view = bridge, ClusterView(bridge, self)
-        past = context.past = Past(bridge, self)
+        past = context.past = UndoController(bridge, self)
         self.registry.rename()
         context.sent_powershell.clear()
         panes = self.panes = LabPanes(context, context.cluster_view, self._stack, self)
         self.time_row.begin(past)
         past.changed.connect(self._show_past)
         past.failed.connect(self._warn)
-        past.told.connect(self.say)
+        past.told.connect(self.show_message)
         panes.inventory.offer(self.registry.actions)
         self._stack.addWidget(panes.area)
         self.tools.hold(panes.badge)
@@ -131,7 +130,7 @@ class MainWindow(QMainWindow):
         panes.time_wanted.connect(self._go_to)
         panes.command_wanted.connect(self.registry.give)
         panes.way_chosen.connect(self._take_way)
-        panes.said.connect(self.say)
+        panes.said.connect(self.show_message)
         panes.cluster_view.refreshed.connect(self._follow)
         bridge.frame_arrived.connect(self._show_frame)
         bridge.pace_changed.connect(self._show_pace)
@@ -169,12 +168,12 @@ class MainWindow(QMainWindow):
 
     # Messages
 
-    def say(self, text: str, tone: str = "info") -> None:
+    def show_message(self, text: str, tone: str = "info") -> None:
         """Show a notice: `info`, `warning` or `bad`."""
-        self.notice.say(text, tone)
+        self.notice.show_message(text, tone)
 
     def _warn(self, text: str) -> None:
-        self.say(text, "warning")
+        self.show_message(text, "warning")
 
     def show_keeping(self) -> None:
         """Show whether the lab is read-only, or can be saved again."""
@@ -182,7 +181,7 @@ class MainWindow(QMainWindow):
         if bridge is not None:
             self.band.say_reading_only(bridge.session.is_read_only)
             if bridge.session.notice:
-                self.say(bridge.session.notice, "warning")
+                self.show_message(bridge.session.notice, "warning")
             self.band.say_not_kept("")
         if self.panes is not None:
             # The cluster's Summary tab shows the lab's file.
@@ -283,7 +282,7 @@ class MainWindow(QMainWindow):
             self.registry.judge.look_at(refresh.vms)
             self._judge_soon.start()
         if refresh.things or refresh.replaced:
-            self.band.say_chaos(band_words(bridge.cluster))
+            self.band.say_chaos(band_text(bridge.cluster))
 
     def _forget_gone(self, changes: Changes) -> None:
         """Forget deleted VMs and disks immediately, so that no command is checked for them."""
@@ -292,7 +291,7 @@ class MainWindow(QMainWindow):
 
     def _choose_what_is_there(self) -> None:
         context = self.context
-        there = those_there(context.cluster, context.refs)
+        there = existing_refs(context.cluster, context.refs)
         if len(there) != len(context.refs):
             context.refs = there
             self._judge_soon.start()
@@ -327,7 +326,7 @@ class MainWindow(QMainWindow):
     def _look_for_crash(self, events: tuple[Event, ...]) -> None:
         for event in events:
             if event.level is Level.ERROR and event.code == "engine-crash":
-                self.say(event.message, "bad")
+                self.show_message(event.message, "bad")
                 self.engine_crashed.emit(event.message)
             elif event.level is Level.ERROR and event.code == "lab-file":
                 self.band.say_not_kept(event.message)
@@ -349,7 +348,7 @@ class MainWindow(QMainWindow):
     # Commands
 
     def _ask_snapshot(self, asked: Asked) -> None:
-        from hvgui.gui.snapshots.pages import open_snapshot_dialog  # noqa: PLC0415  not before it is wanted
+        from hvgui.gui.features.vms.checkpoints.dialogs import open_snapshot_dialog  # noqa: PLC0415  not before it is wanted
 
         what, vm, snapshot = asked
         if what == "choose":
@@ -378,7 +377,7 @@ class MainWindow(QMainWindow):
         if self.time_row.strip is not None:
             self.time_row.strip.go_to(time_ns)
 
-    def _take_way(self, way: WayOut) -> None:
+    def _take_way(self, way: StatusAction) -> None:
         if way.requests:
             self.context.submit(way.requests)
         else:
@@ -395,11 +394,11 @@ class MainWindow(QMainWindow):
         if said.enabled:
             self.registry.give(command)
         else:
-            self.say(said.reason, "warning")
+            self.show_message(said.reason, "warning")
         self.context.refs = before
         self._judge_soon.start()
 
-    def _redress(self, _colours: Colours) -> None:
+    def _redress(self, _colours: Colors) -> None:
         self.registry.dress()
         self.time_row.redraw()
         self.band.redraw()
@@ -407,3 +406,13 @@ class MainWindow(QMainWindow):
         self._judge()
         if self.panes is not None:
             self.panes.redraw()
+
+
+def close_lab_windows(parent: QWidget) -> None:
+    """Close all of them."""
+    for name in _CLOSED:
+        for dialog in parent.findChildren(QDialog, name):
+            dialog.close()
+    for name in _ENDED:
+        for dialog in parent.findChildren(QDialog, name):
+            dialog.done(QDialog.DialogCode.Rejected)

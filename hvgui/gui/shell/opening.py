@@ -1,30 +1,44 @@
-"""Opens labs, samples and inventories on a worker thread, so that the window stays responsive."""
+"""Opens labs, samples and inventories on a worker thread, and remembers the recent labs."""
 
 from __future__ import annotations
 
+import re
 import threading
+import time
 from concurrent.futures import Future
 from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from PySide6.QtCore import QObject, QTimer, Signal
 
 from hvgui.exchange.findings import Finding
 from hvgui.exchange.vhd.errors import StoppedError
-from hvgui.gui.look.translate import tr
+from hvgui.gui.style.settings import recent_files, remember, remembered_list
+from hvgui.gui.style.translate import counted, tr
 
 if TYPE_CHECKING:
-    from hvgui.cluster.records import ClusterRecord
-    from hvgui.exchange.lab_plan import LabPlan
-    from hvgui.exchange.tables.machine_list import MachineList
+    from hvgui.cluster.records.changes import ClusterRecord
+    from hvgui.exchange.building.lab_plan import LabPlan
     from hvgui.exchange.tables.opening import OpenedTable
     from hvgui.exchange.tables.sizing import SizingPlan
+    from hvgui.exchange.tables.table import ListedInventory
     from hvgui.lab.running.session import Session
 
 LAB_SUFFIX = ".hvlab"
 _POLL_MS = 40
+
+_MADE_AT = re.compile(r" \d{4}-\d\d-\d\d \d{6}( \d+)?$")
+"""The suffix that hvgui adds to the file of an unnamed lab."""
+_SIZES = "recent sizes"
+_SPANS = (
+    (60.0, 3600.0, "{count} minute ago", "{count} minutes ago"),
+    (3600.0, 86_400.0, "{count} hour ago", "{count} hours ago"),
+    (86_400.0, 30 * 86_400.0, "{count} day ago", "{count} days ago"),
+    (30 * 86_400.0, 365 * 86_400.0, "{count} month ago", "{count} months ago"),
+    (365 * 86_400.0, float("inf"), "{count} year ago", "{count} years ago"),
+)
 
 
 @dataclass(frozen=True)
@@ -38,7 +52,7 @@ class WhatToOpen:
     """A lab whose policies and notes are applied to the inventory."""
     arrangement: str = ""
     """That lab's folders and saved searches."""
-    sizing: tuple[MachineList, SizingPlan] | None = None
+    sizing: tuple[ListedInventory, SizingPlan] | None = None
     """The VMs of a table, and the cluster that is planned for them."""
 
     @property
@@ -50,7 +64,7 @@ class WhatToOpen:
             return self.sizing[1].cluster
         if self.path is not None:
             return self.path.name
-        from hvgui.exchange.samples import sample_title  # noqa: PLC0415  not before the first paint
+        from hvgui.exchange.building.samples import sample_title  # noqa: PLC0415  not before the first paint
 
         return tr(sample_title(self.sample))
 
@@ -78,16 +92,16 @@ class TableFound:
 
 
 @dataclass(frozen=True)
-class Failure:
+class OpeningFailure:
     """Why nothing was opened, and whether some of the lab's data may be recovered."""
 
     sentence: str
     is_damaged: bool = False
 
 
-def wish_of(argument: str | None) -> WhatToOpen:
+def what_to_open(argument: str | None) -> WhatToOpen:
     """Interpret an argument of the command line as an existing file or the name of a sample."""
-    from hvgui.exchange.samples import DEFAULT_SAMPLE, sample_names  # noqa: PLC0415  not before the first paint
+    from hvgui.exchange.building.samples import DEFAULT_SAMPLE, sample_names  # noqa: PLC0415  not before the first paint
 
     if argument is None:
         return WhatToOpen(sample=DEFAULT_SAMPLE)
@@ -110,12 +124,12 @@ class OpeningProgress:
             raise StoppedError
 
 
-def open_wish(wish: WhatToOpen, reading: OpeningProgress) -> Opened | TableFound:
+def open_lab(wish: WhatToOpen, reading: OpeningProgress) -> Opened | TableFound:
     """Open it, on any thread. Raises an error whose text can be shown to users."""
     # The simulation, numpy and SQLite aren't needed before the first paint.
-    from hvgui.exchange.new_lab import lab_record  # noqa: PLC0415
-    from hvgui.exchange.samples import sample, sample_title  # noqa: PLC0415
-    from hvgui.exchange.tables.sized_lab import sized_lab  # noqa: PLC0415
+    from hvgui.exchange.building.new_lab import build_lab_cluster  # noqa: PLC0415
+    from hvgui.exchange.building.samples import sample, sample_title  # noqa: PLC0415
+    from hvgui.exchange.tables.sizing import build_sized_lab  # noqa: PLC0415
     from hvgui.lab.running.session import Session  # noqa: PLC0415
 
     if wish.path is not None:
@@ -124,22 +138,22 @@ def open_wish(wish: WhatToOpen, reading: OpeningProgress) -> Opened | TableFound
             found.session.keep_arrangement(wish.arrangement)
         return found
     if wish.plan is not None:
-        return Opened(Session.new(lab_record(wish.plan), seed=wish.plan.seed, name=wish.plan.cluster))
+        return Opened(Session.new(build_lab_cluster(wish.plan), seed=wish.plan.seed, name=wish.plan.cluster))
     if wish.sizing is not None:
-        lab = sized_lab(*wish.sizing)
+        lab = build_sized_lab(*wish.sizing)
         return Opened(Session.new(lab.record, name=lab.record.name), lab.findings)
     return Opened(Session.new(sample(wish.sample), name=tr(sample_title(wish.sample))))
 
 
 def _open_file(path: Path, like: ClusterRecord | None, reading: OpeningProgress) -> Opened | TableFound:
     """Detect the file type from its content, not its name. A lab may be too damaged for that."""
-    from hvgui.exchange.inventory import read_inventory  # noqa: PLC0415
-    from hvgui.exchange.inventory_changes import with_lab_settings  # noqa: PLC0415
-    from hvgui.exchange.recognition import INSTEAD, FileKind, UnknownFileError, what_is  # noqa: PLC0415
+    from hvgui.exchange.inventory.changes import with_lab_settings  # noqa: PLC0415
+    from hvgui.exchange.inventory.reading import read_inventory  # noqa: PLC0415
+    from hvgui.exchange.recognition import INSTEAD, FileKind, UnknownFileError, recognize_file  # noqa: PLC0415
     from hvgui.exchange.tables.opening import TABLES, open_table  # noqa: PLC0415
     from hvgui.lab.running.session import Session  # noqa: PLC0415
 
-    kind = FileKind.LAB if path.suffix.lower() == LAB_SUFFIX else what_is(path)
+    kind = FileKind.LAB if path.suffix.lower() == LAB_SUFFIX else recognize_file(path)
     if kind is FileKind.LAB:
         return Opened(Session.open(path))
     if kind in TABLES:
@@ -227,18 +241,77 @@ class Opener(QObject):
 
 def _work(wish: WhatToOpen, reading: OpeningProgress, future: Future[Opened | TableFound]) -> None:
     try:
-        future.set_result(open_wish(wish, reading))
+        future.set_result(open_lab(wish, reading))
     except Exception as error:  # noqa: BLE001  whatever it is, a person gets to read it in the window
         future.set_exception(error)
 
 
-def _failure(error: BaseException) -> Failure:
+def _failure(error: BaseException) -> OpeningFailure:
     from hvgui.lab.messages.errors import DamagedLabError  # noqa: PLC0415  the lab's room: not before the first paint
 
-    return Failure(str(error) or type(error).__name__, isinstance(error, DamagedLabError))
+    return OpeningFailure(str(error) or type(error).__name__, isinstance(error, DamagedLabError))
 
 
 def _close_unwanted(future: Future[Opened | TableFound]) -> None:
     """Close a canceled lab on the worker thread."""
     if future.exception() is None:
         future.result().close()
+
+
+class RecentLab(NamedTuple):
+    """A recent file."""
+
+    path: str
+    name: str
+    when: str
+    """`2 hours ago`, or empty if the file no longer exists."""
+    size: str = ""
+    """`3 nodes, 25 VMs` when it was last open, or empty if that isn't known."""
+
+
+def recent_labs() -> tuple[RecentLab, ...]:
+    """Return the recent files, the newest first."""
+    sizes = _sizes()
+    return tuple(
+        RecentLab(path, name_of(path), _when(path), size_text(*sizes[path]) if path in sizes else "")
+        for path in recent_files()
+    )
+
+
+def remember_size(path: str, nodes: int, vms: int) -> None:
+    """Keep the size of a recent lab, so that the start page doesn't have to open it."""
+    sizes = {**_sizes(), path: (nodes, vms)}
+    remember(_SIZES, [f"{sizes[one][0]} {sizes[one][1]} {one}" for one in recent_files() if one in sizes])
+
+
+def size_text(nodes: int, vms: int) -> str:
+    """Return `3 nodes, 25 VMs`."""
+    return f"{counted(nodes, '{count} node', '{count} nodes')}, {counted(vms, '{count} VM', '{count} VMs')}"
+
+
+def _sizes() -> dict[str, tuple[int, int]]:
+    found = (re.fullmatch(r"(\d{1,9}) (\d{1,9}) (.+)", line) for line in remembered_list(_SIZES))
+    return {one[3]: (int(one[1]), int(one[2])) for one in found if one}
+
+
+def name_of(path: str) -> str:
+    """Return the name of the file without the suffix that hvgui adds."""
+    stem = Path(path).stem
+    own = _MADE_AT.sub("", stem)
+    return own if own == stem or " " in own else own.replace("-", " ").capitalize()
+
+
+def _when(path: str) -> str:
+    try:
+        changed = Path(path).stat().st_mtime
+    except (OSError, ValueError):
+        return ""
+    return ago(time.time() - changed)
+
+
+def ago(seconds: float) -> str:
+    """Describe how long ago something was in one or two words."""
+    for unit, end, one, many in _SPANS:
+        if unit <= seconds < end:
+            return counted(int(seconds // unit), one, many)
+    return tr("just now")

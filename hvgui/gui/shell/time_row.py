@@ -7,18 +7,18 @@ from typing import TYPE_CHECKING
 from PySide6.QtCore import QElapsedTimer, QSize, QTimer, Signal
 from PySide6.QtWidgets import QComboBox, QHBoxLayout, QLabel, QPushButton, QToolButton, QWidget
 
-from hvgui.cluster.units import format_clock, format_seconds
-from hvgui.gui.look.icons import icon
-from hvgui.gui.look.keys import keep_space
-from hvgui.gui.look.translate import tr
-from hvgui.gui.model.figures import percent
-from hvgui.gui.model.lineage import branch_of, shown_branch
-from hvgui.gui.shell.command_registry import CommandRegistry
-from hvgui.gui.shell.time_commands import SPEEDS, short_speed_text
+from hvgui.cluster.values.units import format_clock, format_seconds
+from hvgui.gui.model.labels.states import percent
+from hvgui.gui.model.undo import branch_of, shown_branch
+from hvgui.gui.shell.menus.command_registry import CommandRegistry
+from hvgui.gui.shell.menus.time_commands import SPEEDS, short_speed_text
+from hvgui.gui.style.accessibility import keep_space
+from hvgui.gui.style.icons import icon
+from hvgui.gui.style.translate import tr
 
 if TYPE_CHECKING:
-    from hvgui.gui.model.past import Past
-    from hvgui.gui.timeline.strip import TimelineStrip
+    from hvgui.gui.features.history.timeline import TimelineStrip
+    from hvgui.gui.model.undo import UndoController
     from hvgui.lab.messages.frames import Pace
 
 _HEIGHT = 44
@@ -39,7 +39,7 @@ class TimeRow(QWidget):
         self.setProperty("role", "time row")
         self.setMinimumHeight(_HEIGHT)
         self.strip: TimelineStrip | None = None
-        self._past: Past | None = None
+        self._past: UndoController | None = None
         self._playing = False
         self._began = QElapsedTimer()
         self._busy_tick = QTimer(self)
@@ -125,10 +125,10 @@ class TimeRow(QWidget):
 
     # The past
 
-    def begin(self, past: Past) -> None:
+    def begin(self, past: UndoController) -> None:
         """Show the past of a lab."""
         # This imports numpy, which the first paint must not wait for.
-        from hvgui.gui.timeline.strip import TimelineStrip  # noqa: PLC0415
+        from hvgui.gui.features.history.timeline import TimelineStrip  # noqa: PLC0415
 
         self._past = past
         self.strip = TimelineStrip(past, self)
@@ -205,7 +205,7 @@ class TimeRow(QWidget):
         if not is_busy:
             self._busy_tick.stop()
 
-    def _looking_words(self, past: Past, name: str, current: str) -> str:
+    def _looking_words(self, past: UndoController, name: str, current: str) -> str:
         timeline = past.timeline
         moment = timeline.looking_at_ns if timeline is not None else None
         if timeline is None or moment is None:
@@ -222,7 +222,7 @@ class TimeRow(QWidget):
             return tr("Looking at {moment} in {branch}", moment=clock, branch=name)
         return tr("Looking at {moment}", moment=clock)
 
-    def _busy_words(self, past: Past) -> str:
+    def _busy_words(self, past: UndoController) -> str:
         """Describe the operation in progress with its progress or duration."""
         if not self._busy_tick.isActive():
             self._began.start()

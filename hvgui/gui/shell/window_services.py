@@ -1,4 +1,4 @@
-"""The functions of the window that commands use: open, save, ask, show."""
+"""What commands ask of the main window: open, save, ask and show. Also handles dropped files."""
 
 from __future__ import annotations
 
@@ -7,35 +7,33 @@ from pathlib import Path
 from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QObject, Qt, Signal
-from PySide6.QtGui import QContextMenuEvent, QGuiApplication
+from PySide6.QtGui import QContextMenuEvent, QDropEvent, QGuiApplication
 from PySide6.QtWidgets import QApplication, QWidget
 
-from hvgui.cluster.ids import NodeId, VmId
-from hvgui.cluster.tasks import TaskKind
-from hvgui.exchange.spreadsheet import write_table
+from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.exchange.files.csv_files import write_csv
 from hvgui.gui.commands.command import Command
-from hvgui.gui.commands.opens import named
-from hvgui.gui.kit.file_dialogs import ask_file, ask_new_file
-from hvgui.gui.kit.saving import save_at
-from hvgui.gui.look.settings import remember
-from hvgui.gui.look.theme import Theme
-from hvgui.gui.look.translate import tr
+from hvgui.gui.commands.opens import import_named
 from hvgui.gui.model.objects import Ref
-from hvgui.gui.shell.context_help import DialogHelp, topic_of_dialog, topic_of_page
-from hvgui.gui.shell.dropped import describes_vms
+from hvgui.gui.shell.help.context_help import DialogHelp, topic_of_dialog, topic_of_page
 from hvgui.gui.shell.opening import WhatToOpen
+from hvgui.gui.style.settings import remember
+from hvgui.gui.style.theme import Theme
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.file_dialogs import ask_file, ask_new_file, save_at
+
+if TYPE_CHECKING:
+    from hvgui.cluster.records.changes import ClusterRecord
+    from hvgui.exchange.building.lab_plan import LabPlan
+    from hvgui.exchange.tables.opening import OpenedTable
+    from hvgui.exchange.tables.sizing import SizingPlan
+    from hvgui.exchange.tables.table import ListedInventory
+    from hvgui.gui.shell.main_window import MainWindow
+    from hvgui.gui.tables.table_view import TableView
 
 NEWS = "whats-new"
 """The guide page about new features."""
-
-if TYPE_CHECKING:
-    from hvgui.cluster.records import ClusterRecord
-    from hvgui.exchange.lab_plan import LabPlan
-    from hvgui.exchange.tables.machine_list import MachineList
-    from hvgui.exchange.tables.opening import OpenedTable
-    from hvgui.exchange.tables.sizing import SizingPlan
-    from hvgui.gui.shell.main_window import MainWindow
-    from hvgui.gui.tables.table_view import TableView
 
 
 class WindowServices(QObject):
@@ -86,7 +84,7 @@ class WindowServices(QObject):
 
     def create_lab(self) -> None:
         """Open the wizard that creates a lab. The current lab stays open until the new one is ready."""
-        from hvgui.gui.new_lab.wizard import LabWizard  # noqa: PLC0415  not before it is wanted
+        from hvgui.gui.features.new_lab.wizard import LabWizard  # noqa: PLC0415  not before it is wanted
 
         wizard = self._window.findChild(LabWizard)
         if wizard is None:
@@ -101,7 +99,7 @@ class WindowServices(QObject):
 
     def read_cluster(self) -> None:
         """Ask for the name of a real cluster and read it."""
-        named("read_cluster.page:open_read_cluster")(self._window.context)
+        import_named("features.new_lab.import_cluster:open_read_cluster")(self._window.context)
 
     def table_dialog(self) -> None:
         """Ask for a table of VMs and plan a cluster for them."""
@@ -109,13 +107,13 @@ class WindowServices(QObject):
 
     def plan_for_table(self, table: OpenedTable) -> None:
         """Open the wizard that plans a cluster for the VMs in a table."""
-        from hvgui.gui.vm_tables.wizard import TableWizard  # noqa: PLC0415  not before it is wanted
+        from hvgui.gui.features.new_lab.import_table import TableWizard  # noqa: PLC0415  not before it is wanted
 
         wizard = TableWizard(table, self._window)
         wizard.planned.connect(self._create_planned)
         wizard.show()
 
-    def _create_planned(self, listed: MachineList, plan: SizingPlan) -> None:
+    def _create_planned(self, listed: ListedInventory, plan: SizingPlan) -> None:
         self.wished.emit(WhatToOpen(sizing=(listed, plan)))
 
     def save_as_dialog(self) -> None:
@@ -129,7 +127,7 @@ class WindowServices(QObject):
 
     def offer_recovery(self, path: Path, why: str) -> None:
         """Offer to recover a lab that couldn't be opened."""
-        from hvgui.gui.timeline.recover import RecoverDialog  # noqa: PLC0415  not before it is wanted
+        from hvgui.gui.features.history.recover_dialog import RecoverDialog  # noqa: PLC0415  not before it is wanted
 
         dialog = RecoverDialog(path, why, self._window)
         dialog.wanted.connect(self.open_path)
@@ -179,19 +177,19 @@ class WindowServices(QObject):
 
     def show_palette(self, only: tuple[Command, ...] = ()) -> None:
         """Open the command palette, with all commands or only these."""
-        from hvgui.gui.shell.command_palette import CommandPalette  # noqa: PLC0415  not before it is wanted
+        from hvgui.gui.shell.menus.command_palette import CommandPalette  # noqa: PLC0415  not before it is wanted
 
         CommandPalette(self._window.registry, self._window, only).open_over(self._window)
 
     def show_shortcuts(self) -> None:
         """List the keyboard shortcuts."""
-        from hvgui.gui.shell.reading_dialogs import ShortcutsDialog  # noqa: PLC0415  not before it is wanted
+        from hvgui.gui.shell.help.text_dialogs import ShortcutsDialog  # noqa: PLC0415  not before it is wanted
 
         ShortcutsDialog(self._window).open()
 
     def show_about(self) -> None:
         """Show the About window."""
-        from hvgui.gui.shell.about_dialog import AboutDialog  # noqa: PLC0415  not before it is wanted
+        from hvgui.gui.shell.help.about_dialog import AboutDialog  # noqa: PLC0415  not before it is wanted
 
         AboutDialog(self._window).open()
 
@@ -212,7 +210,7 @@ class WindowServices(QObject):
         self._read_guide(NEWS)
 
     def _read_guide(self, topic: str, over: QWidget | None = None) -> None:
-        from hvgui.gui.shell.guide import GuideWindow  # noqa: PLC0415  not before it is wanted
+        from hvgui.gui.shell.help.guide import GuideWindow  # noqa: PLC0415  not before it is wanted
 
         parent = over or self._window
         guide = parent.findChild(GuideWindow, options=Qt.FindChildOption.FindDirectChildrenOnly) or GuideWindow(parent)
@@ -275,7 +273,7 @@ class WindowServices(QObject):
             ask_new_file(self._window, tr("Export list"), kinds, save, name="export list", proposed=name)
 
     def _save_list(self, rows: list[list[str]], path: str) -> None:
-        save_at(path, partial(write_table, rows=rows), self._window.say)
+        save_at(path, partial(write_csv, rows=rows), self._window.show_message)
 
     def _list_in_sight(self) -> TableView | None:
         return None if self._window.panes is None else self._window.panes.list_in_sight(self._window.focusWidget())
@@ -310,16 +308,18 @@ class WindowServices(QObject):
         """Open the migration dialog."""
         bridge = self._window.context.bridge
         if bridge is not None and vms:
-            named("migrate.dialog:open_migrate_dialog")(self._window, bridge, vms, kind, target)
+            import_named("features.migration.live_migration_dialog:open_migrate_dialog")(
+                self._window, bridge, vms, kind, target
+            )
 
     def import_vm(self, path: str, target: NodeId | None) -> None:
         """Open the import dialog, optionally with a path."""
         context = self._window.context
         reason = context.past_reason if context.has_lab else tr("No lab is open. Open a lab to import into.")
         if reason:
-            self._window.say(reason, "warning")
+            self._window.show_message(reason, "warning")
         else:
-            named("copies.import_dialog:open_import_dialog")(context, path, target)
+            import_named("features.vms.import_export.import_dialog:open_import_dialog")(context, path, target)
 
     def show_tab(self, ref: Ref, tab: str) -> None:
         """Select an object in the tree and open one of its tabs."""
@@ -331,22 +331,38 @@ class WindowServices(QObject):
         bridge, panes = self._window.context.bridge, self._window.panes
         if bridge is not None and panes is not None:
             tasks, events = panes.task_model.written(), panes.events.model.newest()
-            named("report.report_page:open_report")(bridge, events, tasks, self._window)
+            import_named("features.analysis.report_dialog:open_report")(bridge, events, tasks, self._window)
 
     def answer_tip(self, what: str, tip: int) -> None:
         """Run a command for a recommendation on its tab."""
-        named("load_watch.tip_answers:answer")(what, tip, self._window.context)
+        import_named("features.balancing.tips_tab:run_tip_action")(what, tip, self._window.context)
 
-    def say(self, text: str, tone: str = "info") -> None:
+    def show_message(self, text: str, tone: str = "info") -> None:
         """Show a notice: `info`, `warning` or `bad`."""
-        self._window.say(text, tone)
+        self._window.show_message(text, tone)
 
     def copy_text(self, text: str, said: str) -> None:
         """Copy text to the clipboard and confirm it."""
         QGuiApplication.clipboard().setText(text)
-        self._window.say(said)
+        self._window.show_message(said)
 
 
 def _table_files() -> str:
     """Return the file dialog filter for VM tables."""
     return tr("RVTools exports and other tables (*.xlsx *.xlsm *.xls *.csv *.txt)")
+
+
+def dropped_file(event: QDropEvent) -> str:
+    """Return the file or folder that is being dragged, or an empty string for anything else."""
+    files = [url.toLocalFile() for url in event.mimeData().urls() if url.isLocalFile()]
+    return files[0] if files else ""
+
+
+def describes_vms(path: str) -> bool:
+    """Return whether this is a folder or a file that describes virtual machines, rather than a lab or an inventory."""
+    from hvgui.exchange.recognition import FileKind, UnknownFileError, recognize_file  # noqa: PLC0415  not before it is wanted
+
+    try:
+        return recognize_file(Path(path)) is FileKind.MACHINES
+    except UnknownFileError:
+        return False  # Opening the file reports the problem.

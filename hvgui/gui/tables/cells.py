@@ -1,4 +1,4 @@
-"""Paints table cells with a single call to the model.
+"""Paints cells, and selects and drags rows, quickly enough for thousands of rows.
 
 Qt's own delegate asks the model six times per cell, each time waiting for Python's global lock, and style sheets slow
 down painting.
@@ -6,13 +6,24 @@ down painting.
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import NamedTuple, Protocol
 
-from PySide6.QtCore import QModelIndex, QPersistentModelIndex, QRect, QRectF, QSize, Qt
-from PySide6.QtGui import QColor, QFont, QIcon, QPainter
+from PySide6.QtCore import (
+    QItemSelectionModel,
+    QMimeData,
+    QModelIndex,
+    QPersistentModelIndex,
+    QPoint,
+    QRect,
+    QRectF,
+    QSize,
+    Qt,
+)
+from PySide6.QtGui import QColor, QDrag, QFont, QIcon, QPainter, QPixmap
 from PySide6.QtWidgets import QStyle, QStyledItemDelegate, QStyleOptionViewItem, QWidget
 
-from hvgui.gui.look.theme import colours
+from hvgui.gui.style.theme import colors
 
 Index = QModelIndex | QPersistentModelIndex
 
@@ -24,7 +35,7 @@ _MARGIN = 4
 _GAP = 6
 _BAR, _BAR_HEIGHT = 64, 6
 _ROW_AIR = 5
-_MOST_KEPT = 16_384
+_MAX_KEPT = 16_384
 
 
 class Cell(NamedTuple):
@@ -63,7 +74,7 @@ class CellDelegate(QStyledItemDelegate):
         cell = self._model.cell(index)
         if cell is None:
             return
-        scheme, area = colours(), option.rect
+        scheme, area = colors(), option.rect
         chosen = bool(option.state & _SELECTED)
         if chosen:
             painter.fillRect(area, QColor(scheme.selected))
@@ -98,7 +109,7 @@ class CellDelegate(QStyledItemDelegate):
 
     def _elided(self, cell: Cell, width: int, option: QStyleOptionViewItem) -> str:
         """Return the text, shortened if necessary. Results are cached, because measuring takes as long as drawing."""
-        if len(self._cut) > _MOST_KEPT or option.font != self._font:
+        if len(self._cut) > _MAX_KEPT or option.font != self._font:
             self._cut.clear()
             self._font = QFont(option.font)
         kept = self._cut.get((cell.text, width, cell.is_name))
@@ -110,7 +121,7 @@ class CellDelegate(QStyledItemDelegate):
 
 def paint_progress(painter: QPainter, area: QRectF, per_mille: int) -> None:
     """Paint a progress bar. The remaining part is outlined, so that it is visible in every scheme."""
-    scheme, filled = colours(), QRectF(area)
+    scheme, filled = colors(), QRectF(area)
     filled.setWidth(max(area.height(), area.width() * per_mille / 1000))
     radius = area.height() / 2
     painter.save()
@@ -122,3 +133,29 @@ def paint_progress(painter: QPainter, area: QRectF, per_mille: int) -> None:
     painter.setBrush(QColor(scheme.accent))
     painter.drawRoundedRect(filled, radius, radius)
     painter.restore()
+
+
+def selected_spans(selection: QItemSelectionModel) -> Iterator[tuple[QModelIndex, int, int]]:
+    """Return ranges of selected rows: their parent, the first and the last row. Ranges may overlap."""
+    for area in selection.selection():  # type: ignore[attr-defined]  # a QList, which the stub does not say
+        if area.isValid():
+            yield area.parent(), area.top(), area.bottom()
+
+
+def drag_many(view: QWidget, data: QMimeData, words: str) -> None:
+    """Start dragging with a label instead of pictures of the rows."""
+    text = view.fontMetrics().boundingRect(words).size()
+    area = QRect(0, 0, text.width() + 20, text.height() + 10)
+    picture = QPixmap(area.size() * view.devicePixelRatioF())
+    picture.setDevicePixelRatio(view.devicePixelRatioF())
+    picture.fill(view.palette().highlight().color())
+    painter = QPainter(picture)
+    painter.setFont(view.font())
+    painter.setPen(view.palette().highlightedText().color())
+    painter.drawText(area, int(Qt.AlignmentFlag.AlignCenter), words)
+    painter.end()
+    drag = QDrag(view)
+    drag.setMimeData(data)
+    drag.setPixmap(picture)
+    drag.setHotSpot(QPoint(-8, -8))
+    drag.exec(Qt.DropAction.MoveAction | Qt.DropAction.CopyAction, Qt.DropAction.MoveAction)

@@ -4,18 +4,18 @@ from __future__ import annotations
 
 import re
 
-from hvgui.cluster.nodes import Node
-from hvgui.cluster.releases import system_of
-from hvgui.cluster.tasks import TaskState
-from hvgui.cluster.units import format_bytes
-from hvgui.gui.look.translate import tr
+from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.tasks import TaskState
+from hvgui.cluster.rules.versions import system_of
+from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.model.cluster_view import ClusterView
-from hvgui.gui.model.figures import figure, percent, rate_or_dash
-from hvgui.gui.model.inventory_order import name_key
-from hvgui.gui.model.node_labels import node_look, node_state
+from hvgui.gui.model.labels.failover import place_of
+from hvgui.gui.model.labels.nodes import node_look, node_state
+from hvgui.gui.model.labels.states import metric_value, percent, rate_or_dash
 from hvgui.gui.model.objects import Ref, node_ref
-from hvgui.gui.model.place_labels import place_of
-from hvgui.gui.tables.column import Column, LiveNumber, Number, TableKind
+from hvgui.gui.model.tree import name_key
+from hvgui.gui.style.translate import tr
+from hvgui.gui.tables.table_model import Column, LiveNumber, Number, TableKind
 
 
 def _state_tint(_view: ClusterView, node: Node) -> str:
@@ -26,7 +26,9 @@ def _state_tint(_view: ClusterView, node: Node) -> str:
 def node_cpu(view: ClusterView, ref: Ref) -> float:
     """Return the share of the node's processors in use, 0..1, or -1 if unknown."""
     return (
-        figure(getattr(view.sample, "node_cpu_share", None), ref.number) if view.cluster.nodes[ref.node].is_up else -1.0
+        metric_value(getattr(view.sample, "node_cpu_share", None), ref.number)
+        if view.cluster.nodes[ref.node].is_up
+        else -1.0
     )
 
 
@@ -53,11 +55,13 @@ def _release(view: ClusterView, node: Node) -> str:
 
 
 def _sent(view: ClusterView, node: Node) -> float:
-    return figure(getattr(view.sample, "node_sent_bytes_per_second", None), node.id) if node.has_power else -1.0
+    return metric_value(getattr(view.sample, "node_sent_bytes_per_second", None), node.id) if node.has_power else -1.0
 
 
 def _received(view: ClusterView, node: Node) -> float:
-    return figure(getattr(view.sample, "node_received_bytes_per_second", None), node.id) if node.has_power else -1.0
+    return (
+        metric_value(getattr(view.sample, "node_received_bytes_per_second", None), node.id) if node.has_power else -1.0
+    )
 
 
 def _migrations(view: ClusterView, node: Node) -> int | None:

@@ -7,12 +7,11 @@ from typing import Any
 
 from PySide6.QtCore import QMimeData, QObject
 
-from hvgui.gui.look.translate import counted
 from hvgui.gui.model.cluster_view import ClusterView, Refresh
 from hvgui.gui.model.objects import Kind, Ref, record_of, vm_ref
-from hvgui.gui.tables.column import TableKind
-from hvgui.gui.tables.inventory_model import vms_as_mime
-from hvgui.gui.tables.table import TableModel
+from hvgui.gui.style.translate import counted
+from hvgui.gui.tables.table_model import TableKind, TableModel
+from hvgui.gui.tables.tree_model import vms_as_mime
 
 Scope = Callable[[ClusterView], Iterable[Ref]]
 _VM = Kind.VM

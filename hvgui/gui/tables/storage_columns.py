@@ -1,30 +1,51 @@
-"""The columns of the tables of LUNs, Cluster Shared Volumes and detached disks."""
+"""The columns of the tables of LUNs, Cluster Shared Volumes, a VM's disks and detached disks."""
 
 from __future__ import annotations
 
 from hvgui.cluster.labels import label
-from hvgui.cluster.storage import Lun, Volume
-from hvgui.cluster.units import format_bytes
-from hvgui.gui.look.translate import tr
+from hvgui.cluster.records.storage import Lun, VirtualDisk, Volume
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.guests import bus_order, disk_at
+from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.model.cluster_view import ClusterView
-from hvgui.gui.model.figures import count_or_dash, figure, percent
-from hvgui.gui.model.inventory_order import name_key
-from hvgui.gui.model.place_labels import place_of
-from hvgui.gui.model.storage_labels import (
-    coordinator_words,
+from hvgui.gui.model.labels.failover import place_of
+from hvgui.gui.model.labels.states import count_or_dash, metric_value, percent
+from hvgui.gui.model.labels.storage import (
+    coordinator_text,
+    disk_text,
     lun_path,
-    lun_words,
-    place_words,
-    use_words,
-    words_of_volumes,
+    lun_text,
+    place_text,
+    use_text,
+    volumes_text,
 )
-from hvgui.gui.model.wording import node_name
-from hvgui.gui.tables.column import Column, LiveNumber, Number, TableKind
-from hvgui.requests.problems import capitalized
+from hvgui.gui.model.labels.vms import node_name
+from hvgui.gui.model.tree import name_key
+from hvgui.gui.style.translate import tr
+from hvgui.gui.tables.table_model import Column, LiveNumber, Number, TableKind
+from hvgui.requests.checks.disk_plan import in_words
+from hvgui.requests.core.problems import capitalized
+
+FILE_TABLE = TableKind(
+    id="detached disks",
+    rows="Detached disks",
+    columns=(
+        Column("name", "Name", lambda _, file: file.disk.name, 20, icon=lambda *_: ("device-floppy", "muted")),
+        Column("kind", "Type", lambda _, file: tr(capitalized(label(file.disk.kind)))),
+        Number("size", "Size", lambda _, file: file.disk.size_bytes, 9, format_bytes),
+        Number("file", "File size", lambda _, file: file.disk.file_bytes, 9, format_bytes),
+        Column("place", "Stored on", lambda view, file: place_text(view.cluster, file.disk), 14),
+        Column("vm", "Last used by", lambda _, file: file.last_vm, 14),
+        Column("path", "Path", lambda _, file: file.disk.path, 40),
+    ),
+    empty="No detached disks. All virtual disk files are attached to virtual machines.",
+)
+
+_Attached = tuple[VirtualMachine, VirtualDisk]
 
 
 def _lun_tone(view: ClusterView, lun: Lun) -> str:
-    return lun_words(view.cluster, lun)[1]
+    return lun_text(view.cluster, lun)[1]
 
 
 def _lun_icon(view: ClusterView, lun: Lun) -> tuple[str, str]:
@@ -43,8 +64,8 @@ LUN_TABLE = TableKind(
     rows="Disks",
     columns=(
         Column("name", "Name", lambda _, lun: lun.name, 16, order=name_key, icon=_lun_icon),
-        Column("state", "State", lambda view, lun: lun_words(view.cluster, lun)[0], 9, tint=_lun_tone),
-        Column("use", "Assigned to", lambda _, lun: use_words(lun), 22),
+        Column("state", "State", lambda view, lun: lun_text(view.cluster, lun)[0], 9, tint=_lun_tone),
+        Column("use", "Assigned to", lambda _, lun: use_text(lun), 22),
         Column("drive", "Path", lambda view, lun: lun_path(view.cluster, lun), 10, is_name=True),
         Column(
             "owner", "Owner node", lambda view, lun: None if lun.owner is None else node_name(view.cluster, lun.owner)
@@ -54,7 +75,11 @@ LUN_TABLE = TableKind(
         Column("site", "Site and rack", lambda view, lun: place_of(view.cluster.sans[lun.san]), 16, shown=False),
         Column("paths", "Presented to", _lun_paths, 15),
         LiveNumber(
-            "iops", "IOPS", lambda view, lun: figure(getattr(view.sample, "lun_iops", None), lun.id), 8, count_or_dash
+            "iops",
+            "IOPS",
+            lambda view, lun: metric_value(getattr(view.sample, "lun_iops", None), lun.id),
+            8,
+            count_or_dash,
         ),
     ),
     empty="No disks.",
@@ -62,7 +87,7 @@ LUN_TABLE = TableKind(
 
 
 def _volume_tone(view: ClusterView, volume: Volume) -> str:
-    return view.of_hardware(words_of_volumes)[volume.id][1]
+    return view.of_hardware(volumes_text)[volume.id][1]
 
 
 def _volume_icon(view: ClusterView, volume: Volume) -> tuple[str, str]:
@@ -83,17 +108,17 @@ VOLUME_TABLE = TableKind(
         Column(
             "state",
             "State",
-            lambda view, volume: view.of_hardware(words_of_volumes)[volume.id][0],
+            lambda view, volume: view.of_hardware(volumes_text)[volume.id][0],
             14,
             tint=_volume_tone,
         ),
-        Column("coordinator", "Coordinator", lambda view, volume: coordinator_words(view.cluster, volume), 14),
+        Column("coordinator", "Coordinator", lambda view, volume: coordinator_text(view.cluster, volume), 14),
         Number("size", "Capacity", lambda _, volume: volume.size_bytes, 10, format_bytes),
         LiveNumber("free", "Free", _volume_free, 15, lambda free: f"{format_bytes(free[0])} ({percent(free[1])})"),
         LiveNumber(
             "iops",
             "IOPS",
-            lambda view, volume: figure(getattr(view.sample, "volume_iops", None), volume.id),
+            lambda view, volume: metric_value(getattr(view.sample, "volume_iops", None), volume.id),
             8,
             count_or_dash,
         ),
@@ -102,17 +127,56 @@ VOLUME_TABLE = TableKind(
     empty="This cluster has no Cluster Shared Volumes.",
 )
 
-FILE_TABLE = TableKind(
-    id="detached disks",
-    rows="Detached disks",
+
+def _access(view: ClusterView, attached: _Attached) -> tuple[str, str]:
+    return disk_text(view.cluster, attached[0].owner, attached[1])
+
+
+def _icon(view: ClusterView, attached: _Attached) -> tuple[str, str]:
+    return "device-floppy", _access_tint(view, attached) or "text"
+
+
+def _access_tint(view: ClusterView, attached: _Attached) -> str:
+    tone = _access(view, attached)[1]
+    return "" if tone == "good" else tone
+
+
+def _kind(_view: ClusterView, attached: _Attached) -> str:
+    kind = tr(capitalized(label(attached[1].kind)))
+    return tr("{kind}, shared", kind=kind) if attached[1].shared else kind
+
+
+def _letters(_view: ClusterView, attached: _Attached) -> str:
+    seen = disk_at(attached[0], attached[1].slot)
+    if seen is None:
+        return ""
+    if seen.contents.style is None:
+        return tr("Not initialized")
+    found = [f"{part.letter}:" if part.letter else part.mount_path for part in seen.contents.partitions]
+    return ", ".join(one for one in found if one)
+
+
+DISK_TABLE = TableKind(
+    id="disks",
+    rows="Disks",
     columns=(
-        Column("name", "Name", lambda _, file: file.disk.name, 20, icon=lambda *_: ("device-floppy", "muted")),
-        Column("kind", "Type", lambda _, file: tr(capitalized(label(file.disk.kind)))),
-        Number("size", "Size", lambda _, file: file.disk.size_bytes, 9, format_bytes),
-        Number("file", "File size", lambda _, file: file.disk.file_bytes, 9, format_bytes),
-        Column("place", "Stored on", lambda view, file: place_words(view.cluster, file.disk), 14),
-        Column("vm", "Last used by", lambda _, file: file.last_vm, 14),
-        Column("path", "Path", lambda _, file: file.disk.path, 40),
+        Column("name", "Name", lambda _, row: row[1].name, 20, icon=_icon),
+        Column("slot", "Location", lambda _, row: row[1].slot, 11, in_words, bus_order),
+        Column("kind", "Type", _kind),
+        Number("size", "Size", lambda _, row: row[1].size_bytes, 9, format_bytes),
+        LiveNumber(
+            "file",
+            "File size",
+            lambda _, row: row[1].file_bytes,
+            9,
+            lambda size: format_bytes(size) if size else "–",
+            explanation="The current size of the disk's file",
+        ),
+        Column("place", "Stored on", lambda view, row: place_text(view.cluster, row[1]), 14),
+        Column("access", "Access", lambda view, row: _access(view, row)[0], 11, tint=_access_tint),
+        Column("letters", "In the guest", _letters, 14),
+        Column("path", "Path", lambda _, row: row[1].path, 40),
     ),
-    empty="No detached disks. All virtual disk files are attached to virtual machines.",
+    sorted_by=1,
+    empty="This VM has no disks.",
 )

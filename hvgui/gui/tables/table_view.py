@@ -1,11 +1,11 @@
-"""The view of every table: remembers columns, sorting and widths, reports the selection, and copies rows as text."""
+"""The view of every table, and lists that keep the newest row at the top."""
 
 from __future__ import annotations
 
 from collections.abc import Hashable, Iterable, Iterator
 from typing import Any
 
-from PySide6.QtCore import QItemSelection, QItemSelectionModel, QModelIndex, QPoint, Qt, Signal
+from PySide6.QtCore import QEvent, QItemSelection, QItemSelectionModel, QModelIndex, QObject, QPoint, Qt, Signal
 from PySide6.QtGui import (
     QAction,
     QContextMenuEvent,
@@ -16,22 +16,32 @@ from PySide6.QtGui import (
     QResizeEvent,
     QShowEvent,
 )
-from PySide6.QtWidgets import QAbstractItemView, QHeaderView, QMenu, QStyledItemDelegate, QTreeView, QWidget
+from PySide6.QtWidgets import (
+    QAbstractItemView,
+    QHBoxLayout,
+    QHeaderView,
+    QLineEdit,
+    QMenu,
+    QStyledItemDelegate,
+    QToolButton,
+    QTreeView,
+    QWidget,
+)
 
-from hvgui.gui.look.focus_line import paint_focus_line
-from hvgui.gui.look.settings import remember, remembered_bytes, remembered_flag, written_together
-from hvgui.gui.look.translate import tr
-from hvgui.gui.tables.cells import CellDelegate
-from hvgui.gui.tables.chosen_rows import chosen_spans, drag_many
-from hvgui.gui.tables.column import Column
-from hvgui.gui.tables.table import TableModel
+from hvgui.gui.style.accessibility import keep_space, paint_focus_line
+from hvgui.gui.style.settings import remember, remembered_bytes, remembered_flag, written_together
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.tables.cells import CellDelegate, drag_many, selected_spans
+from hvgui.gui.tables.table_model import Column, TableKind, TableModel
 
 _ASCENDING = Qt.SortOrder.AscendingOrder
-_MOST_MEASURED = 40
+_MAX_MEASURED = 40
 """Number of rows that determine the initial column widths."""
 _AROUND_TEXT = 12
 _ICON = 22
 _NOTHING_STANDS = int(Qt.AlignmentFlag.AlignHCenter | Qt.AlignmentFlag.AlignTop | Qt.TextFlag.TextWordWrap)
+
+_FILTER_LETTERS = 24
 
 
 class TableView(QTreeView):
@@ -102,7 +112,7 @@ class TableView(QTreeView):
 
     def chosen_rows(self) -> tuple[Any, ...]:
         """The selected rows in their order."""
-        rows, spans = self._model.rows, chosen_spans(self.selectionModel())
+        rows, spans = self._model.rows, selected_spans(self.selectionModel())
         numbers = sorted({number for _, first, last in spans for number in range(first, last + 1)})
         return tuple(rows[number] for number in numbers if number < len(rows))
 
@@ -244,7 +254,7 @@ class TableView(QTreeView):
                     room -= more
 
     def _wanted_width(self, column: int) -> int:
-        cells = [self._model.cell(self._model.index(row, column)) for row in range(_MOST_MEASURED)]
+        cells = [self._model.cell(self._model.index(row, column)) for row in range(_MAX_MEASURED)]
         measured = self.fontMetrics().horizontalAdvance
         return max(
             (measured(one.text) + _AROUND_TEXT + _ICON * (one.icon is not None) for one in cells if one is not None),
@@ -266,3 +276,120 @@ class TableView(QTreeView):
     def _toggle_column(self, action: QAction) -> None:
         self.setColumnHidden(action.data(), not action.isChecked())
         self.keep_settings()
+
+
+class NewestFirst(TableModel):
+    """Subclasses define the order of rows (`newest`), and report new ones (`add_on_top`, `note_new`)."""
+
+    waiting_changed = Signal()
+
+    def __init__(self, kind: TableKind, world: Any = None, parent: QObject | None = None) -> None:
+        super().__init__(kind, world, parent)
+        self._held: list[Any] | None = None
+        """The order when the user started using the list, or None if it isn't in use."""
+        self.waiting = 0
+        """New rows that aren't shown yet."""
+
+    def newest(self) -> Iterable[Any]:
+        """Return all rows from the top."""
+        return reversed(self.known.values())
+
+    def source(self) -> Iterable[Any]:
+        return self.newest() if self._held is None else self._held
+
+    @property
+    def is_held(self) -> bool:
+        """Whether new rows are waiting."""
+        return self._held is not None
+
+    def hold(self, held: bool) -> None:
+        """Keep the rows in place while the user points at one or has scrolled down."""
+        if held is self.is_held:
+            return
+        self._held = list(self.newest()) if held else None
+        if not held:
+            self._wait_for(0)
+            self.rearrange()
+
+    def reset(self) -> None:
+        """Show entirely different rows."""
+        if self._held is not None:
+            self._held = list(self.newest())
+        self._wait_for(0)
+        super().reset()
+
+    def add_on_top(self, rows: Iterable[Any]) -> None:
+        """Add new rows, given oldest first."""
+        added = self._by_key(rows)
+        self.known.update(added)
+        fresh = [row for row in reversed(added.values()) if not self.is_filtered or self.passes(row)]
+        if not fresh:
+            return
+        if self._held is not None:
+            self._wait_for(self.waiting + len(fresh))
+            return
+        self.beginInsertRows(QModelIndex(), 0, len(fresh) - 1)
+        self._rows[:0] = fresh
+        self._numbers = None
+        self.endInsertRows()
+
+    def note_new(self, count: int) -> None:
+        """Report the number of new rows that aren't shown yet."""
+        if self.is_held and count:
+            self._wait_for(self.waiting + count)
+
+    def _wait_for(self, count: int) -> None:
+        if count != self.waiting:
+            self.waiting = count
+            self.waiting_changed.emit()
+
+
+class ListTools(QWidget):
+    """Shows the number of new rows and the filter beside the title of a list."""
+
+    def __init__(self, view: TableView, model: NewestFirst, hint: str, name: str) -> None:
+        super().__init__()
+        self.setObjectName(f"{name} tools")
+        self._view, self._model = view, model
+        self._is_pointed_at = False
+        self.news = QToolButton(self)
+        self.news.setObjectName(f"new {name}")
+        self.news.setProperty("role", "command")
+        self.news.setToolTip(tr("Shows new items at the top of the list"))
+        self.news.clicked.connect(self.show_newest)
+        self.news.hide()
+        keep_space(self.news)
+        self.search = QLineEdit(self)
+        self.search.setObjectName(f"{name} filter")
+        self.search.setPlaceholderText(hint)
+        self.search.setAccessibleName(hint)
+        self.search.setClearButtonEnabled(True)
+        self.search.setFixedWidth(_FILTER_LETTERS * self.search.fontMetrics().averageCharWidth() + 24)
+        self.row = QHBoxLayout(self)
+        self.row.setContentsMargins(0, 3, 0, 3)
+        self.row.setSpacing(8)
+        self.row.addWidget(self.news)
+        self.row.addWidget(self.search)
+        model.waiting_changed.connect(self._say_waiting)
+        view.viewport().installEventFilter(self)
+        view.verticalScrollBar().valueChanged.connect(self._judge)
+
+    def show_newest(self) -> None:
+        """Scroll to the top and show the new rows."""
+        self._is_pointed_at = False
+        self._view.scrollToTop()
+        self._judge()
+
+    def eventFilter(self, watched: QObject, event: QEvent) -> bool:
+        """Notice when the mouse enters or leaves the list."""
+        if event.type() in (QEvent.Type.Enter, QEvent.Type.Leave):
+            self._is_pointed_at = event.type() is QEvent.Type.Enter
+            self._judge()
+        return super().eventFilter(watched, event)
+
+    def _judge(self, _value: int = 0) -> None:
+        self._model.hold(self._is_pointed_at or self._view.verticalScrollBar().value() > 0)
+
+    def _say_waiting(self) -> None:
+        self.news.setText(counted(self._model.waiting, "{count} new", "{count} new"))
+        self.news.setVisible(self._model.waiting > 0)

@@ -2,22 +2,27 @@
 
 from __future__ import annotations
 
-from hvgui.cluster.dynamic_memory import is_dynamic, memory_status, pressure
-from hvgui.cluster.machines import VirtualMachine, VmState
-from hvgui.cluster.units import format_bytes
-from hvgui.gui.look.translate import tr
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.dynamic_memory import is_dynamic, memory_status, pressure
+from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.model.cluster_view import ClusterView
-from hvgui.gui.model.failover_labels import priority_of
-from hvgui.gui.model.figures import figure, percent, size_or_dash
-from hvgui.gui.model.identity_labels import conflict_in_short
-from hvgui.gui.model.inventory_order import name_key
-from hvgui.gui.model.place_labels import site_words
-from hvgui.gui.model.release_labels import version_words
-from hvgui.gui.model.resiliency_labels import vm_on_isolated_node
-from hvgui.gui.model.states import MEMORY_STATES
-from hvgui.gui.model.switch_labels import connections_of
-from hvgui.gui.model.wording import is_pending, node_name, shows_unmonitored, uptime, vm_doing, vm_icon, vm_status
-from hvgui.gui.tables.column import Column, LiveNumber, Number, TableKind
+from hvgui.gui.model.labels.failover import priority_of, site_text, vm_on_isolated_node
+from hvgui.gui.model.labels.network import connections_of
+from hvgui.gui.model.labels.releases import version_text
+from hvgui.gui.model.labels.states import MEMORY_STATES, metric_value, percent, size_or_dash
+from hvgui.gui.model.labels.vms import (
+    conflict_in_short,
+    is_pending,
+    node_name,
+    shows_unmonitored,
+    uptime,
+    vm_activity,
+    vm_icon,
+    vm_status,
+)
+from hvgui.gui.model.tree import name_key
+from hvgui.gui.style.translate import tr
+from hvgui.gui.tables.table_model import Column, LiveNumber, Number, TableKind
 
 
 def _state_tint(view: ClusterView, vm: VirtualMachine) -> str:
@@ -30,7 +35,7 @@ def _state_tint(view: ClusterView, vm: VirtualMachine) -> str:
 
 def _sampled(view: ClusterView, vm: VirtualMachine, column: str) -> float | None:
     """Return a measurement from the latest sample, or None if the VM isn't running."""
-    return figure(getattr(view.sample, column, None), vm.id) if vm.state.holds_memory else None
+    return metric_value(getattr(view.sample, column, None), vm.id) if vm.state.holds_memory else None
 
 
 def _demand(view: ClusterView, vm: VirtualMachine) -> float | None:
@@ -99,7 +104,7 @@ VM_TABLE = TableKind(
             "doing",
             "Status",
             lambda view, vm: (
-                vm_doing(view, vm) or vm_on_isolated_node(view.cluster, vm) or conflict_in_short(view.cluster, vm)
+                vm_activity(view, vm) or vm_on_isolated_node(view.cluster, vm) or conflict_in_short(view.cluster, vm)
             ),
             24,
             explanation="The task in progress, with its progress, or the reason why the virtual machine is waiting.",
@@ -138,7 +143,7 @@ VM_TABLE = TableKind(
             "startup", "Startup memory", lambda _, vm: vm.memory.settings.startup_bytes, 14, format_bytes, shown=False
         ),
         Column("storage", "Storage", storage_of, 16, shown=False),
-        Column("site", "Site and rack", lambda view, vm: site_words(view.cluster, vm), 16, shown=False),
+        Column("site", "Site and rack", lambda view, vm: site_text(view.cluster, vm), 16, shown=False),
         Column("switch", "Virtual switch", lambda view, vm: connections_of(view.cluster, vm), 22, shown=False),
         Column("clients", "Clients", lambda _, vm: clients_of(vm), 22, shown=False),
         Column("priority", "Priority", lambda _, vm: vm, 10, priority_of, lambda vm: int(vm.priority), shown=False),
@@ -147,7 +152,7 @@ VM_TABLE = TableKind(
         Column(
             "version",
             "Configuration version",
-            lambda view, vm: version_words(view.cluster, vm),
+            lambda view, vm: version_text(view.cluster, vm),
             20,
             order=lambda text: float(text or 0),
             shown=False,

@@ -2,9 +2,8 @@
 
 from __future__ import annotations
 
-from hvgui.gui.commands.command import Command
-from hvgui.gui.commands.menus import VM, VM_MENU
-from hvgui.gui.commands.opens import Place, opens, the_vms
+from hvgui.gui.commands.command import VM, VM_MENU, Command
+from hvgui.gui.commands.opens import OpenMode, opens, the_vms
 
 COMMANDS = (
     Command(
@@ -14,7 +13,7 @@ COMMANDS = (
         VM,
         "adjustments",
         "Alt+Return",
-        run=opens("vm_settings.opening:open_settings", the_vms, place=Place.BESIDE),
+        run=opens("vm_settings.window:open_settings", the_vms, place=OpenMode.BESIDE),
         explanation="Changes the hardware and management settings of the selected virtual machines.",
     ),
 )

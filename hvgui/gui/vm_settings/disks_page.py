@@ -7,24 +7,21 @@ from collections.abc import Iterator
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.machines import VirtualMachine
-from hvgui.cluster.storage import VirtualDisk
-from hvgui.cluster.units import format_bytes
-from hvgui.gui.disks.commands import COMMANDS
-from hvgui.gui.disks.slot_grid import SlotGrid
-from hvgui.gui.kit.fields import number, tick
-from hvgui.gui.kit.wrapped_label import Words
-from hvgui.gui.look.translate import counted, tr
-from hvgui.gui.model.storage_labels import place_words
-from hvgui.gui.vm_settings.cards import Row
-from hvgui.gui.vm_settings.chosen_vms import ChosenVms
-from hvgui.gui.vm_settings.command_buttons import CommandButtons, by_id
-from hvgui.gui.vm_settings.page import SettingsPage
-from hvgui.gui.vm_settings.setting import Setting
-from hvgui.requests.disk_places import in_words
-from hvgui.requests.disks import AddController, RemoveController, RemoveDisk
-from hvgui.requests.problems import blockers
-from hvgui.requests.request import Request
+from hvgui.cluster.records.storage import VirtualDisk
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.values.units import format_bytes
+from hvgui.gui.features.storage.disks.commands import COMMANDS
+from hvgui.gui.features.storage.disks.controller_grid import SlotGrid
+from hvgui.gui.model.labels.storage import place_text
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.vm_settings.page import CommandButtons, Row, SettingsPage, by_id
+from hvgui.gui.vm_settings.setting import SelectedVms, Setting
+from hvgui.gui.widgets.controls import Explanation
+from hvgui.gui.widgets.forms.fields import check_box, number
+from hvgui.requests.checks.disk_plan import in_words
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.core.request import Request
+from hvgui.requests.storage.disks import AddController, RemoveController, RemoveDisk
 
 
 def disks_line(cluster: Cluster, vm: VirtualMachine) -> str:
@@ -37,7 +34,7 @@ def disks_line(cluster: Cluster, vm: VirtualMachine) -> str:
 class AttachedDisksPage(SettingsPage):
     """The disks of one VM."""
 
-    def __init__(self, subject: ChosenVms) -> None:
+    def __init__(self, subject: SelectedVms) -> None:
         self.grid: SlotGrid | None = None
         super().__init__(subject, tr("Controllers and disks"), "vm disks")
         self.removals: dict[str, tuple[VirtualDisk, Setting[bool]]] = {}
@@ -55,9 +52,9 @@ class AttachedDisksPage(SettingsPage):
         self.removals = {in_words(disk.slot): (disk, self._removal(disk)) for disk in vm.disks}
         buttons = CommandButtons(self.subject, by_id(COMMANDS, "vm.add-disk", "vm.disk-management"))
         rows: list[Row] = [setting for _, setting in self.removals.values()]
-        self.card(tr("Disks"), *(rows or [Words(tr("This VM has no disks."))]), buttons)
+        self.card(tr("Disks"), *(rows or [Explanation(tr("This VM has no disks."))]), buttons)
         self.controllers = Setting(
-            number("scsi controllers", tr("&SCSI controllers"), 1, (0, 4), gray=self.subject.fixed),
+            number("scsi controllers", tr("&SCSI controllers"), 1, (0, 4), disabled_reason=self.subject.fixed),
             tr("SCSI controllers"),
             lambda one: one.scsi_controller_count,
             write=str,
@@ -82,14 +79,14 @@ class AttachedDisksPage(SettingsPage):
             return str(found[0]) if found else ""
 
         def note() -> str:
-            place = place_words(self.subject.cluster, disk)
+            place = place_text(self.subject.cluster, disk)
             words = tr(
                 "{size} on {place}, {slot}", size=format_bytes(disk.size_bytes), place=place, slot=in_words(slot)
             )
             return f"{words}. {fixed()}".rstrip(" ")
 
         return Setting(
-            tick(f"remove {in_words(slot)}".lower(), tr("Remove"), False, gray=fixed),
+            check_box(f"remove {in_words(slot)}".lower(), tr("Remove"), False, disabled_reason=fixed),
             tr("{disk} removed", disk=disk.name),
             lambda _: False,
             note=note,

@@ -5,20 +5,19 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.ids import NodeId
-from hvgui.cluster.machines import Failback, FailoverPolicy, Priority, VirtualMachine
-from hvgui.cluster.vm_settings import MoveType
-from hvgui.gui.kit.choices import Choice
-from hvgui.gui.kit.fields import choice, decimal, number, options, text, tick
-from hvgui.gui.kit.owner_list import node_ticks
-from hvgui.gui.kit.wrapped_label import Words
-from hvgui.gui.look.translate import counted, tr
-from hvgui.gui.model.failover_labels import FAILBACKS, default_failures, priority_of
-from hvgui.gui.vm_settings.chosen_vms import ChosenVms
+from hvgui.cluster.records.vm_settings import MoveType
+from hvgui.cluster.records.vms import Failback, FailoverPolicy, Priority, VirtualMachine
+from hvgui.cluster.values.ids import NodeId
+from hvgui.gui.model.labels.failover import FAILBACKS, default_failures, priority_of
+from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.vm_settings.page import SettingsPage
-from hvgui.gui.vm_settings.setting import Setting
-from hvgui.requests.failover_policy import SetFailoverPolicy, SetMoveType, SetOwners
-from hvgui.requests.request import Request
+from hvgui.gui.vm_settings.setting import SelectedVms, Setting
+from hvgui.gui.widgets.controls import Explanation
+from hvgui.gui.widgets.forms.choices import Choice
+from hvgui.gui.widgets.forms.fields import check_box, choice, decimal, number, options, text
+from hvgui.gui.widgets.forms.lists import node_check_list
+from hvgui.requests.core.request import Request
+from hvgui.requests.failover.failover_policy import SetFailoverPolicy, SetMoveType, SetOwners
 
 _PRIORITIES = {Priority.HIGH: "High", Priority.MEDIUM: "Medium", Priority.LOW: "Low"}
 _OWNERS_HEIGHT = 120
@@ -38,7 +37,7 @@ def failover_line(cluster: Cluster, vm: VirtualMachine) -> str:
 class FailoverPage(SettingsPage):
     """The settings of the tabs General, Failover and Advanced Policies in Failover Cluster Manager."""
 
-    def __init__(self, subject: ChosenVms) -> None:
+    def __init__(self, subject: SelectedVms) -> None:
         super().__init__(subject, tr("Failover"), "vm properties")
         self._everybody = tuple(subject.cluster.nodes)
         self._general()
@@ -58,12 +57,14 @@ class FailoverPage(SettingsPage):
 
     def _general(self) -> None:
         cluster = self.subject.cluster
-        preferred = node_ticks("preferred owners", tr("Preferred owners"), cluster, self._preferred(), ordered=True)
-        preferred.details["gray"] = self._lone
+        preferred = node_check_list(
+            "preferred owners", tr("Preferred owners"), cluster, self._preferred(), ordered=True
+        )
+        preferred.details["disabled_reason"] = self._lone
         preferred.control.setMaximumHeight(_OWNERS_HEIGHT)
         self.preferred = Setting(preferred, tr("preferred owners"), lambda vm: vm.preferred_owners)
         self.auto_start = Setting(
-            tick("auto start", tr("A&uto start"), True, gray=self._lone),
+            check_box("auto start", tr("A&uto start"), True, disabled_reason=self._lone),
             tr("auto start"),
             lambda vm: vm.priority is not Priority.NO_AUTO_START,
             note=tr("The cluster restarts it after a failure."),
@@ -75,16 +76,16 @@ class FailoverPage(SettingsPage):
                 tr("P&riority"),
                 Priority.MEDIUM,
                 {one: tr(title) for one, title in _PRIORITIES.items()},
-                gray=self._unless(lambda: "" if self.auto_start.of(self.subject.first) else no_start),
+                disabled_reason=self._unless(lambda: "" if self.auto_start.of(self.subject.first) else no_start),
             ),
             tr("priority"),
             lambda vm: vm.priority if vm.priority is not Priority.NO_AUTO_START else Priority.MEDIUM,
             note=tr("VMs with high priority are placed and started first."),
         )
-        order = Words(tr("Preferred owners, the most preferred first"), role="")
+        order = Explanation(tr("Preferred owners, the most preferred first"), role="")
         self.card(
             tr("General"),
-            Words(self._lone, name="not clustered"),
+            Explanation(self._lone, name="not clustered"),
             order,
             self.preferred,
             self.auto_start,
@@ -97,7 +98,9 @@ class FailoverPage(SettingsPage):
     def _failures(self) -> None:
         usual = default_failures(self.subject.cluster)
         self.is_usual = Setting(
-            tick("usual failures", tr("Use the default: number of nodes &minus one"), True, gray=self._lone),
+            check_box(
+                "usual failures", tr("Use the default: number of nodes &minus one"), True, disabled_reason=self._lone
+            ),
             tr("maximum failures"),
             lambda vm: vm.failover.most_failures is None,
             note=tr("Currently {count}", count=usual),
@@ -109,14 +112,14 @@ class FailoverPage(SettingsPage):
                 tr("Ma&ximum failures"),
                 usual,
                 (0, 1_000_000),
-                gray=self._unless(lambda: given if self.is_usual.of(self.subject.first) else ""),
+                disabled_reason=self._unless(lambda: given if self.is_usual.of(self.subject.first) else ""),
             ),
             tr("maximum failures"),
             lambda vm: usual if vm.failover.most_failures is None else vm.failover.most_failures,
             note=tr("in the specified period. After that, the VM is left in the failed state."),
         )
         self.period = Setting(
-            decimal("period", tr("P&eriod"), 6.0, (0.1, 10_000.0), unit=tr("hours"), gray=self._lone),
+            decimal("period", tr("P&eriod"), 6.0, (0.1, 10_000.0), unit=tr("hours"), disabled_reason=self._lone),
             tr("period"),
             lambda vm: vm.failover.period_hours,
             write=lambda value: tr("{hours} hours", hours=f"{value:g}"),
@@ -126,7 +129,7 @@ class FailoverPage(SettingsPage):
     def _failback(self) -> None:
         kinds = [Choice(kind, tr(words)) for kind, words in FAILBACKS.items()]
         self.failback = Setting(
-            options("failback", "", Failback.PREVENT, kinds, gray=self._lone),
+            options("failback", "", Failback.PREVENT, kinds, disabled_reason=self._lone),
             tr("failback"),
             lambda vm: vm.failover.failback,
             note=tr("The VM moves back to its most preferred owner when that node is available again."),
@@ -136,15 +139,15 @@ class FailoverPage(SettingsPage):
             by_hours = self.failback.of(self.subject.first) is Failback.BETWEEN_HOURS
             return "" if by_hours else tr("To set hours, select failback between hours first.")
 
-        gray = self._unless(no_hours)
+        disabled_reason = self._unless(no_hours)
         self.first = Setting(
-            number("from hour", tr("From hour"), 0, (0, 23), gray=gray),
+            number("from hour", tr("From hour"), 0, (0, 23), disabled_reason=disabled_reason),
             tr("first hour of failback"),
             lambda vm: vm.failover.from_hour,
             note=tr("On the clock of this lab"),
         )
         self.last = Setting(
-            number("to hour", tr("To hour"), 0, (0, 23), gray=gray),
+            number("to hour", tr("To hour"), 0, (0, 23), disabled_reason=disabled_reason),
             tr("last hour of failback"),
             lambda vm: vm.failover.to_hour,
         )
@@ -153,8 +156,8 @@ class FailoverPage(SettingsPage):
     def _advanced(self) -> None:
         cluster, everybody = self.subject.cluster, self._everybody
         has_drain = cluster.profile.features.drain
-        possible = node_ticks("possible owners", tr("Possible owners"), cluster, everybody)
-        possible.details["gray"] = self._lone
+        possible = node_check_list("possible owners", tr("Possible owners"), cluster, everybody)
+        possible.details["disabled_reason"] = self._lone
         possible.control.setMaximumHeight(_OWNERS_HEIGHT)
         self.possible = Setting(
             possible,
@@ -167,14 +170,22 @@ class FailoverPage(SettingsPage):
                 tr("A&nti-affinity classes"),
                 "",
                 example=tr("domain controllers, web farm"),
-                gray=self._lone,
+                disabled_reason=self._lone,
             ),
             tr("anti-affinity classes"),
             lambda vm: ", ".join(vm.anti_affinity),
             note=tr("The cluster tries to keep VMs with a common class on different nodes."),
         )
         self.delay = Setting(
-            decimal("start delay", tr("Start &delay"), 0.0, (0.0, 86_400.0), decimals=0, unit=tr("s"), gray=self._lone),
+            decimal(
+                "start delay",
+                tr("Start &delay"),
+                0.0,
+                (0.0, 86_400.0),
+                decimals=0,
+                unit=tr("s"),
+                disabled_reason=self._lone,
+            ),
             tr("start delay"),
             lambda vm: vm.start_delay_seconds,
             note=tr("After a failover")
@@ -189,13 +200,13 @@ class FailoverPage(SettingsPage):
                 tr("Move t&ype"),
                 MoveType.LIVE,
                 {MoveType.LIVE: tr("Live migration"), MoveType.QUICK: tr("Quick migration")},
-                gray=self._unless(lambda: no_type),
+                disabled_reason=self._unless(lambda: no_type),
             ),
             tr("move type"),
             lambda vm: vm.move_type,
             note=tr("How drains and failback move the VM. A quick migration disconnects its clients."),
         )
-        words = Words(tr("Possible owners (the VM runs only on these nodes)"), role="")
+        words = Explanation(tr("Possible owners (the VM runs only on these nodes)"), role="")
         self.card(tr("Advanced Policies"), words, self.possible, self.classes, self.delay, self.move_type)
 
     # Requests

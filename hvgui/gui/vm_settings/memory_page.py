@@ -1,26 +1,50 @@
-"""Memory page: a VM's memory settings, a forecast of their effect, and a simulated demand to test them."""
+"""Memory page: static and Dynamic Memory settings, a forecast of their effect, and a demand to test them."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Sequence
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
+import numpy as np
 from msgspec.structs import replace
+from PySide6.QtCore import QTimer
+from PySide6.QtGui import QShowEvent
+from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.machines import VirtualMachine
-from hvgui.cluster.memory import MemorySettings
-from hvgui.cluster.profiles import TEST_LAB
-from hvgui.cluster.units import format_bytes
-from hvgui.gui.kit.fields import memory_size, number, tick
-from hvgui.gui.kit.quantity_field import format_megabytes
-from hvgui.gui.look.translate import tr
-from hvgui.gui.vm_settings.chosen_vms import ChosenVms
-from hvgui.gui.vm_settings.memory_forecast import MemoryForecast
+from hvgui.cluster.records.vm_settings import MemorySettings
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.releases.profiles import TEST_LAB
+from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.units import format_bytes
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.features.vms.memory.dynamic_memory_forecast import DynamicMemoryForecast, MemoryDraft
+from hvgui.gui.features.vms.memory.simulated_demand import SimulatedDemand
+from hvgui.gui.graphs.axes import Quantity
+from hvgui.gui.graphs.colors import ColorRole
+from hvgui.gui.graphs.live_chart import Curve, LimitLine, LiveChart
+from hvgui.gui.style.translate import tr
 from hvgui.gui.vm_settings.page import SettingsPage
-from hvgui.gui.vm_settings.setting import Setting
-from hvgui.requests.memory import BUFFER_PERCENT, LEAST_BYTES, WEIGHT, SetMemory, resizes_while_running, why_not_resized
-from hvgui.requests.problems import Problem, blockers
+from hvgui.gui.vm_settings.setting import SelectedVms, Setting
+from hvgui.gui.widgets.controls import vbox
+from hvgui.gui.widgets.forms.fields import check_box, memory_size, number
+from hvgui.gui.widgets.forms.quantity_field import format_megabytes
+from hvgui.gui.widgets.live_dialog import LiveForecast
+from hvgui.gui.widgets.message_banner import MessageBanner
+from hvgui.requests.core.problems import Problem, blockers
+from hvgui.requests.vms.memory_and_processors import (
+    BUFFER_PERCENT,
+    MIN_BYTES,
+    WEIGHT,
+    SetMemory,
+    resizes_while_running,
+    why_not_resized,
+)
+
+if TYPE_CHECKING:
+    from hvgui.gui.model.bridge import Bridge
+
+_REDRAW_MS = 200
 
 
 def memory_line(cluster: Cluster, vm: VirtualMachine) -> str:
@@ -36,7 +60,7 @@ def memory_line(cluster: Cluster, vm: VirtualMachine) -> str:
 class MemoryPage(SettingsPage):
     """Sizes are in MB, as in Hyper-V Manager."""
 
-    def __init__(self, subject: ChosenVms) -> None:
+    def __init__(self, subject: SelectedVms) -> None:
         super().__init__(subject, tr("Memory"), "vm memory")
         self.forecast: MemoryForecast | None = None
         self._declare()
@@ -56,11 +80,11 @@ class MemoryPage(SettingsPage):
     def _declare(self) -> None:
         profile, fixed = self.subject.cluster.profile, self.subject.fixed
         lacks = tr("Windows Server {profile} doesn't support Dynamic Memory.", profile=profile.title)
-        box = tick(
+        box = check_box(
             "dynamic",
             tr("Enable &Dynamic Memory"),
             False,
-            gray=lambda: fixed() if profile.features.dynamic_memory else lacks,
+            disabled_reason=lambda: fixed() if profile.features.dynamic_memory else lacks,
         )
         released = tr("Since Service Pack 1") if profile.name == TEST_LAB else ""
         self.dynamic = Setting(box, tr("dynamic memory"), lambda vm: vm.memory.settings.dynamic, note=released)
@@ -83,14 +107,14 @@ class MemoryPage(SettingsPage):
             lambda: (self._static() or raised) if can_move else "",
         )
         self.buffer = Setting(
-            number("buffer", tr("Memory &buffer"), 20, BUFFER_PERCENT, unit="%", gray=self._static),
+            number("buffer", tr("Memory &buffer"), 20, BUFFER_PERCENT, unit="%", disabled_reason=self._static),
             tr("memory buffer"),
             lambda vm: vm.memory.settings.buffer_percent,
             note=lambda: self._static() or tr("Extra memory reserved for sudden demand."),
             write=lambda value: f"{value} %",
         )
         self.weight = Setting(
-            number("weight", tr("Memory &weight"), 5000, WEIGHT, unit=tr("of 10,000"), gray=self._static),
+            number("weight", tr("Memory &weight"), 5000, WEIGHT, unit=tr("of 10,000"), disabled_reason=self._static),
             tr("memory weight"),
             lambda vm: vm.memory.settings.weight,
             note=lambda: (
@@ -100,12 +124,12 @@ class MemoryPage(SettingsPage):
         )
 
     def _size(
-        self, name: str, caption: str, part: str, gray: Callable[[], str], running: Callable[[], str]
+        self, name: str, caption: str, part: str, disabled_reason: Callable[[], str], running: Callable[[], str]
     ) -> Setting[int]:
         """Declare a memory size. `part` is its name in the settings; `running` explains it while the VM
         runs."""
         return Setting(
-            memory_size(name, caption, LEAST_BYTES, gray=gray),
+            memory_size(name, caption, MIN_BYTES, disabled_reason=disabled_reason),
             caption.replace("&", "").lower(),
             lambda vm: int(getattr(vm.memory.settings, part)),
             note=lambda: running() if self.subject.fixed() else "",
@@ -154,3 +178,66 @@ class MemoryPage(SettingsPage):
     def rest(self) -> None:
         if self.forecast is not None:
             self.forecast.rest()
+
+
+class MemoryForecast(QWidget):
+    """Shows what the settings on the page do to one VM and its node."""
+
+    def __init__(self, vm: VmId, context: CommandContext, bridge: Bridge) -> None:
+        super().__init__()
+        self._vm, self._bridge = vm, bridge
+        self._settings: MemorySettings | None = bridge.cluster.vms[vm].memory.settings
+        self._forecast = LiveForecast(bridge, self)
+        self.verdict = MessageBanner(self, "object band", "verdict")
+        self.outlook = DynamicMemoryForecast(vm, bridge, self._forecast, tr("Save"))
+        self.trial = SimulatedDemand(vm, context, bridge)
+        self.pressure = LiveChart(tr("Pressure"), Quantity.SHARE, min_plot_height=80)
+        parts = (self.verdict, self.outlook.vm_part, self.trial, self.outlook.node_part, self.pressure)
+        self.setLayout(vbox(*parts, margins=0, spacing=12))
+        self._timer = QTimer(self)
+        self._timer.setObjectName("redraw memory forecast")
+        self._timer.setSingleShot(True)
+        self._timer.setInterval(_REDRAW_MS)
+        self._timer.timeout.connect(self.redraw)
+        for signal in (self._forecast.changed, self.trial.dragged, bridge.frame_arrived):
+            signal.connect(self._redraw_soon)
+
+    def show_settings(self, settings: MemorySettings | None) -> None:
+        """Forecast these settings, or None if those on the page can't be saved."""
+        self._settings = settings
+        self._redraw_soon()
+
+    def _redraw_soon(self, *_: object) -> None:
+        if self.isVisible() and not self._timer.isActive():
+            self._timer.start()
+
+    def redraw(self) -> None:
+        """Update the verdict and the graphs."""
+        vm, settings = self._bridge.cluster.vms.get(self._vm), self._settings
+        if vm is None or not self.isVisible():
+            self._forecast.ask(None)
+            return
+        self.outlook.ask(
+            MemoryDraft(settings) if settings and settings != vm.memory.settings else None, self.trial.held
+        )
+        self.outlook.redraw()
+        self.trial.refresh()
+        if settings is None:
+            self.verdict.show_message(tr("The graphs show the saved settings, because these can't be saved."), "accent")
+        else:
+            self.verdict.show_message(*self.outlook.verdict() or (tr("Calculating the forecast..."), "muted"))
+        chart = self.outlook.chart
+        (times, assigned), (_, demand) = (one.measured for one in chart.curves[:2])
+        share = np.divide(demand, assigned, out=np.zeros(len(times)), where=assigned > 0)
+        curve = Curve(tr("Demand relative to assigned memory"), ColorRole.SECOND, (times, share), filled=True)
+        self.pressure.show_curves((curve,), chart.now_seconds, limits=(LimitLine(1.0, tr("Just enough")),))
+
+    def showEvent(self, event: QShowEvent) -> None:
+        super().showEvent(event)
+        self.redraw()
+
+    def rest(self) -> None:
+        """Stop all work."""
+        self._timer.stop()
+        self._forecast.ask(None)
+        self.trial.rest()

@@ -1,31 +1,43 @@
-"""The base of all settings pages: declares values and returns the requests that change them."""
+"""The base class of settings pages, with their cards and command buttons."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
+from functools import partial
 from typing import Any
 
-from PySide6.QtWidgets import QWidget
+from PySide6.QtCore import QEvent, QObject, Qt
+from PySide6.QtWidgets import QAbstractSpinBox, QCheckBox, QComboBox, QFrame, QGridLayout, QLabel, QSlider, QWidget
 
-from hvgui.cluster.machines import VirtualMachine
-from hvgui.gui.kit.form_page import FormPage
-from hvgui.gui.kit.wrapped_label import Label, WrappedLabel
-from hvgui.gui.look.translate import tr
-from hvgui.gui.vm_settings.cards import Card, Locked, Row
-from hvgui.gui.vm_settings.chosen_vms import ChosenVms
-from hvgui.gui.vm_settings.command_buttons import CommandButtons
-from hvgui.gui.vm_settings.setting import Setting
-from hvgui.gui.vm_settings.wheel_guard import WheelGuard
-from hvgui.requests.problems import Problem, Severity, blockers
-from hvgui.requests.request import Request
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.gui.commands.command import Command, verdict
+from hvgui.gui.model.labels.vms import vm_status
+from hvgui.gui.model.objects import vm_ref
+from hvgui.gui.style.icons import icon, pixmap
+from hvgui.gui.style.plain_text import escape_mnemonic
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.vm_settings.setting import SelectedVms, Setting
+from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, push_button, spring, vbox
+from hvgui.gui.widgets.forms.choices import ChoiceButtons
+from hvgui.gui.widgets.forms.form_page import FormPage
+from hvgui.gui.widgets.forms.request_page import why_fixed
+from hvgui.requests.core.problems import Problem, Severity, blockers
+from hvgui.requests.core.request import Request
+from hvgui.requests.vms.lifecycle import ShutDownVm
 
 _MARGINS = (24, 16, 24, 16)
+
+_CAPTION, _ASIDE, _GAP, _ROW = 136, 232, 12, 30
+
+Row = Setting[Any] | QWidget
+
+_MOVED_BY_WHEEL = (QAbstractSpinBox, QComboBox, QSlider)
 
 
 class SettingsPage(FormPage):
     """Subclasses add cards with `now`, `off` and `card`, and return the requests for a VM from `asks`."""
 
-    def __init__(self, subject: ChosenVms, title: str, name: str) -> None:
+    def __init__(self, subject: SelectedVms, title: str, name: str) -> None:
         super().__init__(title, "", name)
         self.subject = subject
         self.settings: tuple[Setting[Any], ...] = ()
@@ -137,3 +149,160 @@ class SettingsPage(FormPage):
         self.advice.setVisible(bool(warnings))
         for one in self.settings:
             one.refresh(self._problems.get(one.field.control.objectName(), ""))
+
+
+class Card(QFrame):
+    """Rows with a caption, a field and an explanation.
+
+    `aside` is shown at the right, after a divider. It leaves no room beside the fields, so explanations then go below
+    them.
+    """
+
+    def __init__(self, rows: Sequence[Row], aside: QWidget | None = None) -> None:
+        super().__init__()
+        self.setProperty("role", "card")
+        self.settings = tuple(row for row in rows if isinstance(row, Setting))
+        grid = QGridLayout()
+        grid.setHorizontalSpacing(_GAP)
+        grid.setVerticalSpacing(8)
+        grid.setColumnStretch(2, 1)
+        for number, row in enumerate(rows):
+            if isinstance(row, Setting):
+                self._place(grid, number, row, is_narrow=aside is not None)
+            else:
+                grid.addWidget(row, number, 0, 1, 3)
+        grid.setRowStretch(len(rows), 1)
+        if aside is None:
+            self.setLayout(hbox((grid, 1), margins=_GAP))
+        else:
+            self.setLayout(hbox((grid, 1), aside, margins=_GAP, spacing=_GAP))
+
+    @staticmethod
+    def _place(grid: QGridLayout, number: int, setting: Setting[Any], *, is_narrow: bool) -> None:
+        field = setting.field
+        caption = escape_mnemonic(setting.heading) or (
+            "" if isinstance(field.control, QCheckBox | ChoiceButtons) else field.caption
+        )
+        if caption:
+            label = QLabel(caption)
+            label.setWordWrap(bool(setting.heading))
+            label.setBuddy(field.control)
+            label.setFixedWidth(_CAPTION)
+            label.setMinimumHeight(min(_ROW, field.control.minimumHeight() or field.control.sizeHint().height()))
+            grid.addWidget(label, number, 0, Qt.AlignmentFlag.AlignTop)
+        first = int(bool(caption))
+        if is_narrow:
+            grid.addLayout(vbox(field, setting.note, margins=0, spacing=2), number, first, 1, 3 - first)
+            return
+        if caption:
+            grid.addWidget(field, number, 1, Qt.AlignmentFlag.AlignTop)
+        else:
+            grid.addWidget(field, number, 0, 1, 2, Qt.AlignmentFlag.AlignTop)
+        grid.addWidget(setting.note, number, 2, Qt.AlignmentFlag.AlignVCenter)
+
+
+class Locked(QFrame):
+    """Explains why values can't be changed now, and offers to shut down the VM."""
+
+    def __init__(self, subject: SelectedVms) -> None:
+        super().__init__()
+        self._subject = subject
+        self.setProperty("role", "aside")
+        self.setFixedWidth(_ASIDE)
+        self.reason = WrappedLabel(name="fixed because")
+        self.price = WrappedLabel(role="muted", name="price of shutting down")
+        self.button = push_button(tr("Shut down and change"), "shut down and change", self._shut_down)
+        self.button.setIcon(icon("power"))
+        sign = Label()
+        sign.setPixmap(pixmap("lock", "muted", 16))
+        sign.setAlignment(Qt.AlignmentFlag.AlignTop)
+        words = vbox(self.reason, self.button, self.price, spring(), margins=0, spacing=8)
+        self.setLayout(hbox(sign, (words, 1), margins=(_GAP, 0, 0, 0), spacing=8))
+
+    def refresh(self) -> None:
+        """Update the reason, and hide the card once all VMs are off."""
+        is_fixed = bool(self._subject.fixed())
+        self.setVisible(is_fixed)
+        if not is_fixed:
+            return
+        vm = next(one for one in self._subject.records if why_fixed(self._subject.context, one.id))
+        name = tr("the virtual machine") if self._subject.is_one else vm.name
+        state = vm_status(self._subject.cluster, vm).lower()
+        self.reason.setText(tr("These settings can't be changed while {vm} is {state}.", vm=name, state=state))
+        requests = self._requests()
+        going = [one for one in requests if not blockers(one.check(self._subject.cluster))]
+        self.button.setEnabled(bool(going))
+        if going or not requests:
+            self.price.setText(self._price(going))
+        else:
+            self.price.setText(str(blockers(requests[0].check(self._subject.cluster))[0]))
+
+    def _requests(self) -> list[ShutDownVm]:
+        return [ShutDownVm(vm.id) for vm in self._subject.records if vm.state.holds_memory]
+
+    def _price(self, going: Sequence[ShutDownVm]) -> str:
+        if not going:
+            return ""
+        cluster = self._subject.cluster
+        clients = sum(cluster.vms[one.vm].clients.connections for one in going)
+        minutes = max(1, round(cluster.profile.timings.shutdown_seconds / 60))
+        lost = counted(
+            clients, "{count} client will lose its connection.", "{count} clients will lose their connections."
+        )
+        return f"{tr('This will take about {minutes} min.', minutes=minutes)} {lost if clients else ''}".strip()
+
+    def _shut_down(self) -> None:
+        requests = self._requests()
+        self._subject.shut_down.update(one.vm for one in requests)
+        self._subject.context.submit(tuple(requests), starts_clock=True)
+
+
+class CommandButtons(QWidget):
+    """A row of command buttons. An unavailable button shows the reason as a tooltip."""
+
+    def __init__(self, chosen: SelectedVms, commands: Iterable[Command]) -> None:
+        super().__init__()
+        self._chosen = chosen
+        self._buttons = {
+            command: push_button(tr(command.title), command.id, partial(self._give, command)) for command in commands
+        }
+        self.setLayout(hbox(*self._buttons.values(), spring(), margins=0, spacing=8))
+
+    def refresh(self) -> None:
+        """Update which commands are available."""
+        context = self._chosen.context.about(tuple(vm_ref(vm) for vm in self._chosen.vms))
+        for command, button in self._buttons.items():
+            said = verdict(command, context)
+            button.setEnabled(said.enabled)
+            button.setToolTip(said.reason or tr(command.explanation))
+
+    def _give(self, command: Command) -> None:
+        context = self._chosen.context.about(tuple(vm_ref(vm) for vm in self._chosen.vms))
+        if command.run is not None:
+            command.run(context)
+        elif command.request is not None:
+            made = (command.request(context.cluster, ref) for ref in context.refs)
+            context.submit(tuple(one for one in made if one is not None))
+
+
+def by_id(commands: Iterable[Command], *ids: str) -> tuple[Command, ...]:
+    """Return some of a feature's commands, in the order of the IDs."""
+    found = {command.id: command for command in commands}
+    return tuple(found[one] for one in ids)
+
+
+class WheelGuard(QObject):
+    """Belongs to a page."""
+
+    def protect(self, widget: QWidget) -> None:
+        """Protect every control that the wheel would change."""
+        for kind in _MOVED_BY_WHEEL:
+            for control in widget.findChildren(kind):
+                control.installEventFilter(self)
+
+    def eventFilter(self, watched: QObject, event: QEvent) -> bool:
+        """Pass wheel events on to the page."""
+        if event.type() == QEvent.Type.Wheel:
+            event.ignore()
+            return True
+        return super().eventFilter(watched, event)

@@ -7,15 +7,15 @@ from collections.abc import Iterator
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.machines import Scheduling, VirtualMachine
-from hvgui.gui.kit.fields import number, tick
-from hvgui.gui.kit.wrapped_label import Words
-from hvgui.gui.look.translate import counted, tr
-from hvgui.gui.processors.labels import hidden_features, processor_ratio
-from hvgui.gui.vm_settings.chosen_vms import ChosenVms
+from hvgui.cluster.records.vm_settings import Scheduling
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.gui.features.vms.processor_labels import hidden_features, processor_ratio
+from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.vm_settings.page import SettingsPage
-from hvgui.gui.vm_settings.setting import Setting
-from hvgui.requests.processors import SetProcessors
+from hvgui.gui.vm_settings.setting import SelectedVms, Setting
+from hvgui.gui.widgets.controls import Explanation
+from hvgui.gui.widgets.forms.fields import check_box, number
+from hvgui.requests.vms.memory_and_processors import SetProcessors
 
 
 def processor_line(cluster: Cluster, vm: VirtualMachine) -> str:
@@ -27,7 +27,7 @@ def processor_line(cluster: Cluster, vm: VirtualMachine) -> str:
 class ProcessorPage(SettingsPage):
     """Weight, reserve and limit can be changed at any time."""
 
-    def __init__(self, subject: ChosenVms) -> None:
+    def __init__(self, subject: SelectedVms) -> None:
         super().__init__(subject, tr("Processor"), "vm processors")
         limits, fixed = subject.cluster.profile.limits, subject.fixed
         most = max(limits.vcpus_of(vm.generation) for vm in subject.records)
@@ -53,23 +53,23 @@ class ProcessorPage(SettingsPage):
             write=lambda value: f"{value} %",
         )
         self.vcpus = Setting(
-            number("vcpus", tr("&Virtual processors"), 1, (1, most), gray=fixed),
+            number("vcpus", tr("&Virtual processors"), 1, (1, most), disabled_reason=fixed),
             tr("virtual processors"),
             lambda vm: vm.vcpus,
             write=str,
         )
         words = tr("&Migrate to a physical computer with\na different processor version")
         self.compatibility = Setting(
-            tick("compatibility", words, False, gray=fixed),
+            check_box("compatibility", words, False, disabled_reason=fixed),
             tr("processor compatibility"),
             lambda vm: vm.processor_compatibility,
         )
         self.minimum = Setting(
-            tick(
+            check_box(
                 "minimum features",
                 tr("&Compatible across other hosts with\nthe same CPU manufacturer"),
                 False,
-                gray=self._why_no_choice,
+                disabled_reason=self._why_no_choice,
             ),
             tr("minimum of processor features"),
             lambda vm: vm.minimum_features,
@@ -79,8 +79,8 @@ class ProcessorPage(SettingsPage):
         if subject.is_one:
             self.card(
                 tr("Effect on the guest"),
-                Words(self._hidden, name="hidden", role=""),
-                Words(self._ratio, name="ratio", role=""),
+                Explanation(self._hidden, name="hidden", role=""),
+                Explanation(self._ratio, name="ratio", role=""),
             )
 
     def _why_no_choice(self) -> str:

@@ -1,21 +1,36 @@
-"""One value of a VM, or of several VMs, as a field that knows whether it was changed."""
+"""One setting of one or several VMs, as a field that tracks changes and can show "Different values"."""
 
 from __future__ import annotations
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from typing import Generic, TypeVar
 
-from PySide6.QtWidgets import QAbstractSpinBox, QCheckBox
+from PySide6.QtCore import Qt
+from PySide6.QtWidgets import (
+    QAbstractSpinBox,
+    QCheckBox,
+    QComboBox,
+    QDoubleSpinBox,
+    QLineEdit,
+    QPlainTextEdit,
+    QSpinBox,
+)
 
-from hvgui.cluster.machines import VirtualMachine
-from hvgui.gui.kit.fields import Field
-from hvgui.gui.kit.wrapped_label import WrappedLabel
-from hvgui.gui.look.tone import set_role, set_tone
-from hvgui.gui.look.translate import tr
-from hvgui.gui.vm_settings.different_values import is_left_open, leave_open, settle
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.values.ids import VmId
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.style.theme import set_role, set_tone
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import WrappedLabel
+from hvgui.gui.widgets.forms.choices import ChoiceButtons
+from hvgui.gui.widgets.forms.fields import Field
+from hvgui.gui.widgets.forms.request_page import why_fixed
 
 T = TypeVar("T")
 _AROUND = 16
+
+_LEAST = "least before"
 
 
 class Setting(Generic[T]):
@@ -115,3 +130,113 @@ def _make_plain(control: QAbstractSpinBox) -> None:
     """Hide the arrows of a number field. The arrow keys still work."""
     control.setProperty("role", "plain")
     control.setFixedHeight(control.fontMetrics().height() + _AROUND)
+
+
+class SelectedVms:
+    """The VMs of one window."""
+
+    def __init__(self, vms: tuple[VmId, ...], context: CommandContext) -> None:
+        self.vms, self.context = vms, context
+        self.shut_down: set[VmId] = set()
+        """VMs that were shut down from this window to change settings that are fixed while they run."""
+
+    @property
+    def cluster(self) -> Cluster:
+        """The current state of the cluster."""
+        return self.context.cluster
+
+    @property
+    def records(self) -> tuple[VirtualMachine, ...]:
+        """The current records of the VMs. Empty after the lab is closed."""
+        if not self.context.has_lab:
+            return ()
+        known = self.cluster.vms  # looked up once: there can be 8,000 VMs, and pages ask often
+        return tuple(known[vm] for vm in self.vms if vm in known)
+
+    @property
+    def first(self) -> VirtualMachine:
+        """The VM, or the first of several."""
+        return self.cluster.vms[self.vms[0]]
+
+    @property
+    def is_one(self) -> bool:
+        """Whether there is only one VM."""
+        return len(self.vms) == 1
+
+    def fixed(self) -> str:
+        """Return why hardware settings can't be changed now, or an empty string if they can."""
+        return next((reason for vm in self.records if (reason := why_fixed(self.context, vm.id))), "")
+
+    def common(self, line: Callable[[VirtualMachine], str]) -> str:
+        """Return a line about the VM, or the line that all VMs have in common."""
+        return one_of(map(line, self.records))
+
+
+def one_of(lines: Iterable[str]) -> str:
+    """Return the line that all VMs have in common, or an empty string if they differ."""
+    found = set(lines)
+    return found.pop() if len(found) == 1 else ""
+
+
+def leave_open(field: Field) -> None:  # type: ignore[type-arg]  # of any value
+    """Show that the values differ."""
+    control = field.control
+    match control:
+        case QSpinBox() | QDoubleSpinBox():
+            # Qt shows a special text in place of the minimum.
+            control.setProperty(_LEAST, control.minimum())
+            below = int(control.minimum()) - 1
+            control.setMinimum(below)
+            control.setSpecialValueText("–")
+            control.setValue(below)
+        case QCheckBox():
+            control.setTristate(True)
+            control.setCheckState(Qt.CheckState.PartiallyChecked)
+        case QComboBox():
+            control.setPlaceholderText(tr("Different values"))
+            control.setCurrentIndex(-1)
+        case QLineEdit() | QPlainTextEdit():
+            control.setPlaceholderText(tr("Different values"))
+            control.clear()
+        case ChoiceButtons():
+            control.leave_open()
+        case _:
+            pass
+
+
+def is_left_open(field: Field) -> bool:  # type: ignore[type-arg]  # of any value
+    """Return whether the field still shows that the values differ."""
+    control = field.control
+    is_open = False
+    match control:
+        case QSpinBox() | QDoubleSpinBox():
+            is_open = control.property(_LEAST) is not None
+        case QCheckBox():
+            is_open = control.checkState() is Qt.CheckState.PartiallyChecked
+        case QComboBox():
+            is_open = control.currentIndex() < 0
+        case QLineEdit():
+            is_open = not control.text()
+        case QPlainTextEdit():
+            is_open = not control.toPlainText()
+        case ChoiceButtons():
+            is_open = control.is_left_open
+        case _:
+            pass
+    return is_open
+
+
+def settle(field: Field) -> None:  # type: ignore[type-arg]  # of any value
+    """Give the field a value, and stop offering "Different values"."""
+    control = field.control
+    match control:
+        case QSpinBox() | QDoubleSpinBox():
+            least = control.property(_LEAST)
+            if least is not None and control.value() != control.minimum():
+                control.setProperty(_LEAST, None)
+                control.setSpecialValueText("")
+                control.setMinimum(least)
+        case QCheckBox() if control.checkState() is not Qt.CheckState.PartiallyChecked:
+            control.setTristate(False)
+        case _:
+            pass

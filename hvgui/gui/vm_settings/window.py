@@ -1,48 +1,69 @@
-"""The settings window of a VM. It keeps the changes of all pages until Save, and then applies them together."""
+"""The settings window of a VM: lists the pages, keeps their changes until Save, and applies them together."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator, Sequence
 from concurrent.futures import Future
+from dataclasses import dataclass
 
 from PySide6.QtCore import QEvent, QObject, QSize, Qt
 from PySide6.QtGui import QGuiApplication, QPalette
-from PySide6.QtWidgets import QCheckBox, QFrame, QScrollArea, QStackedWidget
+from PySide6.QtWidgets import QCheckBox, QFrame, QScrollArea, QStackedWidget, QWidget
 
-from hvgui.cluster.ids import VmId
-from hvgui.cluster.machines import VmState
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.kit.bottom_row import BottomRow
-from hvgui.gui.kit.boxes import called, hbox, vbox
-from hvgui.gui.kit.fields import sentence
-from hvgui.gui.kit.form_rows import scrolled
-from hvgui.gui.kit.own_window import OwnWindow
-from hvgui.gui.kit.row_list import RowList
-from hvgui.gui.kit.vm_watch import VmWatch
-from hvgui.gui.look.screen_room import fit_on_screen
-from hvgui.gui.look.tone import set_tone
-from hvgui.gui.look.translate import counted, tr
 from hvgui.gui.model.bridge import why_refused
 from hvgui.gui.model.cluster_view import Refresh
-from hvgui.gui.model.slices import Slices
-from hvgui.gui.vm_settings.chosen_vms import ChosenVms
-from hvgui.gui.vm_settings.closing import UnsavedSettings
+from hvgui.gui.model.scheduling import Slices
+from hvgui.gui.style.application_style import fit_on_screen
+from hvgui.gui.style.theme import set_tone
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.vm_settings.boot_pages import BootOrderPage, DvdPage, boot_order_line, dvd_line
+from hvgui.gui.vm_settings.checkpoints_page import SnapshotsPage, snapshots_line
+from hvgui.gui.vm_settings.disks_page import AttachedDisksPage, disks_line
+from hvgui.gui.vm_settings.failover_page import FailoverPage, failover_line
+from hvgui.gui.vm_settings.management_pages import (
+    AutomaticPage,
+    ClientsPage,
+    IntegrationPage,
+    NamePage,
+    automatic_line,
+    clients_line,
+    integration_line,
+    name_line,
+)
+from hvgui.gui.vm_settings.memory_page import MemoryPage, memory_line
+from hvgui.gui.vm_settings.network_page import AdaptersPage, adapters_line
 from hvgui.gui.vm_settings.page import SettingsPage
-from hvgui.gui.vm_settings.pages import GROUPS, PAGES
+from hvgui.gui.vm_settings.processor_page import ProcessorPage, processor_line
+from hvgui.gui.vm_settings.setting import SelectedVms
+from hvgui.gui.widgets.controls import WrappedLabel, hbox, vbox, with_name
+from hvgui.gui.widgets.dialogs import BottomRow, SecondaryWindow
+from hvgui.gui.widgets.forms.fields import sentence
+from hvgui.gui.widgets.forms.form_page import scrolled
+from hvgui.gui.widgets.forms.paged_form import RowList
+from hvgui.gui.widgets.forms.request_page import VmWatch
 from hvgui.lab.messages.frames import Receipt
-from hvgui.requests.lifecycle import StartVm
-from hvgui.requests.problems import Problem, blockers
-from hvgui.requests.request import Request
+from hvgui.requests.core.problems import Problem, blockers
+from hvgui.requests.core.request import Request
+from hvgui.requests.vms.lifecycle import StartVm
 
 _SIZE = QSize(944, 612)
 
+GROUPS = {"hardware": "Hardware", "management": "Management"}
+"""The headings of the list."""
 
-class SettingsWindow(OwnWindow):
+_WIDTH = 400
+
+
+class SettingsWindow(SecondaryWindow):
     """Settings of one VM or several. Pages are built when they are first opened."""
 
     def __init__(self, vms: tuple[VmId, ...], context: CommandContext, page: str = "") -> None:
         super().__init__(context.parent, "vm settings dialog", can_maximize=True)
-        self.subject, self._context = ChosenVms(vms, context), context
+        self.subject, self._context = SelectedVms(vms, context), context
         self.kinds = {kind.id: kind for kind in PAGES if kind.for_several or len(vms) == 1}
         self.pages: dict[str, SettingsPage] = {}
         self._shown = ""
@@ -52,7 +73,7 @@ class SettingsWindow(OwnWindow):
         self.rows, self.stack = RowList(self), QStackedWidget(self)
         self.buttons = BottomRow(self)
         self.buttons.main.clicked.connect(self.accept)
-        self.starts_again = called(QCheckBox(tr("Start the VM again when this window closes"), self), "start again")
+        self.starts_again = with_name(QCheckBox(tr("Start the VM again when this window closes"), self), "start again")
         self.starts_again.setChecked(True)
         self.buttons.put_left(self.starts_again)
         self._lay_out()
@@ -114,7 +135,7 @@ class SettingsWindow(OwnWindow):
             page = self.pages.get(kind.id)
             line = self.subject.common(lambda vm, kind=kind: kind.line(cluster, vm))  # type: ignore[misc]
             is_changed = page is not None and bool(page.changes())
-            self.rows.say(kind.id, line or tr("Different values"), is_changed=is_changed)
+            self.rows.show_message(kind.id, line or tr("Different values"), is_changed=is_changed)
         name = self.subject.first.name
         many = counted(len(records), "{count} virtual machine", "{count} virtual machines")
         self.setWindowTitle(tr("Settings - {name}", name=name if self.subject.is_one else many))
@@ -271,3 +292,99 @@ def _is_ending(main_window: QObject | None) -> bool:
 
 def _of_page(page: SettingsPage, why: str) -> str:
     return tr("{page}: {reason}", page=page.title, reason=why)
+
+
+@dataclass(frozen=True)
+class PageKind:
+    """Describes a page before it is built."""
+
+    id: str
+    title: str
+    icon: str
+    group: str
+    make: Callable[[SelectedVms], SettingsPage]
+    line: Callable[[Cluster, VirtualMachine], str]
+    """Returns the current values in one line."""
+    for_several: bool = True
+    """Whether the page is available for several VMs."""
+
+
+PAGES = (
+    PageKind("start", "Start order", "list-check", "hardware", BootOrderPage, boot_order_line, for_several=False),
+    PageKind("memory", "Memory", "device-sd-card", "hardware", MemoryPage, memory_line),
+    PageKind("processor", "Processor", "cpu", "hardware", ProcessorPage, processor_line),
+    PageKind(
+        "disks", "Controllers and disks", "database", "hardware", AttachedDisksPage, disks_line, for_several=False
+    ),
+    PageKind("dvd", "DVD drive", "disc", "hardware", DvdPage, dvd_line),
+    PageKind("adapters", "Network adapters", "network", "hardware", AdaptersPage, adapters_line, for_several=False),
+    PageKind("name", "Name and notes", "tag", "management", NamePage, name_line),
+    PageKind("integration", "Integration services", "tool", "management", IntegrationPage, integration_line),
+    PageKind("snapshots", "Snapshots", "history", "management", SnapshotsPage, snapshots_line, for_several=False),
+    PageKind("automatic", "Automatic start and stop", "power", "management", AutomaticPage, automatic_line),
+    PageKind("failover", "Failover", "heartbeat", "management", FailoverPage, failover_line),
+    PageKind("clients", "Video stream and clients", "video", "management", ClientsPage, clients_line),
+)
+
+
+def open_settings(vms: tuple[VmId, ...], context: CommandContext, page: str = "") -> SettingsWindow:
+    """Open the settings window of these VMs, or bring it to the front."""
+    windows = context.parent.findChildren(SettingsWindow)
+    there = (one for one in windows if one.isVisible() and not one.is_saving and one.subject.vms == vms)
+    window = next(there, None)
+    if window is None:
+        window = SettingsWindow(vms, context, page)
+    elif page:
+        window.show_page(page)
+    return window
+
+
+def at_memory(vms: tuple[VmId, ...], context: CommandContext) -> SettingsWindow:
+    """Open the Memory page, for `Dynamic Memory...` on several VMs."""
+    return open_settings(vms, context, "memory")
+
+
+def at_processor(vms: tuple[VmId, ...], context: CommandContext) -> SettingsWindow:
+    """Open the settings at the page for `Processors...`."""
+    return open_settings(vms, context, "processor")
+
+
+def at_failover(vms: tuple[VmId, ...], context: CommandContext) -> SettingsWindow:
+    """Open the settings at the page for `Properties...`."""
+    return open_settings(vms, context, "failover")
+
+
+def at_clients(vms: tuple[VmId, ...], context: CommandContext) -> SettingsWindow:
+    """Open the settings at the page for `Change clients...`."""
+    return open_settings(vms, context, "clients")
+
+
+def at_name(vms: tuple[VmId, ...], context: CommandContext) -> SettingsWindow:
+    """Open the settings at the page for `Rename...`."""
+    return open_settings(vms, context, "name")
+
+
+class UnsavedSettings(SecondaryWindow):
+    """Asks whether to save the changes."""
+
+    def __init__(
+        self, window: QWidget, changes: Sequence[str], *, save: Callable[[], object], discard: Callable[[], object]
+    ) -> None:
+        super().__init__(window, "unsaved settings")
+        self.setWindowTitle(tr("Save changes"))
+        words = "Do you want to save {count} change before the window closes?"
+        many = "Do you want to save {count} changes before the window closes?"
+        self.question = WrappedLabel(counted(len(changes), words, many), role="section", name="question")
+        named = WrappedLabel(", ".join(changes), role="muted")
+        buttons = BottomRow(self)
+        buttons.judge(tr("Save"), "")
+        buttons.main.clicked.connect(self.accept)
+        buttons.add(tr("Don't save"), "discard settings", self._discard, left=True)
+        self._do_discard = discard
+        self.accepted.connect(save)
+        self.setLayout(vbox(vbox(self.question, named, margins=(24, 16, 24, 8), spacing=8), buttons, margins=0))
+        self.setMinimumWidth(_WIDTH)
+
+    def _discard(self) -> None:
+        self.reject()
+        self._do_discard()

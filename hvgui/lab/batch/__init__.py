@@ -1,1 +1,1 @@
-"""Work without a window: rehearsals, load balancing and verification."""
+"""Work without a window: rehearsals, runbooks, load balancing, verification and comparisons with measurements."""

@@ -8,43 +8,41 @@ from pathlib import Path
 
 import msgspec
 
-from hvgui.cluster.events import Event, Level
-from hvgui.cluster.ids import TaskId
-from hvgui.cluster.release_courses import Interruptions
-from hvgui.cluster.storage import Lun
-from hvgui.cluster.tasks import Task
-from hvgui.cluster.units import format_clock, in_seconds
+from hvgui.cluster.records.events import Event, Level
+from hvgui.cluster.records.storage import Lun
+from hvgui.cluster.records.tasks import Task
+from hvgui.cluster.results.what_if import Interruptions
+from hvgui.cluster.values.ids import TaskId
+from hvgui.cluster.values.units import format_clock, in_seconds
 from hvgui.engine import run
-from hvgui.engine.figures.observe import metrics_sample
-from hvgui.engine.settling import new_world
-from hvgui.engine.state.sink import Recorder
-from hvgui.engine.state.world import World
+from hvgui.engine.metrics import metrics_sample
+from hvgui.engine.new_world import new_world
+from hvgui.engine.state.world import Recorder, World
 from hvgui.lab.batch.request_outcome import (
     DONE,
     REFUSED,
-    Asked,
     RequestOutcome,
-    follow,
-    named,
+    SubmittedRequest,
+    affected_vms,
     outcome_of,
-    sentences,
-    where_it_stands,
+    problems_text,
+    task_status_text,
+    update_from_operation,
+    with_current_names,
 )
-from hvgui.lab.batch.whereabouts import concerned
-from hvgui.lab.file.history import is_due
-from hvgui.lab.file.keeper import Keeper
+from hvgui.lab.file.autosave import Autosave
 from hvgui.lab.file.lab_file import LabFile
-from hvgui.lab.forecasts.interruptions import InterruptionWatch
+from hvgui.lab.file.metric_chunks import is_due
+from hvgui.lab.forecasts.consequences import InterruptionWatch
 from hvgui.lab.messages.errors import LabError
-from hvgui.lab.scenarios.moment_requests import request_at_this_moment, why_without_target, with_present_ids
+from hvgui.lab.scenarios.requests import TimedRequest, request_at_this_moment, why_without_target, with_present_ids
 from hvgui.lab.scenarios.scenario import End, Scenario
-from hvgui.lab.scenarios.scenario_requests import TimedRequest
-from hvgui.requests.disks import CancelAddDisks
-from hvgui.requests.imports import CancelImport
-from hvgui.requests.migration import CancelMigration
-from hvgui.requests.problems import blockers
-from hvgui.requests.snapshot_merges import CancelSnapshot
-from hvgui.requests.storage_migration import CancelStorageMigration
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.migration.live_migration import CancelMigration
+from hvgui.requests.migration.storage_migration import CancelStorageMigration
+from hvgui.requests.storage.disks import CancelAddDisks
+from hvgui.requests.vms.import_and_clone import CancelImport
+from hvgui.requests.vms.snapshots import CancelSnapshot
 
 PIECE_SECONDS = 0.1
 """How much work is done in one slice when a rehearsal is saved."""
@@ -76,10 +74,10 @@ def rehearse(scenario: Scenario, watcher: Watcher | None = None, *, lab: Path | 
     With `lab`, the whole run is saved to a new lab file at that path: initial state, requests, events, performance data
     and final state. Raises LabError if the file can't be written.
     """
-    keeper = Keeper(None, None, time.monotonic)
+    keeper = Autosave(None, None, time.monotonic)
     if lab is not None:
         file = LabFile.create(lab, name=scenario.title, seed=scenario.seed)
-        keeper = Keeper(file, None, time.monotonic, goes_on_in_memory=False)
+        keeper = Autosave(file, None, time.monotonic, goes_on_in_memory=False)
     rehearsing = _Rehearsing(scenario, watcher, keeper)
     try:
         return _run(rehearsing, scenario)
@@ -104,11 +102,11 @@ _ALSO_TOLD = frozenset({"tip-carried-out", "tip-withdrawn", "vm-balanced"})
 class _Sink(Recorder):
     """Keeps the events that are reported at the end. A long rehearsal has millions of others."""
 
-    def __init__(self, watcher: Callable[[World], None], keeper: Keeper) -> None:
+    def __init__(self, watcher: Callable[[World], None], keeper: Autosave) -> None:
         super().__init__()
         self._watcher = watcher
         self._keeper = keeper
-        self.waiting: dict[TaskId, Asked] = {}
+        self.waiting: dict[TaskId, SubmittedRequest] = {}
         self.ended: dict[TaskId, Task] = {}
 
     def event(self, event: Event) -> None:
@@ -132,7 +130,7 @@ class _Sink(Recorder):
 class _Rehearsing:
     """A rehearsal in progress."""
 
-    def __init__(self, scenario: Scenario, watcher: Watcher | None, keeper: Keeper) -> None:
+    def __init__(self, scenario: Scenario, watcher: Watcher | None, keeper: Autosave) -> None:
         self._keeper = keeper
         self._keeps = keeper.keeps
         self._scenario = scenario
@@ -140,8 +138,8 @@ class _Rehearsing:
         self._world = new_world(scenario.record, scenario.seed)
         self._sink = _Sink(self._tick, keeper)
         self._interruptions = InterruptionWatch(self._world.cluster.record())
-        self._asked: list[Asked] = []
-        self._followed: list[Asked] = []
+        self._asked: list[SubmittedRequest] = []
+        self._followed: list[SubmittedRequest] = []
         """Requests whose work continues without a task."""
         self._makes_no_more = False
         self._is_stuck = False
@@ -157,7 +155,7 @@ class _Rehearsing:
         self._settle()
         cluster = self._world.cluster
         timed, missing = with_present_ids(timed, cluster)
-        asked = named(timed, cluster)
+        asked = with_current_names(timed, cluster)
         self._asked.append(asked)
         if missing is not None:
             if isinstance(missing, Lun):
@@ -172,10 +170,10 @@ class _Rehearsing:
             return
         stopped_by = blockers(request.check(cluster))
         if stopped_by:
-            asked.result, asked.message = REFUSED, sentences(stopped_by)
+            asked.result, asked.message = REFUSED, problems_text(stopped_by)
             return
         title = request.title(cluster)
-        asked.request, asked.concerned = request, concerned(cluster, request)
+        asked.request, asked.concerned = request, affected_vms(cluster, request)
         outcome = run.apply(self._world, request, self._sink)
         self._keeper.command(self._world.now_ns, request, title)
         self._settle()
@@ -234,9 +232,9 @@ class _Rehearsing:
         if self._followed:
             self._followed = [asked for asked in self._followed if not self._has_ended(asked)]
 
-    def _has_ended(self, asked: Asked) -> bool:
+    def _has_ended(self, asked: SubmittedRequest) -> bool:
         running = self._world.cluster.operations.running
-        return all(one.id != asked.operation for one in running) and follow(asked, self._world.cluster)
+        return all(one.id != asked.operation for one in running) and update_from_operation(asked, self._world.cluster)
 
     def _advance(self, until_ns: int, is_over: Callable[[], bool] | None) -> None:
         """Let time pass. If the rehearsal is saved, its state is saved from time to time, so that undo is fast."""
@@ -266,11 +264,11 @@ class _Rehearsing:
     def finished(self) -> Rehearsal:
         """Return the results. Requests that haven't finished have their present state."""
         for asked in self._followed:
-            follow(asked, self._world.cluster)
+            update_from_operation(asked, self._world.cluster)
         for asked in self._sink.waiting.values():
             task = None if asked.task_id is None else self._world.cluster.tasks.get(asked.task_id)
             if task is not None:
-                asked.message = where_it_stands(self._world.cluster, task)
+                asked.message = task_status_text(self._world.cluster, task)
         return Rehearsal(
             title=self._scenario.title,
             seed=self._scenario.seed,

@@ -1,26 +1,33 @@
-"""The results of the requests in a rehearsal."""
+"""The results of the requests in a rehearsal, and where their VMs are afterwards."""
 
 from __future__ import annotations
+
+from collections.abc import Sequence
 
 import msgspec
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.ids import NodeId, TaskId, VmId
 from hvgui.cluster.labels import label
-from hvgui.cluster.tasks import Task, TaskKind, TaskState
-from hvgui.cluster.units import in_seconds
+from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.values.ids import NodeId, TaskId, VmId
+from hvgui.cluster.values.units import in_seconds
 from hvgui.engine.state.operations import waits_for
-from hvgui.lab.batch.whereabouts import Whereabouts, whereabouts
-from hvgui.lab.scenarios.scenario_requests import TimedRequest
-from hvgui.requests.affinity import AddAffinityRule, RemoveAffinityRule, SetAffinityRule
-from hvgui.requests.group_sets import RemoveGroupSet, SetGroupSet
-from hvgui.requests.migration_checks import memory_problems, storage_problems, target_problems
-from hvgui.requests.new_server import NewServer
-from hvgui.requests.new_vm import NewVm
-from hvgui.requests.place_faults import PlaceRequest
-from hvgui.requests.problems import Problem, blockers
-from hvgui.requests.request import Request, node_name, vm_name
-from hvgui.requests.storage_names import lun_name, san_name, volume_name
+from hvgui.lab.scenarios.requests import TimedRequest
+from hvgui.requests.checks.drain_checks import why_it_stays
+from hvgui.requests.checks.migration_checks import memory_problems, storage_problems, target_problems
+from hvgui.requests.core.problems import Problem, blockers, lun_name, san_name, volume_name
+from hvgui.requests.core.request import Request, node_name, vm_name
+from hvgui.requests.failover.affinity import AddAffinityRule, RemoveAffinityRule, SetAffinityRule
+from hvgui.requests.failover.failover_policy import RemoveGroupSet, SetGroupSet
+from hvgui.requests.failover.fault_domains import PlaceRequest
+from hvgui.requests.nodes.maintenance import PatchNodes
+from hvgui.requests.nodes.membership import StopClusterService
+from hvgui.requests.nodes.pause_and_drain import DrainNode, ResumeNode, drained_vms
+from hvgui.requests.nodes.servers import NewServer
+from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode
+from hvgui.requests.storage.shared_volumes import LeaveRequest, users_of
+from hvgui.requests.vms.create_and_delete import NewVm
 
 _NAMED = (NewServer, AddAffinityRule, SetAffinityRule, RemoveAffinityRule, SetGroupSet, RemoveGroupSet)
 
@@ -53,13 +60,13 @@ class RequestOutcome(msgspec.Struct, frozen=True, rename={"source": "from"}):
     connections_lost: int | None
     at_seconds: float
     ended_at_seconds: float | None
-    vms: tuple[Whereabouts, ...] | None = None
+    vms: tuple[VmLocation, ...] | None = None
     """For a request on nodes or volumes: where the VMs were when it finished."""
     network: str | None = None
     """The network that a live migration used."""
 
 
-class Asked(msgspec.Struct):
+class SubmittedRequest(msgspec.Struct):
     """A request that was made, with its present state."""
 
     timed: TimedRequest
@@ -77,18 +84,18 @@ class Asked(msgspec.Struct):
     request: Request | None = None
     """The request as it was made."""
     concerned: tuple[VmId, ...] = ()
-    vms: tuple[Whereabouts, ...] | None = None
+    vms: tuple[VmLocation, ...] | None = None
     ended_ns: int | None = None
 
 
-def named(timed: TimedRequest, cluster: Cluster) -> Asked:
+def with_current_names(timed: TimedRequest, cluster: Cluster) -> SubmittedRequest:
     """Return the request with the names that its objects have at this moment."""
     request = timed.request
     vm: VmId | None = getattr(request, "vm", None)
     to: NodeId | None = getattr(request, "to", None)
     node: NodeId | None = getattr(request, "node", None)
     source = None if vm is None or to is None or vm not in cluster.vms else cluster.vms[vm].owner
-    return Asked(
+    return SubmittedRequest(
         timed,
         vm=_vm(cluster, request, vm),
         source=None if source is None else node_name(cluster, source),
@@ -118,23 +125,23 @@ def _object(cluster: Cluster, request: object) -> str | None:
     return san_name(cluster, san) if san is not None else None
 
 
-def where_it_stands(cluster: Cluster, task: Task) -> str:
+def task_status_text(cluster: Cluster, task: Task) -> str:
     """Return the present step of a task, or what it's waiting for."""
     vm = cluster.vms[task.vm]
     if task.state is not TaskState.QUEUED:
         return f"{vm.name} is {label(task.phase)}. {task.message}".rstrip()
     checks = (target_problems, memory_problems, storage_problems)
     found = blockers(tuple(problem for check in checks for problem in check(cluster, vm, task.target)))
-    return f"{vm.name} is {label(task.phase)}. {sentences(found)}".rstrip()
+    return f"{vm.name} is {label(task.phase)}. {problems_text(found)}".rstrip()
 
 
-def follow(asked: Asked, cluster: Cluster) -> bool:
+def update_from_operation(asked: SubmittedRequest, cluster: Cluster) -> bool:
     """Update a request from its operation. Returns True if it has finished."""
     one = cluster.operations.found(asked.operation) if asked.operation is not None else None
     if one is None or asked.request is None:
         return True
     if asked.concerned:
-        asked.vms = whereabouts(cluster, asked.request, asked.concerned)
+        asked.vms = vm_locations(cluster, asked.request, asked.concerned)
     if one.state.has_ended:
         asked.result, asked.message, asked.ended_ns = one.state.value, one.message, one.ended_ns
         return True
@@ -142,12 +149,12 @@ def follow(asked: Asked, cluster: Cluster) -> bool:
     return False
 
 
-def sentences(problems: tuple[Problem, ...]) -> str:
+def problems_text(problems: tuple[Problem, ...]) -> str:
     """Return problems as one text, without repetitions."""
     return " ".join(dict.fromkeys(str(problem) for problem in problems))
 
 
-def outcome_of(asked: Asked, cluster: Cluster) -> RequestOutcome:
+def outcome_of(asked: SubmittedRequest, cluster: Cluster) -> RequestOutcome:
     """Return the result of the request at the end of the rehearsal."""
     task = asked.task
     result = None if task is None else task.result
@@ -183,7 +190,7 @@ def _network(cluster: Cluster, task: Task | None) -> str | None:
     return None if network is None else network.name
 
 
-def _duration(asked: Asked) -> float | None:
+def _duration(asked: SubmittedRequest) -> float | None:
     """Return the duration of a migration as it was measured, or else the time from beginning to end."""
     task = asked.task
     if asked.operation is not None and asked.ended_ns is not None:
@@ -194,3 +201,67 @@ def _duration(asked: Asked) -> float | None:
         return task.result.duration_seconds
     begun = task.asked_ns if task.started_ns is None else task.started_ns
     return in_seconds(task.ended_ns - begun)
+
+
+class VmLocation(msgspec.Struct, frozen=True):
+    """Where one VM is. The fields are the keys of the JSON."""
+
+    vm: str
+    node: str
+    state: str
+    reason: str = ""
+    """Why it couldn't leave its node. Empty if it left or didn't have to."""
+
+
+def affected_vms(cluster: Cluster, request: Request) -> tuple[VmId, ...]:
+    """Return the VMs that a request moves, saves or leaves behind."""
+    match request:
+        case ResumeNode(failback=True):
+            return drained_vms(cluster, request.node)
+        case ShutDownCluster():
+            return tuple(vm.id for vm in request.concerned(cluster))
+        case DrainNode() | StopClusterService() | ShutDownNode():
+            nodes: tuple[NodeId, ...] = (request.node,)
+        case PatchNodes():
+            nodes = request.meant(cluster)
+        case LeaveRequest():
+            return users_of(cluster, request.volume)
+        case _:
+            return ()
+    return tuple(vm for node in nodes for vm in cluster.vms_on(node) if cluster.vms[vm].state.holds_memory)
+
+
+def vm_locations(cluster: Cluster, request: Request, vms: Sequence[VmId]) -> tuple[VmLocation, ...]:
+    """Return where these VMs are, by name. Deleted ones are left out."""
+    left = request.node if isinstance(request, DrainNode | StopClusterService) else None
+    if isinstance(request, PatchNodes):
+        # A plan that succeeded has no current node. One that failed still names it first.
+        left = next(iter(cluster.maintenance.nodes), None)
+    found = []
+    for vm in (cluster.vms[one] for one in vms if one in cluster.vms):
+        reason = why_it_stays(cluster, vm).reason if vm.owner == left else ""
+        found.append(VmLocation(vm.name, node_name(cluster, vm.owner), vm.state.value, reason))
+    return tuple(sorted(found, key=lambda one: one.vm))
+
+
+def vm_locations_text(found: Sequence[VmLocation]) -> list[str]:
+    """Return a sentence for each node with VMs, and for each VM that couldn't leave."""
+    there: dict[tuple[str, str], list[str]] = {}
+    told = []
+    for one in found:
+        if one.reason:
+            then = "" if one.state == VmState.RUNNING.value else f" It is {label(VmState(one.state))}."
+            told.append(f"{one.vm} stayed on {one.node} because {one.reason}.{then}")
+        else:
+            there.setdefault((one.node, one.state), []).append(one.vm)
+    names = (
+        (_names(vms), "is" if len(vms) == 1 else "are", label(VmState(state)), node)
+        for (node, state), vms in there.items()
+    )
+    return [f"{who} {verb} {state} on {node}." for who, verb, state, node in names] + told
+
+
+def _names(vms: list[str], most: int = 5) -> str:
+    if len(vms) > most:
+        return f"{', '.join(vms[:most])} and {len(vms) - most} more"
+    return vms[0] if len(vms) == 1 else f"{', '.join(vms[:-1])} and {vms[-1]}"

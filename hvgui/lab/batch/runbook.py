@@ -10,20 +10,18 @@ import msgspec
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.ids import NodeId, TaskId, VmId
 from hvgui.cluster.labels import label
-from hvgui.cluster.machines import VmState
-from hvgui.cluster.maintenance import PlanStep
-from hvgui.cluster.nodes import Node, NodeState
-from hvgui.cluster.tasks import Task, TaskState
-from hvgui.cluster.units import NANOSECONDS, format_clock, format_seconds, in_seconds
+from hvgui.cluster.records.nodes import Node, NodeState
+from hvgui.cluster.records.settings import PlanStep
+from hvgui.cluster.records.tasks import Task, TaskState
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.values.ids import NodeId, TaskId, VmId
+from hvgui.cluster.values.units import NANOSECONDS, format_clock, format_seconds, in_seconds
 from hvgui.engine import run
-from hvgui.engine.saving import checkpoint
-from hvgui.engine.state.sink import Recorder
-from hvgui.engine.state.world import World
+from hvgui.engine.saving import saved_world
+from hvgui.engine.state.world import Recorder, World
 from hvgui.exchange.runbook import checks
-from hvgui.exchange.runbook.commands import with_own_parameters
-from hvgui.exchange.runbook.plan import FinalNode, Runbook, RunbookStep, StepForecast
+from hvgui.exchange.runbook.plan import FinalNode, Runbook, RunbookStep, StepForecast, with_unique_parameters
 from hvgui.exchange.runbook.steps import (
     CHOSEN_BY_CLUSTER,
     DRAIN,
@@ -33,21 +31,20 @@ from hvgui.exchange.runbook.steps import (
     RETURN,
     maintenance_steps,
     step_of,
-    with_results,
+    with_result_checks,
 )
-from hvgui.lab.file import lines
-from hvgui.lab.file.lab_reading import LoggedRequest, commands_of, facts_of, opened
-from hvgui.lab.file.lived_by import older_checkpoints
-from hvgui.lab.file.packed_world import unpacked
+from hvgui.lab.file import branches
+from hvgui.lab.file.reading import LoggedRequest, commands_of, open_for_reading, read_description
+from hvgui.lab.file.schema import decompress_state, older_checkpoints
 from hvgui.lab.messages.errors import LabError
-from hvgui.requests.faults import NodeRequest
-from hvgui.requests.load_watch import ImplementTip
-from hvgui.requests.maintenance import PatchNodes
-from hvgui.requests.migration import LiveMigrate, MoveVm, QuickMigrate
-from hvgui.requests.powershell import is_2012, is_2016, quoted
-from hvgui.requests.problems import blockers
-from hvgui.requests.request import Request, node_name, vm_name
-from hvgui.requests.volume_requests import LeaveRequest, users_of
+from hvgui.requests.balancing.load_balancing import ImplementTip
+from hvgui.requests.core.powershell import is_2012, is_2016, quoted
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.core.request import NodeRequest, Request, node_name, vm_name
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
+from hvgui.requests.nodes.maintenance import PatchNodes
+from hvgui.requests.storage.shared_volumes import LeaveRequest, users_of
 
 Watcher = Callable[[float, float, str], None]
 """Called every simulated second with the lab's clock, its end and the clock in words. It may raise to stop."""
@@ -116,12 +113,12 @@ def runbook_of(path: Path, watcher: Watcher | None = None, *, until_ns: int = 0)
 
     Raises LabError if the file can't be read or replayed, or if it has no requests for a runbook.
     """
-    with opened(path) as connection:
+    with open_for_reading(path) as connection:
         connection.execute("BEGIN")
-        facts = facts_of(connection)
-        place = lines.present_of(connection, facts.branch)
-        line = lines.clipped(
-            lines.line_of(connection, facts.branch), last_command=place.last_command, until_ns=place.time_ns
+        facts = read_description(connection)
+        place = branches.present_of(connection, facts.branch)
+        line = branches.clip_path(
+            branches.branch_path(connection, facts.branch), last_command=place.last_command, until_ns=place.time_ns
         )
         parts = _parts(connection, line)
         rehearsed = _rehearsed(connection, line)
@@ -131,7 +128,7 @@ def runbook_of(path: Path, watcher: Watcher | None = None, *, until_ns: int = 0)
     return replace(found, title=facts.name or found.cluster, lab=path.name, rehearsed=rehearsed)
 
 
-def replayed(world: World, commands: Iterable[LoggedRequest], until_ns: int) -> Runbook:
+def replay_as_runbook(world: World, commands: Iterable[LoggedRequest], until_ns: int) -> Runbook:
     """Make requests in a world, run it up to a time, and return their runbook. Raises LabError if one is refused."""
     return _runbook([_Part(world, list(commands), is_older=False)], until_ns, None)
 
@@ -158,22 +155,22 @@ def _runbook(parts: list[_Part], until_ns: int, watcher: Watcher | None) -> Runb
         lab="",
         rehearsed="",
         inventory=cluster.collected[:10],
-        steps=tuple(with_own_parameters(steps)),
+        steps=tuple(with_unique_parameters(steps)),
         left_out=tuple(left_out),
         final_checks=tuple(_final_checks(cluster, past.stopped())),
         final_nodes=tuple(_final_node(cluster, node) for node in cluster.nodes.values()),
     )
 
 
-def _parts(connection: sqlite3.Connection, line: lines.Line) -> list[_Part]:
+def _parts(connection: sqlite3.Connection, line: branches.Line) -> list[_Part]:
     """Return the part that another version of hvgui simulated, if any, and this version's part. Raises LabError."""
     older = older_checkpoints(connection)
     starts = [_first_state(connection, line, number) for number in dict.fromkeys((0, older))]
-    lasts = (starts[-1][0] if starts[-1][1] is not None else lines.NO_LIMIT, lines.NO_LIMIT)[-len(starts) :]
+    lasts = (starts[-1][0] if starts[-1][1] is not None else branches.NO_LIMIT, branches.NO_LIMIT)[-len(starts) :]
     parts: list[_Part] = []
     for (behind, packed), last in zip(starts, lasts, strict=True):
         if packed is not None:
-            world = checkpoint.restore(packed)
+            world = saved_world.restore(packed)
             commands = [one for one in commands_of(connection, line, behind, world.now_ns) if one.number <= last]
             parts.append(_Part(world, commands, is_older=bool(older) and not parts))
     if not parts:
@@ -181,7 +178,7 @@ def _parts(connection: sqlite3.Connection, line: lines.Line) -> list[_Part]:
     return parts
 
 
-def _first_state(connection: sqlite3.Connection, line: lines.Line, older: int) -> tuple[int, bytes | None]:
+def _first_state(connection: sqlite3.Connection, line: branches.Line, older: int) -> tuple[int, bytes | None]:
     """Return the first state on a line that this version saved, and the last command that it includes.
 
     `older` is the number of the last state that another version saved.
@@ -193,11 +190,11 @@ def _first_state(connection: sqlite3.Connection, line: lines.Line, older: int) -
             (stretch.branch, older, stretch.last_command, stretch.until_ns),
         ).fetchone()
         if row is not None:
-            return int(row[0]), unpacked(row[2], int(row[1]))
+            return int(row[0]), decompress_state(row[2], int(row[1]))
     return 0, None
 
 
-def _rehearsed(connection: sqlite3.Connection, line: lines.Line) -> str:
+def _rehearsed(connection: sqlite3.Connection, line: branches.Line) -> str:
     """Return the date of the last request."""
     row = connection.execute("SELECT max(wall) FROM command WHERE branch = ?", (line[0].branch,)).fetchone()
     return str(row[0] or "")[:10]
@@ -273,7 +270,7 @@ class _Past:
                 continue
             self._open.remove(one)
             node, part, step = one.asked.steps[0]
-            step = with_results(step, one.request, one.before, self._as_real(one.vm), one.vm)
+            step = with_result_checks(step, one.request, one.before, self._as_real(one.vm), one.vm)
             # Changes that later requests made in the meantime don't exist yet when the script reaches this step.
             after = tuple(line for line in step.after if line not in one.of_others)
             one.asked.steps[0] = (node, part, replace(step, after=after))

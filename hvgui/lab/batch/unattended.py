@@ -1,4 +1,4 @@
-"""Runs a lab without a window: makes requests, waits for their end, and saves the lab."""
+"""Runs a lab without a window: makes requests or carries out a load balancing plan, waits, and saves the lab."""
 
 from __future__ import annotations
 
@@ -7,27 +7,35 @@ from collections.abc import Callable, Collection, Iterator
 from contextlib import closing, contextmanager
 from pathlib import Path
 
+import msgspec
+
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.ids import TaskId
-from hvgui.cluster.tasks import Task
-from hvgui.cluster.units import NANOSECONDS
-from hvgui.lab.file.lab_drafts import lab_written_whole
-from hvgui.lab.file.lab_migration import back_up
-from hvgui.lab.file.lab_reading import opened
-from hvgui.lab.file.lab_schema import VERSION, check_header
-from hvgui.lab.file.write_failure import DISK_IS_FULL, why_not_written
+from hvgui.cluster.records.tasks import Task, TaskState
+from hvgui.cluster.results.balance_plan import BalancePlan, PlannedMove
+from hvgui.cluster.values.ids import TaskId
+from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.lab.file.drafts import DISK_IS_FULL, atomic_lab_write, write_failure_reason
+from hvgui.lab.file.reading import open_for_reading
+from hvgui.lab.file.schema import VERSION, check_header
+from hvgui.lab.file.upgrade import back_up
+from hvgui.lab.forecasts.balancing import request_for_move
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE, Receipt
 from hvgui.lab.running.session import Session
-from hvgui.requests.request import Request
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.core.request import Request, vm_name
+from hvgui.requests.migration.live_migration import CancelMigration
 
-MOST_SECONDS = 30 * 86_400
+MAX_SECONDS = 30 * 86_400
 """In lab time. Anything that hasn't finished by then is waiting for user action."""
 Watcher = Callable[[Cluster], None]
 """Called with the cluster after each turn."""
 
+MoveWatcher = Callable[[int, int, int], None]
+"""Called with how many moves have ended, how many there are, and the lab's clock (ns)."""
 
-class Unattended:
+
+class UnattendedLab:
     """An open lab. `cluster` is always up to date."""
 
     def __init__(self, session: Session) -> None:
@@ -54,7 +62,7 @@ class Unattended:
 
     def wait_until(self, is_done: Callable[[], bool], watch: Watcher) -> bool:
         """Let time pass until a condition is met. Returns False if it never will be. Raises LabError."""
-        until_ns = self.now_ns + MOST_SECONDS * NANOSECONDS
+        until_ns = self.now_ns + MAX_SECONDS * NANOSECONDS
         self._session.set_speed(AS_FAST_AS_POSSIBLE)
         self._session.play()
         while not is_done() and self.now_ns < until_ns:
@@ -86,7 +94,7 @@ class Unattended:
 
 
 @contextmanager
-def unattended(path: Path) -> Iterator[Unattended]:
+def open_unattended(path: Path) -> Iterator[UnattendedLab]:
     """Open a lab, and save it at the end.
 
     All changes are made to a copy, which replaces the lab once it is complete. After an error, the lab is unchanged.
@@ -94,12 +102,12 @@ def unattended(path: Path) -> Iterator[Unattended]:
     Raises LabError if the lab can't be read or written, or if another program has it open.
     """
     is_older = check_header(path) < VERSION
-    with lab_written_whole(path) as draft:
+    with atomic_lab_write(path) as draft:
         _copy(path, draft)
         session = Session.open(draft)
         session.must_be_kept()
         try:
-            yield Unattended(session)
+            yield UnattendedLab(session)
         finally:
             session.close()
         if session.why_lost:
@@ -109,10 +117,72 @@ def unattended(path: Path) -> Iterator[Unattended]:
 
 
 def _copy(path: Path, draft: Path) -> None:
-    with opened(path) as lab, closing(sqlite3.connect(draft, isolation_level=None)) as copy:
+    with open_for_reading(path) as lab, closing(sqlite3.connect(draft, isolation_level=None)) as copy:
         try:
             lab.backup(copy)
         except sqlite3.Error as error:
-            if why_not_written(error, draft.parent) != DISK_IS_FULL:
+            if write_failure_reason(error, draft.parent) != DISK_IS_FULL:
                 raise  # the file is damaged
             raise LabError(f"Can't write {path} because {DISK_IS_FULL}.") from error
+
+
+class MoveOutcome(msgspec.Struct, frozen=True):
+    """The result of one move."""
+
+    move: PlannedMove
+    result: str
+    """`succeeded`, `failed`, `cancelled`, `refused`, `unfinished`, or `not begun` if an earlier move didn't succeed."""
+    message: str = ""
+    seconds: float | None = None
+    blackout_seconds: float | None = None
+
+
+def apply_balance_plan(lab: UnattendedLab, plan: BalancePlan, watch: MoveWatcher) -> tuple[MoveOutcome, ...]:
+    """Make the plan's requests in a lab, and wait until all moves have finished.
+
+    If a move doesn't succeed, its round is the last, because later rounds may depend on it. On KeyboardInterrupt, moves
+    in progress are canceled. Raises LabError if the engine fails.
+    """
+    outcomes: list[MoveOutcome] = []
+    for number in range(1, plan.rounds + 1):
+        moves = plan.round_of(number)
+        if any(one.result != TaskState.SUCCEEDED.value for one in outcomes):
+            outcomes += [MoveOutcome(move, "not started") for move in moves]
+        else:
+            outcomes += _round(lab, moves, lambda ended: watch(ended, len(plan.moves), lab.now_ns), len(outcomes))
+    return tuple(outcomes)
+
+
+def _round(
+    lab: UnattendedLab, moves: tuple[PlannedMove, ...], told: Callable[[int], None], before: int
+) -> list[MoveOutcome]:
+    tasks: dict[TaskId, PlannedMove] = {}
+    refused: list[MoveOutcome] = []
+    for move in moves:
+        receipt = lab.ask(request_for_move(move))
+        if receipt.accepted and receipt.task is not None:
+            tasks[TaskId(receipt.task)] = move
+        else:
+            why = " ".join(str(problem) for problem in blockers(receipt.problems))
+            refused.append(MoveOutcome(move, "refused", why))
+
+    def watch(_: Cluster) -> None:
+        told(before + sum(task in lab.ended for task in tasks))
+
+    try:
+        lab.wait_for(tasks, watch)
+    except KeyboardInterrupt:
+        for task in tasks:
+            if task not in lab.ended:
+                lab.ask(CancelMigration(task))
+        raise
+    return [*(_outcome(lab, move, lab.ended.get(task)) for task, move in tasks.items()), *refused]
+
+
+def _outcome(lab: UnattendedLab, move: PlannedMove, task: Task | None) -> MoveOutcome:
+    if task is None:
+        return MoveOutcome(move, "unfinished", f"The migration of {vm_name(lab.cluster, move.vm)} hasn't finished.")
+    result = task.result
+    if result is None:
+        return MoveOutcome(move, task.state.value, task.message)
+    return MoveOutcome(move, task.state.value, task.message, result.duration_seconds, result.blackout_seconds)

@@ -1,8 +1,16 @@
-"""Checks whether a lab's file is correct: replays every branch, and compares every saved state and event."""
+"""Verifies a lab file: replays every branch, and compares every saved state and event.
+
+With the same numpy version, a lab gives bit-identical results on every system. With another version, sums may differ in
+their last digits. Times then agree to the microsecond, and values to one part in a billion.
+
+States are compared by meaning, not by their encoding. A checkpoint may or may not omit default values, and one that was
+saved before a field existed doesn't contain it.
+"""
 
 from __future__ import annotations
 
 import itertools
+import math
 import sqlite3
 from collections.abc import Callable, Iterator
 from pathlib import Path
@@ -10,20 +18,39 @@ from typing import Any
 
 import msgspec
 import numpy as np
+from numpy.typing import NDArray
 
-from hvgui.cluster.events import Event
-from hvgui.cluster.units import format_clock
+from hvgui.cluster.records.events import Event
+from hvgui.cluster.values.units import format_clock
 from hvgui.engine import run
-from hvgui.engine.saving import checkpoint
-from hvgui.engine.state.sink import Recorder
-from hvgui.engine.state.world import World
-from hvgui.lab.file import lines
-from hvgui.lab.file.lab_reading import LoggedRequest, commands_of, event_of, kept_on, opened, told_of
-from hvgui.lab.file.lived_by import older_checkpoints, older_commands
-from hvgui.lab.file.packed_world import unpacked
-from hvgui.lab.file.replay import world_of
-from hvgui.lab.file.state_comparison import same_event, state_difference
+from hvgui.engine.saving import saved_world
+from hvgui.engine.state.world import Recorder, World
+from hvgui.lab.file import branches
+from hvgui.lab.file.reading import (
+    LoggedRequest,
+    as_lab_errors,
+    commands_of,
+    event_of,
+    open_for_reading,
+    restore_point_on_path,
+    restore_world,
+)
+from hvgui.lab.file.schema import decompress_state, older_checkpoints, older_commands
 from hvgui.lab.messages.errors import DamagedLabError, LabError
+
+Watcher = Callable[[int, int, str], None]
+"""Called with how many branches are done, how many there are, and where the replay is."""
+
+MAX_NS = 1_000
+"""Times from two numpy versions agree to the microsecond."""
+_SHARE = 1e-9
+"""The relative difference that is allowed between two numpy versions."""
+_LEAST = 1e-3
+"""The engine's values are bytes and seconds, so differences below a thousandth don't matter."""
+
+_NO_FIGURE = 1e-100
+
+Alike = Callable[[Any, Any], bool]
 
 
 class BranchVerified(msgspec.Struct, frozen=True):
@@ -69,14 +96,10 @@ class _DifferenceError(Exception):
     """The replay differs from the file."""
 
 
-Watcher = Callable[[int, int, str], None]
-"""Called with how many branches are done, how many there are, and where the replay is."""
-
-
 def verify(path: Path, watcher: Watcher | None = None) -> Verification:
     """Replay all branches of a lab and compare them. Raises LabError if the file can't be read."""
     found: list[BranchVerified] = []
-    with opened(path) as connection:
+    with open_for_reading(path) as connection:
         # Use one consistent view of the file throughout, because the lab may be running in a window at the same time.
         connection.execute("BEGIN")
         numbers = [
@@ -90,7 +113,7 @@ def verify(path: Path, watcher: Watcher | None = None) -> Verification:
             if watcher is not None:
                 watcher(place, len(numbers), name)
             try:
-                with told_of(path):
+                with as_lab_errors(path):
                     found.append(_Replay(connection, path, number, name, to_the_bit=other is None, older=older).run())
             except _DifferenceError as difference:
                 return Verification(str(path), False, f"Branch {name}: {difference}", tuple(found), other, bool(older))
@@ -120,7 +143,7 @@ class _Replay:
         self._name = name
         self._is_other = False
         """Whether the replay is in a part that another engine version simulated."""
-        self._line = lines.line_of(connection, branch)
+        self._line = branches.branch_path(connection, branch)
         self._own = self._line[0]
         self._sink = Recorder()
         self._world, self._behind = self._beginning(path)
@@ -139,12 +162,12 @@ class _Replay:
                 while waiting is not None and waiting.number <= command:
                     waiting = next(commands, None)
                     self._older_commands += 1
-                self._begin_at(unpacked(packed, int(size_bytes)), is_other=number <= self._older)
+                self._begin_at(decompress_state(packed, int(size_bytes)), is_other=number <= self._older)
                 continue
             while waiting is not None and waiting.number <= command:
                 self._apply(waiting)
                 waiting = next(commands, None)
-            self._compare(int(time_ns), unpacked(packed, int(size_bytes)))
+            self._compare(int(time_ns), decompress_state(packed, int(size_bytes)))
         behind = itertools.chain([waiting] if waiting is not None else [], commands)
         if self._is_other:
             self._older_commands += sum(1 for _ in behind)
@@ -157,7 +180,7 @@ class _Replay:
 
     def _begin_at(self, kept: bytes, *, is_other: bool) -> None:
         """Begin at a later state, because an older version of hvgui made everything before it."""
-        self._world, self._sink, self._is_other = checkpoint.restore(kept), Recorder(), is_other
+        self._world, self._sink, self._is_other = saved_world.restore(kept), Recorder(), is_other
         self._first_event = self._world.last_event + 1
         self._older_checkpoints += is_other
 
@@ -171,16 +194,18 @@ class _Replay:
             self._world.now_ns,
             self._older_commands,
             self._older_checkpoints,
-            sum(1 for _ in self._events(0, lines.NO_LIMIT if self._is_other else self._first_event)),
+            sum(1 for _ in self._events(0, branches.NO_LIMIT if self._is_other else self._first_event)),
         )
 
     def _beginning(self, path: Path) -> tuple[World, int]:
         """Return the state at the beginning of the branch, and the last request before it."""
         if len(self._line) > 1:
-            parents = lines.clipped(self._line[1:], last_command=self._own.behind_command, until_ns=self._own.start_ns)
-            kept = kept_on(self._connection, parents, until_ns=self._own.start_ns)
+            parents = branches.clip_path(
+                self._line[1:], last_command=self._own.behind_command, until_ns=self._own.start_ns
+            )
+            kept = restore_point_on_path(self._connection, parents, until_ns=self._own.start_ns)
             self._is_other = kept.is_older or self._begins_older()
-            return world_of(kept.at_checkpoint() if kept.is_older else kept, path), self._own.behind_command
+            return restore_world(kept.at_checkpoint() if kept.is_older else kept, path), self._own.behind_command
         row = self._connection.execute(
             "SELECT number, command, size_bytes, world FROM checkpoint WHERE branch = ?"
             " ORDER BY time_ns, command, number LIMIT 1",
@@ -189,7 +214,7 @@ class _Replay:
         if row is None:
             raise LabError("it doesn't contain a state of the cluster.")
         self._is_other = int(row[0]) <= self._older
-        return checkpoint.restore(unpacked(row[3], int(row[2]))), int(row[1])
+        return saved_world.restore(decompress_state(row[3], int(row[2]))), int(row[1])
 
     def _begins_older(self) -> bool:
         """Return whether an older version of hvgui made the beginning of the branch."""
@@ -231,16 +256,16 @@ class _Replay:
 
     def _compare(self, time_ns: int, kept: bytes) -> None:
         self._advance(time_ns)
-        difference = state_difference(kept, checkpoint.snapshot(self._world), to_the_bit=self._to_the_bit)
+        difference = state_difference(kept, saved_world.snapshot(self._world), to_the_bit=self._to_the_bit)
         if difference is not None:
             raise _DifferenceError(f"at {format_clock(time_ns)}, {difference}")
         if not self._to_the_bit:
             # Continue from the saved state, so that rounding differences don't accumulate over a long lab.
-            self._world = checkpoint.restore(kept)
+            self._world = saved_world.restore(kept)
         self._checkpoints += 1
 
     def _compare_events(self) -> None:
-        for one, other in itertools.zip_longest(self._events(self._first_event, lines.NO_LIMIT), self._sink.events):
+        for one, other in itertools.zip_longest(self._events(self._first_event, branches.NO_LIMIT), self._sink.events):
             if not same_event(one, other, to_the_bit=self._to_the_bit):
                 raise _DifferenceError(_event_difference(one, other))
 
@@ -265,3 +290,83 @@ def _event_difference(kept: Event | None, replayed: Event | None) -> str:
         f"event {kept.serial} at {format_clock(kept.time_ns)} is '{kept.message}', but in the replay it is "
         f"'{replayed.message}' at {format_clock(replayed.time_ns)}"
     )
+
+
+def same_event(one: Event | None, other: Event | None, *, to_the_bit: bool) -> bool:
+    """Return whether a saved event and a replayed one are the same."""
+    if one == other or to_the_bit or one is None or other is None:
+        return one == other
+    moved = msgspec.structs.replace(other, time_ns=one.time_ns)
+    return abs(one.time_ns - other.time_ns) <= MAX_NS and one == moved
+
+
+def state_difference(kept: bytes, replayed: bytes, *, to_the_bit: bool = True) -> str | None:
+    """Return the first difference between two saved states in words. None: there is none. Raises ValueError."""
+    if kept == replayed:
+        return None
+    # Go through a World, which calculates the values that the saved state omits.
+    known = saved_world.snapshot(saved_world.restore(kept))
+    return first_difference(saved_world.record_of(known), saved_world.record_of(replayed), to_the_bit=to_the_bit)
+
+
+def first_difference(kept: object, replayed: object, *, to_the_bit: bool = True) -> str | None:
+    """Return the first difference between two records in words. None: there is none."""
+    alike = _same if to_the_bit else _as_good_as_same
+    return next(_differences(kept, replayed, "state", alike), None)
+
+
+def _differences(one: Any, other: Any, where: str, alike: Alike) -> Iterator[str]:
+    if isinstance(one, msgspec.Struct) and type(one) is type(other):
+        for name in one.__struct_fields__:
+            yield from _differences(getattr(one, name), getattr(other, name), f"{where}.{name}", alike)
+    elif isinstance(one, dict) and isinstance(other, dict):
+        for key in {**one, **other}:
+            yield from _differences(one.get(key), other.get(key), f"{where}.{key}", alike)
+        if one.keys() == other.keys() and list(one) != list(other):
+            yield f"{where} has another order than in the replay."
+    elif isinstance(one, list | tuple) and isinstance(other, list | tuple) and len(one) == len(other):
+        for place, (left, right) in enumerate(zip(one, other, strict=True)):
+            yield from _differences(left, right, f"{where}[{place}]", alike)
+    elif isinstance(one, bytes) and isinstance(other, bytes):
+        if not alike(one, other):
+            yield f"{where} has other values than in the replay."
+    elif type(one) is not type(other) or not alike(one, other):
+        yield f"{where} is {_short(one)}, but {_short(other)} in the replay."
+
+
+def _same(one: Any, other: Any) -> bool:
+    return bool(one == other)
+
+
+def _as_good_as_same(one: Any, other: Any) -> bool:
+    if isinstance(one, bool | str):
+        return bool(one == other)
+    if isinstance(one, int):
+        return bool(abs(one - other) <= MAX_NS) if abs(one) > MAX_NS else bool(one == other)
+    if isinstance(one, float):
+        return math.isclose(one, other, rel_tol=_SHARE, abs_tol=_LEAST)
+    if isinstance(one, bytes) and one != other:
+        return _columns_alike(one, other)
+    return bool(one == other)
+
+
+def _columns_alike(one: bytes, other: bytes) -> bool:
+    """Compare columns, which are encoded as eight bytes per cell and contain either values or times."""
+    if len(one) != len(other) or len(one) % 8:
+        return False
+    kept, replayed = np.frombuffer(one, "<f8"), np.frombuffer(other, "<f8")
+    if _are_figures(kept) and _are_figures(replayed):
+        return bool(np.allclose(kept, replayed, rtol=_SHARE, atol=_LEAST))
+    moments, again = np.frombuffer(one, "<i8"), np.frombuffer(other, "<i8")
+    return bool((np.abs(moments - again) <= MAX_NS).all())
+
+
+def _are_figures(cells: NDArray[np.float64]) -> bool:
+    """Tell values from times, which are almost zero when read as floats: 10**18 ns is about 1e-242."""
+    sizes = np.abs(cells)
+    return not bool(((sizes > 0.0) & (sizes < _NO_FIGURE)).any())
+
+
+def _short(value: object) -> str:
+    text = repr(value)
+    return text if len(text) <= 60 else f"{text[:57]}..."

@@ -1,4 +1,8 @@
-"""A lab file that is open for writing: requests, events, saved states and performance data."""
+"""A lab file that is open for writing: requests, events, performance data, and which saved states to keep.
+
+Going back to a moment costs the engine time needed to replay from the previous checkpoint. A checkpoint is therefore
+only deleted if replaying between its neighbors stays within an acceptable waiting time.
+"""
 
 from __future__ import annotations
 
@@ -7,35 +11,54 @@ import sqlite3
 import uuid
 from collections.abc import Iterable, Iterator
 from pathlib import Path
+from typing import NamedTuple
 
 import msgspec
 import numpy as np
 
 from hvgui import __version__
-from hvgui.cluster.events import Event
-from hvgui.lab.file import lab_branches, lines
-from hvgui.lab.file.checkpoint_thinning import thin
-from hvgui.lab.file.figure_thinning import thinned
-from hvgui.lab.file.history import Chunk
-from hvgui.lab.file.lab_drafts import claimed_draft, finish, put_in_place
-from hvgui.lab.file.lab_schema import create_tables, is_there
-from hvgui.lab.file.lab_writer import LabWriter
-from hvgui.lab.file.lived_by import FACTS, note_engine
-from hvgui.lab.file.log_marks import write_mark
-from hvgui.lab.file.packed_world import packed
-from hvgui.lab.file.row_checks import checksum
-from hvgui.lab.file.vm_history import VmChunk
-from hvgui.lab.file.wall_time import wall_time
-from hvgui.lab.file.write_failure import why_not_written
+from hvgui.cluster.records.events import Event
+from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.lab.file import branches
+from hvgui.lab.file.connection import LabWriter, write_log_mark
+from hvgui.lab.file.drafts import finish_draft, locked_draft, put_in_place, write_failure_reason
+from hvgui.lab.file.metric_chunks import NodeChunk, VmChunk
+from hvgui.lab.file.metric_history import thin_metrics
+from hvgui.lab.file.schema import (
+    FACTS,
+    checksum,
+    compress_state,
+    create_tables,
+    file_exists,
+    older_checkpoints,
+    record_engine_version,
+)
 from hvgui.lab.messages.errors import LabError
-from hvgui.requests.request import Request
+from hvgui.lab.workers.pacing import wall_time
+from hvgui.requests.core.request import Request
 
 COPY_PAGES = 256
 """Pages per step when a lab is copied: about 1 MB, so that the file is never blocked for long."""
 
 _ARRANGEMENT = "arrangement"
 """A key among the lab's facts. Other versions of hvgui ignore keys that they don't know."""
-_MOST_ARRANGEMENT_LETTERS = 4 * 1024 * 1024
+_MAX_ARRANGEMENT_LETTERS = 4 * 1024 * 1024
+
+NEWEST = 2
+"""This many are always kept, so that there is a fallback if the newest is damaged."""
+FINE_AGE_NS = 3_600 * NANOSECONDS
+"""Checkpoints younger than this are kept closer together."""
+FINE_GAP_NS = 60 * NANOSECONDS
+MIN_GAP_NS = 600 * NANOSECONDS
+AGE_PER_GAP = 16
+"""The gap between checkpoints is at most a sixteenth of their age, so a week needs about a hundred."""
+MAX_WORK_SECONDS = 0.3
+"""Maximum engine time between two checkpoints, which limits how long a replay takes."""
+MAX_BYTES = 120 * 1024 * 1024
+"""If a branch's checkpoints are larger than this in total, they may be further apart."""
+
+_GIVEN_UP = 60.0
+"""With more work than this between checkpoints, going back would take too long, so a large file is preferred."""
 
 
 class LabFile:
@@ -71,16 +94,16 @@ class LabFile:
 
         Raises LabError if the path already exists or can't be written.
         """
-        if is_there(path):
+        if file_exists(path):
             raise LabError(f"{path} already exists. Select another name, or delete the file first.")
         try:
             path.parent.mkdir(parents=True, exist_ok=True)
-            with claimed_draft(path) as draft:
+            with locked_draft(path) as draft:
                 _lay_out(draft, name=name, seed=seed, start_ns=start_ns)
                 put_in_place(draft, path)
             return cls.attach(path, branch=1)
         except (OSError, sqlite3.Error) as error:
-            raise LabError(f"Can't write {path} because {why_not_written(error, path.parent)}.") from error
+            raise LabError(f"Can't write {path} because {write_failure_reason(error, path.parent)}.") from error
 
     @classmethod
     def attach(cls, path: Path, *, branch: int) -> LabFile:
@@ -89,7 +112,7 @@ class LabFile:
         try:
             writer.begin()
             _note_numpy(writer.connection)
-            note_engine(writer.connection)
+            record_engine_version(writer.connection)
             # Write the first mark to the file before anything else, so that no earlier copy has it.
             writer.commit(into_file=True)
             return cls(path, writer.connection, branch, writer=writer)
@@ -110,7 +133,7 @@ class LabFile:
 
     def lies_at(self, path: Path) -> bool:
         """Return whether a path leads to this file."""
-        return self._place is not None and is_there(path) and _place(path) == self._place
+        return self._place is not None and file_exists(path) and _place(path) == self._place
 
     def add_command(self, time_ns: int, request: Request, title: str, *, joins: bool = False) -> int:
         """Add a request to the journal and return its number. `joins`: it's undone together with the one before."""
@@ -119,7 +142,7 @@ class LabFile:
         self._begin()
         self.connection.execute("INSERT INTO command VALUES (?, ?, ?, ?, ?, ?, ?)", (*row, checksum(row)))
         if joins and self.last_command:
-            first = lines.first_of_step(self.connection, self.last_command)
+            first = branches.first_of_step(self.connection, self.last_command)
             self.connection.execute("INSERT OR REPLACE INTO undo_step VALUES (?, ?)", (number, first))
         self._next_command += 1
         self.last_command = number
@@ -157,11 +180,11 @@ class LabFile:
         self.connection.execute(
             "INSERT INTO checkpoint (branch, time_ns, command, wall, work_seconds, size_bytes, world)"
             " VALUES (?, ?, ?, ?, ?, ?, ?)",
-            (self.branch, time_ns, command, wall_time(), work_seconds, len(world), packed(world)),
+            (self.branch, time_ns, command, wall_time(), work_seconds, len(world), compress_state(world)),
         )
-        thin(self.connection, self.branch)
+        thin_saved_states(self.connection, self.branch)
 
-    def add_samples(self, step_seconds: int, chunk: Chunk | VmChunk) -> None:
+    def add_samples(self, step_seconds: int, chunk: NodeChunk | VmChunk) -> None:
         """Save performance data."""
         self._begin()
         self.connection.execute(
@@ -180,15 +203,15 @@ class LabFile:
 
     def thin_samples(self, now_ns: int) -> Iterator[bool]:
         """Reduce old performance data step by step."""
-        return thinned(self.connection, self._begin, self.branch, now_ns)
+        return thin_metrics(self.connection, self._begin, self.branch, now_ns)
 
     # Branches: see `lab_branches`. The caller has to commit.
 
     def go_to(self, branch: int) -> None:
         """Continue at the end of a branch."""
-        place = lines.present_of(self.connection, branch)
+        place = branches.present_of(self.connection, branch)
         self.branch, self.last_command = branch, place.last_command
-        self.undone = lines.undone_from(self.connection, branch)
+        self.undone = branches.undone_from(self.connection, branch)
 
     def live(self, branch: int) -> None:
         """Switch to another branch."""
@@ -199,7 +222,7 @@ class LabFile:
     def add_branch(self, *, parent: int, parent_command: int, start_ns: int, name: str) -> int:
         """Create a branch that begins after a request, and switch to it."""
         self._begin()
-        branch = lab_branches.add(
+        branch = branches.add_branch(
             self.connection, parent=parent, parent_command=parent_command, start_ns=start_ns, name=name
         )
         self.live(branch)
@@ -214,7 +237,7 @@ class LabFile:
     def part(self, last_event: int) -> None:
         """Move undone requests to a new branch. `last_event`: the number of the last event before the present."""
         self._begin()
-        self.live(lab_branches.part_from_undone(self.connection, self.branch, last_event))
+        self.live(branches.split_off_undone(self.connection, self.branch, last_event))
 
     def rename_branch(self, branch: int, name: str) -> None:
         """Rename a branch."""
@@ -224,13 +247,13 @@ class LabFile:
     def delete_branch(self, branch: int) -> None:
         """Delete a branch with everything that only belongs to it."""
         self._begin()
-        lab_branches.delete(self.connection, branch)
+        branches.delete_branch(self.connection, branch)
 
     @property
     def arrangement(self) -> str:
         """Return the folders and saved searches of the window. Empty: there are none."""
         row = self.connection.execute("SELECT value FROM lab WHERE key = ?", (_ARRANGEMENT,)).fetchone()
-        return "" if row is None or len(row[0]) > _MOST_ARRANGEMENT_LETTERS else str(row[0])
+        return "" if row is None or len(row[0]) > _MAX_ARRANGEMENT_LETTERS else str(row[0])
 
     def keep_arrangement(self, text: str) -> None:
         """Save the folders and saved searches of the window. They are the same for all branches."""
@@ -258,7 +281,7 @@ class LabFile:
         """Discard all changes since the last commit."""
         self._roll_back()
         self._next_command = 1 + _number(self.connection, "SELECT coalesce(max(number), 0) FROM command")
-        self.go_to(lived_branch(self.connection))
+        self.go_to(read_current_branch(self.connection))
 
     def copy_to(self, path: Path) -> None:
         """Copy the lab to another path. An existing file there is only replaced when the copy is complete.
@@ -267,12 +290,12 @@ class LabFile:
         """
         try:
             path.parent.mkdir(parents=True, exist_ok=True)
-            with claimed_draft(path) as draft:
+            with locked_draft(path) as draft:
                 self._copy(draft)
-                finish(draft)
+                finish_draft(draft)
                 put_in_place(draft, path)
         except (OSError, sqlite3.Error) as error:
-            why = why_not_written(error, path.parent)
+            why = write_failure_reason(error, path.parent)
             raise LabError(f"Can't save the lab as {path} because {why}.") from error
 
     def _copy(self, draft: Path) -> None:
@@ -280,7 +303,7 @@ class LabFile:
             self.connection.backup(copy, pages=COPY_PAGES)
             # A log of this lab doesn't belong to the copy.
             copy.execute("BEGIN")
-            write_mark(copy)
+            write_log_mark(copy)
             copy.execute("COMMIT")
 
     def close(self) -> None:
@@ -306,7 +329,7 @@ def _place(path: Path) -> tuple[int, int]:
     return status.st_dev, status.st_ino
 
 
-def lived_branch(connection: sqlite3.Connection) -> int:
+def read_current_branch(connection: sqlite3.Connection) -> int:
     """Return the current branch."""
     row = connection.execute("SELECT value FROM lab WHERE key = 'branch'").fetchone()
     return int(row[0])
@@ -344,3 +367,71 @@ def _lay_out(path: Path, *, name: str, seed: int, start_ns: int) -> None:
 
 def _number(connection: sqlite3.Connection, question: str) -> int:
     return int(connection.execute(question).fetchone()[0])
+
+
+class SavedStateMark(NamedTuple):
+    """A saved state: its number, its time, and how long calculating it took."""
+
+    number: int
+    time_ns: int
+    work_seconds: float = 0.0
+    size_bytes: int = 0
+
+
+def superfluous_states(
+    checkpoints: list[SavedStateMark], most_work_seconds: float = MAX_WORK_SECONDS
+) -> dict[int, tuple[int, float]]:
+    """Return the numbers of saved states that can be deleted, with the next state and the time that replaying up to it
+    takes.
+
+    The first one, which is the start of the lab, is always kept.
+    """
+    kept = list(checkpoints)
+    if not kept:
+        return {}
+    now_ns = kept[-1].time_ns
+    gone: dict[int, tuple[int, float]] = {}
+    place = 1
+    while place < len(kept) - NEWEST:
+        one, behind = kept[place], kept[place + 1]
+        work_seconds = one.work_seconds + behind.work_seconds
+        if behind.time_ns - kept[place - 1].time_ns < _gap_ns(now_ns - one.time_ns) and (
+            work_seconds < most_work_seconds
+        ):
+            gone[one.number] = (behind.number, work_seconds)
+            kept[place + 1] = behind._replace(work_seconds=work_seconds)
+            del kept[place]
+        else:
+            place += 1
+    return gone
+
+
+def _gap_ns(age_ns: int) -> int:
+    if age_ns <= FINE_AGE_NS:
+        return FINE_GAP_NS
+    return max(MIN_GAP_NS, age_ns // AGE_PER_GAP)
+
+
+def thin_saved_states(connection: sqlite3.Connection, branch: int) -> None:
+    """Delete the saved states of a branch that aren't needed anymore.
+
+    States from another version can't be recalculated, so they are kept, as is the first one after them.
+    """
+    rows = connection.execute(
+        "SELECT number, time_ns, work_seconds, length(world) FROM checkpoint WHERE branch = ? AND number > ?"
+        " ORDER BY time_ns, command, number",
+        (branch, older_checkpoints(connection)),
+    )
+    marks = [SavedStateMark(*row) for row in rows]
+    for number, (behind, work_seconds) in _superfluous_within(marks, MAX_BYTES).items():
+        connection.execute("DELETE FROM checkpoint WHERE number = ?", (number,))
+        connection.execute("UPDATE checkpoint SET work_seconds = ? WHERE number = ?", (work_seconds, behind))
+
+
+def _superfluous_within(marks: list[SavedStateMark], most_bytes: int) -> dict[int, tuple[int, float]]:
+    work_seconds = MAX_WORK_SECONDS
+    while True:
+        gone = superfluous_states(marks, work_seconds)
+        if sum(mark.size_bytes for mark in marks if mark.number not in gone) <= most_bytes or work_seconds > _GIVEN_UP:
+            return gone
+        work_seconds *= 2.0

@@ -21,24 +21,38 @@ from typing import Any, TypeVar
 import msgspec
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.units import format_clock
-from hvgui.engine.saving import checkpoint
-from hvgui.lab.file import lines
-from hvgui.lab.file.history import unpacked as unpacked_samples
-from hvgui.lab.file.lab_connection import has_foreign_log
-from hvgui.lab.file.lab_drafts import claimed_draft, put_in_place
-from hvgui.lab.file.lab_reading import LoggedRequest, command_of, event_of, kept_at, read_lab, told_of
-from hvgui.lab.file.lab_schema import LAYOUTS, check_header, create_tables, harden, layout, layout_of, table_names
-from hvgui.lab.file.older_rows import upgrades_of_1
-from hvgui.lab.file.packed_world import unpacked
-from hvgui.lab.file.replay import world_of
-from hvgui.lab.file.vm_history import check as check_vm_samples
-from hvgui.lab.file.wall_time import wall_time
-from hvgui.lab.file.write_failure import why_not_written
-from hvgui.lab.messages.errors import DamagedLabError, JourneyCancelledError, LabError, NewerLabError
+from hvgui.cluster.values.units import format_clock
+from hvgui.engine.saving import saved_world
+from hvgui.lab.file import branches
+from hvgui.lab.file.connection import has_foreign_log
+from hvgui.lab.file.drafts import locked_draft, put_in_place, write_failure_reason
+from hvgui.lab.file.metric_chunks import check_vm_chunk as check_vm_samples
+from hvgui.lab.file.metric_chunks import unpack_node_chunk as unpacked_samples
+from hvgui.lab.file.reading import (
+    LoggedRequest,
+    as_lab_errors,
+    command_of,
+    event_of,
+    read_lab,
+    restore_point_at,
+    restore_world,
+)
+from hvgui.lab.file.schema import (
+    LAYOUTS,
+    check_header,
+    create_tables,
+    decompress_state,
+    harden,
+    read_schema,
+    schema_of_version,
+    table_names,
+)
+from hvgui.lab.file.upgrade import upgrades_of_1
+from hvgui.lab.messages.errors import DamagedLabError, LabError, NewerLabError, RestoreCanceledError
 from hvgui.lab.messages.frames import Salvage
+from hvgui.lab.workers.pacing import wall_time
 
-MOST_ROWS = 10_000_000
+MAX_ROWS = 10_000_000
 """Maximum per table, because a damaged file may claim any number."""
 _OF_SAMPLES = "branch, step_seconds, start_ns"
 _UNREADABLE = (sqlite3.Error, UnicodeError)
@@ -52,7 +66,7 @@ _SENSELESS = (
     ArithmeticError,
     LookupError,
 )
-MOST_SECONDS_A_BRANCH = 2.0
+MAX_SECONDS_A_BRANCH = 2.0
 """Maximum replay time. States are a quarter of a second of engine time apart, so a much later moment means damage."""
 _SHARE_OF_READING = 0.6
 """The approximate share of reading in the total work. The rest is replaying."""
@@ -85,7 +99,7 @@ def salvage(path: Path, to: Path, tell: Tell = lambda _: None) -> Salvage:
                     copy.with_name(f"{copy.name}-wal").unlink()
         except OSError as error:
             raise LabError(f"Can't read {path}: {error.strerror or error}.") from error
-        with told_of(path), contextlib.closing(sqlite3.connect(copy, isolation_level=None)) as source:
+        with as_lab_errors(path), contextlib.closing(sqlite3.connect(copy, isolation_level=None)) as source:
             return _salvaged(source, path, to, tell)
 
 
@@ -108,13 +122,13 @@ def _salvaged(source: sqlite3.Connection, path: Path, to: Path, tell: Tell) -> S
     found = _Found(source, path, tell)
     found.read()
     try:
-        with claimed_draft(to) as draft:
+        with locked_draft(to) as draft:
             with contextlib.closing(sqlite3.connect(draft, isolation_level=None)) as target:
                 found.write(target)
             report = _cut_to_what_replays(draft, found, path, to, tell)
             put_in_place(draft, to)
     except (OSError, sqlite3.Error) as error:
-        raise LabError(f"Can't write {to} because {why_not_written(error, to.parent)}.") from error
+        raise LabError(f"Can't write {to} because {write_failure_reason(error, to.parent)}.") from error
     return report
 
 
@@ -178,10 +192,10 @@ class _Found:
     def _tables(self) -> tuple[int, set[str]]:
         """Return the file's layout version and the tables that match it exactly. No other table is queried."""
         try:
-            there = layout(self._source)
+            there = read_schema(self._source)
         except _UNREADABLE as error:
             raise LabError(f"Can't recover {self._path}: {error}.") from error
-        by_version = {version: there & layout_of(version) for version in LAYOUTS}
+        by_version = {version: there & schema_of_version(version) for version in LAYOUTS}
         version = max(by_version, key=lambda one: (len(by_version[one]), -one))
         return version, {name for kind, name, _ in by_version[version] if kind == "table"}
 
@@ -198,7 +212,7 @@ class _Found:
             by = ", ".join(f"{column}{direction}" for column in key.split(", "))
             broke = False
             try:
-                question = f"SELECT {columns} FROM {table} ORDER BY {by} LIMIT {MOST_ROWS}"  # noqa: S608 - our own words
+                question = f"SELECT {columns} FROM {table} ORDER BY {by} LIMIT {MAX_ROWS}"  # noqa: S608 - our own words
                 for row in self._source.execute(question):
                     self._tell(_SHARE_OF_READING * self._read_tables / (len(_WORDS) + 1))
                     mark = row[: len(key.split(", "))]
@@ -282,7 +296,7 @@ def _event(row: tuple[Any, ...]) -> tuple[Any, ...]:
 def _checkpoint(row: tuple[Any, ...]) -> tuple[Any, ...]:
     number, branch, time_ns, command, _, work_seconds, size_bytes, world = row
     _check_whole(number, branch, time_ns, command, size_bytes)
-    restored = checkpoint.restore(unpacked(world, int(size_bytes)))
+    restored = saved_world.restore(decompress_state(world, int(size_bytes)))
     if restored.now_ns != time_ns or not isinstance(work_seconds, float):
         raise ValueError("a state doesn't match the recorded moment")
     return row
@@ -302,7 +316,7 @@ def _vm_samples(row: tuple[Any, ...]) -> tuple[Any, ...]:
 
 def _cluster_in(row: Row) -> Cluster:
     """The cluster of a checkpoint that has been checked."""
-    return checkpoint.restore(unpacked(row[7], int(row[6]))).cluster
+    return saved_world.restore(decompress_state(row[7], int(row[6]))).cluster
 
 
 _CHECKS: dict[str, Callable[[Row], Row]] = {
@@ -354,14 +368,14 @@ def _cut(target: sqlite3.Connection, branch: int, path: Path, tell: Tell, *, is_
 
     Raises DamagedLabError if the branch can't be reached at all.
     """
-    place = lines.present_of(target, branch)
+    place = branches.present_of(target, branch)
     try:
-        kept = kept_at(target, place)
+        kept = restore_point_at(target, place)
         behind = [command.number for command in kept.commands]
         if not is_whole and behind != list(range(behind[0], behind[0] + len(behind)) if behind else []):
             raise LabError("a command in between is missing")
-        world_of(kept, path, most_seconds=MOST_SECONDS_A_BRANCH, tell=tell)
-    except JourneyCancelledError:
+        restore_world(kept, path, most_seconds=MAX_SECONDS_A_BRANCH, tell=tell)
+    except RestoreCanceledError:
         raise
     except (LabError, *_SENSELESS) as error:
         state = _last_state(target, branch)

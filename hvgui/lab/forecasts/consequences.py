@@ -1,19 +1,25 @@
-"""Assesses a running simulation, and says what a forecast has made worse."""
+"""Assesses a simulation that has run ahead: what has become worse, and how long VMs were interrupted."""
 
 from __future__ import annotations
 
 from collections.abc import Iterable
 
+import numpy as np
 from msgspec.structs import replace
 
-from hvgui.cluster.assessment import Aspect, Assessment, Statement
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.ids import NodeId
-from hvgui.cluster.nodes import DrainState, NodeState
-from hvgui.cluster.tasks import Task
-from hvgui.engine.figures.observe import node_cpu_shares
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.nodes import DrainState, NodeState
+from hvgui.cluster.records.tasks import Task
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.results.assessment import Aspect, Assessment, Statement
+from hvgui.cluster.results.metrics import Column
+from hvgui.cluster.results.what_if import Interruptions
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import in_seconds
+from hvgui.engine.metrics import node_cpu_shares
 from hvgui.engine.state.world import World
-from hvgui.requests.assessing import assess, lost_clients, with_statements, worsened
+from hvgui.requests.checks.assessment import assess, lost_clients, with_statements, worsened
 
 _NOTHING_ELSE = "nothing else changes meanwhile"
 
@@ -78,3 +84,45 @@ class MaintenanceWatch:
 def _at(moment: str, one: Statement) -> Statement:
     told = f"the {one.forecast.removeprefix('The ')}" if one.forecast.startswith("The ") else one.forecast
     return replace(one, forecast=f"{moment}, {told}")
+
+
+class InterruptionWatch:
+    """Checks a world for interruptions once a second."""
+
+    def __init__(self, record: ClusterRecord, now_ns: int = 0) -> None:
+        ran = [int(vm.id) for vm in record.vms if vm.state is VmState.RUNNING]
+        self._rows = np.array(ran, dtype=np.int64)
+        self._seen_ns = now_ns
+        self._down_seconds: Column = np.zeros(len(ran))
+        self._longest_seconds: Column = np.zeros(len(ran))
+
+    def look(self, world: World) -> None:
+        """Check the world after some time has passed."""
+        passed, self._seen_ns = in_seconds(world.now_ns - self._seen_ns), world.now_ns
+        runs = world.guests.assignment()[1][self._rows] > 0.0
+        # Its processors are active again while it boots, but its clients are still waiting.
+        for place in np.flatnonzero((self._down_seconds > 0.0) & runs).tolist():
+            runs[place] = self._is_running(world, int(self._rows[place]))
+        self._down_seconds = np.where(runs, 0.0, self._down_seconds + passed)
+        self._longest_seconds = np.maximum(self._longest_seconds, self._down_seconds)
+
+    @staticmethod
+    def _is_running(world: World, row: int) -> bool:
+        vm = world.cluster.vms.get(VmId(row))
+        return vm is not None and vm.state is VmState.RUNNING
+
+    @property
+    def all_run(self) -> bool:
+        """Return whether all VMs that were running at the beginning were running at the last check."""
+        return not self._down_seconds.any()
+
+    def found(self, world: World) -> Interruptions:
+        """Return the interruptions found so far."""
+        # The blackout of a live migration may coincide with a check, although it is shorter than a second.
+        interrupted = self._longest_seconds > 1.0
+        down = (world.cluster.vms.get(VmId(row)) for row in self._rows[self._down_seconds > 0.0].tolist())
+        return Interruptions(
+            count=int(np.count_nonzero(interrupted)),
+            longest_seconds=float(self._longest_seconds[interrupted].max(initial=0.0)),
+            still_down=tuple(vm.name for vm in down if vm is not None and not vm.is_running),
+        )

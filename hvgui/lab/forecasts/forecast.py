@@ -1,4 +1,4 @@
-"""Forecasts what a request will do, by trying it on several copies of the simulation.
+"""Forecasts what one request or several will do, by trying them on copies of the simulation.
 
 The first run has the same random values as the world itself will have. The others have different noise in the guests'
 loads and different positions of the cyclic writers. Near the limit of convergence, the result depends on those
@@ -9,6 +9,8 @@ long as no other request is made in the meantime.
 The world is passed as checkpoint bytes, reduced to what the request can affect: out of 8,000 VMs, only those on the
 nodes involved. Every random value is a function of the object's ID, so leaving out other objects doesn't change the
 result.
+
+They share storage, links and queue slots, so forecasts of the individual requests don't predict the combined result.
 """
 
 from __future__ import annotations
@@ -18,41 +20,47 @@ from collections.abc import Callable, Sequence
 from collections.abc import Set as AbstractSet
 
 import msgspec
+from msgspec.structs import replace
 
-from hvgui.cluster.assessment import Aspect, Assessment
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.ids import NodeId, TaskId, VmId
-from hvgui.cluster.tasks import Task, TaskKind, TaskState
-from hvgui.cluster.units import in_seconds, nanoseconds
+from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
+from hvgui.cluster.results.assessment import Aspect, Assessment
+from hvgui.cluster.values.ids import NodeId, TaskId, VmId
+from hvgui.cluster.values.units import format_seconds, in_seconds, nanoseconds
 from hvgui.engine import run
-from hvgui.engine.saving import checkpoint
-from hvgui.engine.saving.narrowing import narrowed
-from hvgui.engine.state import ownership
-from hvgui.engine.state.world import World
+from hvgui.engine.new_world import narrowed
+from hvgui.engine.saving import saved_world
+from hvgui.engine.state import register
+from hvgui.engine.state.world import Recorder, World
 from hvgui.lab.forecasts.consequences import MaintenanceWatch, consequences
-from hvgui.lab.forecasts.drain_forecast import drains_in, forecast_drain
-from hvgui.lab.forecasts.forecast_course import ForecastCourse, course, is_followed, is_over
-from hvgui.lab.forecasts.forecast_together import forecast_together
-from hvgui.lab.forecasts.forecast_words import sentence
-from hvgui.lab.forecasts.memory_course import recorder_for
-from hvgui.lab.forecasts.snapshot_outlook import outlook
-from hvgui.lab.forecasts.storage_variants import Variant, with_storage
+from hvgui.lab.forecasts.forecast_text import describe_forecast
+from hvgui.lab.forecasts.nodes import (
+    ClusterForecast,
+    affects_whole_cluster,
+    cluster_forecast_text,
+    drains_in,
+    forecast_drain,
+    is_over,
+)
+from hvgui.lab.forecasts.storage import Variant, with_storage
+from hvgui.lab.forecasts.vms import forecast_snapshot_request, recorder_for
 from hvgui.lab.messages.frames import Forecast, MemoryCourse, SnapshotOutlook, Span
-from hvgui.requests.maintenance import PatchNodes
-from hvgui.requests.node_service import DrainNode, StopClusterService
-from hvgui.requests.problems import Problem
-from hvgui.requests.request import Request
-from hvgui.requests.shutdowns import ShutDownCluster
+from hvgui.requests.core.problems import Problem, blockers
+from hvgui.requests.core.request import Request
+from hvgui.requests.nodes.maintenance import PatchNodes
+from hvgui.requests.nodes.membership import StopClusterService
+from hvgui.requests.nodes.pause_and_drain import DrainNode
+from hvgui.requests.nodes.shutdown import ShutDownCluster
 
 RUNS = 5
 HORIZON_SECONDS = 86_400.0
 """Simulated time after which a run is abandoned."""
-MOST_SECONDS = 2.0
+MAX_SECONDS = 2.0
 """Processor time after which a forecast returns its partial result.
 
 A busy machine takes longer but gets the same result.
 """
-MOST_SECONDS_FOLLOWED = 8.0
+MAX_SECONDS_FOLLOWED = 8.0
 """The same limit for requests that affect the whole cluster."""
 MODEL_SHARE = 0.05
 """Maximum relative error of the model's durations and bytes in 95 of 100 measured runs."""
@@ -60,6 +68,14 @@ MODEL_BLACKOUT_SHARE, MODEL_BLACKOUT_SECONDS = 0.15, 0.05
 """The same for blackouts: this share or this many seconds, whichever is more."""
 AFTERMATH_SECONDS = 60.0
 """How long a request that starts no task is followed, to see its effect on tasks in progress."""
+
+Asked = Request | tuple[Request, ...]
+"""One request, or several that are made at once, in this order."""
+
+MAX_COMBINED_SECONDS = 8.0
+"""Processor time after which the forecast returns its partial result."""
+SHARE = 0.05
+"""Maximum relative error of the model's durations in 95 of 100 measured runs (see `forecast`)."""
 
 
 class ForecastRun(msgspec.Struct, frozen=True):
@@ -76,7 +92,7 @@ class ForecastRun(msgspec.Struct, frozen=True):
     message: str
     """The cluster's first message."""
     memory: MemoryCourse | None = None
-    course: ForecastCourse | None = None
+    course: ClusterForecast | None = None
     """The result of a request that has no task and is followed to its end."""
     followed_seconds: float = 0.0
     """How much simulated time the run covered."""
@@ -84,22 +100,18 @@ class ForecastRun(msgspec.Struct, frozen=True):
     """Only set for the first run."""
 
 
-Asked = Request | tuple[Request, ...]
-"""One request, or several that are made at once, in this order."""
-
-
-def reduced(world: World, request: Asked, variant: Variant = Variant.AS_IT_IS, at: NodeId | None = None) -> bytes:
+def reduced_state(world: World, request: Asked, variant: Variant = Variant.AS_IT_IS, at: NodeId | None = None) -> bytes:
     """Return the part of the simulation that matters for a request, as bytes. With `variant`, the VM's disks are
     elsewhere in it. With `at`, the VM is on that node."""
     beside = world.cluster.vms_on(at) if at is not None else ()
     small = narrowed(world, _vms_that_matter(world.cluster, request) | frozenset(beside))
     vm = getattr(request, "vm", None)
     if at is not None and vm in small.cluster.vms:
-        ownership.give(small, msgspec.structs.replace(small.cluster.vms[vm], owner=at))
+        register.change_owner(small, msgspec.structs.replace(small.cluster.vms[vm], owner=at))
     if variant is not Variant.AS_IT_IS and vm in small.cluster.vms:
         small.cluster = Cluster(with_storage(small.cluster.record(), vm, variant))
         small.layout = None
-    return checkpoint.snapshot(small)
+    return saved_world.snapshot(small)
 
 
 def _vms_that_matter(cluster: Cluster, request: Asked) -> frozenset[VmId]:
@@ -127,7 +139,7 @@ def _takes_part(task: Task, nodes: AbstractSet[NodeId]) -> bool:
 
 
 def _nodes_named(cluster: Cluster, request: Request) -> list[NodeId]:
-    if isinstance(request, DrainNode | StopClusterService) or is_followed(request):
+    if isinstance(request, DrainNode | StopClusterService) or affects_whole_cluster(request):
         return list(cluster.nodes)
     named = [getattr(request, field, None) for field in ("to", "node")]
     nodes = [NodeId(value) for value in named if value is not None]
@@ -143,7 +155,7 @@ def _nodes_named(cluster: Cluster, request: Request) -> list[NodeId]:
 
 def forecast_of(data: bytes, request: Asked, pause: Callable[[], None] | None = None) -> Forecast:
     """Return the forecast of a request for a state from `reduced`. `pause` is called between steps and may wait."""
-    world = checkpoint.restore(data)
+    world = saved_world.restore(data)
     is_whole = _nodes_that_matter(world.cluster, request) >= world.cluster.nodes.keys()
     return forecast(world, request, pause=pause, is_whole=is_whole)
 
@@ -168,7 +180,7 @@ def forecast(
     if isinstance(request, tuple):
         return forecast_together(world, request, horizon_seconds, pause, clock, is_whole=is_whole)
     began = clock()
-    deadline = began + (MOST_SECONDS_FOLLOWED if is_followed(request) else MOST_SECONDS)
+    deadline = began + (MAX_SECONDS_FOLLOWED if affects_whole_cluster(request) else MAX_SECONDS)
     found: list[ForecastRun] = []
     nodes = _nodes_that_matter(world.cluster, request)
     for number in range(runs):
@@ -177,7 +189,9 @@ def forecast(
         one = _run(fork, request, horizon_seconds, deadline, _watching(watch, fork, pause), clock)
         if number == 0 and one.accepted:
             # The forecast of a single task has its own text about clients.
-            worse = consequences(world.cluster, fork, one.ended if is_followed(request) else (), failures=is_whole)
+            worse = consequences(
+                world.cluster, fork, one.ended if affects_whole_cluster(request) else (), failures=is_whole
+            )
             if isinstance(request, ShutDownCluster):
                 worse = msgspec.structs.replace(worse, statements=worse.about(Aspect.POOL))  # The rest is its purpose.
             one = msgspec.structs.replace(one, consequences=worse if watch is None else watch.added_to(worse))
@@ -187,7 +201,7 @@ def forecast(
             found.append(one)
         if one.task is None or clock() >= deadline:
             break
-    return _summary(world.cluster, request, found, clock() - began, outlook(world, request, clock))
+    return _summary(world.cluster, request, found, clock() - began, forecast_snapshot_request(world, request, clock))
 
 
 def _watching(watch: MaintenanceWatch | None, fork: World, pause: Callable[[], None] | None) -> Callable[[], None]:
@@ -218,7 +232,7 @@ def _run(
     outcome = run.apply(fork, request, told)
     if not outcome.accepted:
         return ForecastRun(False, outcome.problems, None, False, (), "")
-    follows, began_ns = is_followed(request), fork.now_ns
+    follows, began_ns = affects_whole_cluster(request), fork.now_ns
     long = outcome.task is not None or follows
     seconds = horizon_seconds if long else min(AFTERMATH_SECONDS, horizon_seconds)
 
@@ -236,7 +250,7 @@ def _run(
         ended=tuple(told.tasks),
         message=told.events[0].message if told.events else "",
         memory=told.course(),
-        course=course(fork, request, began_ns, told.tasks) if follows else None,
+        course=cluster_forecast_text(fork, request, began_ns, told.tasks) if follows else None,
         followed_seconds=in_seconds(fork.now_ns - began_ns),
     )
 
@@ -266,13 +280,13 @@ def _summary(
     )
     # The sentence on a failure names the VMs that stay offline itself.
     unsaid = first.consequences.without(Aspect.UNAVAILABLE) if draft.stay_offline else first.consequences
-    message = f"{sentence(cluster, request, draft)} {unsaid.warning}".rstrip()
+    message = f"{describe_forecast(cluster, request, draft)} {unsaid.warning}".rstrip()
     return msgspec.structs.replace(
         draft, message=message, seconds_of_work=seconds_of_work, consequences=first.consequences
     )
 
 
-def _followed(first: ForecastRun, course: ForecastCourse) -> Forecast:
+def _followed(first: ForecastRun, course: ClusterForecast) -> Forecast:
     took = _widened(_span([course.seconds]), MODEL_SHARE) if course.result != "unfinished" else None
     return Forecast(
         course.result,
@@ -333,3 +347,78 @@ def _widened(span: Span, share: float, at_least: float = 0.0) -> Span:
         return span
     low, high = (max(share * end, at_least) for end in (span.low, span.high))
     return Span(span.middle, max(0.0, span.low - low), span.high + high)
+
+
+class _Awaited(Recorder):
+    """Records what happens, and tracks which tasks haven't finished yet."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.begun: set[TaskId] = set()
+        self.left: set[TaskId] = set()
+
+    def await_task(self, task: TaskId) -> None:
+        """Track a task that has started and may already have finished."""
+        self.begun.add(task)
+        if all(one.id != task for one in self.tasks):
+            self.left.add(task)
+
+    def task_ended(self, task: Task) -> None:
+        super().task_ended(task)
+        self.left.discard(task.id)
+
+    @property
+    def ended(self) -> tuple[Task, ...]:
+        """Return the requested tasks in the order in which they finished."""
+        return tuple(task for task in self.tasks if task.id in self.begun)
+
+
+def forecast_together(
+    world: World,
+    requests: Sequence[Request],
+    horizon_seconds: float,
+    pause: Callable[[], None] | None,
+    clock: Callable[[], float],
+    *,
+    is_whole: bool = True,
+) -> Forecast:
+    """Return the forecast of all requests together, without changing the simulation. `is_whole`: it has all VMs."""
+    began, told, fork = clock(), _Awaited(), world.fork()
+    problems: list[Problem] = []
+    for request in requests:
+        outcome = run.apply(fork, request, told)
+        problems += outcome.problems
+        if not outcome.accepted:
+            why = f"{request.title(fork.cluster)}: {blockers(outcome.problems)[0]}"
+            return Forecast("refused", why, tuple(dict.fromkeys(problems)))
+        if outcome.task is not None:
+            told.await_task(outcome.task)
+
+    def should_stop() -> bool:
+        if pause is not None:
+            pause()
+        return not told.left or clock() - began >= MAX_COMBINED_SECONDS
+
+    if told.left:
+        run.advance_to(fork, fork.now_ns + nanoseconds(horizon_seconds), told, should_stop)
+    draft = _combined_forecast(told, len(requests), in_seconds(fork.now_ns - world.now_ns), world.now_ns)
+    worse = consequences(world.cluster, fork, told.ended, failures=is_whole)
+    draft = replace(draft, message=f"{draft.message} {worse.warning}".rstrip(), consequences=worse)
+    return replace(draft, problems=tuple(dict.fromkeys(problems)), seconds_of_work=clock() - began)
+
+
+def _combined_forecast(told: _Awaited, count: int, followed_seconds: float, since_ns: int) -> Forecast:
+    ended = told.ended
+    if told.left:
+        text = f"All {count} together will take longer than {format_seconds(followed_seconds)}, the end of the forecast"
+        text = f"{text}. {len(ended)} will be complete by then."
+        return Forecast("unfinished", text, converges=False, tasks=ended)
+    if not ended:
+        return Forecast("succeeded", "They will take effect immediately.")
+    seconds = in_seconds(max(task.ended_ns or since_ns for task in ended) - since_ns)
+    failed = [task for task in ended if task.state is not TaskState.SUCCEEDED]
+    text = f"All {count} together will take about {format_seconds(seconds)}."
+    if failed:
+        text = f"{len(failed)} of {count} will fail: {failed[0].message.rstrip('.')}."
+    took = Span(seconds, seconds * (1.0 - SHARE), seconds * (1.0 + SHARE))
+    return Forecast("failed" if failed else "succeeded", text, duration_seconds=took, tasks=ended)

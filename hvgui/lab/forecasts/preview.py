@@ -8,23 +8,21 @@ from collections.abc import Callable, Mapping
 import msgspec
 import numpy as np
 
-from hvgui.cluster.assessment import Assessment
-from hvgui.cluster.events import Event
-from hvgui.cluster.ids import TaskId, VmId
-from hvgui.cluster.machines import VirtualMachine
-from hvgui.cluster.metrics import Column, MetricsSample, MigrationProgress
-from hvgui.cluster.storage import Slot
-from hvgui.cluster.tasks import Phase, Task, TaskKind
-from hvgui.cluster.units import in_seconds, nanoseconds
+from hvgui.cluster.records.events import Event
+from hvgui.cluster.records.storage import Slot
+from hvgui.cluster.records.tasks import Phase, Task, TaskKind
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.assessment import Assessment
+from hvgui.cluster.results.metrics import Column, MetricsSample, MigrationProgress
+from hvgui.cluster.values.ids import TaskId, VmId
+from hvgui.cluster.values.units import in_seconds, nanoseconds
 from hvgui.engine import run
-from hvgui.engine.figures.observe import metrics_sample
-from hvgui.engine.figures.progress import migration_progress
-from hvgui.engine.saving import checkpoint
-from hvgui.engine.state.sink import Recorder
-from hvgui.engine.state.world import World
+from hvgui.engine.metrics import metrics_sample, migration_progress
+from hvgui.engine.saving import saved_world
+from hvgui.engine.state.world import Recorder, World
 from hvgui.lab.forecasts.consequences import consequences
-from hvgui.requests.problems import Problem
-from hvgui.requests.request import Request
+from hvgui.requests.core.problems import Problem
+from hvgui.requests.core.request import Request
 
 
 class DiskMetric(msgspec.Struct, frozen=True):
@@ -132,7 +130,7 @@ def _value(sample: MetricsSample, metric: Metric) -> float:
 
 def preview_from(data: bytes, tell: Callable[[float], None], *, question: PreviewQuestion) -> Preview:
     """Return the preview for a saved state."""
-    return preview(checkpoint.restore(data), question, lambda: tell(0.0))
+    return preview(saved_world.restore(data), question, lambda: tell(0.0))
 
 
 def preview(

@@ -1,6 +1,62 @@
-"""Errors about labs for people: one sentence that names the file and says what is wrong."""
+"""The errors and refusals of a lab, and how results and errors reach a waiting caller."""
 
 from __future__ import annotations
+
+import logging
+from concurrent.futures import Future, InvalidStateError
+from typing import TypeVar
+
+from hvgui.requests.core.problems import Problem, warning
+
+READ_ONLY = Problem("read-only", "This lab is read-only.", "Save it under another name to continue.")
+STOPPED = Problem(
+    "engine-crash",
+    "The simulation has stopped after an internal error.",
+    "Open the lab again to continue from its last saved state.",
+)
+NOT_KEPT = warning("not-kept", "The change was made, but it can't be saved.", "Save the lab under another name.")
+IN_THE_PAST = Problem(
+    "in-the-past",
+    "The past can be viewed, but not changed.",
+    "Return to the present, or create a branch from here.",
+)
+NOT_IN_THE_PAST = Problem("not-in-the-past", "You are already in the present.", "Go to a moment in the past first.")
+NOTHING_KEPT = Problem(
+    "nothing-kept", "The past of this lab isn't available.", "Save the lab as a file to keep its past from now on."
+)
+NOTHING_TO_UNDO = Problem("nothing-to-undo", "There is nothing to undo.")
+NOTHING_TO_REDO = Problem("nothing-to-redo", "There is nothing to redo.")
+OLDER_BRANCH = Problem(
+    "older-engine",
+    "Can't switch to this branch because this version of hvgui can't repeat its last commands.",
+    "Select a moment of it in the timeline, and create a branch from there.",
+)
+OLDER_ENGINE = Problem(
+    "older-engine",
+    "Can't undo this because it was done with another version of hvgui. Only saved states of that time are available.",
+    "Go to that moment on the timeline, and create a branch from there.",
+)
+BRANCH_IN_USE = Problem(
+    "branch-in-use",
+    "Can't delete the current branch or the branch that you are looking at.",
+    "Switch to another branch first.",
+)
+HAS_BRANCHES = Problem(
+    "has-branches",
+    "Can't delete this branch because other branches were created from it.",
+    "Delete these branches first.",
+)
+TOO_DEEP = Problem(
+    "too-many-branches",
+    "Can't create another branch because the maximum number of nested branches was reached.",
+    "Create the branch from an older one.",
+)
+CANCELLED = Problem("cancelled", "The operation was canceled. Nothing was changed.")
+NO_NAME = Problem("no-name", "A branch must have a name.", "Enter at least one character.")
+NAME_TAKEN = Problem("name-taken", "Another branch already has this name.", "Enter another name.")
+
+_T = TypeVar("_T")
+_log = logging.getLogger(__name__)
 
 
 class LabError(Exception):
@@ -19,5 +75,31 @@ class ForeignFileError(LabError):
     """The file isn't a lab."""
 
 
-class JourneyCancelledError(LabError):
+class RestoreCanceledError(LabError):
     """Going to another moment of the lab was canceled."""
+
+
+def no_such_branch(branch: int) -> Problem:
+    """Return the problem that a branch doesn't exist."""
+    return Problem("no-such-branch", f"Branch {branch} wasn't found in this lab.", "Select a branch from the timeline.")
+
+
+def cannot_restore(error: Exception) -> Problem:
+    """Return the problem that another moment of the lab can't be restored."""
+    return Problem("past-unreachable", str(error), "The lab stays at the current moment.")
+
+
+def resolve_future(answer: Future[_T], value: _T) -> None:
+    """Set the result, unless the future was canceled."""
+    try:
+        answer.set_result(value)
+    except InvalidStateError:
+        _log.debug("an answer came too late")
+
+
+def fail_future(answer: Future[_T], error: Exception) -> None:
+    """Set the error, unless the future was canceled."""
+    try:
+        answer.set_exception(error)
+    except InvalidStateError:
+        _log.debug("an answer came too late")

@@ -8,13 +8,13 @@ import msgspec
 import numpy as np
 from numpy.typing import NDArray
 
-from hvgui.cluster.assessment import Assessment
-from hvgui.cluster.events import Event
-from hvgui.cluster.ids import NodeId, VmId
-from hvgui.cluster.metrics import MetricsSample, MigrationProgress, StreamProgress
-from hvgui.cluster.records import Changes, ClusterRecord
-from hvgui.cluster.tasks import EndedTask, Task
-from hvgui.requests.problems import Problem
+from hvgui.cluster.records.changes import Changes, ClusterRecord
+from hvgui.cluster.records.events import Event
+from hvgui.cluster.records.tasks import EndedTask, Task
+from hvgui.cluster.results.assessment import Assessment
+from hvgui.cluster.results.metrics import MetricsSample, MigrationProgress, StreamProgress
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.requests.core.problems import Problem
 
 AS_FAST_AS_POSSIBLE = float("inf")
 """Unlimited speed: as many simulated seconds per second as the engine's share of the processor allows."""
@@ -92,7 +92,7 @@ class Timeline(msgspec.Struct, frozen=True):
     looking_at_branch: int | None = None
     """The branch to whose line that moment belongs."""
     commands: tuple[CommandMark, ...] = ()
-    """The commands of all branches, by ascending number. A long lab has only the newest `MOST_COMMANDS`."""
+    """The commands of all branches, by ascending number. A long lab has only the newest `MAX_COMMANDS`."""
     commands_left_out: int = 0
     """Older commands that aren't in `commands`."""
     branches: tuple[BranchMark, ...] = ()
@@ -107,7 +107,7 @@ class Timeline(msgspec.Struct, frozen=True):
     """
 
 
-MOST_COMMANDS = 5_000
+MAX_COMMANDS = 5_000
 """Maximum commands in a `Timeline`."""
 
 

@@ -1,4 +1,4 @@
-"""Reads outages, drains and rolling maintenance from a lab's events: their causes, their effects and their ends.
+"""Reads outages, drains and rolling maintenance from a lab's events, with their causes and effects.
 
 The same events always give the same incidents, so these are right after undo, in the past and after a lab is reopened.
 Failures that overlap are one outage: a new one only begins when no VM of the last one is waiting anymore.
@@ -12,12 +12,12 @@ from dataclasses import dataclass, field
 from itertools import islice
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.events import Event, Level
-from hvgui.cluster.ids import NodeId, TaskId, VmId
-from hvgui.cluster.nodes import DrainState
-from hvgui.cluster.tasks import Task, TaskKind, TaskState
-from hvgui.cluster.units import in_seconds, nanoseconds
-from hvgui.engine.physics.connections import connections_lost
+from hvgui.cluster.records.events import Event, Level
+from hvgui.cluster.records.nodes import DrainState
+from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
+from hvgui.cluster.values.ids import NodeId, TaskId, VmId
+from hvgui.cluster.values.units import in_seconds, nanoseconds
+from hvgui.engine.physics.clients import connections_lost
 
 CAUSES = frozenset(
     {
@@ -142,8 +142,8 @@ _EFFECT_NS = nanoseconds(65.0)
 """A VM that stops within this time after a failure is attributed to it. A guest waits 60 seconds for its disks."""
 _DETECTION_NS = nanoseconds(300.0)
 """No heartbeat settings take longer to notice a failure."""
-_MOST_EVENTS = 200_000
-_MOST_TASKS = 1_000
+_MAX_EVENTS = 200_000
+_MAX_TASKS = 1_000
 """How many finished tasks a saved state includes."""
 
 
@@ -259,7 +259,7 @@ class IncidentLog:
                 log._take(_assumed("drain-began", now_ns, node.id), {})
         if log.maintenance is not None:
             began_ns, oldest_ns = log.maintenance.first.time_ns, (tasks[0].ended_ns or 0) if tasks else 0
-            has_gap = len(tasks) >= _MOST_TASKS and oldest_ns > began_ns
+            has_gap = len(tasks) >= _MAX_TASKS and oldest_ns > began_ns
             log.maintenance.is_partial = has_gap or not log.maintenance.first.serial
         return log
 
@@ -282,8 +282,8 @@ class IncidentLog:
             if drain.last is None or task.asked_ns < drain.last.time_ns or task.ended_ns == drain.last.time_ns:
                 drain.moves[task.vm] = task
                 self.revision += 1
-        if len(self.of_event) > _MOST_EVENTS:
-            self.of_event = dict(islice(self.of_event.items(), _MOST_EVENTS // 2, None))
+        if len(self.of_event) > _MAX_EVENTS:
+            self.of_event = dict(islice(self.of_event.items(), _MAX_EVENTS // 2, None))
             self._of_task.clear()
 
     def _take(self, event: Event, sources: Mapping[TaskId, NodeId]) -> Incident | None:

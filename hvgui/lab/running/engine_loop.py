@@ -1,4 +1,4 @@
-"""The loop of the simulation's thread: reads requests, lets time pass, sends changes to the window, and saves the lab.
+"""The loop of the simulation's thread: reads requests, advances time, reports changes and saves the lab.
 
 The loop owns the world, and nothing else touches it. It has no thread of its own and uses only the clock that it is
 given, so a test can run the same turns without waiting.
@@ -6,35 +6,36 @@ given, so a test can run the same turns without waiting.
 
 from __future__ import annotations
 
+import datetime
 import logging
+import platform
+import traceback
 from collections import deque
 from collections.abc import Callable
 from concurrent.futures import Future
 from pathlib import Path
 from typing import TypeVar
 
+import numpy as np
 from msgspec.structs import replace
 
-from hvgui.cluster.events import Event, Level
-from hvgui.cluster.units import NANOSECONDS
-from hvgui.engine import run
-from hvgui.engine.figures import observe, progress
+from hvgui import __version__
+from hvgui.cluster.records.events import Event, Level
+from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.engine import metrics, run
 from hvgui.engine.state.world import World
-from hvgui.lab.file.keeper import Keeper
-from hvgui.lab.messages.answers import resolved
+from hvgui.lab.file.autosave import Autosave
+from hvgui.lab.messages.errors import IN_THE_PAST, NOT_KEPT, READ_ONLY, STOPPED, resolve_future
 from hvgui.lab.messages.frames import Opening, Receipt
-from hvgui.lab.messages.refusals import IN_THE_PAST, NOT_KEPT, READ_ONLY, STOPPED
-from hvgui.lab.running.crash_report import write_report
-from hvgui.lab.running.outbox import Outbox
-from hvgui.lab.running.telling import Telling
-from hvgui.lab.running.time_travel import Carrier, TimeTravel, at_once
-from hvgui.lab.workers.pacing import GLANCE_SECONDS, SLICE_SECONDS, Pacer, Share, rest_seconds
-from hvgui.requests.problems import Problem, blockers
-from hvgui.requests.request import Request
+from hvgui.lab.running.outbox import Outbox, OutboxSink
+from hvgui.lab.running.undo import Carrier, UndoHistory, restore_now
+from hvgui.lab.workers.pacing import GLANCE_SECONDS, SLICE_SECONDS, Pacer, ProcessorShare, rest_seconds
+from hvgui.requests.core.problems import Problem, blockers
+from hvgui.requests.core.request import Request
 
 FAR_NS = 7 * 86_400 * NANOSECONDS
 """The time limit of a slice at unlimited speed. The slice's wall time runs out long before."""
-MOST_STREAMS_A_FRAME = 256
+MAX_STREAMS_A_FRAME = 256
 PROGRESS_SHARE = 0.05
 """Maximum share of the wall time for progress. With a thousand migrations, it isn't calculated for every frame."""
 _T = TypeVar("_T")
@@ -47,13 +48,13 @@ class EngineLoop:
     def __init__(
         self,
         world: World,
-        keeper: Keeper,
+        keeper: Autosave,
         outbox: Outbox,
         clock: Callable[[], float],
         *,
         is_read_only: bool = False,
         name: str = "",
-        carrier: Carrier = at_once,
+        carrier: Carrier = restore_now,
         wake: Callable[[], None] = lambda: None,
         reports: Path | None = None,
         work_clock: Callable[[], float] | None = None,
@@ -74,11 +75,11 @@ class EngineLoop:
         self._clock = clock
         self._work_clock = work_clock if work_clock is not None else clock
         self._reports = reports
-        self._telling = Telling(outbox, keeper, clock)
+        self._telling = OutboxSink(outbox, keeper, clock)
         self._pacer = Pacer()
         self._inbox: deque[Callable[[], None]] = deque()
         self._batch: list[tuple[Future[Receipt], Receipt]] = []
-        self._share = Share(others)
+        self._share = ProcessorShare(others)
         self._hear_from = clock()
         self._progress_at = clock()
         self._stepping = False
@@ -94,7 +95,7 @@ class EngineLoop:
         self._undo_step: object = None
         """The undo step of the last accepted request, unless another state has been shown since."""
         self._own_events = 0
-        self.past = TimeTravel(self, carrier, wake)
+        self.past = UndoHistory(self, carrier, wake)
 
     # Calls from other threads: each is posted, and then run by `turn`
 
@@ -106,7 +107,7 @@ class EngineLoop:
         """See Session.submit. The answer follows when the request has been saved."""
         problem = self._in_the_way()
         if problem is not None:
-            resolved(answer, Receipt(False, (problem,)))
+            resolve_future(answer, Receipt(False, (problem,)))
             return
         # This is the answer if the request crashes the engine.
         self._batch.append((answer, Receipt(False, (STOPPED,))))
@@ -227,11 +228,11 @@ class EngineLoop:
         stands = not (self._pacer.playing or self._stepping or self.is_amid)
         if self._telling.has_skipped and stands:
             self._telling.has_skipped = False
-            self._outbox.sample(observe.metrics_sample(self._shown))
+            self._outbox.sample(metrics.metrics_sample(self._shown))
 
     def _show_figures(self) -> None:
         if self._outbox.takes_next_sample():
-            self._outbox.sample(observe.metrics_sample(self._shown))
+            self._outbox.sample(metrics.metrics_sample(self._shown))
 
     @property
     def _shown(self) -> World:
@@ -319,9 +320,9 @@ class EngineLoop:
         )
         for answer, receipt in batch:
             if receipt.accepted and not is_kept:
-                resolved(answer, replace(receipt, command=None, problems=(*receipt.problems, NOT_KEPT)))
+                resolve_future(answer, replace(receipt, command=None, problems=(*receipt.problems, NOT_KEPT)))
             else:
-                resolved(answer, receipt)
+                resolve_future(answer, receipt)
 
     def _tell(self) -> None:
         shown = self._shown
@@ -332,8 +333,8 @@ class EngineLoop:
         now = self._clock()
         if self._pacer.playing and not (self._outbox.wants_progress and now >= self._progress_at):
             return
-        streams = observe.stream_progress(shown)[:MOST_STREAMS_A_FRAME]
-        self._outbox.progress(progress.migration_progress(shown), streams)
+        streams = metrics.stream_progress(shown)[:MAX_STREAMS_A_FRAME]
+        self._outbox.progress(metrics.migration_progress(shown), streams)
         self._progress_at = now + (self._clock() - now) / PROGRESS_SHARE
 
     def _rest(self, began: float) -> float | None:
@@ -362,8 +363,8 @@ class EngineLoop:
         batch, self._batch = self._batch, []
         self.keeper.forget_batch()
         for answer, _ in batch:
-            resolved(answer, Receipt(False, (STOPPED,)))
-        report = write_report(error, self._reports, time_ns=self.world.now_ns, seed=self.world.seed)
+            resolve_future(answer, Receipt(False, (STOPPED,)))
+        report = write_crash_report(error, self._reports, time_ns=self.world.now_ns, seed=self.world.seed)
         where = f" A report is in {report}." if report is not None else ""
         self._own_event(
             "engine-crash",
@@ -376,3 +377,24 @@ class EngineLoop:
         """Create an event of the session itself. Its serial is negative, so it never collides with the world's."""
         self._own_events += 1
         self._outbox.event(Event(-self._own_events, self.world.now_ns, level, code, message))
+
+
+def write_crash_report(error: BaseException, folder: Path | None, *, time_ns: int, seed: int) -> Path | None:
+    """Write a report into the folder, and return its path. None: nothing could be written."""
+    if folder is None:
+        return None
+    moment = datetime.datetime.now(datetime.UTC)
+    path = folder / f"hvgui-crash-{moment:%Y%m%d-%H%M%S-%f}.txt"
+    text = "\n".join(
+        (
+            f"hvgui {__version__}, Python {platform.python_version()}, numpy {np.__version__}, {platform.platform()}",
+            f"at {moment.isoformat(timespec='seconds')}; simulated time {time_ns} ns, seed {seed}",
+            "",
+            "".join(traceback.format_exception(error)),
+        )
+    )
+    try:
+        path.write_text(text, encoding="utf-8")
+    except OSError:
+        return None
+    return path

@@ -1,4 +1,4 @@
-"""Collects what the simulation sends to the window, until the window reads it.
+"""Collects what happens in the simulation for the window, and passes it on to autosave.
 
 Net changes replace each other by record, progress is the newest, samples are thinned; events and ended tasks are all
 kept, however long the outbox isn't drained. The lock is held only for dictionary updates and swaps, never while a frame
@@ -8,13 +8,22 @@ is built, so neither side waits for the other.
 from __future__ import annotations
 
 import threading
+from collections.abc import Callable
 
-from hvgui.cluster.events import Event
-from hvgui.cluster.metrics import MetricsSample, MigrationProgress, StreamProgress
-from hvgui.cluster.net_changes import NetChanges
-from hvgui.cluster.records import Changes
-from hvgui.cluster.tasks import Task
+from hvgui.cluster.records.changes import Changes, NetChanges
+from hvgui.cluster.records.events import Event
+from hvgui.cluster.records.tasks import Task
+from hvgui.cluster.results.metrics import MetricsSample, MigrationProgress, StreamProgress
+from hvgui.engine import metrics
+from hvgui.engine.state.world import World
+from hvgui.lab.file.autosave import Autosave
+from hvgui.lab.file.metric_chunks import is_due
 from hvgui.lab.messages.frames import SAMPLES_A_FRAME, Frame, Opening, Pace, Timeline
+
+SAMPLE_SECONDS = 0.03
+"""Minimum wall time between two samples that are shown."""
+SAMPLE_SHARE = 0.03
+"""Maximum share of the wall time for samples. With 8,000 VMs, one sample costs up to 4 ms."""
 
 
 class _Pending:
@@ -144,3 +153,43 @@ class Outbox:
                 timeline=pending.timeline,
             ),
         )
+
+
+class OutboxSink:
+    """Passes everything on to the outbox and the keeper."""
+
+    def __init__(self, outbox: Outbox, keeper: Autosave, clock: Callable[[], float]) -> None:
+        self._outbox = outbox
+        self._keeper = keeper
+        self._clock = clock
+        self._sample_at = 0.0
+        self.notable = 0
+        """Events and ended tasks so far."""
+        self.has_skipped = False
+        """Whether the performance data of the last second wasn't sent to the window."""
+
+    def event(self, event: Event) -> None:
+        """See Sink.event."""
+        self.notable += 1
+        self._outbox.event(event)
+        self._keeper.event(event)
+
+    def task_ended(self, task: Task) -> None:
+        """See Sink.task_ended."""
+        self.notable += 1
+        self._outbox.task_ended(task)
+
+    def tick(self, world: World) -> None:
+        """See Sink.tick."""
+        kept = self._keeper.keeps and is_due(world.now_ns)
+        now = self._clock()
+        shown = (kept or now >= self._sample_at) and self._outbox.takes_next_sample()
+        self.has_skipped = not shown
+        if not (kept or shown):
+            return
+        sample = metrics.metrics_sample(world)
+        if shown:
+            self._outbox.sample(sample)
+        self._keeper.sample(sample)
+        cost = self._clock() - now
+        self._sample_at = now + max(SAMPLE_SECONDS, cost / SAMPLE_SHARE)

@@ -1,10 +1,13 @@
-"""An open lab. The window, the command line and the Python API all use it."""
+"""An open lab with its file, as the window and the command line use it."""
 
 from __future__ import annotations
 
 import contextlib
+import datetime
 import logging
 import math
+import re
+import sqlite3
 import tempfile
 import threading
 import time
@@ -16,26 +19,33 @@ from typing import Any, TypeVar
 
 import platformdirs
 
-from hvgui.cluster.events import Event
-from hvgui.cluster.ids import NodeId, VmId
-from hvgui.cluster.records import ClusterRecord
-from hvgui.cluster.watch_figures import WatchFigures
-from hvgui.engine.settling import new_world
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.events import Event
+from hvgui.cluster.results.metrics import BalancingMetrics
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.engine.new_world import new_world
+from hvgui.engine.procedures.balancing.load_balancing import balancing_metrics
 from hvgui.engine.state.world import World
-from hvgui.engine.upkeep.watch_figures import watch_figures
-from hvgui.lab.file.figures import Packed, figures_of, memory_by_vm_of, vm_figures_of
-from hvgui.lab.file.finished_tasks import finished_tasks
-from hvgui.lab.file.keeper import Keeper
-from hvgui.lab.file.lab_address import real_path
-from hvgui.lab.file.lab_claim import claimed
-from hvgui.lab.file.lab_migration import migrate_file
-from hvgui.lab.file.lab_reading import read_lab
-from hvgui.lab.file.resumption import go_on, taken_up
+from hvgui.lab.file.autosave import Autosave, create_lab_file
+from hvgui.lab.file.connection import real_path
+from hvgui.lab.file.lab_file import LabFile
+from hvgui.lab.file.locking import LabLock, lock_for_writing
+from hvgui.lab.file.metric_history import PackedMetrics, read_memory_by_vm, read_node_metrics, read_vm_metrics
+from hvgui.lab.file.opening import continue_with_this_version, resume_world
+from hvgui.lab.file.reading import (
+    RestorePoint,
+    as_lab_errors,
+    finished_tasks,
+    open_for_reading,
+    read_description,
+    read_lab,
+)
 from hvgui.lab.file.salvage import salvage
-from hvgui.lab.forecasts.forecast import Asked, reduced
-from hvgui.lab.forecasts.forecasters import CLOSED, Forecasters
-from hvgui.lab.forecasts.storage_variants import Variant
-from hvgui.lab.messages.errors import LabError
+from hvgui.lab.file.upgrade import upgrade_file
+from hvgui.lab.forecasts.forecast import Asked, reduced_state
+from hvgui.lab.forecasts.forecast_pool import CLOSED, ForecastPool
+from hvgui.lab.forecasts.storage import Variant
+from hvgui.lab.messages.errors import DamagedLabError, LabError
 from hvgui.lab.messages.frames import (
     BranchComparison,
     FigureHistory,
@@ -49,14 +59,15 @@ from hvgui.lab.messages.frames import (
 )
 from hvgui.lab.running.engine_loop import EngineLoop
 from hvgui.lab.running.outbox import Outbox
-from hvgui.lab.running.questions_on_copies import QuestionsOnCopies
-from hvgui.lab.running.session_file import attached, begun, exactly_kept_ns, free_path, remembered
-from hvgui.lab.workers.newest_only import NewestOnly
+from hvgui.lab.running.questions import QuestionsOnCopies
 from hvgui.lab.workers.pacing import main_thread_clock
-from hvgui.requests.request import Request
+from hvgui.lab.workers.progress import NewestOnly
+from hvgui.requests.core.request import Request
 
 _T = TypeVar("_T")
 _log = logging.getLogger(__name__)
+
+SUFFIX = ".hvlab"
 
 
 class Session(QuestionsOnCopies):
@@ -71,7 +82,7 @@ class Session(QuestionsOnCopies):
     def __init__(
         self,
         world: World,
-        keeper: Keeper,
+        keeper: Autosave,
         *,
         path: Path,
         name: str,
@@ -79,7 +90,7 @@ class Session(QuestionsOnCopies):
         events: tuple[Event, ...] = (),
         earlier: tuple[Event, ...] = (),
     ) -> None:
-        super().__init__(Forecasters(), ThreadPoolExecutor(1, thread_name_prefix="hvgui-figures"))
+        super().__init__(ForecastPool(), ThreadPoolExecutor(1, thread_name_prefix="hvgui-figures"))
         self.path, self.name, self.is_read_only, self.notice = path, name, is_read_only, ""
         self._outbox = Outbox()
         self.on_news: Callable[[], object] = lambda: None
@@ -128,8 +139,8 @@ class Session(QuestionsOnCopies):
     @classmethod
     def _begun(cls, world: World, path: Path, *, name: str, seed: int) -> Session:
         path = real_path(path)
-        kept = begun(path, world, name=name, seed=seed)
-        return cls(world, Keeper(*kept, time.monotonic, kept_ns=world.now_ns), path=path, name=name)
+        kept = create_locked(path, world, name=name, seed=seed)
+        return cls(world, Autosave(*kept, time.monotonic, kept_ns=world.now_ns), path=path, name=name)
 
     @classmethod
     def open(cls, path: Path) -> Session:
@@ -138,13 +149,13 @@ class Session(QuestionsOnCopies):
         Raises LabError for unreadable, foreign, newer and damaged files.
         """
         path = real_path(path)
-        lock, said = claimed(path)
+        lock, said = lock_for_writing(path)
         try:
             before = read_lab(path)
-            world, kept = taken_up(before, path)
+            world, kept = resume_world(before, path)
             if lock is not None:
-                migrate_file(path)
-            file = attached(path, kept) if lock is not None else None
+                upgrade_file(path)
+            file = open_for_writing(path, kept) if lock is not None else None
         except BaseException:
             if lock is not None:
                 lock.release()
@@ -152,11 +163,11 @@ class Session(QuestionsOnCopies):
         if file is None and lock is not None:
             lock.release()
         is_read_only = file is None
-        keeper = Keeper(
-            file if file is not None else remembered(path),
+        keeper = Autosave(
+            file if file is not None else copy_into_memory(path),
             None if is_read_only else lock,
             time.monotonic,
-            kept_ns=exactly_kept_ns(kept),
+            kept_ns=unchanged_since_ns(kept),
         )
         session = cls(
             world,
@@ -167,7 +178,7 @@ class Session(QuestionsOnCopies):
             events=tuple(event for event in kept.events if event.serial <= world.last_event),
             earlier=tuple(event for event in before.earlier if event.serial <= world.last_event),
         )
-        session.notice = " ".join(filter(None, (said, go_on(keeper, world, before, kept))))
+        session.notice = " ".join(filter(None, (said, continue_with_this_version(keeper, world, before, kept))))
         return session
 
     def opening(self) -> Opening:
@@ -250,13 +261,15 @@ class Session(QuestionsOnCopies):
         """Forecast what one or more requests would do now. It cancels an older forecast that hasn't begun. `variant`:
         with the VM's disks elsewhere. `at`: with the VM on that node."""
         seen: Future[bytes] = Future()
-        self._post(partial(self._loop.answer, partial(reduced, request=request, variant=variant, at=at), seen), seen)
+        self._post(
+            partial(self._loop.answer, partial(reduced_state, request=request, variant=variant, at=at), seen), seen
+        )
         return self._forecasters.forecast(seen, request)
 
-    def watch_figures(self) -> Future[WatchFigures]:
+    def watch_figures(self) -> Future[BalancingMetrics]:
         """Return the loads that load balancing has measured, or the present ones if it's off."""
-        answer: Future[WatchFigures] = Future()
-        self._post(partial(self._loop.answer, watch_figures, answer), answer)
+        answer: Future[BalancingMetrics] = Future()
+        self._post(partial(self._loop.answer, balancing_metrics, answer), answer)
         return answer
 
     def _forked(self) -> Future[World]:
@@ -372,19 +385,19 @@ class Session(QuestionsOnCopies):
         By default of the line that is shown, up to the moment that is shown.
         """
         packed = self._asked(partial(self._loop.past.figures, from_ns, to_ns, branch))
-        return self._unpacked(packed, figures_of)
+        return self._unpacked(packed, read_node_metrics)
 
     def vm_figures(self, vm: VmId, from_ns: int, to_ns: int, branch: int | None = None) -> Future[VmFigures]:
         """Return the performance data of one VM between two times (ns)."""
         packed = self._asked(partial(self._loop.past.figures, from_ns, to_ns, branch, table="vm_sample"))
-        return self._unpacked(packed, partial(vm_figures_of, vm=vm))
+        return self._unpacked(packed, partial(read_vm_metrics, vm=vm))
 
     def memory_by_vm(self, node: NodeId, from_ns: int, to_ns: int) -> Future[MemoryByVm]:
         """Return the memory of each VM on a node between two times (ns)."""
         packed = self._asked(partial(self._loop.past.figures, from_ns, to_ns, None, table="vm_sample"))
-        return self._unpacked(packed, partial(memory_by_vm_of, node=node))
+        return self._unpacked(packed, partial(read_memory_by_vm, node=node))
 
-    def _unpacked(self, packed: Future[list[Packed]], read: Callable[[list[Packed]], _T]) -> Future[_T]:
+    def _unpacked(self, packed: Future[list[PackedMetrics]], read: Callable[[list[PackedMetrics]], _T]) -> Future[_T]:
         answer: Future[_T] = Future()
         self._waiting.add(answer)
         answer.add_done_callback(self._waiting.discard)
@@ -463,7 +476,7 @@ class Session(QuestionsOnCopies):
         self._close_loop()
 
 
-def _unpack(packed: Future[list[Packed]], read: Callable[[list[Packed]], _T], answer: Future[_T]) -> None:
+def _unpack(packed: Future[list[PackedMetrics]], read: Callable[[list[PackedMetrics]], _T], answer: Future[_T]) -> None:
     """The second part of `Session.figures` and of `Session.vm_figures`, on a thread of its own."""
     if not answer.set_running_or_notify_cancel():
         return
@@ -473,3 +486,55 @@ def _unpack(packed: Future[list[Packed]], read: Callable[[list[Packed]], _T], an
         answer.set_exception(LabError(CLOSED))
     except Exception as error:  # noqa: BLE001 - whatever it is, it belongs to whoever asked
         answer.set_exception(error)
+
+
+def create_locked(path: Path, world: World, *, name: str, seed: int) -> tuple[LabFile, LabLock]:
+    """Create a lab file and lock it. Raises LabError."""
+    with contextlib.suppress(OSError):
+        path.parent.mkdir(parents=True, exist_ok=True)
+    lock = LabLock.taken(path)
+    try:
+        file = create_lab_file(path, world, name=name, seed=seed)
+    except LabError:
+        if lock is not None:
+            lock.release()
+        raise
+    if lock is None:
+        file.close()
+        path.unlink()
+        raise LabError(f"Can't write {path} because no file can be locked in its folder. Use another folder.")
+    return file, lock
+
+
+def open_for_writing(path: Path, kept: RestorePoint) -> LabFile | None:
+    """Open a lab file for writing. None: it can't be written. Raises LabError for damage."""
+    try:
+        with as_lab_errors(path):
+            return LabFile.attach(path, branch=kept.branch)
+    except DamagedLabError as error:
+        if not isinstance(error.__cause__, sqlite3.OperationalError):
+            raise
+        _log.info("%s opens read-only: %s", path, error)
+        return None
+
+
+def copy_into_memory(path: Path) -> LabFile | None:
+    """Return a copy of a read-only lab in memory."""
+    try:
+        with open_for_reading(path) as connection:
+            return LabFile.in_memory(connection, path, branch=read_description(connection).branch)
+    except LabError as error:
+        _log.warning("the past of %s can't be taken over: %s", path, error)
+        return None
+
+
+def unchanged_since_ns(kept: RestorePoint) -> int:
+    """Return the time of the last saved state if nothing has happened since. -1: something has."""
+    return -1 if kept.commands or kept.reached_ns != kept.checkpoint_ns else kept.checkpoint_ns
+
+
+def free_path(folder: Path, name: str) -> Path:
+    """Return a free path for a new lab, with its name and the time."""
+    stem = re.sub(r"[^\w .-]", "_", name).strip(" .")[:60] or "Lab"
+    moment = datetime.datetime.now(datetime.UTC).strftime("%Y-%m-%d %H%M%S %f")
+    return folder / f"{stem} {moment}{SUFFIX}"

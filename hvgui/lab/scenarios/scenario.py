@@ -215,14 +215,15 @@ from pathlib import Path
 
 import msgspec
 
-from hvgui.cluster.profiles import Profile
-from hvgui.cluster.records import ClusterRecord
-from hvgui.cluster.units import nanoseconds
-from hvgui.exchange.inventory import InventoryError, read_inventory
-from hvgui.exchange.samples import sample, sample_names
-from hvgui.lab.scenarios.scenario_cluster import read_cluster
-from hvgui.lab.scenarios.scenario_requests import TimedRequest, read_requests
-from hvgui.lab.scenarios.scenario_table import Table, read_toml
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.releases.profiles import Profile
+from hvgui.cluster.values.units import nanoseconds
+from hvgui.exchange.building.samples import sample, sample_names
+from hvgui.exchange.inventory.powershell_json import InventoryError
+from hvgui.exchange.inventory.reading import read_inventory
+from hvgui.lab.scenarios.cluster import read_cluster
+from hvgui.lab.scenarios.requests import TimedRequest, read_requests
+from hvgui.lab.scenarios.toml_tables import Table, read_toml
 
 WHEN_IDLE = "when idle"
 _DAY_SECONDS = 86_400.0

@@ -1,1 +1,1 @@
-"""Cluster validation. `all_tests` lists the tests, and there is one file for each category."""
+"""Cluster validation. `running` lists and runs the tests, and there is one file for each category."""

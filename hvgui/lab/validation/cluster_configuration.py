@@ -5,19 +5,28 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from hvgui.cluster.labels import label
-from hvgui.cluster.machines import VmState
-from hvgui.cluster.membership import standing, witness_lun
-from hvgui.cluster.nodes import NodeState, ServiceState
-from hvgui.cluster.quorum import QuorumModel
-from hvgui.cluster.storage_access import lun_is_online, volume_state
-from hvgui.cluster.validation import Category, Listing, ValidationFinding
-from hvgui.lab.validation.subject import Subject, failed, noted, warned
-from hvgui.lab.validation.table import ValidationTest, a_cluster, everybody_answers, shared_volumes, virtual_machines
+from hvgui.cluster.records.nodes import NodeState, ServiceState
+from hvgui.cluster.records.quorum import QuorumModel
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.results.validation import Category, Listing, ValidationFinding
+from hvgui.cluster.rules.quorum import quorum_status, witness_lun
+from hvgui.cluster.rules.storage_access import lun_is_online, volume_state
+from hvgui.lab.validation.definitions import (
+    ValidatedCluster,
+    ValidationTest,
+    failure_finding,
+    info_finding,
+    needs_cluster,
+    needs_shared_volumes,
+    needs_vms,
+    unreachable_node_findings,
+    warning_finding,
+)
 
 _LOST = (VmState.CRITICAL, VmState.PAUSED_CRITICAL)
 
 
-def _groups(subject: Subject) -> Listing:
+def _groups(subject: ValidatedCluster) -> Listing:
     rows = tuple(
         (vm.name, label(vm.state), subject.name(vm.owner), vm.priority.name.replace("_", " ").lower())
         for vm in subject.each(subject.clustered_vms)
@@ -25,7 +34,7 @@ def _groups(subject: Subject) -> Listing:
     return Listing(("Virtual machine", "State", "Current owner", "Priority"), rows)
 
 
-def _networks(subject: Subject) -> Listing:
+def _networks(subject: ValidatedCluster) -> Listing:
     cluster = subject.cluster
     rows = tuple(
         (
@@ -39,7 +48,7 @@ def _networks(subject: Subject) -> Listing:
     return Listing(("Network", "Role", "Subnet", "Connected nodes"), rows)
 
 
-def _resources(subject: Subject) -> Listing:
+def _resources(subject: ValidatedCluster) -> Listing:
     cluster = subject.cluster
     disks = tuple(
         (lun.name, label(lun.use), "online" if lun_is_online(cluster, lun.id) else "offline")
@@ -49,93 +58,97 @@ def _resources(subject: Subject) -> Listing:
     return Listing(("Resource", "Type", "State"), (*disks, *vms))
 
 
-def _members(subject: Subject) -> Iterator[ValidationFinding]:
+def _members(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for node in subject.members:
         if node.service is ServiceState.HUNG:
             text = f"The Cluster service of {node.name} isn't responding."
-            yield failed(node.name, text, "Restart the Cluster service or the node.")
+            yield failure_finding(node.name, text, "Restart the Cluster service or the node.")
         if node.state is NodeState.PAUSED:
-            yield warned(
+            yield warning_finding(
                 node.name,
                 f"{node.name} is paused, so it can't host additional virtual machines.",
                 "Resume it after its maintenance.",
             )
         elif node.saves_power:
             text = f"{node.name} is {node.state_words}."
-            yield warned(node.name, text, "It is powered on when it is needed. You can also power it on yourself.")
+            yield warning_finding(
+                node.name, text, "It is powered on when it is needed. You can also power it on yourself."
+            )
         elif node.state is not NodeState.UP:
-            yield failed(node.name, f"{node.name} is {label(node.state)}.", "Bring the node up.")
+            yield failure_finding(node.name, f"{node.name} is {label(node.state)}.", "Bring the node up.")
 
 
-def _silent_links(subject: Subject) -> Iterator[ValidationFinding]:
+def _silent_links(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for link in subject.each(subject.cluster.links.values()):
         if not link.up:
             network = subject.cluster.networks[link.network].name
             where = f"{subject.name(link.node)} on {network}"
-            yield warned(where, f"The link from {subject.name(link.node)} to {network} is down.", "Restore the link.")
+            yield warning_finding(
+                where, f"The link from {subject.name(link.node)} to {network} is down.", "Restore the link."
+            )
 
 
-def _offline(subject: Subject) -> Iterator[ValidationFinding]:
+def _offline(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for lun in subject.each(subject.cluster.luns.values()):
         if not lun_is_online(subject.cluster, lun.id):
-            yield failed(
+            yield failure_finding(
                 lun.name,
                 f"{lun.name} ({label(lun.use)}) is offline.",
                 "Restore the path, the LUN or the storage system.",
             )
 
 
-def _owners_up(subject: Subject) -> Iterator[ValidationFinding]:
-    yield from everybody_answers(subject)
+def _owners_up(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+    yield from unreachable_node_findings(subject)
     silent = {node.id for node in subject.silent_nodes}
     for vm in subject.each(subject.clustered_vms):
         if vm.owner in silent:
             text = f"{vm.name} is owned by {subject.name(vm.owner)}, which isn't responding."
-            yield failed(vm.name, text, "Move the virtual machine to another node.")
+            yield failure_finding(vm.name, text, "Move the virtual machine to another node.")
 
 
-def _lost(subject: Subject) -> Iterator[ValidationFinding]:
+def _lost(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for vm in subject.each(subject.clustered_vms):
         if vm.state in _LOST:
             text = f"{vm.name} is {label(vm.state)}."
-            yield failed(vm.name, text, "Restore its storage or its node, and start it.")
+            yield failure_finding(vm.name, text, "Restore its storage or its node, and start it.")
 
 
-def _quorum(subject: Subject) -> Iterator[ValidationFinding]:
+def _quorum(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check that the cluster currently has quorum, and that the model suits the number of nodes."""
     cluster = subject.cluster
-    now = standing(cluster)
+    now = quorum_status(cluster)
     if not now.active:
-        yield failed(cluster.name, f"{label(now.model)}: {now.tally}.", "Restore nodes or the witness.")
+        yield failure_finding(cluster.name, f"{label(now.model)}: {now.tally}.", "Restore nodes or the witness.")
     elif now.forced:
         text = f"The cluster was forced to start without quorum: {now.tally}."
-        yield warned(cluster.name, text, "Bring the other nodes up.")
+        yield warning_finding(cluster.name, text, "Bring the other nodes up.")
     elif now.tally.spare == 0 and len(subject.members) > 1:
-        yield warned(cluster.name, f"{label(now.model)}: {now.tally}.", "Restore nodes or the witness.")
+        yield warning_finding(cluster.name, f"{label(now.model)}: {now.tally}.", "Restore nodes or the witness.")
     yield from _advice(subject, now.model)
     if now.active:
-        yield noted(cluster.name, f"{label(now.model)}: {now.tally}.")
+        yield info_finding(cluster.name, f"{label(now.model)}: {now.tally}.")
 
 
-def _advice(subject: Subject, model: QuorumModel) -> Iterator[ValidationFinding]:
+def _advice(subject: ValidatedCluster, model: QuorumModel) -> Iterator[ValidationFinding]:
     cluster, nodes = subject.cluster, len(subject.members)
     if nodes == 1:
         text = "The cluster has only one node. If this node fails, the whole cluster fails."
-        yield warned(cluster.name, text, "Add a second node and a witness.")
+        yield warning_finding(cluster.name, text, "Add a second node and a witness.")
     elif model is QuorumModel.DISK_ONLY:
         text = "Only the disk witness has a vote. If it fails, the cluster stops, regardless of the number of nodes."
-        yield warned(cluster.name, text, "Use a node majority model with a witness.")
+        yield warning_finding(cluster.name, text, "Use a node majority model with a witness.")
     elif nodes % 2 == 0 and (model is QuorumModel.NODE_MAJORITY or _witness_is_missing(subject, model)):
-        yield warned(cluster.name, _without_witness(subject, nodes), "Configure a witness.")
+        yield warning_finding(cluster.name, _without_witness(subject, nodes), "Configure a witness.")
     elif model is QuorumModel.NODE_MAJORITY and cluster.profile.failures.dynamic_witness:
         text = _without_witness(subject, nodes)
-        yield warned(cluster.name, text, "Configure a witness: it votes only when it is needed.")
+        yield warning_finding(cluster.name, text, "Configure a witness: it votes only when it is needed.")
     elif nodes % 2 == 1 and model.has_witness and not cluster.profile.features.dynamic_quorum:
         text = f"With {nodes} nodes, the witness makes the number of votes even, which doesn't improve availability."
-        yield warned(cluster.name, text, "Use Node Majority.")
+        yield warning_finding(cluster.name, text, "Use Node Majority.")
 
 
-def _without_witness(subject: Subject, nodes: int) -> str:
+def _without_witness(subject: ValidatedCluster, nodes: int) -> str:
     is_dynamic = subject.cluster.profile.failures.dynamic_witness
     if nodes == 2:
         verb = "may stop" if is_dynamic else "stops"
@@ -145,37 +158,37 @@ def _without_witness(subject: Subject, nodes: int) -> str:
     return f"Without a witness, {nodes} nodes can't sustain more failures than {nodes - 1} nodes can."
 
 
-def _witness_is_missing(subject: Subject, model: QuorumModel) -> bool:
+def _witness_is_missing(subject: ValidatedCluster, model: QuorumModel) -> bool:
     if model.needs_disk:
         return witness_lun(subject.cluster) is None
     return model is QuorumModel.NODE_AND_SHARE and not subject.cluster.quorum.witness_share
 
 
-def _volumes(subject: Subject) -> Iterator[ValidationFinding]:
+def _volumes(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check the current state of the volumes. `Validate CSV Settings` covers their settings."""
     for volume in subject.each(subject.cluster.volumes.values()):
         state = volume_state(subject.cluster, volume)
         if state is volume.state:
             continue
         text = f"{volume.name} is {label(state)} for at least one node, although this wasn't configured."
-        say = failed if state.value == "offline" else warned
+        say = failure_finding if state.value == "offline" else warning_finding
         yield say(volume.name, text, "Restore the path, the LUN, the storage system or the coordinator.")
 
 
-def _names(subject: Subject) -> Iterator[ValidationFinding]:
+def _names(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check for VMs with the same name, which only the cluster can tell apart."""
     names: dict[str, list[str]] = {}
     for vm in subject.each(subject.cluster.vms.values()):
         names.setdefault(vm.name.casefold(), []).append(vm.name)
     for found in names.values():
         if len(found) > 1:
-            yield warned(
+            yield warning_finding(
                 found[0], f"{len(found)} virtual machines have the name {found[0]}.", "Rename all but one of them."
             )
 
 
-def _no_disks(subject: Subject) -> str:
-    return a_cluster(subject) or ("" if subject.cluster.luns else "This cluster has no shared disks.")
+def _no_disks(subject: ValidatedCluster) -> str:
+    return needs_cluster(subject) or ("" if subject.cluster.luns else "This cluster has no shared disks.")
 
 
 _CLUSTER = Category.CLUSTER
@@ -186,7 +199,7 @@ TESTS = (
         "List Clustered Services and Applications",
         "Lists the clustered virtual machines with their state and owner.",
         _owners_up,
-        virtual_machines,
+        needs_vms,
         _groups,
     ),
     ValidationTest(
@@ -195,7 +208,7 @@ TESTS = (
         "List Cluster Network Information",
         "Lists the cluster's networks, and links that are down.",
         _silent_links,
-        a_cluster,
+        needs_cluster,
         _networks,
     ),
     ValidationTest(
@@ -208,7 +221,7 @@ TESTS = (
         _resources,
     ),
     ValidationTest(
-        "cluster.nodes", _CLUSTER, "Validate Node Status", "Checks that all nodes are up.", _members, a_cluster
+        "cluster.nodes", _CLUSTER, "Validate Node Status", "Checks that all nodes are up.", _members, needs_cluster
     ),
     ValidationTest(
         "cluster.quorum",
@@ -216,7 +229,7 @@ TESTS = (
         "Validate Quorum Configuration",
         "Checks that the cluster has quorum, and that the quorum model suits the number of nodes.",
         _quorum,
-        a_cluster,
+        needs_cluster,
     ),
     ValidationTest(
         "cluster.resource-status",
@@ -224,7 +237,7 @@ TESTS = (
         "Validate Resource Status",
         "Checks that no virtual machine has failed.",
         _lost,
-        virtual_machines,
+        needs_vms,
     ),
     ValidationTest(
         "cluster.volumes",
@@ -232,7 +245,7 @@ TESTS = (
         "Validate Volume Consistency",
         "Checks that all nodes have direct access to all Cluster Shared Volumes.",
         _volumes,
-        shared_volumes,
+        needs_shared_volumes,
     ),
     ValidationTest(
         "cluster.names",
@@ -240,7 +253,7 @@ TESTS = (
         "Validate Virtual Machine Names",
         "Checks that the names of virtual machines are unique.",
         _names,
-        virtual_machines,
+        needs_vms,
     ),
 )
-"""In the order of the wizard; those on VMs' resources follow in `virtual_machines`."""
+"""In the order of the wizard; those on VMs' resources follow in `needs_vms`."""

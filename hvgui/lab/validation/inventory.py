@@ -5,37 +5,49 @@ from __future__ import annotations
 from collections.abc import Callable, Iterator
 from itertools import chain
 
-from hvgui.cluster.nodes import Node
-from hvgui.cluster.storage_access import path_bytes_per_second, path_is_up
-from hvgui.cluster.units import format_bytes, format_link_speed, format_rate
-from hvgui.cluster.validation import Category, Listing, ValidationFinding
-from hvgui.lab.validation.subject import Subject, failed, named, warned
-from hvgui.lab.validation.table import Check, Need, ValidationTest, a_storage_system, everybody_answers, nothing
+from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.results.validation import Category, Listing, ValidationFinding
+from hvgui.cluster.rules.storage_access import path_bytes_per_second, path_is_up
+from hvgui.cluster.values.units import format_bytes, format_link_speed, format_rate
+from hvgui.lab.validation.definitions import (
+    Check,
+    Need,
+    ValidatedCluster,
+    ValidationTest,
+    always_applicable,
+    failure_finding,
+    names_text,
+    needs_storage_system,
+    unreachable_node_findings,
+    warning_finding,
+)
 
 _UNKNOWN = "unknown"
 
 
-def _by_node(*heads: str, row: Callable[[Subject, Node], tuple[str, ...]]) -> Callable[[Subject], Listing]:
+def _by_node(
+    *heads: str, row: Callable[[ValidatedCluster, Node], tuple[str, ...]]
+) -> Callable[[ValidatedCluster], Listing]:
     """A list with a line for each node."""
 
-    def listing(subject: Subject) -> Listing:
+    def listing(subject: ValidatedCluster) -> Listing:
         return Listing(("Node", *heads), tuple((node.name, *row(subject, node)) for node in subject.nodes))
 
     return listing
 
 
-def _system(_: Subject, node: Node) -> tuple[str, ...]:
+def _system(_: ValidatedCluster, node: Node) -> tuple[str, ...]:
     return (node.manufacturer or _UNKNOWN, node.model or _UNKNOWN, node.domain or "none", node.system_drive)
 
 
-def _processors(_: Subject, node: Node) -> tuple[str, ...]:
+def _processors(_: ValidatedCluster, node: Node) -> tuple[str, ...]:
     one = node.processor
     shape = f"{one.sockets} × {one.cores_per_socket} × {one.threads_per_core}"
     yes = {True: "yes", False: "no"}
     return (one.model, shape, str(one.logical), yes[one.slat], yes[node.hardware_virtualisation])
 
 
-def _memory(subject: Subject, node: Node) -> tuple[str, ...]:
+def _memory(subject: ValidatedCluster, node: Node) -> tuple[str, ...]:
     cluster = subject.cluster
     sizes = (
         node.memory_bytes,
@@ -46,7 +58,7 @@ def _memory(subject: Subject, node: Node) -> tuple[str, ...]:
     return tuple(format_bytes(size) for size in sizes)
 
 
-def _operating_system(subject: Subject, node: Node) -> tuple[str, ...]:
+def _operating_system(subject: ValidatedCluster, node: Node) -> tuple[str, ...]:
     return (
         subject.system_of(node),
         node.installation.service_pack or "none",
@@ -55,20 +67,20 @@ def _operating_system(subject: Subject, node: Node) -> tuple[str, ...]:
     )
 
 
-def _updates(_: Subject, node: Node) -> tuple[str, ...]:
+def _updates(_: ValidatedCluster, node: Node) -> tuple[str, ...]:
     return (", ".join(node.installation.updates) or "none",)
 
 
-def _drivers(_: Subject, node: Node) -> tuple[str, ...]:
+def _drivers(_: ValidatedCluster, node: Node) -> tuple[str, ...]:
     return (", ".join(node.installation.unsigned_drivers) or "none",)
 
 
-def _services(_: Subject, node: Node) -> tuple[str, ...]:
+def _services(_: ValidatedCluster, node: Node) -> tuple[str, ...]:
     start = "automatic" if node.installation.cluster_service_automatic else "manual"
     return (start, ", ".join(node.installation.stopped_services) or "none")
 
 
-def _adapters(subject: Subject) -> Listing:
+def _adapters(subject: ValidatedCluster) -> Listing:
     cluster = subject.cluster
     rows = tuple(
         (
@@ -84,7 +96,7 @@ def _adapters(subject: Subject) -> Listing:
     return Listing(("Node", "Adapter", "Network", "Speed", "Address", "State"), rows)
 
 
-def _storage_adapters(subject: Subject) -> Listing:
+def _storage_adapters(subject: ValidatedCluster) -> Listing:
     cluster = subject.cluster
     rows = tuple(
         (
@@ -99,31 +111,33 @@ def _storage_adapters(subject: Subject) -> Listing:
     return Listing(("Node", "Storage system", "Speed", "State"), rows)
 
 
-def _answers_and_unsigned(subject: Subject) -> Iterator[ValidationFinding]:
-    yield from everybody_answers(subject)
+def _answers_and_unsigned(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+    yield from unreachable_node_findings(subject)
     for node in subject.nodes:
         if node.installation.unsigned_drivers:
-            files = named(node.installation.unsigned_drivers)
-            yield warned(node.name, f"{node.name} has unsigned drivers: {files}.", "Install signed drivers.")
+            files = names_text(node.installation.unsigned_drivers)
+            yield warning_finding(node.name, f"{node.name} has unsigned drivers: {files}.", "Install signed drivers.")
 
 
-def _answers_and_adapters(subject: Subject) -> Iterator[ValidationFinding]:
+def _answers_and_adapters(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     tied = {node for node, _ in subject.cluster.links}
     lonely = (node for node in subject.nodes if node.id not in tied)
     without = (
-        failed(node.name, f"{node.name} has no network adapters.", "Connect the node to the cluster's networks.")
+        failure_finding(
+            node.name, f"{node.name} has no network adapters.", "Connect the node to the cluster's networks."
+        )
         for node in lonely
     )
-    return chain(everybody_answers(subject), without)
+    return chain(unreachable_node_findings(subject), without)
 
 
 def _test(
     name: str,
     title: str,
     about: str,
-    listing: Callable[[Subject], Listing],
-    check: Check = everybody_answers,
-    needs: Need = nothing,
+    listing: Callable[[ValidatedCluster], Listing],
+    check: Check = unreachable_node_findings,
+    needs: Need = always_applicable,
 ) -> ValidationTest:
     return ValidationTest(f"inventory.{name}", Category.INVENTORY, title, about, check, needs, listing)
 
@@ -184,7 +198,7 @@ TESTS = (
         "List iSCSI Host Bus Adapters",
         "Lists the path from each node to each storage system.",
         _storage_adapters,
-        needs=a_storage_system,
+        needs=needs_storage_system,
     ),
 )
 """In the order of the wizard."""

@@ -7,19 +7,27 @@ from collections import Counter, defaultdict
 from collections.abc import Iterator
 from itertools import combinations
 
-from hvgui.cluster.hearing import are_joined, miss_share
-from hvgui.cluster.misconfigurations import Misconfiguration, is_wrong
-from hvgui.cluster.networks import SLOW_LINK, Link, Network, NetworkRole
-from hvgui.cluster.units import format_link_speed, format_seconds
-from hvgui.cluster.validation import Category, Listing, ValidationFinding
-from hvgui.lab.validation.subject import Subject, failed, named, noted, warned
-from hvgui.lab.validation.table import ValidationTest, everybody_answers, several_nodes
+from hvgui.cluster.records.network import SLOW_LINK, Link, Network, NetworkRole
+from hvgui.cluster.results.validation import Category, Listing, ValidationFinding
+from hvgui.cluster.rules.connectivity import are_joined, miss_share
+from hvgui.cluster.rules.misconfigurations import Misconfiguration, is_misconfigured
+from hvgui.cluster.values.units import format_link_speed, format_seconds
+from hvgui.lab.validation.definitions import (
+    ValidatedCluster,
+    ValidationTest,
+    failure_finding,
+    info_finding,
+    names_text,
+    needs_several_nodes,
+    unreachable_node_findings,
+    warning_finding,
+)
 
-MOST_ROUND_TRIP_SECONDS = 0.5
+MAX_ROUND_TRIP_SECONDS = 0.5
 """Microsoft's requirement for the networks of a cluster: an answer within half a second."""
 ADVISED_ROUND_TRIP_SECONDS = 0.005
 """Our own limit. Beyond it, the round trip slows down live migration passes and redirected I/O."""
-MOST_LOST_SHARE = 0.01
+MAX_LOST_SHARE = 0.01
 """Our own limit. More lost heartbeats than this mean that something is damaged."""
 _FEW = 100 * 125_000.0
 """100 Mbit/s."""
@@ -30,7 +38,7 @@ _ROLES = {
 }
 
 
-def _binding_order(subject: Subject) -> Listing:
+def _binding_order(subject: ValidatedCluster) -> Listing:
     ordered = sorted(subject.cluster.networks.values(), key=lambda network: (network.metric, network.id))
     rows = tuple(
         (
@@ -45,49 +53,49 @@ def _binding_order(subject: Subject) -> Listing:
     return Listing(("Network", "Role", "Metric", "Subnet", "Connected nodes"), rows)
 
 
-def _tied(subject: Subject, network: Network) -> list[Link]:
+def _tied(subject: ValidatedCluster, network: Network) -> list[Link]:
     return [link for link in subject.cluster.links.values() if link.network == network.id]
 
 
 # Configuration
 
 
-def _configuration(subject: Subject) -> Iterator[ValidationFinding]:
+def _configuration(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     name = subject.cluster.name
     usable = subject.networks
     if not usable:
-        yield failed(
+        yield failure_finding(
             name, "No network allows cluster communication.", "Allow cluster communication on at least one network."
         )
         return
     if len(usable) == 1:
-        yield warned(
+        yield warning_finding(
             name,
             f"{usable[0].name} is the only network that allows cluster communication. If it fails, the nodes "
             "can't communicate.",
             "Add a second network with separate switches.",
         )
     if all(network.role is NetworkRole.CLUSTER_ONLY for network in usable):
-        yield warned(name, "No network allows client access.", "Allow client access on one network.")
+        yield warning_finding(name, "No network allows client access.", "Allow client access on one network.")
     for network in subject.cluster.networks.values():
         yield from _network(subject, network)
     yield from _storage_traffic(subject)
     for node in subject.nodes:
-        if is_wrong(subject.cluster, node, Misconfiguration.MIGRATION_NETWORK):
+        if is_misconfigured(subject.cluster, node, Misconfiguration.MIGRATION_NETWORK):
             text = f"{node.name} accepts no live migrations on the networks that the cluster prefers, so they use the"
-            yield warned(
+            yield warning_finding(
                 node.name,
                 f"{text} management network.",
                 "Select the same networks for live migration in the cluster and on its nodes.",
             )
 
 
-def _storage_traffic(subject: Subject) -> Iterator[ValidationFinding]:
+def _storage_traffic(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check for iSCSI on a network with cluster traffic. That works, but slows down both."""
     for san in subject.cluster.sans.values():
         if san.network is not None:
             name = subject.cluster.networks[san.network].name
-            yield warned(
+            yield warning_finding(
                 name,
                 f"{name} is used for cluster communication and for iSCSI traffic to {san.name}, so migrations and "
                 "disk access slow each other down.",
@@ -95,18 +103,18 @@ def _storage_traffic(subject: Subject) -> Iterator[ValidationFinding]:
             )
 
 
-def _network(subject: Subject, network: Network) -> Iterator[ValidationFinding]:
+def _network(subject: ValidatedCluster, network: Network) -> Iterator[ValidationFinding]:
     tied = {link.node for link in _tied(subject, network)}
     if not tied:
-        yield failed(
+        yield failure_finding(
             network.name, f"No nodes are connected to {network.name}.", "Connect the nodes to it, or remove it."
         )
         return
     missing = [node.name for node in subject.nodes if node.id not in tied]
     if missing:
-        yield failed(
+        yield failure_finding(
             network.name,
-            f"{named(missing)} {'has' if len(missing) == 1 else 'have'} no adapter on {network.name}.",
+            f"{names_text(missing)} {'has' if len(missing) == 1 else 'have'} no adapter on {network.name}.",
             "Connect all nodes to all networks.",
         )
 
@@ -114,7 +122,7 @@ def _network(subject: Subject, network: Network) -> Iterator[ValidationFinding]:
 # Addresses
 
 
-def _addresses(subject: Subject) -> Iterator[ValidationFinding]:
+def _addresses(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     holders: defaultdict[str, list[str]] = defaultdict(list)
     for link in subject.each(subject.cluster.links.values()):
         if not link.address:
@@ -122,7 +130,7 @@ def _addresses(subject: Subject) -> Iterator[ValidationFinding]:
         where = f"{subject.name(link.node)} on {subject.cluster.networks[link.network].name}"
         address = _address(link.address)
         if address is None:
-            yield failed(
+            yield failure_finding(
                 where,
                 f"{where} has the address '{link.address[:60]}', which isn't a valid IP address.",
                 "Enter a valid address.",
@@ -131,18 +139,18 @@ def _addresses(subject: Subject) -> Iterator[ValidationFinding]:
             holders[str(address)].append(where)
     for text, places in holders.items():
         if len(places) > 1:
-            yield failed(
-                text, f"{named(places)} have the same address {text}.", "Assign a unique address to each adapter."
+            yield failure_finding(
+                text, f"{names_text(places)} have the same address {text}.", "Assign a unique address to each adapter."
             )
     if not holders:
-        yield noted(subject.cluster.name, "No addresses are known, so they couldn't be compared.")
+        yield info_finding(subject.cluster.name, "No addresses are known, so they couldn't be compared.")
 
 
-def _subnets(subject: Subject) -> Iterator[ValidationFinding]:
+def _subnets(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     known = [(network, subnet) for network in subject.cluster.networks.values() if (subnet := _subnet(network.address))]
     for (one, first), (other, second) in combinations(known, 2):
         if first.version == second.version and first.overlaps(second):
-            yield failed(
+            yield failure_finding(
                 f"{one.name} and {other.name}",
                 f"{one.name} ({first}) and {other.name} ({second}) are in the same subnet, so the cluster treats "
                 "them as one network.",
@@ -153,7 +161,7 @@ def _subnets(subject: Subject) -> Iterator[ValidationFinding]:
             address = _address(link.address)
             if address is not None and address not in subnet:
                 where = f"{subject.name(link.node)} on {network.name}"
-                yield failed(
+                yield failure_finding(
                     where,
                     f"{subject.name(link.node)} has the address {address} on {network.name}, which is outside the "
                     f"subnet {subnet}.",
@@ -179,7 +187,7 @@ def _subnet(text: str) -> ipaddress.IPv4Network | ipaddress.IPv6Network | None:
 # Paths between nodes
 
 
-def _communication(subject: Subject) -> Iterator[ValidationFinding]:
+def _communication(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check heartbeats between each pair of nodes.
 
     No path is a failure; a single path or lost heartbeats, a warning.
@@ -189,7 +197,7 @@ def _communication(subject: Subject) -> Iterator[ValidationFinding]:
         ways = [network.name for network in subject.networks if are_joined(cluster, network.id, one.id, other.id)]
         ends = f"{one.name} and {other.name}"
         if not ways:
-            yield failed(
+            yield failure_finding(
                 ends,
                 f"{ends} can't communicate over any network.",
                 "Restore their links, end the partition, or connect both nodes to a network that allows cluster "
@@ -197,21 +205,21 @@ def _communication(subject: Subject) -> Iterator[ValidationFinding]:
             )
             continue
         if len(ways) == 1 and len(subject.networks) > 1:
-            yield warned(
+            yield warning_finding(
                 ends,
                 f"{ends} can only communicate over {ways[0]}.",
                 "Restore the other networks. Otherwise, one more failure interrupts communication.",
             )
         lost = miss_share(cluster, one.id, other.id)
-        if lost > MOST_LOST_SHARE:
-            yield warned(
+        if lost > MAX_LOST_SHARE:
+            yield warning_finding(
                 ends,
                 f"{lost:.0%} of heartbeats between {ends} are lost on all networks.",
                 "Check cables, ports and adapters for damage, or increase the heartbeat threshold.",
             )
 
 
-def _latency(subject: Subject) -> Iterator[ValidationFinding]:
+def _latency(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check the round trip time between the two slowest nodes of each network."""
     for network in subject.networks:
         links = [found for node in subject.nodes if (found := subject.link(node.id, network.id))]
@@ -221,21 +229,21 @@ def _latency(subject: Subject) -> Iterator[ValidationFinding]:
         seconds = 2 * sum(link.latency_seconds for link in slowest)
         ends = " and ".join(subject.name(link.node) for link in slowest)
         text = f"The round-trip time between {ends} over {network.name} is {format_seconds(seconds)}"
-        if seconds > MOST_ROUND_TRIP_SECONDS:
-            yield failed(
+        if seconds > MAX_ROUND_TRIP_SECONDS:
+            yield failure_finding(
                 network.name,
-                f"{text}. A cluster requires less than {format_seconds(MOST_ROUND_TRIP_SECONDS)}.",
+                f"{text}. A cluster requires less than {format_seconds(MAX_ROUND_TRIP_SECONDS)}.",
                 "Use another network, or reduce the distance between the nodes.",
             )
         elif seconds > ADVISED_ROUND_TRIP_SECONDS:
-            yield warned(
+            yield warning_finding(
                 network.name,
                 f"{text}, which slows down live migration and redirected access.",
                 "Find out what delays the packets.",
             )
 
 
-def _speed(subject: Subject) -> Iterator[ValidationFinding]:
+def _speed(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for network in subject.networks:
         links = [link for link in _tied(subject, network) if link.up]
         slow = [link for link in links if link.bytes_per_second < SLOW_LINK]
@@ -244,21 +252,21 @@ def _speed(subject: Subject) -> Iterator[ValidationFinding]:
             text = f"{node} is connected to {network.name} at {speed}"
             least = "at least 1 Gbit/s is recommended for live migration and Cluster Shared Volumes"
             cable = " Check the cable and the switch port." if link.bytes_per_second <= _FEW else ""
-            yield warned(f"{node} on {network.name}", f"{text}; {least}.", f"Use a faster adapter.{cable}")
+            yield warning_finding(f"{node} on {network.name}", f"{text}; {least}.", f"Use a faster adapter.{cable}")
         speeds = Counter(link.bytes_per_second for link in links)
         if len(speeds) > 1 and not slow:
             shown = ", ".join(f"{count} at {format_link_speed(speed)}" for speed, count in sorted(speeds.items()))
-            yield warned(
+            yield warning_finding(
                 network.name,
                 f"The links to {network.name} have different speeds: {shown}.",
                 "Use the same speed for all links.",
             )
 
 
-def _firewall(subject: Subject) -> Iterator[ValidationFinding]:
+def _firewall(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for node in subject.nodes:
         if not node.installation.firewall_open:
-            yield failed(
+            yield failure_finding(
                 node.name,
                 f"The firewall of {node.name} blocks cluster traffic (UDP 3343).",
                 "Enable the firewall rules of the group 'Failover Clusters'.",
@@ -271,7 +279,7 @@ TESTS = (
         Category.NETWORK,
         "List Network Binding Order",
         "Lists the networks in the order in which the cluster uses them.",
-        everybody_answers,
+        unreachable_node_findings,
         listing=_binding_order,
     ),
     ValidationTest(
@@ -301,7 +309,7 @@ TESTS = (
         "Validate Network Communication",
         "Checks that all nodes can communicate with each other over more than one network.",
         _communication,
-        several_nodes,
+        needs_several_nodes,
     ),
     ValidationTest(
         "network.latency",
@@ -309,7 +317,7 @@ TESTS = (
         "Validate Network Latency",
         "Checks that the round-trip time is less than half a second.",
         _latency,
-        several_nodes,
+        needs_several_nodes,
     ),
     ValidationTest(
         "network.speed",

@@ -1,36 +1,55 @@
-"""Runs the tests of a validation, with progress. It can be canceled."""
+"""Lists and runs the tests of cluster validation, with progress, and saves the last report of each lab."""
 
 from __future__ import annotations
 
+import difflib
+import hashlib
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterable, Iterator
+from pathlib import Path
 
 import msgspec
+import platformdirs
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.ids import LunId
-from hvgui.cluster.validation import (
+from hvgui.cluster.results.validation import (
     GRAVEST_FIRST,
+    Category,
     Listing,
     ValidationFinding,
     ValidationReport,
     ValidationResult,
     Verdict,
 )
-from hvgui.lab.file.wall_time import wall_time
-from hvgui.lab.validation.all_tests import ALL_TESTS
-from hvgui.lab.validation.subject import Subject, failed
-from hvgui.lab.validation.table import ValidationTest
+from hvgui.cluster.values.ids import LunId
+from hvgui.exchange.files.atomic_write import write_text_atomically
+from hvgui.exchange.reports.validation_report import validation_html_pieces
+from hvgui.lab.validation import cluster_configuration, inventory, network, storage, system_configuration, vms
+from hvgui.lab.validation.definitions import ValidatedCluster, ValidationTest, failure_finding
+from hvgui.lab.workers.pacing import wall_time
 
-MOST_FINDINGS = 200
+MAX_FINDINGS = 200
 """Maximum per test. Further findings are only counted."""
 
+ALL_TESTS: tuple[ValidationTest, ...] = (
+    *inventory.TESTS,
+    *network.TESTS,
+    *storage.DISK_TESTS,
+    *storage.SHARED_VOLUME_TESTS,
+    *system_configuration.TESTS,
+    *cluster_configuration.TESTS,
+    *vms.TESTS,
+)
+"""By category."""
 
-class ValidationCalledOffError(Exception):
+BY_ID = {test.id: test for test in ALL_TESTS}
+
+
+class ValidationCanceledError(Exception):
     """The validation was canceled."""
 
 
-class Plan(msgspec.Struct, frozen=True):
+class ValidationPlan(msgspec.Struct, frozen=True):
     """The tests to run, and their options."""
 
     tests: tuple[ValidationTest, ...] = ALL_TESTS
@@ -41,7 +60,7 @@ class Plan(msgspec.Struct, frozen=True):
     lab_time_ns: int = 0
 
 
-class Watcher:
+class ValidationProgress:
     """Receives the progress of a validation. It ignores it by default."""
 
     def begins(self, test: ValidationTest, number: int) -> None:
@@ -54,10 +73,10 @@ class Watcher:
         """Called every few milliseconds, and may wait. Raises ValidationCalledOffError to cancel the validation."""
 
 
-def validate(cluster: Cluster, plan: Plan, watcher: Watcher | None = None) -> ValidationReport:
+def validate(cluster: Cluster, plan: ValidationPlan, watcher: ValidationProgress | None = None) -> ValidationReport:
     """Run the tests on a cluster that doesn't change meanwhile. Tests that didn't run are canceled."""
-    watching = watcher or Watcher()
-    subject = Subject(cluster, plan.take_offline, is_formed=plan.is_formed, breathe=watching.breathe)
+    watching = watcher or ValidationProgress()
+    subject = ValidatedCluster(cluster, plan.take_offline, is_formed=plan.is_formed, breathe=watching.breathe)
     started, began = wall_time(), time.monotonic()
     results: list[ValidationResult] = []
     try:
@@ -66,7 +85,7 @@ def validate(cluster: Cluster, plan: Plan, watcher: Watcher | None = None) -> Va
             watching.begins(test, number)
             results.append(_run(test, subject))
             watching.ended(results[-1])
-    except ValidationCalledOffError:
+    except ValidationCanceledError:
         results.extend(_result(test, Verdict.CANCELLED) for test in plan.tests[len(results) :])
     return ValidationReport(
         cluster.name,
@@ -80,7 +99,7 @@ def validate(cluster: Cluster, plan: Plan, watcher: Watcher | None = None) -> Va
     )
 
 
-def _run(test: ValidationTest, subject: Subject) -> ValidationResult:
+def _run(test: ValidationTest, subject: ValidatedCluster) -> ValidationResult:
     began = time.monotonic()
     reason = test.needs(subject)
     if reason:
@@ -88,7 +107,7 @@ def _run(test: ValidationTest, subject: Subject) -> ValidationResult:
         return _result(test, Verdict.NOT_APPLICABLE, (note,))
     if not subject.nodes and subject.cluster.nodes:
         findings: tuple[ValidationFinding, ...] = (
-            failed(subject.cluster.name, "No node is up, so nothing could be tested.", "Bring the nodes up."),
+            failure_finding(subject.cluster.name, "No node is up, so nothing could be tested.", "Bring the nodes up."),
         )
     else:
         findings = tuple(_bounded(test, subject))
@@ -98,11 +117,11 @@ def _run(test: ValidationTest, subject: Subject) -> ValidationResult:
     return _result(test, verdict, findings, listing, time.monotonic() - began)
 
 
-def _bounded(test: ValidationTest, subject: Subject) -> Iterator[ValidationFinding]:
+def _bounded(test: ValidationTest, subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Return the first findings, plus one that counts the rest and has the most serious of their verdicts."""
     beyond, worst = 0, Verdict.SUCCESS
     for number, finding in enumerate(test.check(subject)):
-        if number < MOST_FINDINGS:
+        if number < MAX_FINDINGS:
             yield finding
             continue
         beyond += 1
@@ -121,7 +140,7 @@ def _result(
     return ValidationResult(test.id, test.category, test.title, test.about, verdict, findings, listing, seconds)
 
 
-class Paced(Watcher):
+class PacedProgress(ValidationProgress):
     """Pauses regularly, so that the window stays responsive."""
 
     def __init__(
@@ -133,7 +152,61 @@ class Paced(Watcher):
 
     def breathe(self) -> None:
         if self._is_stopped():
-            raise ValidationCalledOffError
+            raise ValidationCanceledError
         if time.monotonic() - self._since >= self._work_seconds:
             time.sleep(self._rest_seconds)
             self._since = time.monotonic()
+
+
+def chosen_tests(names: Iterable[str]) -> tuple[ValidationTest, ...]:
+    """Return the tests with these IDs or categories, such as `network.speed`, `network` or `System Configuration`.
+
+    Raises ValueError for an unknown test, and suggests the most similar one.
+    """
+    wanted: set[str] = set()
+    for name in names:
+        found = _meant(name)
+        if not found:
+            near = difflib.get_close_matches(name.lower(), [*BY_ID, *(one.name.lower() for one in Category)], 1)
+            hint = f"did you mean '{near[0]}'?" if near else f"available categories: {', '.join(_categories())}."
+            raise ValueError(f"there is no test or category named '{name[:60]}'; {hint}")
+        wanted.update(found)
+    return tuple(test for test in ALL_TESTS if test.id in wanted)
+
+
+def _meant(name: str) -> set[str]:
+    # Titles used to have the British spelling with an s.
+    key = name.strip().lower().replace("hardware virtualisation", "hardware virtualization")
+    return {
+        test.id
+        for test in ALL_TESTS
+        if key in (test.id, test.title.lower(), test.category.name.lower(), test.category.value.lower())
+    }
+
+
+def _categories() -> list[str]:
+    return [category.name.lower() for category in Category]
+
+
+def report_path(lab: Path) -> Path:
+    """Return the path of a lab's report."""
+    mark = hashlib.sha256(str(lab.absolute()).encode("utf-8", "surrogateescape")).hexdigest()[:12]
+    return platformdirs.user_data_path("hvgui") / "reports" / f"{lab.stem[:60]} {mark}.html"
+
+
+def last_report(lab: Path) -> Path | None:
+    """Return the last report of a lab. None: there is none."""
+    path = report_path(lab)
+    return path if path.is_file() else None
+
+
+def save_report(report: ValidationReport, lab: Path, breathe: Callable[[], None] = lambda: None) -> Path:
+    """Save the report and replace the last one. Raises OSError."""
+    path = report_path(lab)
+    write_report(report, path, breathe)
+    return path
+
+
+def write_report(report: ValidationReport, path: Path, breathe: Callable[[], None] = lambda: None) -> None:
+    """Write the report as HTML. Raises OSError."""
+    write_text_atomically(validation_html_pieces(report), path, breathe)

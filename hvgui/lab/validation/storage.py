@@ -1,4 +1,4 @@
-"""Tests of disks: access from all nodes, failover and free space.
+"""Tests of disks and Cluster Shared Volumes: access from all nodes, failover, settings and free space.
 
 As in the real wizard, tests that work on a disk itself skip those that are online and in use, unless the user has
 chosen to take them offline. Nothing is really taken offline: the tests work on a copy of the cluster.
@@ -9,33 +9,53 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterator
 
+from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
-from hvgui.cluster.membership import model_of, reaches_witness, witness_lun
-from hvgui.cluster.quorum import QuorumModel
-from hvgui.cluster.storage import POOL_NOT_SIMULATED, Lun, San
-from hvgui.cluster.storage_access import lun_is_online, path_is_up, reaches_lun
-from hvgui.cluster.units import MIB, format_bytes, format_rate, format_seconds
-from hvgui.cluster.validation import Category, Listing, ValidationFinding
-from hvgui.lab.validation.subject import Subject, failed, named, noted, warned
-from hvgui.lab.validation.table import (
+from hvgui.cluster.records.quorum import QuorumModel
+from hvgui.cluster.records.storage import POOL_NOT_SIMULATED, DiskKind, Lun, San, Volume, VolumeState
+from hvgui.cluster.releases.profiles import in_terms_of
+from hvgui.cluster.results.validation import Category, Listing, ValidationFinding
+from hvgui.cluster.rules.quorum import model_of, reaches_witness, witness_lun
+from hvgui.cluster.rules.storage_access import (
+    is_working,
+    lun_is_online,
+    path_is_up,
+    reaches_lun,
+    redirection_network,
+    redirection_networks,
+)
+from hvgui.cluster.values.units import GIB, MIB, format_bytes, format_rate, format_seconds
+from hvgui.lab.validation.definitions import (
     Check,
+    ValidatedCluster,
     ValidationTest,
-    a_storage_system,
-    a_witness,
-    disks_to_test,
-    everybody_answers,
+    failure_finding,
+    info_finding,
+    names_text,
+    needs_shared_volumes,
+    needs_storage_system,
+    needs_testable_disks,
+    needs_witness,
+    unreachable_node_findings,
+    warning_finding,
 )
 
 ADVISED_LATENCY_SECONDS = 0.02
 """Our own limit: the highest disk latency that a guest's database tolerates."""
-MOST_LATENCY_SECONDS = 1.0
-LEAST_WITNESS_BYTES = 512 * MIB
+MAX_LATENCY_SECONDS = 1.0
+MIN_WITNESS_BYTES = 512 * MIB
 """Microsoft's advice for a disk witness."""
-LEAST_DISK_BYTES = 64 * MIB
+MIN_DISK_BYTES = 64 * MIB
 """Our own limit. A smaller disk can't hold a useful file system."""
 
+LOW_SHARE = 0.1
+"""Our own limit. A volume with less than a tenth free is low on space, unless that is still a lot."""
+ENOUGH_BYTES = 200 * GIB
+FULL_BYTES = GIB
+"""Below this its VMs are about to be paused."""
 
-def _disks(subject: Subject) -> Listing:
+
+def _disks(subject: ValidatedCluster) -> Listing:
     cluster = subject.cluster
     rows = tuple(
         (
@@ -51,7 +71,7 @@ def _disks(subject: Subject) -> Listing:
     return Listing(("Disk", "Storage system", "Size", "Use", "Owner", "State"), rows)
 
 
-def _potential(subject: Subject) -> Listing:
+def _potential(subject: ValidatedCluster) -> Listing:
     rows = tuple(
         (lun.name, format_bytes(lun.size_bytes), _sees(subject, lun))
         for lun in subject.each(subject.cluster.luns.values())
@@ -59,47 +79,49 @@ def _potential(subject: Subject) -> Listing:
     return Listing(("Disk", "Size", "Available on"), rows)
 
 
-def _sees(subject: Subject, lun: Lun) -> str:
+def _sees(subject: ValidatedCluster, lun: Lun) -> str:
     without = _blind(subject, lun)
-    return "all nodes" if not without else f"all nodes except {named(without)}"
+    return "all nodes" if not without else f"all nodes except {names_text(without)}"
 
 
-def _blind(subject: Subject, lun: Lun) -> list[str]:
+def _blind(subject: ValidatedCluster, lun: Lun) -> list[str]:
     """Nodes that the disk is not presented to."""
     if lun.paths is None:
         return []
     return [node.name for node in subject.nodes if node.id not in lun.paths]
 
 
-def _all_listed(subject: Subject) -> Iterator[ValidationFinding]:
-    yield from everybody_answers(subject)
+def _all_listed(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+    yield from unreachable_node_findings(subject)
     for san in subject.cluster.sans.values():
         if not san.up:
             yield _silent(san)
         if san.is_pool:
-            yield warned(san.name, POOL_NOT_SIMULATED, "Run Test-Cluster on the real cluster.")
+            yield warning_finding(san.name, POOL_NOT_SIMULATED, "Run Test-Cluster on the real cluster.")
 
 
 def _silent(san: San) -> ValidationFinding:
-    return failed(
+    return failure_finding(
         san.name, f"{san.name} isn't responding, so its disks can't be accessed.", "Restore the storage system."
     )
 
 
-def _seen_by_all(subject: Subject) -> Iterator[ValidationFinding]:
+def _seen_by_all(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for lun in subject.each(subject.cluster.luns.values()):
         without = _blind(subject, lun)
         if without:
-            yield failed(
+            yield failure_finding(
                 lun.name,
-                f"{lun.name} isn't presented to {named(without)}, so it can't be used as a cluster disk there.",
+                f"{lun.name} isn't presented to {names_text(without)}, so it can't be used as a cluster disk there.",
                 "Present the LUN to all nodes.",
             )
     if not subject.cluster.luns:
-        yield warned(subject.cluster.name, "There are no disks that could be used as cluster disks.", "Create LUNs.")
+        yield warning_finding(
+            subject.cluster.name, "There are no disks that could be used as cluster disks.", "Create LUNs."
+        )
 
 
-def _paths(subject: Subject) -> Iterator[ValidationFinding]:
+def _paths(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     cluster = subject.cluster
     for san in cluster.sans.values():
         if not san.up:
@@ -108,20 +130,20 @@ def _paths(subject: Subject) -> Iterator[ValidationFinding]:
         for node in subject.nodes:
             if not path_is_up(cluster, node.id, san.id):
                 text = f"The path from {node.name} to {san.name} is down. The node uses redirected access, or none."
-                yield failed(f"{node.name} – {san.name}", text, "Restore the path.")
+                yield failure_finding(f"{node.name} – {san.name}", text, "Restore the path.")
         yield from _uneven(subject, san)
     for lun in subject.each(cluster.luns.values()):
         if not lun.up:
-            yield failed(lun.name, f"{lun.name} has failed and can't be accessed.", "Restore the LUN.")
+            yield failure_finding(lun.name, f"{lun.name} has failed and can't be accessed.", "Restore the LUN.")
 
 
-def _uneven(subject: Subject, san: San) -> Iterator[ValidationFinding]:
+def _uneven(subject: ValidatedCluster, san: San) -> Iterator[ValidationFinding]:
     paths = [path for (_, one), path in subject.cluster.paths.items() if one == san.id and path.up]
     speeds = {path.bytes_per_second for path in paths}
     if len(speeds) > 1:
         slowest = min(paths, key=lambda path: path.bytes_per_second)
         text = f"The paths to {san.name} have different speeds, and {subject.name(slowest.node)} has the slowest"
-        yield warned(
+        yield warning_finding(
             san.name, f"{text} ({format_rate(slowest.bytes_per_second)}).", "Use the same speed for all nodes."
         )
 
@@ -129,40 +151,44 @@ def _uneven(subject: Subject, san: San) -> Iterator[ValidationFinding]:
 # Tests of the disks themselves
 
 
-def _skipped(subject: Subject) -> Iterator[ValidationFinding]:
+def _skipped(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for lun in subject.each(subject.cluster.luns.values()):
         if lun.id in subject.in_use and lun.id not in subject.take_offline:
-            yield noted(lun.name, f"{lun.name} is online and in use ({label(lun.use)}), so it was skipped.")
+            yield info_finding(lun.name, f"{lun.name} is online and in use ({label(lun.use)}), so it was skipped.")
 
 
-def _latency(subject: Subject) -> Iterator[ValidationFinding]:
+def _latency(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     yield from _skipped(subject)
     for san in subject.cluster.sans.values():
         if not any(lun.san == san.id for lun in subject.tested_disks):
             continue
         text = f"A disk operation on {san.name} takes {format_seconds(san.latency_seconds)}"
-        if san.latency_seconds > MOST_LATENCY_SECONDS:
-            yield failed(san.name, f"{text}, so the cluster treats the disks as failed.", "Repair the storage system.")
+        if san.latency_seconds > MAX_LATENCY_SECONDS:
+            yield failure_finding(
+                san.name, f"{text}, so the cluster treats the disks as failed.", "Repair the storage system."
+            )
         elif san.latency_seconds > ADVISED_LATENCY_SECONDS:
-            yield warned(san.name, f"{text}, which slows down the guests.", "Use faster storage, or reduce the load.")
+            yield warning_finding(
+                san.name, f"{text}, which slows down the guests.", "Use faster storage, or reduce the load."
+            )
 
 
-def _arbitration(subject: Subject) -> Iterator[ValidationFinding]:
+def _arbitration(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check that each node can defend the disk and take it over."""
     yield from _skipped(subject)
     for lun in subject.each(subject.tested_disks):
         without = [node.name for node in subject.nodes if not reaches_lun(subject.cluster, node.id, lun)]
         if without:
-            yield failed(
+            yield failure_finding(
                 lun.name,
-                f"{named(without)} can't take ownership of {lun.name} because it can't access the LUN."
+                f"{names_text(without)} can't take ownership of {lun.name} because it can't access the LUN."
                 if len(without) == 1
-                else f"{named(without)} can't take ownership of {lun.name} because they can't access the LUN.",
+                else f"{names_text(without)} can't take ownership of {lun.name} because they can't access the LUN.",
                 "Restore the path, the LUN or the storage system, and present the LUN to all nodes.",
             )
 
 
-def _failover(subject: Subject) -> Iterator[ValidationFinding]:
+def _failover(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check whether a disk can fail over from its owner, and to how many nodes."""
     yield from _skipped(subject)
     for lun in subject.each(subject.tested_disks):
@@ -170,14 +196,14 @@ def _failover(subject: Subject) -> Iterator[ValidationFinding]:
             node.name for node in subject.nodes if node.id != lun.owner and reaches_lun(subject.cluster, node.id, lun)
         ]
         if not heirs:
-            yield failed(
+            yield failure_finding(
                 lun.name,
                 f"{lun.name} can't fail over because no other node can access it.",
                 "Present the LUN to a second node, and make sure that its path is up.",
             )
 
 
-def _simultaneous(subject: Subject) -> Iterator[ValidationFinding]:
+def _simultaneous(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check that all disks of one owner can move to another node at once, as they do when the owner fails."""
     yield from _skipped(subject)
     owned: defaultdict[int, list[Lun]] = defaultdict(list)
@@ -189,71 +215,71 @@ def _simultaneous(subject: Subject) -> Iterator[ValidationFinding]:
         if any(all(reaches_lun(subject.cluster, node.id, lun) for lun in luns) for node in others):
             continue
         name = subject.cluster.nodes[luns[0].owner].name if luns[0].owner is not None else ""
-        disks = named(lun.name for lun in luns)
-        yield failed(
+        disks = names_text(lun.name for lun in luns)
+        yield failure_finding(
             name,
             f"No other node can take ownership of {disks} from {name} at the same time.",
             "Present the same disks to all nodes.",
         )
 
 
-def _reservation(subject: Subject) -> Iterator[ValidationFinding]:
+def _reservation(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     yield from _skipped(subject)
     for san in subject.cluster.sans.values():
         disks = [lun.name for lun in subject.tested_disks if lun.san == san.id]
         if disks and not san.persistent_reservations:
-            yield failed(
+            yield failure_finding(
                 san.name,
-                f"{san.name} doesn't support SCSI-3 persistent reservations, which {named(disks)} need.",
+                f"{san.name} doesn't support SCSI-3 persistent reservations, which {names_text(disks)} need.",
                 "Turn them on in the storage system, or use one that supports them.",
             )
 
 
-def _sizes(subject: Subject) -> Iterator[ValidationFinding]:
+def _sizes(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     cluster = subject.cluster
     for lun in subject.each(cluster.luns.values()):
-        if lun.size_bytes < LEAST_DISK_BYTES:
-            yield failed(
+        if lun.size_bytes < MIN_DISK_BYTES:
+            yield failure_finding(
                 lun.name, f"{lun.name} is too small to use ({format_bytes(lun.size_bytes)}).", "Extend the LUN."
             )
     for volume in subject.each(cluster.volumes.values()):
         lun = cluster.luns[volume.lun]
         if volume.size_bytes > lun.size_bytes:
             sizes = f"{format_bytes(volume.size_bytes)} on {lun.name} of {format_bytes(lun.size_bytes)}"
-            yield failed(
+            yield failure_finding(
                 volume.name,
                 f"The size of {volume.name} is invalid: {sizes}.",
                 "Extend the LUN, or create the volume again.",
             )
 
 
-def _witness(subject: Subject) -> Iterator[ValidationFinding]:
+def _witness(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     cluster = subject.cluster
     if not model_of(cluster).needs_disk:
         yield from _outside(subject)
         return
     chosen = witness_lun(cluster)
     if chosen is None:
-        yield failed(cluster.name, "The disk witness is missing.", "Configure the quorum again.")
+        yield failure_finding(cluster.name, "The disk witness is missing.", "Configure the quorum again.")
         return
     lun = cluster.luns[chosen]
     without = [node.name for node in subject.nodes if not reaches_witness(cluster, node.id)]
     if without:
-        text = f"{named(without)} can't access the disk witness {lun.name}."
-        yield failed(lun.name, text, "Present the LUN to all nodes, and restore its path and storage system.")
-    if lun.size_bytes < LEAST_WITNESS_BYTES:
+        text = f"{names_text(without)} can't access the disk witness {lun.name}."
+        yield failure_finding(lun.name, text, "Present the LUN to all nodes, and restore its path and storage system.")
+    if lun.size_bytes < MIN_WITNESS_BYTES:
         text = f"The disk witness {lun.name} has {format_bytes(lun.size_bytes)}. At least 512 MB is recommended."
-        yield warned(lun.name, text, "Use a larger disk.")
+        yield warning_finding(lun.name, text, "Use a larger disk.")
 
 
-def _outside(subject: Subject) -> Iterator[ValidationFinding]:
+def _outside(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check a witness outside the cluster's storage: a file share or a cloud blob."""
     settings = subject.cluster.quorum
     name = settings.witness_share or "the file share witness"
     if model_of(subject.cluster) is QuorumModel.NODE_AND_CLOUD:
         name = f"the cloud witness {settings.cloud_account}".strip()
     if not settings.share_up:
-        yield failed(
+        yield failure_finding(
             name,
             f"The server of {name} is down, so its vote is missing.",
             "Restore the server, or select another share.",
@@ -261,22 +287,22 @@ def _outside(subject: Subject) -> Iterator[ValidationFinding]:
         return
     without = [node.name for node in subject.nodes if not reaches_witness(subject.cluster, node.id)]
     if without:
-        text = f"{named(without)} can't access {name}."
-        yield failed(name, text, "Restore their links to the client network.")
+        text = f"{names_text(without)} can't access {name}."
+        yield failure_finding(name, text, "Restore their links to the client network.")
 
 
 def _of_disks(name: str, title: str, about: str, check: Check) -> ValidationTest:
-    return ValidationTest(f"storage.{name}", Category.STORAGE, title, about, check, disks_to_test)
+    return ValidationTest(f"storage.{name}", Category.STORAGE, title, about, check, needs_testable_disks)
 
 
-TESTS = (
+DISK_TESTS = (
     ValidationTest(
         "storage.disks",
         Category.STORAGE,
         "List All Disks",
         "Lists the LUNs of all storage systems.",
         _all_listed,
-        a_storage_system,
+        needs_storage_system,
         _disks,
     ),
     ValidationTest(
@@ -285,7 +311,7 @@ TESTS = (
         "List Potential Cluster Disks",
         "Lists the LUNs that all nodes can access, which is required for cluster disks.",
         _seen_by_all,
-        a_storage_system,
+        needs_storage_system,
         _potential,
     ),
     ValidationTest(
@@ -294,7 +320,7 @@ TESTS = (
         "Validate Storage Paths",
         "Checks that storage systems and LUNs are available, and that all nodes have a path to them.",
         _paths,
-        a_storage_system,
+        needs_storage_system,
     ),
     _of_disks("latency", "Validate Disk Access Latency", "Checks that disks respond quickly enough.", _latency),
     _of_disks(
@@ -322,7 +348,7 @@ TESTS = (
         "Validate Disk Sizes",
         "Checks that disks are large enough, and that volumes fit on their LUNs.",
         _sizes,
-        a_storage_system,
+        needs_storage_system,
     ),
     ValidationTest(
         "storage.witness",
@@ -330,7 +356,134 @@ TESTS = (
         "Validate Witness",
         "Checks that the witness is available to all nodes, and that a disk witness is large enough.",
         _witness,
-        a_witness,
+        needs_witness,
     ),
 )
 """In the order of the wizard; those on Cluster Shared Volumes follow in `shared_volumes`."""
+
+
+def _volumes(subject: ValidatedCluster) -> Listing:
+    cluster = subject.cluster
+    rows = tuple(
+        (
+            volume.name,
+            cluster.luns[volume.lun].name,
+            subject.name(volume.coordinator),
+            format_bytes(volume.size_bytes),
+            format_bytes(volume.size_bytes - volume.used_bytes),
+            label(volume.state),
+        )
+        for volume in subject.each(cluster.volumes.values())
+    )
+    return Listing(("Volume", "LUN", "Coordinator", "Size", "Free", "State"), rows)
+
+
+def _shared(cluster: Cluster) -> list[Volume]:
+    """Return the volumes that aren't file shares."""
+    return [volume for volume in cluster.volumes.values() if not volume.share]
+
+
+def _settings(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+    """Check the requirements of Cluster Shared Volumes for nodes and disks."""
+    drives = {node.system_drive.upper() for node in subject.nodes}
+    if len(drives) > 1:
+        yield failure_finding(
+            subject.cluster.name,
+            f"The nodes have different system drives ({', '.join(sorted(drives))}), so the path of ClusterStorage "
+            "isn't the same.",
+            "Use the same system drive letter on all nodes.",
+        )
+    for volume in subject.each(_shared(subject.cluster)):
+        yield from _volume_settings(subject, volume)
+
+
+def _volume_settings(subject: ValidatedCluster, volume: Volume) -> Iterator[ValidationFinding]:
+    cluster = subject.cluster
+    lun = cluster.luns[volume.lun]
+    blind = [] if lun.paths is None else [node.name for node in subject.nodes if node.id not in lun.paths]
+    if blind:
+        text = (
+            f"{volume.name} is on {lun.name}, which isn't presented to {names_text(blind)}. These nodes use redirected "
+            "access."
+        )
+        yield failure_finding(volume.name, text, "Present the LUN to all nodes.")
+    if not is_working(cluster, volume.coordinator):
+        text = f"The coordinator of {volume.name}, {subject.name(volume.coordinator)}, is down."
+        yield failure_finding(volume.name, text, "Move the volume to another node, or bring the coordinator up.")
+    if volume.state is VolumeState.REDIRECTED:
+        text = f"Redirected access is turned on for {volume.name}, so all nodes use its coordinator."
+        yield warning_finding(volume.name, text, "Turn it off when it is no longer needed.")
+    elif volume.state in (VolumeState.MAINTENANCE, VolumeState.OFFLINE):
+        text = f"{volume.name} is {'in maintenance mode' if volume.state is VolumeState.MAINTENANCE else 'offline'}."
+        yield warning_finding(volume.name, text, "Bring it online when this is no longer needed.")
+    raw = [
+        cluster.vms[vm].name
+        for vm in cluster.vms_on_lun(lun.id)
+        if any(disk.lun == lun.id and disk.kind is DiskKind.PHYSICAL for disk in cluster.vms[vm].disks)
+    ]
+    if raw:
+        text = f"{lun.name}, which contains {volume.name}, is also a pass-through disk of {names_text(raw)}."
+        yield failure_finding(volume.name, text, "Use another LUN for the pass-through disk.")
+
+
+def _networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+    """Check that every node has a network to every coordinator, which redirected I/O needs."""
+    name = subject.cluster.name
+    if not redirection_networks(subject.cluster):
+        text = "No network that allows cluster communication can be used for redirected access."
+        yield failure_finding(name, text, "Allow cluster communication on a network.")
+        return
+    coordinators = dict.fromkeys(volume.coordinator for volume in _shared(subject.cluster))
+    for coordinator in subject.each(coordinators):
+        apart = [
+            node.name
+            for node in subject.nodes
+            if node.id != coordinator and redirection_network(subject.cluster, node.id, coordinator) is None
+        ]
+        if apart:
+            there = subject.name(coordinator)
+            names = names_text(apart)
+            text = f"{names} can't communicate with {there}, which coordinates volumes, over any cluster network."
+            yield failure_finding(there, text, "Restore their links.")
+
+
+def _space(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+    for volume in subject.each(subject.cluster.volumes.values()):
+        free = volume.size_bytes - volume.used_bytes
+        text = f"{volume.name} has {format_bytes(free)} of {format_bytes(volume.size_bytes)} free"
+        remedy = "Move virtual disks to another volume, or delete files that you no longer need."
+        if free < FULL_BYTES:
+            yield failure_finding(volume.name, f"{text}. Its virtual machines are about to be paused.", remedy)
+        elif free < min(LOW_SHARE * volume.size_bytes, ENOUGH_BYTES):
+            grows = "Dynamically expanding disks and snapshots will use up this space."
+            yield warning_finding(volume.name, f"{text}. {in_terms_of(subject.cluster.profile, grows)}", remedy)
+
+
+SHARED_VOLUME_TESTS = (
+    ValidationTest(
+        "storage.csv-settings",
+        Category.STORAGE,
+        "Validate CSV Settings",
+        "Checks that nodes, disks and volumes are configured correctly for Cluster Shared Volumes.",
+        _settings,
+        needs_shared_volumes,
+        _volumes,
+    ),
+    ValidationTest(
+        "storage.csv-networks",
+        Category.STORAGE,
+        "Validate CSV Network Bindings",
+        "Checks that all nodes can communicate with all coordinators over a cluster network.",
+        _networks,
+        needs_shared_volumes,
+    ),
+    ValidationTest(
+        "storage.csv-space",
+        Category.STORAGE,
+        "Validate Volume Space",
+        "Checks that volumes have enough free space.",
+        _space,
+        needs_shared_volumes,
+    ),
+)
+"""In the order of the wizard."""

@@ -6,15 +6,24 @@ from collections import defaultdict
 from collections.abc import Callable, Iterator
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.consistency import beyond_limits
-from hvgui.cluster.machines import VirtualMachine
-from hvgui.cluster.nodes import Node
-from hvgui.cluster.profiles import capabilities
-from hvgui.cluster.releases import has_next, needs_slat, next_release, release_of, runs_version, version_of
-from hvgui.cluster.units import format_bytes
-from hvgui.cluster.validation import Category, ValidationFinding
-from hvgui.lab.validation.subject import Subject, failed, named, warned
-from hvgui.lab.validation.table import Check, Need, ValidationTest, nothing, several_nodes
+from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.releases.profiles import capabilities
+from hvgui.cluster.results.validation import Category, ValidationFinding
+from hvgui.cluster.rules.consistency import beyond_limits
+from hvgui.cluster.rules.versions import has_next, needs_slat, next_release, release_of, runs_version, version_of
+from hvgui.cluster.values.units import format_bytes
+from hvgui.lab.validation.definitions import (
+    Check,
+    Need,
+    ValidatedCluster,
+    ValidationTest,
+    always_applicable,
+    failure_finding,
+    names_text,
+    needs_several_nodes,
+    warning_finding,
+)
 
 _WORKGROUPS_FROM, _LIVE_WORKGROUPS_FROM = 9, 12
 """The functional levels from which a cluster needs no domain (2016), and can live migrate VMs without one (2025)."""
@@ -22,41 +31,43 @@ _Say = Callable[[str, str, str], ValidationFinding]
 
 
 def _alike(
-    what: str, value: Callable[[Subject, Node], str], remedy: str, say: _Say = failed
-) -> Callable[[Subject], Iterator[ValidationFinding]]:
+    what: str, value: Callable[[ValidatedCluster, Node], str], remedy: str, say: _Say = failure_finding
+) -> Callable[[ValidatedCluster], Iterator[ValidationFinding]]:
     """Return a check that all nodes have the same value. The smallest group is named first."""
 
-    def check(subject: Subject) -> Iterator[ValidationFinding]:
+    def check(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
         groups: defaultdict[str, list[str]] = defaultdict(list)
         for node in subject.nodes:
             groups[value(subject, node)].append(node.name)
         if len(groups) < 2:
             return
         fewest_first = sorted(groups.items(), key=lambda group: (len(group[1]), group[0]))
-        shown = "; ".join(f"{named(nodes)}: {value or 'none'}" for value, nodes in fewest_first)
-        yield say(named(fewest_first[0][1]), f"The nodes have different values for {what}. {shown}.", remedy)
+        shown = "; ".join(f"{names_text(nodes)}: {value or 'none'}" for value, nodes in fewest_first)
+        yield say(names_text(fewest_first[0][1]), f"The nodes have different values for {what}. {shown}.", remedy)
 
     return check
 
 
-def _versions(subject: Subject) -> Iterator[ValidationFinding]:
+def _versions(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check the Windows versions. Two consecutive releases mean that a rolling upgrade is in progress."""
     profile = capabilities(subject.cluster.profile)
     releases = {capabilities(release_of(subject.cluster, node.id)).functional_level for node in subject.nodes}
     if profile.features.rolling_upgrade and releases == {profile.functional_level, profile.functional_level + 1}:
         upgraded = [node.name for node in subject.nodes if has_next(subject.cluster, node.id)]
-        done, verb = named(upgraded), "runs" if len(upgraded) == 1 else "run"
+        done, verb = names_text(upgraded), "runs" if len(upgraded) == 1 else "run"
         text = (
             f"{done} already {verb} the next release. Until all nodes do and the functional level is updated, new VMs"
         )
         text = f"{text} get the old configuration version, and volumes must not be created or resized."
-        yield warned(done, text, "Upgrade the other nodes within four weeks.")
+        yield warning_finding(done, text, "Upgrade the other nodes within four weeks.")
         vms = [vm.name for vm in subject.cluster.vms.values() if _is_too_old(subject.cluster, vm)]
         if vms:
-            text = f"{done} can't run {named(vms)} because the configuration version is too old."
-            yield warned(done, text, "Shut them down, and update their configuration version.")
+            text = f"{done} can't run {names_text(vms)} because the configuration version is too old."
+            yield warning_finding(done, text, "Shut them down, and update their configuration version.")
         return
-    yield from _alike("the operating system", Subject.system_of, "Install the same release on all nodes.")(subject)
+    yield from _alike("the operating system", ValidatedCluster.system_of, "Install the same release on all nodes.")(
+        subject
+    )
 
 
 def _is_too_old(cluster: Cluster, vm: VirtualMachine) -> bool:
@@ -65,82 +76,82 @@ def _is_too_old(cluster: Cluster, vm: VirtualMachine) -> bool:
     return vm.highly_available and following is not None and not runs_version(following, version_of(cluster, vm))
 
 
-def _domain(subject: Subject) -> Iterator[ValidationFinding]:
+def _domain(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     wanted = subject.cluster.domain.lower()
     level = subject.cluster.profile.functional_level
     if level >= _WORKGROUPS_FROM and not any(node.domain for node in subject.nodes):
         if level < _LIVE_WORKGROUPS_FROM:
             text = "No node is joined to a domain. Virtual machines can't live migrate in such a cluster before Windows"
-            yield warned(subject.cluster.name, f"{text} Server 2025.", "Join all nodes to the same domain.")
+            yield warning_finding(subject.cluster.name, f"{text} Server 2025.", "Join all nodes to the same domain.")
         return
     domains = {node.domain.lower() for node in subject.nodes if node.domain}
     for node in subject.nodes:
         if not node.domain:
             text = f"{node.name} isn't joined to a domain, which failover clusters require."
-            yield failed(node.name, text, "Join the node to the domain of the other nodes.")
+            yield failure_finding(node.name, text, "Join the node to the domain of the other nodes.")
         elif wanted and node.domain.lower() != wanted:
             text = (
                 f"{node.name} is joined to the domain {node.domain}, but the cluster belongs to "
                 f"{subject.cluster.domain}."
             )
-            yield failed(node.name, text, f"Join it to {subject.cluster.domain}.")
+            yield failure_finding(node.name, text, f"Join it to {subject.cluster.domain}.")
     if not wanted and len(domains) > 1:
         shown = ", ".join(sorted(domains))
-        yield failed(
+        yield failure_finding(
             subject.cluster.name,
             f"The nodes are joined to different domains: {shown}.",
             "Join all nodes to the same domain.",
         )
 
 
-def _drivers(subject: Subject) -> Iterator[ValidationFinding]:
+def _drivers(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for node in subject.nodes:
         if node.installation.unsigned_drivers:
-            text = f"{node.name} has unsigned drivers: {named(node.installation.unsigned_drivers)}."
-            yield warned(node.name, text, "Install signed drivers from their manufacturers.")
+            text = f"{node.name} has unsigned drivers: {names_text(node.installation.unsigned_drivers)}."
+            yield warning_finding(node.name, text, "Install signed drivers from their manufacturers.")
 
 
-def _cluster_service(subject: Subject) -> Iterator[ValidationFinding]:
+def _cluster_service(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for node in subject.nodes:
         if not node.installation.cluster_service_automatic:
             text = (
                 f"The Cluster service of {node.name} doesn't start automatically, so the node stays out of the "
                 "cluster after a restart."
             )
-            yield failed(node.name, text, "Set its start type to Automatic.")
+            yield failure_finding(node.name, text, "Set its start type to Automatic.")
 
 
-def _services(subject: Subject) -> Iterator[ValidationFinding]:
+def _services(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for node in subject.nodes:
         if node.installation.stopped_services:
             text = (
                 f"Services that the cluster requires aren't running on {node.name}: "
-                f"{named(node.installation.stopped_services)}."
+                f"{names_text(node.installation.stopped_services)}."
             )
-            yield failed(node.name, text, "Start them, and set their start type to Automatic.")
+            yield failure_finding(node.name, text, "Start them, and set their start type to Automatic.")
 
 
-def _dump(subject: Subject) -> Iterator[ValidationFinding]:
+def _dump(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for node in subject.nodes:
         if not node.installation.memory_dump:
             text = (
                 f"{node.name} doesn't save a memory dump when Windows stops unexpectedly, so the cause can't be "
                 "analyzed."
             )
-            yield warned(node.name, text, "Select a kernel memory dump under Startup and Recovery.")
+            yield warning_finding(node.name, text, "Select a kernel memory dump under Startup and Recovery.")
 
 
-def _virtualisation(subject: Subject) -> Iterator[ValidationFinding]:
+def _virtualisation(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for node in subject.nodes:
         if not node.hardware_virtualisation:
             text = (
                 f"{node.name} has no hardware virtualization, or it is disabled in the firmware. Virtual machines "
                 "can't start there."
             )
-            yield failed(node.name, text, "Enable Intel VT or AMD-V, or use another processor.")
+            yield failure_finding(node.name, text, "Enable Intel VT or AMD-V, or use another processor.")
 
 
-def _features(subject: Subject) -> Iterator[ValidationFinding]:
+def _features(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     """Check for features that a node lacks but others of its vendor have. A VM booted on those can't move to it."""
     for vendor in dict.fromkeys(node.processor.vendor for node in subject.nodes):
         here = [node for node in subject.nodes if node.processor.vendor == vendor]
@@ -148,9 +159,9 @@ def _features(subject: Subject) -> Iterator[ValidationFinding]:
         for node in here:
             lacking = [feature for feature in offered if feature not in node.processor.features]
             if lacking:
-                yield warned(
+                yield warning_finding(
                     node.name,
-                    f"The processors of {node.name} lack features of other nodes: {named(lacking, 6)}. Virtual "
+                    f"The processors of {node.name} lack features of other nodes: {names_text(lacking, 6)}. Virtual "
                     "machines that use them can't live migrate to it.",
                     "Turn on processor compatibility for these virtual machines, or use the same processors in "
                     "all nodes.",
@@ -162,19 +173,21 @@ def _features(subject: Subject) -> Iterator[ValidationFinding]:
                 text = (
                     f"The processors of {node.name} lack Second Level Address Translation, which Hyper-V of {release}"
                 )
-                yield failed(node.name, f"{text} requires.", "Replace the processors.")
+                yield failure_finding(node.name, f"{text} requires.", "Replace the processors.")
     elif len({node.processor.slat for node in subject.nodes}) > 1:
-        without = named(node.name for node in subject.nodes if not node.processor.slat)
+        without = names_text(node.name for node in subject.nodes if not node.processor.slat)
         text = (
             f"{without} has no Second Level Address Translation, so virtual machines need more memory and processor "
             "time there."
         )
-        yield warned(without, text, "Use processors with SLAT in all nodes.")
+        yield warning_finding(without, text, "Use processors with SLAT in all nodes.")
 
 
-def _hardware(subject: Subject) -> Iterator[ValidationFinding]:
-    yield from _alike("memory", lambda _, node: format_bytes(node.memory_bytes), _SAME_HARDWARE, warned)(subject)
-    yield from _alike("processors", lambda _, node: _processor(node), _SAME_HARDWARE, warned)(subject)
+def _hardware(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+    yield from _alike("memory", lambda _, node: format_bytes(node.memory_bytes), _SAME_HARDWARE, warning_finding)(
+        subject
+    )
+    yield from _alike("processors", lambda _, node: _processor(node), _SAME_HARDWARE, warning_finding)(subject)
 
 
 _SAME_HARDWARE = "Plan for the smallest node, which must be able to replace the largest one."
@@ -184,13 +197,15 @@ def _processor(node: Node) -> str:
     return f"{node.processor.sockets} × {node.processor.model} ({node.processor.logical} logical)"
 
 
-def _limits(subject: Subject) -> Iterator[ValidationFinding]:
+def _limits(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
     for sentence in subject.each(beyond_limits(subject.cluster.record())):
         about = sentence.partition(":")[0]
-        yield failed(about, sentence, f"Stay within the limits of Windows Server {subject.cluster.profile.title}.")
+        yield failure_finding(
+            about, sentence, f"Stay within the limits of Windows Server {subject.cluster.profile.title}."
+        )
 
 
-def _test(name: str, title: str, about: str, check: Check, needs: Need = nothing) -> ValidationTest:
+def _test(name: str, title: str, about: str, check: Check, needs: Need = always_applicable) -> ValidationTest:
     return ValidationTest(f"system.{name}", Category.SYSTEM, title, about, check, needs)
 
 
@@ -223,7 +238,7 @@ TESTS = (
             lambda _, node: node.installation.option.value,
             "Use the same installation option on all nodes.",
         ),
-        several_nodes,
+        needs_several_nodes,
     ),
     _test(
         "required-services",
@@ -236,14 +251,14 @@ TESTS = (
         "Validate Same Processor Architecture",
         "Checks that all nodes have the same processor architecture.",
         _alike("architecture", lambda _, node: node.installation.architecture, "Use x64 servers for all nodes."),
-        several_nodes,
+        needs_several_nodes,
     ),
     _test(
         "versions",
         "Validate Operating System Versions",
         "Checks that all nodes run the same release of Windows.",
         _versions,
-        several_nodes,
+        needs_several_nodes,
     ),
     _test(
         "service-packs",
@@ -254,7 +269,7 @@ TESTS = (
             lambda _, node: node.installation.service_pack,
             "Install the same service pack on all nodes.",
         ),
-        several_nodes,
+        needs_several_nodes,
     ),
     _test(
         "updates",
@@ -264,9 +279,9 @@ TESTS = (
             "the software updates",
             lambda _, node: ", ".join(sorted(node.installation.updates)),
             "Install the same updates on all nodes.",
-            warned,
+            warning_finding,
         ),
-        several_nodes,
+        needs_several_nodes,
     ),
     _test(
         "system-drive",
@@ -277,7 +292,7 @@ TESTS = (
             lambda _, node: node.system_drive.upper(),
             "Use the same system drive letter on all nodes.",
         ),
-        several_nodes,
+        needs_several_nodes,
     ),
     _test(
         "manufacturers",
@@ -289,21 +304,21 @@ TESTS = (
             lambda _, node: node.processor.vendor,
             "Use processors from the same vendor in all nodes.",
         ),
-        several_nodes,
+        needs_several_nodes,
     ),
     _test(
         "features",
         "Validate Processor Features",
         "Checks that the processors of all nodes support the same features.",
         _features,
-        several_nodes,
+        needs_several_nodes,
     ),
     _test(
         "hardware",
         "Validate Memory and Processors",
         "Checks that all nodes have the same amount of memory and processors.",
         _hardware,
-        several_nodes,
+        needs_several_nodes,
     ),
     _test(
         "virtualisation",

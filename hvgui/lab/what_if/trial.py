@@ -1,4 +1,4 @@
-"""Tries one case on a copy of the simulation, and records what happens to the VMs."""
+"""Tries one what-if case on a copy of the simulation, and finds out how many more VMs the cluster can host."""
 
 from __future__ import annotations
 
@@ -7,39 +7,38 @@ from functools import lru_cache
 
 from msgspec.structs import replace
 
-from hvgui.cluster.assessment import Aspect
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.fault_domains import sans_of
-from hvgui.cluster.ids import NodeId, VmId
 from hvgui.cluster.labels import label
-from hvgui.cluster.load import Load, LoadCurve
-from hvgui.cluster.load_watch import Tips
-from hvgui.cluster.machines import VirtualMachine, VmState
-from hvgui.cluster.membership import standing
-from hvgui.cluster.nodes import DrainState
-from hvgui.cluster.storage import San
-from hvgui.cluster.tasks import Task, TaskKind, TaskState
-from hvgui.cluster.units import NANOSECONDS, nanoseconds
-from hvgui.cluster.what_if import VmFate, WhatIfCase, WhatIfKind, WhatIfOutcome
+from hvgui.cluster.records.balancing import Tips
+from hvgui.cluster.records.nodes import DrainState
+from hvgui.cluster.records.storage import San
+from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
+from hvgui.cluster.records.vm_settings import Load, LoadCurve
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.results.assessment import Aspect
+from hvgui.cluster.results.what_if import RoomLeft, VmFate, WhatIfCase, WhatIfKind, WhatIfOutcome
+from hvgui.cluster.rules.quorum import quorum_status, sans_of
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import NANOSECONDS, format_bytes, nanoseconds
 from hvgui.engine import run
-from hvgui.engine.balancing.loads import present_loads
-from hvgui.engine.figures.observe import node_cpu_shares
-from hvgui.engine.saving import checkpoint
-from hvgui.engine.state.sink import Silent
-from hvgui.engine.state.world import World
-from hvgui.requests.assessing import assess, worsened
-from hvgui.requests.chaos import StopChaos
-from hvgui.requests.faults import CrashNode
-from hvgui.requests.guests import SetLoad
-from hvgui.requests.network_faults import FailWitnessShare
-from hvgui.requests.node_service import DrainNode
-from hvgui.requests.problems import blockers
-from hvgui.requests.request import Request
-from hvgui.requests.storage_faults import FailSan
+from hvgui.engine.balancing.n_minus_1 import MOST, Headroom, Scarce, more_like
+from hvgui.engine.balancing.score import present_loads
+from hvgui.engine.metrics import node_cpu_shares
+from hvgui.engine.saving import saved_world
+from hvgui.engine.state.world import Silent, World
+from hvgui.requests.checks.assessment import assess, worsened
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.core.request import Request
+from hvgui.requests.failover.quorum import FailWitnessShare
+from hvgui.requests.nodes.failures import CrashNode
+from hvgui.requests.nodes.pause_and_drain import DrainNode
+from hvgui.requests.nodes.random_failures import StopChaos
+from hvgui.requests.storage.sans import FailSan
+from hvgui.requests.vms.memory_and_processors import SetLoad
 
-MOST_SECONDS = 4 * 3600.0
+MAX_SECONDS = 4 * 3600.0
 """Simulated time after which a trial is abandoned."""
-LEAST_SECONDS = 12.0
+MIN_SECONDS = 12.0
 """Minimum time to follow a crash. The cluster has noticed it by then."""
 LOAD_SECONDS = 60.0
 """How long a higher load is simulated."""
@@ -49,27 +48,27 @@ STARVED = 0.98
 """A guest is starved if it gets less than this share of its processor demand."""
 
 
-def examine(data: bytes, cases: tuple[WhatIfCase, ...]) -> tuple[WhatIfOutcome, ...]:
+def run_trials(data: bytes, cases: tuple[WhatIfCase, ...]) -> tuple[WhatIfOutcome, ...]:
     """Return the results of several cases for a saved state. This runs in a separate process."""
     world = _restored(data)
-    return tuple(tried(world, case) for case in cases)
+    return tuple(run_trial(world, case) for case in cases)
 
 
-def tried_from(data: bytes, tell: Callable[[float], None], *, case: WhatIfCase) -> WhatIfOutcome:
+def run_trial_from_state(data: bytes, tell: Callable[[float], None], *, case: WhatIfCase) -> WhatIfOutcome:
     """Return the result of one case for a saved state. `tell` raises if it is no longer wanted."""
-    return tried(checkpoint.restore(data), case, lambda: tell(0.0))
+    return run_trial(saved_world.restore(data), case, lambda: tell(0.0))
 
 
 @lru_cache(maxsize=1)
 def _restored(data: bytes) -> World:
-    return checkpoint.restore(data)
+    return saved_world.restore(data)
 
 
 def _on() -> None:
     """Continue without a pause."""
 
 
-def tried(world: World, case: WhatIfCase, pause: Pause = _on) -> WhatIfOutcome:
+def run_trial(world: World, case: WhatIfCase, pause: Pause = _on) -> WhatIfOutcome:
     """Return the result of one case, without changing the simulation."""
     fork = world.fork()
     # Turn off balancing and other failures, to see only how the cluster reacts to this one failure.
@@ -134,7 +133,7 @@ class _Losses(Silent):
         for vm in world.lost:
             self.since.setdefault(vm, world.now_ns)
             self.back.pop(vm, None)
-        if world.now_ns - self._began_ns < LEAST_SECONDS * NANOSECONDS or world.missing:
+        if world.now_ns - self._began_ns < MIN_SECONDS * NANOSECONDS or world.missing:
             return
         # VMs of lower priority are saved to make room for others.
         works = any(task.kind in (TaskKind.FAILOVER, TaskKind.SAVE) for task in world.cluster.tasks.values())
@@ -167,7 +166,7 @@ def _crash(world: World, case: WhatIfCase, pause: Pause) -> WhatIfOutcome:
         why = _begun(world, request, sink)
         if why:
             return WhatIfOutcome(case, refused=why)
-    _follow(world, MOST_SECONDS, sink, pause, lambda: sink.is_over)
+    _follow(world, MAX_SECONDS, sink, pause, lambda: sink.is_over)
     if case.sans:
         sink.since.update({vm: since_ns for vm, since_ns in world.stopped.items() if vm not in sink.since})
     fates = [_fate(before, world.cluster, vm, sink) for vm in sorted(sink.since) if vm in world.cluster.vms]
@@ -176,7 +175,7 @@ def _crash(world: World, case: WhatIfCase, pause: Pause) -> WhatIfOutcome:
         case,
         tuple(fates),
         (ended_ns - began_ns) / NANOSECONDS,
-        has_quorum=bool(standing(world.cluster).active),
+        has_quorum=bool(quorum_status(world.cluster).active),
     )
 
 
@@ -222,7 +221,7 @@ def _drain(world: World, case: WhatIfCase, pause: Pause) -> WhatIfOutcome:
     why = _begun(world, DrainNode(node), sink)
     if why:
         return WhatIfOutcome(case, refused=why)
-    _follow(world, MOST_SECONDS, sink, pause, lambda: sink.is_over)
+    _follow(world, MAX_SECONDS, sink, pause, lambda: sink.is_over)
     moved = {task.vm: task for task in sink.tasks if task.state is TaskState.SUCCEEDED}
     fates = [_moved(task) for task in moved.values()]
     for vm in world.cluster.vms_on(node):
@@ -285,3 +284,68 @@ def _scaled(load: Load, factor: float) -> Load:
 def _times(curve: LoadCurve, factor: float) -> LoadCurve:
     recorded = tuple(value * factor for value in curve.recorded)
     return replace(curve, level=curve.level * factor, swing=curve.swing * factor, recorded=recorded)
+
+
+def remaining_capacity(cluster: Cluster, like: VmId | None = None) -> RoomLeft | None:
+    """Return how many more VMs like this one fit, by default of the most common size. None: there is no such VM, or no
+    node is up."""
+    like = _most_usual(cluster) if like is None else like
+    if like is None or like not in cluster.vms or not any(node.is_up for node in cluster.nodes.values()):
+        return None
+    found, size_bytes = more_like(cluster, like), cluster.vms[like].memory_bytes
+    return RoomLeft(
+        like,
+        size_bytes,
+        found.in_all,
+        found.covered,
+        _why(cluster, found, size_bytes),
+        _why_covered(cluster, found),
+    )
+
+
+def remaining_capacity_from_state(data: bytes, tell: Callable[[float], None], like: VmId | None) -> RoomLeft | None:
+    """Return the same for a saved state. This runs in a separate process."""
+    world = saved_world.restore(data)
+    tell(0.0)
+    return remaining_capacity(world.cluster, like)
+
+
+def _most_usual(cluster: Cluster) -> VmId | None:
+    sizes: dict[tuple[int, int], list[VmId]] = {}
+    for vm in cluster.vms.values():
+        if vm.state.holds_memory:
+            sizes.setdefault((vm.memory_bytes, vm.vcpus), []).append(vm.id)
+    return max(sizes.values(), key=lambda vms: (len(vms), -vms[0]))[0] if sizes else None
+
+
+def _why(cluster: Cluster, found: Headroom, size_bytes: int) -> str:
+    limits = cluster.profile.limits
+    if Scarce.CLUSTER in found.ends:
+        has = "would have" if found.in_all else "has"
+        return (
+            f"The cluster {has} {len(cluster.vms) + found.in_all:,} virtual machines, which is the maximum for its "
+            "platform."
+        )
+    if not found.ends:
+        return f"Only the first {MOST:,} are counted." if found.in_all else "No node can host virtual machines now."
+    nodes, most = sum(found.ends.values()), limits.running_vms_per_node
+    parts = [_end(scarce, count, nodes, size_bytes, most) for scarce, count in found.ends.items()]
+    return f"{parts[0][:1].upper()}{parts[0][1:]}{''.join(f'; {part}' for part in parts[1:])}."
+
+
+def _end(scarce: Scarce, count: int, nodes: int, size_bytes: int, most_running: int) -> str:
+    where = "on each node" if count == nodes and nodes > 1 else f"on {count} of {nodes} nodes" if nodes > 1 else "there"
+    if scarce is Scarce.MEMORY:
+        return f"memory is the limit {where}: less than {format_bytes(size_bytes)} would be available"
+    if scarce is Scarce.PROCESSORS:
+        return f"virtual processors are the limit {where}"
+    return f"{most_running:,} running virtual machines are the limit {where}"
+
+
+def _why_covered(cluster: Cluster, found: Headroom) -> str:
+    if found.uncovered is None:
+        return ""
+    name = cluster.nodes[found.uncovered].name
+    if not found.is_covered_now:
+        return f"The other nodes already don't have capacity for all virtual machines of {name}."
+    return f"With one more, the other nodes wouldn't have capacity for all virtual machines of {name}."

@@ -1,4 +1,4 @@
-"""Decides how fast simulated time passes, and when the simulation pauses for the window.
+"""Real time and simulated time: how fast the simulation runs, and when it pauses for the window.
 
 The engine works in slices of at most 4 ms and rests for three times as long. Measured: a thread that runs flat out
 beside a window freezes it for seconds, because each call from Qt into Python waits for the interpreter's lock; with
@@ -15,13 +15,14 @@ clock alone.
 
 from __future__ import annotations
 
+import datetime
 import math
 import threading
 import time
 from collections import deque
 from collections.abc import Callable
 
-from hvgui.cluster.units import NANOSECONDS
+from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.lab.messages.frames import Pace
 
 SLICE_SECONDS = 0.004
@@ -110,7 +111,7 @@ def rest_seconds(worked_seconds: float) -> float:
     return max(REST_SECONDS, REST_FOR_WORK * worked_seconds)
 
 
-class Share:
+class ProcessorShare:
     """Decides when the simulation may continue after a pause. `others` returns the processor time of the window's
     thread, or None if it's unknown."""
 
@@ -159,3 +160,8 @@ def main_thread_clock() -> Callable[[], float] | None:
         return None
     number = clock_of(ident)
     return lambda: float(read(number))
+
+
+def wall_time() -> str:
+    """Return the present time in ISO 8601, UTC, with milliseconds."""
+    return datetime.datetime.now(datetime.UTC).isoformat(timespec="milliseconds")

@@ -10,8 +10,8 @@ import numpy as np
 import pytest
 
 from hbal_text import Drawn, Verdict, ask_hbal, drawn, population_of
-from hvgui.engine.balancing.placement import ChangingOwners
 from hvgui.engine.balancing.planner import Wish, arranged
+from hvgui.engine.balancing.search import ChangingOwners
 
 HBAL = shutil.which("hbal")
 VERDICTS = Path(__file__).parents[2] / "data" / "hbal_verdicts.csv"

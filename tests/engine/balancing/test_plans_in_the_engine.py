@@ -8,16 +8,17 @@ from msgspec.structs import replace
 
 from drawn_clusters import SEEDS, drawn_cluster
 from engine_world import CLIENTS, Lab, guest
-from hvgui.cluster.balance_plan import BalancePlan, Policy
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.ids import NodeId
-from hvgui.cluster.machines import VirtualMachine
-from hvgui.cluster.records import ClusterRecord
-from hvgui.cluster.switches import VirtualSwitch
-from hvgui.cluster.tasks import TaskState
-from hvgui.engine.balancing.loads import usual_loads
+from hvgui.cluster.records.balancing import Policy
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.network import VirtualSwitch
+from hvgui.cluster.records.tasks import TaskState
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.balance_plan import BalancePlan
+from hvgui.cluster.values.ids import NodeId
 from hvgui.engine.balancing.planner import Wish, plan
-from hvgui.requests.migration import LiveMigrate
+from hvgui.engine.balancing.score import usual_loads
+from hvgui.requests.migration.live_migration import LiveMigrate
 from small_cluster import small_record, small_vm
 
 PATIENT = settings(max_examples=40, deadline=None, suppress_health_check=[HealthCheck.too_slow])

@@ -11,15 +11,13 @@ from hypothesis import strategies as st
 from msgspec.structs import replace
 
 from hbal_text import drawn, population_of
-from hvgui.cluster.memory import GuestMemory, MemoryRegion, MemorySettings, WritePattern
-from hvgui.cluster.profiles import DEFAULT_PROFILE, PROFILES
-from hvgui.cluster.units import GIB, MIB
-from hvgui.engine.balancing.coverage import Coverage
-from hvgui.engine.balancing.descent import Descent
-from hvgui.engine.balancing.placement import BalancingMove, ChangingOwners
+from hvgui.cluster.records.vm_settings import GuestMemory, MemoryRegion, MemorySettings, WritePattern
+from hvgui.cluster.releases.profiles import DEFAULT_PROFILE, PROFILES
+from hvgui.cluster.values.units import GIB, MIB
+from hvgui.engine.balancing.n_minus_1 import NMinus1Capacity
+from hvgui.engine.balancing.planner import in_rounds
 from hvgui.engine.balancing.population import Population
-from hvgui.engine.balancing.rounds import in_rounds
-from hvgui.engine.balancing.table import PossibleMoves
+from hvgui.engine.balancing.search import BalancingMove, ChangingOwners, Descent, PossibleMoves
 from hvgui.engine.physics import precopy
 from hvgui.engine.physics.migration_time import guests_of, predicted
 from hvgui.engine.physics.precopy import StepKind
@@ -62,7 +60,7 @@ def test_grouping_nodes_is_about_as_good_as_a_full_search(monkeypatch: pytest.Mo
     cluster = drawn(120, 700, 5)
     whole = ChangingOwners(population_of(cluster))
     Descent(whole).run()
-    monkeypatch.setattr("hvgui.engine.balancing.descent.MOST_PLACES", 1)
+    monkeypatch.setattr("hvgui.engine.balancing.search.MAX_PLACES", 1)
     dealt = ChangingOwners(population_of(cluster))
     Descent(dealt).run()
     start = ChangingOwners(population_of(cluster)).score()
@@ -76,15 +74,15 @@ def test_guard_allows_only_moves_that_keep_n_minus_1_capacity(drawing: tuple[int
     # Little room, so that cover is at stake.
     of = replace(of, free_bytes=np.minimum(of.free_bytes, 8.0 * GIB))
     place = ChangingOwners(of)
-    guard = Coverage(place)
+    guard = NMinus1Capacity(place)
     for vm, target in itertools.product(range(min(8, len(place.owner))), range(of.nodes)):
         step = BalancingMove(vm, int(place.owner[vm]), target)
         if not place.fits(np.array([vm]), np.array([target]))[0]:
             continue
-        before = Coverage(place).covered()
+        before = NMinus1Capacity(place).covered()
         keeps = guard.keeps(step)
         place.move(step)
-        after = Coverage(place).covered()
+        after = NMinus1Capacity(place).covered()
         assert keeps == bool((after | ~before).all())
         if not keeps:
             place.move(BalancingMove(vm, target, step.source))

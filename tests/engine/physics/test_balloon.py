@@ -7,9 +7,15 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from hvgui.cluster.dynamic_memory import MemoryStatus, available_buffer_percent, memory_status, pressure, target_bytes
-from hvgui.cluster.memory import MemorySettings
-from hvgui.cluster.units import GIB, MIB
+from hvgui.cluster.records.vm_settings import MemorySettings
+from hvgui.cluster.rules.dynamic_memory import (
+    MemoryStatus,
+    available_buffer_percent,
+    memory_status,
+    pressure,
+    target_bytes,
+)
+from hvgui.cluster.values.units import GIB, MIB
 from hvgui.engine.physics import balloon
 
 NEEDS = st.lists(st.tuples(st.integers(0, 64_000), st.integers(0, 10_000)), max_size=40)

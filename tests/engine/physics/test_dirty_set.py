@@ -8,7 +8,7 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from hvgui.engine.physics.dirty_set import (
+from hvgui.engine.physics.dirty_pages import (
     EMPTY,
     SLIVER_PAGES,
     DirtySet,

@@ -8,10 +8,10 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from hvgui.cluster.memory import MemoryRegion, WritePattern
-from hvgui.cluster.units import MIB, PAGE_BYTES
-from hvgui.engine.physics.dirty_set import page_count
-from hvgui.engine.physics.dirtying import (
+from hvgui.cluster.records.vm_settings import MemoryRegion, WritePattern
+from hvgui.cluster.values.units import MIB, PAGE_BYTES
+from hvgui.engine.physics.dirty_pages import (
+    page_count,
     phases_after,
     place_writers,
     unique_bytes_per_second,

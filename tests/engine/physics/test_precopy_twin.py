@@ -14,9 +14,9 @@ from hypothesis import strategies as st
 
 from alone_on_a_link import Outcome, migrate_alone
 from bitmap_twin import PAGE_WIRE_BYTES, BitmapTwin, TwinOutcome, TwinWriter, migrate_twin
-from hvgui.cluster.memory import GuestMemory, MemoryRegion, MemorySettings, WritePattern
-from hvgui.cluster.profiles import MigrationTimings, PassRule, StopRule
-from hvgui.cluster.units import PAGE_BYTES
+from hvgui.cluster.records.vm_settings import GuestMemory, MemoryRegion, MemorySettings, WritePattern
+from hvgui.cluster.releases.profiles import MigrationTimings, PassRule, StopRule
+from hvgui.cluster.values.units import PAGE_BYTES
 from hvgui.engine.physics import precopy
 from hvgui.engine.physics.precopy import LOOK_SECONDS, StepKind
 

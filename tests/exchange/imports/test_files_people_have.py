@@ -9,17 +9,17 @@ from pathlib import Path
 
 import pytest
 
-from hvgui.cluster.machines import VirtualMachine
-from hvgui.cluster.snapshots import shown
-from hvgui.cluster.storage import Controller, DiskKind, Slot
-from hvgui.cluster.units import GIB, MIB
-from hvgui.exchange.imports.found import FoundMachine, ImportRefusedError, Source
-from hvgui.exchange.imports.guest_names import guest_called
-from hvgui.exchange.imports.looking import look_into
-from hvgui.exchange.vhd.checking import check
-from hvgui.exchange.vhd.layout import VhdType
-from hvgui.exchange.vhd.writing import create
-from hvgui.requests.problems import blockers
+from hvgui.cluster.records.snapshots import shown
+from hvgui.cluster.records.storage import Controller, DiskKind, Slot
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.values.units import GIB, MIB
+from hvgui.exchange.imports.assumptions import guest_system_named
+from hvgui.exchange.imports.found_vms import FoundVm, ImportRefusedError, SourceFormat
+from hvgui.exchange.imports.scanning import scan_for_vms
+from hvgui.exchange.vhd.checking import check_disk
+from hvgui.exchange.vhd.vhd_format import VhdType
+from hvgui.exchange.vhd.writing import create_disk
+from hvgui.requests.core.problems import blockers
 from import_folders import tar_of
 
 FILES = Path(__file__).parents[2] / "data" / "files"
@@ -27,9 +27,9 @@ IDE_00: Slot = (Controller.IDE, 0, 0)
 SCSI_00: Slot = (Controller.SCSI, 0, 0)
 
 
-def found_in(path: Path) -> FoundMachine:
+def found_in(path: Path) -> FoundVm:
     """The only machine at a path, which can be imported."""
-    (one,) = look_into(path).machines
+    (one,) = scan_for_vms(path).machines
     assert not blockers(one.problems), one.problems
     return one
 
@@ -95,7 +95,7 @@ def test_guests_are_named_by_id_and_type(name: str, system: str, has_drivers: bo
     ],
 )
 def test_guest_names(text: str, cim: str, name: str | None) -> None:
-    assert guest_called([text], cim) == name
+    assert guest_system_named([text], cim) == name
 
 
 def test_generation_2_vagrant_box(tmp_path: Path) -> None:
@@ -108,22 +108,22 @@ def test_generation_2_vagrant_box(tmp_path: Path) -> None:
 
 def test_disk_on_a_share_is_found_next_to_the_configuration(tmp_path: Path) -> None:
     shutil.copy(FILES / "03-smb-path.xml", tmp_path)
-    create(tmp_path / "system.vhd", VhdType.DYNAMIC, 5 * GIB)
+    create_disk(tmp_path / "system.vhd", VhdType.DYNAMIC, 5 * GIB)
     assert hardware(found_in(tmp_path / "03-smb-path.xml").machine)[2] == [(IDE_00, 5 * 1024)]
 
 
 def test_child_disk_with_absolute_windows_paths_finds_its_parent() -> None:
     """Windows writes `D:\\\\VM\\\\base.vhd` where others write the name."""
-    assert check(FILES / "04-windows-child" / "Virtual Hard Disks" / "child.avhd") == ()
+    assert check_disk(FILES / "04-windows-child" / "Virtual Hard Disks" / "child.avhd") == ()
 
 
 def test_2016_export_explains_how_to_convert_it_with_hyper_v(tmp_path: Path) -> None:
     """What the PowerShell that it shows writes beside the configuration is read, with the disks of the export."""
     folder = shutil.copytree(FILES / "18-export-of-2016", tmp_path / "VM")
     with pytest.raises(ImportRefusedError, match=r"Windows Server 2016 or later \(.vmcx\).*Compare-VM.*ConvertTo-Json"):
-        look_into(folder)
+        scan_for_vms(folder)
     (folder / "Virtual Hard Disks").mkdir()
-    create(folder / "Virtual Hard Disks" / "system.vhdx", VhdType.DYNAMIC, 40 * GIB)
+    create_disk(folder / "Virtual Hard Disks" / "system.vhdx", VhdType.DYNAMIC, 40 * GIB)
     told = {
         "Name": "NEW1",
         "Id": "22222222-0000-4000-8000-000000000002",
@@ -176,11 +176,11 @@ def disks(*attributes: str) -> str:
     return f"<ovf:DiskSection>{''.join(f'<ovf:Disk {one}/>' for one in attributes)}</ovf:DiskSection>"
 
 
-def read(folder: Path, text: str) -> list[FoundMachine]:
+def read(folder: Path, text: str) -> list[FoundVm]:
     """The machines of an OVF file."""
     path = folder / "vm.ovf"
     path.write_text(text, encoding="utf-8")
-    return list(look_into(path).machines)
+    return list(scan_for_vms(path).machines)
 
 
 @pytest.mark.parametrize(
@@ -294,7 +294,7 @@ def test_an_ova_is_read_without_unpacking_it(tmp_path: Path) -> None:
     raw = (tmp_path / "vm.ova").read_bytes()
     (tmp_path / "vm.ova").write_bytes(raw[:1_000])
     with pytest.raises(ImportRefusedError, match="is a damaged archive: it is truncated"):
-        look_into(tmp_path / "vm.ova")
+        scan_for_vms(tmp_path / "vm.ova")
 
 
 # Others
@@ -319,7 +319,7 @@ def test_libvirt_domain(tmp_path: Path) -> None:
     (tmp_path / "web.qcow2").write_bytes(b"QFI\xfb" + bytes(20) + (30 * GIB).to_bytes(8, "big"))
     one = found_in(tmp_path / "web.xml")
     vm = one.machine
-    assert one.source is Source.LIBVIRT
+    assert one.source is SourceFormat.LIBVIRT
     assert (vm.guid, vm.guest.system) == ("fadd8c5d-c5e1-410e-b425-30da7598d0f6", "Windows Server 2019")
     assert hardware(vm) == (2, 2048, [(IDE_00, 30 * 1024), ((Controller.SCSI, 0, 2), ASSUMED)])
     assert vm.memory.settings.most_bytes == 4 * GIB
@@ -346,9 +346,9 @@ def test_proxmox_ve_list(tmp_path: Path, wrapped: bool) -> None:
     ]
     path = tmp_path / "resources.json"
     path.write_text(json.dumps({"data": rows} if wrapped else rows), encoding="utf-8")
-    found = look_into(path)
+    found = scan_for_vms(path)
     (one,) = found.machines
-    assert (one.machine.name, one.owner, one.source) == ("db", "pve1", Source.PROXMOX)
+    assert (one.machine.name, one.owner, one.source) == ("db", "pve1", SourceFormat.PROXMOX)
     assert hardware(one.machine) == (4, 8192, [(IDE_00, 32 * 1024)])
     assert [str(one) for one in found.problems] == ["1 container was left out.", "1 template was left out."]
 
@@ -358,8 +358,8 @@ def test_a_vhdx_chain_of_an_export_is_read(tmp_path: Path) -> None:
     home, folder = tmp_path / "home", tmp_path / "VM"
     for path in (home / "a", home / "b", folder / "Virtual Hard Disks", folder / "Virtual Machines"):
         path.mkdir(parents=True)
-    create(home / "a" / "base.vhdx", VhdType.DYNAMIC, GIB)
-    create(home / "b" / "child.avhdx", VhdType.DIFFERENCING, parent=home / "a" / "base.vhdx")
+    create_disk(home / "a" / "base.vhdx", VhdType.DYNAMIC, GIB)
+    create_disk(home / "b" / "child.avhdx", VhdType.DIFFERENCING, parent=home / "a" / "base.vhdx")
     shutil.move(home / "a" / "base.vhdx", folder / "Virtual Hard Disks")
     shutil.move(home / "b" / "child.avhdx", folder / "Virtual Hard Disks")
     text = (FILES / "02-generation-2.xml").read_text(encoding="utf-8").replace("system.vhdx", "child.avhdx")

@@ -12,16 +12,16 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from hvgui.cluster.ids import NodeId, VmId
-from hvgui.cluster.storage import DiskKind, VirtualDisk
-from hvgui.cluster.tasks import TaskState
-from hvgui.cluster.units import GIB, MIB
-from hvgui.exchange.imports.looking import look_into
-from hvgui.exchange.imports.plan import ImportChoices, planned
+from hvgui.cluster.records.storage import DiskKind, VirtualDisk
+from hvgui.cluster.records.tasks import TaskState
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import GIB, MIB
+from hvgui.exchange.imports.plan import ImportChoices, plan_import
+from hvgui.exchange.imports.scanning import scan_for_vms
 from hvgui.exchange.vhd.edits import convert
 from hvgui.exchange.vhd.image import open_image
-from hvgui.exchange.vhd.layout import VhdType
-from hvgui.requests.snapshots import TakeSnapshot
+from hvgui.exchange.vhd.vhd_format import VhdType
+from hvgui.requests.vms.snapshots import TakeSnapshot
 from import_folders import VM, exported, vm_at_rest
 from large_files import resize
 from memory_labs import MemoryLab
@@ -45,8 +45,10 @@ def test_mostly_empty_100_gb_disk(tmp_path: Path) -> None:
     lab = MemoryLab(storage_record(replace(vm_at_rest(saved=False), disks=(large(),))))
     began = time.monotonic()
     folder = exported(lab.world.cluster, tmp_path)
-    (found,) = look_into(folder).machines
-    plan = planned(found, ImportChoices(node=NodeId(0), guid="00000000-0000-4000-8000-00000000c0de"), lab.world.cluster)
+    (found,) = scan_for_vms(folder).machines
+    plan = plan_import(
+        found, ImportChoices(node=NodeId(0), guid="00000000-0000-4000-8000-00000000c0de"), lab.world.cluster
+    )
     assert lab.ask(plan.request).task is not None
     lab.run(300)
     assert time.monotonic() - began < 30
@@ -63,9 +65,9 @@ def test_mostly_empty_100_gb_disk(tmp_path: Path) -> None:
 
 def test_disk_is_copied_at_storage_speed(tmp_path: Path) -> None:
     lab = MemoryLab(storage_record(replace(vm_at_rest(saved=False), disks=(large(),))))
-    (found,) = look_into(exported(lab.world.cluster, tmp_path)).machines
+    (found,) = scan_for_vms(exported(lab.world.cluster, tmp_path)).machines
     choices = ImportChoices(node=NodeId(0), guid="00000000-0000-4000-8000-00000000c0de", lun=OWN)
-    lab.ask(planned(found, choices, lab.world.cluster).request)
+    lab.ask(plan_import(found, choices, lab.world.cluster).request)
     lab.run(GIB / 125e6 - 0.1)
     assert not lab.sink.tasks
     lab.run(1)

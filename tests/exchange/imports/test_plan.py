@@ -13,22 +13,29 @@ from msgspec.structs import replace
 
 from engine_world import CLIENTS, MIGRATION
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.guest_disks import DiskContents, Partition, PartitionStyle
-from hvgui.cluster.guest_identity import computer_name_of, identity_of
-from hvgui.cluster.ids import LunId, NetworkId, NodeId, VmId, VolumeId
-from hvgui.cluster.machines import Guest, VirtualMachine, VmState
-from hvgui.cluster.snapshots import HeldSettings, Snapshot
-from hvgui.cluster.storage import Controller, DetachedDisk, DiskKind, VirtualDisk
-from hvgui.cluster.switches import SwitchKind, VirtualSwitch
-from hvgui.cluster.tasks import TaskState
-from hvgui.cluster.units import GIB, MIB
-from hvgui.exchange.export.kept_machine import decoded
-from hvgui.exchange.imports.found import FoundMachine, ImportRefusedError
-from hvgui.exchange.imports.looking import look_into
-from hvgui.exchange.imports.plan import ImportChoices, Planned, planned
+from hvgui.cluster.records.network import SwitchKind, VirtualSwitch
+from hvgui.cluster.records.snapshots import HeldSettings, Snapshot
+from hvgui.cluster.records.storage import (
+    Controller,
+    DetachedDisk,
+    DiskContents,
+    DiskKind,
+    Partition,
+    PartitionStyle,
+    VirtualDisk,
+)
+from hvgui.cluster.records.tasks import TaskState
+from hvgui.cluster.records.vm_settings import Guest
+from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of, identity_of
+from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VmId, VolumeId
+from hvgui.cluster.values.units import GIB, MIB
+from hvgui.exchange.export.configuration import decode_exported_vm
+from hvgui.exchange.imports.found_vms import FoundVm, ImportRefusedError
+from hvgui.exchange.imports.plan import ImportChoices, ImportPlan, plan_import
+from hvgui.exchange.imports.scanning import scan_for_vms
 from hvgui.exchange.vhd.image import open_image
-from hvgui.requests.problems import blockers
-from hvgui.requests.snapshots import ApplySnapshot, DeleteSnapshot, TakeSnapshot
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, TakeSnapshot
 from import_folders import VM, exported, hyper_v_export, ovf_text, vm_at_rest, with_vm, world_with_snapshots
 from memory_labs import MemoryLab
 from storage_labs import OWN, VOLUME1, VOLUME2, storage_record
@@ -38,14 +45,14 @@ GUID = str(uuid.UUID(int=0xC0FFEE))
 COPY = ImportChoices(node=NODE1, guid=GUID)
 
 
-def found_in(folder: Path) -> FoundMachine:
-    (machine,) = look_into(folder).machines
+def found_in(folder: Path) -> FoundVm:
+    (machine,) = scan_for_vms(folder).machines
     return machine
 
 
-def whole(found: FoundMachine, choices: ImportChoices, cluster: Cluster) -> Planned:
+def whole(found: FoundVm, choices: ImportChoices, cluster: Cluster) -> ImportPlan:
     """A plan that nothing stands in the way of."""
-    plan = planned(found, choices, cluster)
+    plan = plan_import(found, choices, cluster)
     assert not blockers(plan.request.check(cluster))
     return plan
 
@@ -80,7 +87,7 @@ def test_adapters_are_connected_to_switches_of_the_same_name(tmp_path: Path) -> 
     source.put(replace(source.vms[VM], adapters=adapters))
     found = found_in(exported(source, tmp_path))
     target = Cluster(storage_record())
-    plan = planned(found, COPY, target)
+    plan = plan_import(found, COPY, target)
     assert [(one.network, one.switch, one.vlan) for one in plan.request.machine.adapters] == [
         (CLIENTS, "", 7),
         (None, None, 0),
@@ -116,7 +123,7 @@ def test_a_copy_of_a_copy_keeps_the_first_identity(tmp_path: Path) -> None:
 def test_restored_vm_matches_the_original(tmp_path: Path) -> None:
     cluster = world_with_snapshots().world.cluster
     folder = exported(cluster, tmp_path)
-    again = planned(found_in(folder), ImportChoices(node=NODE1), cluster)
+    again = plan_import(found_in(folder), ImportChoices(node=NODE1), cluster)
     assert "id-taken" in {problem.code for problem in again.request.check(cluster)}
     empty = Cluster(storage_record())
     plan = whole(found_in(folder), ImportChoices(node=NODE1), empty)
@@ -164,7 +171,7 @@ def test_third_party_vm_and_ovf_can_be_imported(tmp_path: Path) -> None:
     hyper_v = whole(found_in(hyper_v_export(tmp_path / "SQL01")), COPY, cluster).request.machine
     assert hyper_v.disks[0].parent == hyper_v.snapshots[0].disks[0].path
     (tmp_path / "vm.ovf").write_text(ovf_text(), encoding="utf-8")
-    (ovf,) = look_into(tmp_path / "vm.ovf").machines
+    (ovf,) = scan_for_vms(tmp_path / "vm.ovf").machines
     vm = whole(ovf, replace(COPY, in_place=True), cluster).request.machine
     assert [disk.path.rsplit("\\", 1)[-1] for disk in vm.disks] == ["disk1.vhd", "disk2.vhd"]
 
@@ -207,10 +214,10 @@ def test_invalid_imports_cannot_be_planned(tmp_path: Path) -> None:
         ),
     ):
         with pytest.raises(ImportRefusedError, match=sentence):
-            planned(found, choices, cluster)
+            plan_import(found, choices, cluster)
     (folder / "Virtual Hard Disks" / "data.vhd").unlink()
     with pytest.raises(ImportRefusedError, match=r"Can't import VM00: .* is missing"):
-        planned(found_in(folder), COPY, cluster)
+        plan_import(found_in(folder), COPY, cluster)
 
 
 def test_vm_without_saved_memory_is_imported_turned_off(tmp_path: Path) -> None:
@@ -262,7 +269,7 @@ def assert_alike(first: Path, second: Path) -> None:
     for folder in (first, second):
         path = next((folder / "Virtual Machines").glob("*.xml"))
         root = ElementTree.fromstring(path.read_bytes().decode("utf-16"))
-        records.append(decoded(root.findtext("hvgui/record") or ""))
+        records.append(decode_exported_vm(root.findtext("hvgui/record") or ""))
     assert comparable(records[0].machine) == comparable(records[1].machine)
     ours, theirs = (replace(one, machine=records[0].machine, files=()) for one in records)
     assert ours == theirs
@@ -340,7 +347,7 @@ def test_import_through_the_engine(tmp_path: Path) -> None:
     records = [found_in(folder) for folder in (first, second)]
     assert comparable(records[0].machine) == comparable(records[1].machine)
     assert list(guest_data(first).values()) == list(guest_data(second).values())
-    again = planned(records[0], COPY, lab.world.cluster)
+    again = plan_import(records[0], COPY, lab.world.cluster)
     assert "id-taken" in {problem.code for problem in again.request.check(lab.world.cluster)}
 
 

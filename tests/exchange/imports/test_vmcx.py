@@ -9,20 +9,20 @@ from xml.etree.ElementTree import tostring
 import pytest
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.ids import NodeId
-from hvgui.cluster.profiles import PROFILES
-from hvgui.cluster.snapshots import Snapshot
-from hvgui.cluster.storage import Controller
-from hvgui.cluster.units import GIB, MIB
+from hvgui.cluster.records.snapshots import Snapshot
+from hvgui.cluster.records.storage import Controller
+from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.units import GIB, MIB
 from hvgui.exchange.export.configuration import SCSI
-from hvgui.exchange.imports.found import FoundMachine, ImportRefusedError
-from hvgui.exchange.imports.looking import look_into
-from hvgui.exchange.imports.plan import ImportChoices, planned
-from hvgui.exchange.imports.vmcx import read_vmcx
-from hvgui.exchange.sparse_files import make_sparse, set_length
-from hvgui.exchange.vhd.layout import VhdType
-from hvgui.exchange.vhd.writing import create
-from hvgui.requests.problems import blockers
+from hvgui.exchange.files.sparse_files import make_sparse, set_length
+from hvgui.exchange.imports.found_vms import FoundVm, ImportRefusedError
+from hvgui.exchange.imports.hyper_v_formats import read_vmcx
+from hvgui.exchange.imports.plan import ImportChoices, plan_import
+from hvgui.exchange.imports.scanning import scan_for_vms
+from hvgui.exchange.vhd.vhd_format import VhdType
+from hvgui.exchange.vhd.writing import create_disk
+from hvgui.requests.core.problems import blockers
 from large_files import resize
 from small_cluster import small_record
 from vmcx_files import Tree, write_vmcx
@@ -50,8 +50,8 @@ def export(folder: Path, version: int = 0x900) -> Path:
     """An export of a VM with one checkpoint."""
     disks = folder / "Virtual Hard Disks"
     disks.mkdir(parents=True)
-    create(disks / "system.vhdx", VhdType.DYNAMIC, 40 * GIB)
-    create(disks / "system_1.avhdx", VhdType.DIFFERENCING, parent=disks / "system.vhdx")
+    create_disk(disks / "system.vhdx", VhdType.DYNAMIC, 40 * GIB)
+    create_disk(disks / "system_1.avhdx", VhdType.DIFFERENCING, parent=disks / "system.vhdx")
     machines = folder / "Virtual Machines"
     write_vmcx(machines / f"{GUID}.vmcx", configuration("APP01", "system_1.avhdx", version, "long " * 500))
     write_vmcx(folder / "Snapshots" / f"{CHECKPOINT}.vmcx", configuration("Before the update", "system.vhdx", version))
@@ -59,8 +59,8 @@ def export(folder: Path, version: int = 0x900) -> Path:
     return folder
 
 
-def found_in(path: Path) -> FoundMachine:
-    (one,) = look_into(path).machines
+def found_in(path: Path) -> FoundVm:
+    (one,) = scan_for_vms(path).machines
     return one
 
 
@@ -98,7 +98,7 @@ def test_import_respects_the_configuration_version(
     tmp_path: Path, profile: str, version: int, refused: str, changed: str, kept: float
 ) -> None:
     cluster = Cluster(small_record((), profile=PROFILES[profile]))
-    plan = planned(found_in(export(tmp_path / "APP01", version)), ImportChoices(node=NodeId(0)), cluster)
+    plan = plan_import(found_in(export(tmp_path / "APP01", version)), ImportChoices(node=NodeId(0)), cluster)
     why = " ".join(one.message for one in blockers(plan.request.check(cluster)) if one.code == "vm-version")
     assert (refused in why, bool(why)) == (True, bool(refused))
     assert changed in " ".join(plan.changed)
@@ -113,7 +113,7 @@ def test_unclosed_or_unknown_file_explains_how_to_read_it_with_hyper_v(tmp_path:
     for content in (path.read_bytes(), other, b"\x14\x20\x28\x01"):
         path.write_bytes(content)
         with pytest.raises(ImportRefusedError, match=r"hvgui can't read it\. If it isn't damaged, Hyper-V can"):
-            look_into(path)
+            scan_for_vms(path)
 
 
 def test_object_tables_are_followed_along_their_chain(tmp_path: Path) -> None:
@@ -135,10 +135,10 @@ def test_flipped_bit_never_changes_the_settings(tmp_path: Path) -> None:
     assert read[:46] == list(range(46))
     path.write_bytes(whole[:0x4010])
     with pytest.raises(ImportRefusedError, match="is damaged: its end is missing"):
-        look_into(path)
+        scan_for_vms(path)
 
 
 def test_oversized_file_is_reported(tmp_path: Path) -> None:
     resize((tmp_path / "one.vmcx"), 33 * MIB)
     with pytest.raises(ImportRefusedError, match="larger than 32 MB"):
-        look_into(tmp_path / "one.vmcx")
+        scan_for_vms(tmp_path / "one.vmcx")

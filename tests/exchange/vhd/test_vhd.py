@@ -14,14 +14,14 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from hvgui.cluster.units import GIB, KIB, MIB
-from hvgui.exchange.vhd import layout
-from hvgui.exchange.vhd.checking import check
+from hvgui.cluster.values.units import GIB, KIB, MIB
+from hvgui.exchange.vhd import vhd_format
+from hvgui.exchange.vhd.checking import check_disk
 from hvgui.exchange.vhd.edits import compact, convert, expand, merge, reconnect
 from hvgui.exchange.vhd.errors import StoppedError, VhdError
 from hvgui.exchange.vhd.image import open_image
-from hvgui.exchange.vhd.layout import VhdType
-from hvgui.exchange.vhd.writing import create, footer_of, new_file, writer_for
+from hvgui.exchange.vhd.vhd_format import VhdType
+from hvgui.exchange.vhd.writing import create_disk, footer_of, new_file, writer_for
 
 QEMU = shutil.which("qemu-img")
 Writes = list[tuple[int, bytes]]
@@ -75,7 +75,7 @@ def test_written_data_is_read_back(tmp_path: Path, kind: VhdType) -> None:
     writes = random_writes(1, SIZE)
     path = written(tmp_path / "one.vhd", kind, SIZE, writes)
     assert content(path) == flat(SIZE, writes)
-    assert not check(path)
+    assert not check_disk(path)
 
 
 @settings(max_examples=25, deadline=None)
@@ -89,7 +89,7 @@ def test_chain_returns_the_latest_write(
     for number, writes in enumerate(layers[1:], start=1):
         path = written(folder / f"{number}.avhd", VhdType.DIFFERENCING, SIZE, writes, path)
     assert content(path) == flat(SIZE, *layers)
-    assert not check(path)
+    assert not check_disk(path)
     with open_image(path) as image:
         assert len(image.chain) == len(seeds)
 
@@ -134,7 +134,7 @@ def test_expanding_keeps_the_data(tmp_path: Path) -> None:
             assert image.size_bytes == (3 * GIB if kind is VhdType.DYNAMIC else 20 * MIB)
             assert image.read(0, SIZE) == flat(SIZE, writes)
             assert image.read(SIZE, MIB) == bytes(MIB)
-        assert not check(path)
+        assert not check_disk(path)
     with pytest.raises(VhdError, match="must be larger"):
         expand(path, SIZE)
 
@@ -153,7 +153,7 @@ def test_merge_into_a_new_disk_and_into_the_parent(tmp_path: Path) -> None:
     assert content(base) == flat(SIZE, layers[0]), "only the parent has changed"
     assert merge(middle) == base
     assert content(base) == whole
-    assert not check(base)
+    assert not check_disk(base)
 
 
 def _identity(path: Path) -> object:
@@ -169,13 +169,13 @@ def test_moved_parent_is_reported_and_reconnected(tmp_path: Path) -> None:
     moved = base.rename(tmp_path / "elsewhere" / "parent.vhd")
     with pytest.raises(VhdError, match=r"child.avhd can't be used: its parent base.vhd is missing"):
         content(child)
-    assert [damage.where for damage in check(child)] == ["parent"]
+    assert [damage.where for damage in check_disk(child)] == ["parent"]
     stranger = written(tmp_path / "stranger.vhd", VhdType.DYNAMIC, SIZE, [])
     with pytest.raises(VhdError, match="isn't the parent of"):
         reconnect(child, stranger)
     reconnect(child, moved)
     assert content(child) == before
-    assert not check(child)
+    assert not check_disk(child)
 
 
 def test_a_moved_folder_keeps_its_chain(tmp_path: Path) -> None:
@@ -195,20 +195,23 @@ def test_refused_edit_gives_a_reason(tmp_path: Path) -> None:
         ("because it is a fixed disk", lambda: compact(fixed)),
         ("isn't a differencing disk", lambda: merge(fixed)),
         ("has the size of its parent", lambda: expand(child, 2 * SIZE)),
-        ("already exists", lambda: create(fixed, VhdType.DYNAMIC, SIZE)),
+        ("already exists", lambda: create_disk(fixed, VhdType.DYNAMIC, SIZE)),
         ("belongs to the disk chain of the source", lambda: convert(child, fixed, VhdType.DYNAMIC, overwrite=True)),
         ("isn't a differencing disk", lambda: reconnect(fixed, child)),
         ("doesn't exist", lambda: compact(tmp_path / "none.vhd")),
-        ("the maximum for a VHD is 2,040 GB, not", lambda: create(tmp_path / "huge.vhd", VhdType.DYNAMIC, 2041 * GIB)),
+        (
+            "the maximum for a VHD is 2,040 GB, not",
+            lambda: create_disk(tmp_path / "huge.vhd", VhdType.DYNAMIC, 2041 * GIB),
+        ),
         (
             "the size of a disk must be a multiple of 512 bytes, not",
-            lambda: create(tmp_path / "odd.vhd", VhdType.DYNAMIC, 1000),
+            lambda: create_disk(tmp_path / "odd.vhd", VhdType.DYNAMIC, 1000),
         ),
         (
             "a differencing disk requires a parent, and other disks can't have one",
-            lambda: create(tmp_path / "x.vhd", VhdType.DIFFERENCING),
+            lambda: create_disk(tmp_path / "x.vhd", VhdType.DIFFERENCING),
         ),
-        ("the size of its parent, ", lambda: create(tmp_path / "x.vhd", VhdType.DIFFERENCING, MIB, fixed)),
+        ("the size of its parent, ", lambda: create_disk(tmp_path / "x.vhd", VhdType.DIFFERENCING, MIB, fixed)),
     ):
         with pytest.raises(VhdError, match=sentence):
             edit()
@@ -287,7 +290,7 @@ def test_disk_written_by_qemu_is_read(tmp_path: Path) -> None:
     command = [str(QEMU), "convert", "-f", "raw", "-O", "vpc", "-o", "force_size=on", raw, path]
     subprocess.run(command, check=True, capture_output=True)
     assert content(path) == whole
-    assert not check(path)
+    assert not check_disk(path)
 
 
 def test_libvhdi_reads_the_same_chain(tmp_path: Path) -> None:
@@ -320,7 +323,7 @@ def test_libvhdi_reads_the_same_chain(tmp_path: Path) -> None:
     ],
 )
 def test_geometry(size: int, expected: tuple[int, int, int]) -> None:
-    assert layout.geometry(size) == expected
+    assert vhd_format.geometry(size) == expected
 
 
 # Damage
@@ -361,8 +364,8 @@ def test_damage_is_detected_and_reported(tmp_path: Path, where: str, what: str, 
         tmp_path / "child.avhd", VhdType.DIFFERENCING, SIZE, [(0, b"\1" * 8192), (4 * MIB, b"\2" * 4096)], base
     )
     damage(path)
-    found = [str(one) for one in check(path) if one.where == where]
-    assert any(part in " ".join(found) for part in what.split("|")), check(path)
+    found = [str(one) for one in check_disk(path) if one.where == where]
+    assert any(part in " ".join(found) for part in what.split("|")), check_disk(path)
 
 
 def test_overlapping_blocks_are_reported(tmp_path: Path) -> None:
@@ -370,7 +373,9 @@ def test_overlapping_blocks_are_reported(tmp_path: Path) -> None:
     raw = bytearray(path.read_bytes())
     raw[1536 + 4 : 1536 + 8] = raw[1536:1540]
     path.write_bytes(raw)
-    assert [str(one) for one in check(path)] == ["block table: it repeats the location of another block for block 1"]
+    assert [str(one) for one in check_disk(path)] == [
+        "block table: it repeats the location of another block for block 1"
+    ]
 
 
 def test_circular_parents_are_refused(tmp_path: Path) -> None:
@@ -379,7 +384,7 @@ def test_circular_parents_are_refused(tmp_path: Path) -> None:
     shutil.copy(child, base)
     with pytest.raises(VhdError, match="its own ancestor"):
         content(child)
-    assert "its own ancestor" in str(check(child)[0])
+    assert "its own ancestor" in str(check_disk(child)[0])
 
 
 def test_nothing_outside_of_the_folder_is_opened(tmp_path: Path) -> None:
@@ -408,12 +413,12 @@ def test_mutated_file_is_readable_or_gives_a_clear_error(
     for place, value in changes:
         raw[place if place < 2700 else len(raw) - 512 + place - 2700] = value
     if mends:
-        raw[-512:] = layout.with_checksum(bytes(raw[-512:]), slice(64, 68))
-        raw[512:1536] = layout.with_checksum(bytes(raw[512:1536]), slice(36, 40))
+        raw[-512:] = vhd_format.with_checksum(bytes(raw[-512:]), slice(64, 68))
+        raw[512:1536] = vhd_format.with_checksum(bytes(raw[512:1536]), slice(36, 40))
     path.write_bytes(raw)
     try:
         with open_image(path, within=folder) as image:
             image.read(0, min(image.size_bytes, 8 * MIB))
     except VhdError as error:
         assert "\n" not in str(error)
-    check(path)
+    check_disk(path)

@@ -12,17 +12,15 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from hvgui.cluster.units import GIB, KIB, MIB, TIB
-from hvgui.exchange.vhd import vhdx_layout
-from hvgui.exchange.vhd.checking import check
-from hvgui.exchange.vhd.crc32c import crc32c
-from hvgui.exchange.vhd.description import describe
+from hvgui.cluster.values.units import GIB, KIB, MIB, TIB
+from hvgui.exchange.vhd import vhdx_format
+from hvgui.exchange.vhd.checking import check_disk
 from hvgui.exchange.vhd.edits import compact, convert, expand, merge, reconnect
 from hvgui.exchange.vhd.errors import VhdError
-from hvgui.exchange.vhd.image import open_image
-from hvgui.exchange.vhd.layout import VhdType
-from hvgui.exchange.vhd.vhdx_reading import first_regions, newest_header
-from hvgui.exchange.vhd.writing import create, new_disk_writer, new_file
+from hvgui.exchange.vhd.image import describe_disk, open_image
+from hvgui.exchange.vhd.vhd_format import VhdType
+from hvgui.exchange.vhd.vhdx_format import crc32c, first_regions, newest_header
+from hvgui.exchange.vhd.writing import create_disk, new_disk_writer, new_file
 
 QEMU, QEMU_IO = shutil.which("qemu-img"), shutil.which("qemu-io")
 needs_qemu = pytest.mark.skipif(QEMU is None or QEMU_IO is None, reason="qemu-img and qemu-io are not here")
@@ -101,7 +99,7 @@ def test_qemu_accepts_written_disks(tmp_path: Path, kind: VhdType) -> None:
     qemu("check", "-f", "vhdx", path)
     assert "identical" in qemu("compare", "-f", "vhdx", "-F", "raw", path, raw)
     assert content(path) == flat(layer)
-    assert not check(path)
+    assert not check_disk(path)
 
 
 @needs_qemu
@@ -111,11 +109,11 @@ def test_disk_written_by_qemu_is_read_and_converted_both_ways(tmp_path: Path, ki
     raw.write_bytes(flat(writes(2)))
     qemu("convert", "-f", "raw", "-O", "vhdx", "-o", f"subformat={kind},block_size=1M", raw, theirs)
     assert content(theirs) == raw.read_bytes()
-    assert not check(theirs)
-    told = describe(theirs)
+    assert not check_disk(theirs)
+    told = describe_disk(theirs)
     assert (told.format, told.kind, told.size_bytes) == ("VHDX", kind, SIZE)
     convert(theirs, vhd, VhdType.DYNAMIC)
-    assert describe(vhd).format == "VHD"
+    assert describe_disk(vhd).format == "VHD"
     convert(vhd, again, VhdType.FIXED)
     qemu("check", "-f", "vhdx", again)
     assert "identical" in qemu("compare", "-f", "vhdx", "-F", "vhdx", again, theirs)
@@ -125,10 +123,10 @@ def test_disk_written_by_qemu_is_read_and_converted_both_ways(tmp_path: Path, ki
 @pytest.mark.parametrize("size", [3 * MIB, 127 * GIB, 64 * TIB])
 def test_new_disks_of_any_size_are_valid_and_small(tmp_path: Path, size: int) -> None:
     path = tmp_path / "new.vhdx"
-    create(path, VhdType.DYNAMIC, size)
+    create_disk(path, VhdType.DYNAMIC, size)
     assert f"({size} bytes)" in qemu("info", "-f", "vhdx", path)
     qemu("check", "-f", "vhdx", path)
-    assert not check(path)
+    assert not check_disk(path)
     assert path.stat().st_size <= 20 * MIB
 
 
@@ -140,7 +138,7 @@ def test_chain_returns_the_latest_write(tmp_path: Path) -> None:
         paths.append(written(tmp_path / f"{number}.avhdx", VhdType.DIFFERENCING, layers[number], paths[-1]))
     whole = flat(*layers)
     assert content(paths[-1]) == whole
-    assert not check(paths[-1])
+    assert not check_disk(paths[-1])
     pyvhdi = pytest.importorskip("pyvhdi")
     files = []
     for path in paths:
@@ -168,13 +166,13 @@ def test_edits_keep_the_content_and_update_children(tmp_path: Path) -> None:
     assert content(merge(top, tmp_path / "new.vhd")) == flat(*layers)
     expand(base, 8 * MIB)
     assert content(base) == flat(*layers[:2]) + bytes(8 * MIB - SIZE)
-    assert not check(base)
+    assert not check_disk(base)
     with pytest.raises(VhdError, match="the parent of a VHD must be a VHD, but"):
-        create(tmp_path / "child.vhd", VhdType.DIFFERENCING, parent=base)
+        create_disk(tmp_path / "child.vhd", VhdType.DIFFERENCING, parent=base)
     with pytest.raises(VhdError, match="the parent of a VHDX must be a VHDX, but"):
-        create(tmp_path / "child.vhdx", VhdType.DIFFERENCING, parent=tmp_path / "new.vhd")
+        create_disk(tmp_path / "child.vhdx", VhdType.DIFFERENCING, parent=tmp_path / "new.vhd")
     with pytest.raises(VhdError, match="the maximum for a VHDX is 64 TB, not"):
-        create(tmp_path / "huge.vhdx", VhdType.DYNAMIC, 65 * TIB)
+        create_disk(tmp_path / "huge.vhdx", VhdType.DYNAMIC, 65 * TIB)
 
 
 def reader(path: Path) -> Callable[[int, int], bytes]:
@@ -198,20 +196,20 @@ def test_the_log_of_a_crashed_host_is_replayed_in_memory_only(tmp_path: Path) ->
     subprocess.run([str(QEMU_IO), "-f", "vhdx", "-c", "write -P 7 1M 64k", path], check=True, capture_output=True)
     read = reader(path)
     header = newest_header(read)
-    table = first_regions(read)[vhdx_layout.BLOCK_TABLE]
-    log_id = vhdx_layout.decode_vhdx_header(header.encoded()).log_id
-    assert log_id == vhdx_layout.NOBODY
+    table = first_regions(read)[vhdx_format.BLOCK_TABLE]
+    log_id = vhdx_format.decode_vhdx_header(header.encoded()).log_id
+    assert log_id == vhdx_format.NOBODY
     entry = read(header.log_offset, 64)
     crashed = replace(header, log_id=type(header.log_id)(bytes_le=entry[32:48]))
-    for place in vhdx_layout.HEADERS_AT:
+    for place in vhdx_format.HEADERS_AT:
         patch(path, place, crashed.encoded())
     patch(path, table.offset, bytes(4 * KIB))
     before = path.read_bytes()
     with open_image(path) as image:
         assert image.read(MIB, 64 * KIB) == b"\7" * 64 * KIB
         assert image.read(0, MIB) == bytes(MIB)
-    assert describe(path).is_open
-    assert not check(path)
+    assert describe_disk(path).is_open
+    assert not check_disk(path)
     with pytest.raises(VhdError, match="wasn't closed because a VM is using it or its host lost power"):
         compact(path)
     convert(path, tmp_path / "copy.vhdx", VhdType.DYNAMIC)
@@ -221,11 +219,11 @@ def test_the_log_of_a_crashed_host_is_replayed_in_memory_only(tmp_path: Path) ->
     assert content(path)[MIB : MIB + 4] == b"\7" * 4, "qemu replays the same"
     path.write_bytes(before)
     patch(path, header.log_offset + 4_200, b"\1")
-    assert "it wasn't closed, and its log has no complete entry" in str(check(path)[0])
+    assert "it wasn't closed, and its log has no complete entry" in str(check_disk(path)[0])
 
 
-HEAD_1, HEAD_2 = vhdx_layout.HEADERS_AT
-REGIONS_1, REGIONS_2 = vhdx_layout.REGIONS_AT
+HEAD_1, HEAD_2 = vhdx_format.HEADERS_AT
+REGIONS_1, REGIONS_2 = vhdx_format.REGIONS_AT
 
 
 def both(first: int, second: int, data: bytes) -> Callable[[Path], None]:
@@ -270,7 +268,7 @@ def both(first: int, second: int, data: bytes) -> Callable[[Path], None]:
 def test_damage_gives_a_clear_error(tmp_path: Path, harm: Callable[[Path], None], where: str, sentence: str) -> None:
     path = written(tmp_path / "one.vhdx", VhdType.DYNAMIC, [(0, b"\1" * 512)])
     harm(path)
-    (damage,) = check(path)
+    (damage,) = check_disk(path)
     assert damage.where == where
     assert sentence in damage.what
 
@@ -281,15 +279,15 @@ def test_damaged_file_is_readable_or_gives_a_clear_error(tmp_path: Path) -> None
     child = written(tmp_path / "child.avhdx", VhdType.DIFFERENCING, [(0, b"\2" * 512)], base)
     dice, results = random.Random(9), set()
     places = ((HEAD_1, 80), (REGIONS_1, 80), (2 * MIB, 232), (2 * MIB + 64 * KIB, 200), (3 * MIB, 32))
-    whole = {place: reader(child)(place, vhdx_layout.REGIONS_BYTES) for place, _ in places}
+    whole = {place: reader(child)(place, vhdx_format.REGIONS_BYTES) for place, _ in places}
     for _ in range(40):
         start, length = dice.choice(places)
         raw = bytearray(whole[start])
         for _ in range(dice.choice((1, 4))):
             raw[dice.randrange(length)] = dice.choice((0, 1, 255, dice.randrange(256)))
         for place in (HEAD_1, HEAD_2) if start == HEAD_1 else (REGIONS_1, REGIONS_2) if start == REGIONS_1 else ():
-            size = vhdx_layout.HEADER_BYTES if start == HEAD_1 else vhdx_layout.REGIONS_BYTES
-            patch(child, place, vhdx_layout.sealed(bytes(raw[:size])))
+            size = vhdx_format.HEADER_BYTES if start == HEAD_1 else vhdx_format.REGIONS_BYTES
+            patch(child, place, vhdx_format.with_crc32c(bytes(raw[:size])))
         if start >= 2 * MIB:
             patch(child, start, bytes(raw))
         try:
@@ -299,9 +297,9 @@ def test_damaged_file_is_readable_or_gives_a_clear_error(tmp_path: Path) -> None
         except VhdError as error:
             assert "\n" not in str(error)
             results.add("refused")
-        check(child)
+        check_disk(child)
         for place, _ in places:
             patch(child, place, whole[place])
-        patch(child, HEAD_2, whole[HEAD_1][: vhdx_layout.HEADER_BYTES])
+        patch(child, HEAD_2, whole[HEAD_1][: vhdx_format.HEADER_BYTES])
         patch(child, REGIONS_2, whole[REGIONS_1])
     assert results == {"read", "refused"}

@@ -7,7 +7,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 from hypothesis.extra.numpy import arrays
 
-from hvgui.gui.graphs.decimate import decimate
+from hvgui.gui.graphs.ring_buffers import decimate
 
 LINES = arrays(np.float64, st.integers(0, 400), elements=st.floats(-1e9, 1e9))
 

@@ -11,7 +11,7 @@ from PySide6.QtWidgets import QApplication, QScrollArea
 from pytestqt.qtbot import QtBot
 
 from hvgui.gui.graphs.painted_chart import PaintedChart, write
-from hvgui.gui.look.theme import colours
+from hvgui.gui.style.theme import colors
 
 
 class Squares(PaintedChart):
@@ -37,7 +37,7 @@ class Squares(PaintedChart):
     def paint(self, painter: QPainter, sight: QRegion) -> None:
         for item in self.items():
             if sight.intersects(self.place_of(item).toRect()):
-                write(painter, self.place_of(item), str(item), colours().text, bold=item == self.current)
+                write(painter, self.place_of(item), str(item), colors().text, bold=item == self.current)
 
 
 @pytest.fixture

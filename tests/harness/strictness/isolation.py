@@ -36,7 +36,7 @@ class PrivateHome:
                 left = [entry.path for entry in entries]
             for path in left:
                 _remove(Path(path))
-        translate = sys.modules.get("hvgui.gui.look.translate")
+        translate = sys.modules.get("hvgui.gui.style.translate")
         if translate is not None:
             translate.use_terms_of(translate.DEFAULT_PROFILE)
 
@@ -84,5 +84,5 @@ def start_processes_from_one() -> None:
         return
     original = multiprocessing.get_context
     forking = original("forkserver")
-    forking.set_forkserver_preload(["hvgui.lab.forecasts.forecasters", "hvgui.lab.what_if.studies"])
+    forking.set_forkserver_preload(["hvgui.lab.forecasts.forecast_pool", "hvgui.lab.what_if.background"])
     multiprocessing.get_context = lambda method=None: forking if method == "spawn" else original(method)

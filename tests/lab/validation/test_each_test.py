@@ -5,23 +5,22 @@ from __future__ import annotations
 import pytest
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.consistency import inconsistencies
-from hvgui.cluster.records import ClusterRecord
-from hvgui.cluster.validation import ValidationResult, Verdict
-from hvgui.lab.validation.all_tests import ALL_TESTS, BY_ID
-from hvgui.lab.validation.running import Plan, validate
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.results.validation import ValidationResult, Verdict
+from hvgui.cluster.rules.consistency import inconsistencies
+from hvgui.lab.validation.running import ALL_TESTS, BY_ID, ValidationPlan, validate
 from validation_faults import FAULTS, Fault, healthy_record
 
 CASES = [(name, number) for name, faults in FAULTS.items() for number in range(len(faults))]
 
 
-def _all_offline(record: ClusterRecord) -> Plan:
-    return Plan(take_offline=frozenset(lun.id for lun in record.luns))
+def _all_offline(record: ClusterRecord) -> ValidationPlan:
+    return ValidationPlan(take_offline=frozenset(lun.id for lun in record.luns))
 
 
 def _result(record: ClusterRecord, test: str) -> ValidationResult:
     plan = _all_offline(record)
-    (result,) = validate(Cluster(record), Plan((BY_ID[test],), plan.take_offline)).results
+    (result,) = validate(Cluster(record), ValidationPlan((BY_ID[test],), plan.take_offline)).results
     return result
 
 

@@ -6,30 +6,37 @@ import pytest
 from msgspec.structs import replace
 
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.ids import LunId, NetworkId, NodeId, SanId
-from hvgui.cluster.misconfigurations import Misconfiguration
-from hvgui.cluster.networks import NetworkRole
-from hvgui.cluster.nodes import NodeState
-from hvgui.cluster.profiles import PROFILES
-from hvgui.cluster.validation import Verdict
+from hvgui.cluster.records.network import NetworkRole
+from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.results.validation import Verdict
+from hvgui.cluster.rules.misconfigurations import Misconfiguration
+from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId
+from hvgui.engine.new_world import new_world
 from hvgui.engine.run import advance_to, apply
-from hvgui.engine.settling import new_world
-from hvgui.engine.state.sink import Recorder
-from hvgui.lab.validation.all_tests import BY_ID
-from hvgui.lab.validation.running import Plan, validate
-from hvgui.requests.fabric_setup import (
-    PresentLun,
+from hvgui.engine.state.world import Recorder
+from hvgui.lab.validation.running import BY_ID, ValidationPlan, validate
+from hvgui.requests.core.request import Request
+from hvgui.requests.network.cluster_networks import (
+    CutLink,
+    HealNetwork,
+    PartitionNetwork,
+    RestoreLink,
     SetAddress,
     SetLinkLatency,
+    SetLinkSpeed,
     SetNetworkRole,
+)
+from hvgui.requests.nodes.failures import CrashNode, MisconfigureNode, PowerOnNode, SetNodeRight
+from hvgui.requests.storage.sans import (
+    FailPath,
+    FailSan,
+    PresentLun,
+    RestorePath,
+    RestoreSan,
     SetReservations,
     SetSanLatency,
 )
-from hvgui.requests.faults import CrashNode, CutLink, PowerOnNode, RestoreLink, SetLinkSpeed
-from hvgui.requests.misconfigurations import MisconfigureNode, SetNodeRight
-from hvgui.requests.network_faults import HealNetwork, PartitionNetwork
-from hvgui.requests.request import Request
-from hvgui.requests.storage_faults import FailPath, FailSan, RestorePath, RestoreSan
 from validation_faults import LAST, healthy_record
 
 TEST_OF = {
@@ -85,7 +92,7 @@ def test_network_misconfiguration_is_detected_and_fixed(test: str, harm: Request
 
 
 def _verdict(cluster: Cluster, test: str, offline: frozenset[LunId] = frozenset()) -> Verdict:
-    (result,) = validate(cluster, Plan((BY_ID[test],), offline)).results
+    (result,) = validate(cluster, ValidationPlan((BY_ID[test],), offline)).results
     return result.verdict
 
 

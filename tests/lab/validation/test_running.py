@@ -9,28 +9,36 @@ from msgspec.structs import replace
 
 from first_lab import first_lab
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.machines import VmState
-from hvgui.cluster.nodes import NodeState
-from hvgui.cluster.profiles import PROFILES
-from hvgui.cluster.quorum import QuorumModel, QuorumSettings
-from hvgui.cluster.records import ClusterRecord
-from hvgui.cluster.validation import Category, ValidationResult, Verdict
-from hvgui.exchange.samples import sample, sample_names
-from hvgui.lab.validation.all_tests import ALL_TESTS, BY_ID, chosen_tests
-from hvgui.lab.validation.running import MOST_FINDINGS, Paced, Plan, ValidationCalledOffError, Watcher, validate
-from hvgui.lab.validation.subject import Subject
-from hvgui.lab.validation.table import ValidationTest
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.results.validation import Category, ValidationResult, Verdict
+from hvgui.exchange.building.samples import sample, sample_names
+from hvgui.lab.validation.definitions import ValidatedCluster, ValidationTest
+from hvgui.lab.validation.running import (
+    ALL_TESTS,
+    BY_ID,
+    MAX_FINDINGS,
+    PacedProgress,
+    ValidationCanceledError,
+    ValidationPlan,
+    ValidationProgress,
+    chosen_tests,
+    validate,
+)
 from validation_faults import healthy_record
 
 
 def _of(record: ClusterRecord, test: str, **plan: object) -> ValidationResult:
-    (result,) = validate(Cluster(record), Plan((BY_ID[test],), **plan)).results  # type: ignore[arg-type]  # named by the caller
+    (result,) = validate(Cluster(record), ValidationPlan((BY_ID[test],), **plan)).results  # type: ignore[arg-type]  # named by the caller
     return result
 
 
 @pytest.mark.parametrize("name", sample_names())
 def test_no_sample_fails(name: str) -> None:
-    report = validate(Cluster(sample(name)), Plan())
+    report = validate(Cluster(sample(name)), ValidationPlan())
     failed = [(one.title, one.findings) for one in report.results if one.verdict is Verdict.FAILED]
     assert failed == []
 
@@ -48,7 +56,7 @@ def test_online_disks_are_reported_as_skipped() -> None:
 
 def test_tests_for_absent_features_do_not_apply() -> None:
     bare = replace(first_lab(), vms=(), luns=(), volumes=(), sans=(), paths=())
-    report = validate(Cluster(bare), Plan())
+    report = validate(Cluster(bare), ValidationPlan())
     silent = {result.id for result in report.results if result.verdict is Verdict.NOT_APPLICABLE}
     assert silent >= {"storage.paths", "storage.csv-settings", "cluster.owners", "cluster.spare-memory"}
     for result in report.results:
@@ -57,7 +65,7 @@ def test_tests_for_absent_features_do_not_apply() -> None:
 
 
 def test_unclustered_servers_have_no_cluster_configuration() -> None:
-    report = validate(Cluster(healthy_record()), Plan(is_formed=False))
+    report = validate(Cluster(healthy_record()), ValidationPlan(is_formed=False))
     of_cluster = {result.verdict for result in report.results if result.category is Category.CLUSTER}
     assert of_cluster == {Verdict.NOT_APPLICABLE}
     assert report.counts[Verdict.FAILED] == 0
@@ -70,7 +78,7 @@ def test_nothing_passes_when_no_node_responds() -> None:
         nodes=tuple(replace(node, state=NodeState.DOWN) for node in record.nodes),
         vms=tuple(replace(vm, state=VmState.CRITICAL, assigned_bytes=0) for vm in record.vms),
     )
-    report = validate(Cluster(dark), Plan())
+    report = validate(Cluster(dark), ValidationPlan())
     assert Verdict.SUCCESS not in report.counts
     assert report.verdict is Verdict.FAILED
 
@@ -117,7 +125,7 @@ def test_impact_of_a_missing_witness_depends_on_the_release(release: str, senten
 
 def test_validation_yields_every_few_dozen_items() -> None:
     breaths: list[int] = []
-    subject = Subject(Cluster(healthy_record()), breathe=lambda: breaths.append(1))
+    subject = ValidatedCluster(Cluster(healthy_record()), breathe=lambda: breaths.append(1))
     assert list(subject.each(range(640))) == list(range(640))
     assert len(breaths) == 10
 
@@ -126,7 +134,7 @@ def test_paced_validation_rests_and_stops_on_request(monkeypatch: pytest.MonkeyP
     clock, rests, stopped = [0.0], list[float](), [False]
     monkeypatch.setattr("hvgui.lab.validation.running.time.monotonic", lambda: clock[0])
     monkeypatch.setattr("hvgui.lab.validation.running.time.sleep", rests.append)
-    paced = Paced(lambda: stopped[0], work_seconds=0.004, rest_seconds=0.008)
+    paced = PacedProgress(lambda: stopped[0], work_seconds=0.004, rest_seconds=0.008)
     clock[0] = 0.003
     paced.breathe()
     assert rests == []
@@ -135,11 +143,11 @@ def test_paced_validation_rests_and_stops_on_request(monkeypatch: pytest.MonkeyP
     paced.breathe()
     assert rests == [0.008], "the work's few milliseconds begin anew"
     stopped[0] = True
-    with pytest.raises(ValidationCalledOffError):
+    with pytest.raises(ValidationCanceledError):
         paced.breathe()
 
 
-class _EndsAfter(Watcher):
+class _EndsAfter(ValidationProgress):
     """Calls it off once so many tests have ended."""
 
     def __init__(self, most: int) -> None:
@@ -150,11 +158,11 @@ class _EndsAfter(Watcher):
 
     def breathe(self) -> None:
         if self.seen >= self.most:
-            raise ValidationCalledOffError
+            raise ValidationCanceledError
 
 
 def test_tests_that_were_not_run_are_cancelled() -> None:
-    report = validate(Cluster(healthy_record()), Plan(), _EndsAfter(7))
+    report = validate(Cluster(healthy_record()), ValidationPlan(), _EndsAfter(7))
     assert [result.id for result in report.results] == [test.id for test in ALL_TESTS]
     assert all(result.verdict is not Verdict.CANCELLED for result in report.results[:7])
     assert {result.verdict for result in report.results[7:]} == {Verdict.CANCELLED}
@@ -165,13 +173,13 @@ def test_tests_that_were_not_run_are_cancelled() -> None:
 def test_test_over_many_vms_can_be_canceled_midway() -> None:
     breaths: list[int] = []
 
-    class Breathes(Watcher):
+    class Breathes(ValidationProgress):
         def breathe(self) -> None:
             breaths.append(1)
             if len(breaths) == 20:
-                raise ValidationCalledOffError
+                raise ValidationCanceledError
 
-    report = validate(Cluster(sample("r2-maximum")), Plan((BY_ID["cluster.owners"],)), Breathes())
+    report = validate(Cluster(sample("r2-maximum")), ValidationPlan((BY_ID["cluster.owners"],)), Breathes())
     assert report.results[0].verdict is Verdict.CANCELLED
 
 
@@ -179,13 +187,13 @@ def test_excess_findings_are_counted() -> None:
     record = sample("r2-maximum")
     bare = replace(record, vms=tuple(replace(vm, possible_owners=()) for vm in record.vms))
     result = _of(bare, "cluster.owners")
-    assert len(result.findings) == MOST_FINDINGS + 1
+    assert len(result.findings) == MAX_FINDINGS + 1
     assert result.findings[-1].verdict is Verdict.FAILED
-    assert f"{len(record.vms) - MOST_FINDINGS:,} more" in result.findings[-1].sentence
+    assert f"{len(record.vms) - MAX_FINDINGS:,} more" in result.findings[-1].sentence
 
 
 def test_subset_of_tests_is_not_a_full_validation() -> None:
-    report = validate(Cluster(healthy_record()), Plan(chosen_tests(["network"])))
+    report = validate(Cluster(healthy_record()), ValidationPlan(chosen_tests(["network"])))
     assert {result.category for result in report.results} == {Category.NETWORK}
     assert not report.is_complete
     assert "Only some of the tests" in report.conclusion
@@ -207,20 +215,20 @@ def test_unknown_test_suggests_the_closest_match() -> None:
 def test_every_test_reports_its_start_and_end() -> None:
     told: list[str] = []
 
-    class Tells(Watcher):
+    class Tells(ValidationProgress):
         def begins(self, test: ValidationTest, number: int) -> None:
             told.append(f"{number} {test.id}")
 
         def ended(self, result: ValidationResult) -> None:
             told.append(result.id)
 
-    validate(Cluster(healthy_record()), Plan(ALL_TESTS[:2]), Tells())
+    validate(Cluster(healthy_record()), ValidationPlan(ALL_TESTS[:2]), Tells())
     assert told == ["0 inventory.system", "inventory.system", "1 inventory.processors", "inventory.processors"]
 
 
 def test_the_largest_cluster_takes_a_few_seconds_with_rests_in_between() -> None:
     cluster = Cluster(sample("todays-maximum"))
     began = time.monotonic()
-    report = validate(cluster, Plan(), Paced(lambda: False))
+    report = validate(cluster, ValidationPlan(), PacedProgress(lambda: False))
     assert report.counts[Verdict.FAILED] == 0
     assert time.monotonic() - began < 20.0

@@ -13,30 +13,26 @@ import pytest
 from msgspec.structs import replace
 
 import hvgui
-from hvgui.cluster.clients import Clients
 from hvgui.cluster.cluster import Cluster
-from hvgui.cluster.group_sets import GroupSet, GroupSets
-from hvgui.cluster.ids import NodeId, VmId
-from hvgui.cluster.load import Load, LoadCurve
-from hvgui.cluster.load_watch import LoadWatch, WatchMode
-from hvgui.cluster.machines import VmState
-from hvgui.cluster.nodes import NodeState, ServiceState
-from hvgui.cluster.power_saving import PowerSaving
-from hvgui.cluster.profiles import DEFAULT_PROFILE, PROFILES
-from hvgui.cluster.what_if import RoomLeft, VmFate, WhatIfCase, WhatIfKind, WhatIfOutcome, WhatIfReport
-from hvgui.engine.balancing.headroom import Scarce, more_like
-from hvgui.engine.procedures.faults import NODE_BOOT_SECONDS
+from hvgui.cluster.records.balancing import LoadWatch, PowerSaving, WatchMode
+from hvgui.cluster.records.failover import GroupSet, GroupSets
+from hvgui.cluster.records.nodes import NodeState, ServiceState
+from hvgui.cluster.records.vm_settings import Clients, Load, LoadCurve
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.releases.profiles import DEFAULT_PROFILE, PROFILES
+from hvgui.cluster.results.what_if import RoomLeft, VmFate, WhatIfCase, WhatIfKind, WhatIfOutcome, WhatIfReport
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.engine.balancing.n_minus_1 import Scarce, more_like
+from hvgui.engine.new_world import new_world
+from hvgui.engine.procedures.nodes.failures import NODE_BOOT_SECONDS
 from hvgui.engine.run import advance_to, apply
-from hvgui.engine.saving.checkpoint import snapshot
-from hvgui.engine.settling import new_world
-from hvgui.engine.state.sink import Recorder
-from hvgui.engine.state.world import World
-from hvgui.exchange.generated import generated
-from hvgui.exchange.what_if_report import what_if_html
-from hvgui.lab.what_if.room import room_left
-from hvgui.lab.what_if.study import cases_of, matrix, study
-from hvgui.lab.what_if.trial import tried
-from hvgui.requests.faults import CrashNode
+from hvgui.engine.saving.saved_world import snapshot
+from hvgui.engine.state.world import Recorder, World
+from hvgui.exchange.building.generated import generate_cluster
+from hvgui.exchange.reports.what_if_report import what_if_html
+from hvgui.lab.what_if.analysis import cases_of, failure_matrix, run_study
+from hvgui.lab.what_if.trial import remaining_capacity, run_trial
+from hvgui.requests.nodes.failures import CrashNode
 from hvgui.simulation.answers import what_if_row
 from small_cluster import small_record, small_vm
 
@@ -59,7 +55,7 @@ def crash(*nodes: NodeId) -> WhatIfCase:
 
 def test_crash_trial_matches_the_engine() -> None:
     world = world_of((0, 8), (0, 4), (1, 4))
-    outcome = tried(world, crash(N1))
+    outcome = run_trial(world, crash(N1))
     assert [fate.vm for fate in outcome.fates] == [0, 1]
     assert outcome.is_survived
     fork, sink = world.fork(), Recorder()
@@ -77,7 +73,7 @@ def test_a_crash_is_followed_until_every_set_has_started() -> None:
     sets = GroupSets((GroupSet("Base", (VmId(0),), startup_delay_seconds=90.0), GroupSet("Web", (VmId(1),), ("Base",))))
     vms = tuple(small_vm(number) for number in range(2))
     world = new_world(replace(small_record(vms, 3, PROFILES["2016"]), group_sets=sets), seed=2)
-    outcome = tried(world, crash(N1))
+    outcome = run_trial(world, crash(N1))
     assert outcome.is_survived
     first, second = (fate.down_seconds or 0.0 for fate in outcome.fates)
     assert second - first == pytest.approx(90.0, abs=2.0)
@@ -85,12 +81,12 @@ def test_a_crash_is_followed_until_every_set_has_started() -> None:
 
 def test_vm_without_room_stays_down_with_a_reason() -> None:
     world = world_of((0, 20), (0, 4), (1, 20), (2, 20))
-    outcome = tried(world, crash(N1))
+    outcome = run_trial(world, crash(N1))
     (down,) = outcome.stays_down
     assert down.vm == 0
     assert "memory" in down.why
     assert not outcome.is_survived
-    report = study(world, [crash(N1), crash(N2), crash(N3)])
+    report = run_study(world, [crash(N1), crash(N2), crash(N3)])
     assert report.survives == 0
     assert "can't sustain the failure of any one node" in report.conclusion
 
@@ -102,10 +98,10 @@ def test_node_off_to_save_power_boots_for_vms_without_room() -> None:
     advance_to(world, 10**12, Recorder())
     (off,) = (node.id for node in world.cluster.nodes.values() if node.saves_power)
     up = [node for node in world.cluster.nodes if node != off]
-    outcome = tried(world, crash(*up[:2]))
+    outcome = run_trial(world, crash(*up[:2]))
     assert outcome.is_survived
     assert max(fate.down_seconds or 0.0 for fate in outcome.fates) > 180.0, "its boot"
-    report = study(world, [crash(up[0])])
+    report = run_study(world, [crash(up[0])])
     assert f"{world.cluster.nodes[off].name} was turned off by power optimization" in report.conclusion
 
 
@@ -113,11 +109,11 @@ def test_a_node_that_is_off_to_save_power_is_woken_and_waited_for() -> None:
     world = world_of((0, 20), (1, 20), (2, 20), nodes=4)
     asleep = replace(world.cluster.nodes[NodeId(3)], state=NodeState.DOWN, service=ServiceState.STOPPED)
     without = new_world(replace(world.cluster.record(), nodes=(*tuple(world.cluster.nodes.values())[:3], asleep)), 2)
-    assert tried(without, crash(N1)).stays_down
+    assert run_trial(without, crash(N1)).stays_down
     asleep = replace(world.cluster.nodes[NodeId(3)], state=NodeState.DOWN, saving_since_ns=0)
     saving = new_world(replace(world.cluster.record(), nodes=(*tuple(world.cluster.nodes.values())[:3], asleep)), 2)
     assert saving.cluster.nodes[NodeId(3)].saves_power
-    outcome = tried(saving, crash(N1))
+    outcome = run_trial(saving, crash(N1))
     (fate,) = outcome.fates
     assert fate.node == 3
     assert fate.down_seconds is not None
@@ -128,13 +124,13 @@ def test_a_node_that_is_off_to_save_power_is_woken_and_waited_for() -> None:
 def test_trial_does_not_modify_the_world() -> None:
     world = world_of((0, 8), (1, 4))
     before = snapshot(world)
-    study(world, cases_of(world.cluster, 2))
+    run_study(world, cases_of(world.cluster, 2))
     assert snapshot(world) == before
 
 
 def test_quorum_is_taken_into_account() -> None:
     world = world_of((0, 2), (1, 2), (2, 2))
-    report = study(world, cases_of(world.cluster, 2, drains=False, load=False))
+    report = run_study(world, cases_of(world.cluster, 2, drains=False, load=False))
     assert report.survives == 1
     pairs = [one for one in report.outcomes if len(one.case.nodes) == 2]
     assert len(pairs) == 3
@@ -146,7 +142,7 @@ def test_drain_reports_blackouts_and_vms_that_stay() -> None:
     world = world_of((0, 4), (0, 4), (1, 4))
     bound = replace(world.cluster.vms[VmId(0)], possible_owners=(N1,))
     world.cluster.put(bound)
-    outcome = tried(world, WhatIfCase(WhatIfKind.DRAIN, (N1,)))
+    outcome = run_trial(world, WhatIfCase(WhatIfKind.DRAIN, (N1,)))
     stays, goes = outcome.fates
     assert stays.why == "VM00 stays on NODE1."
     assert goes.node in (N2, N3)
@@ -165,24 +161,24 @@ def test_load_increase_names_starved_vms() -> None:
         for number in range(2, 6)
     )
     record = small_record((vm, world.cluster.vms[VmId(1)], *sixteen), nodes=2)
-    outcome = tried(new_world(record, 1), WhatIfCase(WhatIfKind.LOAD, load_factor=1.1))
+    outcome = run_trial(new_world(record, 1), WhatIfCase(WhatIfKind.LOAD, load_factor=1.1))
     assert outcome.overloaded == (N1,)
     assert all("of the processor time that it needs" in fate.why for fate in outcome.fates)
     assert {fate.vm for fate in outcome.fates} >= {2, 3, 4, 5}
 
 
 def test_matrix_is_symmetric_with_single_nodes_on_the_diagonal() -> None:
-    world = new_world(generated(5, 60, PROFILES["2022"]), 1)
+    world = new_world(generate_cluster(5, 60, PROFILES["2022"]), 1)
     cases = cases_of(world.cluster, 2, drains=False, load=False)
-    report = study(world, cases)
-    cells = matrix(report, sorted(world.cluster.nodes))
+    report = run_study(world, cases)
+    cells = failure_matrix(report, sorted(world.cluster.nodes))
     assert all(cells[row][column] == cells[column][row] for row in range(5) for column in range(5))
     assert all(cell is not None for row in cells for cell in row)
 
 
 def test_canceled_study_is_incomplete() -> None:
     world = world_of((0, 2), (1, 2))
-    report = study(world, cases_of(world.cluster), watch=lambda done, _: done < 2)
+    report = run_study(world, cases_of(world.cluster), watch=lambda done, _: done < 2)
     assert len(report.outcomes) == 2
     assert not report.is_complete
 
@@ -200,7 +196,7 @@ def test_remaining_capacity_counts_vms_that_start_and_that_keep_n_minus_1() -> N
 
 
 def room_of(cluster: Cluster) -> RoomLeft:
-    room = room_left(cluster, VmId(0))
+    room = remaining_capacity(cluster, VmId(0))
     assert room is not None
     return room
 
@@ -237,25 +233,25 @@ def test_capacity_limit_is_exact() -> None:
     for extra, is_survived in ((found.covered, True), (found.covered + 1, False)):
         more = [small_vm(3 + number, (number + 1) % 3) for number in range(extra)]
         world = new_world(small_record((*vms, *more), nodes=3), 1)
-        outcomes = [tried(world, crash(node)) for node in (N1, N2, N3)]
+        outcomes = [run_trial(world, crash(node)) for node in (N1, N2, N3)]
         assert all(one.is_survived for one in outcomes) is is_survived
 
 
 def test_the_verdict_claims_no_more_than_was_tried() -> None:
     world = world_of((0, 2), (1, 2), (2, 2), (3, 2), (4, 2), nodes=5)
     every = cases_of(world.cluster, 2, drains=False, load=False)
-    assert study(world, every).survives == 2
-    some = study(world, [*every[:5], every[5]])
+    assert run_study(world, every).survives == 2
+    some = run_study(world, [*every[:5], every[5]])
     assert some.survives == 1
     assert some.conclusion.endswith("Only 1 of 10 possible failures of 2 nodes was simulated.")
-    one = study(world, [crash(N1)])
+    one = run_study(world, [crash(N1)])
     assert one.survives == 0
     assert one.conclusion == (
         "TEST can sustain the failures that were simulated. Only 1 of 5 possible failures of one node was simulated."
     )
-    cut = study(world, every, watch=lambda done, _: done < 7)
+    cut = run_study(world, every, watch=lambda done, _: done < 7)
     assert (cut.survives, cut.is_complete) == (1, False)
-    pair = study(new_world(small_record((small_vm(0, 0),), nodes=3), 1), [crash(N1, N2)])
+    pair = run_study(new_world(small_record((small_vm(0, 0),), nodes=3), 1), [crash(N1, N2)])
     assert pair.conclusion == "TEST can't sustain the simultaneous failure of NODE1 and NODE2, which costs the quorum."
 
 
@@ -263,7 +259,7 @@ def test_html_names_everything_and_escapes_it() -> None:
     world = world_of((0, 20), (1, 20), (2, 20))
     evil = replace(world.cluster.vms[VmId(0)], name="<script>alert(1)</script>")
     world.cluster.put(evil)
-    report = study(world, cases_of(world.cluster, 2))
+    report = run_study(world, cases_of(world.cluster, 2))
     text = "".join(what_if_html(report, world.cluster))
     assert "<script>" not in text
     assert "NODE1 and NODE2 fail" in text
@@ -272,16 +268,16 @@ def test_html_names_everything_and_escapes_it() -> None:
 
 
 def everything() -> tuple[World, tuple[WhatIfCase, ...]]:
-    world = new_world(generated(4, 24, PROFILES["2022"]), 3)
+    world = new_world(generate_cluster(4, 24, PROFILES["2022"]), 3)
     advance_to(world, 5_500_000_000, Recorder())
     return world, cases_of(world.cluster, 2)
 
 
 def test_processes_give_the_same_result() -> None:
     world, cases = everything()
-    here = study(world, cases)
+    here = run_study(world, cases)
     with ProcessPoolExecutor(2, mp_context=multiprocessing.get_context("spawn")) as pool:
-        there = study(world, cases, pool)
+        there = run_study(world, cases, pool)
     assert there == here
     assert here.is_complete
 
@@ -294,7 +290,7 @@ if sys.platform == "win32":
 from distributed import Client, LocalCluster
 sys.path[:0] = {paths!r}
 from test_what_if import everything, study
-from hvgui.lab.what_if.executors import workers
+from hvgui.lab.workers.process_pool import open_executor as workers
 
 if __name__ == "__main__":
     world, cases = everything()
@@ -325,7 +321,7 @@ def test_dask_comes_to_the_same(tmp_path: Path) -> None:
 
 def test_stopped_vm_is_unaffected() -> None:
     world = new_world(small_record((small_vm(0, 0, VmState.OFF), small_vm(1, 0)), nodes=2), 1)
-    report: WhatIfReport = study(world, [crash(N1)])
+    report: WhatIfReport = run_study(world, [crash(N1)])
     assert [fate.vm for fate in report.outcomes[0].fates] == [1]
 
 

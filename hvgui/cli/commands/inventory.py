@@ -1,0 +1,166 @@
+"""`hvgui inventory` and `hvgui collect`: create a lab from an inventory, and collect one from a real cluster."""
+
+from __future__ import annotations
+
+import tempfile
+from collections import Counter
+from collections.abc import Callable
+from pathlib import Path
+
+from hvgui.cli.arguments import Options
+from hvgui.cli.files import check_output, record_of, write_lab
+from hvgui.cli.terminal import SUCCESS, BadInputError, print_json, print_line, print_lines, progress
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.events import Level
+from hvgui.cluster.results.assessment import Assessment
+from hvgui.exchange.files.atomic_write import atomic_write
+from hvgui.exchange.findings import Finding
+from hvgui.exchange.inventory.anonymizing import anonymize_inventory, default_key_path, key_bytes, read_key
+from hvgui.exchange.inventory.changes import InventoryChange, changes_between, with_lab_settings
+from hvgui.exchange.inventory.collector import CollectorStep, collect
+from hvgui.exchange.inventory.powershell_json import InventoryError
+from hvgui.exchange.inventory.reading import read_inventory
+from hvgui.exchange.recognition import INSTEAD, FileKind, UnknownFileError, recognize_file
+from hvgui.requests.checks.assessment import assess
+
+_WORDS = {Level.ERROR: "left out", Level.WARNING: "doubtful", Level.INFORMATION: "assumed"}
+_TABLES = (FileKind.TABLE, FileKind.RVTOOLS_FOLDER)
+
+
+def run_inventory(options: Options) -> int:
+    """Read the inventory, write the lab and print what was found."""
+    path = options.lab
+    if path is None:
+        raise BadInputError("enter the lab to create with -o LAB.hvlab.")
+    check_output(path, overwrite=options.force)
+    if _kind(options.file) in _TABLES:
+        return _plan_for_table(options, path)
+    try:
+        imported = read_inventory(options.file)
+    except InventoryError as error:
+        raise BadInputError(str(error)) from None
+    record, lab = imported.record, None if options.since is None else record_of(options.since)
+    write_lab(record if lab is None else with_lab_settings(record, lab), path, seed=1, name=record.name)
+    changes = None if lab is None else changes_between(lab, record)
+    _tell(options, path, record, imported.findings, {}, (), changes)
+    return SUCCESS
+
+
+def _kind(file: Path) -> FileKind:
+    """Return the type of the file. Raises BadInputError if hvgui can't read it, or if it is for another command."""
+    try:
+        kind = recognize_file(file)
+    except UnknownFileError as error:
+        raise BadInputError(str(error)) from None
+    if kind is not FileKind.INVENTORY and kind not in _TABLES:
+        raise BadInputError(f"{file.name} is {kind.value} instead of an inventory. {INSTEAD[kind]}")
+    return kind
+
+
+def _plan_for_table(options: Options, path: Path) -> int:
+    from hvgui.cli.commands.sizing import planned_lab, sizing_json, sizing_lines
+
+    plan = planned_lab(options)
+    lab = plan.lab
+    write_lab(lab.record, path, seed=1, name=lab.record.name)
+    _tell(
+        options,
+        path,
+        lab.record,
+        lab.findings,
+        sizing_json(plan),
+        tuple(sizing_lines(plan)),
+        amended=plan.sizing.applied_to,
+    )
+    return SUCCESS
+
+
+def _tell(
+    options: Options,
+    path: Path,
+    record: ClusterRecord,
+    findings: tuple[Finding, ...],
+    plan: dict[str, object],
+    verdict: tuple[str, ...],
+    changes: tuple[InventoryChange, ...] | None = None,
+    amended: Callable[[Assessment], Assessment] = lambda found: found,
+) -> None:
+    if not options.json:
+        print_lines((*report_lines(record, findings), *verdict))
+        if changes is not None:
+            print_line(f"Since {options.since}: {_counted(len(changes), 'change')}.")
+            print_lines(f"  {change}" for change in changes)
+        print_line(f"The lab was saved as {path}.")
+        return
+    found = [{"severity": _WORDS[one.severity], "where": one.where, "sentence": one.sentence} for one in findings]
+    counts = {"nodes": len(record.nodes), "vms": len(record.vms), "volumes": len(record.volumes)}
+    about: dict[str, object] = {"lab": str(path), "cluster": record.name, "platform": record.profile.name, **counts}
+    since = {} if changes is None else {"changes": changes}
+    about["assessment"] = amended(assess(Cluster(record))).for_programs()
+    print_json({**about, "findings": found, **({"plan": plan} if plan else {}), **since})
+
+
+def _counted(number: int, what: str) -> str:
+    return f"{number:,} {what}" if number == 1 else f"{number:,} {what}s"
+
+
+def report_lines(record: ClusterRecord, findings: tuple[Finding, ...]) -> list[str]:
+    """Return a summary of the inventory, with everything that couldn't be imported."""
+    counted = (
+        (len(record.nodes), "node"),
+        (len(record.vms), "VM"),
+        (len(record.volumes), "Cluster Shared Volume"),
+        (len(record.networks), "network"),
+    )
+    lines = [f"{record.name} ({record.profile.name}): {', '.join(_counted(number, what) for number, what in counted)}."]
+    if not findings:
+        return [*lines, "Everything was imported."]
+    totals = Counter(finding.severity for finding in findings)
+    lines.append(", ".join(f"{totals[level]:,} {word}" for level, word in _WORDS.items() if totals[level]) + ":")
+    return [*lines, *(f"  {_WORDS[finding.severity]}: {finding}" for finding in findings)]
+
+
+def run_collect(options: Options) -> int:
+    """Read the cluster or a file, replace names on request, and list what couldn't be read."""
+    if bool(options.cluster) == (options.collected is not None):
+        raise BadInputError("enter the name of the cluster, or use --file with an inventory.")
+    if options.collected is not None and not options.anonymize:
+        raise BadInputError("use --file together with --anonymize.")
+    path = options.output or Path(f"{options.cluster or (options.collected and options.collected.stem)}-inventory.json")
+    check_output(path, overwrite=options.force)
+    try:
+        with tempfile.TemporaryDirectory(prefix="hvgui-") as folder:
+            collected = options.collected or _collected(options.cluster, Path(folder) / "inventory.json")
+            content = collected.read_bytes() if not options.anonymize else _replaced(collected, path, options.key)
+            with atomic_write(path) as beside:
+                beside.write_bytes(content)
+        imported = read_inventory(path)
+    except InventoryError as error:
+        raise BadInputError(str(error)) from None
+    except OSError as error:
+        raise BadInputError(f"{path} can't be written: {(error.strerror or str(error)).lower()}.") from None
+    print_lines(report_lines(imported.record, imported.findings))
+    print_line(f"The inventory was saved as {path}.")
+    if options.anonymize:
+        print_line(f"The original names are in {options.key or default_key_path(path)}. Don't share this file.")
+    return SUCCESS
+
+
+def _collected(cluster: str, path: Path) -> Path:
+    with progress(f"Reading {cluster}") as told:
+
+        def tell(step: CollectorStep) -> None:
+            told.reached(step.done, step.whole, step.text)
+
+        collect(cluster, path, tell)
+    return path
+
+
+def _replaced(collected: Path, path: Path, key_path: Path | None) -> bytes:
+    """Return the inventory with replaced names. The key file is written first, so that it can't be missing."""
+    place = key_path or default_key_path(path)
+    content, key = anonymize_inventory(collected, read_key(place) if place.exists() else None)
+    with atomic_write(place) as beside:
+        beside.write_bytes(key_bytes(key))
+    return content

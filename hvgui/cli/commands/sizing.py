@@ -1,0 +1,267 @@
+"""Sizing for `hvgui inventory`: plans a cluster that can host a table of VMs, such as an RVTools export."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+from fnmatch import fnmatchcase
+from pathlib import Path
+from typing import NamedTuple
+
+from msgspec.structs import replace
+
+from hvgui.cli.arguments import Options
+from hvgui.cli.terminal import BadInputError, progress
+from hvgui.cluster.records.events import Level
+from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.values.units import format_bytes, parse_bytes
+from hvgui.exchange.findings import Finding
+from hvgui.exchange.tables.any_table import ColumnMeaning, OpenQuestionError
+from hvgui.exchange.tables.opening import open_table
+from hvgui.exchange.tables.sizing import (
+    NewNodes,
+    Proposal,
+    SizedLab,
+    Sizing,
+    SizingPlan,
+    build_sized_lab,
+    calculate_sizing,
+    propose_node_count,
+)
+from hvgui.exchange.tables.table import ColumnUse, ListedInventory, TableError, TableQuestion, VmLimit
+
+_MAX_NAMED = 5
+_MAX_UNUSED = 12
+"""Maximum columns listed per sheet. --json lists all."""
+
+
+class TablePlan(NamedTuple):
+    """What was read, what is planned, and the answers."""
+
+    listed: ListedInventory
+    sizing: Sizing
+    proposal: Proposal
+    lab: SizedLab
+    are_nodes_assumed: bool
+    """Neither the table nor the options say how large the nodes are."""
+
+
+def planned_lab(options: Options) -> TablePlan:
+    """Return whether the VMs fit, and the planned cluster. Raises BadInputError."""
+    try:
+        listed = _machines(options)
+        plan = _plan(options, listed)
+        proposal = propose_node_count(listed, plan)
+        if plan.new_nodes is not None and options.node_count is None and proposal.count is not None:
+            plan = replace(plan, new_nodes=replace(plan.new_nodes, count=proposal.count))
+        sizing = calculate_sizing(listed, plan)
+        lab = build_sized_lab(listed, plan, sizing)
+    except OpenQuestionError as error:
+        raise BadInputError(f"{error} Or use {_how_to_answer(error.question)}.") from None
+    except (TableError, ValueError) as error:
+        text = str(error)
+        raise BadInputError(text if text.endswith(".") else f"{text}.") from None
+    if plan.new_nodes is not None and (options.memory is None or options.processor is None):
+        nodes = f"{len(sizing.nodes)} new nodes with {_hardware(proposal)}"
+        text = f"The plan assumes {nodes}. Describe yours with --nodes, --memory, --processor and --sockets."
+        lab = replace(lab, findings=(Finding(Level.WARNING, "nodes", text), *lab.findings))
+        lab = replace(lab, findings=tuple(sorted(lab.findings, key=lambda one: -one.severity)))
+    return TablePlan(listed, sizing, proposal, lab, plan.new_nodes is not None and options.memory is None)
+
+
+def _machines(options: Options) -> ListedInventory:
+    with progress("Reading") as shown:
+        opened = open_table(Path(options.file), lambda what: shown.reached(0, 1, what), _limit(options))
+    columns = dict(opened.columns)
+    for text in options.columns or ():
+        name, equals, heading = text.partition("=")
+        field = next((one for one in ColumnMeaning if one.value == name.strip().lower()), None)
+        if field is None or not equals:
+            fields = ", ".join(one.value for one in ColumnMeaning)
+            raise ValueError(f"--column: '{text[:60]}' isn't valid. Use memory='RAM GB', with one of {fields}")
+        columns = {one: told for one, told in columns.items() if told != heading}
+        columns[field] = heading
+    columns = {meaning: heading for meaning, heading in columns.items() if heading}
+    if opened.table is not None and ColumnMeaning.NAME not in columns:
+        headings = ", ".join(heading for heading in opened.table.headings if heading)[:300]
+        raise ValueError(
+            f"{opened.title}: no column with the names of the VMs was found. Select it with --column name=HEADING; "
+            f"the headings are: {headings or 'none'}"
+        )
+    answers = {
+        subject.strip(): answer.strip() for subject, _, answer in (one.rpartition("=") for one in options.answers or ())
+    }
+    listed = opened.read(columns, answers)
+    asked = [one.subject for one in listed.questions]
+    for subject in answers:
+        if subject.casefold() not in map(str.casefold, asked):
+            raise ValueError(
+                f"--answer: there is no question about '{subject[:60]}'. Questions: {', '.join(asked) or 'none'}"
+            )
+    return listed
+
+
+def _limit(options: Options) -> VmLimit | None:
+    """Return the limit on the VMs that the options select. None: the release is unknown, which the plan reports."""
+    profile, patterns = PROFILES.get(options.profile or SizingPlan().profile), options.clusters
+
+    def is_chosen(cluster: str) -> bool:
+        return patterns is None or any(_matches(cluster, pattern) for pattern in patterns)
+
+    return None if profile is None else VmLimit(profile, is_chosen, with_off=options.include_off)
+
+
+def _matches(cluster: str, pattern: str) -> bool:
+    return fnmatchcase(cluster.casefold(), pattern.casefold())
+
+
+def _how_to_answer(question: TableQuestion) -> str:
+    return f'--answer "{question.subject}={"|".join(question.options)}"'
+
+
+def _plan(options: Options, listed: ListedInventory) -> SizingPlan:
+    usual, new = SizingPlan(), NewNodes()
+    given = (options.node_count, options.processor, options.sockets, options.memory)
+    wants_new = any(one is not None for one in given) or not listed.hosts
+    return SizingPlan(
+        cluster=options.cluster_name or usual.cluster,
+        profile=options.profile or usual.profile,
+        clusters=_clusters(options.clusters, listed),
+        with_off=options.include_off,
+        with_templates=options.include_templates,
+        new_nodes=NewNodes(
+            _whole("--nodes", options.node_count, new.count),
+            options.processor or new.processor,
+            _whole("--sockets", options.sockets, new.sockets),
+            parse_bytes(options.memory) if options.memory is not None else new.memory_bytes,
+        )
+        if wants_new
+        else None,
+        storage_bytes=parse_bytes(options.storage) if options.storage is not None else 0,
+        vcpus_per_core=usual.vcpus_per_core if options.vcpus_per_core is None else options.vcpus_per_core,
+        growth_percent=options.growth,
+    )
+
+
+def _clusters(patterns: Sequence[str] | None, listed: ListedInventory) -> tuple[str, ...] | None:
+    """Return the clusters in the table that match a pattern, ignoring case."""
+    if patterns is None:
+        return None
+    found = []
+    for pattern in patterns:
+        matching = [one for one in listed.clusters if _matches(one, pattern)]
+        if not matching:
+            there = ", ".join(one or "''" for one in listed.clusters[:10])
+            raise ValueError(f"The cluster '{pattern[:60]}' wasn't found in {listed.source}. Available: {there}.")
+        found += matching
+    return tuple(found)
+
+
+def _whole(option: str, text: str | None, usual: int) -> int:
+    if text is None:
+        return usual
+    if not text.isdecimal() or len(text) > 9:
+        raise ValueError(f"{option}: '{text[:60]}' isn't a whole number")
+    return int(text)
+
+
+def sizing_lines(plan: TablePlan) -> Iterator[str]:
+    """Return how the table was read, the verdict and the proposal."""
+    yield from _columns(plan.listed.columns)
+    for one in plan.listed.questions:
+        if not one.is_answered:
+            yield f"Question: {one.sentence} Assumed: {one.answer}. Use {_how_to_answer(one)}."
+    yield from _verdict(plan.sizing, are_nodes_assumed=plan.are_nodes_assumed)
+    yield from (one.forecast for one in plan.sizing.overloads[:1])
+    yield "Not checked: the load of processors, disks and networks."
+    yield _proposal(plan)
+
+
+def _columns(columns: Sequence[ColumnUse]) -> Iterator[str]:
+    sheets = list(dict.fromkeys(one.sheet for one in columns if one.heading))
+    for sheet in sheets:
+        own, of = [one for one in columns if one.sheet == sheet], f" of {sheet}" if len(sheets) > 1 else ""
+        used = [one.heading + ("" if one.used_as == "used" else f" ({one.used_as})") for one in own if one.used_as]
+        yield f"Columns{of} used: {', '.join(used) or 'none'}."
+        if unused := [one.heading for one in own if not one.used_as]:
+            yield f"Columns{of} not used: {_some(unused, _MAX_UNUSED)}."
+    if unread := [one.sheet for one in columns if not one.heading]:
+        yield f"Sheets not used: {_some(unread, _MAX_UNUSED)}."
+    if any(not one.used_as for one in columns) and any(one.used_as not in ("", "used") for one in columns):
+        yield "To use another column, add --column FIELD=HEADING."
+
+
+def _hardware(proposal: Proposal) -> str:
+    node = proposal.node
+    processors = f"{node.processor.sockets} x {node.processor.model}"
+    return f"{node.cores} cores ({processors}) and {format_bytes(node.memory_bytes)} of memory each"
+
+
+def _proposal(plan: TablePlan) -> str:
+    proposal = plan.proposal
+    if proposal.too_large:
+        return f"Proposal: larger nodes. Too large for nodes with {_hardware(proposal)}: {_some(proposal.too_large)}."
+    if proposal.count is None:
+        return f"Proposal: larger nodes, or several clusters. No cluster of nodes with {_hardware(proposal)} is enough."
+    unsure = " This rests on memory sizes that aren't known." if plan.sizing.unknown else ""
+    unsure += "" if plan.sizing.fits_storage else " They also need more storage."
+    return f"Proposal: {proposal.count} nodes with {_hardware(proposal)} are the fewest with N-1 capacity.{unsure}"
+
+
+def _verdict(sizing: Sizing, *, are_nodes_assumed: bool) -> Iterator[str]:
+    if sizing.homeless:
+        yield f"The VMs don't fit. No node has room for {_names(sizing, sizing.homeless)}."
+        if sizing.lacks_memory:
+            needed, there = format_bytes(sizing.needed_memory_bytes), format_bytes(sizing.memory_bytes)
+            yield f"They need {needed} of memory, and the nodes provide {there} for VMs."
+        elif sizing.lacks_processors:
+            most = f"{sizing.most_vcpus:,.0f}"
+            yield f"They have {sizing.vcpus:,} virtual processors, and --vcpus-per-core allows {most}."
+    if not sizing.fits_storage:
+        needed, there = format_bytes(sizing.needed_storage_bytes), format_bytes(sizing.storage_bytes)
+        yield f"The storage has {there}, and the disks may grow to {needed}."
+    if len(sizing.nodes) < 2:
+        yield "N-1 capacity: no. There is no other node that could host the VMs."
+    elif sizing.losses:
+        yield "N-1 capacity: no. If one of these nodes fails, the others can't host all of its VMs:"
+        yield from (f"  {sizing.nodes[one.node].name}: {_names(sizing, one.vms)}" for one in sizing.losses)
+    elif sizing.n_minus_1 == "no":
+        yield f"N-1 capacity: no. The {'VMs' if sizing.homeless else 'disks'} don't fit even without a failure."
+    elif sizing.n_minus_1 == "unknown":
+        yield f"N-1 capacity: unknown. The table doesn't tell the memory of {_names(sizing, sizing.unknown)}."
+    elif are_nodes_assumed:
+        yield "N-1 capacity: yes for the assumed nodes, which aren't from the table."
+    else:
+        yield "N-1 capacity: yes. If any one node fails, the others can host all of its VMs."
+
+
+def _names(sizing: Sizing, vms: Sequence[int]) -> str:
+    return _some([sizing.vms[vm].name for vm in vms])
+
+
+def _some(names: Sequence[str], most: int = _MAX_NAMED) -> str:
+    named = ", ".join(names[:most])
+    return f"{named} and {len(names) - most:,} more" if len(names) > most else named
+
+
+def sizing_json(plan: TablePlan) -> dict[str, object]:
+    """Return the result of the plan for programs."""
+    sizing = plan.sizing
+    return {
+        "fits": sizing.fits,
+        "survives_one": sizing.survives_one,
+        "without_room": [sizing.vms[vm].name for vm in sizing.homeless],
+        "losses": [
+            {"node": sizing.nodes[one.node].name, "without_room": [sizing.vms[vm].name for vm in one.vms]}
+            for one in sizing.losses
+        ],
+        "storage_bytes": sizing.storage_bytes,
+        "needed_storage_bytes": sizing.needed_storage_bytes,
+        "used_storage_bytes": sizing.used_storage_bytes,
+        "nodes_assumed": plan.are_nodes_assumed,
+        "storage_assumed": sizing.is_storage_assumed,
+        "n_minus_1": sizing.n_minus_1,
+        "unknown_memory": [sizing.vms[vm].name for vm in sizing.unknown],
+        "proposed_nodes": plan.proposal.count,
+        "columns": plan.listed.columns,
+        "questions": plan.listed.questions,
+    }

@@ -1,0 +1,46 @@
+"""The files of commands: checks output paths, creates labs and reads the cluster of a lab."""
+
+from __future__ import annotations
+
+import os
+from pathlib import Path
+
+from hvgui.cli.terminal import BadInputError
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.lab.file.opening import last_saved_world, write_new_lab
+from hvgui.lab.messages.errors import LabError
+
+
+def check_output(path: Path, *, overwrite: bool) -> None:
+    """Check that the file can be written and wouldn't replace another one by mistake. Raises BadInputError."""
+    try:
+        _check(path, overwrite=overwrite)
+    except OSError as error:  # a parent folder that can't be accessed, or a name that is too long
+        raise BadInputError(f"Can't write {path}: {(error.strerror or str(error)).lower()}.") from None
+
+
+def _check(path: Path, *, overwrite: bool) -> None:
+    if path.is_dir():
+        raise BadInputError(f"{path} is a folder. Enter the name of a file.")
+    if path.exists() and not overwrite:
+        raise BadInputError(f"{path} already exists. Use --force to replace it.")
+    if not path.parent.is_dir():
+        raise BadInputError(f"Can't write {path} because the folder {path.parent} doesn't exist.")
+    if not os.access(path.parent, os.W_OK):
+        raise BadInputError(f"Can't write {path} because no files can be created in {path.parent}.")
+
+
+def write_lab(record: ClusterRecord, path: Path, *, seed: int, name: str) -> None:
+    """Write a new lab with this cluster. If that fails, nothing is left. Raises BadInputError."""
+    try:
+        write_new_lab(record, path, seed=seed, name=name)
+    except LabError as error:
+        raise BadInputError(str(error)) from None
+
+
+def record_of(path: Path) -> ClusterRecord:
+    """Return the cluster at the end of a lab, without changing the lab. Raises BadInputError."""
+    try:
+        return last_saved_world(path).cluster.record()
+    except LabError as error:
+        raise BadInputError(str(error)) from None

@@ -1,0 +1,170 @@
+"""A whole cluster as plain records, the changes to them, and how several changes are combined into one."""
+
+from __future__ import annotations
+
+import msgspec
+
+from hvgui.cluster.records.balancing import AutoBalancer, LoadWatch, PowerCourse, Tips
+from hvgui.cluster.records.failover import AffinityRules, GroupSets, ResiliencySettings
+from hvgui.cluster.records.network import LabSurroundings, Link, Network, VirtualSwitch
+from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.quorum import BY_RELEASE, HeartbeatSettings, QuorumSettings, usual_heartbeat
+from hvgui.cluster.records.settings import Chaos, MaintenancePlan, MigrationSettings
+from hvgui.cluster.records.storage import DetachedDisk, DiskKey, Lun, San, StoragePath, Volume
+from hvgui.cluster.records.tasks import Operations, Task
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.releases.profiles import DEFAULT_PROFILE, Profile
+from hvgui.cluster.values.ids import NodeId, TaskId, VmId, VolumeId
+
+Settings = (
+    QuorumSettings
+    | HeartbeatSettings
+    | Chaos
+    | MaintenancePlan
+    | LoadWatch
+    | Tips
+    | PowerCourse
+    | Operations
+    | MigrationSettings
+    | AffinityRules
+    | AutoBalancer
+    | GroupSets
+    | Profile
+    | ResiliencySettings
+)
+"""Records of which a cluster has one each."""
+_Hardware = Node | San | Lun | Network | Link | StoragePath
+Record = _Hardware | VirtualMachine | Volume | Task | DetachedDisk | VirtualSwitch | Settings
+
+
+class ClusterRecord(msgspec.Struct, frozen=True):
+    """A cluster as plain records, for files, inventories, samples and messages. It only has tasks that haven't
+    finished."""
+
+    name: str = "Cluster"
+    domain: str = ""
+    profile: Profile = DEFAULT_PROFILE
+    nodes: tuple[Node, ...] = ()
+    vms: tuple[VirtualMachine, ...] = ()
+    sans: tuple[San, ...] = ()
+    luns: tuple[Lun, ...] = ()
+    volumes: tuple[Volume, ...] = ()
+    networks: tuple[Network, ...] = ()
+    links: tuple[Link, ...] = ()
+    tasks: tuple[Task, ...] = ()
+    paths: tuple[StoragePath, ...] = ()
+    detached_disks: tuple[DetachedDisk, ...] = ()
+    shared_volumes_enabled: bool = False
+    last_volume_id: int = -1
+    """The highest ID that a volume ever had, if that volume has been removed. Otherwise -1."""
+    last_vm_id: int = -1
+    """The same for VMs."""
+    quorum: QuorumSettings = QuorumSettings()
+    heartbeat: HeartbeatSettings = BY_RELEASE
+    chaos: Chaos = Chaos()
+    maintenance: MaintenancePlan = MaintenancePlan()
+    load_watch: LoadWatch = LoadWatch()
+    tips: Tips = Tips()
+    power: PowerCourse = PowerCourse()
+    last_node_id: int = -1
+    """The same for nodes."""
+    operations: Operations = Operations()
+    switches: tuple[VirtualSwitch, ...] = ()
+    surroundings: LabSurroundings = LabSurroundings()
+    migration: MigrationSettings = MigrationSettings()
+    affinity: AffinityRules = AffinityRules()
+    auto_balancer: AutoBalancer = AutoBalancer()
+    group_sets: GroupSets = GroupSets()
+    resiliency: ResiliencySettings = ResiliencySettings()
+    collected: str = ""
+    """When this cluster's inventory was collected, in ISO 8601.
+
+    Empty if it isn't from a real cluster, or the inventory doesn't say.
+    """
+
+    def __post_init__(self) -> None:
+        """Use the heartbeat settings of the release if the cluster has none."""
+        if self.heartbeat == BY_RELEASE:
+            msgspec.structs.force_setattr(self, "heartbeat", usual_heartbeat(self.profile))
+
+
+class Changes(msgspec.Struct, frozen=True):
+    """What has changed in a cluster since the last query: new records, and the IDs of removed ones."""
+
+    records: tuple[Record, ...] = ()
+    removed_vms: tuple[VmId, ...] = ()
+    ended_tasks: tuple[TaskId, ...] = ()
+    removed_volumes: tuple[VolumeId, ...] = ()
+    removed_disks: tuple[DiskKey, ...] = ()
+    """Detached disks that are attached again, or deleted."""
+    shared_volumes_enabled: bool = False
+    """Whether Cluster Shared Volumes have been enabled in the meantime."""
+    removed_nodes: tuple[NodeId, ...] = ()
+    """Servers that are no longer there, with their links and paths."""
+
+    def __bool__(self) -> bool:
+        gone = self.removed_vms or self.ended_tasks or self.removed_volumes or self.removed_disks or self.removed_nodes
+        return bool(self.records or gone or self.shared_volumes_enabled)
+
+
+class NetChanges:
+    """Collects changes in their order. Records that were removed in the end are left out."""
+
+    __slots__ = ("_disks", "_enabled", "_nodes", "_records", "_tasks", "_vms", "_volumes")
+
+    def __init__(self) -> None:
+        self._records: dict[tuple[type, object], Record] = {}
+        self._vms: dict[VmId, None] = {}
+        self._tasks: dict[TaskId, None] = {}
+        self._volumes: dict[VolumeId, None] = {}
+        self._disks: dict[DiskKey, None] = {}
+        self._nodes: dict[NodeId, None] = {}
+        self._enabled = False
+
+    def add(self, changes: Changes) -> None:
+        """Add the next change. What it removes counts before what it adds."""
+        for kind, gone in (
+            (Task, changes.ended_tasks),
+            (VirtualMachine, changes.removed_vms),
+            (Volume, changes.removed_volumes),
+            (DetachedDisk, changes.removed_disks),
+            (Node, changes.removed_nodes),
+        ):
+            for one in gone:
+                self._records.pop((kind, one), None)
+        if changes.removed_nodes:
+            self._forget_ties(set(changes.removed_nodes))
+        self._tasks.update(dict.fromkeys(changes.ended_tasks))
+        self._vms.update(dict.fromkeys(changes.removed_vms))
+        self._volumes.update(dict.fromkeys(changes.removed_volumes))
+        self._disks.update(dict.fromkeys(changes.removed_disks))
+        self._nodes.update(dict.fromkeys(changes.removed_nodes))
+        self._records.update((record_key(record), record) for record in changes.records)
+        self._enabled = self._enabled or changes.shared_volumes_enabled
+
+    def total(self) -> Changes:
+        """Return all changes as one."""
+        return Changes(
+            tuple(self._records.values()),
+            tuple(self._vms),
+            tuple(self._tasks),
+            tuple(self._volumes),
+            tuple(self._disks),
+            self._enabled,
+            tuple(self._nodes),
+        )
+
+    def _forget_ties(self, nodes: set[NodeId]) -> None:
+        """Remove the links and paths of a removed server."""
+        ties = [key for key, one in self._records.items() if isinstance(one, Link | StoragePath) and one.node in nodes]
+        for key in ties:
+            del self._records[key]
+
+
+def record_key(record: Record) -> tuple[type, object]:
+    """Return what identifies a record among all others: its kind and its ID or key."""
+    if isinstance(record, Link | StoragePath | DetachedDisk | VirtualSwitch):
+        return (type(record), record.key)
+    if isinstance(record, Settings):
+        return (type(record), None)
+    return (type(record), record.id)

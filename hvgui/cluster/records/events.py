@@ -1,0 +1,114 @@
+"""Events: what happened, when and to which object, with an explanation of each kind."""
+
+from __future__ import annotations
+
+import enum
+import functools
+import tomllib
+
+import msgspec
+
+from hvgui.cluster.values.ids import NodeId, TaskId, VmId
+from hvgui.shipped import shipped_file
+
+EVENT_NUMBERS = {
+    "node-evicted": 1011,
+    "vm-lost": 1069,
+    "link-cut": 1127,
+    "network-partitioned": 1129,
+    "node-isolated": 1673,
+    "isolation-ended": 1680,
+    "vms-unmonitored": 1681,
+    "vms-monitored": 1682,
+    "node-quarantined": 1672,
+    "node-removed": 1135,
+    "quorum-lost": 1177,
+    "failover-pending": 1205,
+    "group-failed": 1254,
+    "witness-offline": 1558,
+    "witness-failed": 1564,
+    "cloud-witness-failed": 1658,
+    "quarantined-node-tried": 1675,
+    "unmonitored-moved": 1682,
+    "coordinator-lost": 5120,
+    "volume-paused": 5157,
+    "volume-redirected": 5121,
+    "redirected-access": 5136,
+    "storage-low": 16050,
+    "start-succeeded": 18500,
+    "turned-off": 18502,
+    "shut-down-succeeded": 18504,
+    "save-succeeded": 18510,
+    "reset": 18512,
+    "paused": 18516,
+    "vm-resumed": 18518,
+    "paused-critical": 18524,
+    "runs-on": 18526,
+    "merge-snapshots-failed": 19100,
+    "live-migrate-succeeded": 20418,
+    "live-migrate-failed": 21502,
+}
+"""Windows event IDs by event code, for the events that we are sure Windows logs."""
+_LOGS = (
+    (range(1_000, 6_000), "System (source: FailoverClustering)"),
+    (range(16_000, 17_000), "Microsoft-Windows-Hyper-V-VMMS-Admin"),
+    (range(18_500, 18_700), "Microsoft-Windows-Hyper-V-Worker-Admin"),
+    (range(19_000, 21_000), "Microsoft-Windows-Hyper-V-VMMS-Admin"),
+    (range(21_500, 21_600), "Microsoft-Windows-Hyper-V-High-Availability-Admin"),
+)
+"""The Windows log that contains each event ID."""
+
+
+class Level(enum.IntEnum):
+    """The severity of an event."""
+
+    INFORMATION = 0
+    WARNING = 1
+    ERROR = 2
+
+
+class Event(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """One event. `serial` orders the events of a lab, and `code` says what kind it is."""
+
+    serial: int
+    time_ns: int
+    level: Level
+    code: str
+    message: str
+    vm: VmId | None = None
+    node: NodeId | None = None
+    task: TaskId | None = None
+
+    @property
+    def number(self) -> int:
+        """Return the event's number in Windows' own log. 0: unknown. 5136 only stands for redirected access that was
+        turned on."""
+        if self.code == "redirected-access" and self.level is Level.INFORMATION:
+            return 0
+        return EVENT_NUMBERS.get(self.code, 0)
+
+    @property
+    def log(self) -> str:
+        """Return the name of the Windows log that has events with this number. Empty: none."""
+        return next((log for numbers, log in _LOGS if self.number in numbers), "")
+
+
+class EventHelp(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """The explanation of one kind of event."""
+
+    title: str
+    cause: str
+    action: str = ""
+    """Empty: there is nothing to do."""
+
+
+@functools.cache
+def event_help() -> dict[str, EventHelp]:
+    """Return the explanations by the codes of events."""
+    texts = tomllib.loads(shipped_file("events/events.toml").read_text(encoding="utf-8"))
+    return msgspec.convert(texts, dict[str, EventHelp])
+
+
+def help_for(code: str) -> EventHelp:
+    """Return the explanation of an event. An unknown one, from a newer version of hvgui, has its code as title."""
+    return event_help().get(code) or EventHelp(code.replace("-", " ").capitalize(), "")

@@ -1,0 +1,225 @@
+"""Failover settings of a cluster: affinity rules, group sets for the start order, and compute resiliency.
+
+A rule can also name Cluster Shared Volumes, in which case it applies to their coordinator nodes.
+
+From 2016 on a node that loses communication with the others is first *isolated*. Its VMs start elsewhere only when
+`default_period_seconds` have passed, after a power loss too, because the others can't tell the two apart. A node that
+loses communication too often within an hour is quarantined: it can't join for a while. Names and defaults are those of
+`Get-Cluster`.
+"""
+
+from __future__ import annotations
+
+import enum
+
+import msgspec
+from msgspec.structs import replace
+
+from hvgui.cluster.releases.profiles import Profile
+from hvgui.cluster.values.ids import VmId, VolumeId
+from hvgui.cluster.values.units import nanoseconds
+
+UNTIL_CLEARED_SECONDS = float(0xFFFF_FFFF)
+"""A quarantine of this length doesn't end by itself."""
+
+HOUR_SECONDS = 3600.0
+"""Within this time the failures of a node are counted."""
+
+
+class AffinityKind(enum.Enum):
+    """`RuleType` of `New-ClusterAffinityRule`."""
+
+    SAME_NODE = "same node"
+    """They move together."""
+    DIFFERENT_NODE = "different node"
+    """A VM that finds no other node stays off."""
+    SAME_FAULT_DOMAIN = "same fault domain"
+    """They stay in one site, or in one rack: see `fault_domains`."""
+    DIFFERENT_FAULT_DOMAIN = "different fault domain"
+
+    @property
+    def keeps_apart(self) -> bool:
+        """Return whether the rule separates its VMs rather than keeping them together."""
+        return self in (AffinityKind.DIFFERENT_NODE, AffinityKind.DIFFERENT_FAULT_DOMAIN)
+
+    @property
+    def is_by_domain(self) -> bool:
+        """Return whether the rule is about sites or racks rather than single nodes."""
+        return self in (AffinityKind.SAME_FAULT_DOMAIN, AffinityKind.DIFFERENT_FAULT_DOMAIN)
+
+
+class AffinityRule(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """One rule."""
+
+    name: str
+    kind: AffinityKind
+    vms: tuple[VmId, ...]
+    volumes: tuple[VolumeId, ...] = ()
+    """Cluster Shared Volumes whose coordinator belongs on the node of the VMs, or away from it."""
+    enabled: bool = True
+    """A rule that is turned off is kept and has no effect."""
+
+
+class AffinityRules(msgspec.Struct, frozen=True, omit_defaults=True):
+    """All affinity rules of a cluster, in the order in which they were created."""
+
+    rules: tuple[AffinityRule, ...] = ()
+    enforces_classes: bool = False
+    """`ClusterEnforcedAntiAffinity`: a VM stays offline rather than share a node with a VM of the same anti-affinity
+    class.
+    """
+
+    @property
+    def in_force(self) -> tuple[AffinityRule, ...]:
+        """Return the rules that are turned on."""
+        return tuple(rule for rule in self.rules if rule.enabled)
+
+    def without(self, *, vm: VmId | None = None, volume: VolumeId | None = None) -> AffinityRules:
+        """Return the rules after a VM was deleted, or a volume removed. A rule is kept even with a single member."""
+        left = (
+            replace(
+                rule,
+                vms=tuple(one for one in rule.vms if one != vm),
+                volumes=tuple(one for one in rule.volumes if one != volume),
+            )
+            for rule in self.rules
+        )
+        return replace(self, rules=tuple(left))
+
+    def naming(self, vm: VmId) -> tuple[AffinityRule, ...]:
+        """Return the rules that a VM has to keep: those that name it, and those of the volumes that go with it."""
+        if not self.rules:
+            return ()  # called for thousands of VMs at a time
+        named = tuple(rule for rule in self.rules if rule.enabled and vm in rule.vms)
+        volumes = _volumes_with(named)
+        if not volumes:
+            return named
+        return (*named, *(one for one in self.in_force if one not in named and not volumes.isdisjoint(one.volumes)))
+
+    def volumes_with(self, vm: VmId) -> frozenset[VolumeId]:
+        """Return the volumes whose coordinator goes where the VM goes."""
+        return _volumes_with(tuple(rule for rule in self.rules if rule.enabled and vm in rule.vms))
+
+    def of_volume(self, volume: VolumeId) -> tuple[AffinityRule, ...]:
+        """Return the rules that the coordinator of a volume has to keep."""
+        return tuple(rule for rule in self.rules if rule.enabled and volume in rule.volumes)
+
+    def of(self, vm: VmId, kind: AffinityKind) -> tuple[VmId, ...]:
+        """Return the other VMs that rules of a kind name together with this one."""
+        if not self.rules:
+            return ()
+        found = (other for rule in self.naming(vm) if rule.kind is kind for other in rule.vms)
+        return tuple(dict.fromkeys(other for other in found if other != vm))
+
+    def classes_apart(self) -> dict[VmId, tuple[str, ...]]:
+        """Return the rules that keep VMs apart, by VM, under names that can't collide with a VM's classes."""
+        found: dict[VmId, tuple[str, ...]] = {}
+        for rule in self.in_force:
+            for vm in rule.vms if rule.kind.keeps_apart else ():
+                found[vm] = (*found.get(vm, ()), f"rule\n{rule.name}")
+        return found
+
+
+def _volumes_with(rules: tuple[AffinityRule, ...]) -> frozenset[VolumeId]:
+    return frozenset(volume for rule in rules if rule.kind is AffinityKind.SAME_NODE for volume in rule.volumes)
+
+
+class StartupSetting(enum.Enum):
+    """When the next sets can start."""
+
+    DELAY = "delay"
+    """Its VMs are starting."""
+    ONLINE = "online"
+    """They run."""
+
+
+class GroupSet(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """A set of VMs. Within it, VMs start by priority."""
+
+    name: str
+    vms: tuple[VmId, ...]
+    after: tuple[str, ...] = ()
+    """Sets that start before it."""
+    startup: StartupSetting = StartupSetting.DELAY
+    startup_count: int = 0
+    """How many of its VMs have to reach that state. 0: all."""
+    startup_delay_seconds: float = 20.0
+    """How long the next sets wait after that."""
+    is_global: bool = False
+    """It starts before all sets that aren't global."""
+
+
+class GroupSets(msgspec.Struct, frozen=True, omit_defaults=True):
+    """All group sets of a cluster."""
+
+    sets: tuple[GroupSet, ...] = ()
+
+    def named(self, name: str) -> GroupSet | None:
+        """Return the set of that name; None: there is none."""
+        return next((one for one in self.sets if one.name.casefold() == name.casefold()), None)
+
+    def without(self, vm: VmId) -> GroupSets:
+        """Return the sets after a VM was deleted."""
+        return GroupSets(tuple(replace(one, vms=tuple(other for other in one.vms if other != vm)) for one in self.sets))
+
+    def before(self, vm: VmId) -> tuple[GroupSet, ...]:
+        """Return the sets that start before a VM."""
+        own = next((one for one in self.sets if vm in one.vms), None)
+        return () if own is None else self.before_set(own)
+
+    def before_set(self, own: GroupSet) -> tuple[GroupSet, ...]:
+        """Return the sets that start before a set: those that it names, and the global ones."""
+        named = {name.casefold() for name in own.after}
+        return tuple(one for one in self.sets if one.name.casefold() in named or (one.is_global and not own.is_global))
+
+
+class ResiliencyLevel(enum.Enum):
+    """When a silent node is isolated rather than considered down."""
+
+    SPECIAL_HEARTBEAT = "isolate on special heartbeat"
+    """Only if the cause is known: its Cluster service has crashed, or some nodes still communicate with it.
+
+    A node that none of the others can reach is considered down.
+    """
+    ALWAYS = "always isolate"
+
+
+_LEVEL_NUMBERS = {ResiliencyLevel.SPECIAL_HEARTBEAT: 1, ResiliencyLevel.ALWAYS: 2}
+
+
+class ResiliencySettings(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """`ResiliencyLevel`, `ResiliencyDefaultPeriod`, `QuarantineThreshold` and `QuarantineDuration` of the cluster."""
+
+    level: ResiliencyLevel = ResiliencyLevel.ALWAYS
+    default_period_seconds: float = 240.0
+    """0: VMs start elsewhere as soon as the heartbeats have run out."""
+    quarantine_threshold: int = 3
+    """A node is quarantined once the others have lost it this many times within an hour, isolated or not."""
+    quarantine_seconds: float = 7200.0
+
+    @property
+    def level_number(self) -> int:
+        """Return the level as its number in PowerShell."""
+        return _LEVEL_NUMBERS[self.level]
+
+
+def ends_by_itself(quarantined_until_ns: int) -> bool:
+    """Return whether a quarantine has an end, rather than lasting until it is cleared."""
+    return quarantined_until_ns < nanoseconds(UNTIL_CLEARED_SECONDS)
+
+
+def isolation_seconds(
+    profile: Profile, settings: ResiliencySettings, own_seconds: float = 0.0, *, cause_is_known: bool = False
+) -> float:
+    """Return how long a VM stays with a silent node before it starts elsewhere; 0: not at all.
+
+    `own_seconds` is the VM's own period (`ResiliencyPeriod`); 0: the cluster's.
+    """
+    if not profile.failures.isolates or not (cause_is_known or settings.level is ResiliencyLevel.ALWAYS):
+        return 0.0
+    return own_seconds or settings.default_period_seconds
+
+
+def isolation_end_ns(profile: Profile, since_ns: int, seconds: float) -> int:
+    """Return when VMs restart elsewhere if they stay for `seconds` on a node that was isolated at `since_ns`."""
+    return since_ns + (nanoseconds(seconds + profile.failures.regroup_seconds) if seconds else 0)

@@ -1,0 +1,148 @@
+"""The snapshots (checkpoints) of a VM as a tree, each with frozen disks, settings and sometimes memory.
+
+Taking a snapshot freezes the file of every disk, and the VM continues in a differencing disk based on it. Each snapshot
+therefore has its own files, whose parents belong to the previous snapshot, and the tree of snapshots is the tree of
+files. A deleted snapshot disappears from the tree immediately. Its files stay while others depend on them
+(`is_deleted`), and are merged once only one does.
+"""
+
+from __future__ import annotations
+
+import enum
+
+import msgspec
+
+from hvgui.cluster.records.storage import VirtualDisk
+from hvgui.cluster.records.vm_settings import AS_INSTALLED, NO_CLAIMS, Guest, GuestMemory, NetworkAdapter, Scheduling
+
+
+class TakenOf(enum.Enum):
+    """The state of the VM when a snapshot was taken."""
+
+    RUNNING = "running"
+    SAVED = "saved"
+    OFF = "off"
+
+
+class HeldSettings(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """The VM's settings in a snapshot, besides processors and memory."""
+
+    adapters: tuple[NetworkAdapter, ...] = ()
+    guest: Guest = AS_INSTALLED
+    scheduling: Scheduling = NO_CLAIMS
+    notes: str = ""
+    scsi_controllers: int = 1
+    booted_vendor: str = ""
+    """The vendor of the processor that a guest with saved memory has seen."""
+
+
+class Snapshot(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """One snapshot. `disks` are those of its time. Their files don't change anymore."""
+
+    id: int
+    """Counted from 1 in each VM, never used again."""
+    name: str
+    taken_ns: int
+    """The lab's clock."""
+    disks: tuple[VirtualDisk, ...]
+    vcpus: int
+    memory: GuestMemory
+    parent: int = 0
+    """The snapshot before it; 0: none."""
+    memory_bytes: int = 0
+    """The saved memory of a VM that was running or saved. 0 if it was off."""
+    seen_features: tuple[str, ...] = ()
+    processor_compatibility: bool = False
+    is_deleted: bool = False
+    """Whether it is gone from the tree. Its files are waiting to be merged, or other files depend on them."""
+    held: HeldSettings | None = None
+    """None in labs of older versions, where applying the snapshot leaves these settings unchanged."""
+    taken_of: TakenOf | None = None
+    """None in labs of older versions: see `state_of`."""
+    is_put_off: bool = False
+    """Whether its merge was canceled. It then starts on request, or the next time its VM stops."""
+    is_short: bool = False
+    """Whether its merge is waiting for space and that has been reported."""
+
+    @property
+    def state_of(self) -> TakenOf:
+        """Return the VM's state when the snapshot was taken. Older snapshots with memory were taken of a running VM."""
+        if self.taken_of is not None:
+            return self.taken_of
+        return TakenOf.RUNNING if self.memory_bytes else TakenOf.OFF
+
+
+Tree = tuple[Snapshot, ...]
+"""All snapshots of a VM, oldest first."""
+
+
+def by_id(tree: Tree) -> dict[int, Snapshot]:
+    """Return the snapshots by ID."""
+    return {one.id: one for one in tree}
+
+
+def children(tree: Tree, snapshot: int) -> tuple[Snapshot, ...]:
+    """Return the snapshots whose files directly depend on this one."""
+    return tuple(one for one in tree if one.parent == snapshot)
+
+
+def descendants(tree: Tree, snapshot: int) -> tuple[Snapshot, ...]:
+    """Return all snapshots that depend on this one, the nearest first."""
+    found = list(children(tree, snapshot))
+    for one in found:
+        found.extend(children(tree, one.id))
+    return tuple(found)
+
+
+def shown(tree: Tree) -> Tree:
+    """Return the snapshots that people see, without deleted ones."""
+    return tuple(one for one in tree if not one.is_deleted)
+
+
+def shown_parent(tree: Tree, snapshot: int) -> int:
+    """Return the ID of the nearest earlier snapshot that isn't deleted. 0: none."""
+    known = by_id(tree)
+    while snapshot and known[snapshot].is_deleted:
+        snapshot = known[snapshot].parent
+    return snapshot
+
+
+def mergeable(tree: Tree, current: int) -> Snapshot | None:
+    """Return the oldest deleted snapshot whose files can be merged, because only one other depends on them."""
+    for one in tree:
+        if one.is_deleted and is_single(tree, current, one.id):
+            return one
+    return None
+
+
+def is_single(tree: Tree, current: int, snapshot: int) -> bool:
+    """Return whether only one other snapshot, or the current state, depends on a snapshot's files."""
+    return len(children(tree, snapshot)) + (current == snapshot) == 1
+
+
+def deleted(tree: Tree) -> Tree:
+    """Return the deleted snapshots whose files haven't been merged yet."""
+    return tuple(one for one in tree if one.is_deleted)
+
+
+def taken_up_again(tree: Tree) -> Tree:
+    """Return the snapshots with canceled merges planned again."""
+    if not any(one.is_put_off for one in tree):
+        return tree
+    return tuple(msgspec.structs.replace(one, is_put_off=False) if one.is_put_off else one for one in tree)
+
+
+def disks_above(tree: Tree, snapshot: int, now: tuple[VirtualDisk, ...]) -> tuple[VirtualDisk, ...]:
+    """Return the disks that directly depend on those of a snapshot."""
+    above = children(tree, snapshot)
+    return above[0].disks if above else now
+
+
+def file_bytes(snapshot: Snapshot) -> int:
+    """Return the size of a snapshot's files and memory."""
+    return snapshot.memory_bytes + sum(disk.file_bytes for disk in snapshot.disks)
+
+
+def files(tree: Tree, now: tuple[VirtualDisk, ...]) -> dict[str, VirtualDisk]:
+    """Return every disk file of a VM by path, including those of its snapshots."""
+    return {disk.path: disk for disk in (*(one for held in tree for one in held.disks), *now)}

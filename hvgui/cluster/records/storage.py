@@ -1,0 +1,342 @@
+"""Storage: SANs, LUNs, Cluster Shared Volumes, virtual disks with their partitions, and differencing disks.
+
+The contents travel with the disk. If it is removed from a running VM and attached again, the guest finds its
+partitions, restores their drive letters, and doesn't treat the disk as foreign.
+
+A differencing disk holds whole blocks, so the first write into a block allocates all of it. A guest overwrites old data
+only in the hot part, which is the same in every file of a chain. If two files hold u and l bytes of a hot part of H
+bytes, u l / H bytes are expected to overlap, and a merge frees those. New data, which makes a disk grow permanently,
+overlaps nothing.
+"""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Mapping
+
+import msgspec
+from msgspec.structs import replace
+
+from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VolumeId, WordedState
+from hvgui.cluster.values.units import GIB, MIB, TIB
+
+DiskKey = tuple[NodeId | None, str]
+"""Uniquely identifies a disk's file: the node whose local disk has it (None: shared) and its path in lowercase."""
+
+POOL_NOT_SIMULATED = (
+    "This cluster uses Storage Spaces Direct, which hvgui simulates as a SAN. It doesn't check whether volumes stay "
+    "online without a node, or how long repairs take."
+)
+"""The note that every verdict on such a cluster includes."""
+
+LETTERS = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
+"""The drive letters for volumes. A and B are only used on request, and Disk Management offers them last."""
+MBR_MOST_BYTES = 2 * TIB
+"""An MBR names sectors with 32 bits: 2^32 x 512 bytes."""
+MBR_MOST_PARTITIONS = 4
+GPT_MOST_PARTITIONS = 128
+GPT_RESERVED_BYTES = 128 * MIB
+"""The Microsoft Reserved partition that Windows makes on a GPT disk above 16 GiB (32 MiB on a smaller one)."""
+METADATA_BYTES = 64 * MIB
+"""Roughly what a quick NTFS format writes: its file table and log."""
+MIN_VOLUME_BYTES = 8 * MIB
+
+BLOCK_BYTES = 2 * MIB
+"""Block of a dynamic or differencing VHD: the default of its specification."""
+HOT_SHARE = 0.2
+"""The share of a disk's data that its guest rewrites repeatedly. This is our own estimate."""
+
+
+class DiskKind(enum.Enum):
+    """The type of a virtual disk."""
+
+    FIXED = "fixed"
+    DYNAMIC = "dynamic"
+    DIFFERENCING = "differencing"
+    PHYSICAL = "pass-through"
+
+
+class Controller(enum.Enum):
+    """The type of a disk controller. Disks on SCSI can be changed while the VM is running."""
+
+    IDE = "IDE"
+    SCSI = "SCSI"
+
+
+Slot = tuple[Controller, int, int]
+"""A location on a VM's controllers: controller kind, controller number, location."""
+
+
+class VirtualDisk(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """A disk of a VM. Its file is on a Cluster Shared Volume, a dedicated LUN or a node's own disk."""
+
+    name: str
+    size_bytes: int
+    kind: DiskKind = DiskKind.DYNAMIC
+    file_bytes: int = 0
+    path: str = ""
+    controller: Controller = Controller.IDE
+    controller_number: int = 0
+    controller_location: int = 0
+    volume: VolumeId | None = None
+    lun: LunId | None = None
+    local_node: NodeId | None = None
+    """Set if the file is on a node's local disk, so that no other node can run the VM."""
+    contents: DiskContents | None = None
+    """What the guest has written to it.
+
+    None: the contents aren't recorded, and `guests` says what a guest would show.
+    """
+    parent: str = ""
+    """Path of the disk that a differencing disk builds on."""
+    origin: str = ""
+    """The mark of the disk that this one's data was copied from; empty: its own. See `content_mark`."""
+    rewritten_bytes: int = 0
+    """The part of a differencing disk's file that overwrites data of its parents: see `differencing`."""
+    shared: bool = False
+    """Other VMs may have the same file attached: see `shared_disks`."""
+    away: bool = False
+    """A shared disk that is detached from its running VM because its storage was lost."""
+
+    @property
+    def key(self) -> DiskKey:
+        """See DiskKey. A pass-through disk has no file; its LUN stands for it."""
+        if self.kind is DiskKind.PHYSICAL and not self.path and self.lun is not None:
+            return (None, f"lun:{self.lun}")
+        return (self.local_node, self.path.lower())
+
+    @property
+    def slot(self) -> Slot:
+        """Return the controller location of the disk."""
+        return (self.controller, self.controller_number, self.controller_location)
+
+
+def content_mark(disk: VirtualDisk, guid: str) -> str:
+    """Return what identifies the data on a disk. Copies have the same as their original. `guid` is the ID of its VM."""
+    return disk.origin or f"{guid.lower()} {disk.path.lower()}"
+
+
+class DetachedDisk(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """A virtual disk file that isn't attached to any VM: a removed disk, a prepared one, or the parent of others.
+
+    Its controller fields mean nothing.
+    """
+
+    disk: VirtualDisk
+    last_vm: str = ""
+    """The name of the VM that had it last."""
+
+    @property
+    def key(self) -> DiskKey:
+        """See DiskKey."""
+        return self.disk.key
+
+
+class San(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """A storage system with iSCSI or Fibre Channel. All nodes with a path to it share it."""
+
+    id: SanId
+    name: str
+    bytes_per_second: float
+    iops: float = 20_000.0
+    latency_seconds: float = 0.0005
+    up: bool = True
+    persistent_reservations: bool = True
+    """Whether its LUNs take SCSI-3 persistent reservations, by which a cluster keeps a disk for its owner."""
+    network: NetworkId | None = None
+    """The cluster's network that iSCSI shares with everything else on it. None: the SAN has a network of its own."""
+    site: str = ""
+    """The site that it fails with.
+
+    Empty: it is outside of all sites or mirrored between them, and survives the loss of any site.
+    """
+    rack: str = ""
+    """The rack within its site."""
+    is_pool: bool = False
+    """It stands for Storage Spaces Direct, which isn't simulated: see `POOL_NOT_SIMULATED`."""
+
+    @property
+    def place(self) -> str:
+        """Its site and rack by name, with a comma between them."""
+        return ", ".join(filter(None, (self.site, self.rack)))
+
+
+class LunUse(enum.Enum):
+    """What a LUN is used for."""
+
+    AVAILABLE = "available storage"
+    VM = "virtual machine storage"
+    SHARED_VOLUME = "cluster shared volume"
+    WITNESS = "disk witness in quorum"
+
+
+class Lun(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """A LUN of a SAN. Without a Cluster Shared Volume on it, one node owns it at a time."""
+
+    id: LunId
+    name: str
+    san: SanId
+    size_bytes: int
+    use: LunUse = LunUse.AVAILABLE
+    owner: NodeId | None = None
+    paths: tuple[NodeId, ...] | None = None
+    """Nodes that it is presented to; None: all."""
+    up: bool = True
+    """False: the LUN has failed, and can't be read or written."""
+    contents: DiskContents | None = None
+    """What a guest has written onto it while it was that guest's pass-through disk; see VirtualDisk.contents."""
+    moving_to: NodeId | None = None
+    """The node that its ownership is moving to. It can't be read or written in the meantime."""
+
+
+class StoragePath(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """The connection of a node to a SAN. Without a record, it is up and has the speed of the SAN."""
+
+    node: NodeId
+    san: SanId
+    bytes_per_second: float
+    up: bool = True
+
+    @property
+    def key(self) -> tuple[NodeId, SanId]:
+        """Return the node and the SAN of the path."""
+        return (self.node, self.san)
+
+
+class VolumeState(WordedState):
+    """How nodes access a Cluster Shared Volume."""
+
+    DIRECT = "direct"
+    REDIRECTED = "redirected"
+    MAINTENANCE = "maintenance"
+    OFFLINE = "offline"
+
+
+class Volume(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    r"""A Cluster Shared Volume, `C:\ClusterStorage\<name>` on every node, or an SMB 3 share with VMs."""
+
+    id: VolumeId
+    name: str
+    lun: LunId
+    coordinator: NodeId
+    size_bytes: int
+    used_bytes: int = 0
+    state: VolumeState = VolumeState.DIRECT
+    """The configured state. `storage_access` says how a node can access the volume at the moment."""
+    moving_to: NodeId | None = None
+    """The node that its coordinator is moving to. Its I/O waits in the meantime."""
+    going: VolumeState | None = None
+    """The state that it is changing to, MAINTENANCE or OFFLINE, once every VM that uses it is saved."""
+    share: str = ""
+    """Path of an SMB 3 share, `\\\\server\\share`. Every node with power reaches it by itself, a
+    member of the cluster or not, so its coordinator means nothing. Empty: it is a Cluster Shared Volume."""
+
+    @property
+    def path(self) -> str:
+        """Return the path of the volume, which is the same on every node."""
+        return self.share or f"C:\\ClusterStorage\\{self.name}"
+
+
+class PartitionStyle(enum.Enum):
+    """The type of a partition table."""
+
+    MBR = "MBR"
+    GPT = "GPT"
+
+
+class Partition(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """One partition of a disk. A disk has them in the order of their positions."""
+
+    size_bytes: int
+    file_system: str = ""
+    """`NTFS`, `FAT32` ...; empty: RAW, not formatted yet."""
+    label: str = ""
+    letter: str = ""
+    """`E`, without the colon; empty: none."""
+    mount_path: str = ""
+    """An empty NTFS folder of another volume of the guest, such as `C:\\Data\\Logs`; empty: none."""
+    used_bytes: int = 0
+    boot: bool = False
+    """Whether the guest runs from it. If so, it can't be deleted or lose its letter."""
+
+
+class DiskContents(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """The partition table and partitions of a disk. Without a style, the disk isn't initialized."""
+
+    style: PartitionStyle | None = None
+    partitions: tuple[Partition, ...] = ()
+    online: bool = True
+    """False: taken offline within the guest; its volumes are not there."""
+
+    @property
+    def is_usable(self) -> bool:
+        """Return whether the guest can store files on the disk: it is online and has a formatted volume."""
+        return self.online and any(part.file_system for part in self.partitions)
+
+    def unallocated_bytes(self, size_bytes: int) -> int:
+        """Return how much of the disk is free for another partition. 0 if it isn't initialized."""
+        if self.style is None:
+            return 0
+        return max(0, self.most_bytes(size_bytes) - sum(one.size_bytes for one in self.partitions))
+
+    def most_bytes(self, size_bytes: int) -> int:
+        """Return how much partitions can use of a disk: all except the partition table. MBR disks are limited to 2
+        TB."""
+        if self.style is PartitionStyle.MBR:
+            return min(size_bytes, MBR_MOST_BYTES) - MIB
+        reserved = GPT_RESERVED_BYTES if size_bytes > 16 * GIB else 32 * MIB
+        return max(0, size_bytes - reserved - MIB)
+
+
+def metadata_bytes(volume_bytes: int) -> int:
+    """Return what a quick format writes on a volume of this size."""
+    return min(METADATA_BYTES, volume_bytes // 50)
+
+
+def with_one_volume(size_bytes: int, letter: str) -> DiskContents:
+    """Return a disk that is initialized and has one empty NTFS volume. It gets GPT if it is too large for MBR."""
+    empty = DiskContents(PartitionStyle.MBR if size_bytes <= MBR_MOST_BYTES else PartitionStyle.GPT)
+    room = empty.most_bytes(size_bytes)
+    return DiskContents(empty.style, (Partition(room, "NTFS", "New Volume", letter, used_bytes=metadata_bytes(room)),))
+
+
+NEW_DISK = DiskContents()
+"""A brand-new disk that isn't initialized."""
+
+
+def base_disk(files: Mapping[str, VirtualDisk], disk: VirtualDisk) -> VirtualDisk:
+    """Return the first file of a chain of differencing disks that is in `files`."""
+    seen = {disk.path}
+    while disk.parent in files and disk.parent not in seen:
+        disk = files[disk.parent]
+        seen.add(disk.path)
+    return disk
+
+
+def hot_bytes(first: VirtualDisk) -> float:
+    """Return the size of the frequently written data in the chain that begins with this file. If its parent is unknown,
+    the file's own size decides."""
+    data = first.size_bytes if first.kind is DiskKind.DIFFERENCING else min(first.file_bytes, first.size_bytes)
+    return HOT_SHARE * data
+
+
+def merged_disk(upper: VirtualDisk, lower: VirtualDisk, hot: float) -> VirtualDisk:
+    """Return two files of a chain merged into the parent. `hot` is the frequently written data of their chain."""
+    new = upper.file_bytes - upper.rewritten_bytes
+    if lower.kind is DiskKind.DIFFERENCING:
+        both = upper.rewritten_bytes * lower.rewritten_bytes / hot if hot > 0.0 else 0.0
+        both = min(both, upper.rewritten_bytes, lower.rewritten_bytes)
+        rewritten = round(upper.rewritten_bytes + lower.rewritten_bytes - both)
+        size = lower.file_bytes - lower.rewritten_bytes + new + rewritten
+    else:
+        rewritten, size = 0, lower.file_bytes + new
+    size = lower.file_bytes if lower.kind is DiskKind.FIXED else min(max(size, lower.file_bytes), lower.size_bytes)
+    return replace(
+        upper,
+        kind=lower.kind,
+        file_bytes=size,
+        path=lower.path,
+        parent=lower.parent,
+        rewritten_bytes=min(rewritten, size),
+        origin=lower.origin,
+    )

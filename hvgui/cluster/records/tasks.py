@@ -1,0 +1,196 @@
+"""Work that takes time: tasks on a VM, such as a migration, and operations on a node, a volume or a LUN.
+
+Examples are a drain, a rolling restart of nodes, or a Cluster service that stops. The request is accepted immediately,
+and its work finishes later. The latest finished operations are kept, so that every observer of the cluster sees their
+results. So is work on a VM that took no time and therefore had no task, such as a revert.
+"""
+
+from __future__ import annotations
+
+import enum
+
+import msgspec
+from msgspec.structs import replace
+
+from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, TaskId, VmId, VolumeId
+
+KEPT = 100
+"""How many finished operations are kept."""
+
+
+class TaskKind(enum.Enum):
+    """The kind of a task. Its value is also the name of the request that starts it."""
+
+    LIVE_MIGRATION = "live-migrate"
+    QUICK_MIGRATION = "quick-migrate"
+    MOVE = "move"
+    START = "start"
+    SHUT_DOWN = "shut-down"
+    SAVE = "save"
+    ADD_DISKS = "add-disks"
+    SNAPSHOT = "take-snapshot"
+    MERGE = "merge-snapshots"
+    IMPORT = "import-vm"
+    CLONE = "clone-vm"
+    CREATE = "new-vm"
+    FAILOVER = "failover"
+    """Started by the cluster itself, never by a request."""
+    APPLY_SNAPSHOT = "apply-snapshot"
+    STORAGE_MIGRATION = "move-storage"
+
+    @property
+    def is_migration(self) -> bool:
+        """Return whether the task moves the VM to another owner."""
+        return self in (TaskKind.LIVE_MIGRATION, TaskKind.QUICK_MIGRATION, TaskKind.MOVE)
+
+
+class TaskState(enum.Enum):
+    """Whether a task is waiting or running, or how it finished."""
+
+    QUEUED = "queued"
+    RUNNING = "running"
+    SUCCEEDED = "succeeded"
+    FAILED = "failed"
+    CANCELLED = "cancelled"
+
+    @property
+    def has_ended(self) -> bool:
+        """Return whether the task has finished."""
+        return self not in (TaskState.QUEUED, TaskState.RUNNING)
+
+
+class Phase(enum.Enum):
+    """The step that a task is at."""
+
+    QUEUED = "waiting in the queue"
+    SETUP = "setting up"
+    COPYING = "copying memory"
+    BLACKOUT = "blackout"
+    ARP = "updating the switches"
+    SAVING = "saving state"
+    MOVING_OWNERSHIP = "moving ownership"
+    READING = "reading saved state"
+    SHUTTING_DOWN = "shutting down"
+    STARTING = "starting"
+    CREATING_DISKS = "creating disks"
+    FORMATTING = "formatting disks"
+    WAITING_FOR_LUN = "waiting for the others on its LUN"
+    WAITING_FOR_MEMORY = "waiting for others to give memory"
+    WAITING_TO_START = "waiting for other starts"
+    MERGING = "merging snapshots"
+    COPYING_FILES = "copying files"
+    ENDED = "ended"
+
+
+class MemoryPass(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """One pass of a live migration, in which it copies the memory that has changed since the last one."""
+
+    number: int
+    started_ns: int
+    ended_ns: int
+    sent_bytes: int
+    rest_bytes: int
+    """Dirty bytes known at its end: what the next pass, or the blackout, has to send."""
+    memory_bytes: int = 0
+    """The guest's memory that it had to copy. `sent_bytes` is less if pages are compressed or skipped. 0: unknown."""
+    threshold_bytes: int = 0
+    """If `rest_bytes` is below this, the VM is paused after the pass. 0: unknown."""
+
+
+class MigrationResult(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """The measurements of a migration, such as its duration and how long the VM was paused."""
+
+    duration_seconds: float
+    passes: int
+    blackout_seconds: float
+    sent_bytes: int
+    converged: bool
+    """False: the passes were stopped by force and the blackout had to send what was left."""
+    streams_stalled: int = 0
+    stall_seconds: float = 0.0
+    connections_lost: int = 0
+    memory_passes: tuple[MemoryPass, ...] = ()
+    zero_bytes: int = 0
+    """Memory that the first pass skipped because it contained only zeros."""
+    compressed: bool = False
+
+
+class Task(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """One task. `message` describes its progress, or why it finished as it did."""
+
+    id: TaskId
+    kind: TaskKind
+    vm: VmId
+    source: NodeId
+    target: NodeId
+    """The node that the VM will be on. For tasks other than migrations, this is the source."""
+    state: TaskState
+    phase: Phase
+    asked_ns: int
+    started_ns: int | None = None
+    ended_ns: int | None = None
+    network: NetworkId | None = None
+    reserved_bytes: int = 0
+    """Memory held for the VM on the target until it runs there."""
+    pass_number: int = 0
+    message: str = ""
+    result: MigrationResult | None = None
+
+    @property
+    def can_cancel(self) -> bool:
+        """Return whether the task can be canceled. A live migration can be until the VM is paused for the
+        switchover."""
+        cancellable = (Phase.QUEUED, Phase.SETUP, Phase.COPYING, Phase.CREATING_DISKS, Phase.COPYING_FILES)
+        if self.phase is Phase.FORMATTING:
+            return True
+        of_snapshots = (TaskKind.SNAPSHOT, TaskKind.APPLY_SNAPSHOT, TaskKind.MERGE)
+        return not self.state.has_ended and (self.phase in cancellable or self.kind in of_snapshots)
+
+
+class EndedTask(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """A finished task with the name that its VM had then."""
+
+    task: Task
+    vm_name: str = ""
+
+
+class Operation(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """One operation. `subject` is the name of its object, which may not exist anymore."""
+
+    id: TaskId
+    """Operations and tasks share one sequence of IDs."""
+    request: str
+    """The name of the request that began it: `drain-node`."""
+    subject: str
+    asked_ns: int
+    node: NodeId | None = None
+    volume: VolumeId | None = None
+    lun: LunId | None = None
+    vm: VmId | None = None
+    to: NodeId | None = None
+    """The node that is to own the volume or LUN."""
+    snapshot: int = 0
+    state: TaskState = TaskState.RUNNING
+    ended_ns: int | None = None
+    message: str = ""
+    """How it ended, in whole sentences."""
+
+
+class Operations(msgspec.Struct, frozen=True, omit_defaults=True):
+    """The cluster's operations, oldest first."""
+
+    running: tuple[Operation, ...] = ()
+    ended: tuple[Operation, ...] = ()
+
+    def found(self, operation: TaskId) -> Operation | None:
+        """Return the operation with this number. None: there is none, or it finished long ago."""
+        return next((one for one in (*self.running, *self.ended) if one.id == operation), None)
+
+    def begun(self, operation: Operation) -> Operations:
+        """Return the operations with a new one."""
+        return replace(self, running=(*self.running, operation))
+
+    def with_end(self, operation: Operation) -> Operations:
+        """Return the operations with one of them finished."""
+        running = tuple(one for one in self.running if one.id != operation.id)
+        return Operations(running, (*self.ended, operation)[-KEPT:])

@@ -1,0 +1,351 @@
+"""The parts of a VM: adapters, memory, devices, integration services, automatic actions, load and clients."""
+
+from __future__ import annotations
+
+import enum
+
+import msgspec
+
+from hvgui.cluster.values.ids import NetworkId, NodeId
+
+
+class NetworkAdapter(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """A VM's network adapter. `network` is the cluster network that its virtual switch is connected to. None: none."""
+
+    name: str
+    mac: str
+    network: NetworkId | None
+    legacy: bool = False
+    switch: str | None = ""
+    """The name of its virtual switch. Empty: the switch named after its network. None: disconnected."""
+    vlan: int = 0
+    """The VLAN that it is in; 0: untagged."""
+    protected: bool = True
+    """Protected network: from 2012 R2 on, the cluster moves the VM away from a node on which its network is down."""
+    static_mac: bool = False
+    """False: the address is dynamic, and the VM gets a new one when it next starts on another node."""
+
+
+class Guest(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """The guest operating system, and whether its integration components are installed."""
+
+    system: str = "Windows Server 2008 R2"
+    integration_components: bool = True
+    components_at_restart: bool = False
+    """The integration components have been installed and work from the guest's next start on."""
+    identity: str = ""
+    """The id of the VM whose installation this is a copy of; empty: its own. See `vms`."""
+    computer_name: str = ""
+    """The guest's computer name. Empty: the same as the VM's name."""
+    is_domain_controller: bool = False
+
+
+class Scheduling(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """The VM's share of its node's processors: weight, reserve and limit, as in Hyper-V Manager."""
+
+    weight: int = 100
+    """Relative weight (1..10,000), which decides the shares when demand exceeds capacity."""
+    reserve_percent: int = 0
+    """The guaranteed share of its virtual processors (0..100)."""
+    limit_percent: int = 100
+    """The maximum share of its virtual processors (1..100)."""
+
+
+class DvdImage(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """An ISO file in a VM's DVD drive."""
+
+    path: str
+    node: NodeId | None = None
+    """The node on whose own disk the file is; None: every node can access it."""
+
+    @property
+    def file_name(self) -> str:
+        """Return the file name without folders."""
+        return self.path.rpartition("\\")[2]
+
+
+class StartDevice(enum.Enum):
+    """The devices that a VM can start from."""
+
+    DVD = "DVD drive"
+    HARD_DISK = "hard disk"
+    NETWORK = "network adapter"
+    FLOPPY = "floppy disk"
+
+
+def start_order_of(generation: int, order: tuple[StartDevice, ...]) -> tuple[StartDevice, ...]:
+    """Return the start order of a VM. Without one of its own, it's the default."""
+    if order:
+        return order
+    if generation == 2:
+        return StartDevice.HARD_DISK, StartDevice.DVD, StartDevice.NETWORK
+    return StartDevice.DVD, StartDevice.HARD_DISK, StartDevice.NETWORK, StartDevice.FLOPPY
+
+
+class IntegrationService(enum.Enum):
+    """The integration services, with their names in PowerShell."""
+
+    SHUTDOWN = "Shutdown"
+    TIME = "Time Synchronization"
+    KEY_EXCHANGE = "Key-Value Pair Exchange"
+    HEARTBEAT = "Heartbeat"
+    BACKUP = "VSS"
+
+    @property
+    def guid(self) -> str:
+        """Return the end of the service's `Id`. Unlike its name, it is the same in every language of Windows."""
+        return _SERVICE_GUIDS[self]
+
+
+_SERVICE_GUIDS = {
+    IntegrationService.SHUTDOWN: "9F8233AC-BE49-4C79-8EE3-E7E1985B2077",
+    IntegrationService.TIME: "2497F4DE-E9FA-4204-80E4-4B75C46419C0",
+    IntegrationService.KEY_EXCHANGE: "2A34B1C2-FD73-4043-8A5B-DD2159BC743F",
+    IntegrationService.HEARTBEAT: "84EAAE65-2F2E-45F5-9BB5-0E857DC8EB47",
+    IntegrationService.BACKUP: "5CED1297-4598-4915-A5FC-AD21BB4D02A4",
+}
+
+
+class StartAction(enum.Enum):
+    """What happens to a VM when its node starts."""
+
+    NOTHING = "nothing"
+    IF_RUNNING = "start if running"
+    ALWAYS = "start"
+
+
+class StopAction(enum.Enum):
+    """What happens to a running VM when its node shuts down."""
+
+    SAVE = "save"
+    TURN_OFF = "turn off"
+    SHUT_DOWN = "shut down"
+
+
+class MoveType(enum.Enum):
+    """How the cluster moves a VM by itself, as in a drain (`DefaultMoveType`)."""
+
+    LIVE = "live"
+    """By live migration, unless its priority is below the cluster's threshold."""
+    QUICK = "quick"
+
+
+class AutomaticActions(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """What a node does with its own VMs. For clustered VMs the cluster decides instead, and the stop action only
+    says whether they have a memory file."""
+
+    start: StartAction = StartAction.IF_RUNNING
+    delay_seconds: float = 0.0
+    """How long the node waits after its own start before it starts the VM."""
+    stop: StopAction = StopAction.SAVE
+
+
+AS_INSTALLED = Guest()
+NO_CLAIMS = Scheduling()
+AS_USUAL = AutomaticActions()
+"""Defaults that VMs and their snapshots share. A file only omits them if they are the identical object."""
+
+
+class CheckpointType(enum.Enum):
+    """What a checkpoint of a running VM contains (`Set-VM -CheckpointType`)."""
+
+    DISABLED = "disabled"
+    PRODUCTION = "production"
+    """Only the disks, which the guest has prepared. Falls back to a standard checkpoint if the guest can't do that."""
+    PRODUCTION_ONLY = "production only"
+    STANDARD = "standard"
+    """Disks and memory, so that the VM continues where it was."""
+
+    @property
+    def is_production(self) -> bool:
+        """Return whether the guest prepares its disks, so that no memory is needed."""
+        return self in (CheckpointType.PRODUCTION, CheckpointType.PRODUCTION_ONLY)
+
+
+class WritePattern(enum.Enum):
+    """Whether a guest writes to the pages of a region in order or randomly."""
+
+    CYCLIC = "cyclic"
+    RANDOM = "random"
+
+
+class MemoryRegion(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """A part of a guest's memory with its own write rate, such as a small working set that changes all the time.
+
+    Regions are laid out consecutively from address 0. The memory after them is never written.
+    """
+
+    name: str
+    size_bytes: int
+    write_bytes_per_second: float = 0.0
+    """Bytes written per second while the guest gets all the processor time of its usual (mean) load."""
+    pattern: WritePattern = WritePattern.RANDOM
+    zero_share: float = 0.0
+    """Share of the region's pages that hold only zeros until they are written (0..1): nearly free to send."""
+
+
+class MemorySettings(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """The memory settings of a VM. If `dynamic` is off, only `startup_bytes` counts."""
+
+    startup_bytes: int
+    minimum_bytes: int = 0
+    """0: as startup (2008 R2 SP1 has no minimum of its own in its dialog)."""
+    maximum_bytes: int = 0
+    """0: as startup."""
+    dynamic: bool = False
+    buffer_percent: int = 20
+    """The extra memory that the guest should have beyond its demand, as a percentage of the demand (5..2000)."""
+    weight: int = 5000
+    """The priority when the host is short of memory (0..10,000). VMs with lower weights release memory first."""
+
+    @property
+    def least_bytes(self) -> int:
+        """Return the least memory that the VM has while it is running."""
+        return (self.minimum_bytes or self.startup_bytes) if self.dynamic else self.startup_bytes
+
+    @property
+    def most_bytes(self) -> int:
+        """Return the most memory that the VM can have."""
+        return (self.maximum_bytes or self.startup_bytes) if self.dynamic else self.startup_bytes
+
+
+class GuestMemory(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """The memory settings of a VM and its regions. Memory without a region doesn't change."""
+
+    settings: MemorySettings
+    regions: tuple[MemoryRegion, ...] = ()
+    cold_zero_share: float = 0.0
+    """Share of zero pages in the memory that no region covers: a freshly booted guest has 0.8 and more."""
+
+
+class DeviceKind(enum.Enum):
+    """Whether a VM has a whole device or a partition of a graphics processor."""
+
+    ASSIGNED = "assigned device"
+    """The VM has exclusive use of it, and can't be live migrated or saved."""
+    PARTITION = "GPU partition"
+    """From 2025 on the VM live-migrates with it."""
+
+
+class HostDevice(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """A device of its node that a VM uses."""
+
+    kind: DeviceKind
+    name: str
+    """Its display name: `NVIDIA A2`."""
+    is_gpu: bool = True
+    """Whether it's a graphics processor, of which the VM needs one on every node."""
+
+
+def first_level_of(kind: DeviceKind, *, is_clustered: bool) -> int:
+    """Return the functional level from which VMs can have such a device: whole ones from 2016 on, but clustered VMs and
+    partitions from 2025 on."""
+    return 12 if is_clustered or kind is DeviceKind.PARTITION else 9
+
+
+class CurveKind(enum.Enum):
+    """The patterns that a load can have."""
+
+    CONSTANT = "constant"
+    DAILY = "daily"
+    BURSTY = "bursty"
+    RAMP = "ramp"
+    RECORDED = "recorded"
+
+
+class LoadCurve(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """One kind of load over time, as a share of the virtual processors or memory, in IOPS or in bytes/s.
+
+    CONSTANT is `level`. DAILY swings around `level` by `swing`, once in `period_seconds`, highest at `peak_seconds`.
+    BURSTY is `level`, and `level + swing` in a random share `burst_share` of the spans of `period_seconds`.
+    RAMP goes from `level` to `level + swing` between `peak_seconds` and `peak_seconds + period_seconds`.
+    RECORDED repeats `recorded`, a value every `period_seconds`. `noise` adds a random part of the level, redrawn every
+    second; the result is never below 0.
+    """
+
+    kind: CurveKind = CurveKind.CONSTANT
+    level: float = 0.0
+    swing: float = 0.0
+    period_seconds: float = 86_400.0
+    peak_seconds: float = 50_400.0
+    burst_share: float = 0.1
+    noise: float = 0.0
+    recorded: tuple[float, ...] = ()
+
+    @property
+    def usual(self) -> float:
+        """Return the average load."""
+        if self.kind is CurveKind.RECORDED and self.recorded:
+            return sum(self.recorded) / len(self.recorded)
+        if self.kind is CurveKind.BURSTY:
+            return self.level + self.swing * self.burst_share
+        return self.level
+
+    @property
+    def busiest(self) -> float:
+        """Return the load in the busiest hour. Bursts count with their average, because many guests never burst at the
+        same time."""
+        if self.kind is CurveKind.RECORDED and self.recorded:
+            return max(self.recorded)
+        if self.kind in (CurveKind.DAILY, CurveKind.RAMP):
+            return self.level + abs(self.swing)
+        return self.usual
+
+    def times(self, ratio: float) -> LoadCurve:
+        """Return the same pattern with all its values multiplied."""
+        recorded = tuple(value * ratio for value in self.recorded)
+        return msgspec.structs.replace(self, level=self.level * ratio, swing=self.swing * ratio, recorded=recorded)
+
+
+class Load(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """The load that a guest puts on its node: processors, memory, disk and network."""
+
+    cpu: LoadCurve = LoadCurve(level=0.1)
+    """Share of the VM's virtual processors, 0..1."""
+    memory: LoadCurve = LoadCurve(level=0.6)
+    """Demand as a share of the VM's startup memory."""
+    disk_iops: LoadCurve = LoadCurve()
+    network_bytes_per_second: LoadCurve = LoadCurve()
+    cpu_at_write_rates: float | None = None
+    """The processor share at which the memory regions' write rates apply, if that isn't the mean of `cpu`.
+
+    A busier guest writes more.
+    """
+
+    disk_bytes_per_io: float = 8_192.0
+    disk_read_share: float = 0.7
+    """The share of reads in the disk's operations."""
+    disk_growth_bytes_per_second: LoadCurve = LoadCurve()
+    """The rate at which new data is written. Dynamic and differencing disks grow by it."""
+
+    @property
+    def usual_cpu(self) -> float:
+        """Return the usual processor load. The write rates of memory regions are given for it."""
+        return self.cpu.usual if self.cpu_at_write_rates is None else self.cpu_at_write_rates
+
+    def in_place_of(self, before: Load) -> Load:
+        """Return this load for a guest that had another one before.
+
+        The write rates of its memory still refer to the previous usual load.
+        """
+        if self.cpu_at_write_rates is not None or before.usual_cpu <= 0.0:
+            return self
+        return msgspec.structs.replace(self, cpu_at_write_rates=before.usual_cpu)
+
+
+class VideoStream(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """A video that a client plays from the VM. It stalls when its buffer is empty."""
+
+    bytes_per_second: float = 750_000.0
+    """What the player consumes (6 Mbit/s by default)."""
+    buffer_seconds: float = 2.0
+    """How much of the video the player buffers, in seconds."""
+
+
+class Clients(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """The TCP connections to a VM, and an optional video stream."""
+
+    connections: int = 0
+    guest_cluster: bool = False
+    """Whether it is a member of a guest cluster, whose heartbeat times out long before TCP does."""
+    video: VideoStream | None = None

@@ -1,0 +1,334 @@
+"""Virtual machines: their state, owner and failover policy, their guest's identity, and their memory file.
+
+A copy of a VM has the same name and SID as its original until its guest is generalized (sysprep) and runs setup again.
+Two guests with the same identity conflict if they run in the same network.
+
+A running VM reserves it so that it can be saved at any time: up to 2008 R2 always, from 2012 on only if its automatic
+stop action is Save. A saved VM has its memory in it. A volume's `used_bytes` and `Cluster.lun_used_bytes` include
+these files. A node's own disk has no size in hvgui, so there is always room on it.
+"""
+
+from __future__ import annotations
+
+import enum
+import hashlib
+import re
+from collections import Counter
+from collections.abc import Iterable
+
+import msgspec
+
+from hvgui.cluster.records.snapshots import Snapshot
+from hvgui.cluster.records.storage import Controller, DiskKind, VirtualDisk
+from hvgui.cluster.records.vm_settings import (
+    AS_INSTALLED,
+    AS_USUAL,
+    NO_CLAIMS,
+    AutomaticActions,
+    CheckpointType,
+    Clients,
+    DvdImage,
+    Guest,
+    GuestMemory,
+    HostDevice,
+    IntegrationService,
+    Load,
+    MoveType,
+    NetworkAdapter,
+    Scheduling,
+    StartDevice,
+    StopAction,
+)
+from hvgui.cluster.releases.profiles import Profile
+from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, TaskId, VmId, VolumeId, WordedState
+
+LONGEST_COMPUTER_NAME = 15
+"""The maximum length of a NetBIOS name."""
+_COMPUTER_NAME = re.compile(r"[A-Za-z0-9](?:[A-Za-z0-9-]{0,13}[A-Za-z0-9])?")
+
+
+class VmState(WordedState):
+    """The state of a VM, as Hyper-V Manager shows it."""
+
+    OFF = "off"
+    STARTING = "starting"
+    RUNNING = "running"
+    PAUSED = "paused"
+    SAVING = "saving"
+    SAVED = "saved"
+    RESTORING = "restoring"
+    STOPPING = "stopping"
+    PAUSED_CRITICAL = "paused-critical"
+    """Paused by the host because its disks can't be written: a volume is full, or storage is inaccessible.
+
+    It keeps its memory and resumes automatically once that is fixed.
+    """
+    CRITICAL = "critical"
+    """Failed: its node or its storage has failed, and it hasn't been restarted yet."""
+
+    @property
+    def holds_memory(self) -> bool:
+        """Return whether a VM in this state uses memory of its node."""
+        return self._value_ not in ("off", "saved", "critical")  # by value, which is quicker: it's asked very often
+
+
+class Priority(enum.IntEnum):
+    """The priority of a VM. VMs with a higher one start first after a failure."""
+
+    NO_AUTO_START = 0
+    LOW = 1000
+    MEDIUM = 2000
+    HIGH = 3000
+
+
+class Failback(enum.Enum):
+    """Whether a VM returns to a preferred owner that is up again."""
+
+    PREVENT = "prevent"
+    IMMEDIATELY = "immediately"
+    BETWEEN_HOURS = "between hours"
+
+
+class FailoverPolicy(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """What the cluster does after a failure of the VM, as on the Failover tab of its properties."""
+
+    most_failures: int | None = None
+    """Failovers in the period, after which the VM is left failed; None: one less than there are nodes."""
+    period_hours: float = 6.0
+    failback: Failback = Failback.PREVENT
+    from_hour: int = 0
+    """The hours of the lab's day in which it fails back, with `BETWEEN_HOURS`.
+
+    If the start is later than the end, the window spans midnight.
+    """
+    to_hour: int = 0
+
+
+class VirtualMachine(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """A virtual machine. Records never change: `msgspec.structs.replace` makes a new one."""
+
+    id: VmId
+    name: str
+    guid: str
+    owner: NodeId
+    """The node that it runs on, or would run on."""
+    state: VmState
+    vcpus: int
+    memory: GuestMemory
+    assigned_bytes: int = 0
+    """Memory that the VM occupies on its owner now; 0 while it holds none."""
+    load: Load = Load()
+    disks: tuple[VirtualDisk, ...] = ()
+    adapters: tuple[NetworkAdapter, ...] = ()
+    guest: Guest = AS_INSTALLED
+    clients: Clients = Clients()
+    processor_compatibility: bool = False
+    seen_features: tuple[str, ...] = ()
+    """Processor features that the guest has seen since its last start; a target must offer them all."""
+    booted_vendor: str = ""
+    preferred_owners: tuple[NodeId, ...] = ()
+    possible_owners: tuple[NodeId, ...] | None = None
+    """None: every node."""
+    priority: Priority = Priority.MEDIUM
+    migration_networks: tuple[NetworkId, ...] = ()
+    """Order of networks for live migration; empty: the cluster's own order."""
+    highly_available: bool = True
+    task: TaskId | None = None
+    """The task that has locked the VM (a migration, a start, a save), or None."""
+    generation: int = 1
+    notes: str = ""
+    tags: tuple[str, ...] = ()
+    scsi_controllers: int = 1
+    """The number of SCSI controllers on record.
+
+    A disk on a higher controller implies more (`scsi_controller_count`).
+    """
+    saved_bytes: int = 0
+    """Memory in the saved state of a VM that is saved; 0 without one, and in labs of older versions of hvgui."""
+    scheduling: Scheduling = NO_CLAIMS
+    snapshots: tuple[Snapshot, ...] = ()
+    """Oldest first, including deleted ones whose files are still needed."""
+    current_snapshot: int = 0
+    """The snapshot whose files the VM's disks build on; 0: none."""
+    last_snapshot: int = 0
+    """The highest number that has been used for a snapshot or a file based on one."""
+    is_template: bool = False
+    """Whether it is a template, which is cloned and never started."""
+    failover: FailoverPolicy = FailoverPolicy()
+    anti_affinity: tuple[str, ...] = ()
+    """`AntiAffinityClassNames`: VMs with a name in common are kept on different nodes if possible."""
+    start_delay_seconds: float = 0.0
+    """How long its start is delayed after a failover, so that VMs that it needs start first."""
+    pending: str = ""
+    """A sentence on why the cluster can't restart this failed VM. It starts automatically once that is resolved."""
+    failed_over_ns: tuple[int, ...] = ()
+    """The times of the failovers that still count."""
+    is_failed: bool = False
+    """Whether it has failed too often. The cluster leaves it failed for an hour, or until a user starts or moves it."""
+    failed_ns: int = -1
+    """When it was left failed, while it still is."""
+    starts_again: bool = False
+    """Whether it was only temporarily off or saved (for a migration or a start) when that task failed.
+
+    The cluster then restarts it, from its saved state if it has one.
+    """
+    fails_back_to: NodeId | None = None
+    """The preferred owner that it left in a failure or a drain. With failback, it returns there."""
+    without_adapters: bool = False
+    """Its last adapter was removed. Otherwise a VM without adapters is one whose adapters aren't known: clients reach
+    it by the first network that allows client access."""
+    dvd: DvdImage | None = None
+    """None: the DVD drive is empty."""
+    services_off: tuple[IntegrationService, ...] = ()
+    """Integration services that are turned off; all others are on."""
+    automatic: AutomaticActions = AS_USUAL
+    start_order: tuple[StartDevice, ...] = ()
+    """Empty: the usual one of its generation, see `start_order_of`."""
+    resiliency_seconds: float = 0.0
+    """How long it may stay with an isolated node (`ResiliencyPeriod`); 0: the cluster's setting."""
+    storage_pause_seconds: float | None = None
+    """How long it stays paused without its disks (`AutomaticCriticalErrorActionTimeout`); None: the release's default;
+    0: it isn't paused (`AutomaticCriticalErrorAction` None), and its guest gives up its disks.
+    """
+    preferred_site: str = ""
+    """The site where it starts first after a failure; empty: the cluster's."""
+    follows_storage_ns: int | None = None
+    """If it started outside its storage's site: the time of the next attempt to move there, or -1 to wait until a node
+    there accepts VMs again. None: it is in that site, or was moved elsewhere on purpose.
+    """
+    version: float = 0.0
+    """Its configuration version; 0: that of the cluster's platform."""
+    devices: tuple[HostDevice, ...] = ()
+    """The devices of its node that it uses."""
+    checkpoints: CheckpointType | None = None
+    """None: the platform's default."""
+    role: str = ""
+    """The name of its role in the cluster, where that isn't the VM's own name: see `role_name`."""
+    lacks_room: bool = False
+    """Whether it is paused because one of its disks had no space to grow. A user has to resume it."""
+    minimum_features: bool = False
+    """Processor compatibility shows it the fixed minimum of its manufacturer, as before 2025 (`MinimumFeatureSet`), and
+    not what all nodes have in common."""
+    move_type: MoveType = MoveType.LIVE
+    is_replica: bool = False
+    """Hyper-V Replica keeps it as the copy of a VM elsewhere. It stays off, because failovers aren't simulated."""
+
+    @property
+    def can_run(self) -> bool:
+        """Return whether the VM is ever started. Templates and replicas aren't."""
+        return not self.is_template and not self.is_replica
+
+    @property
+    def role_name(self) -> str:
+        """Return the name of the VM's role in the cluster. It's that of the VM, unless one of them was renamed or
+        another tool, such as VMM, created the role."""
+        return self.role or self.name
+
+    @property
+    def is_awaited(self) -> bool:
+        """Return whether the cluster will start the VM as soon as a node can host it."""
+        return (self.state is VmState.CRITICAL or self.starts_again) and not self.is_failed
+
+    @property
+    def is_running(self) -> bool:
+        """Return whether the guest is running. It isn't while the VM is starting, paused, saved or off."""
+        return self.state is VmState.RUNNING
+
+    @property
+    def scsi_controller_count(self) -> int:
+        """Return the number of SCSI controllers of the VM."""
+        used = (disk.controller_number + 1 for disk in self.disks if disk.controller is Controller.SCSI)
+        return max(self.scsi_controllers, max(used, default=0))
+
+    @property
+    def memory_bytes(self) -> int:
+        """Return the memory that the VM uses if it is running, or else needs to start."""
+        return self.assigned_bytes or self.saved_bytes or self.memory.settings.startup_bytes
+
+
+def is_computer_name(text: str) -> bool:
+    """Return whether Windows accepts a computer name: up to 15 letters, digits and hyphens, without a hyphen at either
+    end."""
+    return _COMPUTER_NAME.fullmatch(text) is not None
+
+
+def identity_of(vm: VirtualMachine) -> str:
+    """Return the ID of the installation that a guest comes from. Copies that weren't generalized share it."""
+    return (vm.guest.identity or vm.guid).lower()
+
+
+def computer_name_of(vm: VirtualMachine) -> str:
+    """Return the guest's name in its network."""
+    return vm.guest.computer_name or vm.name[:LONGEST_COMPUTER_NAME].upper()
+
+
+def has_sid(vm: VirtualMachine) -> bool:
+    """Return whether the guest is Windows, because no other system has a SID."""
+    return vm.guest.system.casefold().startswith("windows")
+
+
+def sid_of(vm: VirtualMachine) -> str:
+    """Return the guest's machine SID. It's always the same for the same installation."""
+    drawn = hashlib.sha256(identity_of(vm).encode("utf-8")).digest()
+    parts = (int.from_bytes(drawn[start : start + 4], "big") for start in (0, 4, 8))
+    return "S-1-5-21-" + "-".join(str(part) for part in parts)
+
+
+class Copies:
+    """Finds the VMs whose guests come from the same installation. It's built from the records and never saved."""
+
+    __slots__ = ("_vms",)
+
+    def __init__(self) -> None:
+        self._vms: dict[str, dict[VmId, None]] = {}
+
+    def fork(self) -> Copies:
+        """Return an independent copy."""
+        copy = Copies()
+        copy._vms = {identity: vms.copy() for identity, vms in self._vms.items()}
+        return copy
+
+    def count(self, before: VirtualMachine | None, after: VirtualMachine | None) -> None:
+        """Take a changed VM into account. None: there was no such VM before, or there is none after."""
+        if before is not None and before.guest.identity:
+            self._vms[identity_of(before)].pop(before.id, None)
+        if after is not None and after.guest.identity:
+            self._vms.setdefault(identity_of(after), {})[after.id] = None
+
+    def of(self, identity: str) -> tuple[VmId, ...]:
+        """Return the VMs of one installation, by ID."""
+        return tuple(sorted(self._vms.get(identity.lower(), ())))
+
+
+def reserves_memory_file(profile: Profile, vm: VirtualMachine) -> bool:
+    """Return whether a VM has the file while it runs."""
+    return vm.automatic.stop is StopAction.SAVE or not profile.features.drain
+
+
+def memory_file_bytes(profile: Profile, vm: VirtualMachine) -> int:
+    """Return the size of a VM's memory file. That of a failed VM is still there."""
+    if vm.state is VmState.OFF:
+        return 0
+    is_written = vm.state in (VmState.SAVING, VmState.SAVED, VmState.RESTORING)
+    return vm.memory_bytes if is_written or reserves_memory_file(profile, vm) else 0
+
+
+def memory_file_volume(vm: VirtualMachine) -> VolumeId | None:
+    """Return the volume with a VM's memory file: that of its first virtual disk. None: that isn't on a volume."""
+    return next((disk.volume for disk in vm.disks if disk.kind is not DiskKind.PHYSICAL), None)
+
+
+def memory_file_lun(vm: VirtualMachine) -> LunId | None:
+    """Return the dedicated LUN with a VM's memory file. None: its first virtual disk is somewhere else."""
+    first = next((disk for disk in vm.disks if disk.kind is not DiskKind.PHYSICAL), None)
+    return first.lun if first is not None and first.volume is None else None
+
+
+def memory_files(profile: Profile, vms: Iterable[VirtualMachine]) -> Counter[VolumeId]:
+    """Return how much the memory files of these VMs use on each volume."""
+    found = Counter[VolumeId]()
+    for vm in vms:
+        volume = memory_file_volume(vm)
+        if volume is not None:
+            found[volume] += memory_file_bytes(profile, vm)
+    return found

@@ -1,0 +1,1 @@
+"""Facts about the releases of Windows Server and about server processors, as data."""

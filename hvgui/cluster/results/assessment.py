@@ -1,0 +1,173 @@
+"""The assessment of a cluster's state: what needs attention, what was assumed, and what wasn't checked.
+
+`hvgui.requests.checks.assessment` makes it. The overview, forecasts, What if, plans, the report, sizing and JSON all
+show these records, and have no limits or sentences of their own.
+"""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Iterable
+from typing import Literal
+
+import msgspec
+
+from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
+
+Answer = Literal["yes", "no", "unknown"]
+_MAX_TOLD = 3
+
+
+class Rating(enum.Enum):
+    """How serious something is. The values are also the names of the colors that show it."""
+
+    GOOD = "good"
+    UNKNOWN = "muted"
+    IN_PROGRESS = "accent"
+    WARNING = "warning"
+    BAD = "bad"
+
+    @property
+    def rank(self) -> int:
+        """Return 0 for the best rating, and more for worse ones."""
+        return _RANKS[self]
+
+    @property
+    def is_trouble(self) -> bool:
+        """Return whether something is known to be wrong."""
+        return self in (Rating.WARNING, Rating.BAD)
+
+
+_RANKS = {rating: rank for rank, rating in enumerate(Rating)}
+
+
+class Aspect(enum.Enum):
+    """What a statement is about."""
+
+    QUORUM = "quorum"
+    NODE_STATE = "node state"
+    UNAVAILABLE = "unavailable vms"
+    MEMORY = "memory overload"
+    PROCESSORS = "processor overload"
+    RULES = "placement rule"
+    CLIENTS = "lost clients"
+    N_MINUS_1 = "n-1"
+    SITES = "site, rack or chassis"
+    NETWORK = "network"
+    STORAGE = "storage state"
+    SPACE = "free space"
+    POOL = "storage spaces direct"
+    BALANCER = "load balancing"
+
+
+class Statement(msgspec.Struct, frozen=True, gc=False):
+    """One result of an assessment."""
+
+    aspect: Aspect
+    rating: Rating
+    title: str
+    """A few words."""
+    sentence: str
+    forecast: str = ""
+    """The sentence in the future tense. Empty: forecasts don't mention it, because it is what was requested."""
+    subject: str = ""
+    """The name of what it is about. With the aspect it identifies the statement in another assessment."""
+    amount: float = 0.0
+    """Increases when the same problem gets worse."""
+    node: NodeId | None = None
+    volume: VolumeId | None = None
+    vms: tuple[VmId, ...] = ()
+    """The VMs that break a rule."""
+
+    @property
+    def badness(self) -> tuple[int, float]:
+        """Return the key for comparing statements on the same aspect."""
+        return self.rating.rank, self.amount
+
+
+class Assessment(msgspec.Struct, frozen=True):
+    """What is known about the state of a cluster, or what a change makes worse."""
+
+    statements: tuple[Statement, ...] = ()
+    """The most serious first."""
+    n_minus_1: Answer = "unknown"
+    assumed: tuple[str, ...] = ()
+    """Clauses that follow `Assumed:`."""
+    not_checked: tuple[str, ...] = ()
+    """Phrases that follow `Not checked:`."""
+
+    @property
+    def troubles(self) -> tuple[Statement, ...]:
+        """Return the statements that need attention."""
+        return tuple(one for one in self.statements if one.rating.is_trouble)
+
+    @property
+    def rating(self) -> Rating:
+        """Return the worst rating of all statements."""
+        return max((one.rating for one in self.statements), key=lambda one: one.rank, default=Rating.GOOD)
+
+    @property
+    def basis(self) -> str:
+        """Return what was assumed and what wasn't checked, as sentences."""
+        parts = (("Assumed", self.assumed), ("Not checked", self.not_checked))
+        return " ".join(f"{head}: {'; '.join(items)}." for head, items in parts if items)
+
+    @property
+    def warnings(self) -> tuple[str, ...]:
+        """Return the problems in the future tense.
+
+        If there are many, return the worst of each aspect and count the rest.
+        """
+        told = self.without(Aspect.POOL).troubles
+        shown = told
+        if len(told) > _MAX_TOLD:
+            aspects = dict.fromkeys(one.aspect for one in told)
+            shown = tuple(max(self.about(aspect), key=lambda one: one.badness) for aspect in aspects)
+        more = len(told) - len(shown)
+        rest = ("There is 1 more warning." if more == 1 else f"There are {more:,} more warnings.",) if more else ()
+        return (*(one.forecast for one in shown), *rest, *(one.sentence for one in self.about(Aspect.POOL)))
+
+    @property
+    def warning(self) -> str:
+        """Return the warnings as the end of a forecast. Empty: there are none."""
+        return " ".join(self.warnings)
+
+    def as_list(self, text: str) -> str:
+        """Return a text that ends with the warnings, with each one on a line of its own if there are several."""
+        found = [one for one in self.warnings if f" {one}" in text]
+        for one in found if len(found) > 1 else ():
+            text = text.replace(f" {one}", f"\n• {one}", 1)
+        return text
+
+    def about(self, *aspects: Aspect) -> tuple[Statement, ...]:
+        """Return the statements on some aspects."""
+        return tuple(one for one in self.statements if one.aspect in aspects)
+
+    def without(self, *aspects: Aspect) -> Assessment:
+        """Return the assessment without its statements on some aspects."""
+        return msgspec.structs.replace(self, statements=tuple(s for s in self.statements if s.aspect not in aspects))
+
+    def added_to(self, words: str, tone: str) -> tuple[str, str]:
+        """Return the words and the tone of a verdict together with these troubles. It's only good without any."""
+        return f"{words} {self.warning}".strip(), "warning" if tone == "good" and self.troubles else tone
+
+    def for_programs(self) -> dict[str, object]:
+        """Return the assessment as it appears in JSON."""
+        return {
+            "rating": self.rating.name.lower(),
+            "n_minus_1": self.n_minus_1,
+            "statements": [statement_for_programs(one) for one in self.statements],
+            "assumed": self.assumed,
+            "not_checked": self.not_checked,
+        }
+
+
+def statement_for_programs(one: Statement) -> dict[str, str]:
+    """Return a statement as it appears in JSON."""
+    return {"aspect": one.aspect.value, "rating": one.rating.name.lower(), "subject": one.subject, "text": one.sentence}
+
+
+def most_serious_first(statements: Iterable[Statement]) -> tuple[Statement, ...]:
+    """Return statements by rating, and then in the order of the aspects."""
+    aspects = list(Aspect)
+    return tuple(sorted(statements, key=lambda one: (-one.rating.rank, aspects.index(one.aspect))))

@@ -1,0 +1,79 @@
+"""A load balancing plan: live migrations in a feasible order, and their result."""
+
+from __future__ import annotations
+
+import msgspec
+
+from hvgui.cluster.records.balancing import Policy
+from hvgui.cluster.results.assessment import Assessment
+from hvgui.cluster.values.ids import NodeId, VmId
+
+
+class PlannedMove(msgspec.Struct, frozen=True, gc=False):
+    """One live migration of a plan, with its forecast from the pre-copy model."""
+
+    vm: VmId
+    source: NodeId
+    target: NodeId
+    round: int
+    """From 1. The moves of a round run at the same time; a round begins when the one before has ended."""
+    seconds: float
+    blackout_seconds: float
+    memory_bytes: int
+    on_the_way: bool = False
+    """Whether it only makes room, so that the VM moves again in a later round."""
+
+
+class LeftOut(msgspec.Struct, frozen=True):
+    """A live migration that would improve the balance but isn't possible, or a VM that stays on a node that was to be
+    emptied. Then `target` is that node, too."""
+
+    vm: VmId
+    source: NodeId
+    target: NodeId
+    reason: str
+
+
+class NodeBalance(msgspec.Struct, frozen=True, gc=False):
+    """The load of a node before and after the plan. Shares are 0..1."""
+
+    node: NodeId
+    vms_before: int
+    vms_after: int
+    memory_before: float
+    """Share of its physical memory that is in use, without the root's reserve."""
+    memory_after: float
+    processor_before: float
+    """The processor demand of its VMs, as a share of its logical processors."""
+    processor_after: float
+    covered_before: bool
+    """Whether the others have room for its VMs if it fails."""
+    covered_after: bool
+
+
+class BalancePlan(msgspec.Struct, frozen=True):
+    """A plan for the whole cluster."""
+
+    policy: Policy
+    moves: tuple[PlannedMove, ...]
+    """In the order in which they begin."""
+    left_out: tuple[LeftOut, ...]
+    score_before: float
+    """The cluster score of Ganeti's hbal: 0 is a perfect balance."""
+    score_after: float
+    nodes: tuple[NodeBalance, ...]
+    seconds: float
+    """All rounds, one after the other."""
+    emptied: tuple[NodeId, ...] = ()
+    """Nodes that have no VMs left and can be turned off."""
+    assessment: Assessment = Assessment()
+    """The load, the rules and N-1 capacity of the cluster after the plan."""
+
+    @property
+    def rounds(self) -> int:
+        """Return the number of rounds."""
+        return max((move.round for move in self.moves), default=0)
+
+    def round_of(self, number: int) -> tuple[PlannedMove, ...]:
+        """Return the live migrations of one round, which run at the same time."""
+        return tuple(move for move in self.moves if move.round == number)

@@ -1,0 +1,204 @@
+"""Metrics: performance data of nodes, VMs, disks and migrations, for graphs and the lab's history.
+
+A guest's load says how many operations it needs in all. They are spread evenly over the disks that it can use, which is
+an estimate: hvgui doesn't know which files a guest opens.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+import msgspec
+import numpy as np
+from numpy.typing import NDArray
+
+from hvgui.cluster.records.balancing import LoadWatch, WatchedResource
+from hvgui.cluster.records.storage import Slot, VirtualDisk
+from hvgui.cluster.records.tasks import MemoryPass, Phase
+from hvgui.cluster.values.ids import TaskId, VmId
+
+Column = NDArray[np.float64]
+
+RESOURCE_ROW = {resource: row for row, resource in enumerate(WatchedResource)}
+"""The row of each resource in the columns below."""
+
+
+def _nothing() -> Column:
+    return np.zeros(0)
+
+
+class MetricsSample(msgspec.Struct, frozen=True, eq=False):
+    """The performance data of one simulated second. Row i of a `node_` column belongs to the node with ID i, and so on
+    for `vm_`, `lun_` and `volume_`. The last two are empty unless they were requested."""
+
+    time_ns: int
+    node_cpu_share: Column
+    """Delivered processor time as a share of the node's logical processors, 0..1, the parent's overhead included."""
+    node_memory_bytes: Column
+    """Occupied physical memory, root reserve included."""
+    node_sent_bytes_per_second: Column
+    node_received_bytes_per_second: Column
+    vm_cpu_share: Column
+    """Delivered processor time as a share of the VM's virtual processors, 0..1."""
+    vm_cpu_wanted_share: Column
+    vm_memory_bytes: Column
+    """Assigned memory."""
+    vm_memory_demand_bytes: Column
+    vm_memory_target_bytes: Column = msgspec.field(default_factory=_nothing)
+    """The memory that dynamic memory would assign for the demand. For other VMs, their current memory."""
+    vm_memory_balloon_bytes: Column = msgspec.field(default_factory=_nothing)
+    """Memory that the guest has seen since its start and has released again."""
+    node_overhead_share: Column = msgspec.field(default_factory=_nothing)
+    """Part of `node_cpu_share` that address translation and the emulation of devices take."""
+    node_shadow_bytes: Column = msgspec.field(default_factory=_nothing)
+    """Part of `node_memory_bytes` that shadow page tables take, where there is no SLAT."""
+    link_sent_bytes_per_second: Column = msgspec.field(default_factory=_nothing)
+    """By link, in the order of their keys (node, network): migrations, streams, redirected I/O and, on a node's first
+    client network, its guests' other traffic.
+    """
+    link_received_bytes_per_second: Column = msgspec.field(default_factory=_nothing)
+    vm_iops: Column = msgspec.field(default_factory=_nothing)
+    """Disk operations served per second."""
+    vm_iops_wanted: Column = msgspec.field(default_factory=_nothing)
+    lun_iops: Column = msgspec.field(default_factory=_nothing)
+    lun_bytes_per_second: Column = msgspec.field(default_factory=_nothing)
+    lun_latency_seconds: Column = msgspec.field(default_factory=_nothing)
+    """How long an operation takes on the SAN itself. 0 if no node can access the LUN."""
+    volume_direct_bytes_per_second: Column = msgspec.field(default_factory=_nothing)
+    volume_redirected_bytes_per_second: Column = msgspec.field(default_factory=_nothing)
+    """What goes over the cluster network through the coordinator."""
+    volume_iops: Column = msgspec.field(default_factory=_nothing)
+    volume_latency_seconds: Column = msgspec.field(default_factory=_nothing)
+    """The mean of all operations, including the detour of redirected ones."""
+    volume_free_bytes: Column = msgspec.field(default_factory=_nothing)
+    vm_owner_node: Column = msgspec.field(default_factory=_nothing)
+    """The ID of the node that owns the VM, and so holds its assigned memory."""
+    disks: DiskActivity | None = None
+    """What each disk of each VM reads and writes."""
+    vm_copy_bytes_per_second: Column = msgspec.field(default_factory=_nothing)
+    """What the import, the copy or the creation of a VM reads and writes. It isn't part of `lun_bytes_per_second`."""
+
+
+class MigrationProgress(msgspec.Struct, frozen=True):
+    """The progress of a migration at one moment."""
+
+    task: TaskId
+    time_ns: int
+    phase: Phase
+    pass_number: int
+    pass_sent_bytes: int
+    """Sent in this pass so far."""
+    rest_bytes: int
+    """Still to be sent in this pass."""
+    sent_bytes: int
+    """The total sent so far."""
+    dirty_bytes_per_second: float
+    link_bytes_per_second: float
+    seconds_left_low: float | None = None
+    """The remaining time as a range. None if it is unknown or the migration doesn't finish by itself."""
+    seconds_left_high: float | None = None
+    remaining_memory_bytes: int = 0
+    """The guest's memory that hasn't reached the target yet, or has changed since it did."""
+    pass_memory_bytes: int = 0
+    """The guest's memory that this pass has to copy."""
+    threshold_bytes: int = 0
+    """The VM is paused after a pass that leaves less memory than this."""
+    passes: tuple[MemoryPass, ...] = ()
+    """The finished passes."""
+
+
+class StreamProgress(msgspec.Struct, frozen=True):
+    """The state of a video stream at one moment."""
+
+    vm: VmId
+    time_ns: int
+    buffer_seconds: float
+    """What the player has left to show; 0 while it stalls."""
+    stalled: bool
+    stalls: int
+    """Stalls since the stream began."""
+    stall_seconds: float
+    """Their total length, including the current one."""
+
+
+def disks_in_use(disks: tuple[VirtualDisk, ...]) -> list[VirtualDisk]:
+    """Return the disks that a guest reads and writes: those that are online and have a formatted volume. If there is
+    none, all of them, because the guest is being installed or uses them raw."""
+    formatted = [disk for disk in disks if not disk.away and (disk.contents is None or disk.contents.is_usable)]
+    return formatted or [disk for disk in disks if not disk.away]
+
+
+class DiskActivity(msgspec.Struct, frozen=True, eq=False):
+    """The disk access of all guests in one second.
+
+    It only refers to what the engine has computed anyway, one entry for each VM and LUN. The values of single disks are
+    worked out by `of`, so they cost nothing until they are shown.
+    """
+
+    disks: Mapping[VmId, tuple[VirtualDisk, ...]]
+    entry_vm: NDArray[np.int64]
+    entry_lun: NDArray[np.int64]
+    entry_bytes_per_second: NDArray[np.float64]
+    lun_volume: NDArray[np.int64]
+    """By LUN: the volume that it carries, or -1."""
+    local_bytes_per_second: NDArray[np.float64]
+    """By VM: the traffic to its node's local disks."""
+    new_bytes_per_second: Mapping[tuple[VmId, Slot], float]
+    """What is written to create or format a new disk. One that is being created isn't attached yet."""
+
+    def of(self, vm: VmId) -> dict[Slot, float]:
+        """Return the bytes per second that each disk of a VM reads and writes."""
+        disks = self.disks.get(vm, ())
+        found = dict.fromkeys((disk.slot for disk in disks), 0.0)
+        by_lun: dict[int | None, list[Slot]] = {}
+        for disk in disks_in_use(disks):
+            lun = disk.lun if disk.volume is None else int(np.flatnonzero(self.lun_volume == disk.volume)[0])
+            by_lun.setdefault(lun, []).append(disk.slot)
+        entries = np.flatnonzero(self.entry_vm == vm)
+        served = dict(zip(self.entry_lun[entries].tolist(), self.entry_bytes_per_second[entries].tolist(), strict=True))
+        for lun, slots in by_lun.items():
+            rate = float(self.local_bytes_per_second[vm]) if lun is None else served[lun]
+            found.update(dict.fromkeys(slots, rate / len(slots)))
+        for (writer, slot), rate in self.new_bytes_per_second.items():
+            if writer == vm:
+                found[slot] = found.get(slot, 0.0) + rate
+        return found
+
+
+class BalancingMetrics(msgspec.Struct, frozen=True, eq=False):
+    """The load of each resource and node, as a share of its capacity. It's above 1 if guests need more than the node
+    has."""
+
+    time_ns: int
+    now: Column
+    """(resources, nodes): the current demand."""
+    samples: Column
+    """(samples, resources, nodes): the window, oldest first; without nodes while the watch is off. Read-only."""
+    filled: NDArray[np.int64]
+    """By node: how many of the newest samples count; fewer than all of them after something has changed there."""
+
+    def counted(self, node: int) -> int:
+        """Return how many samples of a node are used."""
+        return int(self.filled[node]) if node < len(self.filled) else 0
+
+    def window(self, resource: WatchedResource, node: int) -> tuple[float, ...]:
+        """Return the samples of a node that are used, oldest first."""
+        counted = self.counted(node)
+        if not counted:
+            return ()
+        return tuple(self.samples[len(self.samples) - counted :, RESOURCE_ROW[resource], node].tolist())
+
+    def share(self, resource: WatchedResource, node: int) -> float:
+        """Return the average of the samples, or the present load if there are none."""
+        window = self.window(resource, node)
+        if window:
+            return sum(window) / len(window)
+        return float(self.now[RESOURCE_ROW[resource], node]) if node < self.now.shape[1] else 0.0
+
+    def shares(self, node: int) -> tuple[float, ...]:
+        """Return the average of each resource, in the order of `WatchedResource`."""
+        return tuple(self.share(resource, node) for resource in WatchedResource)
+
+    def pressure(self, watch: LoadWatch, node: int) -> float:
+        """Return how close the node is to the limit of any resource. Above 1, it's overloaded."""
+        return max(self.share(resource, node) / watch.limit(resource) for resource in WatchedResource)

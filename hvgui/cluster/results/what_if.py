@@ -1,0 +1,246 @@
+"""Results of what-if analyses: failed or drained nodes, more load, other releases, and side-by-side comparisons."""
+
+from __future__ import annotations
+
+import enum
+
+import msgspec
+
+from hvgui.cluster.results.assessment import Assessment, Statement
+from hvgui.cluster.values.ids import NodeId, SanId, VmId
+
+
+class WhatIfKind(enum.Enum):
+    """What is tried in a case."""
+
+    CRASH = "crash"
+    DRAIN = "drain"
+    LOAD = "more load"
+    SITE = "site fails"
+    RACK = "rack fails"
+    CHASSIS = "chassis fails"
+
+    @property
+    def is_loss(self) -> bool:
+        """Return whether nodes or SANs fail in this kind of case."""
+        return self is WhatIfKind.CRASH or self.is_place
+
+    @property
+    def is_place(self) -> bool:
+        """Return whether everything in one place fails."""
+        return self in PLACE_KINDS
+
+
+PLACE_KINDS = (WhatIfKind.SITE, WhatIfKind.RACK, WhatIfKind.CHASSIS)
+"""The largest first."""
+
+
+class WhatIfCase(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """One case to try, such as the failure of a node."""
+
+    kind: WhatIfKind
+    nodes: tuple[NodeId, ...] = ()
+    """The nodes that crash at the same instant, or the one that is drained."""
+    load_factor: float = 1.0
+    """For LOAD: the factor for every guest's load."""
+    place: str = ""
+    """SITE, RACK, CHASSIS: its name."""
+    sans: tuple[SanId, ...] = ()
+    """The SANs that fail at the same instant."""
+    witness: bool = False
+    """Whether the file share witness fails as well."""
+
+
+class VmFate(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """What happened to a VM that was affected."""
+
+    vm: VmId
+    down_seconds: float | None = 0.0
+    """Its downtime or, for a live migration, its blackout. None: it didn't recover."""
+    node: NodeId | None = None
+    """Where it runs at the end."""
+    why: str = ""
+    """Why it didn't recover, stayed behind, or is starved of resources."""
+    connections_lost: int = 0
+    streams_stalled: int = 0
+    is_clustered: bool = True
+    """A VM that isn't clustered waits for its node, whatever capacity the others have."""
+    is_storage_lost: bool = False
+    """Whether it doesn't recover because a SAN with its disks has failed too."""
+
+    @property
+    def clients_notice(self) -> bool:
+        """Return whether the clients of the VM notice it."""
+        return bool(self.connections_lost or self.streams_stalled)
+
+
+class WhatIfOutcome(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
+    """The result of one case."""
+
+    case: WhatIfCase
+    fates: tuple[VmFate, ...] = ()
+    """By VM ID. Unaffected VMs are left out."""
+    seconds: float = 0.0
+    """The time until the cluster had settled."""
+    has_quorum: bool = True
+    overloaded: tuple[NodeId, ...] = ()
+    """Nodes whose processors or memory are used above the limits afterwards."""
+    refused: str = ""
+    """Why it could not be tried."""
+    troubles: tuple[Statement, ...] = ()
+    """Overload, broken rules and full volumes that are new afterwards, or worse."""
+
+    @property
+    def stays_down(self) -> tuple[VmFate, ...]:
+        """Return the VMs that stay offline."""
+        return tuple(fate for fate in self.fates if fate.down_seconds is None)
+
+    @property
+    def left_behind(self) -> tuple[VmFate, ...]:
+        """Return the VMs that a drain couldn't move."""
+        return tuple(fate for fate in self.fates if fate.why and fate.down_seconds is not None)
+
+    @property
+    def longest_down_seconds(self) -> float:
+        """Return the longest downtime of the VMs that were restarted."""
+        return max((fate.down_seconds for fate in self.fates if fate.down_seconds is not None), default=0.0)
+
+    @property
+    def is_anything_back(self) -> bool:
+        """Return whether any VM recovered, so that there are times to show."""
+        return not self.fates or len(self.stays_down) < len(self.fates)
+
+    @property
+    def clients(self) -> int:
+        """Return the VMs whose clients notice the failure."""
+        return sum(fate.clients_notice for fate in self.fates)
+
+    @property
+    def is_survived(self) -> bool:
+        """Return whether the cluster and all of its clustered VMs are running again. That is N-1 capacity."""
+        return not self.clustered_down and self.has_quorum and not self.refused
+
+    @property
+    def clustered_down(self) -> tuple[VmFate, ...]:
+        """Return the clustered VMs that stay offline."""
+        return tuple(fate for fate in self.stays_down if fate.is_clustered)
+
+
+class RoomLeft(msgspec.Struct, frozen=True):
+    """How many more VMs like a given one the whole cluster can host."""
+
+    like: VmId
+    memory_bytes: int
+    in_all: int
+    covered: int
+    """How many fit while keeping N-1 capacity for every node."""
+    why: str = ""
+    """What runs out first, as a sentence."""
+    why_covered: str = ""
+    """A sentence on which node would lose N-1 capacity with one more VM. Empty if `why` is the limiting factor."""
+
+
+class WhatIfReport(msgspec.Struct, frozen=True):
+    """The results of all cases, and their conclusions."""
+
+    cluster: str
+    time_ns: int
+    """The moment of the lab's clock at which everything was tried."""
+    outcomes: tuple[WhatIfOutcome, ...]
+    is_complete: bool
+    """False: it was canceled."""
+    room: RoomLeft | None
+    survives: int
+    """How many nodes can fail at once, in any combination, as far as that was tried."""
+    conclusion: str
+    """A sentence."""
+    assessment: Assessment = Assessment()
+    """The assessment of the current cluster, including the results of any simulated failures."""
+    warnings: tuple[str, ...] = ()
+    """Sentences on what `conclusion` omits: current problems, and those after the cases."""
+
+    @property
+    def has_trouble(self) -> bool:
+        """Return whether anything needs attention, now or after the loss or the drain of one node."""
+        return bool(self.assessment.troubles or self.warnings)
+
+    def of_nodes(self, kind: WhatIfKind, nodes: tuple[NodeId, ...]) -> WhatIfOutcome | None:
+        """Return the result of the case with these nodes."""
+        wanted = tuple(sorted(nodes))
+        return next((one for one in self.outcomes if one.case.kind is kind and one.case.nodes == wanted), None)
+
+
+class Mishap(enum.Enum):
+    """What happens to a cluster."""
+
+    NODE_FAILS = "node fails"
+    NODE_CUT_OFF = "node is cut off"
+    """The node is cut off from all cluster networks for a minute."""
+    STORAGE_FAILS = "storage fails"
+    """All storage fails for 90 seconds."""
+    NODE_DRAINED = "node is drained"
+
+
+class MishapQuestion(msgspec.Struct, frozen=True):
+    """What happens, and to which node."""
+
+    mishap: Mishap
+    node: NodeId
+
+
+class Interruptions(msgspec.Struct, frozen=True):
+    """What happened to the VMs that were running at the start. Times are accurate to a second."""
+
+    count: int
+    """The number of VMs that were down for more than a second."""
+    longest_seconds: float
+    still_down: tuple[str, ...]
+    """The names of the VMs that aren't running at the end."""
+
+
+class ReleaseCourse(msgspec.Struct, frozen=True):
+    """The result on one release."""
+
+    release: str
+    """The display name of the release."""
+    interruptions: Interruptions
+
+
+class SideSubject(enum.Enum):
+    """What is compared."""
+
+    SLAT = "second level address translation"
+    DRIVERS = "drivers for VMBus"
+
+
+class SideQuestion(msgspec.Struct, frozen=True):
+    """A comparison to make, with the load for it."""
+
+    subject: SideSubject
+    node: NodeId
+    vm: VmId | None = None
+    """The guest whose drivers are compared."""
+    is_busy: bool = True
+    """Whether the guests get enough load to show the difference. False: they keep their current load."""
+
+
+class SideFigures(msgspec.Struct, frozen=True):
+    """Average values of one side of the comparison."""
+
+    host_share: float
+    """Busy part of the node's processors, 0..1."""
+    overhead_share: float
+    """Part of them that translating addresses and emulating devices takes."""
+    guest_share: float
+    """The share of their processor demand that the node's guests get."""
+    shadow_bytes: float
+    """Memory of the node that shadow page tables take."""
+    vm_iops: float = 0.0
+    vm_network_bytes_per_second: float = 0.0
+
+
+class SideBySide(msgspec.Struct, frozen=True):
+    """The result for both sides."""
+
+    has: SideFigures
+    lacks: SideFigures

@@ -1,0 +1,185 @@
+"""Connectivity: which nodes can communicate over the cluster networks, given links and partitions.
+
+All queries use only a cluster's records, so that checks, the window and the engine follow the same rules.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from math import inf
+from typing import TYPE_CHECKING
+
+from hvgui.cluster.records.network import Link, NetworkRole
+from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.quorum import Distance
+from hvgui.cluster.values.ids import NetworkId, NodeId
+from hvgui.cluster.values.units import nanoseconds
+
+if TYPE_CHECKING:
+    from hvgui.cluster.cluster import Cluster
+
+Side = tuple[NodeId, ...]
+"""Nodes that can all communicate with each other, in the order of their IDs."""
+_Reach = frozenset[tuple[NetworkId, int]]
+
+
+def is_alive(cluster: Cluster, node: NodeId) -> bool:
+    """Return whether a node is up and sends heartbeats. A Cluster service that doesn't respond still does."""
+    record = cluster.nodes[node]
+    return record.is_member and record.state in (NodeState.UP, NodeState.PAUSED)
+
+
+def are_joined(cluster: Cluster, network: NetworkId, one: NodeId, other: NodeId) -> bool:
+    """Return whether a network connects two nodes: both links are up, and they are in the same partition."""
+    ends = (cluster.links.get((one, network)), cluster.links.get((other, network)))
+    return all(_carries(link) for link in ends) and not cluster.networks[network].separates(one, other)
+
+
+def can_communicate(cluster: Cluster, one: NodeId, other: NodeId) -> bool:
+    """Return whether two nodes receive each other's heartbeats over any network. In a cluster without networks they
+    always do."""
+    return one == other or not cluster.networks or bool(_reach(cluster, one) & _reach(cluster, other))
+
+
+def has_network(cluster: Cluster, node: NodeId) -> bool:
+    """Return whether a node can send heartbeats over any network."""
+    return not cluster.networks or bool(_reach(cluster, node))
+
+
+def is_cross_subnet(cluster: Cluster, one: NodeId, other: NodeId) -> bool:
+    """Return whether two nodes are in different subnets on all networks that connect them. The first three parts of
+    their addresses decide."""
+    shared = [network for network, _ in _reach(cluster, one) & _reach(cluster, other)]
+    return bool(shared) and all(_subnets_differ(cluster, network, one, other) for network in shared)
+
+
+def distance(cluster: Cluster, one: NodeId, other: NodeId) -> Distance:
+    """Return which settings the heartbeats between two nodes have."""
+    sites = {cluster.nodes[node].site for node in (one, other)} if cluster.profile.failures.preferred_site else set()
+    if len(sites) == 2 and "" not in sites:
+        return Distance.CROSS_SITE
+    return Distance.CROSS_SUBNET if is_cross_subnet(cluster, one, other) else Distance.SAME_SUBNET
+
+
+def nearest_distance(cluster: Cluster, node: NodeId, others: Iterable[NodeId]) -> Distance:
+    """Return the distance to the nodes that notice first when a node falls silent."""
+    found = Distance.SAME_SUBNET
+    soonest = inf
+    for other in others:
+        between = distance(cluster, node, other)
+        seconds = cluster.heartbeat.detection_seconds(between)
+        if seconds < soonest:
+            found, soonest = between, seconds
+        if between is Distance.SAME_SUBNET:
+            break  # usually the very first one, which avoids checking a thousand nodes
+    return found
+
+
+def distance_of(cluster: Cluster, node: NodeId) -> Distance:
+    """Return which settings count when a node falls silent."""
+    return nearest_distance(cluster, node, (one for one in cluster.nodes if one != node and is_alive(cluster, one)))
+
+
+def crosses_subnets(cluster: Cluster, node: NodeId) -> bool:
+    """Return whether the heartbeat settings across subnets apply to a node."""
+    return distance_of(cluster, node) is Distance.CROSS_SUBNET
+
+
+def missed_heartbeats(cluster: Cluster, node: NodeId, now_ns: int) -> int | None:
+    """Return how many heartbeats of a node were missed in a row. None: it's communicating, or was removed from
+    membership."""
+    since = cluster.nodes[node].silent_since_ns
+    if since is None:
+        return None
+    delay_ns = nanoseconds(cluster.heartbeat.delay_seconds(distance_of(cluster, node)))
+    return max(0, (now_ns - since) // delay_ns)
+
+
+def miss_share(cluster: Cluster, one: NodeId, other: NodeId) -> float:
+    """Return the probability that no heartbeat between two nodes arrives at a moment."""
+    share = 1.0
+    for network, _ in _reach(cluster, one) & _reach(cluster, other):
+        arrives = 1.0 - cluster.networks[network].heartbeat_loss
+        for node in (one, other):
+            arrives *= 1.0 - cluster.links[(node, network)].heartbeat_loss
+        share *= 1.0 - arrives
+    return share
+
+
+def sides(cluster: Cluster, nodes: Iterable[NodeId]) -> tuple[Side, ...]:
+    """Return the groups of nodes that can all communicate with each other, the largest first.
+
+    If not all nodes can communicate with each other, the node that reaches the fewest is left out, as in the cluster's
+    regroup. It forms a side with the other nodes that are left out.
+    """
+    classes: dict[_Reach, list[NodeId]] = {}
+    alone: list[Side] = []
+    for node in sorted(nodes):
+        reach = _reach(cluster, node)
+        if reach or not cluster.networks:
+            classes.setdefault(reach, []).append(node)
+        else:
+            alone.append((node,))
+    if not cluster.networks:
+        return tuple(tuple(found) for found in classes.values())
+    left, found = classes, alone
+    while left:
+        side = _fully_joined(left)
+        found.append(tuple(sorted(node for reach in side for node in left[reach])))
+        left = {reach: members for reach, members in left.items() if reach not in side}
+    return tuple(sorted(found, key=lambda one: (-len(one), one)))
+
+
+def _fully_joined(classes: dict[_Reach, list[NodeId]]) -> set[_Reach]:
+    """Return the largest group that is left after removing nodes that can't communicate with all others."""
+    left = _largest_component(classes)
+    while True:
+        heard = {
+            one: sum(len(classes[other]) for other in left if other & one)
+            for one in left
+            if any(not other & one for other in left)
+        }
+        if not heard:
+            return left
+        left = left - {min(heard, key=lambda one: (heard[one], len(classes[one]), -min(classes[one])))}
+
+
+def _largest_component(classes: dict[_Reach, list[NodeId]]) -> set[_Reach]:
+    waiting, best, most = set(classes), set[_Reach](), -1
+    for first in sorted(classes, key=lambda one: min(classes[one])):
+        if first not in waiting:
+            continue
+        component, border = {first}, [first]
+        while border:
+            one = border.pop()
+            more = [other for other in waiting if other & one and other not in component]
+            component.update(more)
+            border.extend(more)
+        waiting -= component
+        size = sum(len(classes[one]) for one in component)
+        if size > most:
+            best, most = component, size
+    return best
+
+
+def _reach(cluster: Cluster, node: NodeId) -> _Reach:
+    """Return the cluster networks that a node is connected to, each with its side of a partition."""
+    if cluster.nodes[node].blocks_cluster_traffic:
+        return frozenset()
+    found = []
+    for network in cluster.networks.values():
+        if network.role is not NetworkRole.NONE and network.heartbeat_loss < 1.0:
+            link = cluster.links.get((node, network.id))
+            if _carries(link) and link is not None and link.heartbeat_loss < 1.0:
+                found.append((network.id, network.group_of(node) if network.partition else -1))
+    return frozenset(found)
+
+
+def _carries(link: Link | None) -> bool:
+    return link is not None and link.goodput_bytes_per_second > 0.0
+
+
+def _subnets_differ(cluster: Cluster, network: NetworkId, one: NodeId, other: NodeId) -> bool:
+    addresses = [cluster.links[(node, network)].address for node in (one, other)]
+    parts = [address.split(".")[:3] for address in addresses]
+    return all(len(part) == 3 for part in parts) and parts[0] != parts[1]

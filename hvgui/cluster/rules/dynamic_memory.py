@@ -1,0 +1,101 @@
+"""The formulas of dynamic memory: target, pressure and status of a VM, and how much memory VMs can release.
+
+Target = demand x (1 + buffer / 100), within minimum and maximum (1,000 MB at 20 % give 1,200). Pressure = demand /
+assigned x 100: 100 is exactly enough, and a guest at its target of 20 % is at 83.3. The status is that of the Hyper-V
+module of later releases: Warning if the remaining buffer is below 0, and Low if it is up to 80 % of the intended
+buffer.
+"""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Collection
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.tasks import Phase
+from hvgui.cluster.records.vm_settings import MemorySettings
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import MIB
+
+LOW_AT_PERCENT = 80.0
+QUANTUM_BYTES = MIB
+"""Memory is moved in pieces of this size."""
+HOT_ADD_BYTES_PER_SECOND = 256.0 * MIB
+"""How fast a guest accepts memory that is added to it. An estimate."""
+
+
+class MemoryStatus(enum.Enum):
+    """Whether a VM with dynamic memory has enough, as Hyper-V Manager shows it."""
+
+    OK = "OK"
+    LOW = "Low"
+    WARNING = "Warning"
+
+
+def target_bytes(demand_bytes: float, settings: MemorySettings) -> float:
+    """Return how much memory a VM should have for its demand."""
+    wanted = demand_bytes * (1.0 + settings.buffer_percent / 100.0)
+    return min(max(wanted, float(settings.least_bytes)), float(settings.most_bytes))
+
+
+def pressure(demand_bytes: float, assigned_bytes: float) -> float:
+    """Return the demand as a percentage of the assigned memory. 0 without assigned memory."""
+    return 100.0 * demand_bytes / assigned_bytes if assigned_bytes > 0 else 0.0
+
+
+def available_buffer_percent(demand_bytes: float, assigned_bytes: float, buffer_percent: float) -> float:
+    """Return how much memory the guest has beyond its demand, as a percentage of its intended buffer."""
+    buffer = demand_bytes * buffer_percent / 100.0
+    return 100.0 * (assigned_bytes - demand_bytes) / buffer if buffer > 0 else 100.0
+
+
+def memory_status(demand_bytes: float, assigned_bytes: float, buffer_percent: float) -> MemoryStatus:
+    """Return the memory status of a VM."""
+    # Memory moves in whole units, so a shortfall of less than one unit doesn't count.
+    available = available_buffer_percent(demand_bytes, assigned_bytes + QUANTUM_BYTES, buffer_percent)
+    if available < 0.0:
+        return MemoryStatus.WARNING
+    return MemoryStatus.LOW if available <= LOW_AT_PERCENT else MemoryStatus.OK
+
+
+def is_dynamic(cluster: Cluster, vm: VirtualMachine) -> bool:
+    """Return whether the VM has dynamic memory and its platform supports it."""
+    return vm.memory.settings.dynamic and cluster.profile.features.dynamic_memory
+
+
+def why_it_stands(cluster: Cluster, vm: VirtualMachine) -> str:
+    """Return why the assigned memory of a VM with dynamic memory doesn't change at the moment. Empty: it does, or its
+    memory is static."""
+    if not vm.memory.settings.dynamic:
+        return ""
+    if not cluster.profile.features.dynamic_memory:
+        return (
+            f"Windows Server {cluster.profile.title} doesn't support Dynamic Memory, so {vm.name} keeps its startup "
+            "memory."
+        )
+    if not vm.guest.integration_components:
+        return f"Memory can't be adjusted because integration services aren't installed in the guest of {vm.name}."
+    if vm.state is not VmState.RUNNING:
+        return f"Memory can't be adjusted because {vm.name} is {label(vm.state)}."
+    if vm.task is not None:
+        return f"Memory isn't adjusted while another operation on {vm.name} is in progress."
+    return ""
+
+
+def takes_part(cluster: Cluster, vm: VirtualMachine) -> bool:
+    """Return whether the node can add memory to the VM and remove it at the moment."""
+    return is_dynamic(cluster, vm) and not why_it_stands(cluster, vm)
+
+
+def reclaimable_bytes(cluster: Cluster, node: NodeId) -> int:
+    """Return how much memory the VMs of a node would release if each went down to its minimum."""
+    vms = (cluster.vms[vm] for vm in cluster.vms_on(node))
+    return sum(max(0, vm.assigned_bytes - vm.memory.settings.least_bytes) for vm in vms if takes_part(cluster, vm))
+
+
+def promised_bytes(cluster: Cluster, node: NodeId, besides: Collection[VmId] = ()) -> int:
+    """Return how much memory of a node is being released for waiting VMs, except for those given."""
+    waiting = (task for task in cluster.tasks_on(node) if task.phase is Phase.WAITING_FOR_MEMORY)
+    return sum(cluster.vms[task.vm].memory_bytes for task in waiting if task.target == node and task.vm not in besides)

@@ -1,0 +1,93 @@
+"""Live migration: its speed and size on the wire, by the platform, the cluster's settings and the transport."""
+
+from __future__ import annotations
+
+from functools import lru_cache
+from math import inf
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.vm_settings import DeviceKind
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.releases.profiles import MigrationTimings, Profile, Transport, capabilities
+from hvgui.cluster.values.ids import NodeId
+
+_PART_OF_PROCESSORS = 0.25
+"""The maximum share of a node's logical processors that one migration uses for compression."""
+
+
+def transport_of(cluster: Cluster, vm: VirtualMachine | None = None) -> Transport:
+    """Return how live migrations carry memory on this cluster; that of a VM with a GPU partition is always
+    compressed."""
+    if vm is not None and _has_partition(vm):
+        return Transport.COMPRESSION
+    return cluster.migration.transport or cluster.profile.transport
+
+
+def migration_timings(cluster: Cluster, vm: VirtualMachine | None = None) -> MigrationTimings:
+    """Return the times and sizes of a live migration with the transport that is set, or that the VM needs."""
+    return _timings(cluster.profile, transport_of(cluster, vm))
+
+
+@lru_cache(maxsize=64)
+def _timings(profile: Profile, transport: Transport) -> MigrationTimings:
+    timings = profile.timings
+    if transport is Transport.COMPRESSION:
+        return timings
+    plain = uncompressed(timings)
+    # The adapters copy the data themselves, so no processor limits a single stream.
+    return replace(plain, stream_bytes_per_second=0.0) if transport is Transport.SMB else plain
+
+
+def uncompressed(timings: MigrationTimings) -> MigrationTimings:
+    """Return the same times and sizes for memory that is sent uncompressed."""
+    return replace(timings, idle_compression=1.0, busy_compression=1.0)
+
+
+def smb_limit(cluster: Cluster, node: NodeId) -> float:
+    """Return the total limit for a node's live migrations over SMB (bytes per second). Infinite: no limit is set."""
+    asked = cluster.migration.smb_limit_share
+    share = cluster.profile.smb_limit_share if asked is None else asked
+    if not share or transport_of(cluster) is not Transport.SMB:
+        return inf
+    return share * sum(link.goodput_bytes_per_second for key, link in cluster.links.items() if key[0] == node)
+
+
+def cores_to_compress(cluster: Cluster, vm: VirtualMachine, idle: float, link_bytes_per_second: float) -> float:
+    """Return how many logical processors may compress the VM's memory if guests leave `idle` of them idle.
+
+    0: it's sent uncompressed, because that is faster than compressing with the remaining processors.
+    """
+    timings, most = migration_timings(cluster, vm), max_cores_to_compress(cluster, vm.owner)
+    if _has_partition(vm):
+        return min(max(1.0, idle), most)
+    plain = min(timings.stream_bytes_per_second or inf, link_bytes_per_second)
+    cores = min(idle, most)
+    return cores if cores * timings.compression_core_bytes_per_second >= plain else 0.0
+
+
+def max_cores_to_compress(cluster: Cluster, node: NodeId) -> float:
+    """Return how many logical processors of an idle node compress for one migration at most."""
+    return max(1.0, cluster.nodes[node].processor.logical * _PART_OF_PROCESSORS)
+
+
+def _has_partition(vm: VirtualMachine) -> bool:
+    return any(one.kind is DeviceKind.PARTITION for one in vm.devices)
+
+
+def move_type_threshold(cluster: Cluster) -> int:
+    """Return the priority below which a drain quick-migrates; 0: it live-migrates all."""
+    asked = cluster.migration.move_type_threshold
+    return cluster.profile.move_type_threshold if asked is None else asked
+
+
+def live_migration_default(cluster: Cluster) -> int:
+    """Return how many live migrations a node takes part in at once unless it is set to another number itself."""
+    return cluster.migration.simultaneous or cluster.profile.live_migrations_per_node
+
+
+def storage_migration_limit(cluster: Cluster) -> int:
+    """Return how many storage migrations a node takes part in at once; 0: the platform has none."""
+    most = capabilities(cluster.profile).storage_migrations_per_node
+    return (cluster.migration.storage_simultaneous or most) if most else 0

@@ -1,0 +1,378 @@
+"""Quorum status: which nodes continue as the cluster after a failure, and which sites and racks fail together."""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Iterable, Sequence
+
+import msgspec
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.failover import isolation_end_ns, isolation_seconds
+from hvgui.cluster.records.network import Network, NetworkRole
+from hvgui.cluster.records.nodes import Node, NodeState
+from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings, Tally, dynamic_votes, needed_of, recommended_model
+from hvgui.cluster.records.storage import LunUse, San
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.connectivity import Side, has_network, is_alive, sides
+from hvgui.cluster.rules.storage_access import reaches_lun
+from hvgui.cluster.values.ids import LunId, NodeId, SanId
+
+_Domain = tuple[str, str, str, int]
+
+
+class QuorumStatus(msgspec.Struct, frozen=True, gc=False):
+    """Which nodes are the cluster at the moment, with how many votes. For diagrams and sentences."""
+
+    model: QuorumModel
+    active: Side
+    """The nodes that continue as the cluster. Empty: there is no quorum."""
+    tally: Tally
+    has_witness: bool
+    """Whether the model has one, and the nodes hold it."""
+    forced: bool = False
+    """Whether they continue without quorum, because they were forced to."""
+    by_tie: bool = False
+    """Whether they are the half that continues in a split without a witness."""
+
+
+def model_of(cluster: Cluster) -> QuorumModel:
+    """Return the quorum model in use: the selected one, or the recommended one."""
+    if cluster.quorum.model is not None:
+        return cluster.quorum.model
+    return recommended_model(
+        len(members(cluster)),
+        has_disk=witness_lun(cluster) is not None,
+        dynamic_witness=cluster.profile.failures.dynamic_witness,
+    )
+
+
+def members(cluster: Cluster) -> tuple[NodeId, ...]:
+    """Return the nodes that belong to the cluster, up or down."""
+    return tuple(node.id for node in cluster.nodes.values() if node.is_member)
+
+
+def voters(cluster: Cluster, among: Iterable[NodeId]) -> list[NodeId]:
+    """Return the nodes that can have a vote: all whose vote no administrator has removed."""
+    return [node for node in among if cluster.nodes[node].may_vote]
+
+
+def witness_lun(cluster: Cluster) -> LunId | None:
+    """Return the disk witness, or the LUN that would become one."""
+    chosen = cluster.quorum.witness_lun
+    if chosen is not None and chosen in cluster.luns:
+        return chosen
+    return next((lun.id for lun in cluster.luns.values() if lun.use is LunUse.WITNESS), None)
+
+
+def reaches_witness(cluster: Cluster, node: NodeId) -> bool:
+    """Return whether a node can access the witness of the quorum model in use."""
+    model = model_of(cluster)
+    if not model.has_witness:
+        return False
+    if model.needs_disk:
+        lun = witness_lun(cluster)
+        return lun is not None and reaches_lun(cluster, node, cluster.luns[lun])
+    host = witness_host(cluster)
+    return cluster.quorum.share_up and (host is None or host.has_power) and _reaches_share(cluster, node)
+
+
+def witness_host(cluster: Cluster) -> Node | None:
+    """Return the server of the lab that has the file share witness. None: it's on another one, as it should be."""
+    server = cluster.quorum.witness_share.strip("\\").partition("\\")[0].partition(".")[0].casefold()
+    if not server or cluster.quorum.model is not QuorumModel.NODE_AND_SHARE:
+        return None
+    return next((node for node in cluster.nodes.values() if node.name.casefold() == server), None)
+
+
+def witness_site(cluster: Cluster) -> str:
+    """Return the site that the file share witness fails with. Empty: there is none, or it's in no site."""
+    return cluster.quorum.witness_site if cluster.quorum.model is QuorumModel.NODE_AND_SHARE else ""
+
+
+def has_witness_without_site(cluster: Cluster) -> bool:
+    """Return whether there is a file share witness whose site is unknown."""
+    is_share = model_of(cluster) is QuorumModel.NODE_AND_SHARE
+    return is_share and not witness_site(cluster) and witness_host(cluster) is None
+
+
+def _reaches_share(cluster: Cluster, node: NodeId) -> bool:
+    """Return whether a node can access the file share witness, which is in a network for clients. In a partition it's
+    on the side of its site, else of the nodes without a group, or of the first group. A cloud witness is on no side:
+    every node with a link to such a network can access it."""
+    wanted = cluster.quorum.share_network
+    is_in_cloud = model_of(cluster) is QuorumModel.NODE_AND_CLOUD
+    if not cluster.networks:
+        return True
+    for network in cluster.networks.values():
+        open_to_it = network.id == wanted if wanted is not None else network.role is NetworkRole.CLUSTER_AND_CLIENT
+        link = cluster.links.get((node, network.id))
+        if not open_to_it or link is None or link.goodput_bytes_per_second <= 0.0:
+            continue
+        if is_in_cloud or not network.partition or network.group_of(node) == _group_of_share(cluster, network):
+            return True
+    return False
+
+
+def _group_of_share(cluster: Cluster, network: Network) -> int:
+    site, host = witness_site(cluster), witness_host(cluster)
+    beside = host or next((node for node in cluster.nodes.values() if site and node.site == site), None)
+    if beside is not None:
+        return network.group_of(beside.id)
+    grouped = {one for group in network.partition for one in group}
+    return -1 if set(cluster.nodes) - grouped else 0
+
+
+def witness_side(cluster: Cluster, found: Sequence[Side]) -> Side:
+    """Return the nodes that keep the witness: those with its owner, or else the largest group that can access it; of
+    groups of the same size, that with the preferred site. Empty: no node can access it, or there is none."""
+    able = [side for side in found if any(reaches_witness(cluster, node) for node in side)]
+    if not able:
+        return ()
+    lun = witness_lun(cluster) if model_of(cluster).needs_disk else None
+    owner = cluster.luns[lun].owner if lun is not None else None
+    if owner is not None:
+        for side in able:
+            if owner in side and reaches_witness(cluster, owner):
+                return side
+    return min(able, key=lambda side: (-len(side), -_preferred_in(cluster, side), side))
+
+
+def _continues_in_split(cluster: Cluster, found: Sequence[Side], holder: Side) -> Side:
+    """Return the half that continues if neither can access the witness: that with the preferred site, or else with the
+    lowest node number. `LowerQuorumPriorityNodeID` names a node whose half stops. Empty: it isn't such a split. A node
+    without any network doesn't count as a half.
+    """
+    if holder or len(found) != 2 or not cluster.profile.failures.dynamic_witness:
+        return ()
+    if model_of(cluster) is QuorumModel.DISK_ONLY or not all(has_network(cluster, side[0]) for side in found):
+        return ()
+    voting = [frozenset(node for node in side if cluster.nodes[node].has_vote) for side in found]
+    everybody = sum(cluster.nodes[node].has_vote for node in members(cluster))
+    if not voting[0] or len(voting[0]) != len(voting[1]) or 2 * len(voting[0]) != everybody:
+        return ()
+    return min(found, key=lambda side: (-_preferred_in(cluster, side), side))
+
+
+def _preferred_in(cluster: Cluster, side: Side) -> int:
+    """Return how many of these nodes are in the preferred site."""
+    site = cluster.quorum.preferred_site
+    return sum(bool(site) and cluster.nodes[node].site == site for node in side)
+
+
+def tally_of(cluster: Cluster, side: Iterable[NodeId], *, with_witness: bool) -> Tally:
+    """Return how many votes these nodes have, out of all votes."""
+    model = model_of(cluster)
+    if model is QuorumModel.DISK_ONLY:
+        return Tally(int(with_witness), 1)
+    voting = {node for node in members(cluster) if cluster.nodes[node].has_vote}
+    witness = int(model.has_witness and cluster.quorum.witness_votes)
+    return Tally(sum(node in voting for node in side) + witness * int(with_witness), len(voting) + witness)
+
+
+def quorum_status_among(cluster: Cluster, nodes: Iterable[NodeId], *, is_running: bool = True) -> QuorumStatus:
+    """Return which of these nodes continue as the cluster: the group with quorum, or the nodes that were forced to
+    start. `is_running` False: they are about to form it, which takes a real majority."""
+    found = sides(cluster, nodes)
+    holder = witness_side(cluster, found)
+    best: tuple[Side, Tally] = ((), tally_of(cluster, (), with_witness=False))
+    for side in found:
+        votes = tally_of(cluster, side, with_witness=side == holder)
+        if votes.has_quorum:
+            return QuorumStatus(model_of(cluster), side, votes, side == holder)
+        if votes.present > best[1].present:
+            best = (side, votes)
+    half = _continues_in_split(cluster, found, holder) if is_running else ()
+    if half:
+        voting = sum(cluster.nodes[node].has_vote for node in half)
+        return QuorumStatus(model_of(cluster), half, Tally(voting, 2 * voting - 1), has_witness=False, by_tie=True)
+    for side in found:
+        if any(node in cluster.quorum.forced for node in side):
+            votes = tally_of(cluster, side, with_witness=side == holder)
+            return QuorumStatus(model_of(cluster), side, votes, side == holder, forced=True)
+    return QuorumStatus(model_of(cluster), (), best[1], bool(holder) and best[0] == holder)
+
+
+def assigned_votes(cluster: Cluster, among: Collection[NodeId]) -> tuple[Node | QuorumSettings, ...]:
+    """Return the node records that change when dynamic quorum distributes the votes among these nodes."""
+    if not among or not cluster.profile.features.dynamic_quorum:
+        return ()
+    voting, witness = _votes_among(cluster, among)
+    found: list[Node | QuorumSettings] = [
+        replace(cluster.nodes[node], has_vote=node in voting)
+        for node in members(cluster)
+        if cluster.nodes[node].has_vote != (node in voting)
+    ]
+    if cluster.quorum.witness_votes != witness:
+        found.append(replace(cluster.quorum, witness_votes=witness))
+    return tuple(found)
+
+
+def _votes_among(cluster: Cluster, among: Collection[NodeId]) -> tuple[frozenset[NodeId], bool]:
+    """Return which of these nodes would have a vote as the cluster, and whether the witness would. A witness that
+    failed has none until the cluster has tried it again."""
+    holds = model_of(cluster).has_witness and any(reaches_witness(cluster, node) for node in among)
+    voting = frozenset(node for node in members(cluster) if cluster.nodes[node].has_vote)
+    able, everybody = voters(cluster, among), voters(cluster, members(cluster))
+    has_witness = holds and cluster.quorum.witness_failed_ns is None
+    if not able and not has_witness:
+        return voting, cluster.quorum.witness_votes  # No node is left that could get a vote.
+    if holds and cluster.profile.failures.dynamic_witness and len(able) == 1 and _is_last_pair(cluster, able, voting):
+        return voting, True
+    site = cluster.quorum.preferred_site
+    return dynamic_votes(
+        able,
+        has_witness=has_witness,
+        others_down=cluster.profile.failures.dynamic_witness and len(able) < len(everybody),
+        preferred=[node for node in able if site and cluster.nodes[node].site == site],
+    )
+
+
+def _is_last_pair(cluster: Cluster, among: Collection[NodeId], voting: frozenset[NodeId]) -> bool:
+    """Return whether one node is left of two that voted alongside the witness.
+
+    Their votes are kept: with fewer than three, the loss of one would stop the cluster anyway, and either node can
+    start it again.
+    """
+    return len(voting) == 2 and voting.issuperset(among) and cluster.quorum.witness_failed_ns is None
+
+
+def knows_configuration(cluster: Cluster, nodes: Iterable[NodeId]) -> bool:
+    """Return whether nodes that would form the cluster have its latest configuration.
+
+    They do if one of them was a member until the end, or if they hold a disk witness, which has a copy. A file share or
+    cloud witness only records which node was last.
+    """
+    informed = set(cluster.quorum.informed).intersection(members(cluster))
+    return not informed or model_of(cluster).needs_disk or any(node in informed for node in nodes)
+
+
+def may_leave(cluster: Cluster, node: NodeId) -> bool:
+    """Return whether the cluster would keep quorum without a node, even if another vote was lost then.
+
+    With dynamic quorum, nodes that leave in an orderly way lose their votes, so only the remaining nodes count. With
+    the disk-only model, two nodes that can access the disk are required.
+    """
+    now = quorum_status(cluster)
+    left = [one for one in now.active if one != node]
+    if node not in now.active or now.forced or len(left) < 2:
+        return False
+    if now.model is QuorumModel.DISK_ONLY:
+        return sum(reaches_witness(cluster, one) for one in left) >= 2
+    if cluster.profile.features.dynamic_quorum:
+        voting, witness = _votes_among(cluster, left)
+        votes = len(voting) + int(witness)
+        return votes - 1 >= needed_of(votes)
+    return tally_of(cluster, left, with_witness=now.has_witness).spare >= 1
+
+
+def quorum_status(cluster: Cluster) -> QuorumStatus:
+    """Return which of the present nodes are the cluster, whether or not it has noticed yet."""
+    return quorum_status_among(cluster, (node for node in cluster.nodes if is_alive(cluster, node)))
+
+
+def shown_quorum_status(cluster: Cluster) -> QuorumStatus:
+    """Like `standing`, but if all nodes stopped because quorum was lost, count the votes of the nodes that wait for
+    it."""
+    now = quorum_status(cluster)
+    if now.active or any(is_alive(cluster, node) for node in cluster.nodes):
+        return now
+    waiting = [node.id for node in cluster.nodes.values() if node.is_member and node.state is NodeState.ISOLATED]
+    if not waiting:
+        return now
+    then = quorum_status_among(cluster, waiting)
+    return QuorumStatus(then.model, (), then.tally, then.has_witness)
+
+
+class FaultDomain(msgspec.Struct, frozen=True, omit_defaults=True, gc=False, order=True):
+    """A site, a rack or a chassis, described by the names that everything in it has in common."""
+
+    site: str = ""
+    rack: str = ""
+    chassis: str = ""
+
+    @property
+    def name(self) -> str:
+        """Return the name of the chassis, else of the rack, else of the site."""
+        return self.chassis or self.rack or self.site
+
+    @property
+    def kind(self) -> str:
+        """Return `site`, `rack` or `chassis`."""
+        return "chassis" if self.chassis else "rack" if self.rack else "site"
+
+    def holds(self, record: Node | San) -> bool:
+        """Return whether a node or SAN is in it. A SAN is in no chassis."""
+        chassis = record.chassis if isinstance(record, Node) else ""
+        pairs = ((self.site, record.site), (self.rack, record.rack), (self.chassis, chassis))
+        return bool(self.name) and all(not wanted or wanted == has for wanted, has in pairs)
+
+
+def places(cluster: Cluster) -> tuple[FaultDomain, ...]:
+    """Return every site, then every rack, then every chassis that contains a node, a SAN or the witness."""
+    members = [node for node in cluster.nodes.values() if node.is_member]
+    named: list[Node | San] = [*members, *cluster.sans.values()]
+    sites = {FaultDomain(one.site) for one in named if one.site}
+    sites |= {FaultDomain(site) for site in (witness_site(cluster),) if site}
+    racks = {FaultDomain(one.site, one.rack) for one in named if one.rack}
+    chassis = {FaultDomain(node.site, node.rack, node.chassis) for node in members if node.chassis}
+    return (*sorted(sites), *sorted(racks), *sorted(chassis))
+
+
+def nodes_in(cluster: Cluster, place: FaultDomain) -> tuple[NodeId, ...]:
+    """Return the servers in a site, rack or chassis, by id."""
+    return tuple(sorted(node.id for node in cluster.nodes.values() if place.holds(node)))
+
+
+def sans_in(cluster: Cluster, place: FaultDomain) -> tuple[SanId, ...]:
+    """Return the SANs in a site or rack, by id."""
+    return tuple(sorted(san.id for san in cluster.sans.values() if place.holds(san)))
+
+
+def has_witness(cluster: Cluster, place: FaultDomain) -> bool:
+    """Return whether the file share witness fails with a place. That's only known of whole sites."""
+    return place.kind == "site" and bool(place.site) and place.site == witness_site(cluster)
+
+
+def sans_of(cluster: Cluster, vm: VirtualMachine) -> tuple[San, ...]:
+    """Return the SANs that hold disks of a VM, that of its first disk first."""
+    found: dict[SanId, None] = {}
+    for disk in vm.disks:
+        lun: LunId | None = cluster.volumes[disk.volume].lun if disk.volume is not None else disk.lun
+        if lun is not None:
+            found[cluster.luns[lun].san] = None
+    return tuple(cluster.sans[san] for san in found)
+
+
+def storage_site(cluster: Cluster, vm: VirtualMachine) -> str:
+    """Return the site of a VM's storage; empty: it is in none, or in all of them."""
+    return next((san.site for san in sans_of(cluster, vm) if san.site), "")
+
+
+def fault_domains(cluster: Cluster) -> dict[NodeId, _Domain]:
+    """Return the fault domain of each node, to be compared with others.
+
+    That is its site. Where the sites of all nodes are the same it is the rack, then the chassis, then the node itself.
+    """
+    nodes = cluster.nodes.values()
+    if len({node.site for node in nodes}) > 1:
+        return {node.id: (node.site, "", "", -1) if node.site else _alone(node) for node in nodes}
+    if len({node.rack for node in nodes}) > 1:
+        return {node.id: (node.site, node.rack, "", -1) if node.rack else _alone(node) for node in nodes}
+    if len({node.chassis for node in nodes}) > 1:
+        return {node.id: (node.site, node.rack, node.chassis, -1) if node.chassis else _alone(node) for node in nodes}
+    return {node.id: _alone(node) for node in nodes}
+
+
+def _alone(node: Node) -> _Domain:
+    return "", "", "", node.id
+
+
+def stays_until_ns(cluster: Cluster, vm: VirtualMachine) -> int | None:
+    """Return until when a VM stays with its isolated node; None: its node isn't isolated."""
+    since_ns = cluster.nodes[vm.owner].isolated_since_ns
+    if since_ns is None:
+        return None
+    # The level was already applied when the node was isolated.
+    seconds = isolation_seconds(cluster.profile, cluster.resiliency, vm.resiliency_seconds, cause_is_known=True)
+    return isolation_end_ns(cluster.profile, since_ns, seconds)

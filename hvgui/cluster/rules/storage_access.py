@@ -1,0 +1,269 @@
+"""How each node can access each LUN, Cluster Shared Volume and shared disk, and what a slow SAN costs.
+
+=================================  =============================================================================
+Condition                          What follows for a node that is up
+=================================  =============================================================================
+its path to the SAN is up          direct, unless redirected access is turned on
+its path is down, the              redirected: all it reads and writes goes over the cluster network to the
+coordinator's is up                coordinator, and from there to the SAN; offline where no network joins the two
+no running node has a path         offline
+SAN or LUN has failed              offline
+maintenance mode is on             maintenance: it can't be read or written
+it is an SMB 3 share               direct, also for a node that is isolated or outside the cluster
+=================================  =============================================================================
+
+A LUN that isn't a Cluster Shared Volume can only be accessed by its owner, over the owner's path.
+
+From 2016 on, a VM isn't paused when it loses such a disk: the disk is detached from it, so that the cluster inside can
+use the VM that still has it.
+
+A client with a limited number of outstanding operations completes that many per latency period (Little's law). Up to
+`USUAL_LATENCY_SECONDS`, the platform's durations and the SAN's bandwidth already include the latency.
+"""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Iterable
+from math import inf
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.network import NetworkRole
+from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.storage import DiskKey, Lun, LunUse, San, VirtualDisk, Volume, VolumeState
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.connectivity import are_joined
+from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VmId
+from hvgui.cluster.values.units import MIB
+
+USUAL_LATENCY_SECONDS = 0.02
+OUTSTANDING = 32
+"""Operations that a guest or a copy has in progress at a time."""
+COPIED_BYTES = MIB
+"""The size of one operation of a copy or a save."""
+HANDOVER_OPERATIONS = 4
+"""The sequential operations with which a live migration flushes, closes and opens the disks during its blackout."""
+
+
+class Access(enum.Enum):
+    """How a node can access a volume or LUN."""
+
+    DIRECT = "direct"
+    REDIRECTED = "redirected"
+    WAITING = "waiting"
+    """Its owner or coordinator is changing, and reads and writes wait until that is done."""
+    NONE = "none"
+
+    @property
+    def is_there(self) -> bool:
+        """Return whether data can be read and written, at once or after a short delay."""
+        return self is not Access.NONE
+
+
+def path_is_up(cluster: Cluster, node: NodeId, san: SanId) -> bool:
+    """Return whether the SAN and the node's path to it are up."""
+    path, record = cluster.paths.get((node, san)), cluster.sans[san]
+    if record.network is not None:
+        link = cluster.links.get((node, record.network))
+        if link is None or not link.up:
+            return False
+    return record.up and (path is None or path.up)
+
+
+def path_bytes_per_second(cluster: Cluster, node: NodeId, san: SanId) -> float:
+    """Return the speed of a node's path to a SAN. 0 while it's down."""
+    path, record = cluster.paths.get((node, san)), cluster.sans[san]
+    rate = record.bytes_per_second if path is None else path.bytes_per_second if path.up else 0.0
+    if record.network is None:
+        return rate
+    link = cluster.links.get((node, record.network))
+    return 0.0 if link is None else min(rate, link.goodput_bytes_per_second)
+
+
+def reaches_lun(cluster: Cluster, node: NodeId, lun: Lun) -> bool:
+    """Return whether a node can access the LUN directly. The LUN must be up and presented to it, and the path must be
+    up."""
+    presented = lun.paths is None or node in lun.paths
+    return presented and lun.up and path_is_up(cluster, node, lun.san)
+
+
+def is_working(cluster: Cluster, node: NodeId) -> bool:
+    """Return whether a node is up in the cluster."""
+    record = cluster.nodes.get(node)
+    return record is not None and record.state in (NodeState.UP, NodeState.PAUSED)
+
+
+def volume_access(cluster: Cluster, node: NodeId, volume: Volume) -> Access:
+    """Return how a node can access a Cluster Shared Volume or an SMB 3 share. The table at the top has all cases."""
+    if volume.share:
+        record = cluster.nodes.get(node)
+        reaches = record is not None and record.has_power and reaches_lun(cluster, node, cluster.luns[volume.lun])
+        return Access.DIRECT if reaches and volume.state is VolumeState.DIRECT else Access.NONE
+    if volume.state in (VolumeState.MAINTENANCE, VolumeState.OFFLINE) or not is_working(cluster, node):
+        return Access.NONE
+    lun = cluster.luns[volume.lun]
+    coordinator = volume.coordinator
+    by_itself = reaches_lun(cluster, node, lun)
+    through = is_working(cluster, coordinator) and reaches_lun(cluster, coordinator, lun)
+    if volume.moving_to is not None or (by_itself and not through and node != coordinator):
+        # Without a coordinator, no node maintains the file system's metadata. All wait until another node has taken
+        # over.
+        heir = volume.moving_to
+        inherits = heir is not None and is_working(cluster, heir) and reaches_lun(cluster, heir, lun)
+        return Access.WAITING if by_itself or through or inherits else Access.NONE
+    if node == coordinator:
+        return Access.DIRECT if by_itself else Access.NONE
+    if by_itself and volume.state is VolumeState.DIRECT:
+        return Access.DIRECT
+    joined = through and redirection_network(cluster, node, coordinator) is not None
+    return Access.REDIRECTED if joined else Access.NONE
+
+
+def lun_access(cluster: Cluster, node: NodeId, lun: Lun) -> Access:
+    """Return how a node can access a LUN without a Cluster Shared Volume. Only its owner can."""
+    if lun.owner != node or not is_working(cluster, node) or not reaches_lun(cluster, node, lun):
+        return Access.NONE
+    return Access.WAITING if lun.moving_to is not None else Access.DIRECT
+
+
+def disk_access(cluster: Cluster, node: NodeId, disk: VirtualDisk) -> Access:
+    """Return how a VM on a node accesses one of its disks. A disk without a known location is on the node itself."""
+    if disk.volume is not None:
+        return volume_access(cluster, node, cluster.volumes[disk.volume])
+    if disk.lun is not None:
+        lun = cluster.luns[disk.lun]
+        if lun.use is LunUse.SHARED_VOLUME:
+            return Access.DIRECT if reaches_lun(cluster, node, lun) else Access.NONE
+        return lun_access(cluster, node, lun)
+    if disk.local_node is not None and disk.local_node != node:
+        return Access.NONE
+    return Access.DIRECT
+
+
+def keeps_storage(cluster: Cluster, vm: VirtualMachine) -> bool:
+    """Whether a VM could reach all of its disks if its node were isolated: those on SMB 3 shares and local disks."""
+    disks = needed_disks(cluster, vm)
+    on_volumes = all(disk.volume is None or bool(cluster.volumes[disk.volume].share) for disk in disks)
+    return on_volumes and all(disk.lun is None for disk in disks)
+
+
+def is_unmonitored(cluster: Cluster, vm: VirtualMachine) -> bool:
+    """Return whether a clustered VM is running on an isolated node, where the cluster can't monitor it."""
+    node = cluster.nodes[vm.owner]
+    if node.isolated_since_ns is None or node.state is not NodeState.ISOLATED or not vm.highly_available:
+        return False
+    needed = needed_disks(cluster, vm)
+    return vm.state is VmState.RUNNING and all(disk_access(cluster, node.id, disk).is_there for disk in needed)
+
+
+def volume_state(cluster: Cluster, volume: Volume) -> VolumeState:
+    """Return the state of a volume to show: the configured one, or the worst access that any node has."""
+    if volume.state in (VolumeState.MAINTENANCE, VolumeState.OFFLINE):
+        return volume.state
+    if _all_reach(cluster, volume):
+        return VolumeState.DIRECT
+    if has_failed(cluster, volume):
+        return VolumeState.OFFLINE
+    ways = [volume_access(cluster, node, volume) for node in cluster.nodes if is_working(cluster, node)]
+    if not any(way.is_there for way in ways):
+        return VolumeState.OFFLINE
+    return VolumeState.DIRECT if all(way is Access.DIRECT for way in ways) else VolumeState.REDIRECTED
+
+
+def has_failed(cluster: Cluster, volume: Volume) -> bool:
+    """Return whether the LUN of a volume or its SAN is down, so that no node can access it."""
+    lun = cluster.luns[volume.lun]
+    return not (lun.up and cluster.sans[lun.san].up)
+
+
+def _all_reach(cluster: Cluster, volume: Volume) -> bool:
+    """Return whether all nodes access a volume directly. This is the usual case, and quicker to find out."""
+    if volume.share or volume.moving_to is not None or volume.state is not VolumeState.DIRECT:
+        return False
+    lun = cluster.luns[volume.lun]
+    return is_working(cluster, volume.coordinator) and all(
+        reaches_lun(cluster, node.id, lun) for node in cluster.nodes.values() if node.is_up
+    )
+
+
+def lun_is_online(cluster: Cluster, lun: LunId) -> bool:
+    """Return whether a node has access to the LUN. If it has an owner, that node counts."""
+    record = cluster.luns[lun]
+    if record.owner is not None and record.use is not LunUse.SHARED_VOLUME:
+        return is_working(cluster, record.owner) and reaches_lun(cluster, record.owner, record)
+    return any(is_working(cluster, node) and reaches_lun(cluster, node, record) for node in cluster.nodes)
+
+
+def redirection_network(cluster: Cluster, node: NodeId, coordinator: NodeId) -> NetworkId | None:
+    """Return the network for redirected access from a node to the coordinator. None: no network connects them."""
+    for network in redirection_networks(cluster):
+        if are_joined(cluster, network, node, coordinator):
+            return network
+    return None
+
+
+def redirection_networks(cluster: Cluster) -> tuple[NetworkId, ...]:
+    """Return the networks for redirected access, internal cluster networks with the lowest metric first."""
+    usable = [network for network in cluster.networks.values() if network.role is not NetworkRole.NONE]
+    return tuple(network.id for network in sorted(usable, key=lambda network: (network.metric, network.id)))
+
+
+def others_with(cluster: Cluster, disk: VirtualDisk, vm: VmId | None) -> tuple[VirtualMachine, ...]:
+    """Return the other VMs that have this shared disk attached."""
+    if not disk.shared or disk.volume is None:
+        return ()
+    there = (cluster.vms[one] for one in cluster.vms_on_volume(disk.volume) if one != vm)
+    return tuple(one for one in there if any(held.key == disk.key for held in one.disks))
+
+
+def shared_disk(cluster: Cluster, key: DiskKey) -> VirtualDisk | None:
+    """Return the disk with this file that one or several VMs share. None: no VM does."""
+    every = (disk for vm in cluster.vms.values() for disk in vm.disks)
+    return next((disk for disk in every if disk.shared and disk.key == key), None)
+
+
+def needed_disks(cluster: Cluster, vm: VirtualMachine) -> tuple[VirtualDisk, ...]:
+    """Return the disks without which a running VM is paused."""
+    if not cluster.profile.failures.isolates or not any(disk.shared for disk in vm.disks):
+        return vm.disks
+    return tuple(disk for disk in vm.disks if not disk.shared)
+
+
+def attached_again(vm: VirtualMachine) -> VirtualMachine:
+    """Return the VM with all disks that were detached because their storage was lost."""
+    if not any(disk.away for disk in vm.disks):
+        return vm
+    return replace(vm, disks=tuple(replace(disk, away=False) for disk in vm.disks))
+
+
+def slow_san(cluster: Cluster, disks: Iterable[VirtualDisk]) -> San | None:
+    """Return the slowest SAN with one of these disks, if it's slower than usual."""
+    if all(san.latency_seconds <= USUAL_LATENCY_SECONDS for san in cluster.sans.values()):
+        return None
+    luns = (cluster.volumes[disk.volume].lun if disk.volume in cluster.volumes else disk.lun for disk in disks)
+    sans = (cluster.sans[cluster.luns[lun].san] for lun in luns if lun in cluster.luns)
+    slow = (san for san in sans if san.latency_seconds > USUAL_LATENCY_SECONDS)
+    return max(slow, key=lambda san: san.latency_seconds, default=None)
+
+
+def _extra_seconds(cluster: Cluster, disks: Iterable[VirtualDisk]) -> float:
+    san = slow_san(cluster, disks)
+    return 0.0 if san is None else san.latency_seconds - USUAL_LATENCY_SECONDS
+
+
+def max_bytes_per_second(cluster: Cluster, disks: Iterable[VirtualDisk]) -> float:
+    """Return how fast one file can be read or written where these disks are, whatever the bandwidth."""
+    san = slow_san(cluster, disks)
+    return inf if san is None else OUTSTANDING * COPIED_BYTES / san.latency_seconds
+
+
+def guest_slowdown(cluster: Cluster, disks: Iterable[VirtualDisk]) -> float:
+    """Return how many times longer a guest with these disks takes to start or to shut down."""
+    return 1.0 + cluster.profile.failures.boot_iops * _extra_seconds(cluster, disks) / OUTSTANDING
+
+
+def handover_delay_seconds(cluster: Cluster, disks: Iterable[VirtualDisk]) -> float:
+    """Return how much longer the blackout of a live migration lasts."""
+    return HANDOVER_OPERATIONS * _extra_seconds(cluster, disks)

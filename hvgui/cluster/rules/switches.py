@@ -1,0 +1,233 @@
+"""Which virtual switch an adapter uses, the MAC address pools of nodes, and the table of the physical switch."""
+
+from __future__ import annotations
+
+from functools import lru_cache
+from itertools import islice
+
+import msgspec
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster, LinkKey
+from hvgui.cluster.records.network import Network, NetworkRole, SwitchKind, VirtualSwitch
+from hvgui.cluster.records.tasks import Phase
+from hvgui.cluster.records.vm_settings import NetworkAdapter
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.versions import protects_networks
+from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
+
+_SENDS = (VmState.RUNNING, VmState.STOPPING)
+
+_HYPER_V = 0x00155D << 24
+
+
+def every_switch(cluster: Cluster) -> tuple[VirtualSwitch, ...]:
+    """Return the switches that any node has: those of networks, as far as VMs or clients use them, then the others."""
+    used = {adapter.switch or adapter.network for vm in cluster.vms.values() for adapter in vm.adapters}
+    unused = {
+        one.name
+        for one in cluster.networks.values()
+        if one.role is not NetworkRole.CLUSTER_AND_CLIENT and not {one.id, one.name} & used
+    }
+    return tuple(one for one in possible_switches(cluster) if one.name not in unused or one.name in cluster.switches)
+
+
+def possible_switches(cluster: Cluster) -> tuple[VirtualSwitch, ...]:
+    """Return the switches of `every_switch`, and those of unused networks. This is fast, because no VM is examined."""
+    found = {one.name: default_switch(one) for one in cluster.networks.values()} | cluster.switches
+    return tuple(one for one in found.values() if one.nodes != ())
+
+
+def default_switch(network: Network) -> VirtualSwitch:
+    """Return the external switch that a network has from the beginning."""
+    return VirtualSwitch(network.name, network=network.id)
+
+
+def switch_named(cluster: Cluster, name: str) -> VirtualSwitch | None:
+    """Return the switch of that name; None: no node has one."""
+    found = cluster.switches.get(name)
+    if found is None:
+        found = next((default_switch(one) for one in cluster.networks.values() if one.name == name), None)
+    return None if found is None or found.nodes == () else found
+
+
+def joined_to_switch(
+    cluster: Cluster, adapter: NetworkAdapter, network: NetworkId | None, node: NodeId
+) -> NetworkAdapter:
+    """Return an adapter that comes to a node from elsewhere, connected to a network: by the switch that it names, if
+    there is one of that name, or else by the one that the node has for the network."""
+    named = switch_named(cluster, adapter.switch) if adapter.switch else None
+    if named is not None and named.network == network:
+        return replace(adapter, network=network)
+    if network is None:
+        return replace(adapter, network=None, switch=None if adapter.switch else adapter.switch)
+    leading = (one for one in possible_switches(cluster) if one.network == network and one.is_on(node))
+    first = next(leading, None)
+    is_own = first is None or first.name == cluster.networks[network].name
+    return replace(adapter, network=network, switch="" if first is None or is_own else first.name)
+
+
+def switch_name(cluster: Cluster, adapter: NetworkAdapter) -> str:
+    """Return the name of the switch that an adapter is connected to; empty: it isn't connected."""
+    if adapter.switch:
+        return adapter.switch
+    network = _network(cluster, adapter.network)
+    return "" if network is None else network.name
+
+
+def _network(cluster: Cluster, network: NetworkId | None) -> Network | None:
+    return None if network is None else cluster.networks.get(network)
+
+
+def connected(cluster: Cluster, adapter: NetworkAdapter, name: str) -> NetworkAdapter:
+    """Return the adapter connected to the switch of that name; empty: disconnected."""
+    switch = switch_named(cluster, name) if name else None
+    return replace(adapter, switch=name or None, network=None if switch is None else switch.network)
+
+
+def has_switch(cluster: Cluster, adapter: NetworkAdapter, node: NodeId) -> bool:
+    """Return whether a node has the switch that an adapter is connected to, if it is connected at all."""
+    if not cluster.switches and not adapter.switch:
+        return True
+    name = switch_name(cluster, adapter)
+    if not name:
+        return True
+    switch = switch_named(cluster, name)
+    return switch is not None and switch.is_on(node)
+
+
+def lacking_switches(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> tuple[str, ...]:
+    """Return the names of the switches that a VM is connected to and a node doesn't have."""
+    missing = (switch_name(cluster, one) for one in vm.adapters if not has_switch(cluster, one, node))
+    return tuple(dict.fromkeys(missing))
+
+
+def inner_switches(cluster: Cluster, vm: VirtualMachine) -> tuple[VirtualSwitch, ...]:
+    """Return the switches of a VM that connect it only to its own node: internal and private ones."""
+    switches = (switch_named(cluster, one.switch) for one in vm.adapters if one.switch)
+    return tuple({one.name: one for one in switches if one and one.kind is not SwitchKind.EXTERNAL}.values())
+
+
+def vms_on_switch(cluster: Cluster, name: str) -> tuple[VmId, ...]:
+    """Return the VMs with an adapter that is connected to the switch of that name."""
+    own = {network.id for network in cluster.networks.values() if network.name == name}
+    found = []
+    for vm in cluster.vms.values():  # There are thousands of them.
+        for one in vm.adapters:
+            if one.switch == name if one.switch else one.network in own:
+                found.append(vm.id)
+                break
+    return tuple(found)
+
+
+def lost_networks(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> tuple[NetworkId, ...]:
+    """Return the protected networks of a clustered VM whose link is down on a node."""
+    if not vm.highly_available or not protects_networks(cluster.profile):
+        return ()
+    links = (cluster.links.get((node, one.network)) for one in vm.adapters if one.protected and one.network is not None)
+    return tuple(link.network for link in links if link is not None and not link.up)
+
+
+def loses_networks(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[NetworkId, ...]:
+    """Return the protected networks that a VM has where it is, and wouldn't have on another node."""
+    there = lost_networks(cluster, vm, to)
+    return tuple(one for one in there if one not in lost_networks(cluster, vm, vm.owner))
+
+
+class SwitchRow(msgspec.Struct, frozen=True):
+    """A MAC address, and the port to which the switch sends packets for it."""
+
+    mac: str
+    vm: VmId
+    port: int
+    """From 1."""
+    node: NodeId
+    """The node behind the port."""
+
+
+def ports(cluster: Cluster) -> dict[LinkKey, int]:
+    """Return the ports of the switch with nodes connected to them."""
+    return {link: number for number, link in enumerate(sorted(cluster.links), start=1)}
+
+
+def switch_table(cluster: Cluster) -> tuple[SwitchRow, ...]:
+    """Return the table rows of all VMs that have sent something. Empty if the lab has no physical switch.
+
+    A VM that has just been migrated stays on its old port until it sends a packet.
+    """
+    if not cluster.surroundings.switch:
+        return ()
+    plugged = ports(cluster)
+    sending = ((vm, known_at(cluster, vm)) for vm in cluster.vms.values() if vm.state in _SENDS)
+    return tuple(
+        SwitchRow(adapter.mac, vm.id, plugged[(node, adapter.network)], node)
+        for vm, node in sending
+        for adapter in vm.adapters
+        if adapter.network is not None and (node, adapter.network) in plugged
+    )
+
+
+def known_at(cluster: Cluster, vm: VirtualMachine) -> NodeId:
+    """Return the node to which the switch sends packets for a VM."""
+    task = cluster.tasks.get(vm.task) if vm.task is not None else None
+    return task.source if task is not None and task.phase is Phase.ARP else vm.owner
+
+
+def mac_text(number: int) -> str:
+    """Return a MAC address as Windows writes it: `00-15-5D-00-0B-00`."""
+    digits = f"{number:012X}"
+    return "-".join(digits[at : at + 2] for at in range(0, 12, 2))
+
+
+def first_of_pool(host_address: str) -> int:
+    """Return the first MAC address of a node with this IP address, such as `10.0.0.11`. Raises ValueError for invalid
+    ones."""
+    octets = [int(octet) for octet in host_address.split(".")]
+    if len(octets) != 4 or not all(0 <= octet <= 255 for octet in octets):
+        raise ValueError(f"'{host_address[:40]}' isn't a valid IP address")
+    return _HYPER_V | (octets[2] << 16) | (octets[3] << 8)
+
+
+def pool_of(cluster: Cluster, node: NodeId) -> range:
+    """Return the MAC addresses of a node. Without an IP address, the node's number replaces its last two parts."""
+    first = _HYPER_V | ((node >> 8 & 0xFF) << 16) | ((node & 0xFF) << 8)
+    for link in (cluster.links.get((node, network)) for network in sorted(cluster.networks)):
+        if link is not None and link.address:
+            try:
+                first = first_of_pool(link.address)
+            except ValueError:
+                continue
+            break
+    return range(first, first + cluster.profile.limits.macs_per_node)
+
+
+def macs_left(cluster: Cluster) -> dict[NodeId, int]:
+    """Return how many MAC addresses of each node are free."""
+    taken = {_number(adapter.mac) for vm in cluster.vms.values() for adapter in vm.adapters if adapter.mac}
+    return {node: sum(one not in taken for one in pool_of(cluster, node)) for node in cluster.nodes}
+
+
+def _number(mac: str) -> int:
+    """Return a MAC address as a number. -1: it's invalid."""
+    try:
+        return int(mac.replace("-", "").replace(":", ""), 16)
+    except ValueError:
+        return -1
+
+
+def free_macs(cluster: Cluster, node: NodeId, wanted: int) -> tuple[str, ...]:
+    """Return the next free MAC addresses of a node, fewer than requested if it doesn't have enough."""
+    if not wanted:
+        return ()
+    return tuple(islice((mac for mac in _texts(pool_of(cluster, node)) if not cluster.uses_mac(mac)), wanted))
+
+
+@lru_cache(maxsize=128)
+def _texts(pool: range) -> tuple[str, ...]:
+    """Return the addresses of a pool. They're cached, because every VM that fails over asks for one."""
+    return tuple(mac_text(number) for number in pool)
+
+
+def is_in_pool(cluster: Cluster, node: NodeId, mac: str) -> bool:
+    """Return whether an address is one of those that a node gives out."""
+    return _number(mac) in pool_of(cluster, node)

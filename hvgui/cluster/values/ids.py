@@ -1,0 +1,58 @@
+"""How records are identified: their IDs, the words of their states, and the tags of their classes.
+
+They start at 0 and are handed out in order, so that a VM's or node's id is also its row in the engine's columns.
+"""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Iterator
+from functools import reduce
+from operator import or_
+from typing import Any, NewType, TypeVar
+
+import msgspec
+
+NodeId = NewType("NodeId", int)
+VmId = NewType("VmId", int)
+NetworkId = NewType("NetworkId", int)
+SanId = NewType("SanId", int)
+LunId = NewType("LunId", int)
+VolumeId = NewType("VolumeId", int)
+TaskId = NewType("TaskId", int)
+
+R = TypeVar("R", bound=msgspec.Struct)
+
+
+class WordedState(enum.Enum):
+    """A state that is equal to its value.
+
+    It isn't a `StrEnum`: a paused VM and a paused node would then have the same state, and Qt would turn it into text.
+    """
+
+    def __eq__(self, other: object) -> bool:
+        return self is other or (other.__class__ is str and other == self._value_)
+
+    def __hash__(self) -> int:
+        return hash(self._value_)
+
+
+def every_kind(of: type[R]) -> dict[str, type[R]]:
+    """Return all subclasses that have been imported, by tag. Classes without a tag are only bases."""
+    tags = {one: one.__struct_config__.tag for one in _below(of)}
+    return {
+        str(tag): one
+        for one, tag in sorted(tags.items(), key=lambda pair: str(pair[1]))
+        if tag not in (None, one.__name__)
+    }
+
+
+def any_of(kinds: dict[str, type[R]]) -> Any:
+    """Return the type that decodes a record of any of these classes."""
+    return reduce(or_, kinds.values())
+
+
+def _below(kind: type[R]) -> Iterator[type[R]]:
+    for one in kind.__subclasses__():
+        yield one
+        yield from _below(one)

@@ -1,0 +1,1 @@
+"""The moves that a cluster makes by itself: drains, failback, protected networks and storage affinity."""

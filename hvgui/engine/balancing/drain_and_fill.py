@@ -1,0 +1,225 @@
+"""Plans moves that drain nodes, for maintenance or to save power, and that fill nodes that were turned on."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+import numpy as np
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.metrics import Column
+from hvgui.engine.balancing.n_minus_1 import NMinus1Capacity
+from hvgui.engine.balancing.population import Mask, Rows
+from hvgui.engine.balancing.score import MEASURES, BalancedColumns, spread_score
+from hvgui.engine.balancing.search import BalancingMove, ChangingOwners
+from hvgui.requests.checks.migration_checks import neighbours
+
+MAX_PROCESSOR_SHARE = 0.8
+"""Nodes are not filled beyond this share of their processors to empty others."""
+MAX_LOOKED_AT = 8
+"""Maximum nodes to try before concluding that none can be emptied."""
+FILLED_TO: Column = np.where(np.arange(MEASURES) == BalancedColumns.PROCESSOR_LOAD, MAX_PROCESSOR_SHARE, np.inf)
+"""The fill limit for each measure."""
+_FULLNESS = [measure for measure in BalancedColumns if measure is not BalancedColumns.VCPUS]
+MIN_NODES = 2
+"""Minimum nodes that stay in service. A single node would have no node to fail over to."""
+
+_MIN_GAIN = 0.01
+"""A move isn't worth a migration if it reduces the load of the fuller node by less than this."""
+_COUNTED = [
+    BalancedColumns.MEMORY,
+    BalancedColumns.PROCESSOR_LOAD,
+    BalancedColumns.MEMORY_LOAD,
+    BalancedColumns.DISK_LOAD,
+    BalancedColumns.NETWORK_LOAD,
+]
+
+
+def drain(placement: ChangingOwners) -> list[BalancingMove]:
+    """Move the VMs of nodes that are being emptied, largest first, each to where the score is best. VMs without a
+    suitable node stay. Changes the placement."""
+    of = placement.of
+    vms = [vm for node in np.flatnonzero(~of.serves).tolist() for vm in placement.on[node]]
+    steps: list[BalancingMove] = []
+    for vm in sorted(vms, key=lambda one: (-of.memory_bytes[one], one)):
+        targets = _targets(placement, vm)
+        if len(targets):
+            scores = [_score_with(placement, vm, target) for target in targets.tolist()]
+            step = BalancingMove(vm, int(placement.owner[vm]), int(targets[int(np.argmin(scores))]))
+            placement.move(step)
+            steps.append(step)
+    return steps
+
+
+def why_it_stays(cluster: Cluster, placement: ChangingOwners, vm: VirtualMachine) -> str:
+    """Return why `drain` has left a VM on its node, as a clause."""
+    of = placement.of
+    if vm.id not in of.vm_ids:
+        unmovable = (
+            (not vm.is_running, "it isn't running, and a plan only has live migrations"),
+            (not vm.highly_available, "it isn't clustered"),
+            (vm.task is not None, "another task is in progress for it"),
+            (bool(neighbours(cluster, vm)), "it shares a LUN with other virtual machines"),
+        )
+        held = "its move type, a device of its node or an affinity rule keeps it from being live migrated alone"
+        return next((why for applies, why in unmovable if applies), held)
+    row = of.vm_ids.index(vm.id)
+    apart = np.array([not placement.meets(row, node) for node in range(of.nodes)])
+    tests = (
+        (of.serves, "no other node accepts virtual machines"),
+        (
+            of.goes[of.vm_class[row]],
+            "no other node is a possible owner with the processor, storage and switches it needs",
+        ),
+        (of.rate[of.network[row], of.owner[row]] > 0.0, "no network connects its node to one that could host it"),
+        (apart, "every node that could host it has a virtual machine that it is kept apart from"),
+        (of.memory_bytes[row] <= placement.free, "no node that could host it has enough memory left"),
+    )
+    able = np.ones(of.nodes, dtype=np.bool_)
+    for passed, why in tests:
+        able &= passed
+        if not able.any():
+            return why
+    return "no node that could host it can run more virtual processors or virtual machines"
+
+
+def _targets(placement: ChangingOwners, vm: int) -> Rows:
+    every = np.arange(placement.of.nodes)
+    targets: Rows = every[placement.fits(np.full(len(every), vm), every)]
+    return targets
+
+
+def _score_with(placement: ChangingOwners, vm: int, target: int) -> float:
+    of = placement.of
+    share = placement.share[:, of.serves].copy()
+    column = int(np.count_nonzero(of.serves[:target]))
+    share[:, column] += of.use[:, vm] * of.scale[:, target]
+    return spread_score(share)
+
+
+def pack(
+    placement: ChangingOwners, least_nodes: int = MIN_NODES, tell: Callable[[float], None] = lambda _: None
+) -> tuple[list[BalancingMove], list[int]]:
+    """Empty as many nodes as possible, the least used first. The others must be able to host their VMs and still have
+    N-1 capacity. Empty nodes come first, so that they stay empty.
+
+    Returns the moves and the nodes. Changes the placement, whose population has these nodes out of service afterwards.
+    `tell` is called with the share of nodes examined so far (0..1).
+    """
+    steps: list[BalancingMove] = []
+    emptied: list[int] = []
+    for looked_at, node in enumerate(_by_use(placement)):
+        tell(looked_at / placement.of.nodes)
+        if int(placement.of.serves.sum()) <= least_nodes:
+            break
+        if placement.of.serves[node] and placement.of.can_be_emptied[node]:
+            steps += _emptied(placement, node)
+            if not placement.of.serves[node]:
+                emptied.append(node)
+    return steps, emptied
+
+
+def emptiest(placement: ChangingOwners, able: Mask, ceilings: Column) -> tuple[int, list[BalancingMove]] | None:
+    """Return the least used node that can be emptied without losing N-1 capacity: its row, and the moves. `ceilings`:
+    how full the other nodes may become. Changes the placement."""
+    if not (NMinus1Capacity(placement).covered() | ~placement.of.serves).all():
+        return None
+    suited = able & placement.of.serves & placement.of.can_be_emptied
+    for node in [one for one in _by_use(placement) if suited[one]][:MAX_LOOKED_AT]:
+        moves = _emptied(placement, node, ceilings, evenly=True)
+        if not placement.of.serves[node]:
+            return node, moves
+    return None
+
+
+def _by_use(placement: ChangingOwners) -> list[int]:
+    order = np.argsort(placement.share[BalancedColumns.MEMORY], kind="stable")
+    return [int(node) for node in order]
+
+
+def _emptied(
+    placement: ChangingOwners, node: int, ceilings: Column = FILLED_TO, *, evenly: bool = False
+) -> list[BalancingMove]:
+    """Return the moves that empty a node. None if the others can't host its VMs; then nothing changes. `evenly`: use
+    the least full nodes instead of the fullest suitable ones."""
+    whole = placement.of
+    before = NMinus1Capacity(placement).covered()
+    serves = whole.serves.copy()
+    serves[node] = False
+    placement.of = replace(whole, serves=serves)
+    placement.stranded += len(placement.on[node])
+    steps: list[BalancingMove] = []
+    for vm in sorted(placement.on[node], key=lambda one: (-whole.memory_bytes[one], one)):
+        target = _taker(placement, vm, ceilings, evenly=evenly)
+        if target is None:
+            break
+        steps.append(BalancingMove(vm, node, target))
+        placement.move(steps[-1])
+    if not placement.on[node] and (NMinus1Capacity(placement).covered() | ~before | ~serves).all():
+        return steps
+    for step in reversed(steps):
+        placement.move(BalancingMove(step.vm, step.target, step.source))
+    placement.stranded -= len(placement.on[node])
+    placement.of = whole
+    return []
+
+
+def _taker(placement: ChangingOwners, vm: int, ceilings: Column, *, evenly: bool) -> int | None:
+    """Return the node for a VM, among those that it doesn't fill beyond a ceiling."""
+    of, targets = placement.of, _targets(placement, vm)
+    filled: Column = placement.share[:, targets] + of.use[:, vm, np.newaxis] * of.scale[:, targets]
+    suited = (filled <= ceilings[:, np.newaxis]).all(axis=0)
+    if not suited.any():
+        return None
+    fullness = filled[_FULLNESS].max(axis=0) if evenly else placement.free[targets]
+    return int(targets[suited][np.argmin(fullness[suited])])
+
+
+def fill(placement: ChangingOwners, empty: list[int], most_moves: int) -> list[BalancingMove]:
+    """Return moves to these nodes, each from a fuller one. No node loses its N-1 capacity, and each VM moves only once.
+    Changes the placement."""
+    guard, moved, steps = NMinus1Capacity(placement), set[int](), list[BalancingMove]()
+    closed: Mask = np.zeros(placement.of.nodes, dtype=np.bool_)
+    closed[empty] = True
+    while len(steps) < most_moves:
+        fullness = np.where(placement.of.serves & ~closed, _fullness(placement), -1.0)
+        source = int(np.argmax(fullness))
+        if fullness[source] <= 0.0:
+            break
+        step = _best(placement, guard, source, empty, moved)
+        if step is None:
+            closed[source] = True
+            continue
+        placement.move(step)
+        moved.add(step.vm)
+        steps.append(step)
+    return steps
+
+
+def _fullness(placement: ChangingOwners) -> Column:
+    """Return the load of the busiest resource of each node."""
+    fullest: Column = placement.share[_COUNTED].max(axis=0)
+    return fullest
+
+
+def _best(
+    placement: ChangingOwners, guard: NMinus1Capacity, source: int, empty: list[int], moved: set[int]
+) -> BalancingMove | None:
+    of, before = placement.of, float(_fullness(placement)[source])
+    here = [vm for vm in placement.on[source] if vm not in moved]
+    vms, nodes = np.repeat(np.array(here, dtype=np.int64), len(empty)), np.tile(np.array(empty, np.int64), len(here))
+    fits = placement.fits(vms, nodes)
+    vms, nodes = vms[fits], nodes[fits]
+    use = of.use[:, vms]
+    there = (placement.share[:, nodes] + use * of.scale[:, nodes])[_COUNTED].max(axis=0)
+    left = (placement.share[:, source, np.newaxis] - use * of.scale[:, source, np.newaxis])[_COUNTED].max(axis=0)
+    fuller = np.maximum(there, left)
+    for one in np.lexsort((nodes, vms, fuller)).tolist():
+        if fuller[one] > before - _MIN_GAIN:
+            return None
+        step = BalancingMove(int(vms[one]), source, int(nodes[one]))
+        if guard.keeps(step):
+            return step
+    return None

@@ -1,0 +1,410 @@
+"""Searches for the moves that lower the score most, as `hbal` does, and prefers VMs that migrate quickly.
+
+Large clusters are balanced in groups. Nodes are sorted by load and dealt out like cards, so that each group has both
+busy and idle nodes. Every group is balanced separately, and then the nodes are dealt again.
+
+Only two nodes change with a move, so the table changes in two columns and in the rows of the VMs there. For one measure
+of which a VM takes m, its node s and a target t with shares x of mean mu, n nodes and scales a, n times the variance
+changes by 2 m (a_t (x_t - mu) - a_s (x_s - mu)) + m^2 (a_s^2 + a_t^2 - (a_t - a_s)^2 / n).
+
+The table is kept in single precision, which is enough to find the few moves that can be the best; among those, double
+precision decides.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import NamedTuple
+
+import numpy as np
+from numpy.typing import NDArray
+
+from hvgui.cluster.results.metrics import Column
+from hvgui.engine.balancing.population import Mask, Population, Rows
+from hvgui.engine.balancing.score import MEASURES, OFFLINE_WEIGHT, WEIGHTS, spread_score
+
+MIN_SCORE = 1e-9
+MIN_GAIN, MIN_GAIN_BELOW = 0.01, 0.1
+"""hbal's defaults: below a score of 0.1 a move has to gain 0.01."""
+NOTHING = 1e-12
+"""Smaller gains are rounding errors."""
+MAX_PLACES = 1_000_000
+"""All moves are evaluated at once if VMs times nodes is at most this."""
+GROUP_NODES = 40
+DEALS = 6
+"""Maximum number of times that the nodes of a large cluster are regrouped."""
+
+Single = NDArray[np.float32]
+_MARGIN = 2e-5
+"""The maximum error of single precision, as a share of the score."""
+
+_ROUNDING = 1e-12
+
+
+class BalancingMove(NamedTuple):
+    """A move of one VM, by rows of the population."""
+
+    vm: int
+    source: int
+    target: int
+
+
+class ChangingOwners:
+    """The planned owners, with the resulting loads of the nodes."""
+
+    __slots__ = ("free", "free_places", "free_vcpus", "of", "on", "owner", "share", "stranded")
+
+    def __init__(self, of: Population) -> None:
+        self.of = of
+        self.owner: Rows = of.owner.copy()
+        self.on: list[list[int]] = [[] for _ in range(of.nodes)]
+        """Rows of the VMs on each node, in ascending order."""
+        for vm, node in enumerate(of.owner.tolist()):
+            self.on[node].append(vm)
+        self.share: Column = of.fixed.copy()
+        """By measure and node: the usage, as a share of the node's capacity."""
+        for measure in range(MEASURES):
+            taken = np.bincount(of.owner, weights=of.use[measure], minlength=of.nodes)
+            self.share[measure] += taken * of.scale[measure]
+        self.free: Column = of.free_bytes.copy()
+        self.free_vcpus: Column = of.free_vcpus.copy()
+        self.free_places: Column = of.free_places.copy()
+        self.stranded = sum(len(vms) for vms, serves in zip(self.on, of.serves.tolist(), strict=True) if not serves)
+        """VMs on nodes that are to be emptied."""
+
+    def move(self, step: BalancingMove) -> None:
+        """Move a VM to another node."""
+        of, (vm, source, target) = self.of, step
+        self.owner[vm] = target
+        self.on[source].remove(vm)
+        self.on[target].append(vm)
+        self.on[target].sort()
+        use = of.use[:, vm]
+        self.share[:, source] -= use * of.scale[:, source]
+        self.share[:, target] += use * of.scale[:, target]
+        memory, vcpus = of.memory_bytes[vm], of.vcpus[vm]
+        for node, sign in ((source, 1.0), (target, -1.0)):
+            self.free[node] += sign * (memory + of.shadow_bytes[node])
+            self.free_vcpus[node] += sign * vcpus
+            self.free_places[node] += sign
+        self.stranded += int(not of.serves[target]) - int(not of.serves[source])
+
+    def score(self) -> float:
+        """Return the balancing score of the placement, as hbal calculates it."""
+        return spread_score(self.share[:, self.of.serves]) + OFFLINE_WEIGHT * self.stranded
+
+    def fits(self, vms: Rows, targets: Rows) -> Mask:
+        """Return whether each VM can move to its target at the moment."""
+        of, owner = self.of, self.owner[vms]
+        fits: Mask = (
+            of.serves[targets]
+            & (owner != targets)
+            & of.goes[of.vm_class[vms], targets]
+            & (of.rate[of.network[vms], owner, targets] > 0.0)
+            & (of.memory_bytes[vms] <= self.free[targets])
+            & (of.vcpus[vms] <= self.free_vcpus[targets])
+            & (self.free_places[targets] >= 1.0)
+        )
+        if of.apart:
+            for place in np.flatnonzero(fits).tolist():
+                fits[place] = not self.meets(int(vms[place]), int(targets[place]))
+        return fits
+
+    def meets(self, vm: int, target: int) -> bool:
+        """Return whether the target has a VM that this one must be kept apart from."""
+        others = self.of.apart.get(vm)
+        if others is None:
+            return False
+        return target in self.of.apart_from_fixed[vm] or any(self.owner[other] == target for other in others)
+
+
+def spread_weights(of: Population) -> Column:
+    """Return the weights of the resources. 0 for those that no node has."""
+    return np.where((of.scale > 0.0).any(axis=1), WEIGHTS, 0.0)
+
+
+Placement = ChangingOwners
+"""Its name in the first release."""
+
+Guard = Callable[[BalancingMove], bool]
+"""Decides whether a move is allowed, in addition to the capacity check."""
+
+
+class Descent:
+    """Improves a placement move by move."""
+
+    def __init__(
+        self,
+        placement: ChangingOwners,
+        cost: Column | None = None,
+        guard: Guard | None = None,
+        most_moves: int | None = None,
+        tell: Callable[[float], None] = lambda _: None,
+    ) -> None:
+        """`tell` is called before every move with the progress (0..1). It may raise an exception to stop."""
+        self.placement = placement
+        self.steps: list[BalancingMove] = []
+        self._cost = cost
+        """By VM: how much the score must fall to justify moving it. None: moves are free."""
+        self._guard = guard
+        self._most = most_moves
+        self._tell = tell
+        self._come = 0.0
+        self._serving = np.flatnonzero(placement.of.serves)
+
+    def run(self) -> list[BalancingMove]:
+        """Return all moves, until none improves the score."""
+        if len(self._serving) == 0 or len(self.placement.owner) == 0:
+            return self.steps
+        if len(self._serving) * len(self.placement.owner) <= MAX_PLACES:
+            self._go_down(self._serving)
+        else:
+            self._deal()
+        return self.steps
+
+    def _go_down(self, nodes: Rows) -> None:
+        """Make the best moves among these nodes, until none improves the score."""
+        table = PossibleMoves(self.placement, nodes, self._cost)
+        score = table.score()
+        while score >= MIN_SCORE and (self._most is None or len(self.steps) < self._most):
+            self._tell(self._come)
+            found = table.best(score - NOTHING)
+            if found is None or (score < MIN_GAIN_BELOW and score - found[0] < MIN_GAIN):
+                return
+            step = found[1]
+            if self._guard is not None and not self._guard(step):
+                table.close(step)
+                continue
+            self.placement.move(step)
+            self.steps.append(step)
+            table.moved(step)
+            score = table.score()
+
+    def _deal(self) -> None:
+        """Improve one group of nodes after the other, until new groups hardly help."""
+        groups = -(-len(self._serving) // GROUP_NODES)
+        for deal in range(DEALS):
+            before = self.placement.score()
+            carried = self.placement.share[:, self._serving].sum(axis=0)
+            order = self._serving[np.lexsort((self._serving, carried))]
+            for group in range(groups):
+                self._come = (deal + group / groups) / DEALS
+                self._go_down(np.sort(order[group::groups]))
+            if before - self.placement.score() < MIN_GAIN:
+                return
+
+
+class PossibleMoves:
+    """All moves of VMs among some of the nodes."""
+
+    def __init__(self, placement: ChangingOwners, nodes: Rows, cost: Column | None) -> None:
+        of = placement.of
+        self.placement = placement
+        self.nodes = nodes
+        self.vms: Rows = np.array(sorted(vm for node in nodes.tolist() for vm in placement.on[node]), dtype=np.int64)
+        self._column = {int(node): column for column, node in enumerate(nodes.tolist())}
+        self._row = {int(vm): row for row, vm in enumerate(self.vms.tolist())}
+        self._home: Rows = np.array([self._column[int(node)] for node in placement.owner[self.vms]], dtype=np.int64)
+        weights = spread_weights(of)
+        self._measures = np.flatnonzero(weights)
+        self._weights = weights[self._measures]
+        self._use: Column = of.use[np.ix_(self._measures, self.vms)]
+        self._scale: Column = of.scale[np.ix_(self._measures, nodes)]
+        self._cost: Column = np.zeros(len(self.vms)) if cost is None else cost[self.vms]
+        self._first_mean = self._share().mean(axis=1) if len(nodes) else np.zeros(len(self._measures))
+        uneven = (self._scale != self._scale[:, :1]).any(axis=1)
+        self._uneven = np.flatnonzero(uneven)
+        shape = (len(self._measures), len(self.vms), len(nodes))
+        self._change: Single = np.zeros(shape, dtype=np.float32)
+        self._tilt: Single = np.zeros((len(self._uneven), *shape[1:]), dtype=np.float32)
+        self._scratch: Single = np.zeros(shape, dtype=np.float32)
+        self._open: Mask = np.zeros(shape[1:], dtype=np.bool_)
+        every = np.arange(len(self.vms))
+        self._renew(every, np.arange(len(nodes)))
+
+    def best(self, limit: float) -> tuple[float, BalancingMove] | None:
+        """Return the move with the lowest score, and that score, if it is below the limit."""
+        if not self._open.any():
+            return None
+        estimate = self._estimate()
+        while True:
+            lowest = float(estimate.min())
+            margin = _MARGIN * max(1.0, lowest)
+            if not lowest < limit + margin:
+                return None
+            places = np.flatnonzero(estimate.ravel() <= lowest + margin)
+            rows, columns = np.divmod(places, len(self.nodes))
+            scores = self._exactly(rows, columns)
+            for one in np.lexsort((columns, rows, scores)).tolist():
+                row, column = int(rows[one]), int(columns[one])
+                vm, target = int(self.vms[row]), int(self.nodes[column])
+                if self.placement.meets(vm, target):
+                    estimate[row, column] = np.inf
+                elif scores[one] < limit:
+                    return float(scores[one]), BalancingMove(vm, int(self.placement.owner[vm]), target)
+                else:
+                    return None
+
+    def close(self, step: BalancingMove) -> None:
+        """Exclude a move."""
+        self._open[self._row[step.vm], self._column[step.target]] = False
+
+    def moved(self, step: BalancingMove) -> None:
+        """Update the table after a move."""
+        row, columns = self._row[step.vm], [self._column[step.source], self._column[step.target]]
+        self._home[row] = columns[1]
+        rows = np.flatnonzero((self._home == columns[0]) | (self._home == columns[1]))
+        self._renew(np.arange(len(self.vms)), np.array(columns))
+        self._renew(rows, np.arange(len(self.nodes)))
+
+    def score(self) -> float:
+        """Return the score of the table's nodes only."""
+        return float((self._weights * np.sqrt(self._variances() / max(1, len(self.nodes)))).sum())
+
+    def _share(self) -> Column:
+        share: Column = self.placement.share[np.ix_(self._measures, self.nodes)]
+        return share
+
+    def _variances(self) -> Column:
+        """Return the variance of each resource, times the number of nodes."""
+        share = self._share()
+        apart = share - share.mean(axis=1)[:, np.newaxis]
+        squares: Column = (apart * apart).sum(axis=1)
+        return squares
+
+    def _renew(self, rows: Rows, columns: Rows) -> None:
+        """Recalculate a part of the table."""
+        place, of = self.placement, self.placement.of
+        share = self._share() - self._first_mean[:, np.newaxis]
+        home, use = self._home[rows], self._use[:, rows]
+        scale, source = self._scale[:, columns][:, np.newaxis], self._scale[:, home][:, :, np.newaxis]
+        bend = source * source + scale * scale - (scale - source) ** 2 / len(self.nodes)
+        slope = scale * share[:, columns][:, np.newaxis] - source * share[:, home][:, :, np.newaxis]
+        use = use[:, :, np.newaxis]
+        where = np.ix_(rows, columns)
+        self._change[:, where[0], where[1]] = 2.0 * use * slope + use * use * bend
+        if len(self._uneven):
+            tilt = use[self._uneven] * (scale[self._uneven] - source[self._uneven])
+            self._tilt[:, where[0], where[1]] = 2.0 * tilt
+        vms, targets = self.vms[rows], self.nodes[columns]
+        fits = of.goes[of.vm_class[vms]][:, targets] & (home[:, np.newaxis] != columns)
+        fits &= of.rate[of.network[vms][:, np.newaxis], place.owner[vms][:, np.newaxis], targets] > 0.0
+        fits &= of.memory_bytes[vms][:, np.newaxis] <= place.free[targets]
+        fits &= (of.vcpus[vms][:, np.newaxis] <= place.free_vcpus[targets]) & (place.free_places[targets] >= 1.0)
+        if of.ceiling is not None:
+            for measure in np.flatnonzero((of.ceiling < np.inf).any(axis=1)).tolist():
+                room = of.ceiling[measure, targets] - place.share[measure, targets]
+                fits &= of.use[measure, vms][:, np.newaxis] * of.scale[measure, targets] <= room
+        self._open[where] = fits
+
+    def _estimate(self) -> Single:
+        """Return the approximate score after each move. Infinite: the move isn't possible."""
+        after = self._scratch
+        variances = self._variances()
+        np.add(self._change, variances.astype(np.float32)[:, np.newaxis, np.newaxis], out=after)
+        if len(self._uneven):
+            drift = (self._first_mean - self._share().mean(axis=1))[self._uneven].astype(np.float32)
+            for place, measure in enumerate(self._uneven.tolist()):
+                after[measure] += drift[place] * self._tilt[place]
+        np.maximum(after, 0.0, out=after)
+        np.sqrt(after, out=after)
+        weights = (self._weights / np.sqrt(len(self.nodes))).astype(np.float32)
+        estimate: Single = after[0] * weights[0]
+        for measure in range(1, len(weights)):
+            after[measure] *= weights[measure]
+            estimate += after[measure]
+        estimate += self._costs().astype(np.float32)[:, np.newaxis]
+        estimate[~self._open] = np.inf
+        return estimate
+
+    def _costs(self) -> Column:
+        """Return the cost of moving each VM. A VM that has already left its first node costs nothing more."""
+        first = self.placement.of.owner[self.vms]
+        costs: Column = self._cost * (self.nodes[self._home] == first)
+        return costs
+
+    def _exactly(self, rows: Rows, columns: Rows) -> Column:
+        share = self._share()
+        apart = share - share.mean(axis=1)[:, np.newaxis]
+        home, use = self._home[rows], self._use[:, rows]
+        gives, takes = use * self._scale[:, home], use * self._scale[:, columns]
+        change = 2.0 * (takes * apart[:, columns] - gives * apart[:, home])
+        change += gives * gives + takes * takes - (takes - gives) ** 2 / len(self.nodes)
+        after = np.maximum(self._variances()[:, np.newaxis] + change, 0.0) / len(self.nodes)
+        scores: Column = (self._weights[:, np.newaxis] * np.sqrt(after)).sum(axis=0) + self._costs()[rows]
+        return scores
+
+
+def cheaper(placement: ChangingOwners, seconds: Column, guard: Guard | None = None) -> None:
+    """Replace VMs that a plan moves with VMs from the same node that migrate faster.
+
+    `seconds`: how long each VM's migration takes. `guard`: decides whether a single move is allowed.
+    """
+    of = placement.of
+    moved = np.flatnonzero(placement.owner != of.owner)
+    for vm in moved[np.argsort(-seconds[moved], kind="stable")].tolist():
+        found = _exchange(placement, vm, seconds)
+        if found is not None:
+            source, target = int(of.owner[vm]), int(placement.owner[vm])
+            _swap(placement, BalancingMove(vm, target, source), BalancingMove(found, source, target), guard)
+
+
+def _swap(placement: ChangingOwners, back: BalancingMove, instead: BalancingMove, guard: Guard | None) -> None:
+    """Make both moves of an exchange, or none if one of them isn't allowed."""
+    if guard is not None and not guard(back):
+        return
+    placement.move(back)
+    if guard is not None and not guard(instead):
+        placement.move(BalancingMove(back.vm, back.target, back.source))
+        return
+    placement.move(instead)
+
+
+def _exchange(placement: ChangingOwners, vm: int, seconds: Column) -> int | None:
+    """Return the VM with the fastest migration that can replace this one."""
+    of = placement.of
+    source, target = int(of.owner[vm]), int(placement.owner[vm])
+    if not (of.serves[source] and of.serves[target]) or placement.meets(vm, source):
+        return None
+    others = np.array(placement.on[source], dtype=np.int64)
+    others = others[(of.owner[others] == source) & (seconds[others] < seconds[vm])]
+    others = others[_fit_in_place(placement, vm, others, source, target)]
+    if not len(others):
+        return None
+    worse = _worsening(placement, vm, others, source, target)
+    for one in others[worse <= _ROUNDING][np.argsort(seconds[others[worse <= _ROUNDING]], kind="stable")].tolist():
+        if not placement.meets(one, target):
+            return int(one)
+    return None
+
+
+def _fit_in_place(placement: ChangingOwners, vm: int, others: Rows, source: int, target: int) -> Rows:
+    of = placement.of
+    memory, vcpus = of.memory_bytes[vm] - of.memory_bytes[others], of.vcpus[vm] - of.vcpus[others]
+    fits = of.goes[of.vm_class[others], target] & (of.rate[of.network[others], source, target] > 0.0)
+    fits &= (placement.free[target] + memory >= 0.0) & (placement.free[source] - memory >= 0.0)
+    fits &= (placement.free_vcpus[target] + vcpus >= 0.0) & (placement.free_vcpus[source] - vcpus >= 0.0)
+    if of.ceiling is not None:
+        more = (of.use[:, others] - of.use[:, [vm]]) * of.scale[:, [target]]
+        fits &= (placement.share[:, [target]] + more <= of.ceiling[:, [target]]).all(axis=0)
+    places: Rows = np.flatnonzero(fits)
+    return places
+
+
+def _worsening(placement: ChangingOwners, vm: int, others: Rows, source: int, target: int) -> Column:
+    """Return how much each exchange would worsen the score."""
+    of = placement.of
+    nodes = np.flatnonzero(of.serves)
+    worse = np.zeros(len(others))
+    for measure, weight in enumerate(spread_weights(of).tolist()):
+        share, scale = placement.share[measure], of.scale[measure]
+        mean = share[nodes].mean()
+        apart = share[nodes] - mean
+        now = (apart * apart).sum()
+        back = of.use[measure, vm] - of.use[measure, others]
+        gives, takes = -back * scale[source], -back * scale[target]
+        change = 2.0 * (takes * (share[target] - mean) - gives * (share[source] - mean))
+        change += gives * gives + takes * takes - (takes - gives) ** 2 / len(nodes)
+        after = np.sqrt(np.maximum(now + change, 0.0) / len(nodes))
+        worse += weight * (after - np.sqrt(now / len(nodes)))
+    return worse

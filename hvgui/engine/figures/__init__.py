@@ -1,1 +1,0 @@
-"""Reads performance data and progress from a simulation, without changing it."""

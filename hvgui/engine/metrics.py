@@ -1,0 +1,396 @@
+"""Metrics: reads performance data and the progress of tasks from a simulation, without changing it."""
+
+from __future__ import annotations
+
+from math import ceil, inf
+
+import numpy as np
+from numpy.typing import NDArray
+
+from hvgui.cluster.records.tasks import Phase
+from hvgui.cluster.results.metrics import Column, MetricsSample, MigrationProgress, StreamProgress
+from hvgui.cluster.values.ids import NodeId, TaskId, VmId
+from hvgui.cluster.values.units import PAGE_BYTES
+from hvgui.engine import dynamic_memory
+from hvgui.engine.physics import dirty_pages, precopy
+from hvgui.engine.physics.clients import Mode, buffer_at, stall_seconds_at
+from hvgui.engine.physics.guest_load import Use
+from hvgui.engine.physics.precopy import Precopy, StepKind
+from hvgui.engine.procedures.migration.live_migration import LiveMigration, LiveStep, worked
+from hvgui.engine.procedures.migration.quick_migration import QuickMigration, QuickStep
+from hvgui.engine.procedures.storage.disks import writes_to_new_disks
+from hvgui.engine.procedures.vms.import_and_clone import ImportProcedure
+from hvgui.engine.procedures.vms.snapshots import MergeProcedure, TakeSnapshotProcedure
+from hvgui.engine.state.procedure import seconds_since
+from hvgui.engine.state.world import World
+from hvgui.engine.storage import io as storage_io
+from hvgui.engine.storage import transfers
+from hvgui.engine.storage.transfers import LOCAL_DISK_BYTES_PER_SECOND, FileWriting
+
+_PHASES = {
+    LiveStep.SETUP: Phase.SETUP,
+    LiveStep.JOINING: Phase.SETUP,
+    LiveStep.COPYING: Phase.COPYING,
+    LiveStep.STUNNED: Phase.BLACKOUT,
+    LiveStep.SENDING: Phase.BLACKOUT,
+    LiveStep.HANDOVER: Phase.BLACKOUT,
+    LiveStep.ARP: Phase.ARP,
+}
+_QUICK_PHASES = {
+    QuickStep.SAVING: Phase.SAVING,
+    QuickStep.FLUSHING: Phase.SAVING,
+    QuickStep.WAITING: Phase.WAITING_FOR_LUN,
+    QuickStep.MOVING: Phase.MOVING_OWNERSHIP,
+    QuickStep.READING: Phase.READING,
+    QuickStep.STARTING: Phase.STARTING,
+}
+
+MORE_THAN_NOW = 1.1
+"""For the upper end of the range, the guest's load is a tenth above its current or usual load, whichever is higher."""
+_MAX_FLOWS = 100
+
+
+def metrics_sample(world: World) -> MetricsSample:
+    """Return the performance data of the present second."""
+    cluster, guests = world.cluster, world.guests
+    vms, nodes = len(guests.delivered), max(cluster.nodes, default=-1) + 1
+    owner, active, vcpus, assigned = guests.assignment()
+    wanted = guests.wanted_now(Use.CPU, cluster, world.seed) * active
+    demand = np.where(assigned > 0.0, dynamic_memory.demand_of(world), 0.0)
+    link_sent, link_received = _link_rates(world)
+    sent, received = (_by_node(world, rates, nodes) for rates in (link_sent, link_received))
+    talk = guests.wanted_now(Use.NETWORK, cluster, world.seed) * active
+    traffic = np.bincount(owner, weights=np.minimum(talk, guests.most_network_bytes_per_second), minlength=nodes)
+    traffic = np.minimum(traffic, np.maximum(_by_node(world, _line_rates(world), nodes) - sent, 0.0))
+    sent += traffic
+    _spread_talk(world, link_sent, traffic.astype(np.float64))
+    io = storage_io.io_metrics(world, writes_to_new_disks(world))
+    _add_disk_traffic(world, link_sent, link_received, sent, received)
+    busy, overheads = _node_cpu(world, guests.delivered, owner, nodes)
+    return MetricsSample(
+        time_ns=world.now_ns,
+        node_cpu_share=np.minimum(busy, 1.0),
+        node_overhead_share=overheads,
+        node_shadow_bytes=np.array([_shadow_bytes(world, node) for node in range(nodes)], dtype=np.float64),
+        node_memory_bytes=_node_memory(world, nodes),
+        node_sent_bytes_per_second=sent,
+        node_received_bytes_per_second=received,
+        link_sent_bytes_per_second=link_sent,
+        link_received_bytes_per_second=link_received,
+        vm_cpu_share=np.divide(guests.delivered, vcpus, out=np.zeros(vms), where=vcpus > 0.0),
+        vm_cpu_wanted_share=wanted,
+        vm_owner_node=owner.astype(np.float64),
+        vm_memory_bytes=assigned.copy(),
+        # A guest whose memory is fixed can't ask for more than it sees.
+        vm_memory_demand_bytes=np.where(world.memory.parts, demand, np.minimum(demand, assigned)),
+        vm_memory_target_bytes=world.memory.targets(assigned),
+        vm_memory_balloon_bytes=world.memory.balloons(assigned),
+        vm_copy_bytes_per_second=_copy_rates(world, vms),
+        **{name: getattr(io, name) for name in io.__struct_fields__},
+    )
+
+
+def _copy_rates(world: World, vms: int) -> Column:
+    """Return how fast the files of each new VM are being copied."""
+    rates = np.zeros(vms)
+    for one in world.procedures.values():
+        if isinstance(one, ImportProcedure):
+            rates[one.vm] = LOCAL_DISK_BYTES_PER_SECOND if one.flow is None else world.flows.sharing.rates[one.flow]
+    return rates
+
+
+def node_cpu_shares(world: World) -> dict[NodeId, float]:
+    """Return the processor use of each node. A guest that has started within this second counts with its demand."""
+    guests, nodes = world.guests, world.cluster.nodes
+    owner, active, vcpus, _ = guests.assignment()
+    wanted = np.minimum(guests.wanted_now(Use.CPU, world.cluster, world.seed), 1.0) * vcpus
+    delivered = np.where(guests.delivered > 0.0, guests.delivered, wanted) * active
+    busy, _ = _node_cpu(world, delivered, owner, max(nodes, default=-1) + 1)
+    return {node: min(1.0, float(busy[node])) for node in nodes}
+
+
+def _node_cpu(world: World, delivered: Column, owner: NDArray[np.int64], nodes: int) -> tuple[Column, Column]:
+    """Return the processor use of each node, with and without address translation, emulated devices and compression."""
+    taken = np.bincount(owner, weights=delivered, minlength=nodes)
+    emulated = np.bincount(owner, weights=world.guests.emulation, minlength=nodes) + world.guests.burden[:nodes]
+    logical, translation = world.guests.processors()
+    up = np.zeros(nodes)
+    for node in world.cluster.nodes.values():
+        up[node.id] = node.is_up
+    with_translation = taken / (1.0 - translation)
+    overheads = (with_translation - taken + emulated) / logical * up
+    return (with_translation + emulated) / logical * up, overheads
+
+
+def _shadow_bytes(world: World, node: int) -> int:
+    known = node in world.cluster.nodes
+    return world.cluster.shadow_bytes_on(NodeId(node)) if known else 0
+
+
+def _node_memory(world: World, nodes: int) -> Column:
+    used = np.zeros(nodes)
+    free = world.cluster.free_bytes()
+    for node in world.cluster.nodes.values():
+        if node.is_up:
+            used[node.id] = node.memory_bytes - free[node.id]
+    return used
+
+
+def _link_rates(world: World) -> tuple[Column, Column]:
+    """Return what is sent and received on each link, except by guests."""
+    columns = np.zeros((2, len(world.rows.link_nodes)))
+    sharing = world.flows.sharing
+    for row, flows in sharing.members.items():
+        if world.rows.node_of(row) is not None:
+            # A link's sending side has the even row, its receiving side the odd one after it.
+            columns[row % 2, row // 2] += sum(sharing.rates[flow] for flow in flows)
+    return columns[0], columns[1]
+
+
+def _add_disk_traffic(world: World, link_sent: Column, link_received: Column, sent: Column, received: Column) -> None:
+    """Add the disk traffic of guests to the links that iSCSI shares with the cluster."""
+    if all(san.network is None for san in world.cluster.sans.values()):
+        return
+    for key, (written, read) in storage_io.disk_traffic(world).items():
+        row = world.rows.up(key)
+        if row is not None:
+            link_sent[row // 2] += written
+            link_received[row // 2] += read
+            sent[key[0]] += written
+            received[key[0]] += read
+
+
+def _line_rates(world: World) -> Column:
+    """Return the traffic of each link in one direction."""
+    return np.array(world.flows.sharing.capacities[: 2 * len(world.rows.link_nodes) : 2])
+
+
+def _by_node(world: World, by_link: Column, nodes: int) -> Column:
+    return np.bincount(world.rows.link_nodes, weights=by_link, minlength=nodes).astype(np.float64)
+
+
+def _spread_talk(world: World, sent: Column, traffic: Column) -> None:
+    """Add the network traffic of guests to the links of their nodes, starting with networks for clients."""
+    if not traffic.any():
+        return
+    room = np.maximum(_line_rates(world) - sent, 0.0)
+    left = traffic.copy()
+    for link in world.rows.client_links_first(world.cluster):
+        node = world.rows.link_nodes[link]
+        part = min(left[node], room[link])
+        sent[link] += part
+        left[node] -= part
+
+
+def stream_progress(world: World, vm: VmId | None = None) -> tuple[StreamProgress, ...]:
+    """Return the present state of every video stream, or that of one VM."""
+    wanted = sorted(world.streams) if vm is None else [vm] if vm in world.streams else []
+    return tuple(_stream(world, one) for one in wanted)
+
+
+def _stream(world: World, vm: VmId) -> StreamProgress:
+    player = world.streams[vm].player
+    return StreamProgress(
+        vm=vm,
+        time_ns=world.now_ns,
+        buffer_seconds=buffer_at(player, world.now_ns),
+        stalled=player.mode is Mode.STALLED,
+        stalls=player.stalls,
+        stall_seconds=stall_seconds_at(player, world.now_ns),
+    )
+
+
+def migration_progress(world: World, task: TaskId | None = None) -> tuple[MigrationProgress, ...]:
+    """Return the progress of all running tasks that copy something, oldest first, or that of one task."""
+    found: list[MigrationProgress] = []
+    for number in sorted(world.procedures) if task is None else (task,):
+        one = world.procedures.get(number)
+        if isinstance(one, LiveMigration) and one.step is not LiveStep.QUEUED:
+            found.append(_live(world, one))
+        elif isinstance(one, QuickMigration):
+            found.append(_quick(world, one))
+        elif isinstance(one, FileWriting):
+            found.append(_disks(world, one))
+        elif isinstance(one, TakeSnapshotProcedure | MergeProcedure):
+            found.append(_of_snapshot(world, one))
+    return tuple(found)
+
+
+def _live(world: World, one: LiveMigration) -> MigrationProgress:
+    if one.copy is None:
+        return _before_copying(world, one)
+    flow_left = world.flows.left_bytes(one.flow, world.now_ns) if one.flow is not None else 0.0
+    rate = world.flows.sharing.rates[one.flow] if one.flow is not None else 0.0
+    if one.step is not LiveStep.COPYING:
+        return _in_blackout(world, one, one.copy, flow_left, rate)
+    copy, _ = worked(world, one)
+    pace = float(world.guests.pace[one.vm])
+    before = copy.sent_before_bytes
+    low, high = seconds_left(copy, flow_left, rate, pace)
+    return MigrationProgress(
+        task=one.task,
+        time_ns=world.now_ns,
+        phase=Phase.COPYING,
+        pass_number=copy.pass_number,
+        pass_sent_bytes=round(precopy.sent_bytes(copy, flow_left) - before),
+        rest_bytes=round(flow_left),
+        sent_bytes=round(precopy.sent_bytes(copy, flow_left)),
+        dirty_bytes_per_second=precopy.dirty_bytes_per_second(copy) * pace,
+        link_bytes_per_second=rate,
+        seconds_left_low=low,
+        seconds_left_high=high,
+        remaining_memory_bytes=round(precopy.rest_bytes(copy, flow_left)),
+        pass_memory_bytes=round(precopy.pass_memory_bytes(copy)),
+        threshold_bytes=ceil(precopy.threshold_bytes(copy.course, rate)),
+        passes=one.passes,
+    )
+
+
+def _disks(world: World, one: FileWriting) -> MigrationProgress:
+    """Return the progress of all files together, and the remaining time at the present speed."""
+    ahead = sum(one.bytes_of(file) for file in one.files[one.written :])
+    whole = sum(one.bytes_of(file) for file in one.files)
+    if one.flow is None:
+        left, rate = ahead, 0.0
+    else:
+        now = one.bytes_of(one.files[one.written])
+        left = ahead - now + world.flows.left_bytes(one.flow, world.now_ns)
+        rate = world.flows.sharing.rates[one.flow]
+    seconds = left / rate if rate > 0.0 else None
+    return MigrationProgress(
+        task=one.task,
+        time_ns=world.now_ns,
+        phase=world.cluster.tasks[one.task].phase,
+        pass_number=one.written + 1,
+        pass_sent_bytes=round(whole - left),
+        rest_bytes=round(left),
+        sent_bytes=round(whole - left),
+        dirty_bytes_per_second=0.0,
+        link_bytes_per_second=rate,
+        seconds_left_low=seconds,
+        seconds_left_high=seconds,
+    )
+
+
+def _of_snapshot(world: World, one: TakeSnapshotProcedure | MergeProcedure) -> MigrationProgress:
+    """Return the progress of saving memory, or of merging a file."""
+    if one.flow is None:
+        rate = LOCAL_DISK_BYTES_PER_SECOND
+        left = max(0.0, one.size_bytes - seconds_since(world, one.started_ns) * rate)
+    else:
+        left, rate = world.flows.left_bytes(one.flow, world.now_ns), world.flows.sharing.rates[one.flow]
+    seconds = left / rate if rate > 0.0 else None
+    written = max(0, one.size_bytes - round(left))
+    return MigrationProgress(
+        task=one.task,
+        time_ns=world.now_ns,
+        phase=world.cluster.tasks[one.task].phase,
+        pass_number=0,
+        pass_sent_bytes=written,
+        rest_bytes=round(left),
+        sent_bytes=written,
+        dirty_bytes_per_second=0.0,
+        link_bytes_per_second=rate,
+        seconds_left_low=seconds,
+        seconds_left_high=seconds,
+    )
+
+
+def _before_copying(world: World, one: LiveMigration) -> MigrationProgress:
+    """Return the progress before any memory was sent."""
+    vm = world.cluster.vms[one.vm]
+    writers = dirty_pages.place_writers(vm.memory.regions, vm.assigned_bytes / PAGE_BYTES)
+    return MigrationProgress(
+        task=one.task,
+        time_ns=world.now_ns,
+        phase=Phase.SETUP,
+        pass_number=0,
+        pass_sent_bytes=0,
+        rest_bytes=vm.assigned_bytes,
+        sent_bytes=0,
+        dirty_bytes_per_second=dirty_pages.unique_bytes_per_second(writers, 0.0) * float(world.guests.pace[one.vm]),
+        link_bytes_per_second=0.0,
+        remaining_memory_bytes=vm.assigned_bytes,
+    )
+
+
+def _in_blackout(world: World, one: LiveMigration, copy: Precopy, flow_left: float, rate: float) -> MigrationProgress:
+    """Return the progress while the VM is paused for the switchover."""
+    left = flow_left if one.step is LiveStep.SENDING and flow_left < inf else 0.0
+    fixed = sent = remaining = 0.0
+    if one.blackout is not None:
+        fixed = one.blackout.storage_handover_seconds + one.blackout.resume_seconds + one.blackout.arp_seconds
+        sent = one.blackout.wire_bytes - left
+        remaining = one.blackout.rest_pages * PAGE_BYTES * left / max(1, one.blackout.wire_bytes)
+    longest = 0.0 if one.step is LiveStep.ARP else fixed + (left / rate if rate > 0.0 else 0.0)
+    return MigrationProgress(
+        task=one.task,
+        time_ns=world.now_ns,
+        phase=_PHASES[one.step],
+        pass_number=copy.pass_number - 1,
+        pass_sent_bytes=round(sent),
+        rest_bytes=round(left),
+        sent_bytes=round(copy.sent_before_bytes + sent),
+        dirty_bytes_per_second=0.0,
+        link_bytes_per_second=rate,
+        seconds_left_low=longest if one.step is LiveStep.SENDING else 0.0,
+        seconds_left_high=longest,
+        remaining_memory_bytes=round(remaining),
+        threshold_bytes=one.passes[-1].threshold_bytes if one.passes else 0,
+        passes=one.passes,
+    )
+
+
+def _quick(world: World, one: QuickMigration) -> MigrationProgress:
+    """Return the progress of a quick migration. Saved memory counts as sent, and the rest has to be read on the
+    target."""
+    whole = one.saved_bytes or transfers.saved_state_plan(world.cluster, world.cluster.vms[one.vm]).state_bytes
+    left = world.flows.left_bytes(one.flow, world.now_ns) if one.flow is not None else 0.0
+    saving = one.step is QuickStep.SAVING
+    rest = 0.0
+    if one.step in (QuickStep.MOVING, QuickStep.WAITING):
+        rest = float(whole)
+    elif one.step is QuickStep.READING:
+        rest = left
+    return MigrationProgress(
+        task=one.task,
+        time_ns=world.now_ns,
+        phase=_QUICK_PHASES[one.step],
+        pass_number=0,
+        pass_sent_bytes=0,
+        rest_bytes=round(rest),
+        sent_bytes=round(whole - left) if saving and one.flow is not None else 0 if saving else whole,
+        dirty_bytes_per_second=0.0,
+        link_bytes_per_second=world.flows.sharing.rates[one.flow] if one.flow is not None else 0.0,
+        remaining_memory_bytes=whole if one.step in (QuickStep.SAVING, QuickStep.FLUSHING) else round(rest),
+    )
+
+
+def seconds_left(
+    copy: Precopy, flow_left_bytes: float, bytes_per_second: float, pace: float
+) -> tuple[float | None, float | None]:
+    """Return the shortest and longest remaining time: if the guest stops changing its memory, and if it continues.
+
+    `pace` is the guest's work per second. Returns None if the migration can't finish as things are (no bandwidth, or
+    endless passes).
+    """
+    if bytes_per_second <= 0.0:
+        return None, None
+    shortest = _run_ahead(copy, flow_left_bytes, bytes_per_second, 0.0)
+    return shortest, _run_ahead(copy, flow_left_bytes, bytes_per_second, MORE_THAN_NOW * max(pace, 1.0))
+
+
+def _run_ahead(copy: Precopy, left_bytes: float, bytes_per_second: float, pace: float) -> float | None:
+    timings = copy.course.timings
+    seconds = 0.0
+    for _ in range(_MAX_FLOWS):
+        span = left_bytes / bytes_per_second
+        seconds += span
+        step = precopy.end_flow(precopy.advance(copy, span * pace), bytes_per_second)
+        if step.blackout is not None:
+            return seconds + step.blackout.seconds_at(timings.stop_line_bytes_per_second or bytes_per_second)
+        copy, left_bytes = step.state, step.state.flow_bytes
+        if step.kind is StepKind.AGAIN:
+            seconds += timings.sync_seconds
+            copy = precopy.advance(copy, timings.sync_seconds * pace)
+    return None

@@ -1,0 +1,130 @@
+"""Creates a simulation from the records of a cluster, or a smaller copy of one for faster forecasts."""
+
+from __future__ import annotations
+
+from collections.abc import Set as AbstractSet
+
+import msgspec
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.balancing import Tips
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.tasks import Operations, Task
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.storage_access import attached_again
+from hvgui.cluster.rules.versions import compatible_features, sees_common_processors
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.engine.cluster_service import failover, membership
+from hvgui.engine.state.columns import LoadColumns, MemoryColumns
+from hvgui.engine.state.flows import Flows, LinkRows
+from hvgui.engine.state.guests import Guests
+from hvgui.engine.state.streams import first_stream
+from hvgui.engine.state.world import World
+from hvgui.engine.storage import io as storage_io
+
+_RESTING = {
+    VmState.STARTING: VmState.RUNNING,
+    VmState.RESTORING: VmState.RUNNING,
+    VmState.SAVING: VmState.SAVED,
+    VmState.STOPPING: VmState.OFF,
+}
+
+
+def new_world(record: ClusterRecord, seed: int = 0) -> World:
+    """Return a simulation of a cluster at time 0. Tasks of the cluster aren't continued."""
+    unfinished = {task.id: task for task in record.tasks}
+    vms = tuple(_at_rest(vm, unfinished.get(vm.task) if vm.task is not None else None) for vm in record.vms)
+    cluster = Cluster(msgspec.structs.replace(record, vms=vms, tasks=(), operations=Operations()))
+    common: dict[NodeId, tuple[str, ...]] = {}
+    for vm in vms:
+        # A record may say what the node's processor offers, rather than what the VM sees of it.
+        if vm.processor_compatibility and vm.seen_features and sees_common_processors(cluster, vm):
+            if vm.owner not in common:
+                common[vm.owner] = compatible_features(cluster, vm, vm.owner)
+            seen = tuple(feature for feature in vm.seen_features if feature in common[vm.owner])
+            if seen != vm.seen_features:
+                cluster.put(msgspec.structs.replace(vm, seen_features=seen))
+    rows = LinkRows(cluster.links, cluster.sans, cluster.nodes)
+    world = World(
+        cluster=cluster,
+        seed=seed,
+        last_task=max((int(task.id) for task in record.tasks), default=-1),
+        rows=rows,
+        flows=Flows(rows.capacities(cluster)),
+        guests=Guests(cluster),
+        memory=MemoryColumns(cluster),
+    )
+    world.lost = failover.lost_vms(world)
+    if any(vm.starts_again for vm in vms):
+        # A run that starts from a checkpoint of this moment places them too.
+        world.storage_changed = dict.fromkeys(world.cluster.luns)
+    for vm in vms:
+        if vm.is_failed:
+            failover.retry_later(world, vm)
+    detached = {vm.id for vm in record.vms if any(disk.away for disk in vm.disks)}
+    world.suspects = {vm.id: None for vm in vms if vm.state is VmState.PAUSED_CRITICAL or vm.id in detached}
+    world.guests.reach(0, world.cluster, seed)
+    for vm in world.cluster.vms.values():
+        if vm.clients.video is not None:
+            world.streams[vm.id] = first_stream(world, vm, vm.clients.video)
+    world.flows.settle(0)
+    membership.settle_in(world)
+    for vm in vms:
+        if vm.follows_storage_ns is not None:
+            failover.check_storage_site(world, vm.id)
+    return world
+
+
+def _at_rest(vm: VirtualMachine, task: Task | None) -> VirtualMachine:
+    """Return a VM in a steady state. What had begun is finished, and a VM on its way stays where it was."""
+    if task is not None and task.kind.is_migration and task.reserved_bytes:
+        if vm.state in (VmState.SAVING, VmState.STOPPING):
+            vm = msgspec.structs.replace(vm, state=VmState.RUNNING)
+        elif vm.state in (VmState.SAVED, VmState.OFF):
+            vm = msgspec.structs.replace(vm, starts_again=True)
+    state = _RESTING.get(vm.state, vm.state)
+    assigned = (vm.assigned_bytes or vm.memory.settings.startup_bytes) if state.holds_memory else 0
+    saved = vm.saved_bytes
+    if state is VmState.SAVED and vm.state is VmState.SAVING:
+        saved = vm.assigned_bytes
+    failed_ns = 0 if vm.is_failed else -1
+    return msgspec.structs.replace(
+        attached_again(vm), state=state, assigned_bytes=assigned, saved_bytes=saved, task=None, failed_ns=failed_ns
+    )
+
+
+settled = new_world
+"""Its name in the first release."""
+
+
+def narrowed(world: World, vms: AbstractSet[VmId]) -> World:
+    """Return a copy with only these VMs, and those with a video stream or a task, because they share the links.
+
+    Every random value depends only on an object's own ID, so the remaining VMs behave exactly as in the whole world, as
+    long as their nodes keep all their VMs. The disk traffic of the other VMs stays at its current level. The result is
+    meant to be saved as a checkpoint.
+    """
+    needed = {*vms, *world.streams, *world.halted, *world.unreachable}
+    needed.update(procedure.vm for procedure in world.procedures.values())
+    needed.update(recovery.task.vm for recovery in world.recoveries.values())
+    needed.update(world.stopped, world.suspects, world.preempted, world.preempted.values())
+    for _, volume in world.redirected:
+        needed.update(world.cluster.vms_on_volume(volume))
+    copy = world.fork()
+    record = world.cluster.record()
+    whole = storage_io.background_of(world)
+    left_in = tuple(vm for vm in record.vms if vm.id in needed)
+    # With only some of the VMs, the nodes' loads can't be measured.
+    unwatched = record.load_watch.only_limits
+    copy.cluster = Cluster(replace(record, vms=left_in, last_vm_id=-1, load_watch=unwatched, tips=Tips()))
+    copy.watch, copy.ended = LoadColumns(), {}
+    rows = copy.cluster.vm_rows
+    guests = copy.guests
+    guests.forget_curves()
+    guests.delivered, guests.pace, guests.work = guests.delivered[:rows], guests.pace[:rows], guests.work[:rows]
+    copy.memory.narrow(rows)
+    copy.layout, copy.background = None, {}
+    left = storage_io.background_of(copy)
+    copy.background = {san: max(0.0, whole[san] - left[san]) for san in whole}
+    return copy

@@ -1,0 +1,200 @@
+"""What all guests need by their load curves, and how a node shares its processors among them.
+
+A curve's value is a pure function of (curve, VM id, seed, whole second), so a block of seconds can be calculated ahead
+and discarded.
+
+Reserves come first: each guest gets its demand up to its reserve. What is left is shared by relative weight, as memory
+is (see `balloon.water_fill`); with equal weights that is in proportion to demand. Limits cap the demand.
+
+Second level address translation costs about 2 % of the processors' time; without it the hypervisor keeps shadow page
+tables, which costs about 10 % (figures of the article and of Microsoft's R2 material).
+"""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Sequence
+
+import msgspec
+import numpy as np
+from numpy.typing import NDArray
+
+from hvgui.cluster.records.vm_settings import CurveKind, LoadCurve
+from hvgui.cluster.releases.processors import Processor
+from hvgui.cluster.values.portable_math import cos_of_turns
+from hvgui.engine.physics.balloon import water_fill
+from hvgui.engine.physics.randomness import RandomStream, uniform_at, uniform_rows
+
+OVERHEAD_WITH_SLAT = 0.02
+OVERHEAD_WITHOUT_SLAT = 0.10
+
+
+class Use(enum.Enum):
+    """What a load curve describes, with its two sources of random values."""
+
+    CPU = (RandomStream.CPU_NOISE, RandomStream.CPU_BURST)
+    MEMORY = (RandomStream.MEMORY_NOISE, RandomStream.MEMORY_BURST)
+    DISK = (RandomStream.DISK_NOISE, RandomStream.DISK_BURST)
+    NETWORK = (RandomStream.NETWORK_NOISE, RandomStream.NETWORK_BURST)
+    GROWTH = (RandomStream.GROWTH_NOISE, RandomStream.GROWTH_BURST)
+
+    @property
+    def noise(self) -> RandomStream:
+        """Return the source of small random changes."""
+        return self.value[0]
+
+    @property
+    def burst(self) -> RandomStream:
+        """Return the source that decides when bursts happen."""
+        return self.value[1]
+
+
+class Curves:
+    """The load curves of all VMs for one resource. Row i belongs to the VM with ID i. They never change.
+
+    The non-random part is the same for all VMs with the same curve, and even a large cluster has only a few dozen
+    curves. It is calculated once per curve and copied to the VMs.
+    """
+
+    def __init__(self, use: Use, curves: Sequence[LoadCurve], usual: Sequence[float] | None = None) -> None:
+        self.use = use
+        self._size = len(curves)
+        kinds: dict[LoadCurve, int] = {}
+        self._kind_of = np.array([kinds.setdefault(curve, len(kinds)) for curve in curves], dtype=np.int64)
+        self._calm = _Calm(list(kinds))
+        means = [curve.usual for curve in curves] if usual is None else usual
+        self.usual = np.array(means, dtype=np.float64)
+        """The usual load: the mean of each curve, or the given value."""
+        self._bursty = np.array([row for row, one in enumerate(curves) if one.kind is CurveKind.BURSTY], dtype=np.int64)
+        bursty = [curves[row] for row in self._bursty.tolist()]
+        self._swing = np.array([curve.swing for curve in bursty], dtype=np.float64)
+        self._period = np.array([curve.period_seconds for curve in bursty], dtype=np.float64)
+        self._burst_share = np.array([curve.burst_share for curve in bursty], dtype=np.float64)
+        self._noise = np.array([curve.noise for curve in curves], dtype=np.float64)
+        self._is_noisy = bool(self._noise.any())
+
+    def values(self, seed: int, first_tick: int, ticks: int, every: int = 1) -> NDArray[np.float64]:
+        """Return the values of whole seconds from `first_tick` on: a row for each second, a column for each VM.
+
+        With `every`, the seconds are that far apart.
+        """
+        seconds = np.arange(first_tick, first_tick + ticks * every, every, dtype=np.float64)[:, np.newaxis]
+        values: NDArray[np.float64] = self._calm.values(seconds).take(self._kind_of, axis=1)
+        self._add_bursts(values, seconds, seed)
+        if self._is_noisy:
+            random = uniform_rows(seed, self.use.noise, first_tick, ticks, self._size, every)
+            random *= 2.0
+            random -= 1.0
+            random *= self._noise
+            random += 1.0
+            values *= random
+        np.maximum(values, 0.0, out=values)
+        return values
+
+    def _add_bursts(self, values: NDArray[np.float64], seconds: NDArray[np.float64], seed: int) -> None:
+        rows = self._bursty
+        if not rows.size:
+            return
+        first, last = (np.floor(second / self._period).astype(np.int64) for second in (seconds[0], seconds[-1]))
+        # Draw once per span, not per second, because most spans are longer than the block.
+        most = int((last - first).max()) + 1
+        drawn = uniform_at(seed, self.use.burst, rows[np.newaxis, :], first + np.arange(most)[:, np.newaxis])
+        bursts = self._swing * (drawn < self._burst_share)
+        goes_on = last == first
+        values[:, rows[goes_on]] += bursts[0, goes_on]
+        others = np.flatnonzero(~goes_on)
+        if others.size:
+            spans = np.floor(seconds / self._period[others]).astype(np.int64) - first[others]
+            values[:, rows[others]] += np.take_along_axis(bursts[:, others], spans, axis=0)
+
+
+class _Calm:
+    """The load curves without randomness."""
+
+    def __init__(self, curves: Sequence[LoadCurve]) -> None:
+        self._level = np.array([curve.level for curve in curves], dtype=np.float64)
+        self._swing = np.array([curve.swing for curve in curves], dtype=np.float64)
+        self._period = np.array([curve.period_seconds for curve in curves], dtype=np.float64)
+        self._peak = np.array([curve.peak_seconds for curve in curves], dtype=np.float64)
+        self._of_kind = {
+            kind: np.array([row for row, curve in enumerate(curves) if curve.kind is kind], dtype=np.int64)
+            for kind in CurveKind
+        }
+        self._recorded = {
+            row: np.array(curves[row].recorded or (curves[row].level,))
+            for row in self._of_kind[CurveKind.RECORDED].tolist()
+        }
+
+    def values(self, seconds: NDArray[np.float64]) -> NDArray[np.float64]:
+        """Return a row for each second, with a column for each curve."""
+        values = np.broadcast_to(self._level, (len(seconds), len(self._level))).copy()
+        rows = self._of_kind[CurveKind.DAILY]
+        if rows.size:
+            turns = (seconds - self._peak[rows]) / self._period[rows]
+            values[:, rows] += self._swing[rows] * cos_of_turns(turns)
+        rows = self._of_kind[CurveKind.RAMP]
+        if rows.size:
+            done = np.clip((seconds - self._peak[rows]) / self._period[rows], 0.0, 1.0)
+            values[:, rows] += self._swing[rows] * done
+        for row, recorded in self._recorded.items():
+            index = np.floor(seconds[:, 0] / self._period[row]).astype(np.int64) % len(recorded)
+            values[:, row] = recorded[index]
+        return values
+
+
+def processor_overhead(processor: Processor) -> float:
+    """Return the share of processor time that address translation takes."""
+    return OVERHEAD_WITH_SLAT if processor.slat else OVERHEAD_WITHOUT_SLAT
+
+
+def processor_capacity(processor: Processor, used: int | None = None) -> float:
+    """Return how many logical processors are left for guests. `used`: how many the platform uses, if not all."""
+    return (processor.logical if used is None else used) * (1.0 - processor_overhead(processor))
+
+
+class Claims(msgspec.Struct, frozen=True, eq=False):
+    """The weights, reserves and limits of VMs."""
+
+    weight: NDArray[np.float64]
+    reserve: NDArray[np.float64]
+    """The reserved processor time, in logical processors."""
+
+
+def share_processors(
+    wanted: NDArray[np.float64],
+    owner: NDArray[np.int64],
+    capacities: NDArray[np.float64],
+    claims: Claims | None = None,
+) -> NDArray[np.float64]:
+    """Return how many processors every VM gets. Without claims, all have the same weight.
+
+    `wanted` has a row per tick and a column per VM, `owner` the node of each VM, `capacities` the capacity of each
+    node. Sums run in the order of the VMs, so a row's result does not depend on the other rows.
+    """
+    nodes = len(capacities)
+    factors = np.empty((len(wanted), nodes))
+    for row, wants in enumerate(wanted):
+        totals = np.bincount(owner, weights=wants, minlength=nodes)
+        factors[row] = capacities / np.maximum(totals, capacities) if nodes else 0.0
+    short = factors < 1.0
+    if not short.any():
+        return wanted
+    if claims is None:
+        return wanted * factors[:, owner]
+    given = wanted.copy()
+    for row, node in zip(*(places.tolist() for places in short.nonzero()), strict=True):
+        rows = np.flatnonzero(owner == node)
+        given[row, rows] = _claimed(wanted[row, rows], claims.weight[rows], claims.reserve[rows], capacities[node])
+    return given
+
+
+def _claimed(
+    wants: NDArray[np.float64], weight: NDArray[np.float64], reserve: NDArray[np.float64], capacity: float
+) -> NDArray[np.float64]:
+    """Share one node for one second: reserves first, then by weight."""
+    first = np.minimum(wants, reserve)
+    total = float(first.sum())
+    if total > capacity:
+        return first * (capacity / total)
+    # Weights are passed as percentages, because water filling accepts none below 1.
+    return first + water_fill(wants - first, 100.0 * weight, capacity - total)

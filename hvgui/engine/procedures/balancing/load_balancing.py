@@ -1,0 +1,499 @@
+"""Load balancing over time: measures the nodes, recommends migrations, and balances VMs as 2016 and later do.
+
+==========================  ======================================================================================
+The window's mean           What follows
+==========================  ======================================================================================
+above its limit             after as many samples as the aggressiveness asks for: a tip, with the move that helps
+between limit and           what there is stays
+limit - hysteresis
+below that                  the tip is withdrawn, a dismissed one forgotten
+==========================  ======================================================================================
+
+When a VM moves to or from a node, that node's window restarts, because the earlier samples no longer apply. Until the
+window is full again, the node raises no tip and receives no VM. Nothing here is random, and only whole seconds of the
+clock are used.
+
+A node's load is the memory that its VMs have now, or their processor demand over five minutes. The most loaded node
+comes first. In each round, a node live migrates one VM (`balanced_at_once`) to a node that stays below the limit with
+all VMs that it receives.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+import msgspec
+import numpy as np
+from msgspec.structs import replace
+
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.balancing import (
+    ABOVE_AVERAGE,
+    EVERY_SECONDS,
+    LIMITS,
+    PATIENCE,
+    WINDOW_SAMPLES,
+    AutoBalancer,
+    BalancerLevel,
+    BalancerMode,
+    LoadWatch,
+    Tip,
+    Tips,
+    TipState,
+    WatchedResource,
+    WatchMode,
+)
+from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.results.metrics import BalancingMetrics, Column
+from hvgui.cluster.values.ids import NodeId, TaskId
+from hvgui.engine.balancing.planner import MEASURES_WATCHED, Relief, ReliefFinder
+from hvgui.engine.balancing.population import Mask, Population, population, scales
+from hvgui.engine.balancing.score import Loads, basis_of, loads_in, present_loads
+from hvgui.engine.physics.guest_load import Use
+from hvgui.engine.procedures import dispatch
+from hvgui.engine.procedures.balancing import power_optimization
+from hvgui.engine.procedures.migration.live_migration import make_optional
+from hvgui.engine.state.agenda import handles
+from hvgui.engine.state.columns import SamplesAhead
+from hvgui.requests.balancing.load_balancing import DismissTip, ImplementTip, SetAutoBalancer, SetLoadWatch
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.migration.live_migration import LiveMigrate
+
+if TYPE_CHECKING:
+    from hvgui.engine.state.world import World
+
+_RESOURCES = tuple(WatchedResource)
+
+_FEW = 256
+"""With this few VMs, calculating many samples takes hardly longer than calculating one."""
+_SAMPLES_AHEAD = 32
+
+MEAN_SECONDS, SAMPLES = 300, 10
+"""Processor load is averaged over this period, from this many samples."""
+_LOOKS_EVERY = 10
+"""The interval for checking whether a node has joined."""
+_WATCHED = ("processors", "memory")
+_NO_LIMIT = 1e9
+_ROUNDING = 1e-9
+
+
+def tick(world: World) -> None:
+    """Measure the loads, and update the recommendations when that is due."""
+    watch = world.cluster.load_watch
+    if world.cluster.tips.all:
+        _forget_what_has_ended(world)
+    if watch.mode is WatchMode.OFF or world.guests.tick % watch.sample_seconds:
+        return
+    _sample(world)
+    _look(world, watch)
+
+
+def _sample(world: World) -> None:
+    """Record the current loads. The window restarts for nodes that are down or have migrations."""
+    world.watch.take(*next_sample(world))
+    nodes = world.cluster.nodes.values()
+    restless = [int(node.id) for node in nodes if not node.is_up or _is_in_migration(world, node.id)]
+    if restless:
+        world.watch.start_anew(restless)
+
+
+def _is_in_migration(world: World, node: NodeId) -> bool:
+    return any(task.kind.is_migration for task in world.cluster.tasks_on(node))
+
+
+def _forget_what_has_ended(world: World) -> None:
+    """Remove recommendations that were carried out or don't apply anymore."""
+    kept: list[Tip] = []
+    for tip in world.cluster.tips.all:
+        if tip.state is TipState.UNDER_WAY:
+            kept += [tip] if tip.task in world.cluster.tasks else []
+            continue
+        why = _why_over(world, tip)
+        if not why:
+            kept.append(tip)
+        elif tip.state is TipState.OPEN:
+            vm = tip.vm if tip.vm is not None and tip.vm in world.cluster.vms else None
+            world.tell("tip-withdrawn", why, vm=vm, node=tip.node)
+    if len(kept) != len(world.cluster.tips.all):
+        world.cluster.put(Tips(tuple(kept)))
+
+
+def _why_over(world: World, tip: Tip) -> str:
+    """Return a text on why a recommendation no longer applies, or an empty text if it still does."""
+    cluster = world.cluster
+    node, vm = cluster.nodes.get(tip.node), cluster.vms.get(tip.vm) if tip.vm is not None else None
+    if node is None or not node.is_up:
+        return (
+            f"The recommendation for {node.name if node is not None else 'a node'} was withdrawn because the node "
+            "isn't up"
+        )
+    if tip.state is TipState.OPEN and tip.vm is not None and (vm is None or vm.owner != tip.node):
+        gone = f"{vm.name} is on another node" if vm is not None else "its virtual machine was deleted"
+        return f"The recommendation for {node.name} was withdrawn because {gone}"
+    return ""
+
+
+def _is_begun_anew(world: World, watch: LoadWatch) -> bool:
+    """Return whether open recommendations are due for an update."""
+    return world.guests.tick // watch.sample_seconds % WINDOW_SAMPLES == 0
+
+
+def _is_impossible(world: World, tip: Tip) -> bool:
+    """Return whether the recommended migration isn't possible anymore."""
+    if tip.vm is None or tip.target is None:
+        return False
+    return bool(blockers(LiveMigrate(vm=tip.vm, to=tip.target, queue=True).check(world.cluster)))
+
+
+def _look(world: World, watch: LoadWatch) -> None:
+    means, columns = world.watch.means(), world.watch
+    limits = np.array(watch.limits)
+    counts = columns.filled >= WINDOW_SAMPLES
+    above = (means > limits[:, np.newaxis]) & counts
+    if not (above.any() or columns.held.any() or world.cluster.tips.all):
+        return  # nearly always
+    calm = (means < (limits - watch.hysteresis)[:, np.newaxis]) & counts
+    columns.held = np.where(above, columns.held + 1, np.where(calm, 0, columns.held))
+    _withdraw(world, calm)
+    waits = (columns.held >= PATIENCE[watch.aggressiveness].samples) & above
+    raised = [node for node in np.flatnonzero(waits.any(axis=0)).tolist() if _may_have_tip(world, NodeId(node))]
+    acts = watch.mode is WatchMode.AUTOMATIC and watch.acts_at(world.now_ns)
+    open_tips = [tip for tip in world.cluster.tips.all if tip.state is TipState.OPEN]
+    acts_or_due = acts or _is_begun_anew(world, watch)
+    again = [tip.node for tip in open_tips if acts_or_due or _is_impossible(world, tip)]
+    if not raised and not again:
+        return
+    adviser = _Adviser(world, watch, means, limits)
+    for node in raised:
+        excess = np.where(waits[:, node], means[:, node] - limits, -np.inf)
+        adviser.raise_tip(NodeId(node), int(np.argmax(excess)))
+    for node in again:
+        adviser.renew(node)
+    if acts:
+        _act(world)
+
+
+def _may_have_tip(world: World, node: NodeId) -> bool:
+    return world.cluster.tips.of(node) is None and node in world.cluster.nodes
+
+
+def _withdraw(world: World, calm: Mask) -> None:
+    """Remove recommendations for nodes that aren't overloaded anymore."""
+    gone = [
+        tip
+        for tip in world.cluster.tips.all
+        if tip.state is not TipState.UNDER_WAY and calm[_RESOURCES.index(tip.resource), tip.node]
+    ]
+    for tip in gone:
+        if tip.state is TipState.OPEN:
+            name = world.cluster.nodes[tip.node].name
+            world.tell("tip-withdrawn", f"{name} is no longer overloaded ({label(tip.resource)})", node=tip.node)
+    if gone:
+        world.cluster.put(Tips(tuple(tip for tip in world.cluster.tips.all if tip not in gone)))
+
+
+class _Adviser:
+    """Finds the migrations to recommend. It examines the cluster only once for all nodes."""
+
+    def __init__(self, world: World, watch: LoadWatch, means: Column, limits: Column) -> None:
+        self._world, self._watch, self._means, self._limits = world, watch, means, limits
+        self._of: Population = population(world.cluster, Loads(*world.watch.vm_means))
+        self._finder = ReliefFinder(world.cluster, self._of)
+        self._row = {node: row for row, node in enumerate(self._of.node_ids)}
+        counts = world.watch.filled >= WINDOW_SAMPLES
+        self._targets = np.array([counts[node] for node in self._of.node_ids], dtype=np.bool_)
+
+    def raise_tip(self, node: NodeId, watched: int) -> None:
+        """Create a recommendation for a node."""
+        self._world.watch.last_tip += 1
+        resource = _RESOURCES[watched]
+        share, limit = float(self._means[watched, node]), float(self._limits[watched])
+        name, minutes = self._world.cluster.nodes[node].name, self._watch.window_seconds / 60.0
+        span = "minute" if minutes == 1.0 else f"{minutes:g} minutes"
+        over = f"over the last {span}, which exceeds {limit:.0%}"
+        text = f"{name} has used {share:.0%} of its {label(resource)} {over}"
+        tip = self._with_move(
+            Tip(
+                id=self._world.watch.last_tip,
+                raised_ns=self._world.now_ns,
+                node=node,
+                resource=resource,
+                share=share,
+                limit=limit,
+                reason=text,
+                evidence=self._evidence(node, watched),
+            )
+        )
+        self._keep((*self._world.cluster.tips.all, tip))
+        self._world.tell("tip-raised", tip.reason, Level.WARNING, vm=tip.vm, node=node)
+
+    def renew(self, node: NodeId) -> None:
+        """Update an open recommendation."""
+        tip = self._world.cluster.tips.of(node)
+        if tip is not None and self._world.watch.filled[node] >= WINDOW_SAMPLES:
+            watched = _RESOURCES.index(tip.resource)
+            share, evidence = float(self._means[watched, node]), self._evidence(node, watched)
+            fresh = self._with_move(msgspec.structs.replace(tip, vm=None, target=None, share=share, evidence=evidence))
+            if fresh != tip:
+                self._keep(tuple(fresh if one.id == tip.id else one for one in self._world.cluster.tips.all))
+
+    def _evidence(self, node: NodeId, watched: int) -> tuple[float, ...]:
+        return tuple(self._world.watch.samples[:, watched, node].tolist())
+
+    def _with_move(self, tip: Tip) -> Tip:
+        found = self._find(tip)
+        if found is None:
+            return tip
+        step = found.step
+        return msgspec.structs.replace(
+            tip,
+            vm=self._of.vm_ids[step.vm],
+            target=self._of.node_ids[step.target],
+            seconds=found.seconds,
+            blackout_seconds=found.blackout_seconds,
+            source_after=found.source_after,
+            target_before=found.target_before,
+            target_after=found.target_after,
+        )
+
+    def _find(self, tip: Tip) -> Relief | None:
+        source = self._row.get(tip.node)
+        if source is None:
+            return None
+        watched, margin = _RESOURCES.index(tip.resource), PATIENCE[self._watch.aggressiveness].margin
+        return self._finder.find(source, watched, self._limits, margin, self._targets)
+
+    def _keep(self, tips: tuple[Tip, ...]) -> None:
+        self._world.cluster.put(Tips(tips))
+
+
+def _act(world: World) -> None:
+    """Carry out recommendations for nodes without other migrations."""
+    for tip in world.cluster.tips.all:
+        if tip.state is TipState.OPEN and tip.vm is not None and tip.target is not None:
+            nodes = (tip.node, tip.target)
+            request = LiveMigrate(vm=tip.vm, to=tip.target)
+            busy = any(_is_in_migration(world, node) for node in nodes)
+            if not busy and not blockers(request.check(world.cluster)):
+                implement_tip(world, tip)
+
+
+def implement_tip(world: World, tip: Tip | None) -> TaskId | None:
+    """Start the recommended migration."""
+    if tip is None or tip.vm is None or tip.target is None:
+        raise AssertionError("a tip without a move is carried out")
+    source, target = (world.cluster.nodes[one].name for one in (tip.node, tip.target))
+    text = f"Recommendation implemented: {world.cluster.vms[tip.vm].name} is being moved from {source} to {target}"
+    world.tell("tip-carried-out", text, vm=tip.vm, node=tip.node)
+    task = dispatch.begin(world, LiveMigrate(vm=tip.vm, to=tip.target, queue=True))
+    make_optional(world, task)
+    begun = msgspec.structs.replace(tip, state=TipState.UNDER_WAY, task=task)
+    world.cluster.put(Tips(tuple(begun if one.id == tip.id else one for one in world.cluster.tips.all)))
+    nodes = [int(node) for node in (tip.node, tip.target) if node < len(world.watch.filled)]
+    world.watch.start_anew(nodes)
+    return task
+
+
+@handles(SetLoadWatch)
+def _set_watch(world: World, request: SetLoadWatch) -> None:
+    """Change the settings. Measurements and open recommendations are reset if they depend on them."""
+    before, watch = world.cluster.load_watch, request.load_watch
+    world.cluster.put(watch)
+    if msgspec.structs.replace(before, placement=watch.placement, power=watch.power) != watch:
+        world.watch = world.watch.emptied()
+        world.cluster.put(Tips(tuple(tip for tip in world.cluster.tips.all if tip.state is TipState.UNDER_WAY)))
+    if before.saves_power and not watch.saves_power:
+        power_optimization.end_saving(world, "power optimization was turned off")
+    saving = ", with power optimization" if watch.saves_power else ""
+    world.tell("load-watch-set", f"Load balancing of {world.cluster.name} was set to {label(watch.mode)}{saving}")
+
+
+@handles(DismissTip)
+def _dismiss(world: World, request: DismissTip) -> None:
+    """Dismiss a recommendation until the load has fallen."""
+    tip = request.found(world.cluster)
+    if tip is None:
+        raise AssertionError("a tip that is not open is dismissed")
+    quiet = msgspec.structs.replace(tip, state=TipState.DISMISSED)
+    world.cluster.put(Tips(tuple(quiet if one.id == tip.id else one for one in world.cluster.tips.all)))
+    world.tell("tip-dismissed", f"Recommendation dismissed: {tip.reason}", node=tip.node)
+
+
+handles(ImplementTip)(lambda world, one: implement_tip(world, one.found(world.cluster)))
+
+
+def present_shares(world: World) -> tuple[Column, Column]:
+    """Return the present loads by resource and node, and by resource and VM."""
+    wants = _table(present_loads(world))
+    return _sums(world, wants) * _scale(world), wants
+
+
+def next_sample(world: World) -> tuple[Column, Column]:
+    """Return `present_shares` for a sample of load balancing.
+
+    With few VMs, many samples are calculated at once if nothing has changed since the last sample.
+    """
+    if world.cluster.vm_rows > _FEW:
+        return present_shares(world)
+    tick, basis, ahead = world.guests.tick, (_size(world), *basis_of(world)), world.watch.ahead
+    if ahead is None or ahead.basis != basis or tick not in ahead.ticks:
+        is_calm = ahead is not None and ahead.basis == basis
+        every = world.cluster.load_watch.sample_seconds
+        ticks = range(tick, tick + every * (_SAMPLES_AHEAD if is_calm else 1), every)
+        wants = _table(loads_in(world, ticks)).swapaxes(0, 1)
+        ahead = SamplesAhead(basis, ticks, np.array([_sums(world, one) for one in wants]), wants)
+        world.watch.ahead = ahead
+    row = ahead.ticks.index(tick)
+    return ahead.sums[row] * _scale(world), ahead.wants[row]
+
+
+def _table(loads: Loads) -> Column:
+    """Return the loads in the order of `WatchedResource`."""
+    return np.array([loads.processors, loads.memory_bytes, loads.disk_bytes_per_second, loads.network_bytes_per_second])
+
+
+def _sums(world: World, wants: Column) -> Column:
+    """Return the total demand of each node's VMs, by resource and node."""
+    owner, size = world.guests.assignment()[0], _size(world)
+    return np.array([np.bincount(owner, weights=want, minlength=size) for want in wants])
+
+
+def _size(world: World) -> int:
+    return max(world.cluster.nodes, default=-1) + 1
+
+
+def _scale(world: World) -> Column:
+    """Return one unit of each resource as a share of each node. Only changed hardware is calculated again."""
+    cluster = world.cluster
+    hardware = (cluster.nodes, cluster.paths, cluster.sans, cluster.links)
+    records = (cluster.profile, *(record for table in hardware for record in table.values()))
+    if world.watch.scale[0] != records:
+        nodes = list(cluster.nodes.values())
+        scale = np.zeros((len(MEASURES_WATCHED), _size(world)))
+        scale[:, [node.id for node in nodes]] = scales(cluster, nodes)[list(MEASURES_WATCHED)]
+        world.watch.scale = (records, scale)
+    return world.watch.scale[1]
+
+
+def balancing_metrics(world: World) -> BalancingMetrics:
+    """Return the loads for display. Without load balancing, these are the present ones."""
+    shares, _ = present_shares(world)
+    return BalancingMetrics(world.now_ns, shares, world.watch.samples, world.watch.filled)
+
+
+def tick_auto_balancer(world: World) -> None:
+    """Check whether balancing is due in this second."""
+    tick = world.guests.tick
+    if tick % _LOOKS_EVERY or not world.cluster.profile.features.auto_balancing:
+        return
+    if world.returns or world.shutdowns:
+        return  # Balancing would take the capacity that returning VMs need, or keep moving VMs that are about to stop.
+    settings = world.cluster.auto_balancer
+    here = {node.id: None for node in world.cluster.nodes.values() if node.takes_vms}
+    has_joined = bool(world.balanced) and any(node not in world.balanced for node in here)
+    world.balanced = here
+    is_off = settings.mode is BalancerMode.OFF or world.cluster.load_watch.mode is not WatchMode.OFF
+    is_due = settings.mode is BalancerMode.ALWAYS and tick > 0 and tick % EVERY_SECONDS == 0
+    if not is_off and (has_joined or is_due):
+        _balance(world, settings)
+
+
+def _balance(world: World, settings: AutoBalancer) -> None:
+    """Balance the nodes once."""
+    nodes = [node for node in world.cluster.nodes.values() if node.is_up]
+    if len(nodes) < 2:
+        return
+    loads = _pressure(world)
+    shares = _shares(world, loads, nodes)
+    if settings.level is BalancerLevel.HIGH:
+        limits = shares.mean(axis=1) + ABOVE_AVERAGE
+    else:
+        limits = np.full(len(_WATCHED), LIMITS[settings.level])
+    excess = (shares - limits[:, np.newaxis]).max(axis=0)
+    if (excess <= 0.0).all():
+        return  # the common case, which avoids examining every VM
+    if not _can_help(world, loads, nodes, shares, limits):
+        return
+    of = population(world.cluster, loads)
+    row_of = {node.id: row for row, node in enumerate(nodes)}
+    order = [row_of[node] for node in of.node_ids]
+    shares, excess = shares[:, order], excess[order]
+    takes = np.array([world.cluster.nodes[node].takes_vms for node in of.node_ids], dtype=np.bool_)
+    every = np.concatenate([limits, np.full(len(MEASURES_WATCHED) - len(_WATCHED), _NO_LIMIT)])
+    finder = ReliefFinder(world.cluster, of)
+    for row in np.argsort(-excess, kind="stable").tolist():
+        if excess[row] <= 0.0:
+            return
+        watched = int(np.argmax(shares[:, row] - limits))
+        share = float(shares[watched, row])
+        for _ in range(world.cluster.profile.balanced_at_once):
+            found = finder.find(row, watched, every, 0.0, takes & (excess < 0.0))
+            if found is None or share <= limits[watched]:
+                break
+            move = LiveMigrate(of.vm_ids[found.step.vm], of.node_ids[found.step.target], queue=True)
+            if not _begin(world, move, _WATCHED[watched], share):
+                break
+            finder.begun(found.step)
+            share = found.source_after
+
+
+def _can_help(world: World, loads: Loads, nodes: list[Node], shares: Column, limits: Column) -> bool:
+    """Return whether any VM of an overloaded node fits on another node within the limits.
+
+    In a full cluster none does, and this check finds that quickly without evaluating the other conditions for a move.
+    """
+    owner, active, _, _ = world.guests.assignment()
+    room = limits[:, np.newaxis] - shares
+    is_full = (room < 0.0).any(axis=0)
+    overloaded = [int(nodes[row].id) for row in np.flatnonzero(is_full).tolist()]
+    vms = np.flatnonzero(np.isin(owner, overloaded) & (active > 0.0))
+    wants = np.array([loads.processors[vms], loads.memory_bytes[vms]])
+    scale = scales(world.cluster, nodes)[list(MEASURES_WATCHED)][: len(_WATCHED)]
+    return any(
+        bool((wants * scale[:, [row]] <= room[:, [row]] + _ROUNDING).all(axis=0).any())
+        for row in np.flatnonzero(~is_full).tolist()
+    )
+
+
+def _begin(world: World, move: LiveMigrate, resource: str, share: float) -> bool:
+    """Start a migration, and return whether it was possible."""
+    if blockers(move.check(world.cluster)):
+        return False
+    vm = world.cluster.vms[move.vm]
+    source, target = world.cluster.nodes[vm.owner].name, world.cluster.nodes[move.to].name
+    # Guests may demand more than the capacity, but a node never uses more.
+    text = f"{source} uses {min(share, 1.0):.0%} of its {resource}, so the cluster moves {vm.name} to {target}"
+    world.tell("vm-balanced", text, vm=vm.id, node=vm.owner)
+    make_optional(world, dispatch.begin(world, move))
+    return True
+
+
+def _pressure(world: World) -> Loads:
+    """Return the processor load of the last minutes and the present memory use of each node."""
+    _, active, vcpus, assigned = world.guests.assignment()
+    tick = world.guests.tick
+    moments = [max(0, tick - MEAN_SECONDS * number // SAMPLES) for number in range(SAMPLES)]
+    wanted = world.guests.wanted_at(Use.CPU, moments, world.cluster, world.seed)
+    nothing = np.zeros(len(active))
+    return Loads(np.minimum(wanted, 1.0).mean(axis=0) * vcpus * active, assigned.copy(), nothing, nothing)
+
+
+def _shares(world: World, loads: Loads, nodes: list[Node]) -> Column:
+    """Return the loads by resource and node."""
+    owner = world.guests.assignment()[0]
+    scale = scales(world.cluster, nodes)[list(MEASURES_WATCHED)][: len(_WATCHED)]
+    size = max(world.cluster.nodes) + 1
+    sums = [np.bincount(owner, weights=one, minlength=size) for one in (loads.processors, loads.memory_bytes)]
+    found: Column = np.array(sums)[:, [node.id for node in nodes]] * scale
+    return found
+
+
+@handles(SetAutoBalancer)
+def _set_balancer(world: World, request: SetAutoBalancer) -> None:
+    before = world.cluster.auto_balancer
+    mode = before.mode if request.mode is None else request.mode
+    settings = replace(before, mode=mode, level=before.level if request.level is None else request.level)
+    world.cluster.put(settings)
+    text = f"VM load balancing of {world.cluster.name}: {label(settings.mode)}, level {label(settings.level)}"
+    world.tell("balancer-set", text)

@@ -1,0 +1,543 @@
+"""Power optimization: drains and turns off nodes that aren't needed, and turns them on again in time.
+
+=========  ==========================================  ================================================================
+What       Begins when                                 Ends, or is canceled, when
+=========  ==========================================  ================================================================
+EMPTYING   the load is low for the whole window, and   it has no VM any more: it is shut down cleanly. A VM
+           the emptiest node's VMs fit elsewhere, so   can't go, a user resumes it, it crashes, load rises, VMs find
+           that any other node's loss is covered       no room, the hours end: it takes VMs again
+off        it is empty                                 VMs find no room, cover or quorum is gone, load nears its limits
+                                                       or will before it could boot, the hours end: it boots
+woken      it boots                                    it has joined: VMs go to it from the fullest nodes
+=========  ==========================================  ================================================================
+
+A node that a user has turned on or resumed stays on until the scheduled hours begin again. A node that a user has
+turned off, or that has failed, is never turned on. After a node was turned on, no node is turned off during the rest
+period. The threshold for turning a node on is above the one for turning it off by the hysteresis and the margin, so
+steady load causes no oscillation.
+
+Each need says how many nodes or which nodes it requires, with the reason as a sentence fragment. The load at the time a
+node has booted is extrapolated from the slope over the window, if that slope clearly exceeds the noise.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import TYPE_CHECKING
+
+import msgspec
+import numpy as np
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.balancing import PATIENCE, WINDOW_SAMPLES, LoadWatch, PowerStep, WatchedResource, WatchMode
+from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.nodes import DrainState, NodeState, ServiceState
+from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.results.metrics import Column
+from hvgui.cluster.rules.quorum import may_leave, members, quorum_status
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import NANOSECONDS, hour_of
+from hvgui.engine.balancing.drain_and_fill import FILLED_TO, emptiest, fill
+from hvgui.engine.balancing.n_minus_1 import NMinus1Capacity
+from hvgui.engine.balancing.planner import MEASURES_WATCHED
+from hvgui.engine.balancing.population import population
+from hvgui.engine.balancing.score import Loads, present_loads
+from hvgui.engine.balancing.search import ChangingOwners
+from hvgui.engine.cluster_service.failover import home_for_resting
+from hvgui.engine.procedures import dispatch
+from hvgui.engine.procedures.migration.live_migration import make_optional
+from hvgui.engine.procedures.nodes import failures, membership, pause_and_drain
+from hvgui.engine.procedures.nodes.failures import NODE_BOOT_SECONDS
+from hvgui.engine.state.in_progress import DrainKind
+from hvgui.requests.checks.failover_placement import moving_group, refusal
+from hvgui.requests.core.problems import blockers, vm_names
+from hvgui.requests.migration.live_migration import LiveMigrate
+
+if TYPE_CHECKING:
+    from hvgui.engine.state.world import World
+
+MAX_FILLING = 64
+"""Maximum VMs that move to a node after it has booted."""
+
+_STANDARD_ERRORS_TO_TURN_OFF = 2.0
+"""Standard errors subtracted from a load's slope here, where a wrong decision only costs some power."""
+_MOVES_VMS = (TaskKind.START, TaskKind.FAILOVER, TaskKind.SAVE, TaskKind.SHUT_DOWN)
+
+AHEAD_SECONDS = NODE_BOOT_SECONDS + 120.0
+"""How far ahead the load is forecast: the time until a node has booted and received its first VMs."""
+COVER_SECONDS = 300
+"""The interval for checking N-1 capacity if nothing has happened in the meantime."""
+_RECENT = WINDOW_SAMPLES // 3
+_STANDARD_ERRORS_TO_TURN_ON = 6.0
+"""Standard errors subtracted from a slope, because it is tested thousands of times a night."""
+
+Need = tuple[tuple[NodeId, ...], str]
+"""Nodes to turn on, and why."""
+NOTHING: Need = ((), "")
+
+
+def tick(world: World) -> None:
+    """Continue power optimization in this second."""
+    cluster = world.cluster
+    off = tuple([node.id for node in cluster.nodes.values() if node.saving_since_ns is not None and node.saves_power])
+    course = cluster.power
+    if not (off or cluster.load_watch.saves_power or course.step is not PowerStep.NONE or course.woken):
+        return
+    _forget_who_stays(world)
+    _go_on_emptying(world)
+    _give_to_woken(world)
+    _look_at_needs(world, off)
+    if _samples_now(world) and cluster.power.step is PowerStep.NONE and cluster.load_watch.saves_power:
+        _look_for_one(world)
+
+
+def _samples_now(world: World) -> bool:
+    watch = world.cluster.load_watch
+    return watch.mode is not WatchMode.OFF and world.guests.tick % watch.sample_seconds == 0
+
+
+def _forget_who_stays(world: World) -> None:
+    """Allow nodes that were kept on during the last scheduled hours to be turned off again."""
+    course, settings = world.cluster.power, world.cluster.load_watch.power
+    if course.kept_on:
+        all_day = settings.from_hour is None or settings.until_hour is None
+        if not settings.may_act_at(world.now_ns) or (all_day and hour_of(world.now_ns) == 0.0):
+            world.cluster.put(replace(course, kept_on=()))
+
+
+# Emptying nodes and turning them off
+
+
+def _look_for_one(world: World) -> None:
+    if not is_time_to_save(world):
+        return
+    found = choose_node_to_empty(world)
+    cluster = world.cluster
+    if found is None:
+        cluster.put(replace(cluster.power, tried_ns=world.now_ns))
+        return
+    name = cluster.nodes[found.node].name
+    count = len(found.targets)
+    vms = (
+        "has no virtual machines and will be turned off"
+        if not count
+        else f"is being drained ({'1 virtual machine' if count == 1 else f'{count} virtual machines'})"
+    )
+    world.tell("power-emptying", f"{name} {vms} for power optimization: {found.reason}", node=found.node)
+    serving = tuple(node for node in in_service(world) if node != found.node)
+    step = replace(cluster.power, step=PowerStep.EMPTYING, node=found.node, reason=found.reason, serving=serving)
+    cluster.put(replace(step, covered_ns=world.now_ns))
+    pause_and_drain.drain(world, found.node, DrainKind.SAVE_POWER, found.targets)
+
+
+def _go_on_emptying(world: World) -> None:
+    node = world.cluster.power.node
+    if world.cluster.power.step is not PowerStep.EMPTYING or node is None:
+        return
+    record = world.cluster.nodes[node]
+    if record.state is not NodeState.PAUSED:
+        why = "it was resumed" if record.is_up else f"it is {label(record.state)}"
+        if record.is_up:
+            kept = tuple(sorted({*world.cluster.power.kept_on, node}))
+            world.cluster.put(replace(world.cluster.power, kept_on=kept))
+        _end(world, node, why)
+    elif record.drain is DrainState.COMPLETED:
+        _finish(world, node)
+    elif record.drain is not DrainState.IN_PROGRESS:
+        _cancel_emptying(world, node, "not all of its virtual machines could be moved as planned")
+
+
+def _finish(world: World, node: NodeId) -> None:
+    """Turn off a node that is empty, if that is still possible."""
+    cluster = world.cluster
+    record, held = cluster.nodes[node], [one for one in cluster.volumes.values() if one.coordinator == node]
+    if any(one.moving_to is not None for one in held) or cluster.tasks_on(node):
+        return
+    if cluster.vms_on(node) or held:
+        _cancel_emptying(world, node, "no other node can take over its remaining virtual machines or volumes")
+    elif record.service is not ServiceState.RUNNING or not may_be_off(world, node):
+        _cancel_emptying(world, node, "too few nodes would remain")
+    else:
+        reason = cluster.power.reason
+        cluster.put(replace(cluster.power, step=PowerStep.NONE, node=None, reason="", tried_ns=-1))
+        membership.switch_off(world, node, Level.INFORMATION)
+        cluster.put(replace(cluster.nodes[node], saving_since_ns=world.now_ns, drain=DrainState.NONE))
+        world.tell("power-off", f"{record.name} was turned off by power optimization: {reason}", node=node)
+
+
+def _cancel_emptying(world: World, node: NodeId, why: str) -> None:
+    """Resume a node instead of turning it off, and wait for a while."""
+    _end(world, node, why)
+    if world.cluster.nodes[node].state is NodeState.PAUSED:
+        pause_and_drain.resume(world, node)
+
+
+def _end(world: World, node: NodeId, why: str) -> None:
+    cluster = world.cluster
+    ended = replace(cluster.power, step=PowerStep.NONE, node=None, reason="", changed_ns=world.now_ns)
+    cluster.put(ended)
+    text = f"{cluster.nodes[node].name} wasn't turned off by power optimization: {why}"
+    world.tell("power-called-off", text, node=node)
+
+
+# Turning nodes on when they are needed
+
+
+def _look_at_needs(world: World, off: tuple[NodeId, ...]) -> None:
+    """Turn nodes on if they are needed."""
+    cluster = world.cluster
+    off = tuple(node for node in off if cluster.nodes[node].saves_power)
+    emptied = cluster.power.node
+    if not off and emptied is None:
+        return
+    candidates = off if emptied is None else (emptied, *off)
+    wanted, why = _need(world, candidates)
+    if emptied is not None and wanted:
+        _cancel_emptying(world, emptied, why)
+    wake(world, tuple(node for node in wanted if node != emptied), why)
+
+
+def _need(world: World, off: tuple[NodeId, ...]) -> Need:
+    watch = world.cluster.load_watch
+    if watch.saves_power and watch.power.seconds_left(world.now_ns) <= NODE_BOOT_SECONDS:
+        return off, "the hours for power optimization have ended"
+    for need in (pending_need, quorum_need, _cover_need):
+        found = need(world, off)
+        if found[0]:
+            return found
+    if watch.saves_power and _samples_now(world):
+        return load_need(world, off)
+    return NOTHING
+
+
+def _cover_need(world: World, off: tuple[NodeId, ...]) -> Need:
+    """Return the nodes that are needed for N-1 capacity. It's only checked from time to time."""
+    course, serving = world.cluster.power, in_service(world)
+    is_lost = lost_from(course.serving, serving)
+    if course.step is PowerStep.EMPTYING:
+        return (off[:1], "another node has left the cluster") if is_lost else NOTHING
+    if not is_lost and seconds_since(world, course.covered_ns) < COVER_SECONDS:
+        return NOTHING
+    world.cluster.put(replace(course, serving=serving, covered_ns=world.now_ns))
+    return n_minus_1_need(world, off)
+
+
+def wake(world: World, wanted: tuple[NodeId, ...], why: str) -> None:
+    """Turn on nodes that were off to save power."""
+    cluster = world.cluster
+    for node in wanted:
+        name = cluster.nodes[node].name
+        world.tell("power-on", f"{name} was powered on by power optimization: {why}", node=node)
+        failures.power_on_node(world, node)
+    if wanted:
+        woken = tuple(sorted({*cluster.power.woken, *wanted}))
+        cluster.put(replace(cluster.power, woken=woken, changed_ns=world.now_ns))
+
+
+def end_saving(world: World, why: str) -> None:
+    """Turn on all nodes, because power optimization was turned off."""
+    course = world.cluster.power
+    if course.step is PowerStep.EMPTYING and course.node is not None:
+        _cancel_emptying(world, course.node, why)
+    wake(world, tuple(node.id for node in world.cluster.nodes.values() if node.saves_power), why)
+
+
+def _give_to_woken(world: World) -> None:
+    """Move VMs to the nodes that have been turned on."""
+    cluster, course = world.cluster, world.cluster.power
+    if not course.woken:
+        return
+    waits = [one for one in course.woken if cluster.nodes[one].state in (NodeState.JOINING, NodeState.ISOLATED)]
+    joined = [one for one in course.woken if cluster.nodes[one].takes_vms]
+    if any(cluster.nodes[one].state is NodeState.JOINING for one in waits):
+        return
+    if joined or len(waits) < len(course.woken):
+        cluster.put(replace(course, woken=tuple(waits)))
+    if joined and cluster.load_watch.saves_power:
+        _fill(world, joined)
+
+
+def _fill(world: World, joined: list[NodeId]) -> None:
+    cluster = world.cluster
+    known = world.watch.vm_means.shape[1] >= cluster.vm_rows
+    loads = Loads(*world.watch.vm_means) if known else present_loads(world)
+    of = population(cluster, loads)
+    rows = [row for row, node in enumerate(of.node_ids) if node in joined]
+    steps = fill(ChangingOwners(of), rows, MAX_FILLING * len(rows))
+    for node in joined:
+        count = sum(of.node_ids[step.target] == node for step in steps)
+        vms = (
+            "no virtual machines are moved"
+            if not count
+            else "one virtual machine is moved"
+            if count == 1
+            else f"{count} virtual machines are moved"
+        )
+        world.tell("power-filling", f"{cluster.nodes[node].name} is available again, and {vms} to it", node=node)
+    for step in steps:
+        request = LiveMigrate(of.vm_ids[step.vm], of.node_ids[step.target], queue=True)
+        if not blockers(request.check(cluster)):
+            make_optional(world, dispatch.begin(world, request))
+
+
+class NodeToEmpty(msgspec.Struct, frozen=True):
+    """A node to turn off, with the targets of its VMs."""
+
+    node: NodeId
+    targets: tuple[tuple[VmId, NodeId], ...]
+    reason: str
+    """The reason, as a sentence fragment."""
+
+
+def is_time_to_save(world: World) -> bool:
+    """Return whether a node may be turned off at the moment."""
+    watch, course = world.cluster.load_watch, world.cluster.power
+    settings = watch.power
+    if not settings.may_act_at(world.now_ns):
+        return False
+    # A node should stay off for a while, or the migrations aren't worth it.
+    if settings.seconds_left(world.now_ns) < settings.rest_seconds + AHEAD_SECONDS:
+        return False
+    if course.changed_ns >= 0 and seconds_since(world, course.changed_ns) < settings.rest_seconds:
+        return False
+    if course.tried_ns >= 0 and seconds_since(world, course.tried_ns) < watch.window_seconds:
+        return False
+    return _is_quiet(world)
+
+
+def _is_quiet(world: World) -> bool:
+    busy = world.lost or world.missing or world.drains or world.joining or world.cluster.maintenance.present is not None
+    if busy:
+        return False
+    kinds = {task.kind for task in world.cluster.tasks.values()}
+    return not any(kind.is_migration or kind in _MOVES_VMS for kind in kinds)
+
+
+def may_be_off(world: World, node: NodeId) -> bool:
+    """Return whether enough nodes would stay on, and the cluster would keep quorum."""
+    cluster = world.cluster
+    others = [one for one in in_service(world) if one != node]
+    least = cluster.load_watch.power.least_in_service(len(members(cluster)))
+    return len(others) >= max(2, least) and may_leave(cluster, node)
+
+
+def choose_node_to_empty(world: World) -> NodeToEmpty | None:
+    """Return the next node to turn off, with the targets of its VMs. None: there is none."""
+    cluster, watch = world.cluster, world.cluster.load_watch
+    serving = list(in_service(world))
+    able = {node for node in serving if _can_be_given_up(world, node) and may_be_off(world, node)}
+    if not able or not set(serving) <= set(quorum_status(cluster).active):
+        return None
+    swell = _swell(world, watch, serving)
+    if swell is None:
+        return None
+    of = population(cluster, Loads(*world.watch.vm_means))
+    most = FILLED_TO.copy()
+    most[list(MEASURES_WATCHED)] = ceilings(watch) / swell
+    mask = np.array([node in able for node in of.node_ids], dtype=np.bool_)
+    found = emptiest(ChangingOwners(of), mask, most)
+    if found is None:
+        return None
+    row, steps = found
+    targets = tuple(sorted((of.vm_ids[step.vm], of.node_ids[step.target]) for step in steps))
+    return NodeToEmpty(of.node_ids[row], targets, _why(world, serving))
+
+
+def _can_be_given_up(world: World, node: NodeId) -> bool:
+    """Return whether all VMs can leave a node and it isn't being kept on."""
+    cluster = world.cluster
+    if node in cluster.power.kept_on or not cluster.nodes[node].takes_vms:
+        return False
+    for vm_id in cluster.vms_on(node):
+        vm = cluster.vms[vm_id]
+        if not vm.highly_available:
+            return False
+        rests = vm.state in (VmState.OFF, VmState.SAVED)
+        if rests and (vm.task is not None or home_for_resting(world, vm, (node,)) is None):
+            return False
+        if not rests and vm.state is not VmState.RUNNING:
+            return False
+    return True
+
+
+def _swell(world: World, watch: LoadWatch, serving: list[NodeId]) -> Column | None:
+    """Return by how much the total load of each resource has exceeded its average lately. None: a node was or will be
+    too busy."""
+    columns = world.watch
+    if any(node >= len(columns.filled) or columns.filled[node] < WINDOW_SAMPLES for node in serving):
+        return None
+    shares = columns.samples[:, :, serving]
+    whole = shares.sum(axis=2)
+    swell: Column = np.maximum(1.0, whole.max(axis=0) / np.maximum(whole.mean(axis=0), 1e-9))
+    at_ease = near(watch) - watch.hysteresis
+    rest = watch.power.rest_seconds + AHEAD_SECONDS
+    ahead = ahead_of(shares, watch.sample_seconds, rest, _STANDARD_ERRORS_TO_TURN_OFF)
+    if (np.maximum(shares.mean(axis=0) * swell[:, np.newaxis], ahead) > at_ease[:, np.newaxis]).any():
+        return None
+    return swell
+
+
+def _why(world: World, serving: list[NodeId]) -> str:
+    """Return a description of the fullest node."""
+    means = world.watch.means()[:, serving]
+    row, column = np.unravel_index(int(np.argmax(means)), means.shape)
+    resource, node = list(WatchedResource)[int(row)], world.cluster.nodes[serving[int(column)]]
+    minutes = world.cluster.load_watch.window_seconds / 60.0
+    span = "minute" if minutes == 1.0 else f"{minutes:g} minutes"
+    return f"over the last {span}, no node used more than {means.max():.0%} ({label(resource)} of {node.name})"
+
+
+def in_service(world: World) -> tuple[NodeId, ...]:
+    """Return the nodes that can host VMs, as far as the cluster knows."""
+    nodes = world.cluster.nodes.values()
+    return tuple(one.id for one in nodes if one.takes_vms or (one.is_unnoticed and one.service is ServiceState.RUNNING))
+
+
+def pending_need(world: World, off: tuple[NodeId, ...]) -> Need:
+    """Return the nodes that are needed for failed VMs without a node."""
+    cluster = world.cluster
+    if not any(cluster.vms[vm].pending for vm in world.lost if vm in cluster.vms) or not quorum_status(cluster).active:
+        return NOTHING
+    fork = cluster.fork()
+    free = {node: cluster.free_bytes_on(node) for node in (*world.joining, *off)}
+    for node in free:
+        _bring_up(fork, node)
+    wanted: dict[NodeId, None] = {}
+    waiting: list[VmId] = []
+    for vm_id in sorted(world.lost, key=lambda one: (-cluster.vms[one].priority if one in cluster.vms else 0, one)):
+        vm = cluster.vms.get(vm_id)
+        if vm is None or not vm.pending or vm.task is not None or vm.is_failed or not vm.highly_available:
+            continue
+        group = moving_group(cluster, vm)
+        to = next((one for one in free if vm.memory_bytes <= free[one] and not refusal(fork, group, one)), None)
+        if to is not None:
+            free[to] -= vm.memory_bytes
+            wanted[to] = None
+            waiting.append(vm_id)
+    nodes = tuple(node for node in wanted if node in off)
+    return (nodes, f"no node can host {vm_names(cluster, waiting)}") if nodes else NOTHING
+
+
+def quorum_need(world: World, off: tuple[NodeId, ...]) -> Need:
+    """Return the nodes that are needed for quorum."""
+    cluster = world.cluster
+    if not any(_is_lost(cluster, node) for node in cluster.nodes):
+        return NOTHING
+    now = quorum_status(cluster)
+    if not now.active:
+        return off, "the cluster has no quorum"
+    booting = sum(one in cluster.nodes and cluster.nodes[one].is_member for one in world.joining)
+    if now.tally.spare + booting >= 1 or cluster.profile.features.dynamic_quorum:
+        return NOTHING
+    return off[:1], "the cluster would stop if one more vote was lost"
+
+
+def _is_lost(cluster: Cluster, node: NodeId) -> bool:
+    """Return whether a node is missing for another reason than power optimization."""
+    record = cluster.nodes[node]
+    return not record.is_up and record.is_member and not record.saves_power and not record.is_unnoticed
+
+
+def n_minus_1_need(world: World, off: tuple[NodeId, ...]) -> Need:
+    """Return the fewest nodes that restore N-1 capacity, or all if none do."""
+    fork = world.cluster.fork()
+    for node in world.joining:
+        _bring_up(fork, node)
+    if _is_covered(fork):
+        return NOTHING
+    wanted: list[NodeId] = []
+    for node in sorted(off, key=lambda one: (-fork.nodes[one].memory_for_vms_bytes, one)):
+        wanted.append(node)
+        _bring_up(fork, node)
+        if _is_covered(fork):
+            break
+    return tuple(wanted), "the other nodes couldn't host all virtual machines after a failure"
+
+
+def _bring_up(cluster: Cluster, node: NodeId) -> None:
+    """Change the node's record to what it will be after it has started."""
+    record = cluster.nodes[node]
+    booted = replace(record, state=NodeState.UP, service=ServiceState.RUNNING, drain=DrainState.NONE)
+    cluster.put(replace(booted, saving_since_ns=None))
+
+
+def _is_covered(cluster: Cluster) -> bool:
+    loads = Loads(*np.zeros((4, cluster.vm_rows)))
+    return bool(NMinus1Capacity(ChangingOwners(population(cluster, loads))).covered().all())
+
+
+# Load
+
+
+def load_need(world: World, off: tuple[NodeId, ...]) -> Need:
+    """Return a node for each one that is overloaded or soon will be."""
+    hot = hottest(world, world.cluster.load_watch)
+    if not hot:
+        return NOTHING
+    wanted = len(hot) - sum(one in world.joining for one in world.cluster.power.woken)
+    return (off[: max(0, wanted)], hot[0]) if wanted > 0 else NOTHING
+
+
+def hottest(world: World, watch: LoadWatch) -> list[str]:
+    """Return why each node is overloaded or soon will be, as a sentence fragment."""
+    samples, filled = world.watch.samples, world.watch.filled
+    names = world.cluster.nodes
+    nodes = [one for one in in_service(world) if one < len(filled) and filled[one] >= _RECENT]
+    if not nodes:
+        return []
+    most = near(watch)
+    recent = samples[-_RECENT:, :, nodes].mean(axis=0)
+    risen = ahead_of(samples[:, :, nodes], watch.sample_seconds, AHEAD_SECONDS, _STANDARD_ERRORS_TO_TURN_ON)
+    ahead = np.where(filled[nodes] >= WINDOW_SAMPLES, risen, recent)
+    found = []
+    for column, node in enumerate(nodes):
+        for row, resource in enumerate(WatchedResource):
+            uses = f"{names[node].name} uses {recent[row, column]:.0%} of its {label(resource)}"
+            if recent[row, column] > most[row]:
+                found.append(uses)
+                break
+            if ahead[row, column] > most[row]:
+                found.append(f"{uses}, and will soon use {min(ahead[row, column], 9.99):.0%}")
+                break
+    return found
+
+
+def ahead_of(samples: Column, sample_seconds: int, seconds: float, doubt: float) -> Column:
+    """Return the expected loads in this many seconds, by resource and node. A load only counts as rising if the samples
+    show it clearly."""
+    count = len(samples)
+    times = (np.arange(count) - (count - 1) / 2.0) * sample_seconds
+    spread = float((times * times).sum())
+    mean: Column = samples.mean(axis=0)
+    slope: Column = np.tensordot(times, samples, axes=(0, 0)) / spread
+    rest = samples - mean - times[:, np.newaxis, np.newaxis] * slope
+    error: Column = np.sqrt((rest * rest).sum(axis=0) / (count - 2) / spread)
+    ahead: Column = mean + np.maximum(0.0, slope - doubt * error) * (times[-1] + seconds)
+    return ahead
+
+
+def near(watch: LoadWatch) -> Column:
+    """Return for each resource the load above which a node is almost overloaded."""
+    margin = PATIENCE[watch.aggressiveness].margin
+    return np.array([one - margin / 2.0 for one in watch.limits])
+
+
+def ceilings(watch: LoadWatch) -> Column:
+    """Return for each resource how full a node may become when another one is turned off. It's low enough that the node
+    isn't needed again at once."""
+    margin = PATIENCE[watch.aggressiveness].margin
+    found = [max(0.05, one - margin - watch.hysteresis) for one in watch.limits]
+    return np.array(found)
+
+
+def seconds_since(world: World, moment_ns: int) -> float:
+    """Return the seconds since a moment."""
+    return (world.now_ns - moment_ns) / NANOSECONDS
+
+
+def lost_from(before: Iterable[NodeId], now: Iterable[NodeId]) -> bool:
+    """Return whether a node has dropped out of the cluster."""
+    return bool(set(before).difference(now))

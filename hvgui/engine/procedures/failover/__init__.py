@@ -1,0 +1,1 @@
+"""Carries out requests on quorum, failover policy, affinity, resiliency and sites."""

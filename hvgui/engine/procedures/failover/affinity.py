@@ -1,0 +1,115 @@
+"""Adds, changes and removes affinity rules, and moves the VMs together that a rule keeps together."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.failover import AffinityKind, AffinityRule
+from hvgui.cluster.rules.quorum import fault_domains
+from hvgui.cluster.values.ids import TaskId, VmId
+from hvgui.engine.procedures.migration.live_migration import make_optional
+from hvgui.engine.state.agenda import HANDLERS, handles
+from hvgui.engine.state.procedure import keep
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.failover.affinity import AddAffinityRule, RemoveAffinityRule, SetAffinityRule, SetAntiAffinity
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
+
+if TYPE_CHECKING:
+    from hvgui.engine.state.world import World
+
+
+def take_along(world: World, request: LiveMigrate | QuickMigrate | MoveVm, task: TaskId) -> None:
+    """Move the VMs that must stay together with a VM that has started moving, unless rules are to be ignored."""
+    if not world.cluster.affinity.rules:
+        return
+    if request.ignore_affinity_rules:
+        procedure = world.procedures.get(task)
+        if procedure is not None:
+            keep(world, replace(procedure, ignores_rules=True))
+        return
+    for other in _companions(world, request):
+        _follow(world, other, request)
+
+
+def can_follow(world: World, request: LiveMigrate) -> bool:
+    """Return whether the VMs that belong there with a VM could be live migrated as well, so that no rule is broken."""
+    others = (LiveMigrate(other, request.to, queue=True) for other in _companions(world, request))
+    return not any(blockers(one.check(world.cluster)) for one in others)
+
+
+def _companions(world: World, request: LiveMigrate | QuickMigrate | MoveVm) -> list[VmId]:
+    """Running VMs that are still where the VM is, or in its fault domain, and must not stay there."""
+    cluster = world.cluster
+    vm, domains = cluster.vms[request.vm], fault_domains(cluster)
+    by_node = cluster.affinity.of(vm.id, AffinityKind.SAME_NODE)
+    by_domain = cluster.affinity.of(vm.id, AffinityKind.SAME_FAULT_DOMAIN)
+    found = [one for one in by_node if one in cluster.vms and cluster.vms[one].owner == vm.owner]
+    if domains[request.to] != domains[vm.owner]:
+        there = (one for one in by_domain if one in cluster.vms and one not in found)
+        found += [one for one in there if domains[cluster.vms[one].owner] == domains[vm.owner]]
+    return [one for one in found if cluster.vms[one].state.holds_memory and cluster.vms[one].task is None]
+
+
+def _follow(world: World, other: VmId, request: LiveMigrate | QuickMigrate | MoveVm) -> None:
+    """Move a VM by live migration if possible, and otherwise by quick migration."""
+    vm = world.cluster.vms[other]
+    if vm.task is not None:
+        return  # Another VM has taken it along in the meantime.
+    live = LiveMigrate(other, request.to, queue=True)
+    problems = blockers(live.check(world.cluster))
+    if not problems:
+        task: TaskId = HANDLERS[LiveMigrate](world, live)
+        make_optional(world, task)
+        take_along(world, live, task)
+        return
+    quick = QuickMigrate(other, request.to)
+    if not blockers(quick.check(world.cluster)):
+        take_along(world, quick, HANDLERS[QuickMigrate](world, quick))
+        return
+    text = f"{vm.name} stays on {world.cluster.nodes[vm.owner].name}, although an affinity rule keeps it together with"
+    text = f"{text} {world.cluster.vms[request.vm].name}. {problems[0].message}"
+    world.tell("affinity-broken", text, Level.WARNING, vm=vm.id, node=vm.owner)
+
+
+@handles(AddAffinityRule)
+def _add_rule(world: World, request: AddAffinityRule) -> None:
+    _keep(world, (*world.cluster.affinity.rules, request.rule()))
+    world.tell("affinity-changed", f"The affinity rule {request.name} was added")
+
+
+@handles(SetAffinityRule)
+def _set_rule(world: World, request: SetAffinityRule) -> None:
+    rules = world.cluster.affinity.rules
+    before = next(one for one in rules if one.name.casefold() == request.name.casefold())
+    after = request.rule(before)
+    _keep(world, tuple(after if one is before else one for one in rules))
+    how = "changed" if after.enabled is before.enabled else "turned on" if after.enabled else "turned off"
+    world.tell("affinity-changed", f"The affinity rule {before.name} was {how}")
+
+
+@handles(RemoveAffinityRule)
+def _remove_rule(world: World, request: RemoveAffinityRule) -> None:
+    _keep(world, tuple(one for one in world.cluster.affinity.rules if one.name.casefold() != request.name.casefold()))
+    world.tell("affinity-changed", f"The affinity rule {request.name} was removed")
+
+
+def _keep(world: World, rules: tuple[AffinityRule, ...]) -> None:
+    """Apply new rules. A VM that an old rule kept off may now find a node, and coordinators follow."""
+    world.cluster.put(replace(world.cluster.affinity, rules=rules))
+    world.unplaced = bool(world.lost)
+    for rule in rules:
+        for volume in rule.volumes:
+            if volume in world.cluster.volumes:
+                world.storage_changed[world.cluster.volumes[volume].lun] = None
+
+
+@handles(SetAntiAffinity)
+def _set_anti_affinity(world: World, request: SetAntiAffinity) -> None:
+    world.cluster.put(replace(world.cluster.affinity, enforces_classes=request.enforced))
+    world.unplaced = bool(world.lost)
+    how = "always kept apart" if request.enforced else "kept apart if possible"
+    world.tell("affinity-changed", f"VMs with the same anti-affinity class are {how}")

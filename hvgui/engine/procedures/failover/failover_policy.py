@@ -1,0 +1,93 @@
+"""Changes a VM's owners, its failover and failback policy, and group sets."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.failover import GroupSets
+from hvgui.cluster.records.vms import Priority
+from hvgui.cluster.values.ids import NodeId
+from hvgui.engine.cluster_service.failover import check_failback_now
+from hvgui.engine.state import register
+from hvgui.engine.state.agenda import handles
+from hvgui.requests.core.request import node_names
+from hvgui.requests.failover.failover_policy import (
+    RemoveGroupSet,
+    SetFailoverPolicy,
+    SetGroupSet,
+    SetMoveType,
+    SetOwners,
+    with_set,
+)
+
+if TYPE_CHECKING:
+    from hvgui.engine.state.world import World
+
+
+@handles(SetOwners)
+def _set_owners(world: World, request: SetOwners) -> None:
+    vm = world.cluster.vms[request.vm]
+    owners = "all nodes" if request.possible is None else _names(world, request.possible)
+    register.keep_vm(world, replace(vm, preferred_owners=request.preferred, possible_owners=request.possible))
+    text = (
+        f"The possible owners of {vm.name} are {owners}. Preferred owners: {_names(world, request.preferred) or 'none'}"
+    )
+    world.tell("owners-set", text, vm=vm.id)
+    # Lost VMs may start now.
+    world.unplaced = True
+
+
+@handles(SetFailoverPolicy)
+def _set_policy(world: World, request: SetFailoverPolicy) -> None:
+    """Change the failover policy. Earlier failures still count, and a failed group is tried again."""
+    vm = world.cluster.vms[request.vm]
+    changed = replace(
+        vm,
+        failover=request.policy,
+        anti_affinity=request.anti_affinity,
+        start_delay_seconds=request.start_delay_seconds,
+        priority=request.priority,
+        is_failed=False,
+    )
+    if vm.starts_again and request.priority is Priority.NO_AUTO_START:
+        # It is off or saved, and that is its desired state from now on.
+        changed = replace(changed, starts_again=False, pending="")
+    register.keep_vm(world, changed)
+    if changed.is_awaited:
+        world.lost[vm.id] = None
+    world.tell("failover-policy-set", f"The failover policy of {vm.name} was changed", vm=vm.id)
+    world.unplaced = True
+    if vm.fails_back_to is not None:
+        check_failback_now(world)
+
+
+@handles(SetMoveType)
+def _set_move_type(world: World, request: SetMoveType) -> None:
+    vm = replace(world.cluster.vms[request.vm], move_type=request.move_type)
+    register.keep_vm(world, vm)
+    world.tell("move-type-set", f"The move type of {vm.name} is {label(vm.move_type)}", vm=vm.id)
+
+
+def _names(world: World, nodes: tuple[NodeId, ...]) -> str:
+    return node_names(world.cluster, nodes)
+
+
+@handles(SetGroupSet)
+def _set_group_set(world: World, request: SetGroupSet) -> None:
+    world.cluster.put(with_set(world.cluster.group_sets, request.group_set()))
+    world.unplaced = bool(world.lost)
+    world.tell("group-sets-changed", f"The VMs of set {request.name} start in another order")
+
+
+@handles(RemoveGroupSet)
+def _remove_group_set(world: World, request: RemoveGroupSet) -> None:
+    name = request.name.casefold()
+    left = (one for one in world.cluster.group_sets.sets if one.name.casefold() != name)
+    # No set waits for it anymore, or for a later set with the same name.
+    kept = tuple(replace(one, after=tuple(each for each in one.after if each.casefold() != name)) for one in left)
+    world.cluster.put(GroupSets(kept))
+    world.unplaced = bool(world.lost)
+    world.tell("group-sets-changed", f"Set {request.name} was removed")

@@ -1,0 +1,80 @@
+"""Assigns nodes and SANs to sites and racks, sets the preferred site, and fails and restores whole fault domains."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from hvgui.cluster.records.events import Level
+from hvgui.engine.cluster_service.membership import settle_votes
+from hvgui.engine.state import register
+from hvgui.engine.state.agenda import HANDLERS, handles
+from hvgui.requests.core.problems import capitalized
+from hvgui.requests.failover.fault_domains import (
+    FailPlace,
+    PlaceRequest,
+    RestorePlace,
+    SetFaultDomain,
+    SetPreferredSite,
+    SetSanFaultDomain,
+)
+
+if TYPE_CHECKING:
+    from hvgui.engine.state.world import World
+
+
+@handles(SetFaultDomain)
+def _set_fault_domain(world: World, request: SetFaultDomain) -> None:
+    node = replace(world.cluster.nodes[request.node], site=request.site, rack=request.rack, chassis=request.chassis)
+    world.cluster.put(node)
+    where = ", ".join(filter(None, (request.site, request.rack, request.chassis)))
+    text = f"{node.name} is in {where}" if where else f"{node.name} was removed from its site"
+    world.tell("fault-domain-set", text, node=node.id)
+    settle_votes(world)
+
+
+@handles(SetSanFaultDomain)
+def _set_san_fault_domain(world: World, request: SetSanFaultDomain) -> None:
+    san = replace(world.cluster.sans[request.san], site=request.site, rack=request.rack)
+    world.cluster.put(san)
+    where = ", ".join(filter(None, (request.site, request.rack)))
+    text = f"{san.name} is in {where}" if where else f"{san.name} was removed from its site"
+    world.tell("fault-domain-set", text)
+
+
+@handles(SetPreferredSite)
+def _set_preferred_site(world: World, request: SetPreferredSite) -> None:
+    cluster = world.cluster
+    if request.vm is None:
+        cluster.put(replace(cluster.quorum, preferred_site=request.site))
+        settle_votes(world)
+        whose = cluster.name
+    else:
+        vm = replace(cluster.vms[request.vm], preferred_site=request.site)
+        register.keep_vm(world, vm)
+        whose = vm.name
+    text = f"The preferred site of {whose} is {request.site}" if request.site else f"{whose} has no preferred site"
+    world.tell("preferred-site-set", text, vm=request.vm)
+
+
+def _all_parts(world: World, request: PlaceRequest) -> None:
+    """Let everything in the place fail, or start, at the same moment."""
+    for part in request.parts(world.cluster):
+        HANDLERS[type(part)](world, part)
+
+
+@handles(FailPlace)
+def _fail(world: World, request: FailPlace) -> None:
+    world.tell("place-failed", f"{_place(world, request)} has failed", Level.ERROR)
+    _all_parts(world, request)
+
+
+@handles(RestorePlace)
+def _restore(world: World, request: RestorePlace) -> None:
+    world.tell("place-restored", f"{_place(world, request)} has power again")
+    _all_parts(world, request)
+
+
+def _place(world: World, request: PlaceRequest) -> str:
+    return capitalized(request.names(world.cluster)["place"])

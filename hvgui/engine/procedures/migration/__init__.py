@@ -1,0 +1,1 @@
+"""Carries out live, quick and storage migrations, step by step."""

@@ -1,0 +1,691 @@
+"""Live migration: copies a running VM's memory, pauses it for the blackout, and resumes it on the target node.
+
+========  =====================================  ==============================================================
+Step      What happens                           Cancel; link of the migration cut; source down; target down
+========  =====================================  ==============================================================
+QUEUED    waits for a slot on both nodes         canceled; keeps waiting; fails, VM lost; fails
+SETUP     configuration to the target, skeleton  canceled; fails, VM runs on; fails, VM lost; fails, VM runs on
+          VM, memory reserved
+COPYING   passes over memory                     as in SETUP; if the target fails, the VM pauses for 12 ms
+SENDING   VM stopped; rest and device state      refused; fails, VM resumes at the source; fails, VM lost; fails,
+                                                 VM resumes at the source
+HANDOVER  all is on the target: storage handed   refused; continues; continues; fails, VM resumes at the source
+          over, VM resumes there
+ARP       VM runs on the target; the switches    refused; continues; continues; succeeds, and the VM is lost with
+          learn its new port                     the target
+========  =====================================  ==============================================================
+
+If the VM loses its disks at the source: in QUEUED it keeps waiting, and in ARP the VM has already left. In any other
+step the migration fails, and the VM is paused at the source. Disks lost only at the target matter at the handover: the
+migration fails, and the VM resumes at the source.
+
+A migration succeeds only when the target resumes the VM. If the target can't open the disks at that moment, the VM
+resumes at the source. Until then, the source keeps everything that it needs to continue.
+"""
+
+from __future__ import annotations
+
+import enum
+from math import ceil, inf
+from typing import TYPE_CHECKING, cast
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import LinkKey
+from hvgui.cluster.records.storage import VirtualDisk
+from hvgui.cluster.records.tasks import MemoryPass, MigrationResult, Phase, TaskKind, TaskState
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.releases.profiles import Transport
+from hvgui.cluster.rules.live_migration import (
+    cores_to_compress,
+    max_cores_to_compress,
+    migration_timings,
+    smb_limit,
+    transport_of,
+    uncompressed,
+)
+from hvgui.cluster.values.ids import NetworkId, NodeId, TaskId
+from hvgui.cluster.values.units import PAGE_BYTES, format_bytes, format_seconds, in_seconds, nanoseconds
+from hvgui.engine.physics import dirty_pages, precopy
+from hvgui.engine.physics.clients import connections_lost
+from hvgui.engine.physics.precopy import LOG_PASSES, Blackout, Precopy, StepKind, StopReason
+from hvgui.engine.physics.randomness import RandomStream, uniform
+from hvgui.engine.state import register
+from hvgui.engine.state.agenda import Class, handles
+from hvgui.engine.state.procedure import Procedure, announce_new_port, keep, keep_until, procedure_fields, seconds_since
+from hvgui.engine.storage import growth
+from hvgui.requests.checks.migration_checks import (
+    alone_problems,
+    concurrency_problems,
+    migration_network,
+    storage_problems,
+)
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.migration.storage_migration import Relocation
+
+if TYPE_CHECKING:
+    from hvgui.engine.state.world import World
+
+TARGET_DEATH_PAUSE_SECONDS = 0.012
+"""How long the guest was paused when the target of a measured migration was killed during copying."""
+HANDOVER_CROSSINGS = 3
+"""Trips between the nodes after the last byte: it arrives, the target confirms, the source releases the disks."""
+
+# Messages
+
+REASONS = {
+    StopReason.PASSES: "the maximum number of passes was reached",
+    StopReason.NOT_SHRINKING: "the remaining memory no longer decreased",
+}
+"""Why the passes were stopped by force."""
+
+
+class LiveStep(enum.Enum):
+    """See the table in `live`.
+
+    JOINING is the instant between SETUP and COPYING, when the flow is open but its rate isn't known yet. STUNNED means
+    that the target failed during copying, and the guest pauses briefly before it continues on the source.
+    """
+
+    QUEUED = "queued"
+    SETUP = "setup"
+    JOINING = "joining"
+    COPYING = "copying"
+    STUNNED = "stunned"
+    SENDING = "sending"
+    HANDOVER = "handover"
+    ARP = "arp"
+
+
+class LiveMigration(Procedure, frozen=True, kw_only=True, tag="live-migration"):
+    """The state of a live migration."""
+
+    step: LiveStep
+    network: NetworkId
+    flow: int | None = None
+    """Its row among the flows, from the first pass to the last byte of the blackout."""
+    copy: Precopy | None = None
+    work_mark: float = 0.0
+    """The VM's work when it was last added to `copy`."""
+    pass_started_ns: int = 0
+    halted_ns: int = 0
+    ready_ns: int = 0
+    """When its set-up is over."""
+    cores: float = 0.0
+    """Processors of the source that compress its memory."""
+    most_cores: float | None = None
+    """The maximum for `cores`, decided when copying begins. 0: memory is sent uncompressed."""
+    files: Relocation | None = None
+    """The target's copies of the VM's files. None: both nodes can access the same files."""
+    passes: tuple[MemoryPass, ...] = ()
+    """The finished passes. A migration that doesn't converge keeps only the last `LOG_PASSES`."""
+    blackout: Blackout | None = None
+    is_optional: bool = False
+    """Whether the cluster started it. If so, it is canceled instead of queued when its target can't host the VM."""
+
+    def timer(self, world: World) -> None:
+        match self.step:
+            case LiveStep.SETUP:
+                _join(world, self)
+            case LiveStep.JOINING:
+                _copy(world, self)
+            case LiveStep.SENDING:
+                _hand_over(world, self)
+            case LiveStep.HANDOVER:
+                _resume_on_target(world, self)
+            case LiveStep.ARP:
+                succeed(world, self)
+            case LiveStep.STUNNED:
+                gone = _gone(world, self.target)
+                fail(world, self, f"{title(world, self)} failed: {gone}{where_left(world, self)}")
+            case LiveStep.QUEUED | LiveStep.COPYING:
+                raise AssertionError(f"no clock runs in {self.step}")
+
+    def flow_ended(self, world: World) -> None:
+        if self.step is LiveStep.COPYING:
+            _end_pass(world, self)
+        else:
+            _hand_over(world, self)
+
+    def cancel(self, world: World) -> None:
+        fail(world, self, f"{title(world, self)} was canceled{where_left(world, self)}", TaskState.CANCELLED)
+
+    def link_lost(self, world: World, key: LinkKey) -> None:
+        """See Procedure.link_lost and the table of this module."""
+        node, network = key
+        if network != self.network or node not in (self.source, self.target):
+            return
+        if self.step in (LiveStep.SETUP, LiveStep.JOINING, LiveStep.COPYING, LiveStep.SENDING):
+            place = f"{world.cluster.nodes[node].name} lost its link to {world.cluster.networks[network].name}"
+            fail(world, self, f"{title(world, self)} failed: {place}{where_left(world, self)}")
+
+    def node_lost(self, world: World, node: NodeId) -> None:
+        """See Procedure.node_lost and the table of this module."""
+        gone = _gone(world, node)
+        if node == self.target:
+            self._target_lost(world, gone)
+        elif self.step not in (LiveStep.HANDOVER, LiveStep.ARP):
+            register.lose_vm(world, self.vm)
+            fail(world, self, f"{title(world, self)} failed: {gone}, together with the virtual machine", lost=True)
+
+    def storage_lost(self, world: World, cause: str) -> None:
+        """See Procedure.storage_lost and the table of this module."""
+        waits_without_files = self.step is LiveStep.QUEUED and self.files is None
+        if waits_without_files or self.step in (LiveStep.STUNNED, LiveStep.ARP):
+            return
+        if world.cluster.nodes[self.source].is_up:
+            fail(world, self, f"{title(world, self)} failed: {cause}")
+
+    @property
+    def new_files(self) -> tuple[VirtualDisk, ...]:
+        return () if self.files is None or self.step is LiveStep.ARP else tuple(file for _, file in self.files.files)
+
+    def new_files_lost(self, world: World, cause: str) -> None:
+        """See Procedure.new_files_lost: also during the blackout."""
+        fail(world, self, f"{title(world, self)} failed: {cause}")
+
+    def guest_gave_up(self, world: World) -> None:
+        """See Procedure.guest_gave_up. A queued migration has nothing left to wait for."""
+        if self.step is LiveStep.QUEUED:
+            fail(
+                world,
+                self,
+                f"{title(world, self)} failed because the virtual machine lost access to its disks",
+                lost=True,
+            )
+
+    def _target_lost(self, world: World, gone: str) -> None:
+        if self.step is LiveStep.ARP:
+            register.lose_vm(world, self.vm)
+            succeed(world, self)
+            return
+        if not world.cluster.nodes[self.source].is_up:
+            register.lose_vm(world, self.vm)
+            text = (
+                f"{title(world, self)} failed: {gone} before the virtual machine was running there, and the source "
+                "node was down"
+            )
+            fail(world, self, text, lost=True)
+            return
+        if self.step is LiveStep.COPYING:
+            _stun(world, self)
+        elif self.step is not LiveStep.STUNNED:
+            fail(world, self, f"{title(world, self)} failed: {gone}{where_left(world, self)}")
+
+
+# The steps of a live migration
+
+
+def set_up(world: World, procedure: LiveMigration) -> None:
+    """Begin the migration and reserve memory on the target."""
+    text = f"{title(world, procedure)} started"
+    world.tell("live-migrate-began", text, vm=procedure.vm, node=procedure.target, task=procedure.task)
+    timings = world.cluster.profile.timings
+    ready_ns = world.now_ns + nanoseconds(timings.setup_seconds)
+    if timings.setup_apart_seconds > 0.0:
+        ready_ns = max(ready_ns, _turn_ns(world, procedure, nanoseconds(timings.setup_apart_seconds)))
+    seconds = in_seconds(ready_ns - world.now_ns) if timings.setup_apart_seconds > 0.0 else timings.setup_seconds
+    keep_until(world, replace(procedure, ready_ns=ready_ns), seconds)
+
+
+def _turn_ns(world: World, procedure: LiveMigration, apart_ns: int) -> int:
+    """Return when the source can begin with this VM, because it sets up only one at a time."""
+    others = (world.procedures.get(task.id) for task in world.cluster.running_tasks_on(procedure.source))
+    begun = [
+        one.ready_ns
+        for one in others
+        if isinstance(one, LiveMigration) and one.source == procedure.source and one.step is LiveStep.SETUP
+    ]
+    return max(begun, default=-apart_ns) + apart_ns
+
+
+def _join(world: World, procedure: LiveMigration) -> None:
+    """Begin to send memory. The speed is calculated at the end of this moment."""
+    procedure = _with_cores(world, procedure)
+    flow = world.flows.open(procedure.task, _links(world, procedure), pass_rate(world, procedure))
+    keep_until(world, replace(procedure, step=LiveStep.JOINING, flow=flow), 0.0, Class.SETTLED)
+    share_limits(world, procedure)
+
+
+def _with_cores(world: World, procedure: LiveMigration) -> LiveMigration:
+    """Decide whether memory is compressed. Guests have priority, so a busy source sends it uncompressed."""
+    if not max_cores(world, procedure):
+        return procedure
+    vm, idle = world.cluster.vms[procedure.vm], world.guests.idle_processors(procedure.source)
+    line = min(world.flows.sharing.capacities[link] for link in _links(world, procedure))
+    cores = cores_to_compress(world.cluster, vm, idle, line)
+    if not cores:
+        source = world.cluster.nodes[procedure.source].name
+        text = f"{title(world, procedure)} isn't compressed because {source} has too little processor time left"
+        world.tell("not-compressed", text, vm=vm.id, node=procedure.source, task=procedure.task)
+    return replace(procedure, most_cores=cores)
+
+
+def _copy(world: World, procedure: LiveMigration) -> None:
+    """Begin the first pass."""
+    vm, flow = world.cluster.vms[procedure.vm], _flow(procedure)
+    sharing, timings = world.flows.sharing, register.timings_for(world.cluster, vm)
+    copy = precopy.begin(
+        vm.memory,
+        vm.assigned_bytes,
+        world.cluster.profile.pass_rule,
+        timings if max_cores(world, procedure) else uncompressed(timings),
+        phases=_writer_phases(world, vm),
+        bandwidth_bytes_per_second=sharing.rates[flow],
+        line_bytes_per_second=min(sharing.capacities[link] for link in sharing.links_of[flow]),
+    )
+    procedure = replace(
+        procedure,
+        step=LiveStep.COPYING,
+        copy=copy,
+        work_mark=world.guests.work_seconds(vm.id, world.now_ns),
+        cores=busy_cores(world, procedure, sharing.rates[flow]),
+    )
+    _begin_pass(world, procedure, copy, world.now_ns)
+    if procedure.cores:
+        follow_processors(world, procedure.source)
+
+
+def _writer_phases(world: World, vm: VirtualMachine) -> tuple[float, ...]:
+    """Return the guest's position in each memory region, which starts at random and advances with its work."""
+    writers = dirty_pages.place_writers(vm.memory.regions, vm.assigned_bytes / PAGE_BYTES)
+    if not writers:
+        return ()
+    first = [uniform(world.seed, RandomStream.WRITER_PHASE, vm.id, number) for number in range(len(writers))]
+    return dirty_pages.phases_after(writers, first, world.guests.work_seconds(vm.id, world.now_ns))
+
+
+def _begin_pass(world: World, procedure: LiveMigration, copy: Precopy, from_ns: int) -> None:
+    world.flows.carry(_flow(procedure), copy.flow_bytes, from_ns)
+    keep(world, replace(procedure, copy=copy, pass_started_ns=from_ns))
+    number = copy.pass_number
+    message = f"pass {number} started, {format_bytes(copy.planned_bytes)} to send"
+    task = world.cluster.tasks[procedure.task]
+    world.cluster.put(replace(task, phase=Phase.COPYING, pass_number=number, message=message))
+    text = f"{title(world, procedure)}: {message}"
+    world.tell("pass-began", text, vm=procedure.vm, node=procedure.target, task=procedure.task)
+
+
+def _end_pass(world: World, procedure: LiveMigration) -> None:
+    """Continue after a part was sent: with the same pass, the next one, or the switchover."""
+    flow = _flow(procedure)
+    bandwidth = world.flows.sharing.rates[flow]
+    copy, mark = worked(world, procedure)
+    step = precopy.end_flow(copy, bandwidth)
+    procedure = replace(procedure, copy=step.state, work_mark=mark)
+    if step.kind is StepKind.MORE:
+        world.flows.carry(flow, step.state.flow_bytes, world.now_ns)
+        keep(world, procedure)
+        return
+    finished = _finished_pass(world, procedure, step.state)
+    procedure = replace(procedure, passes=(*procedure.passes[1 - LOG_PASSES :], finished))
+    if step.kind is StepKind.AGAIN:
+        sync_ns = nanoseconds(world.cluster.profile.timings.sync_seconds)
+        _begin_pass(world, procedure, step.state, world.now_ns + sync_ns)
+    else:
+        _stop(world, replace(procedure, blackout=step.blackout))
+
+
+def worked(world: World, procedure: LiveMigration) -> tuple[Precopy, float]:
+    """Return the copying phase with the guest's work up to this moment."""
+    mark = world.guests.work_seconds(procedure.vm, world.now_ns)
+    return precopy.advance(_copy_of(procedure), mark - procedure.work_mark), mark
+
+
+def _finished_pass(world: World, procedure: LiveMigration, state: Precopy) -> MemoryPass:
+    record = state.log[-1]
+    return MemoryPass(
+        record.number,
+        procedure.pass_started_ns,
+        world.now_ns,
+        record.sent_bytes,
+        record.rest_bytes,
+        memory_bytes=record.set_bytes,
+        threshold_bytes=ceil(precopy.threshold_bytes(state.course, record.bandwidth_bytes_per_second)),
+    )
+
+
+def _stop(world: World, procedure: LiveMigration) -> None:
+    """Pause the guest for the switchover."""
+    blackout, flow = blackout_of(procedure), _flow(procedure)
+    register.halt(world, procedure.vm)
+    why = "" if blackout.reason is StopReason.FITS else f" (limited because {REASONS[blackout.reason]})"
+    message = f"blackout started, {format_bytes(blackout.wire_bytes)} to send{why}"
+    register.enter(world, procedure.task, Phase.BLACKOUT, message)
+    text = f"{title(world, procedure)}: {message}"
+    world.tell("blackout-began", text, vm=procedure.vm, node=procedure.target, task=procedure.task)
+    procedure = replace(procedure, step=LiveStep.SENDING, halted_ns=world.now_ns)
+    own_line = world.cluster.profile.timings.stop_line_bytes_per_second
+    if own_line > 0.0:
+        world.flows.park(flow)
+        keep_until(world, procedure, blackout.stop_seconds + blackout.wire_bytes / own_line)
+        return
+    world.flows.sharing.set_cap(flow, max_rate(world, procedure))
+    world.flows.carry(flow, float(blackout.wire_bytes), world.now_ns + nanoseconds(blackout.stop_seconds))
+    keep(world, procedure)
+
+
+def _hand_over(world: World, procedure: LiveMigration) -> None:
+    """Let the target take over the storage and resume the guest."""
+    blackout = blackout_of(procedure)
+    world.flows.close(_flow(procedure))
+    seconds = blackout.storage_handover_seconds + blackout.resume_seconds
+    seconds += HANDOVER_CROSSINGS * path_seconds(world, procedure)
+    kept = keep_until(world, replace(procedure, step=LiveStep.HANDOVER, flow=None, cores=0.0), seconds)
+    left(world, kept, procedure)
+
+
+def _stun(world: World, procedure: LiveMigration) -> None:
+    """Interrupt the guest for a moment because the target failed while memory was being copied. It then continues on
+    the source."""
+    flow, copy = _flow(procedure), _copy_of(procedure)
+    walked = copy.planned_bytes - world.flows.left_bytes(flow, world.now_ns)
+    world.flows.close(flow)
+    register.halt(world, procedure.vm)
+    register.enter(world, procedure.task, Phase.BLACKOUT, _gone(world, procedure.target))
+    stunned = replace(
+        procedure,
+        step=LiveStep.STUNNED,
+        flow=None,
+        copy=replace(copy, planned_bytes=walked, flow_bytes=0.0),
+        halted_ns=world.now_ns,
+        cores=0.0,
+    )
+    left(world, keep_until(world, stunned, TARGET_DEATH_PAUSE_SECONDS), procedure)
+
+
+def _resume_on_target(world: World, procedure: LiveMigration) -> None:
+    vm = world.cluster.vms[procedure.vm]
+    found = (*storage_problems(world.cluster, vm, procedure.target), *alone_problems(world.cluster, vm))
+    if procedure.files is not None:
+        found, vm = (), growth.relocated(world, vm, procedure.files)
+    problems = blockers(found)
+    if problems:
+        source_up = world.cluster.nodes[procedure.source].is_up
+        if not source_up:
+            register.lose_vm(world, procedure.vm)
+        text = f"{title(world, procedure)} failed: {problems[0].message.rstrip('.')}{where_left(world, procedure)}"
+        fail(world, procedure, text, lost=not source_up)
+        return
+    register.release(world, procedure.task)
+    before = world.cluster.vms[vm.id]
+    register.change_owner(world, replace(vm, owner=procedure.target))
+    if procedure.files is not None:
+        growth.follow_luns(world, before, world.cluster.vms[vm.id])
+    name = world.cluster.nodes[procedure.target].name
+    register.enter(world, procedure.task, Phase.ARP, f"{vm.name} is running on {name}")
+    text = f"{title(world, procedure)}: {vm.name} is running on {name}"
+    world.tell("resumed", text, vm=vm.id, node=procedure.target, task=procedure.task)
+    keep_until(world, replace(procedure, step=LiveStep.ARP), blackout_of(procedure).arp_seconds)
+
+
+def _gone(world: World, node: NodeId) -> str:
+    """Return what happened to a node, as a part of a sentence."""
+    return f"{world.cluster.nodes[node].name} {world.cluster.nodes[node].fate}"
+
+
+# Parts that a step is guaranteed to have
+
+
+def _links(world: World, procedure: LiveMigration) -> tuple[int, int]:
+    up = world.rows.up((procedure.source, procedure.network))
+    down = world.rows.down((procedure.target, procedure.network))
+    if up is None or down is None:
+        raise AssertionError("a migration over a network that doesn't connect its nodes")
+    return up, down
+
+
+def _flow(procedure: LiveMigration) -> int:
+    if procedure.flow is None:
+        raise AssertionError(f"{procedure.step} without a flow")
+    return procedure.flow
+
+
+def _copy_of(procedure: LiveMigration) -> Precopy:
+    if procedure.copy is None:
+        raise AssertionError(f"{procedure.step} without a pre-copy")
+    return procedure.copy
+
+
+def follow_files(world: World, begun: Procedure, network: NetworkId, files: Relocation) -> None:
+    """Live migrate a VM to the node where its files have been copied, in the same task."""
+    vm, task = world.cluster.vms[begun.vm], world.cluster.tasks[begun.task]
+    waits = bool(concurrency_problems(world.cluster, vm, begun.target, may_queue=True))
+    world.cluster.put(
+        replace(
+            task,
+            kind=TaskKind.LIVE_MIGRATION,
+            state=TaskState.QUEUED if waits else TaskState.RUNNING,
+            phase=Phase.QUEUED if waits else Phase.SETUP,
+            network=network,
+            reserved_bytes=0 if waits else vm.assigned_bytes,
+            message="",
+        )
+    )
+    shared = {name: getattr(begun, name) for name in Procedure.__struct_fields__}
+    procedure = LiveMigration(**shared, step=LiveStep.QUEUED if waits else LiveStep.SETUP, network=network, files=files)
+    if waits:
+        _wait(world, procedure)
+    else:
+        set_up(world, procedure)
+
+
+def _wait(world: World, procedure: LiveMigration) -> None:
+    """Queue the migration until both nodes have a free slot."""
+    world.procedures[procedure.task] = procedure
+    world.waiting[procedure.task] = None
+    text = f"{title(world, procedure)} is queued"
+    world.tell("live-migrate-queued", text, vm=procedure.vm, node=procedure.target, task=procedure.task)
+
+
+@handles(LiveMigrate)
+def _live_migrate(world: World, request: LiveMigrate) -> TaskId:
+    """Begin a live migration, or put it into the queue."""
+    vm = world.cluster.vms[request.vm]
+    network = migration_network(world.cluster, vm, request.to, request.network)
+    if network is None:
+        raise AssertionError("accepted without a network")
+    waits = request.queue and bool(concurrency_problems(world.cluster, vm, request.to, may_queue=True))
+    task = register.open_task(
+        world,
+        TaskKind.LIVE_MIGRATION,
+        vm,
+        request.to,
+        Phase.QUEUED if waits else Phase.SETUP,
+        network=request.network if waits else network.id,
+        reserved_bytes=0 if waits else vm.assigned_bytes,
+    )
+    procedure = LiveMigration(
+        **procedure_fields(world, task, vm, request.to),
+        step=LiveStep.QUEUED if waits else LiveStep.SETUP,
+        network=network.id,
+    )
+    if waits:
+        _wait(world, procedure)
+    else:
+        set_up(world, procedure)
+    return task
+
+
+def make_optional(world: World, task: TaskId | None) -> None:
+    """Mark a migration that wasn't requested by a person. It's canceled instead of waiting."""
+    procedure = world.procedures.get(task) if task is not None else None
+    if isinstance(procedure, LiveMigration):
+        keep(world, replace(procedure, is_optional=True))
+
+
+def path_seconds(world: World, procedure: LiveMigration) -> float:
+    """Return the latency between source and target."""
+    ends = (procedure.source, procedure.target)
+    return sum(world.cluster.links[(node, procedure.network)].latency_seconds for node in ends)
+
+
+def max_rate(world: World, procedure: LiveMigration) -> float:
+    """Return the maximum speed at which the source can send.
+
+    Data in transit is limited to what sockets and switches can buffer, and buffer space is freed by the acknowledgment
+    a round trip later (window / round-trip time, as for any TCP connection). A single stream and compression are
+    limited by the processors, and SMB has a limit per node.
+    """
+    vm = world.cluster.vms[procedure.vm]
+    timings, round_trip = migration_timings(world.cluster, vm), 2.0 * path_seconds(world, procedure)
+    rate = timings.in_flight_bytes / round_trip if timings.in_flight_bytes > 0 and round_trip > 0.0 else inf
+    if timings.stream_bytes_per_second > 0.0:
+        rate = min(rate, timings.stream_bytes_per_second)
+    cores = max_cores(world, procedure)
+    if cores:
+        rate = min(rate, cores * timings.compression_core_bytes_per_second / timings.idle_compression)
+    if transport_of(world.cluster, vm) is Transport.SMB:
+        for node in (procedure.source, procedure.target):
+            sharing = sum(_is_over_smb(world, one) for one in _copying(world, node))
+            rate = min(rate, smb_limit(world.cluster, node) / max(1, sharing))
+    return rate
+
+
+def max_cores(world: World, procedure: LiveMigration) -> float:
+    """Return how many processors of the source may compress memory. 0: it's sent uncompressed."""
+    if procedure.most_cores is not None:
+        return procedure.most_cores
+    vm = world.cluster.vms[procedure.vm]
+    is_compressed = migration_timings(world.cluster, vm).idle_compression > 1.0
+    return max_cores_to_compress(world.cluster, procedure.source) if is_compressed else 0.0
+
+
+def busy_cores(world: World, procedure: LiveMigration, wire_bytes_per_second: float) -> float:
+    """Return how many processors of the source compress memory at this speed."""
+    timings = migration_timings(world.cluster, world.cluster.vms[procedure.vm])
+    read = wire_bytes_per_second * timings.idle_compression
+    return min(read / timings.compression_core_bytes_per_second, max_cores(world, procedure))
+
+
+def pass_rate(world: World, procedure: LiveMigration) -> float:
+    """Return the maximum speed while memory is copied, which may be lower."""
+    return min(world.cluster.profile.timings.bandwidth_cap_bytes_per_second or inf, max_rate(world, procedure))
+
+
+def share_limits(world: World, procedure: LiveMigration) -> None:
+    """Divide the node's bandwidth limit for SMB among its migrations again."""
+    if transport_of(world.cluster) is not Transport.SMB:
+        return
+    concerned = {one.task: one for node in (procedure.source, procedure.target) for one in _copying(world, node)}
+    for _, one in sorted(concerned.items()):
+        if one.flow is not None:
+            rate = pass_rate(world, one) if one.blackout is None else max_rate(world, one)
+            world.flows.sharing.set_cap(one.flow, rate)
+
+
+def left(world: World, now: LiveMigration, before: LiveMigration) -> None:
+    """Release what a migration used of limits and processors."""
+    share_limits(world, now)
+    if before.cores:
+        follow_processors(world, now.source)
+
+
+def follow_processors(world: World, node: NodeId) -> None:
+    """Update the processor time that compression uses on a node."""
+    world.guests.set_burden(node, sum(one.cores for one in _copying(world, node) if one.source == node))
+
+
+def _is_over_smb(world: World, procedure: LiveMigration) -> bool:
+    return transport_of(world.cluster, world.cluster.vms.get(procedure.vm)) is Transport.SMB
+
+
+def _copying(world: World, node: NodeId) -> list[LiveMigration]:
+    """Return the live migrations of a node that are sending data."""
+    tasks = (task.id for task in world.cluster.tasks_on(node) if task.kind is TaskKind.LIVE_MIGRATION)
+    found = [cast("LiveMigration", world.procedures[task]) for task in tasks if task in world.procedures]
+    return [one for one in found if one.flow is not None]
+
+
+def succeed(world: World, procedure: LiveMigration) -> None:
+    """Finish a successful migration. Clients can access the VM on the target."""
+    result = _result(world, procedure, seconds_since(world, procedure.halted_ns), _blackout_bytes(procedure))
+    register.reach(world, procedure.vm)
+    announce_new_port(world, procedure)
+    took, dark = format_seconds(result.duration_seconds), format_seconds(result.blackout_seconds)
+    passes = "1 pass" if result.passes == 1 else f"{result.passes} passes"
+    network = world.cluster.networks[procedure.network].name
+    text = f"{title(world, procedure)} over {network} succeeded in {took}: {passes}, blackout {dark}"
+    register.end_task(world, procedure.task, TaskState.SUCCEEDED, text, result)
+
+
+def fail(
+    world: World,
+    procedure: LiveMigration,
+    message: str,
+    state: TaskState = TaskState.FAILED,
+    *,
+    lost: bool = False,
+) -> None:
+    """End a migration without success. A paused VM resumes on the source."""
+    halted = procedure.vm in world.halted
+    dark = seconds_since(world, procedure.halted_ns) if halted else 0.0
+    result = _result(world, procedure, dark, 0)
+    if lost:
+        result = replace(result, connections_lost=world.cluster.vms[procedure.vm].clients.connections)
+    if procedure.files is not None:
+        growth.reserve_relocation(world, procedure.files, -1)
+    if procedure.flow is not None:
+        world.flows.close(procedure.flow)
+        left(world, keep(world, replace(procedure, flow=None, cores=0.0)), procedure)
+    if halted:
+        register.resume(world, world.cluster.vms[procedure.vm])
+        register.reach(world, procedure.vm)
+    register.end_task(world, procedure.task, state, message, result)
+
+
+def _result(world: World, procedure: LiveMigration, blackout_seconds: float, more_bytes: int) -> MigrationResult:
+    vm, copy = world.cluster.vms[procedure.vm], procedure.copy
+    sent = precopy.sent_bytes(copy, _flow_left(world, procedure)) if copy is not None else 0.0
+    if procedure.files is not None:
+        sent += procedure.files.size_bytes
+    blackout = procedure.blackout
+    return MigrationResult(
+        duration_seconds=seconds_since(world, procedure.started_ns),
+        passes=copy.pass_number - 1 if copy is not None else 0,
+        blackout_seconds=blackout_seconds,
+        sent_bytes=round(sent) + more_bytes,
+        converged=blackout is not None and blackout.reason is StopReason.FITS,
+        connections_lost=connections_lost(vm.clients, blackout_seconds, world.cluster.profile),
+        memory_passes=procedure.passes,
+        zero_bytes=round(copy.course.zero_pages * PAGE_BYTES) if copy is not None else 0,
+        compressed=copy is not None and copy.course.timings.idle_compression > 1.0,
+    )
+
+
+def _flow_left(world: World, procedure: LiveMigration) -> float:
+    """Return how much data of the current pass wasn't sent."""
+    if procedure.step is not LiveStep.COPYING or procedure.flow is None:
+        return 0.0
+    return world.flows.left_bytes(procedure.flow, world.now_ns)
+
+
+def _blackout_bytes(procedure: LiveMigration) -> int:
+    """Return how much data was sent only while the VM was paused."""
+    blackout = blackout_of(procedure)
+    return blackout.rest_wire_bytes + blackout.device_state_bytes
+
+
+def title(world: World, procedure: LiveMigration) -> str:
+    """Return the name of the migration, for the beginning of sentences."""
+    cluster = world.cluster
+    files = "" if procedure.files is None else " and its storage"
+    return f"Live migration of {cluster.vms[procedure.vm].name}{files} to {cluster.nodes[procedure.target].name}"
+
+
+def where_left(world: World, procedure: LiveMigration) -> str:
+    """Return where the VM is after a failure, for the end of a sentence."""
+    cluster = world.cluster
+    if procedure.step is LiveStep.QUEUED:
+        return " while it was queued"
+    name, node = cluster.vms[procedure.vm].name, cluster.nodes[procedure.source].name
+    in_blackout = procedure.vm in world.halted and procedure.step is not LiveStep.STUNNED
+    return f". {name} {'was resumed' if in_blackout else 'keeps running'} on {node}"
+
+
+def blackout_of(procedure: LiveMigration) -> Blackout:
+    """Return the pause of a migration that has reached its switchover."""
+    if procedure.blackout is None:
+        raise AssertionError(f"{procedure.step} without a blackout")
+    return procedure.blackout

@@ -1,0 +1,30 @@
+"""Changes the settings for migrations. They apply from the next one on."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+import msgspec
+from msgspec.structs import replace
+
+from hvgui.engine.procedures.migration.storage_migration import start_next
+from hvgui.engine.state.agenda import handles
+from hvgui.requests.migration.settings import SetMigrationSettings
+
+if TYPE_CHECKING:
+    from hvgui.engine.state.world import World
+
+
+@handles(SetMigrationSettings)
+def _set_migration(world: World, request: SetMigrationSettings) -> None:
+    changed = {name: value for name, value in msgspec.structs.asdict(request).items() if value is not None}
+    world.cluster.put(replace(world.cluster.migration, **changed))
+    if request.networks is not None:
+        # The cluster's order applies. Orders that VMs have from 2008 R2, where each had its own, no longer count.
+        for vm in [one for one in world.cluster.vms.values() if one.migration_networks]:
+            world.cluster.put(replace(vm, migration_networks=()))
+    # Queued migrations may have a free slot now.
+    world.freed = dict.fromkeys(world.cluster.nodes)
+    for node in sorted(world.cluster.nodes):
+        start_next(world, node)
+    world.tell("migration-settings", f"The migration settings of {world.cluster.name} were changed")

@@ -1,0 +1,237 @@
+"""Storage migration: copies the files of a running VM to another location, and then uses them there.
+
+=========  ==========================================  ==========================================================
+Step       What happens                                Cancel; node down; disks lost on either side; turned off
+=========  ==========================================  ==========================================================
+WAITS      its node runs as many as it may             canceled; fails, VM lost; fails; canceled
+COPYING    every block is read and written once; new   canceled; fails, VM lost; fails; canceled. The VM continues
+           writes of the guest go to both places       with its files where they were, and the copies are deleted
+(at once)  the VM uses the copies, the originals are   -
+           deleted
+=========  ==========================================  ==========================================================
+
+With another node as the target (shared-nothing live migration), the files go over the network. An ordinary live
+migration follows, after which the VM uses the copies. Until then, the source keeps everything. A VM that is off simply
+belongs to the target once its files are there.
+"""
+
+from __future__ import annotations
+
+from math import inf
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster, LinkKey
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.storage import VirtualDisk
+from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.rules.storage_access import path_bytes_per_second
+from hvgui.cluster.values.ids import NetworkId, NodeId, TaskId
+from hvgui.cluster.values.units import format_bytes, format_seconds
+from hvgui.engine.cluster_service import failover
+from hvgui.engine.procedures.migration import live_migration
+from hvgui.engine.state import register
+from hvgui.engine.state.agenda import handles
+from hvgui.engine.state.procedure import procedure_fields, seconds_since
+from hvgui.engine.storage import growth
+from hvgui.engine.storage.transfers import LOCAL_DISK_BYTES_PER_SECOND, FileWriting, way_to, write
+from hvgui.requests.checks.migration_checks import memory_problems, migration_network, target_problems
+from hvgui.requests.checks.storage_checks import lost_disk
+from hvgui.requests.core.problems import blockers, lun_name, volume_name
+from hvgui.requests.core.request import node_name
+from hvgui.requests.migration.storage_migration import MoveStorage, Relocation, busy_nodes, relocation
+
+if TYPE_CHECKING:
+    from hvgui.engine.state.world import World
+
+
+class StorageMigration(FileWriting, frozen=True, kw_only=True, tag="storage-migration"):
+    """The state of a storage migration. `files` are those in the new location."""
+
+    going: Relocation
+    network: NetworkId | None = None
+    """The network that carries the files to another node. None: the VM's own node can access both locations."""
+    waits: bool = False
+
+    def saying(self, disk: VirtualDisk) -> str:
+        return f"{disk.name} is being copied"
+
+    def way(self, world: World, disk: VirtualDisk) -> tuple[int, int] | None:
+        """See FileWriting.way: the bottleneck on the reading side and the one on the writing side."""
+        if self.network is not None:
+            up, down = world.rows.up((self.source, self.network)), world.rows.down((self.target, self.network))
+            return None if up is None or down is None else (up, down)
+        old = self._original(world, disk)
+        read, written = way_to(world, self.source, old), way_to(world, self.source, disk)
+        if read is None or written is None or set(read) & set(written):
+            return read or written
+        return _narrow_place(world, read), _narrow_place(world, written)
+
+    def touched(self, world: World, disk: VirtualDisk) -> tuple[VirtualDisk, ...]:
+        return disk, self._original(world, disk)
+
+    def most_rate(self, world: World, disk: VirtualDisk) -> float:
+        """See FileWriting.most_rate: a node's own disk is slower than most storage systems, and either may be slower
+        than the network to another node."""
+        sides = ((self.source, self._original(world, disk)), (self.target, disk))
+        if self.network is None:
+            is_local = any(file.local_node is not None for _, file in sides)
+            return LOCAL_DISK_BYTES_PER_SECOND if is_local else inf
+        return min(_storage_rate(world.cluster, node, file) for node, file in sides)
+
+    def elsewhere_lost(self, world: World) -> str:
+        """See Procedure.elsewhere_lost: files that go to another node are written there."""
+        disk = self.now
+        return lost_disk(world.cluster, self.target, disk) if disk is not None else ""
+
+    def _original(self, world: World, disk: VirtualDisk) -> VirtualDisk:
+        vm = world.cluster.vms[self.vm]
+        key = next(key for key, file in self.going.files if file.key == disk.key)
+        every = (*vm.disks, *(one for held in vm.snapshots for one in held.disks))
+        return next((one for one in every if one.key == key), disk)
+
+    def complete(self, world: World) -> None:
+        before = world.cluster.vms[self.vm]
+        if self.target != self.source and before.state is not VmState.OFF:
+            _follow(world, self)
+            return
+        vm = growth.relocated(world, before, self.going)
+        register.keep_vm(world, replace(vm, owner=self.target))
+        growth.follow_luns(world, before, world.cluster.vms[self.vm])
+        took = format_seconds(seconds_since(world, self.started_ns))
+        _end(world, self, TaskState.SUCCEEDED, f"succeeded in {took}: {format_bytes(self.going.size_bytes)} moved")
+        failover.check_storage_site(world, self.vm)
+
+    def cancel(self, world: World) -> None:
+        _fail(world, self, "was canceled", TaskState.CANCELLED)
+
+    def node_lost(self, world: World, node: NodeId) -> None:
+        record = world.cluster.nodes[node]
+        if node == self.source and world.cluster.vms[self.vm].state.holds_memory:
+            register.lose_vm(world, self.vm)
+        _fail(world, self, f"failed because {record.name} {record.fate}")
+
+    def link_lost(self, world: World, key: LinkKey) -> None:
+        node, network = key
+        if network == self.network and node in (self.source, self.target):
+            names = f"{node_name(world.cluster, node)} lost its link to {world.cluster.networks[network].name}"
+            _fail(world, self, f"failed because {names}")
+
+    def storage_lost(self, world: World, cause: str) -> None:
+        _fail(world, self, f"failed: {cause}")
+
+    def turned_off(self, world: World) -> None:
+        register.stop_vm(world, world.cluster.vms[self.vm], VmState.OFF)
+        _fail(world, self, "was canceled because the VM was turned off", TaskState.CANCELLED)
+
+
+def _narrow_place(world: World, rows: tuple[int, int]) -> int:
+    """Return the slower of a path and its SAN. Where they are equally fast, the SAN counts: other nodes share it."""
+    capacities = world.flows.sharing.capacities
+    return min(reversed(rows), key=lambda row: capacities[row])
+
+
+def _storage_rate(cluster: Cluster, node: NodeId, file: VirtualDisk) -> float:
+    """Return how fast a node reads or writes a file."""
+    lun = cluster.volumes[file.volume].lun if file.volume is not None else file.lun
+    return LOCAL_DISK_BYTES_PER_SECOND if lun is None else path_bytes_per_second(cluster, node, cluster.luns[lun].san)
+
+
+@handles(MoveStorage)
+def _move_storage(world: World, request: MoveStorage) -> TaskId:
+    """Begin a storage migration, or put it into the queue."""
+    cluster, vm = world.cluster, world.cluster.vms[request.vm]
+    target = vm.owner if request.to is None else request.to
+    waits = bool(busy_nodes(cluster, vm.owner, target))
+    going = relocation(cluster, vm, request)
+    network = migration_network(cluster, vm, target) if target != vm.owner else None
+    phase = Phase.QUEUED if waits else Phase.COPYING_FILES
+    task = register.open_task(
+        world, TaskKind.STORAGE_MIGRATION, vm, target, phase, network=None if network is None else network.id
+    )
+    growth.reserve_relocation(world, going)
+    procedure = StorageMigration(
+        **procedure_fields(world, task, vm, target),
+        files=tuple(file for _, file in going.files),
+        going=going,
+        network=None if network is None else network.id,
+        waits=waits,
+    )
+    if waits:
+        world.procedures[task] = procedure
+        world.waiting[task] = None
+        world.tell("move-storage-queued", f"{_title(world, procedure)} waits", vm=vm.id, node=vm.owner, task=task)
+    else:
+        _begin(world, procedure)
+    return task
+
+
+def _begin(world: World, procedure: StorageMigration) -> None:
+    text = f"{_title(world, procedure)} began"
+    world.tell("move-storage-began", text, vm=procedure.vm, node=procedure.target, task=procedure.task)
+    write(world, procedure)
+
+
+def start_next(world: World, node: NodeId) -> None:
+    """Start waiting storage migrations of a node, oldest first."""
+    cluster = world.cluster
+    if not cluster.nodes[node].has_power:
+        return
+    for task in cluster.tasks_on(node):
+        procedure = world.procedures.get(task.id)
+        if not isinstance(procedure, StorageMigration) or not procedure.waits:
+            continue
+        if busy_nodes(cluster, procedure.source, procedure.target):
+            continue
+        cluster.put(
+            replace(task, state=TaskState.RUNNING, phase=Phase.COPYING_FILES, started_ns=world.now_ns, message="")
+        )
+        world.waiting.pop(task.id, None)
+        _begin(world, replace(procedure, waits=False, started_ns=world.now_ns))
+
+
+def _follow(world: World, procedure: StorageMigration) -> None:
+    """Live migrate the VM to the node to which its files have been copied."""
+    cluster, vm = world.cluster, world.cluster.vms[procedure.vm]
+    problems = blockers(
+        (*target_problems(cluster, vm, procedure.target), *memory_problems(cluster, vm, procedure.target))
+    )
+    if problems or procedure.network is None or not vm.is_running:
+        why = problems[0].message if problems else f"{vm.name} is {label(vm.state)}."
+        _fail(world, procedure, f"failed: {why}")
+        return
+    live_migration.follow_files(world, procedure, procedure.network, procedure.going)
+    _start_others(world, procedure)
+
+
+def _fail(world: World, procedure: StorageMigration, how: str, state: TaskState = TaskState.FAILED) -> None:
+    """End without success. The VM keeps its files where they were."""
+    growth.reserve_relocation(world, procedure.going, -1)
+    _end(world, procedure, state, how)
+
+
+def _end(world: World, procedure: StorageMigration, state: TaskState, how: str) -> None:
+    procedure.close_flow(world)
+    register.end_task(world, procedure.task, state, f"{_title(world, procedure)} {how}")
+    _start_others(world, procedure)
+
+
+def _start_others(world: World, procedure: StorageMigration) -> None:
+    for node in dict.fromkeys((procedure.source, procedure.target)):
+        start_next(world, node)
+
+
+def _place(cluster: Cluster, file: VirtualDisk) -> str:
+    if file.volume is not None:
+        return volume_name(cluster, file.volume)
+    return "a local disk" if file.lun is None else lun_name(cluster, file.lun)
+
+
+def _title(world: World, procedure: StorageMigration) -> str:
+    cluster, name = world.cluster, world.cluster.vms[procedure.vm].name
+    if procedure.network is None:
+        return f"Moving the storage of {name} to {_place(cluster, procedure.files[0])}"
+    network = cluster.networks[procedure.network].name
+    return f"Moving {name} and its storage to {cluster.nodes[procedure.target].name} over {network}"

@@ -1,0 +1,190 @@
+"""Configures cluster networks and links, and simulates failed links, partitions and lost heartbeats."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import LinkKey
+from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.network import Link, Network
+from hvgui.cluster.rules.switches import lost_networks
+from hvgui.cluster.values.ids import NetworkId, NodeId
+from hvgui.cluster.values.units import format_link_speed, format_seconds
+from hvgui.engine.state.agenda import handles
+from hvgui.engine.storage import coordinators
+from hvgui.engine.storage import io as storage_io
+from hvgui.requests.network.cluster_networks import (
+    ROLES,
+    CutLink,
+    HealNetwork,
+    PartitionNetwork,
+    RestoreLink,
+    SetAddress,
+    SetHeartbeatLoss,
+    SetLinkLatency,
+    SetLinkSpeed,
+    SetNetworkRole,
+    network_name,
+    networks_meant,
+)
+
+if TYPE_CHECKING:
+    from hvgui.engine.state.world import World
+
+Groups = tuple[tuple[NodeId, ...], ...]
+
+
+@handles(SetNetworkRole)
+def set_role(world: World, request: SetNetworkRole) -> None:
+    """Change which traffic a network allows. Transfers in progress continue."""
+    network = replace(world.cluster.networks[request.network], role=request.role)
+    world.cluster.put(network)
+    world.tell("network-role", f"{network.name} is now used for {ROLES[request.role]}")
+    world.regroup = True
+    world.layout = None
+    world.storage_changed.update(dict.fromkeys(volume.lun for volume in world.cluster.volumes.values()))
+
+
+@handles(SetAddress)
+def set_address(world: World, request: SetAddress) -> None:
+    """Change the address of a node on a network."""
+    link = replace(world.cluster.links[(request.node, request.network)], address=request.address)
+    world.cluster.put(link)
+    where = f"{world.cluster.nodes[request.node].name} on {world.cluster.networks[request.network].name}"
+    text = (
+        f"The address of {where} was changed to {request.address}"
+        if request.address
+        else f"The address of {where} was removed"
+    )
+    world.tell("address", text, node=request.node)
+    world.regroup = True
+
+
+@handles(SetLinkLatency)
+def set_link_latency(world: World, request: SetLinkLatency) -> None:
+    """Change the latency of a link. It applies to new migrations."""
+    link = replace(world.cluster.links[(request.node, request.network)], latency_seconds=request.latency_seconds)
+    world.cluster.put(link)
+    where = f"{world.cluster.nodes[request.node].name} to {world.cluster.networks[request.network].name}"
+    world.tell(
+        "link-latency",
+        f"The latency of the link from {where} was set to {format_seconds(request.latency_seconds)}",
+        node=request.node,
+    )
+    world.layout = None
+    storage_io.share(world)
+
+
+def cut_link(world: World, key: LinkKey) -> None:
+    """Fail a link. The procedures that use it are told, oldest first."""
+    _set_link(world, replace(world.cluster.links[key], up=False))
+    world.tell("link-cut", f"The link from {_place(world, key)} is down", Level.ERROR, node=key[0])
+    if any(lost_networks(world.cluster, world.cluster.vms[vm], key[0]) for vm in world.cluster.vms_on(key[0])):
+        world.unplugged[key[0]] = None
+    for san in world.cluster.sans.values():
+        if san.network == key[1]:
+            coordinators.tell_redirected(world, key[0], coordinators.volumes_on(world.cluster, san.id))
+    for task in sorted(task.id for task in world.cluster.tasks_on(key[0])):
+        procedure = world.procedures.get(task)
+        if procedure is not None:
+            procedure.link_lost(world, key)
+
+
+def restore_link(world: World, key: LinkKey) -> None:
+    """Restore a link."""
+    _set_link(world, replace(world.cluster.links[key], up=True))
+    world.tell("link-restored", f"The link from {_place(world, key)} is up", node=key[0])
+    world.freed[key[0]] = None
+
+
+def set_link_speed(world: World, key: LinkKey, bytes_per_second: float) -> None:
+    """Change the speed of a link."""
+    _set_link(world, replace(world.cluster.links[key], bytes_per_second=bytes_per_second))
+    text = f"The speed of the link from {_place(world, key)} was set to {format_link_speed(bytes_per_second)}"
+    world.tell("link-speed", text, node=key[0])
+
+
+def _set_link(world: World, link: Link) -> None:
+    world.cluster.put(link)
+    world.regroup = True
+    if world.stopped or world.redirected or world.layout is None or world.layout.is_redirected:
+        # The path to a coordinator may have been lost or restored with the link.
+        world.storage_changed.update(dict.fromkeys(volume.lun for volume in world.cluster.volumes.values()))
+    for san in world.cluster.sans.values():
+        if san.network == link.network:
+            # iSCSI uses this link, so access to disks is lost or restored with it.
+            world.layout = None
+            world.storage_changed.update(
+                dict.fromkeys(lun.id for lun in world.cluster.luns.values() if lun.san == san.id)
+            )
+    for row in (world.rows.up(link.key), world.rows.down(link.key)):
+        if row is not None:
+            world.flows.sharing.set_capacity(row, link.goodput_bytes_per_second)
+
+
+def _place(world: World, key: LinkKey) -> str:
+    return f"{world.cluster.nodes[key[0]].name} to {world.cluster.networks[key[1]].name}"
+
+
+handles(CutLink)(lambda world, one: cut_link(world, (one.node, one.network)))
+handles(RestoreLink)(lambda world, one: restore_link(world, (one.node, one.network)))
+handles(SetLinkSpeed)(lambda world, one: set_link_speed(world, (one.node, one.network), one.bytes_per_second))
+
+
+def partition(world: World, network: NetworkId | None, groups: Groups) -> None:
+    """Split a network into groups of nodes. Migrations between the groups fail."""
+    for one in networks_meant(world.cluster, network):
+        _set_network(world, replace(one, partition=groups))
+    names = [", ".join(world.cluster.nodes[node].name for node in group) for group in groups]
+    named = {node for group in groups for node in group}
+    rest = [node.name for node in world.cluster.nodes.values() if node.id not in named]
+    if rest:
+        names.append(", ".join(rest) if len(groups) > 1 or len(rest) <= len(named) else "the others")
+    where = network_name(world.cluster, network)
+    verb = "are" if network is None else "is"
+    text = f"{where[0].upper()}{where[1:]} {verb} partitioned: {' | '.join(names)}"
+    world.tell("network-partitioned", text, Level.ERROR)
+    for task in sorted(world.procedures):
+        procedure = world.procedures.get(task)
+        way: NetworkId | None = getattr(procedure, "network", None)
+        if procedure is None or way is None:
+            continue
+        if world.cluster.networks[way].separates(procedure.source, procedure.target):
+            procedure.link_lost(world, (procedure.target, way))
+
+
+def heal(world: World, network: NetworkId | None) -> None:
+    """End the partition of a network."""
+    for one in networks_meant(world.cluster, network):
+        _set_network(world, replace(one, partition=()))
+    world.tell("network-healed", f"The partition of {network_name(world.cluster, network)} has ended")
+    world.freed.update(dict.fromkeys(world.cluster.nodes))
+
+
+def _set_network(world: World, network: Network) -> None:
+    world.cluster.put(network)
+    world.regroup = True
+    world.layout = None
+    # The path to a coordinator may have been lost or restored.
+    world.storage_changed.update(dict.fromkeys(volume.lun for volume in world.cluster.volumes.values()))
+
+
+def set_heartbeat_loss(world: World, network: NetworkId, node: NodeId | None, share: float) -> None:
+    """Set the share of heartbeats that are lost, on a network or on one link."""
+    cluster = world.cluster
+    where = cluster.networks[network].name
+    if node is None:
+        cluster.put(replace(cluster.networks[network], heartbeat_loss=share))
+    else:
+        cluster.put(replace(cluster.links[(node, network)], heartbeat_loss=share))
+        where = f"the link from {cluster.nodes[node].name} to {where}"
+    world.regroup = True
+    level = Level.WARNING if share else Level.INFORMATION
+    world.tell("heartbeat-loss", f"{share:.0%} of heartbeats on {where} are lost", level, node=node)
+
+
+handles(PartitionNetwork)(lambda world, one: partition(world, one.network, one.groups))
+handles(HealNetwork)(lambda world, one: heal(world, one.network))
+handles(SetHeartbeatLoss)(lambda world, one: set_heartbeat_loss(world, one.network, one.node, one.loss))

@@ -1,0 +1,85 @@
+"""Adds, changes and removes virtual switches, and reconnects the adapters of VMs."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from hvgui.cluster.records.network import VirtualSwitch
+from hvgui.cluster.records.vm_settings import NetworkAdapter
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.switches import connected, every_switch, switch_name, switch_named
+from hvgui.engine.state import register
+from hvgui.engine.state.agenda import handles
+from hvgui.requests.core.request import node_names
+from hvgui.requests.network.switches import AddSwitch, RemoveSwitch, SetSwitch
+
+if TYPE_CHECKING:
+    from hvgui.engine.state.world import World
+
+
+@handles(AddSwitch)
+def add_switch(world: World, request: AddSwitch) -> None:
+    """Add a switch to nodes. Waiting VMs are examined again."""
+    made = request.made(world.cluster)
+    _put(world, made, made.name)
+    where = node_names(world.cluster, request.nodes) if request.nodes else "All nodes"
+    verb = "has" if len(request.nodes) == 1 else "have"
+    world.tell("switch-added", f"{where} {verb} the virtual switch {made.name}")
+
+
+@handles(SetSwitch)
+def set_switch(world: World, request: SetSwitch) -> None:
+    """Change a switch on all nodes that have it. VMs stay connected, even after it was renamed."""
+    before = switch_named(world.cluster, request.switch)
+    if before is None:
+        return
+    made = request.made(before)
+    if made.name != before.name:
+        world.cluster.put(replace(before, nodes=()))
+    _put(world, made, before.name)
+    renamed = f" and renamed to {made.name}" if made.name != before.name else ""
+    world.tell("switch-changed", f"The virtual switch {before.name} was changed{renamed}")
+
+
+@handles(RemoveSwitch)
+def remove_switch(world: World, request: RemoveSwitch) -> None:
+    """Remove a switch from nodes. VMs that are off keep its name, because it may be added again."""
+    before = switch_named(world.cluster, request.switch)
+    if before is None:
+        return
+    left = tuple(node for node in world.cluster.nodes if before.is_on(node) and node not in request.nodes)
+    _put(world, replace(before, nodes=left if request.nodes else ()), before.name)
+    where = f" from {node_names(world.cluster, request.nodes)}" if request.nodes else ""
+    world.tell("switch-removed", f"The virtual switch {before.name} was deleted{where}")
+
+
+def _put(world: World, switch: VirtualSwitch, name: str) -> None:
+    """Save a switch, and connect the VMs that refer to its name."""
+    cluster = world.cluster
+    network = None if switch.network is None else cluster.networks[switch.network]
+    if network is not None and network.name not in {switch.name, *(one.name for one in every_switch(cluster))}:
+        # The network's default switch was never used, and its adapter is taken now.
+        cluster.put(VirtualSwitch(network.name, network=network.id, nodes=()))
+    cluster.put(switch)
+    for vm in list(cluster.vms.values()):
+        changed = _reconnected(world, vm, name, switch.name)
+        if changed != vm:
+            register.keep_vm(world, changed)
+    # A waiting VM may find a node now.
+    world.unplaced = bool(world.lost)
+
+
+def _reconnected(world: World, vm: VirtualMachine, before: str, name: str) -> VirtualMachine:
+    """Return the VM and its snapshots with the new name or network of a switch."""
+
+    def follow(adapters: tuple[NetworkAdapter, ...]) -> tuple[NetworkAdapter, ...]:
+        cluster = world.cluster
+        return tuple(connected(cluster, one, name) if switch_name(cluster, one) == before else one for one in adapters)
+
+    snapshots = tuple(
+        one if one.held is None else replace(one, held=replace(one.held, adapters=follow(one.held.adapters)))
+        for one in vm.snapshots
+    )
+    return replace(vm, adapters=follow(vm.adapters), snapshots=snapshots)

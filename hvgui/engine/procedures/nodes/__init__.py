@@ -1,0 +1,1 @@
+"""Carries out requests on nodes: drain, evict, add, shut down, update, and simulated failures."""

@@ -1,0 +1,116 @@
+"""Stops and starts the Cluster service of nodes, evicts nodes, and adds them to the cluster."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.nodes import NodeState, ServiceState
+from hvgui.cluster.rules import connectivity
+from hvgui.cluster.values.ids import NodeId
+from hvgui.engine.cluster_service import failover, membership
+from hvgui.engine.procedures.nodes.pause_and_drain import drain
+from hvgui.engine.state.agenda import handles
+from hvgui.engine.state.in_progress import DrainKind
+from hvgui.requests.nodes.membership import AddNode, EvictNode, StartClusterService, StopClusterService
+
+if TYPE_CHECKING:
+    from hvgui.engine.state.world import World
+
+
+def stop_requested(world: World, node: NodeId) -> None:
+    """Begin to stop a Cluster service. VMs move to other nodes first, unless the node is isolated."""
+    if world.cluster.nodes[node].state is NodeState.ISOLATED:
+        stop_cleanly(world, node)
+    else:
+        drain(world, node, DrainKind.STOP_SERVICE)
+
+
+def stop_cleanly(world: World, node: NodeId, level: Level = Level.WARNING) -> None:
+    """Stop the Cluster service in an orderly way, so that the other nodes know at once."""
+    cluster = world.cluster
+    record = cluster.nodes[node]
+    was_in = connectivity.is_alive(cluster, node)
+    world.joining.pop(node, None)
+    paused = record.resumes_paused
+    membership.hand_over_votes(world, node)
+    membership.stop_service(world, node, NodeState.DOWN)
+    cluster.put(replace(cluster.nodes[node], resumes_paused=paused))
+    world.tell("service-stopped", f"The Cluster service on {record.name} was stopped", level, node=node)
+    _left(world, node, was_in=was_in)
+
+
+def switch_off(world: World, node: NodeId, level: Level = Level.WARNING, *, resumes_paused: bool = False) -> None:
+    """Shut down a node in an orderly way."""
+    stop_cleanly(world, node, level)
+    record = world.cluster.nodes[node]
+    world.cluster.put(replace(record, service=ServiceState.RUNNING, resumes_paused=resumes_paused))
+    failover.abort_tasks(world, node)
+    failover.lose_vms(world, node)
+
+
+def _left(world: World, node: NodeId, *, was_in: bool) -> None:
+    if was_in:
+        membership.leave_storage(world, node)
+        failover.move_resting(world, node)
+        membership.settle_votes(world)
+    world.regroup = world.unplaced = True
+
+
+def start_service(world: World, node: NodeId) -> None:
+    """Start the Cluster service, which then looks for the other nodes."""
+    record = replace(world.cluster.nodes[node], state=NodeState.ISOLATED, service=ServiceState.RUNNING)
+    world.cluster.put(record)
+    world.hung.pop(node, None)
+    world.tell("service-started", f"The Cluster service on {record.name} was started", node=node)
+    membership.tell_if_waiting(world, node)
+    world.regroup = True
+
+
+def evict(world: World, node: NodeId) -> None:
+    """Evict a node. Its server keeps running."""
+    cluster = world.cluster
+    count_power_saved(world, node)
+    record = cluster.nodes[node]
+    had_power, was_in = record.has_power, connectivity.is_alive(cluster, node)
+    world.joining.pop(node, None)
+    world.tell("node-evicted", f"{record.name} was evicted from {cluster.name}", Level.WARNING, node=node)
+    if had_power:
+        membership.hand_over_votes(world, node)
+        membership.stop_service(world, node, NodeState.DOWN)
+    cluster.put(replace(cluster.nodes[node], is_member=False, is_unnoticed=False, resumes_paused=False))
+    membership.end_silence(world, node)
+    _left(world, node, was_in=was_in or not had_power)
+
+
+def add(world: World, node: NodeId) -> None:
+    """Add a server to the cluster as a node."""
+    record = world.cluster.nodes[node]
+    world.cluster.put(replace(record, is_member=True, has_vote=record.may_vote))
+    world.tell("node-added", f"{world.cluster.nodes[node].name} was added to {world.cluster.name}", node=node)
+    start_service(world, node)
+
+
+handles(StopClusterService)(lambda world, one: stop_requested(world, one.node))
+handles(StartClusterService)(lambda world, one: start_service(world, one.node))
+handles(EvictNode)(lambda world, one: evict(world, one.node))
+handles(AddNode)(lambda world, one: add(world, one.node))
+
+
+def count_power_saved(world: World, node: NodeId) -> None:
+    """Remove the mark that a node is off to save power, and count the saved time."""
+    cluster = world.cluster
+    record = cluster.nodes[node]
+    if record.saving_since_ns is not None:
+        cluster.put(replace(record, saving_since_ns=None))
+        cluster.put(replace(cluster.power, saved_ns=cluster.power.saved_ns + world.now_ns - record.saving_since_ns))
+
+
+def keep_powered_on(world: World, node: NodeId) -> None:
+    """Mark a node that a person has turned on, so that it stays on until the next hours for power optimization."""
+    cluster = world.cluster
+    if cluster.nodes[node].saves_power and node not in cluster.power.kept_on:
+        kept = tuple(sorted((*cluster.power.kept_on, node)))
+        cluster.put(replace(cluster.power, kept_on=kept, changed_ns=world.now_ns))

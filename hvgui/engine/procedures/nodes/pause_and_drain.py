@@ -1,0 +1,83 @@
+"""Pauses and resumes nodes, and begins a drain. `engine.automation.drain` then moves the VMs."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from hvgui.cluster.records.nodes import DrainState, NodeState
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.engine.cluster_service import failover
+from hvgui.engine.cluster_service.failover import check_failback_now
+from hvgui.engine.state.agenda import handles
+from hvgui.engine.state.in_progress import Drain, DrainKind, Return
+from hvgui.engine.storage import coordinators
+from hvgui.requests.nodes.pause_and_drain import DrainNode, PauseNode, ResumeNode
+
+if TYPE_CHECKING:
+    from hvgui.engine.state.world import World
+
+
+def pause(world: World, node: NodeId) -> None:
+    """Pause a node, so that it accepts no additional VMs."""
+    _set_state(world, node, NodeState.PAUSED, "node-paused", "was paused")
+
+
+def resume(world: World, node: NodeId, *, failback: bool = False) -> None:
+    """Resume a node. This ends a drain, but migrations in progress continue. `failback`: its VMs return."""
+    world.drains.pop(node, None)
+    record = world.cluster.nodes[node]
+    if failback:
+        vms = [world.cluster.vms[vm] for vm in record.drained_vms if vm in world.cluster.vms]
+        away = tuple(
+            vm.id for vm in sorted(vms, key=lambda vm: -vm.priority) if vm.owner != node or vm.task is not None
+        )
+        if away:
+            world.returns[node] = Return(away, away)
+    world.cluster.put(replace(record, drain=DrainState.NONE, resumes_paused=False, drained_vms=()))
+    _set_state(world, node, NodeState.UP, "node-resumed", "was resumed")
+    world.freed[node] = None
+    world.unplaced = True
+    check_failback_now(world)
+    failover.node_takes_vms(world)
+    coordinators.spread_soon(world)
+
+
+def drain(world: World, node: NodeId, kind: DrainKind, targets: tuple[tuple[VmId, NodeId], ...] = ()) -> None:
+    """Begin to move all VMs of a node to others."""
+    record = replace(world.cluster.nodes[node], state=NodeState.PAUSED, drain=DrainState.IN_PROGRESS)
+    if kind is DrainKind.STOP_SERVICE:
+        record = replace(record, resumes_paused=world.cluster.nodes[node].state is NodeState.PAUSED)
+    if kind is DrainKind.PAUSE:
+        record = replace(record, drained_vms=_own_vms(world, node))
+    world.cluster.put(record)
+    world.drains[node] = Drain(kind, targets=targets)
+    then = {
+        DrainKind.STOP_SERVICE: " before its Cluster service stops",
+        DrainKind.SAVE_POWER: " before it is turned off by power optimization",
+    }
+    world.tell("drain-began", f"{record.name} is being drained{then.get(kind, '')}", node=node)
+    world.unplaced = True
+
+
+def _own_vms(world: World, node: NodeId) -> tuple[VmId, ...]:
+    """Return the clustered VMs of a node, with those that have left it already, and without those that are only there
+    until another node is resumed."""
+    cluster = world.cluster
+    paused = [one for one in cluster.nodes.values() if one.state is NodeState.PAUSED or one.resumes_paused]
+    guests = {vm for one in paused if one.id != node for vm in one.drained_vms}
+    earlier = [vm for one in paused if one.id == node for vm in one.drained_vms]
+    there = (vm for vm in cluster.vms_on(node) if cluster.vms[vm].highly_available and vm not in guests)
+    return tuple(sorted({*earlier, *there}))
+
+
+def _set_state(world: World, node: NodeId, state: NodeState, code: str, what: str) -> None:
+    record = replace(world.cluster.nodes[node], state=state)
+    world.cluster.put(record)
+    world.tell(code, f"{record.name} {what}", node=node)
+
+
+handles(PauseNode)(lambda world, one: pause(world, one.node))
+handles(ResumeNode)(lambda world, one: resume(world, one.node, failback=one.failback))
+handles(DrainNode)(lambda world, one: drain(world, one.node, DrainKind.PAUSE))

@@ -1,0 +1,197 @@
+"""Random failures (chaos): each one, and its end, is an ordinary request that is skipped if it isn't possible."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.network import NetworkRole
+from hvgui.cluster.records.settings import Chaos, FaultKind
+from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.portable_math import log1p
+from hvgui.cluster.values.units import nanoseconds
+from hvgui.engine.physics.randomness import RandomStream, uniform
+from hvgui.engine.procedures import dispatch
+from hvgui.engine.state.agenda import AgendaEntry, Class, handles
+from hvgui.requests.catalogue import AnyRequest
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.failover.quorum import FailWitnessShare, RestoreWitnessShare
+from hvgui.requests.network.cluster_networks import (
+    CutLink,
+    HealNetwork,
+    PartitionNetwork,
+    RestoreLink,
+    SetHeartbeatLoss,
+)
+from hvgui.requests.nodes.failures import CrashClusterService, CrashNode, HangClusterService, PowerOnNode
+from hvgui.requests.nodes.random_failures import StartChaos, StopChaos
+from hvgui.requests.storage.sans import FailLun, FailPath, FailSan, RestoreLun, RestorePath, RestoreSan
+
+if TYPE_CHECKING:
+    from hvgui.engine.state.world import World
+
+Fault = tuple[AnyRequest, AnyRequest | None]
+"""The request that causes a failure, and the one that ends it (None: it ends by itself)."""
+Draw = Callable[[int], int]
+"""Returns a new random integer below the given one on each call."""
+
+
+_HOUR_SECONDS = 3600.0
+
+
+class ChaosDue(AgendaEntry, frozen=True, gc=False, tag="chaos"):
+    """Time for the next random failure."""
+
+    number: int
+    since_ns: int
+
+    def counts(self, world: World) -> bool:
+        chaos = world.cluster.chaos
+        is_next = (self.number, self.since_ns) == (chaos.last_fault + 1, chaos.since_ns)
+        return bool(chaos.faults_per_hour) and is_next
+
+
+class MendDue(AgendaEntry, frozen=True, gc=False, tag="mend"):
+    """Time to end a random failure."""
+
+    request: AnyRequest
+
+
+@handles(StartChaos)
+def _start_chaos(world: World, request: StartChaos) -> None:
+    world.cluster.put(
+        Chaos(
+            request.faults_per_hour,
+            request.kinds,
+            request.chaos_seed,
+            request.mended_after_seconds,
+            since_ns=world.now_ns,
+        )
+    )
+    _plan_next_failure(world)
+    world.tell("chaos-began", f"Random failures were started, {request.faults_per_hour:g} per hour", Level.WARNING)
+
+
+@handles(StopChaos)
+def _stop_chaos(world: World, _request: StopChaos) -> None:
+    world.cluster.put(replace(world.cluster.chaos, faults_per_hour=0.0))
+    world.tell("chaos-ended", "Random failures were stopped")
+
+
+def _plan_next_failure(world: World) -> None:
+    """Schedule the next failure at a random time."""
+    chaos = world.cluster.chaos
+    luck = uniform(chaos.seed, RandomStream.CHAOS, chaos.last_fault + 1, 0)
+    seconds = -log1p(-luck) * _HOUR_SECONDS / chaos.faults_per_hour
+    entry = ChaosDue(chaos.last_fault + 1, chaos.since_ns)
+    world.agenda.add(world.now_ns + nanoseconds(seconds), Class.NODE, entry)
+
+
+@handles(ChaosDue)
+def due(world: World, _entry: ChaosDue) -> None:
+    """Cause a failure if possible, and schedule the next one."""
+    chaos = replace(world.cluster.chaos, last_fault=world.cluster.chaos.last_fault + 1)
+    world.cluster.put(chaos)
+    counter = 0
+
+    def draw(below: int) -> int:
+        nonlocal counter
+        counter += 1
+        return min(below - 1, int(uniform(chaos.seed, RandomStream.CHAOS, chaos.last_fault, counter) * below))
+
+    kinds = chaos.all_kinds
+    fault = _FAULTS[kinds[draw(len(kinds))]](world.cluster, draw)
+    luck = uniform(chaos.seed, RandomStream.CHAOS_MENDING, chaos.last_fault, 0)
+    if fault is not None and not blockers(fault[0].check(world.cluster)):
+        world.tell("chaos", f"Random failure: {fault[0].title(world.cluster)}")
+        dispatch.begin(world, fault[0])
+        if fault[1] is not None:
+            seconds = -log1p(-luck) * chaos.mended_after_seconds
+            world.agenda.add(world.now_ns + nanoseconds(seconds), Class.NODE, MendDue(fault[1]))
+    _plan_next_failure(world)
+
+
+@handles(MendDue)
+def end_failure(world: World, entry: MendDue) -> None:
+    """End a random failure, unless that was already done."""
+    if not blockers(entry.request.check(world.cluster)):
+        dispatch.begin(world, entry.request)
+
+
+def _node(cluster: Cluster, draw: Draw) -> NodeId:
+    nodes = sorted(cluster.nodes)
+    return nodes[draw(len(nodes))]
+
+
+def _crash(cluster: Cluster, draw: Draw) -> Fault:
+    node = _node(cluster, draw)
+    return CrashNode(node), PowerOnNode(node)
+
+
+def _link(cluster: Cluster, draw: Draw) -> Fault | None:
+    keys = sorted(cluster.links)
+    if not keys:
+        return None
+    node, network = keys[draw(len(keys))]
+    return CutLink(node, network), RestoreLink(node, network)
+
+
+def _partition(cluster: Cluster, draw: Draw) -> Fault:
+    group = tuple(node for node in sorted(cluster.nodes) if draw(2))
+    return PartitionNetwork((group or (_node(cluster, draw),),)), HealNetwork()
+
+
+def _hang(cluster: Cluster, draw: Draw) -> Fault:
+    return HangClusterService(_node(cluster, draw)), None
+
+
+def _service(cluster: Cluster, draw: Draw) -> Fault:
+    return CrashClusterService(_node(cluster, draw)), None
+
+
+def _heartbeats(cluster: Cluster, draw: Draw) -> Fault | None:
+    networks = sorted(one.id for one in cluster.networks.values() if one.role is not NetworkRole.NONE)
+    if not networks:
+        return None
+    network = networks[draw(len(networks))]
+    return SetHeartbeatLoss(network, (50 + draw(51)) / 100), SetHeartbeatLoss(network, 0.0)
+
+
+def _san(cluster: Cluster, draw: Draw) -> Fault | None:
+    sans = sorted(cluster.sans)
+    san = sans[draw(len(sans))] if sans else None
+    return None if san is None else (FailSan(san), RestoreSan(san))
+
+
+def _lun(cluster: Cluster, draw: Draw) -> Fault | None:
+    luns = sorted(cluster.luns)
+    lun = luns[draw(len(luns))] if luns else None
+    return None if lun is None else (FailLun(lun), RestoreLun(lun))
+
+
+def _path(cluster: Cluster, draw: Draw) -> Fault | None:
+    sans, node = sorted(cluster.sans), _node(cluster, draw)
+    san = sans[draw(len(sans))] if sans else None
+    return None if san is None else (FailPath(node, san), RestorePath(node, san))
+
+
+def _witness(_cluster: Cluster, _draw: Draw) -> Fault:
+    return FailWitnessShare(), RestoreWitnessShare()
+
+
+_FAULTS: dict[FaultKind, Callable[[Cluster, Draw], Fault | None]] = {
+    FaultKind.CRASH: _crash,
+    FaultKind.LINK: _link,
+    FaultKind.PARTITION: _partition,
+    FaultKind.HANG: _hang,
+    FaultKind.HEARTBEATS: _heartbeats,
+    FaultKind.SAN: _san,
+    FaultKind.LUN: _lun,
+    FaultKind.PATH: _path,
+    FaultKind.WITNESS: _witness,
+    FaultKind.SERVICE: _service,
+}

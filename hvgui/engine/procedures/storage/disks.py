@@ -1,0 +1,267 @@
+"""Adds disks to VMs and removes them.
+
+Files are created first (a fixed disk is written in full, as fast as the storage allows). Then all disks are attached at
+once, so a partial result is never visible.
+
+=========  ==========================================  ========================================================
+Step       What happens                                Cancel; node down; VM's or new disks' storage lost;
+                                                       turned off
+=========  ==========================================  ========================================================
+WRITING    a fixed disk's file is written              canceled; fails, VM lost; fails; canceled. No disk is
+                                                       attached, what was written is deleted
+(at once)  the disks are attached, the guest sees      -
+           them
+FORMAT     if requested, the guest initializes and     the same. The disks stay attached, and those that weren't
+           formats one blank disk after the other      formatted yet stay blank
+=========  ==========================================  ========================================================
+
+The request's conditions are checked again before the disks are attached. If a location, a file or the free space is
+gone by then, the task fails and says why.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, ClassVar
+
+from msgspec.structs import asdict, replace
+
+from hvgui.cluster.records.storage import DetachedDisk, DiskKind, LunUse, Slot, VirtualDisk, metadata_bytes
+from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules import guests
+from hvgui.cluster.rules.storage_access import others_with
+from hvgui.cluster.values.ids import NodeId, TaskId, VmId
+from hvgui.cluster.values.units import MIB
+from hvgui.engine.procedures.storage.guest_disks import initialise_and_format
+from hvgui.engine.state import register
+from hvgui.engine.state.agenda import handles
+from hvgui.engine.state.procedure import procedure_fields
+from hvgui.engine.storage import growth as storage_growth
+from hvgui.engine.storage.transfers import FileWriting, write
+from hvgui.requests.checks.disk_plan import DiskPlan, DiskToAdd, lun_root
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.storage.disks import AddController, AddDisks, DeleteDetachedDisk, RemoveController, RemoveDisk
+
+if TYPE_CHECKING:
+    from hvgui.engine.state.world import World
+
+FORMAT_BYTES_PER_SECOND = 8.0 * MIB
+"""How fast a quick format writes its many small blocks. An estimate that gives 8 s."""
+
+
+class AddDisksProcedure(FileWriting, frozen=True, kw_only=True, tag="add-disks"):
+    """The creation of new disks. Fixed-size ones have to be written completely."""
+
+    disks: tuple[DiskToAdd, ...]
+    controllers: int = 0
+    format: bool = False
+
+    def complete(self, world: World) -> None:
+        _attach_all(world, self)
+
+    def cancel(self, world: World) -> None:
+        _end(world, self, TaskState.CANCELLED, "was canceled. No files were created")
+
+    def node_lost(self, world: World, node: NodeId) -> None:
+        if world.cluster.vms[self.vm].state.holds_memory:
+            register.lose_vm(world, self.vm)
+        record = world.cluster.nodes[node]
+        _end(world, self, TaskState.FAILED, f"failed: {record.name} {record.fate}")
+
+    def storage_lost(self, world: World, cause: str) -> None:
+        _end(world, self, TaskState.FAILED, f"failed: {cause}")
+
+    def turned_off(self, world: World) -> None:
+        register.stop_vm(world, world.cluster.vms[self.vm], VmState.OFF)
+        _end(world, self, TaskState.CANCELLED, "was canceled because the virtual machine was turned off")
+
+
+class FormatDisksProcedure(AddDisksProcedure, frozen=True, kw_only=True, tag="format-disks"):
+    """The second part of the same task: the guest formats the blank disks, which are attached already."""
+
+    local_bytes_per_second: ClassVar[float] = FORMAT_BYTES_PER_SECOND
+
+    def bytes_of(self, disk: VirtualDisk) -> float:
+        return float(metadata_bytes(disk.size_bytes))
+
+    def saying(self, disk: VirtualDisk) -> str:
+        return f"{disk.name} is being formatted"
+
+    def most_rate(self, world: World, disk: VirtualDisk) -> float:
+        return FORMAT_BYTES_PER_SECOND
+
+    def file_written(self, world: World, disk: VirtualDisk) -> None:
+        # Disk Management of this guest, or of one that shares the disk, may have been faster.
+        if any(one.slot == disk.slot and guests.is_blank(one) for one in world.cluster.vms[self.vm].disks):
+            initialise_and_format(world, self.vm, disk.slot)
+
+    def complete(self, world: World) -> None:
+        _end(world, self, TaskState.SUCCEEDED, "succeeded")
+
+    def cancel(self, world: World) -> None:
+        _end(world, self, TaskState.CANCELLED, "was canceled")
+
+
+def writes_to_new_disks(world: World) -> dict[tuple[VmId, Slot], float]:
+    """Return the bytes per second that are written to disks that are being created or formatted."""
+    rates = world.flows.sharing.rates
+    return {
+        (one.vm, one.now.slot): one.local_bytes_per_second if one.flow is None else rates[one.flow]
+        for one in world.procedures.values()
+        if isinstance(one, AddDisksProcedure) and one.now is not None
+    }
+
+
+def add(world: World, procedure: AddDisksProcedure) -> None:
+    """Create the first file, or attach the disks at once if none has to be written."""
+    world.tell("add-disks-began", f"{_title(world, procedure)} started", vm=procedure.vm, task=procedure.task)
+    write(world, procedure)
+
+
+def _attach_all(world: World, procedure: AddDisksProcedure) -> None:
+    vm = world.cluster.vms[procedure.vm]
+    plan = DiskPlan(world.cluster, vm, procedure.disks, procedure.controllers)
+    problems = blockers(tuple(plan.problems))
+    if problems:
+        _end(world, procedure, TaskState.FAILED, f"failed: {problems[0]}")
+        return
+    attach(world, vm.id, plan)
+    if not (procedure.format and plan.blank):
+        _end(world, procedure, TaskState.SUCCEEDED, "succeeded")
+        return
+    world.cluster.put(replace(world.cluster.tasks[procedure.task], phase=Phase.FORMATTING))
+    write(world, FormatDisksProcedure(**asdict(procedure) | {"files": plan.blank, "written": 0}))
+
+
+def _end(world: World, procedure: AddDisksProcedure, state: TaskState, how: str) -> None:
+    procedure.close_flow(world)
+    if isinstance(procedure, FormatDisksProcedure) and state is not TaskState.SUCCEEDED:
+        left = len(procedure.files) - procedure.written
+        how += f". {'1 disk is' if left == 1 else f'{left} disks are'} attached, but not formatted"
+    register.end_task(world, procedure.task, state, f"{_title(world, procedure)} {how}")
+
+
+def _title(world: World, procedure: AddDisksProcedure) -> str:
+    what = "a disk" if len(procedure.disks) == 1 else f"{len(procedure.disks)} disks"
+    return f"Adding {what} to {world.cluster.vms[procedure.vm].name}"
+
+
+# Immediate changes
+
+
+def attach(world: World, vm_id: VmId, plan: DiskPlan) -> None:
+    """Attach the disks to the VM. A running guest sees them."""
+    cluster = world.cluster
+    if plan.controllers:
+        _set_controllers(world, vm_id, plan.controllers)
+    vm = guests.with_known_disks(cluster.vms[vm_id])
+    made = {disk.key for disk in plan.made}
+    recognized = vm.is_running and any(_has_data(cluster.detached_disks.get(disk.key)) for disk in plan.disks)
+    for planned in plan.disks:
+        disk = guests.arrived_disk(vm, planned)
+        if disk.key in cluster.detached_disks:
+            cluster.remove_detached_disk(disk.key)
+        if disk.kind is DiskKind.PHYSICAL and disk.lun is not None:
+            cluster.put(replace(cluster.luns[disk.lun], use=LunUse.VM, owner=vm.owner, contents=None))
+        vm = replace(vm, disks=(*vm.disks, disk))
+        if disk.key in made and disk.volume is not None:
+            storage_growth.occupy(world, disk.volume, disk.file_bytes)
+    names = ", ".join(disk.name for disk in plan.disks[:3])
+    more = f" and {len(plan.disks) - 3} more" if len(plan.disks) > 3 else ""
+    _put(world, vm)
+    back = ". The guest recognized it, so it isn't foreign" if recognized else ""
+    world.tell("disks-added", f"Added to {vm.name}: {names}{more}{back}", vm=vm_id, node=vm.owner)
+
+
+def _has_data(detached: DetachedDisk | None) -> bool:
+    """Return whether a disk already has partitions."""
+    return detached is not None and detached.disk.contents is not None and bool(detached.disk.contents.partitions)
+
+
+def detach(world: World, vm_id: VmId, slot: Slot, *, delete_file: bool) -> None:
+    """Remove a disk from a VM. Its file is kept or deleted, and a LUN becomes available storage with its data."""
+    cluster = world.cluster
+    vm = guests.with_known_disks(cluster.vms[vm_id])
+    disk = next(one for one in vm.disks if one.slot == slot)
+    rest = tuple(one for one in vm.disks if one.slot != slot)
+    sharers = others_with(cluster, disk, vm_id)
+    _put(world, replace(vm, disks=rest, scsi_controllers=vm.scsi_controller_count))
+    if disk.kind is DiskKind.PHYSICAL and disk.lun is not None:
+        cluster.put(replace(cluster.luns[disk.lun], use=LunUse.AVAILABLE, contents=disk.contents))
+    elif delete_file:
+        _deleted(world, disk)
+    elif not sharers:
+        loose = replace(with_path(world, vm, disk), shared=False, away=False)
+        cluster.put(DetachedDisk(loose, vm.name))
+    gone = " and its file deleted" if delete_file else ""
+    world.tell("disk-removed", f"{disk.name} was removed from {vm.name}{gone}", vm=vm_id, node=vm.owner)
+
+
+def delete_detached(world: World, detached: DetachedDisk) -> None:
+    """Delete a file that isn't attached to any VM."""
+    world.cluster.remove_detached_disk(detached.key)
+    _deleted(world, detached.disk)
+    world.tell("disk-deleted", f"{detached.disk.name} was deleted")
+
+
+def _deleted(world: World, disk: VirtualDisk) -> None:
+    if disk.volume is not None:
+        storage_growth.occupy(world, disk.volume, -disk.file_bytes)
+    elif disk.lun is not None:
+        world.storage_changed[disk.lun] = None
+
+
+def with_path(world: World, vm: VirtualMachine, disk: VirtualDisk) -> VirtualDisk:
+    """Return a disk with a path, because records from other products may have none."""
+    if disk.path:
+        return disk
+    root = f"D:\\Hyper-V\\{vm.name}"
+    if disk.volume is not None:
+        root = f"{world.cluster.volumes[disk.volume].path}\\{vm.name}"
+    elif disk.lun is not None:
+        root = f"{lun_root(disk.lun)}\\{vm.name}"
+    path, number = f"{root}\\{disk.name}", 1
+    while (disk.local_node, path.lower()) in world.cluster.detached_disks:
+        number += 1
+        path = f"{root}\\{number}\\{disk.name}"
+    return replace(disk, path=path)
+
+
+def _put(world: World, vm: VirtualMachine) -> None:
+    register.keep_vm(world, vm)
+    world.layout = None
+    world.suspects[vm.id] = None
+
+
+def to_write(plan: DiskPlan) -> tuple[VirtualDisk, ...]:
+    """Return the fixed-size disks, which have to be written completely, in their order."""
+    return tuple(disk for disk in plan.made if disk.kind is DiskKind.FIXED)
+
+
+@handles(AddDisks)
+def _add_disks(world: World, request: AddDisks) -> TaskId | None:
+    vm = world.cluster.vms[request.vm]
+    plan = request.plan(world.cluster)
+    files = to_write(plan)
+    if not files and not (request.format and plan.blank):
+        attach(world, vm.id, plan)
+        return None
+    task = register.open_task(world, TaskKind.ADD_DISKS, vm, vm.owner, Phase.CREATING_DISKS)
+    begun = procedure_fields(world, task, vm, vm.owner)
+    wanted = {"disks": request.disks, "controllers": request.controllers, "format": request.format}
+    add(world, AddDisksProcedure(**begun | wanted, files=files))
+    return task
+
+
+handles(RemoveDisk)(lambda world, one: detach(world, one.vm, one.slot, delete_file=one.delete_file))
+handles(DeleteDetachedDisk)(lambda world, one: delete_detached(world, world.cluster.detached_disks[one.key]))
+handles(AddController)(lambda world, one: _set_controllers(world, one.vm, +1))
+handles(RemoveController)(lambda world, one: _set_controllers(world, one.vm, -1))
+
+
+def _set_controllers(world: World, vm_id: VmId, by: int) -> None:
+    vm = world.cluster.vms[vm_id]
+    count = vm.scsi_controller_count + by
+    register.keep_vm(world, replace(vm, scsi_controllers=count))
+    many = "1 SCSI controller" if count == 1 else f"{count} SCSI controllers"
+    world.tell("controllers", f"{vm.name} now has {many}", vm=vm.id, node=vm.owner)

@@ -1,0 +1,159 @@
+"""Carries out requests on disks inside a guest."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.storage import DiskContents, DiskKind, Partition, Slot, VirtualDisk, metadata_bytes
+from hvgui.cluster.rules import guests
+from hvgui.cluster.rules.storage_access import others_with
+from hvgui.cluster.values.ids import VmId
+from hvgui.engine.state import register
+from hvgui.engine.state.agenda import handles
+from hvgui.engine.storage import growth as storage_growth
+from hvgui.requests.storage.guest_disks import (
+    ChangeDriveLetter,
+    CreatePartition,
+    DeletePartition,
+    FormatPartition,
+    InitialiseDisk,
+    SetDiskOnline,
+)
+
+if TYPE_CHECKING:
+    from hvgui.engine.state.world import World
+
+
+@handles(InitialiseDisk)
+def initialise(world: World, request: InitialiseDisk) -> None:
+    """Write a partition table."""
+    how = f"was initialized as {label(request.style)}"
+    _rewrite(world, request.vm, request.slot, lambda contents: replace(contents, style=request.style), how)
+
+
+@handles(SetDiskOnline)
+def set_online(world: World, request: SetDiskOnline) -> None:
+    """Take a disk offline or bring it online."""
+    how = "is online" if request.online else "is offline in the guest"
+    _change(world, request.vm, request.slot, lambda contents: replace(contents, online=request.online), how)
+
+
+@handles(CreatePartition)
+def create_partition(world: World, request: CreatePartition) -> None:
+    """Create a simple volume."""
+
+    def added(contents: DiskContents, size_bytes: int) -> DiskContents:
+        part = Partition(
+            size_bytes=request.size_bytes or contents.unallocated_bytes(size_bytes),
+            file_system=request.file_system,
+            label=request.label if request.file_system else "",
+            letter=request.letter,
+            mount_path=request.mount_path,
+        )
+        part = replace(part, used_bytes=metadata_bytes(part.size_bytes) if part.file_system else 0)
+        return replace(contents, partitions=(*contents.partitions, part))
+
+    disk = _disk(world, request.vm, request.slot)
+    how = f"has a new volume{f' {request.letter}:' if request.letter else ''}"
+    _rewrite(world, request.vm, request.slot, lambda contents: added(contents, disk.size_bytes), how)
+    _written(world, request.vm, request.slot)
+
+
+@handles(FormatPartition)
+def format_partition(world: World, request: FormatPartition) -> None:
+    """Format a volume."""
+
+    def formatted(part: Partition) -> Partition:
+        part = replace(part, file_system=request.file_system, label=request.label)
+        return replace(part, used_bytes=metadata_bytes(part.size_bytes))
+
+    change = _on_part(request.number_on_disk, formatted)
+    _rewrite(world, request.vm, request.slot, change, "was formatted")
+    _written(world, request.vm, request.slot)
+
+
+@handles(ChangeDriveLetter)
+def change_letter(world: World, request: ChangeDriveLetter) -> None:
+    """Change the drive letter or mount folder of a volume."""
+
+    def changed(part: Partition) -> Partition:
+        return replace(part, letter=request.letter, mount_path=request.mount_path)
+
+    new = f"{request.letter}:" if request.letter else request.mount_path or "no drive letter"
+    _change(world, request.vm, request.slot, _on_part(request.number_on_disk, changed), f"has {new} now")
+
+
+@handles(DeletePartition)
+def delete_partition(world: World, request: DeletePartition) -> None:
+    """Delete a volume."""
+    number = request.number_on_disk
+
+    def without(contents: DiskContents) -> DiskContents:
+        parts = contents.partitions
+        return replace(contents, partitions=(*parts[: number - 1], *parts[number:]))
+
+    _rewrite(world, request.vm, request.slot, without, f"no longer has volume {number}")
+
+
+def initialise_and_format(world: World, vm: VmId, slot: Slot) -> None:
+    """Give a blank disk a partition table and one NTFS volume."""
+    contents = guests.formatted(world.cluster.vms[vm], _disk(world, vm, slot))
+    letter = contents.partitions[0].letter
+    how = f"was initialized and formatted{f' as {letter}:' if letter else ', without a drive letter'}"
+    _rewrite(world, vm, slot, lambda _: contents, how)
+    _written(world, vm, slot)
+
+
+def _disk(world: World, vm: VmId, slot: Slot) -> VirtualDisk:
+    return next(disk for disk in world.cluster.vms[vm].disks if disk.slot == slot)
+
+
+def _on_part(number: int, change: Callable[[Partition], Partition]) -> Callable[[DiskContents], DiskContents]:
+    def changed(contents: DiskContents) -> DiskContents:
+        parts = tuple(change(p) if one == number else p for one, p in enumerate(contents.partitions, start=1))
+        return replace(contents, partitions=parts)
+
+    return changed
+
+
+def _rewrite(world: World, vm_id: VmId, slot: Slot, change: Callable[[DiskContents], DiskContents], how: str) -> None:
+    """Change what is on a disk itself. Other VMs that share it find the same there, with drive letters of their own."""
+    _change(world, vm_id, slot, change, how)
+    disk = _disk(world, vm_id, slot)
+    for other in map(guests.with_known_disks, others_with(world.cluster, disk, vm_id)):
+        held = next(one for one in other.disks if one.key == disk.key)
+        if held.contents is not None:
+            rest = replace(other, disks=tuple(one for one in other.disks if one.key != disk.key))
+            found = guests.arrived_disk(rest, replace(held, contents=change(held.contents)))
+            disks = tuple(found if one.key == disk.key else one for one in other.disks)
+            register.keep_vm(world, replace(other, disks=disks))
+
+
+def _change(world: World, vm_id: VmId, slot: Slot, change: Callable[[DiskContents], DiskContents], how: str) -> None:
+    vm = guests.with_known_disks(world.cluster.vms[vm_id])
+    number = next(one.number for one in guests.guest_disks(vm) if one.disk.slot == slot)
+    disks = tuple(
+        replace(disk, contents=change(disk.contents)) if disk.slot == slot and disk.contents is not None else disk
+        for disk in vm.disks
+    )
+    register.keep_vm(world, replace(vm, disks=disks))
+    world.layout = None  # The guest's load goes to the disks that have a volume.
+    world.tell("guest-disk", f"Disk {number} of {vm.name} {how}", vm=vm_id, node=vm.owner)
+
+
+def _written(world: World, vm_id: VmId, slot: Slot) -> None:
+    """Enlarge the file of a dynamically expanding disk by what was written."""
+    vm, disk = world.cluster.vms[vm_id], _disk(world, vm_id, slot)
+    if disk.kind not in (DiskKind.DYNAMIC, DiskKind.DIFFERENCING):
+        return
+    used = sum(part.used_bytes for part in disk.contents.partitions) if disk.contents is not None else 0
+    more = storage_growth.with_room(world, disk, max(0, used - disk.file_bytes))
+    disks = tuple(replace(one, file_bytes=one.file_bytes + more) if one.slot == slot else one for one in vm.disks)
+    register.keep_vm(world, replace(vm, disks=disks))
+    storage_growth.tell_sharers(world, vm, replace(disk, file_bytes=disk.file_bytes + more))
+    if disk.volume is not None:
+        storage_growth.occupy(world, disk.volume, more)

@@ -1,0 +1,172 @@
+"""Configures SANs, and simulates and ends failures of SANs, LUNs and storage paths."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.storage import StoragePath
+from hvgui.cluster.rules.storage_access import USUAL_LATENCY_SECONDS, path_bytes_per_second
+from hvgui.cluster.values.ids import LunId, NodeId, SanId
+from hvgui.cluster.values.units import format_link_speed, format_seconds
+from hvgui.engine.state.agenda import handles
+from hvgui.engine.storage import coordinators
+from hvgui.engine.storage import io as storage_io
+from hvgui.requests.core.request import node_names
+from hvgui.requests.storage.sans import (
+    FailLun,
+    FailPath,
+    FailSan,
+    PresentLun,
+    RestoreLun,
+    RestorePath,
+    RestoreSan,
+    SetPathSpeed,
+    SetReservations,
+    SetSanLatency,
+    SetSanNetwork,
+)
+
+if TYPE_CHECKING:
+    from hvgui.engine.state.world import World
+
+
+def set_san(world: World, san_id: SanId, *, up: bool) -> None:
+    """Fail or restore a SAN."""
+    san = replace(world.cluster.sans[san_id], up=up)
+    world.cluster.put(san)
+    sharing = world.flows.sharing
+    sharing.set_capacity(world.rows.san(san_id), san.bytes_per_second if up else 0.0)
+    if up:
+        world.tell("san-restored", f"{san.name} is available")
+    else:
+        world.tell("san-failed", f"{san.name} has failed. None of its LUNs can be accessed", Level.ERROR)
+        coordinators.tell_paused(world, coordinators.volumes_on(world.cluster, san_id), f"{san.name} has failed")
+    _changed(world, _luns_of(world, san_id))
+
+
+def set_lun(world: World, lun_id: LunId, *, up: bool) -> None:
+    """Fail or restore a LUN."""
+    lun = replace(world.cluster.luns[lun_id], up=up)
+    world.cluster.put(lun)
+    if up:
+        world.tell("lun-restored", f"{lun.name} is available")
+    else:
+        world.tell("lun-failed", f"{lun.name} has failed and can't be accessed", Level.ERROR)
+        volumes = [volume for volume in world.cluster.volumes.values() if volume.lun == lun_id]
+        coordinators.tell_paused(world, volumes, f"{lun.name} has failed")
+    _changed(world, (lun_id,))
+
+
+def set_path(world: World, node: NodeId, san: SanId, *, up: bool) -> None:
+    """Fail or restore a node's path to a SAN."""
+    _put_path(world, replace(_path(world, node, san), up=up))
+    where, target = world.cluster.nodes[node].name, world.cluster.sans[san].name
+    if up:
+        world.tell("path-restored", f"The path from {where} to {target} is up", node=node)
+    else:
+        world.tell("path-failed", f"{where} has lost its path to {target}", Level.ERROR, node=node)
+        coordinators.tell_redirected(world, node, coordinators.volumes_on(world.cluster, san))
+    _changed(world, _luns_of(world, san))
+
+
+def set_path_speed(world: World, node: NodeId, san: SanId, bytes_per_second: float) -> None:
+    """Change the speed of a path."""
+    _put_path(world, replace(_path(world, node, san), bytes_per_second=bytes_per_second))
+    text = f"The path from {world.cluster.nodes[node].name} to {world.cluster.sans[san].name}"
+    world.tell("path-speed", f"{text} has a speed of {format_link_speed(bytes_per_second)}", node=node)
+    _changed(world, ())
+
+
+def _path(world: World, node: NodeId, san: SanId) -> StoragePath:
+    known = world.cluster.paths.get((node, san))
+    return known or StoragePath(node, san, world.cluster.sans[san].bytes_per_second)
+
+
+def _put_path(world: World, path: StoragePath) -> None:
+    world.cluster.put(path)
+    row = world.rows.path(path.node, path.san)
+    world.flows.sharing.set_capacity(row, path_bytes_per_second(world.cluster, path.node, path.san))
+
+
+def _luns_of(world: World, san: SanId) -> tuple[LunId, ...]:
+    return tuple(lun.id for lun in world.cluster.luns.values() if lun.san == san)
+
+
+def _changed(world: World, luns: Iterable[LunId]) -> None:
+    world.layout = None
+    world.regroup = True
+    world.storage_changed.update(dict.fromkeys(luns))
+    storage_io.share(world)
+
+
+handles(FailSan)(lambda world, one: set_san(world, one.san, up=False))
+handles(RestoreSan)(lambda world, one: set_san(world, one.san, up=True))
+handles(FailLun)(lambda world, one: set_lun(world, one.lun, up=False))
+handles(RestoreLun)(lambda world, one: set_lun(world, one.lun, up=True))
+handles(FailPath)(lambda world, one: set_path(world, one.node, one.san, up=False))
+handles(RestorePath)(lambda world, one: set_path(world, one.node, one.san, up=True))
+handles(SetPathSpeed)(lambda world, one: set_path_speed(world, one.node, one.san, one.bytes_per_second))
+
+
+@handles(SetSanLatency)
+def set_san_latency(world: World, request: SetSanLatency) -> None:
+    """Change the latency of a storage system."""
+    san = replace(world.cluster.sans[request.san], latency_seconds=request.latency_seconds)
+    world.cluster.put(san)
+    level = Level.WARNING if san.latency_seconds > USUAL_LATENCY_SECONDS else Level.INFORMATION
+    world.tell("san-latency", f"The latency of {san.name} was set to {format_seconds(san.latency_seconds)}", level)
+    world.layout = None
+    for task in sorted(world.procedures):
+        world.procedures[task].storage_changed(world)
+    storage_io.share(world)
+
+
+@handles(SetSanNetwork)
+def set_san_network(world: World, request: SetSanNetwork) -> None:
+    """Change the network over which nodes access a storage system."""
+    before = world.cluster.sans[request.san]
+    san = replace(before, network=request.network)
+    world.cluster.put(san)
+    for key, link in world.cluster.links.items():
+        if key[1] == before.network:
+            for row in (world.rows.up(key), world.rows.down(key)):
+                if row is not None:
+                    world.flows.sharing.set_capacity(row, link.goodput_bytes_per_second)
+    where = "a dedicated network" if request.network is None else world.cluster.networks[request.network].name
+    world.tell("san-network", f"{san.name} is connected over {where}")
+    for node in world.cluster.nodes:
+        row = world.rows.path(node, san.id)
+        world.flows.sharing.set_capacity(row, path_bytes_per_second(world.cluster, node, san.id))
+    world.layout = None
+    world.storage_changed.update(dict.fromkeys(lun.id for lun in world.cluster.luns.values() if lun.san == san.id))
+    storage_io.share(world)
+    storage_io.share_networks(world)
+
+
+@handles(SetReservations)
+def set_reservations(world: World, request: SetReservations) -> None:
+    """Set whether a storage system supports persistent reservations. Only cluster validation checks this."""
+    san = replace(world.cluster.sans[request.san], persistent_reservations=request.supported)
+    world.cluster.put(san)
+    knows = "supports" if request.supported else "doesn't support"
+    level = Level.INFORMATION if request.supported else Level.WARNING
+    world.tell("san-reservations", f"{san.name} {knows} persistent reservations", level)
+
+
+@handles(PresentLun)
+def present(world: World, request: PresentLun) -> None:
+    """Change the nodes that can access a LUN. VMs on other nodes lose their access."""
+    nodes = None if request.nodes is None else tuple(sorted(set(request.nodes)))
+    lun = replace(world.cluster.luns[request.lun], paths=nodes)
+    world.cluster.put(lun)
+    whom = "all nodes" if nodes is None else node_names(world.cluster, nodes) or "no node"
+    level = Level.INFORMATION if nodes is None else Level.WARNING
+    world.tell("lun-presented", f"{lun.name} is presented to {whom}", level)
+    world.layout = None
+    world.regroup = True
+    world.storage_changed[lun.id] = None
+    storage_io.share(world)

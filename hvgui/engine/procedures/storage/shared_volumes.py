@@ -1,0 +1,181 @@
+"""Carries out requests on Cluster Shared Volumes and LUNs."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.storage import DetachedDisk, Lun, LunUse, Volume, VolumeState
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.rules.storage_access import is_working, reaches_lun
+from hvgui.cluster.values.ids import LunId, SanId, VolumeId
+from hvgui.engine.procedures.vms import lifecycle
+from hvgui.engine.state.agenda import handles
+from hvgui.engine.storage.coordinators import COORDINATOR_MOVE_SECONDS, change_coordinator, move_lun
+from hvgui.engine.storage.transfers import stop_writing
+from hvgui.requests.checks.disk_plan import lun_root
+from hvgui.requests.storage.shared_volumes import (
+    AddFileShare,
+    AddSharedVolume,
+    BringVolumeOnline,
+    CreateLun,
+    EnableSharedVolumes,
+    LeaveRequest,
+    MoveCoordinator,
+    MoveLun,
+    RemoveSharedVolume,
+    TakeVolumeOffline,
+    TurnOffMaintenance,
+    TurnOffRedirectedAccess,
+    TurnOnMaintenance,
+    TurnOnRedirectedAccess,
+    users_of,
+)
+
+if TYPE_CHECKING:
+    from hvgui.engine.state.world import World
+
+
+def enable(world: World) -> None:
+    """Enable Cluster Shared Volumes."""
+    world.cluster.enable_shared_volumes()
+    world.tell("csv-enabled", f"Cluster Shared Volumes were enabled in {world.cluster.name}")
+
+
+def add(world: World, lun_id: LunId, share: str = "") -> None:
+    """Turn a LUN into a Cluster Shared Volume or an SMB 3 share. Files on it are kept."""
+    stop_writing(world, f"{world.cluster.luns[lun_id].name} was put to another use", lun=lun_id)
+    cluster, lun = world.cluster, world.cluster.luns[lun_id]
+    able = [node for node in cluster.nodes if is_working(cluster, node) and reaches_lun(cluster, node, lun)]
+    coordinator = lun.owner if lun.owner in able and lun.owner is not None else able[0]
+    used = cluster.lun_used_bytes(lun_id)
+    name = share.rpartition("\\")[2] if share else ""
+    if not name or any(volume.name.lower() == name.lower() for volume in cluster.volumes.values()):
+        name = _free_name(world)
+    volume = Volume(VolumeId(cluster.last_volume_id + 1), name, lun_id, coordinator, lun.size_bytes, used, share=share)
+    cluster.put(volume)
+    cluster.put(replace(lun, use=LunUse.SHARED_VOLUME, owner=coordinator, contents=None))
+    for key in [key for key, one in cluster.detached_disks.items() if one.disk.lun == lun_id]:
+        _relocate(world, cluster.detached_disks[key], lun_root(lun_id), volume.path, volume=volume.id)
+    world.storage_changed[lun_id] = None
+    if share:
+        world.tell("share-added", f"VMs can be stored on {share}")
+        return
+    name = cluster.nodes[coordinator].name
+    world.tell(
+        "csv-added",
+        f"{lun.name} was added to Cluster Shared Volumes as {volume.path}, coordinated by {name}",
+        node=coordinator,
+    )
+
+
+def remove(world: World, volume_id: VolumeId) -> None:
+    """Turn a volume without VMs into available storage. Files on it are kept."""
+    cluster = world.cluster
+    stop_writing(world, f"{cluster.volumes[volume_id].name} was removed", volume=volume_id)
+    volume = cluster.volumes[volume_id]
+    for key in [key for key, one in cluster.detached_disks.items() if one.disk.volume == volume_id]:
+        _relocate(world, cluster.detached_disks[key], volume.path, lun_root(volume.lun), lun=volume.lun)
+    cluster.remove_volume(volume_id)
+    if any(volume_id in rule.volumes for rule in cluster.affinity.rules):
+        cluster.put(cluster.affinity.without(volume=volume_id))
+    world.volume_moves.pop(volume_id, None)
+    cluster.put(replace(cluster.luns[volume.lun], use=LunUse.AVAILABLE, owner=volume.coordinator))
+    world.storage_changed[volume.lun] = None
+    what = f"{volume.share} is no longer shared" if volume.share else ""
+    world.tell("csv-removed", what or f"{volume.name} was removed from Cluster Shared Volumes")
+
+
+def _relocate(
+    world: World,
+    detached: DetachedDisk,
+    before: str,
+    after: str,
+    *,
+    volume: VolumeId | None = None,
+    lun: LunId | None = None,
+) -> None:
+    """Change the path of a detached disk, also for the disks that depend on it."""
+    disk, old_path = detached.disk, detached.disk.path
+    rest = old_path[len(before) :] if old_path.lower().startswith(before.lower()) else f"\\{disk.name}"
+    path = f"{after}{rest}"
+    world.cluster.remove_detached_disk(detached.key)
+    moved = replace(detached, disk=replace(disk, volume=volume, lun=lun, path=path))
+    world.cluster.put(moved)
+    for one in list(world.cluster.detached_disks.values()):
+        if one.disk.parent and one.disk.parent.lower() == old_path.lower():
+            world.cluster.put(replace(one, disk=replace(one.disk, parent=path)))
+
+
+def _free_name(world: World) -> str:
+    taken = {volume.name for volume in world.cluster.volumes.values()}
+    number = next(one for one in range(1, len(taken) + 2) if f"Volume{one}" not in taken)
+    return f"Volume{number}"
+
+
+def set_redirected(world: World, volume_id: VolumeId, *, on: bool) -> None:
+    """Turn redirected access on or off."""
+    volume = world.cluster.volumes[volume_id]
+    world.cluster.put(replace(volume, state=VolumeState.REDIRECTED if on else VolumeState.DIRECT))
+    world.storage_changed[volume.lun] = None
+    text = f"Redirected access was turned {'on' if on else 'off'} for {volume.name}"
+    world.tell("redirected-access", text, Level.WARNING if on else Level.INFORMATION)
+
+
+def bring_back(world: World, volume_id: VolumeId) -> None:
+    """End maintenance mode, or bring a volume online."""
+    volume = world.cluster.volumes[volume_id]
+    world.cluster.put(replace(volume, state=VolumeState.DIRECT))
+    world.storage_changed[volume.lun] = None
+    world.tell("volume-state", f"{volume.name} is online")
+
+
+def create_lun(world: World, san: SanId, name: str, size_bytes: int) -> None:
+    """Create a LUN as available storage."""
+    cluster = world.cluster
+    lun = Lun(LunId(max(cluster.luns, default=-1) + 1), name.strip(), san, size_bytes)
+    able = (node for node in cluster.nodes if is_working(cluster, node) and reaches_lun(cluster, node, lun))
+    cluster.put(replace(lun, owner=next(able, None)))
+    world.layout = None
+    world.tell("lun-created", f"{lun.name} was created on {cluster.sans[san].name}")
+
+
+handles(EnableSharedVolumes)(lambda world, _one: enable(world))
+handles(AddSharedVolume)(lambda world, one: add(world, one.lun))
+handles(AddFileShare)(lambda world, one: add(world, one.lun, one.path(world.cluster)))
+handles(RemoveSharedVolume)(lambda world, one: remove(world, one.volume))
+handles(CreateLun)(lambda world, one: create_lun(world, one.san, one.name, one.size_bytes))
+handles(TurnOnRedirectedAccess)(lambda world, one: set_redirected(world, one.volume, on=True))
+handles(TurnOffRedirectedAccess)(lambda world, one: set_redirected(world, one.volume, on=False))
+handles(TurnOnMaintenance)(lambda world, one: _leave(world, one, VolumeState.MAINTENANCE))
+handles(TakeVolumeOffline)(lambda world, one: _leave(world, one, VolumeState.OFFLINE))
+handles(TurnOffMaintenance)(lambda world, one: bring_back(world, one.volume))
+handles(BringVolumeOnline)(lambda world, one: bring_back(world, one.volume))
+
+
+def _leave(world: World, request: LeaveRequest, state: VolumeState) -> None:
+    """Begin to make a volume unavailable. Its VMs are saved first."""
+    volume = world.cluster.volumes[request.volume]
+    world.cluster.put(replace(volume, going=state))
+    world.storage_changed[volume.lun] = None
+    what = "is changing to maintenance mode" if state is VolumeState.MAINTENANCE else "is being taken offline"
+    world.tell("volume-leaves", f"{volume.name} {what}")
+    for vm in users_of(world.cluster, volume.id):
+        if world.cluster.vms[vm].state in (VmState.RUNNING, VmState.PAUSED):
+            lifecycle.save(world, vm)
+
+
+@handles(MoveCoordinator)
+def _move_coordinator(world: World, request: MoveCoordinator) -> None:
+    volume = world.cluster.volumes[request.volume]
+    name = world.cluster.nodes[request.to].name
+    world.tell("coordinator-moves", f"The coordinator of {volume.name} is being moved to {name}", node=request.to)
+    change_coordinator(world, volume, request.to, COORDINATOR_MOVE_SECONDS)
+
+
+@handles(MoveLun)
+def _move_luns(world: World, request: MoveLun) -> None:
+    for lun in request.moved(world.cluster):
+        move_lun(world, lun, request.to)

@@ -1,0 +1,1 @@
+"""Carries out requests on virtual machines: create, import, start and stop, settings and snapshots."""

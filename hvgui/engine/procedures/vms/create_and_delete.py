@@ -1,0 +1,57 @@
+"""Creates and deletes VMs.
+
+=========  ==========================================  ========================================================
+Step       What happens                                Cancel; node down; storage lost
+=========  ==========================================  ========================================================
+WRITING    a fixed disk's file is written              canceled; fails; fails. The VM is deleted with its file
+(at once)  the VM is there, off; it is started if      -
+           that was asked for
+=========  ==========================================  ========================================================
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, ClassVar
+
+from hvgui.cluster.records.storage import DiskKind, VirtualDisk
+from hvgui.cluster.records.tasks import Phase, TaskKind
+from hvgui.cluster.values.ids import TaskId
+from hvgui.engine.procedures.vms.import_and_clone import ImportProcedure, registered, remove, tell_began
+from hvgui.engine.state import register
+from hvgui.engine.state.agenda import handles
+from hvgui.engine.state.procedure import procedure_fields
+from hvgui.engine.storage.transfers import write
+from hvgui.requests.vms.create_and_delete import DeleteVm, NewVm, new_machine
+
+if TYPE_CHECKING:
+    from hvgui.engine.state.world import World
+
+
+class Creation(ImportProcedure, frozen=True, kw_only=True, tag="new-vm"):
+    """The writing of a new VM's disk."""
+
+    done: ClassVar[str] = "created"
+
+    def saying(self, disk: VirtualDisk) -> str:
+        return f"{disk.name} is being written"
+
+
+@handles(NewVm)
+def create(world: World, request: NewVm) -> TaskId:
+    """Create a VM, and write its disk if it has a fixed size."""
+    vm = registered(world, new_machine(world.cluster, request))
+    task = register.open_task(world, TaskKind.CREATE, vm, vm.owner, Phase.CREATING_DISKS)
+    tell_began(world, vm, task)
+    files = tuple(disk for disk in vm.disks if disk.kind is DiskKind.FIXED)
+    procedure = Creation(**procedure_fields(world, task, vm, vm.owner), files=files, then_start=request.then_start)
+    world.procedures[task] = procedure
+    write(world, procedure)
+    return task
+
+
+@handles(DeleteVm)
+def _delete(world: World, request: DeleteVm) -> None:
+    vm = world.cluster.vms[request.vm]
+    remove(world, vm, deletes_files=request.delete_files)
+    more = " with its files" if request.delete_files else ""
+    world.tell("vm-deleted", f"{vm.name} was deleted{more}", node=vm.owner)

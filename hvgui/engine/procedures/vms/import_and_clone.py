@@ -1,0 +1,225 @@
+"""Adds imported and cloned VMs to the cluster, records exports, and makes templates.
+
+The VM is in the cluster from the start, off and locked by its task, which reserves its name, its IDs and the space for
+its files. If the task doesn't succeed, the VM is removed and all of that is released.
+
+=========  ==========================================  ========================================================
+Step       What happens                                Cancel; node down; original's or new files' storage lost
+=========  ==========================================  ========================================================
+COPYING    its files are copied, one after the other   canceled; fails; fails. The VM is deleted with its files
+(at once)  the VM is there, off or saved; it is        -
+           started if that was asked for
+=========  ==========================================  ========================================================
+
+A clone's original isn't locked by any task. Changes to it in the meantime don't affect the copy.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, ClassVar
+
+from msgspec.structs import replace
+
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.storage import DetachedDisk, DiskKind, LunUse, VirtualDisk
+from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
+from hvgui.cluster.records.vms import VirtualMachine, computer_name_of, identity_of
+from hvgui.cluster.rules.storage_access import others_with
+from hvgui.cluster.rules.switches import free_macs
+from hvgui.cluster.values.ids import LunId, NodeId, TaskId
+from hvgui.cluster.values.units import one_line
+from hvgui.engine.procedures.vms import lifecycle
+from hvgui.engine.state import register
+from hvgui.engine.state.agenda import handles
+from hvgui.engine.state.procedure import procedure_fields
+from hvgui.engine.storage import growth as storage_growth
+from hvgui.engine.storage.transfers import FileWriting, write
+from hvgui.requests.checks.new_vm_checks import is_unused, needs_of, next_id
+from hvgui.requests.checks.start_checks import start_problems
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.vms.import_and_clone import CloneVm, Generalise, ImportVm, RecordExport, SetTemplate, cloned
+
+if TYPE_CHECKING:
+    from hvgui.engine.state.world import World
+
+_DOING = {
+    TaskKind.IMPORT: ("imported", "Importing"),
+    TaskKind.CLONE: ("copied", "Copying to"),
+    TaskKind.CREATE: ("created", "Creating"),
+}
+
+
+class ImportProcedure(FileWriting, frozen=True, kw_only=True, tag="import-vm"):
+    """The copying of a new VM's files."""
+
+    reads_too: bool = False
+    """Whether the files are read from the storage that they are written to, which doubles its traffic."""
+    then_start: bool = False
+
+    done: ClassVar[str] = "added to the cluster"
+    """What has happened to the VM at the end, for the task's message."""
+
+    def bytes_of(self, disk: VirtualDisk) -> float:
+        return super().bytes_of(disk) * (2.0 if self.reads_too else 1.0)
+
+    def saying(self, disk: VirtualDisk) -> str:
+        return f"{disk.name} is being copied"
+
+    def complete(self, world: World) -> None:
+        vm = world.cluster.vms[self.vm]
+        state = "" if self.then_start else f" and is {label(vm.state)}"
+        register.end_task(world, self.task, TaskState.SUCCEEDED, f"{vm.name} was {self.done}{state}")
+        if not self.then_start:
+            return
+        problems = blockers(start_problems(world.cluster, world.cluster.vms[self.vm]))
+        if problems:
+            world.tell("not-started", f"{vm.name} is {label(vm.state)}. {problems[0]}", vm=vm.id, node=vm.owner)
+        else:
+            lifecycle.start(world, vm.id)
+
+    def cancel(self, world: World) -> None:
+        _take_back(world, self, TaskState.CANCELLED, "was canceled. All copied files were deleted")
+
+    def node_lost(self, world: World, node: NodeId) -> None:
+        record = world.cluster.nodes[node]
+        _take_back(world, self, TaskState.FAILED, f"failed: {record.name} {record.fate}")
+
+    def storage_lost(self, world: World, cause: str) -> None:
+        _take_back(world, self, TaskState.FAILED, f"failed: {cause}")
+
+
+def begin_import(
+    world: World, machine: VirtualMachine, kind: TaskKind, *, copies: bool = True, then_start: bool = False
+) -> TaskId:
+    """Add a VM to the cluster. Its files are copied first if necessary."""
+    vm = registered(world, machine)
+    task = register.open_task(world, kind, vm, vm.owner, Phase.COPYING_FILES)
+    files = tuple(disk for one in vm.snapshots for disk in one.disks) + vm.disks
+    tell_began(world, vm, task)
+    procedure = ImportProcedure(
+        **procedure_fields(world, task, vm, vm.owner),
+        files=files if copies else (),
+        reads_too=kind is TaskKind.CLONE,
+        then_start=then_start,
+    )
+    world.procedures[task] = procedure
+    write(world, procedure)
+    return task
+
+
+def tell_began(world: World, vm: VirtualMachine, task: TaskId) -> None:
+    """Report that an import or a clone has begun."""
+    kind = world.cluster.tasks[task].kind
+    world.tell(f"{kind.value}-began", f"{vm.name} is being {_DOING[kind][0]}", vm=vm.id, node=vm.owner, task=task)
+
+
+def registered(world: World, machine: VirtualMachine) -> VirtualMachine:
+    """Add a VM's record to the cluster, with an ID, MAC addresses and space for its files. An unused LUN that
+    gets files goes to the VM's node."""
+    cluster = world.cluster
+    macs = iter(free_macs(cluster, machine.owner, sum(not one.mac for one in machine.adapters)))
+    adapters = tuple(one if one.mac else replace(one, mac=next(macs)) for one in machine.adapters)
+    _mark_original(world, machine)
+    vm = replace(machine, id=next_id(cluster), adapters=adapters, task=None, assigned_bytes=0)
+    for lun in _luns_of(vm):
+        if is_unused(cluster, lun):
+            cluster.put(replace(cluster.luns[lun], use=LunUse.VM, owner=vm.owner))
+    register.add_vm(world, vm)
+    for disk, size in _occupied(vm):
+        if disk.volume is not None:
+            storage_growth.occupy(world, disk.volume, size)
+    world.suspects[vm.id] = None
+    return vm
+
+
+def _luns_of(vm: VirtualMachine) -> list[LunId]:
+    """Return the dedicated LUNs that contain files of a VM."""
+    return [lun for volume, lun in needs_of(vm) if volume is None and lun is not None]
+
+
+def _occupied(vm: VirtualMachine) -> list[tuple[VirtualDisk, int]]:
+    """Return every file with its size. The saved memory of snapshots counts with their first disk."""
+    found = [(disk, disk.file_bytes) for disk in vm.disks]
+    for one in vm.snapshots:
+        found += [(disk, disk.file_bytes) for disk in one.disks]
+        found += [(disk, one.memory_bytes) for disk in one.disks[:1]]
+    return found
+
+
+def _mark_original(world: World, machine: VirtualMachine) -> None:
+    """Mark the original VM, because there is a copy with the same computer name and SID."""
+    if not machine.guest.identity:
+        return
+    wanted = identity_of(machine)
+    for vm in list(world.cluster.vms.values()):
+        if not vm.guest.identity and vm.guid.lower() == wanted:
+            guest = replace(vm.guest, identity=wanted, computer_name=computer_name_of(vm))
+            register.keep_vm(world, replace(vm, guest=guest))
+
+
+def _take_back(world: World, procedure: ImportProcedure, state: TaskState, how: str) -> None:
+    procedure.close_flow(world)
+    vm = world.cluster.vms[procedure.vm]
+    doing = _DOING[world.cluster.tasks[procedure.task].kind][1]
+    register.end_task(world, procedure.task, state, f"{doing} {vm.name} {how}")
+    remove(world, vm, deletes_files=True)
+    for lun in _luns_of(vm):
+        if is_unused(world.cluster, lun):
+            world.cluster.put(replace(world.cluster.luns[lun], use=LunUse.AVAILABLE))
+
+
+def remove(world: World, vm: VirtualMachine, *, deletes_files: bool) -> None:
+    """Delete a VM. Its files are deleted or become detached disks, and its pass-through LUNs become available
+    storage."""
+    cluster = world.cluster
+    frozen = [disk for one in vm.snapshots for disk in one.disks]
+    register.remove_vm(world, vm.id)
+    for one in vm.snapshots:
+        if one.disks and one.disks[0].volume is not None:
+            storage_growth.occupy(world, one.disks[0].volume, -one.memory_bytes)
+    for disk in (*frozen, *vm.disks):
+        if others_with(cluster, disk, vm.id):
+            continue  # the file belongs to the others as well
+        if disk.kind is DiskKind.PHYSICAL:
+            if disk.lun is not None:
+                cluster.put(replace(cluster.luns[disk.lun], use=LunUse.AVAILABLE, contents=disk.contents))
+        elif not deletes_files and disk.path:
+            cluster.put(DetachedDisk(replace(disk, shared=False, away=False), vm.name))
+        elif disk.volume is not None:
+            storage_growth.occupy(world, disk.volume, -disk.file_bytes)
+        elif disk.lun is not None:
+            world.storage_changed[disk.lun] = None
+
+
+@handles(ImportVm)
+def _import(world: World, request: ImportVm) -> TaskId:
+    return begin_import(world, request.machine, TaskKind.IMPORT, copies=request.copies, then_start=request.then_start)
+
+
+@handles(CloneVm)
+def _clone(world: World, request: CloneVm) -> TaskId:
+    return begin_import(world, cloned(world.cluster, request), TaskKind.CLONE, then_start=request.then_start)
+
+
+@handles(RecordExport)
+def _record_export(world: World, request: RecordExport) -> None:
+    vm = world.cluster.vms[request.vm]
+    what = f"'{one_line(request.snapshot_name)}' of {vm.name}" if request.snapshot_name else vm.name
+    world.tell("vm-exported", f"{what} was exported to {one_line(request.folder)}", vm=vm.id, node=vm.owner)
+
+
+@handles(SetTemplate)
+def _set_template(world: World, request: SetTemplate) -> None:
+    vm = replace(world.cluster.vms[request.vm], is_template=request.is_template)
+    register.keep_vm(world, vm)
+    what = "a template" if vm.is_template else "a virtual machine"
+    world.tell("template", f"{vm.name} was converted to {what}", vm=vm.id, node=vm.owner)
+
+
+@handles(Generalise)
+def _generalise(world: World, request: Generalise) -> TaskId:
+    """Run Sysprep, which ends with a shutdown."""
+    vm = world.cluster.vms[request.vm]
+    register.keep_vm(world, replace(vm, guest=replace(vm.guest, identity="", computer_name="")))
+    world.tell("generalised", f"The guest of {vm.name} was generalized and is shutting down", vm=vm.id, node=vm.owner)
+    return lifecycle.shut_down(world, request.vm)

@@ -1,0 +1,429 @@
+"""Starts, shuts down, turns off, saves, pauses, resumes and resets VMs.
+
+=============  ========================  =======================================================================
+Procedure      Step                      Node down; turned off (no cancel: Hyper-V has none either)
+=============  ========================  =======================================================================
+Start          IN_TURN: sets before its  fails, the VM is as it was, and starts again; the VM is as it was
+               own start first
+Start          WAITING for memory that   fails, the VM is as it was, and starts again; refused
+               others give
+Start          QUEUED: its node starts   fails, the VM is as it was, and starts again; the VM is as it was
+               as many VMs as it may
+Start          READING the saved state   fails, the state stays on the disk, and starts again; refused
+Start          BOOTING                   fails, VM lost; the VM is off at once
+ShutDown       the guest stops by itself fails, VM lost; refused
+Save           WRITING memory            fails, VM lost; refused
+Save           FLUSHING                  fails, VM lost; refused
+=============  ========================  =======================================================================
+
+If the VM loses its disks, a start ends (one that is waiting for memory ends when its turn comes). The VM is left off or
+with its saved state, and starts again once its disks are back. A shutdown or save ends too, and the VM is paused
+(paused-critical) until then. A failed link affects none of them. Restarts are done by the cluster (`failover`), as for
+any failed VM.
+"""
+
+from __future__ import annotations
+
+import enum
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.values.ids import NodeId, TaskId, VmId
+from hvgui.cluster.values.units import format_bytes
+from hvgui.engine.cluster_service import failover, group_sets
+from hvgui.engine.state import register
+from hvgui.engine.state.agenda import handles
+from hvgui.engine.state.procedure import Procedure, keep, keep_until, procedure_fields
+from hvgui.engine.storage import transfers
+from hvgui.requests.checks.start_checks import is_started_for_others, start_problems, starts_first
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.vms.lifecycle import (
+    DeleteSavedState,
+    PauseVm,
+    ResetVm,
+    ResumeVm,
+    SaveVm,
+    ShutDownVm,
+    StartVm,
+    TurnOffVm,
+)
+
+if TYPE_CHECKING:
+    from hvgui.engine.state.world import World
+
+MAX_WAIT_SECONDS = 120.0
+"""A start is abandoned if no VM releases memory for it within this time."""
+
+
+def start(world: World, vm_id: VmId) -> TaskId:
+    """Start a VM, or restore its saved state. Those of sets before its own are started first."""
+    for other in starts_first(world.cluster, world.cluster.vms[vm_id]):
+        if world.cluster.vms[other].task is None and not blockers(StartVm(other).check(world.cluster)):
+            start(world, other)
+    vm = world.cluster.vms[vm_id]
+    if vm.task is not None and is_started_for_others(world.cluster, vm):
+        return vm.task
+    phase, step = Phase.STARTING, StartStep.BOOTING
+    if group_sets.holds_up(world, vm):
+        phase, step = Phase.WAITING_TO_START, StartStep.IN_TURN
+    elif vm.memory_bytes > world.cluster.free_bytes_on(vm.owner):
+        phase, step = Phase.WAITING_FOR_MEMORY, StartStep.WAITING
+    elif vm.state is VmState.SAVED:
+        phase, step = Phase.READING, StartStep.READING
+    elif vm.highly_available and not register.has_boot_slot(world, vm.owner):
+        phase, step = Phase.WAITING_TO_START, StartStep.QUEUED
+    held = vm.memory_bytes if step is StartStep.QUEUED else 0
+    task = register.open_task(world, TaskKind.START, vm, vm.owner, phase, reserved_bytes=held)
+    procedure = Start(**procedure_fields(world, task, vm, vm.owner), step=step)
+    begin_start(world, procedure, world.cluster.vms[vm_id])
+    return task
+
+
+def shut_down(world: World, vm_id: VmId) -> TaskId:
+    """Shut down the guest of a VM."""
+    vm = world.cluster.vms[vm_id]
+    task = register.open_task(world, TaskKind.SHUT_DOWN, vm, vm.owner, Phase.SHUTTING_DOWN)
+    procedure = ShutDown(**procedure_fields(world, task, vm, vm.owner))
+    begin_shut_down(world, procedure, world.cluster.vms[vm_id])
+    return task
+
+
+def save(world: World, vm_id: VmId) -> TaskId:
+    """Save the memory of a VM to its disk."""
+    vm = world.cluster.vms[vm_id]
+    task = register.open_task(world, TaskKind.SAVE, vm, vm.owner, Phase.SAVING)
+    procedure = Save(**procedure_fields(world, task, vm, vm.owner))
+    begin_save(world, procedure, world.cluster.vms[vm_id])
+    return task
+
+
+handles(StartVm)(lambda world, one: start(world, one.vm))
+handles(ShutDownVm)(lambda world, one: shut_down(world, one.vm))
+handles(SaveVm)(lambda world, one: save(world, one.vm))
+
+
+@handles(TurnOffVm)
+def _turn_off(world: World, request: TurnOffVm) -> None:
+    vm = world.cluster.vms[request.vm]
+    if vm.task is not None:
+        world.procedures[vm.task].turned_off(world)
+        return
+    register.stop_vm(world, vm, VmState.OFF)
+    world.tell("turned-off", f"{vm.name} was turned off", Level.WARNING, vm=vm.id, node=vm.owner)
+    world.freed[vm.owner] = None
+
+
+@handles(PauseVm)
+def _pause(world: World, request: PauseVm) -> None:
+    vm = world.cluster.vms[request.vm]
+    register.keep_vm(world, replace(vm, state=VmState.PAUSED))
+    world.tell("paused", f"{vm.name} was paused", vm=vm.id, node=vm.owner)
+
+
+@handles(ResumeVm)
+def _resume(world: World, request: ResumeVm) -> None:
+    vm = world.cluster.vms[request.vm]
+    register.keep_vm(world, replace(vm, state=VmState.RUNNING))
+    # It may have lost disks since.
+    world.suspects[vm.id] = None
+    world.tell("vm-resumed", f"{vm.name} was resumed", vm=vm.id, node=vm.owner)
+
+
+@handles(ResetVm)
+def _reset(world: World, request: ResetVm) -> None:
+    vm = world.cluster.vms[request.vm]
+    register.stop_vm(world, vm, VmState.OFF)
+    there = register.power_on(world, world.cluster.vms[vm.id], VmState.RUNNING)
+    lacks = -world.cluster.free_bytes_on(vm.owner)
+    if lacks > 0:
+        # Smart paging provides the memory from disk until other VMs have released some.
+        register.keep_vm(world, replace(there, assigned_bytes=there.assigned_bytes - lacks))
+    world.suspects[vm.id] = None
+    world.tell("reset", f"{vm.name} was reset", Level.WARNING, vm=vm.id, node=vm.owner)
+
+
+@handles(DeleteSavedState)
+def _delete_saved_state(world: World, request: DeleteSavedState) -> None:
+    vm = world.cluster.vms[request.vm]
+    register.stop_vm(world, vm, VmState.OFF)
+    world.tell("saved-state-deleted", f"The saved state of {vm.name} was deleted", vm=vm.id, node=vm.owner)
+
+
+class StartStep(enum.Enum):
+    """See the table above."""
+
+    IN_TURN = "in turn"
+    WAITING = "waiting"
+    QUEUED = "queued"
+    READING = "reading"
+    BOOTING = "booting"
+
+
+_NOT_BEGUN = (StartStep.IN_TURN, StartStep.WAITING, StartStep.QUEUED)
+
+
+class Start(Procedure, frozen=True, kw_only=True, tag="start"):
+    """The start of a VM, or the restoring of its saved state."""
+
+    step: StartStep
+    flow: int | None = None
+
+    def timer(self, world: World) -> None:
+        if self.step is StartStep.WAITING:
+            _give_up_waiting(world, self)
+        else:
+            _runs(world, self)
+
+    def flow_ended(self, world: World) -> None:
+        _runs(world, self)
+
+    @property
+    def waits_to_start(self) -> bool:
+        return self.step is StartStep.QUEUED
+
+    @property
+    def waits_in_turn(self) -> bool:
+        return self.step is StartStep.IN_TURN
+
+    def turn_to_start(self, world: World) -> None:
+        if self.step is StartStep.IN_TURN:
+            _in_turn(world, self)
+            return
+        register.release(world, self.task)
+        self.room_made(world)
+
+    def room_made(self, world: World) -> None:
+        """See Procedure.room_made. All other conditions are checked again."""
+        vm = world.cluster.vms[self.vm]
+        problems = blockers(start_problems(world.cluster, vm))
+        if problems:
+            _stop_waiting(world, self, f"Starting {vm.name} failed: {problems[0].message}")
+            return
+        restores = vm.state is VmState.SAVED
+        register.enter(world, self.task, Phase.READING if restores else Phase.STARTING)
+        step = StartStep.READING if restores else StartStep.BOOTING
+        _power_on(world, replace(self, step=step), world.cluster.vms[vm.id])
+
+    def node_lost(self, world: World, node: NodeId) -> None:
+        vm, record = world.cluster.vms[self.vm], world.cluster.nodes[node]
+        gone = f"{record.name} {record.fate}"
+        _close(world, self.flow)
+        if self.step in _NOT_BEGUN:
+            _stop_waiting(world, self, f"Starting {vm.name} failed because {gone}")
+            _again(world, self)
+            return
+        if self.step is StartStep.READING:
+            register.stop_vm(world, vm, VmState.SAVED)
+            what = f"Restoring {vm.name} failed because {gone}. The saved state is still available"
+        else:
+            register.lose_vm(world, self.vm)
+            what = f"Starting {vm.name} failed because {gone}"
+        register.end_task(world, self.task, TaskState.FAILED, what)
+        _again(world, self)
+
+    def turned_off(self, world: World) -> None:
+        name = world.cluster.vms[self.vm].name
+        if self.step in _NOT_BEGUN:
+            register.end_task(world, self.task, TaskState.CANCELLED, f"Starting {name} was canceled")
+            return
+        _close(world, self.flow)
+        register.stop_vm(world, world.cluster.vms[self.vm], VmState.OFF)
+        register.end_task(world, self.task, TaskState.CANCELLED, f"{name} was turned off while it was starting")
+
+    def storage_lost(self, world: World, cause: str) -> None:
+        if self.step in _NOT_BEGUN:
+            return
+        _close(world, self.flow)
+        vm = world.cluster.vms[self.vm]
+        reading = self.step is StartStep.READING
+        register.stop_vm(world, vm, VmState.SAVED if reading else VmState.OFF)
+        left = "The saved state is still available" if reading else "The virtual machine is off"
+        doing = "Restoring" if reading else "Starting"
+        register.end_task(world, self.task, TaskState.FAILED, f"{doing} {vm.name} failed because {cause}. {left}")
+        _again(world, self)
+
+    def storage_changed(self, world: World) -> None:
+        _reroute(world, self)
+
+
+def _again(world: World, procedure: Start) -> None:
+    """Let the cluster start the VM again, because a failure interrupted it."""
+    if world.cluster.vms[procedure.vm].state in (VmState.OFF, VmState.SAVED):
+        register.start_again(world, procedure.vm)
+
+
+def begin_start(world: World, procedure: Start, vm: VirtualMachine) -> None:
+    """Start a VM, or restore its saved state. It waits first if sets before its own haven't started, if memory is short
+    or if many others are starting."""
+    if procedure.step is StartStep.IN_TURN:
+        _tell(world, procedure, "start-in-turn", f"{vm.name} is waiting for virtual machines that start before it")
+        keep(world, procedure)
+        group_sets.look_soon(world)
+        return
+    if procedure.step is StartStep.QUEUED:
+        keep(world, procedure)
+        _tell(world, procedure, "start-queued", f"{vm.name} is waiting for other virtual machines to start")
+        return
+    if procedure.step is not StartStep.WAITING:
+        _power_on(world, procedure, vm)
+        return
+    keep_until(world, procedure, MAX_WAIT_SECONDS)
+    world.short[procedure.task] = None
+    node = world.cluster.nodes[vm.owner].name
+    text = f"{vm.name} is waiting for {format_bytes(vm.memory_bytes)} of memory from other virtual machines on {node}"
+    _tell(world, procedure, "start-waits", text)
+
+
+def _in_turn(world: World, procedure: Start) -> None:
+    """Start a VM once the earlier sets have started. It keeps waiting while its node is at its limit of starts."""
+    vm = world.cluster.vms[procedure.vm]
+    if vm.state is VmState.OFF and not register.has_boot_slot(world, vm.owner):
+        return
+    if vm.memory_bytes > world.cluster.free_bytes_on(vm.owner):
+        register.enter(world, procedure.task, Phase.WAITING_FOR_MEMORY)
+        begin_start(world, replace(procedure, step=StartStep.WAITING), vm)
+    else:
+        procedure.room_made(world)
+
+
+def _give_up_waiting(world: World, procedure: Start) -> None:
+    """Stop waiting for memory, because no VM releases any."""
+    vm = world.cluster.vms[procedure.vm]
+    free = max(0, world.cluster.free_bytes_on(vm.owner))
+    node = world.cluster.nodes[vm.owner].name
+    text = f"it needs {format_bytes(vm.memory_bytes)} of memory, and {node} has {format_bytes(free)} available"
+    _stop_waiting(world, procedure, f"Starting {vm.name} failed: {text}")
+
+
+def _stop_waiting(world: World, procedure: Procedure, text: str) -> None:
+    register.end_task(world, procedure.task, TaskState.FAILED, text)
+
+
+def _power_on(world: World, procedure: Start, vm: VirtualMachine) -> None:
+    if procedure.step is StartStep.BOOTING:
+        register.power_on(world, vm, VmState.STARTING)
+        _tell(world, procedure, "start-began", f"{vm.name} is starting")
+        keep_until(world, procedure, register.begin_boot(world, procedure.task, world.cluster.vms[vm.id]))
+        return
+    vm = register.power_on(world, vm, VmState.RESTORING)
+    _tell(world, procedure, "start-began", f"{vm.name} is being restored from its saved state")
+    _carry(world, procedure, vm)
+
+
+def _runs(world: World, procedure: Start) -> None:
+    _close(world, procedure.flow)
+    vm = replace(world.cluster.vms[procedure.vm], state=VmState.RUNNING)
+    register.keep_vm(world, vm)
+    node = world.cluster.nodes[vm.owner].name
+    register.end_task(world, procedure.task, TaskState.SUCCEEDED, f"{vm.name} is running on {node}")
+    failover.check_storage_site(world, vm.id)
+
+
+class ShutDown(Procedure, frozen=True, kw_only=True, tag="shut-down"):
+    """The shutdown of a guest."""
+
+    def timer(self, world: World) -> None:
+        vm = world.cluster.vms[self.vm]
+        register.stop_vm(world, vm, VmState.OFF)
+        register.end_task(world, self.task, TaskState.SUCCEEDED, f"{vm.name} has shut down")
+
+    def node_lost(self, world: World, node: NodeId) -> None:
+        _lost_with(world, self, node, f"Shutting down {world.cluster.vms[self.vm].name}")
+
+    def storage_lost(self, world: World, cause: str) -> None:
+        _stands_still(world, self, cause, f"Shutting down {world.cluster.vms[self.vm].name}")
+
+
+def begin_shut_down(world: World, procedure: ShutDown, vm: VirtualMachine) -> None:
+    """Begin to shut down a guest."""
+    register.keep_vm(world, replace(vm, state=VmState.STOPPING))
+    _tell(world, procedure, "shut-down-began", f"{vm.name} is shutting down")
+    keep_until(world, procedure, register.shutdown_seconds(world, vm))
+
+
+class SaveStep(enum.Enum):
+    """See the table above."""
+
+    WRITING = "writing"
+    FLUSHING = "flushing"
+
+
+class Save(Procedure, frozen=True, kw_only=True, tag="save"):
+    """The saving of a VM's memory to its disk."""
+
+    step: SaveStep = SaveStep.WRITING
+    flow: int | None = None
+
+    def timer(self, world: World) -> None:
+        if self.step is SaveStep.WRITING:
+            self._flush(world)
+            return
+        vm = world.cluster.vms[self.vm]
+        register.stop_vm(world, vm, VmState.SAVED)
+        register.end_task(world, self.task, TaskState.SUCCEEDED, f"{vm.name} was saved")
+
+    def flow_ended(self, world: World) -> None:
+        self._flush(world)
+
+    def _flush(self, world: World) -> None:
+        _close(world, self.flow)
+        flushing = replace(self, step=SaveStep.FLUSHING, flow=None)
+        keep_until(world, flushing, world.cluster.profile.timings.quick_flush_seconds)
+
+    def node_lost(self, world: World, node: NodeId) -> None:
+        _close(world, self.flow)
+        _lost_with(world, self, node, f"Saving {world.cluster.vms[self.vm].name}")
+
+    def storage_lost(self, world: World, cause: str) -> None:
+        _close(world, self.flow)
+        _stands_still(world, self, cause, f"Saving {world.cluster.vms[self.vm].name}")
+
+    def storage_changed(self, world: World) -> None:
+        _reroute(world, self)
+
+
+def begin_save(world: World, procedure: Save, vm: VirtualMachine) -> None:
+    """Stop a VM and begin to save its memory."""
+    register.keep_vm(world, replace(vm, state=VmState.SAVING))
+    _tell(world, procedure, "save-began", f"{vm.name} is being saved")
+    _carry(world, procedure, vm)
+
+
+def _carry(world: World, procedure: Start | Save, vm: VirtualMachine) -> None:
+    flow = transfers.open_state_flow(world, procedure.task, vm)
+    if flow is None:
+        keep_until(world, procedure, transfers.local_seconds(world.cluster, vm))
+    else:
+        keep(world, replace(procedure, flow=flow))
+
+
+def _close(world: World, flow: int | None) -> None:
+    if flow is not None:
+        world.flows.close(flow)
+
+
+def _reroute(world: World, procedure: Start | Save) -> None:
+    flow = transfers.reroute_state_flow(world, procedure, procedure.flow)
+    if flow != procedure.flow:
+        keep(world, replace(procedure, flow=flow))
+
+
+def _stands_still(world: World, procedure: Procedure, cause: str, doing: str) -> None:
+    """Pause the VM until it can access its disks."""
+    register.stop_critical(world, procedure.vm, cause)
+    register.end_task(world, procedure.task, TaskState.FAILED, f"{doing} failed because {cause}")
+
+
+def _lost_with(world: World, procedure: Procedure, node: NodeId, doing: str) -> None:
+    register.lose_vm(world, procedure.vm)
+    record = world.cluster.nodes[node]
+    text = f"{doing} failed because {record.name} {record.fate}, together with the virtual machine"
+    register.end_task(world, procedure.task, TaskState.FAILED, text)
+
+
+def _tell(world: World, procedure: Procedure, code: str, text: str) -> None:
+    world.tell(code, text, vm=procedure.vm, node=procedure.target, task=procedure.task)

@@ -1,0 +1,98 @@
+"""Changes a VM's memory and virtual processors, and the load and clients of its guest."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from hvgui.cluster.records.vm_settings import GuestMemory, Load, MemoryRegion, MemorySettings
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.values.units import format_bytes
+from hvgui.engine.state import register
+from hvgui.engine.state.agenda import handles
+from hvgui.requests.vms.memory_and_processors import (
+    SetClients,
+    SetLoad,
+    SetMemory,
+    SetProcessors,
+    resizes_while_running,
+)
+
+if TYPE_CHECKING:
+    from hvgui.engine.state.world import World
+
+
+@handles(SetMemory)
+def set_memory(world: World, request: SetMemory) -> None:
+    """Change the memory settings of a VM."""
+    vm = world.cluster.vms[request.vm]
+    if resizes_while_running(world.cluster, vm) and not request.settings.dynamic:
+        vm = replace(vm, assigned_bytes=request.settings.startup_bytes)
+        world.freed[vm.owner] = None
+    changed = resized(vm, request.settings)
+    register.keep_vm(world, changed)
+    # It may now be able to release more memory for a waiting VM.
+    world.unplaced = bool(world.lost)
+    if changed.load != vm.load:
+        world.guests.forget_curves()
+    settings = request.settings
+    what = f"{format_bytes(settings.startup_bytes)} startup memory"
+    if settings.dynamic:
+        what += f", {format_bytes(settings.least_bytes)} to {format_bytes(settings.most_bytes)}"
+        what += f", buffer {settings.buffer_percent} %, weight {settings.weight:,}"
+    world.tell("memory-changed", f"The memory settings of {vm.name} were changed: {what}", vm=vm.id, node=vm.owner)
+
+
+def resized(vm: VirtualMachine, settings: MemorySettings) -> VirtualMachine:
+    """Return a VM with other memory settings. Its guest needs as many bytes as before, and regions that don't fit
+    anymore are cut off."""
+    before = vm.memory.settings.startup_bytes
+    left, regions = max(settings.startup_bytes, vm.assigned_bytes), []
+    for region in vm.memory.regions:
+        size = min(region.size_bytes, left)
+        left -= size
+        if size:
+            regions.append(region if size == region.size_bytes else _cut(region, size))
+    load = with_demand(vm.load, before / settings.startup_bytes)
+    return replace(vm, memory=GuestMemory(settings, tuple(regions), vm.memory.cold_zero_share), load=load)
+
+
+def _cut(region: MemoryRegion, size_bytes: int) -> MemoryRegion:
+    return replace(region, size_bytes=size_bytes)
+
+
+def with_demand(load: Load, ratio: float) -> Load:
+    """Return a load with its memory demand multiplied."""
+    return load if ratio == 1.0 else replace(load, memory=load.memory.times(ratio))
+
+
+@handles(SetProcessors)
+def set_processors(world: World, request: SetProcessors) -> None:
+    """Change the processor settings of a VM."""
+    vm = world.cluster.vms[request.vm]
+    asked = request.scheduling
+    vm = replace(vm, processor_compatibility=request.compatibility, minimum_features=request.minimum_features)
+    register.keep_vm(world, replace(vm, vcpus=request.vcpus, scheduling=asked))
+    text = (
+        f"The processor settings of {vm.name} were changed: {request.vcpus} virtual processors, weight "
+        f"{asked.weight}, reserve {asked.reserve_percent} %, limit {asked.limit_percent} %"
+    )
+    world.tell("processors-changed", text, vm=vm.id, node=vm.owner)
+
+
+@handles(SetLoad)
+def _set_load(world: World, request: SetLoad) -> None:
+    vm = world.cluster.vms[request.vm]
+    vm = replace(vm, load=request.load.in_place_of(vm.load))
+    register.keep_vm(world, vm)
+    world.guests.forget_curves()
+    world.layout = None
+    world.tell("load-changed", f"The load of {vm.name} was changed", vm=vm.id, node=vm.owner)
+
+
+@handles(SetClients)
+def _set_clients(world: World, request: SetClients) -> None:
+    vm = replace(world.cluster.vms[request.vm], clients=request.clients)
+    register.keep_vm(world, vm)
+    world.tell("clients-changed", f"The clients of {vm.name} were changed", vm=vm.id, node=vm.owner)

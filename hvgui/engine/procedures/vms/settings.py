@@ -1,0 +1,150 @@
+"""Changes a VM's name, notes, tags, DVD drive, start order, automatic actions, services and version."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.vm_settings import AutomaticActions, DvdImage, Guest
+from hvgui.cluster.records.vms import computer_name_of
+from hvgui.engine.state import register
+from hvgui.engine.state.agenda import handles
+from hvgui.requests.vms.settings import (
+    ChangeTags,
+    InstallIntegrationServices,
+    RenameVm,
+    SetAutomaticActions,
+    SetCheckpointType,
+    SetDomainController,
+    SetDvdDrive,
+    SetIntegrationServices,
+    SetNotes,
+    SetStartOrder,
+    UpdateVmVersion,
+    home_of,
+)
+
+if TYPE_CHECKING:
+    from hvgui.engine.state.world import World
+
+
+@handles(RenameVm)
+def rename(world: World, request: RenameVm) -> None:
+    """Rename a VM. The guest keeps its computer name."""
+    vm = world.cluster.vms[request.vm]
+    computer = computer_name_of(vm)
+
+    def named(guest: Guest) -> Guest:
+        return replace(guest, computer_name=guest.computer_name or computer)
+
+    snapshots = tuple(
+        one if one.held is None else replace(one, held=replace(one.held, guest=named(one.held.guest)))
+        for one in vm.snapshots
+    )
+    role = "" if request.role_after(vm) == request.name else request.role_after(vm)
+    register.keep_vm(world, replace(vm, name=request.name, role=role, guest=named(vm.guest), snapshots=snapshots))
+    world.tell("vm-renamed", f"{vm.name} was renamed to {request.name}", vm=vm.id, node=vm.owner)
+
+
+@handles(ChangeTags)
+def _change_tags(world: World, request: ChangeTags) -> None:
+    vm = world.cluster.vms[request.vm]
+    tags = request.tags_after(vm.tags)
+    register.keep_vm(world, replace(vm, tags=tags))
+    world.tell(
+        "tags-changed", f"The tags of {vm.name} are now {', '.join(tags) if tags else 'empty'}", vm=vm.id, node=vm.owner
+    )
+
+
+@handles(InstallIntegrationServices)
+def install_integration_services(world: World, request: InstallIntegrationServices) -> None:
+    """Install integration services, which become active when the guest restarts."""
+    vm = world.cluster.vms[request.vm]
+    register.keep_vm(world, replace(vm, guest=replace(vm.guest, components_at_restart=True)))
+    text = f"Integration services were installed in {vm.name}. They are used after the next restart"
+    world.tell("integration-services-installed", text, vm=vm.id, node=vm.owner)
+
+
+@handles(SetNotes)
+def set_notes(world: World, request: SetNotes) -> None:
+    """Change the notes."""
+    vm = world.cluster.vms[request.vm]
+    register.keep_vm(world, replace(vm, notes=request.notes))
+    world.tell("notes-changed", f"The notes of {vm.name} were changed", vm=vm.id, node=vm.owner)
+
+
+@handles(SetDvdDrive)
+def set_dvd_drive(world: World, request: SetDvdDrive) -> None:
+    """Insert or eject a disc image."""
+    vm, path = world.cluster.vms[request.vm], request.path
+    image = DvdImage(path, home_of(world.cluster, vm, path)) if path else None
+    register.keep_vm(world, replace(vm, dvd=image))
+    # A VM that found no node for its disc may find one now.
+    world.unplaced = bool(world.lost)
+    if image is None:
+        world.tell("dvd-ejected", f"The disc in the DVD drive of {vm.name} was ejected", vm=vm.id, node=vm.owner)
+    else:
+        world.tell(
+            "dvd-inserted",
+            f"The image {image.file_name} was inserted in the DVD drive of {vm.name}",
+            vm=vm.id,
+            node=vm.owner,
+        )
+
+
+@handles(SetStartOrder)
+def set_start_order(world: World, request: SetStartOrder) -> None:
+    """Change the start order. It applies from the next start on."""
+    vm = world.cluster.vms[request.vm]
+    register.keep_vm(world, replace(vm, start_order=request.order))
+    text = f"The start order of {vm.name} was changed. The first device is its {label(request.order[0])}"
+    world.tell("start-order-set", text, vm=vm.id, node=vm.owner)
+
+
+@handles(SetIntegrationServices)
+def set_integration_services(world: World, request: SetIntegrationServices) -> None:
+    """Turn integration services on and off."""
+    vm = world.cluster.vms[request.vm]
+    register.keep_vm(world, replace(vm, services_off=request.off))
+    names = ", ".join(one.value for one in request.off) or "none"
+    text = f"The integration services of {vm.name} were changed. Turned off: {names}"
+    world.tell("integration-services-set", text, vm=vm.id, node=vm.owner)
+
+
+@handles(SetAutomaticActions)
+def set_automatic_actions(world: World, request: SetAutomaticActions) -> None:
+    """Change what happens when the node starts or shuts down."""
+    vm = world.cluster.vms[request.vm]
+    actions = AutomaticActions(request.start, request.delay_seconds, request.stop)
+    register.keep_vm(world, replace(vm, automatic=actions))
+    text = (
+        f"The automatic actions of {vm.name} were changed. Start: {label(request.start)}. Stop: {label(request.stop)}"
+    )
+    world.tell("automatic-actions-set", text, vm=vm.id, node=vm.owner)
+
+
+@handles(UpdateVmVersion)
+def _update_version(world: World, request: UpdateVmVersion) -> None:
+    vm = world.cluster.vms[request.vm]
+    register.keep_vm(world, replace(vm, version=0.0))
+    text = f"{vm.name} has configuration version {world.cluster.profile.vm_version:.1f}"
+    world.tell("vm-version-updated", text, vm=vm.id, node=vm.owner)
+
+
+@handles(SetCheckpointType)
+def _set_checkpoint_type(world: World, request: SetCheckpointType) -> None:
+    vm = world.cluster.vms[request.vm]
+    register.keep_vm(world, replace(vm, checkpoints=request.checkpoints))
+    text = f"The checkpoint type of {vm.name} was changed to {label(request.checkpoints)}"
+    world.tell("checkpoint-type-set", text, vm=vm.id, node=vm.owner)
+
+
+@handles(SetDomainController)
+def _set_domain_controller(world: World, request: SetDomainController) -> None:
+    vm = world.cluster.vms[request.vm]
+    guest = replace(vm.guest, is_domain_controller=request.is_domain_controller)
+    register.keep_vm(world, replace(vm, guest=guest))
+    text = "is a domain controller" if request.is_domain_controller else "isn't a domain controller"
+    world.tell("domain-controller-set", f"The guest of {vm.name} {text}", vm=vm.id, node=vm.owner)

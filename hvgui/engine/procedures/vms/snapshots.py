@@ -1,0 +1,613 @@
+"""Takes, applies, renames and deletes snapshots (checkpoints), and merges the files of deleted ones.
+
+==============  =============================================  ======================================================
+Procedure       Step                                           Cancel; node down; VM's disks lost (turned off: not
+                                                               while it is busy)
+==============  =============================================  ======================================================
+Take            WRITING the memory of a VM that runs, while    canceled, it runs on; fails, VM lost; fails, VM
+                it runs on                                     is paused. Nothing is frozen
+(at once)       the disks are frozen, the VM gets new ones     -
+Take and apply  WRITING, as above                              as above; nothing is frozen and nothing applied
+(at once)       frozen, and the other snapshot applied         -
+==============  =============================================  ======================================================
+
+Applying a snapshot takes no time: the VM stops, its newest files are deleted, and it gets new ones based on the
+snapshot's. If the space for the memory is gone by the time it has been written, no snapshot is taken.
+
+=========  =============================================  =====================================================
+Procedure  Step                                           Cancel; node down; VM's disks lost; turned off or
+                                                          anything else asked of the VM
+=========  =============================================  =====================================================
+Merge      MERGING one file into the one below it         put off until asked for or until the VM has been
+                                                          stopped again; ends, continues once the VM is off again;
+                                                          ends, continues later; gives way, and continues once the
+                                                          VM is free again. Both files are as they were
+=========  =============================================  =====================================================
+
+Merging starts automatically when the VM is off or, from 2012 on, also while it runs. The parent file grows while the
+child still exists. If there isn't enough space for that, the merge waits and reports it once.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.snapshots import (
+    HeldSettings,
+    Snapshot,
+    TakenOf,
+    by_id,
+    children,
+    descendants,
+    taken_up_again,
+)
+from hvgui.cluster.records.storage import DetachedDisk, DiskKind, VirtualDisk
+from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
+from hvgui.cluster.records.vm_settings import NetworkAdapter
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.releases.profiles import in_terms_of
+from hvgui.cluster.rules.storage_access import Access, disk_access
+from hvgui.cluster.values.ids import NodeId, TaskId, VmId
+from hvgui.cluster.values.units import format_bytes
+from hvgui.engine.procedures.storage import disks
+from hvgui.engine.procedures.vms.memory_and_processors import with_demand
+from hvgui.engine.state import register
+from hvgui.engine.state.agenda import handles
+from hvgui.engine.state.procedure import Procedure, keep, keep_until, procedure_fields
+from hvgui.engine.storage import growth as storage_growth
+from hvgui.engine.storage import transfers
+from hvgui.requests.checks.storage_checks import vms_above
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.core.request import FreeVmRequest, Request
+from hvgui.requests.vms.settings import takes_disks_alone
+from hvgui.requests.vms.snapshots import (
+    ApplySnapshot,
+    DeleteSnapshot,
+    MergeSnapshots,
+    Merging,
+    RenameSnapshot,
+    RevertVm,
+    TakeSnapshot,
+    added_since,
+    default_name,
+    merging_of,
+    next_merging,
+    room_problem,
+    room_problems,
+    state_problem,
+)
+
+if TYPE_CHECKING:
+    from hvgui.engine.state.world import World
+
+_ENDINGS = {"vhdx": "avhdx", "avhdx": "avhdx"}
+
+
+class TakeSnapshotProcedure(Procedure, frozen=True, kw_only=True, tag="take-snapshot"):
+    """The saving of a VM's memory for a snapshot."""
+
+    name: str
+    memory_bytes: int
+    flow: int | None = None
+    then_apply: int = 0
+    """The snapshot that is applied afterwards; 0: none."""
+    size_bytes: int = 0
+    """The bytes to write. 0 in labs of older versions."""
+
+    def timer(self, world: World) -> None:
+        _taken(world, self)
+
+    def flow_ended(self, world: World) -> None:
+        _taken(world, self)
+
+    def cancel(self, world: World) -> None:
+        _end(world, self, TaskState.CANCELLED, "was canceled. No files were created")
+
+    def node_lost(self, world: World, node: NodeId) -> None:
+        register.lose_vm(world, self.vm)
+        record = world.cluster.nodes[node]
+        _end(
+            world,
+            self,
+            TaskState.FAILED,
+            f"failed because {record.name} {record.fate}, together with the virtual machine",
+        )
+
+    def storage_lost(self, world: World, cause: str) -> None:
+        _end(world, self, TaskState.FAILED, f"failed because {cause}")
+
+    def storage_changed(self, world: World) -> None:
+        flow = transfers.reroute_state_flow(world, self, self.flow)
+        if flow != self.flow:
+            keep(world, replace(self, flow=flow))
+
+
+def _end(world: World, procedure: TakeSnapshotProcedure, state: TaskState, how: str) -> None:
+    """End without a snapshot. The VM continues as before."""
+    if procedure.flow is not None:
+        world.flows.close(procedure.flow)
+    text = f"Taking a {in_terms_of(world.cluster.profile, 'snapshot')} of {world.cluster.vms[procedure.vm].name} {how}"
+    register.end_task(world, procedure.task, state, text)
+
+
+def take(world: World, vm_id: VmId, name: str, then_apply: int = 0) -> TaskId | None:
+    """Take a snapshot, at once or after the memory has been saved. Then apply another one, if requested."""
+    vm = world.cluster.vms[vm_id]
+    called = name.strip() or default_name(vm.name, world.now_ns)
+    if vm.state in (VmState.OFF, VmState.SAVED) or takes_disks_alone(world.cluster, vm):
+        _freeze(world, vm, called, vm.saved_bytes)
+        world.tell(
+            "snapshot-taken",
+            f"The {in_terms_of(world.cluster.profile, 'snapshot')} '{called}' of {vm.name} was taken",
+            vm=vm.id,
+            node=vm.owner,
+        )
+        if then_apply:
+            apply(world, vm_id, then_apply)
+        return None
+    kind = TaskKind.APPLY_SNAPSHOT if then_apply else TaskKind.SNAPSHOT
+    task = register.open_task(world, kind, vm, vm.owner, Phase.SAVING)
+    procedure = TakeSnapshotProcedure(
+        **procedure_fields(world, task, vm, vm.owner),
+        name=called,
+        memory_bytes=vm.assigned_bytes,
+        then_apply=then_apply,
+        size_bytes=transfers.saved_state_plan(world.cluster, vm).state_bytes,
+    )
+    world.tell(
+        "snapshot-began",
+        f"A {in_terms_of(world.cluster.profile, 'snapshot')} of {vm.name} is being taken",
+        vm=vm.id,
+        node=vm.owner,
+        task=task,
+    )
+    flow = transfers.open_state_flow(world, task, vm)
+    if flow is None:
+        keep_until(world, procedure, transfers.local_seconds(world.cluster, vm))
+    else:
+        keep(world, replace(procedure, flow=flow))
+    return task
+
+
+def _taken(world: World, procedure: TakeSnapshotProcedure) -> None:
+    """Finish a snapshot after the memory has been saved."""
+    vm = world.cluster.vms[procedure.vm]
+    # Regardless of the VM's current state: one that is paused for lack of space would seem to need none.
+    no_room = blockers(tuple(room_problems(world.cluster, vm, procedure.memory_bytes)))
+    if no_room:
+        _end(world, procedure, TaskState.FAILED, f"failed: {no_room[0].message}")
+        return
+    if procedure.flow is not None:
+        world.flows.close(procedure.flow)
+    _freeze(world, vm, procedure.name, procedure.memory_bytes)
+    text = f"The {in_terms_of(world.cluster.profile, 'snapshot')} '{procedure.name}' of {vm.name} was taken"
+    if procedure.then_apply:
+        world.tell("snapshot-taken", text, vm=vm.id, node=vm.owner, task=procedure.task)
+        text = apply(world, vm.id, procedure.then_apply)
+    register.end_task(world, procedure.task, TaskState.SUCCEEDED, text)
+
+
+def _freeze(world: World, vm: VirtualMachine, name: str, memory_bytes: int) -> None:
+    number = vm.last_snapshot + 1
+    if any(not disk.path for disk in vm.disks):
+        vm = replace(vm, disks=tuple(disks.with_path(world, vm, disk) for disk in vm.disks))
+    one = Snapshot(
+        id=number,
+        name=name,
+        taken_ns=world.now_ns,
+        disks=vm.disks,
+        vcpus=vm.vcpus,
+        memory=vm.memory,
+        parent=vm.current_snapshot,
+        memory_bytes=memory_bytes,
+        seen_features=vm.seen_features,
+        processor_compatibility=vm.processor_compatibility,
+        held=_held(vm),
+        taken_of=_taken_of(vm, memory_bytes),
+    )
+    now = tuple(disks_above_snapshot(disk, number) for disk in vm.disks)
+    frozen = replace(vm, snapshots=(*vm.snapshots, one), current_snapshot=number, last_snapshot=number, disks=now)
+    register.keep_vm(world, frozen)
+    for disk in one.disks[:1]:
+        occupy_files(world, disk, memory_bytes)
+    world.layout = None
+
+
+def _taken_of(vm: VirtualMachine, memory_bytes: int) -> TakenOf:
+    """Return the VM's state for the snapshot. Without memory, it counts as off."""
+    if not memory_bytes:
+        return TakenOf.OFF
+    return TakenOf.RUNNING if vm.state.holds_memory else TakenOf.SAVED
+
+
+def _held(vm: VirtualMachine) -> HeldSettings:
+    return HeldSettings(
+        adapters=vm.adapters,
+        guest=vm.guest,
+        scheduling=vm.scheduling,
+        notes=vm.notes,
+        scsi_controllers=vm.scsi_controller_count,
+        booted_vendor=vm.booted_vendor,
+    )
+
+
+# Applying snapshots
+
+
+def apply(world: World, vm_id: VmId, snapshot_id: int) -> str:
+    """Return a VM to a snapshot, and return the result as a sentence."""
+    vm = world.cluster.vms[vm_id]
+    one = by_id(vm.snapshots)[snapshot_id]
+    if vm.state.holds_memory:
+        register.stop_vm(world, vm, VmState.OFF)
+        world.freed[vm.owner] = None
+    for disk in added_since(vm):
+        disks.detach(world, vm_id, disk.slot, delete_file=False)
+    vm = world.cluster.vms[vm_id]
+    for disk in vm.disks:
+        occupy_files(world, disk, -disk.file_bytes)
+    number = vm.last_snapshot + 1
+    # The demand is a share of the startup memory, so rescale it to stay the same in bytes.
+    load = with_demand(vm.load, vm.memory.settings.startup_bytes / one.memory.settings.startup_bytes)
+    if load != vm.load:
+        world.guests.forget_curves()
+    back = replace(
+        vm,
+        state=VmState.SAVED if one.memory_bytes else VmState.OFF,
+        saved_bytes=one.memory_bytes,
+        assigned_bytes=0,
+        vcpus=one.vcpus,
+        memory=one.memory,
+        load=load,
+        seen_features=one.seen_features if one.memory_bytes else (),
+        processor_compatibility=one.processor_compatibility,
+        disks=tuple(disks_above_snapshot(disk, number) for disk in one.disks),
+        current_snapshot=one.id,
+        last_snapshot=number,
+    )
+    # If it was based on a deleted snapshot, nothing depends on that snapshot anymore.
+    register.keep_vm(world, _with_settings(world.cluster, _without_leaves(world, back), one.held))
+    world.layout = None
+    world.suspects[vm_id] = None
+    text = f"{vm.name} was returned to '{one.name}' and is {label(back.state)}. Start it to continue"
+    world.tell("snapshot-applied", text, vm=vm.id, node=vm.owner)
+    return text
+
+
+def _with_settings(cluster: Cluster, vm: VirtualMachine, held: HeldSettings | None) -> VirtualMachine:
+    """Return the VM with the settings in the snapshot. Older snapshots contain none."""
+    if held is None:
+        return vm
+    # A copy's snapshots from before the copy don't record its original.
+    guest = replace(held.guest, identity=held.guest.identity or vm.guest.identity)
+    return replace(
+        vm,
+        adapters=_adapters(cluster, vm, held.adapters),
+        guest=guest,
+        scheduling=held.scheduling,
+        notes=held.notes,
+        scsi_controllers=held.scsi_controllers,
+        booted_vendor=held.booted_vendor,
+    )
+
+
+def _adapters(cluster: Cluster, vm: VirtualMachine, held: tuple[NetworkAdapter, ...]) -> tuple[NetworkAdapter, ...]:
+    """Return the network adapters in the snapshot with their present MAC addresses. Those whose network doesn't exist
+    anymore are disconnected."""
+    macs = [adapter.mac for adapter in vm.adapters]
+    others = {adapter.mac for other in cluster.vms.values() if other.id != vm.id for adapter in other.adapters}
+    found = []
+    for number, adapter in enumerate(held):
+        mac = macs[number] if number < len(macs) else adapter.mac
+        if number >= len(macs) and (mac in others or mac in macs):
+            mac = ""
+        network = adapter.network if adapter.network in cluster.networks else None
+        found.append(replace(adapter, mac=mac, network=network))
+    return tuple(found)
+
+
+def revert(world: World, vm_id: VmId) -> None:
+    """Return to the snapshot that the current state is based on."""
+    apply(world, vm_id, world.cluster.vms[vm_id].current_snapshot)
+
+
+def rename(world: World, vm_id: VmId, snapshot_id: int, name: str) -> None:
+    """Rename a snapshot."""
+    vm = world.cluster.vms[vm_id]
+    before = by_id(vm.snapshots)[snapshot_id].name
+    changed = tuple(replace(one, name=name.strip()) if one.id == snapshot_id else one for one in vm.snapshots)
+    register.keep_vm(world, replace(vm, snapshots=changed))
+    text = (
+        f"The {in_terms_of(world.cluster.profile, 'snapshot')} '{before}' of {vm.name} was renamed to '{name.strip()}'"
+    )
+    world.tell("snapshot-renamed", text, vm=vm.id, node=vm.owner)
+
+
+# Deleting
+
+
+def delete(world: World, vm_id: VmId, snapshot_id: int, *, subtree: bool) -> None:
+    """Delete a snapshot. Files that no other one depends on are deleted, others are merged later."""
+    vm = world.cluster.vms[vm_id]
+    gone = {snapshot_id, *(one.id for one in descendants(vm.snapshots, snapshot_id) if subtree)}
+    name = by_id(vm.snapshots)[snapshot_id].name
+    for one in vm.snapshots:
+        if one.id in gone and one.memory_bytes:
+            for disk in one.disks[:1]:
+                occupy_files(world, disk, -one.memory_bytes)
+    marked = tuple(replace(one, is_deleted=True, memory_bytes=0) if one.id in gone else one for one in vm.snapshots)
+    left = _without_leaves(world, replace(vm, snapshots=marked))
+    register.keep_vm(world, left)
+    world.suspects[vm_id] = None
+    more = f" and {len(gone) - 1} below it" if len(gone) > 1 else ""
+    waits = ". Its files will be merged" if any(one.is_deleted for one in left.snapshots) else ""
+    world.tell(
+        "snapshot-deleted",
+        f"The {in_terms_of(world.cluster.profile, 'snapshot')} '{name}' of {vm.name}{more} was deleted{waits}",
+        vm=vm.id,
+    )
+
+
+def _without_leaves(world: World, vm: VirtualMachine) -> VirtualMachine:
+    """Return the VM without deleted snapshots that no other one depends on."""
+    tree, known = vm.snapshots, by_id(vm.snapshots)
+    while True:
+        gone = (one for one in tree if one.is_deleted and one.id != vm.current_snapshot and not children(tree, one.id))
+        leaf = next(gone, None)
+        if leaf is None:
+            return vm if tree is vm.snapshots else replace(vm, snapshots=tree)
+        below = {disk.path for disk in known[leaf.parent].disks} if leaf.parent else set[str]()
+        for disk in leaf.disks:
+            delete_files(world, vm, disk, below)
+        tree = tuple(one for one in tree if one.id != leaf.id)
+
+
+handles(TakeSnapshot)(lambda world, one: take(world, one.vm, one.name))
+handles(RevertVm)(lambda world, one: revert(world, one.vm))
+handles(RenameSnapshot)(lambda world, one: rename(world, one.vm, one.snapshot, one.name))
+handles(DeleteSnapshot)(lambda world, one: delete(world, one.vm, one.snapshot, subtree=one.subtree))
+
+
+@handles(ApplySnapshot)
+def _apply(world: World, request: ApplySnapshot) -> TaskId | None:
+    if request.takes_first:
+        return take(world, request.vm, "", request.snapshot)
+    apply(world, request.vm, request.snapshot)
+    return None
+
+
+class MergeProcedure(Procedure, frozen=True, kw_only=True, tag="merge-snapshots"):
+    """The merging of one file into its parent."""
+
+    snapshot: int
+    flow: int | None = None
+    size_bytes: int = 0
+    """What is written; 0 in labs of older versions."""
+
+    def timer(self, world: World) -> None:
+        _merged(world, self)
+
+    def flow_ended(self, world: World) -> None:
+        _merged(world, self)
+
+    def cancel(self, world: World) -> None:
+        _mark(world, self.vm, self.snapshot, is_put_off=True)
+        _end_merge(world, self, TaskState.CANCELLED, "was canceled. The files weren't changed")
+
+    def node_lost(self, world: World, node: NodeId) -> None:
+        if world.cluster.vms[self.vm].state.holds_memory:
+            register.lose_vm(world, self.vm)
+        record = world.cluster.nodes[node]
+        _end_merge(world, self, TaskState.FAILED, f"was interrupted because {record.name} {record.fate}")
+
+    def storage_lost(self, world: World, cause: str) -> None:
+        _end_merge(world, self, TaskState.FAILED, f"was interrupted because {cause}")
+
+    def storage_changed(self, world: World) -> None:
+        flow = transfers.reroute_state_flow(world, self, self.flow)
+        if flow != self.flow:
+            keep(world, replace(self, flow=flow))
+
+
+def interrupt_merge(world: World, request: Request) -> None:
+    """Cancel merging because of another request on the VM, unless that doesn't concern the files."""
+    vm = world.cluster.vms.get(getattr(request, "vm", VmId(-1)))
+    if vm is None or not vm.snapshots:
+        return
+    # The request may affect when the next merge begins.
+    world.suspects[vm.id] = None
+    procedure = world.procedures.get(vm.task) if vm.task is not None else None
+    if isinstance(procedure, MergeProcedure) and not (isinstance(request, FreeVmRequest) and request.leaves_files):
+        how = "was interrupted by another operation. It continues automatically"
+        _end_merge(world, procedure, TaskState.CANCELLED, how)
+
+
+def _end_merge(world: World, procedure: MergeProcedure, state: TaskState, how: str) -> None:
+    """End a merge without changing the files."""
+    if procedure.flow is not None:
+        world.flows.close(procedure.flow)
+    text = (
+        f"Merging the {in_terms_of(world.cluster.profile, 'snapshots')} of {world.cluster.vms[procedure.vm].name} {how}"
+    )
+    register.end_task(world, procedure.task, state, text)
+
+
+def _mark(world: World, vm_id: VmId, snapshot: int, **marks: bool) -> None:
+    vm = world.cluster.vms[vm_id]
+    tree = tuple(replace(one, **marks) if one.id == snapshot else one for one in vm.snapshots)
+    register.keep_vm(world, replace(vm, snapshots=tree))
+
+
+# Starting a merge
+
+
+def vms_to_merge(world: World) -> tuple[VmId, ...]:
+    """Return the VMs with snapshots for which something has changed at this moment."""
+    found = dict.fromkeys(world.suspects)
+    for lun in world.storage_changed:
+        found.update(dict.fromkeys(vms_above(world.cluster, lun)))
+    for node in world.freed:
+        found.update(dict.fromkeys(world.cluster.vms_on(node)))
+    vms = world.cluster.vms
+    return tuple(vm for vm in sorted(found) if vm in vms and vms[vm].snapshots)
+
+
+def start_merges(world: World, vms: tuple[VmId, ...]) -> None:
+    """Begin to merge where that has become possible, or report that space is missing."""
+    for vm_id in vms:
+        vm = world.cluster.vms.get(vm_id)
+        if vm is None or vm.task is not None or any(one.is_put_off for one in vm.snapshots):
+            continue
+        merging = next_merging(vm)
+        if merging is None or state_problem(world.cluster, vm) is not None or _waits(world, vm, merging):
+            continue
+        short = room_problem(world.cluster, vm, merging)
+        if short is None:
+            _begin(world, vm, merging)
+        elif not merging.lower.is_short:
+            _mark(world, vm_id, merging.lower.id, is_short=True)
+            text = f"{short.message} The files are merged as soon as there is enough space."
+            world.tell("merge-waits", text, Level.WARNING, vm=vm_id, node=vm.owner)
+
+
+def _waits(world: World, vm: VirtualMachine, merging: Merging) -> bool:
+    """Return whether the storage of a file is just moving to another node."""
+    disks = (*merging.lower.disks, *(upper for upper, _ in merging.pairs))
+    return any(disk_access(world.cluster, vm.owner, disk) is Access.WAITING for disk in disks)
+
+
+@handles(MergeSnapshots)
+def merge_now(world: World, request: MergeSnapshots) -> TaskId | None:
+    """Begin to merge on request, also after it was canceled."""
+    vm = world.cluster.vms[request.vm]
+    vm = replace(vm, snapshots=taken_up_again(vm.snapshots))
+    register.keep_vm(world, vm)
+    merging = next_merging(vm)
+    return _begin(world, vm, merging) if merging is not None else None
+
+
+def _begin(world: World, vm: VirtualMachine, merging: Merging) -> TaskId:
+    if merging.lower.is_short:
+        _mark(world, vm.id, merging.lower.id, is_short=False)
+        vm = world.cluster.vms[vm.id]
+    size = merging.moved_bytes
+    task = register.open_task(world, TaskKind.MERGE, vm, vm.owner, Phase.MERGING)
+    procedure = MergeProcedure(
+        **procedure_fields(world, task, vm, vm.owner), snapshot=merging.lower.id, size_bytes=size
+    )
+    text = (
+        f"The files of {vm.name}'s {in_terms_of(world.cluster.profile, 'snapshots')} are being merged, "
+        f"{format_bytes(size)}"
+    )
+    world.tell("merge-began", text, vm=vm.id, node=vm.owner, task=task)
+    flow = transfers.open_state_flow(world, task, vm, float(max(1, size)))
+    if flow is None:
+        keep_until(world, procedure, size / transfers.LOCAL_DISK_BYTES_PER_SECOND)
+    else:
+        keep(world, replace(procedure, flow=flow))
+    return task
+
+
+# The result of a merge
+
+
+def _merged(world: World, procedure: MergeProcedure) -> None:
+    """Replace the two files by the merged one, if there still is enough space."""
+    vm = world.cluster.vms[procedure.vm]
+    lower = by_id(vm.snapshots)[procedure.snapshot]
+    merging = merging_of(vm, lower)
+    short = room_problem(world.cluster, vm, merging)
+    if short is not None:
+        _mark(world, vm.id, lower.id, is_short=True)
+        _end_merge(
+            world,
+            procedure,
+            TaskState.FAILED,
+            f"was interrupted. {short.message} It continues as soon as there is enough space.",
+        )
+        return
+    if procedure.flow is not None:
+        world.flows.close(procedure.flow)
+    _account(world, vm, merging)
+    register.keep_vm(world, _as_one(vm, merging))
+    world.layout = None
+    text = f"The files of '{lower.name}' of {vm.name} were merged"
+    register.end_task(world, procedure.task, TaskState.SUCCEEDED, text)
+
+
+def _account(world: World, vm: VirtualMachine, merging: Merging) -> None:
+    """Count the space that the files use after the merge."""
+    lower = {disk.path: disk for disk in merging.lower.disks}
+    for upper, one in merging.pairs:
+        if one.path != upper.path:
+            occupy_files(world, upper, one.file_bytes - lower[one.path].file_bytes - upper.file_bytes)
+    parent = by_id(vm.snapshots).get(merging.lower.parent)
+    below = {disk.path for disk in parent.disks} if parent is not None else set[str]()
+    needed = {upper.parent for upper, _ in merging.pairs}
+    for disk in merging.lower.disks:
+        if disk.path not in needed:
+            delete_files(world, vm, disk, below)
+
+
+def _as_one(vm: VirtualMachine, merging: Merging) -> VirtualMachine:
+    """Return the VM with the merged file instead of both."""
+    lower = merging.lower
+    above = children(vm.snapshots, lower.id)
+    disks = tuple(one for _, one in merging.pairs)
+    tree = tuple(one for one in vm.snapshots if one.id != lower.id)
+    if not above:
+        return replace(vm, snapshots=tree, disks=disks, current_snapshot=lower.parent)
+    moved = {upper.path: one.path for upper, one in merging.pairs}
+    changed = replace(above[0], parent=lower.parent, disks=disks)
+    tree = tuple(_on_moved(changed if one.id == changed.id else one, moved) for one in tree)
+    return replace(vm, snapshots=tree, disks=tuple(_moved(disk, moved) for disk in vm.disks))
+
+
+def _moved(disk: VirtualDisk, moved: dict[str, str]) -> VirtualDisk:
+    return replace(disk, parent=moved[disk.parent]) if disk.parent in moved else disk
+
+
+def _on_moved(one: Snapshot, moved: dict[str, str]) -> Snapshot:
+    disks = tuple(_moved(disk, moved) for disk in one.disks)
+    return replace(one, disks=disks) if disks != one.disks else one
+
+
+def disks_above_snapshot(disk: VirtualDisk, number: int) -> VirtualDisk:
+    """Return a new, empty differencing disk based on a disk of a snapshot. `number` becomes a part of its name."""
+    ending = _ENDINGS.get(disk.path.rpartition(".")[2].lower(), "avhd")
+    path = f"{_stem(disk.path)}_{number:04d}.{ending}"
+    kind = DiskKind.DIFFERENCING
+    return replace(disk, kind=kind, file_bytes=0, rewritten_bytes=0, path=path, parent=disk.path, origin="")
+
+
+def _stem(path: str) -> str:
+    """Return a file's path without its ending and the number of a snapshot."""
+    stem, dot, ending = path.rpartition(".")
+    if not dot or "\\" in ending:
+        return path
+    head, line, number = stem.rpartition("_")
+    numbered = line and len(number) >= 4 and number.isdigit() and ending.lower() in ("avhd", "avhdx")
+    return head if numbered else stem
+
+
+def occupy_files(world: World, disk: VirtualDisk, more_bytes: int) -> None:
+    """Count the space of a file. A negative size releases it."""
+    if disk.volume is not None and more_bytes:
+        storage_growth.occupy(world, disk.volume, more_bytes)
+    elif disk.lun is not None and more_bytes < 0:
+        world.storage_changed[disk.lun] = None
+
+
+def delete_files(world: World, vm: VirtualMachine, disk: VirtualDisk, below: Collection[str]) -> None:
+    """Delete a snapshot's file that no other one depends on. A disk that existed before the snapshot is kept, because
+    it contains more than changes."""
+    if disk.parent in below:
+        occupy_files(world, disk, -disk.file_bytes)
+    else:
+        world.cluster.put(DetachedDisk(disk, vm.name))

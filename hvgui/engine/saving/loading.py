@@ -1,0 +1,314 @@
+"""Converts saved data of older formats, and checks that its references exist and its numbers are valid.
+
+A field with a default can be added without any of this, because older checkpoints simply get the default. Any other
+change to a checkpoint's contents (a field's name, type or meaning, or a new field without a default) needs a step, or
+existing labs would no longer open:
+
+1. Raise `FORMAT` by one.
+2. Write what turns a checkpoint of the format before into one of the new. It gets the whole checkpoint as plain data:
+   dictionaries by the fields' names, lists, numbers, text and bytes, just as `checkpoint.py` and the records of
+   `hvgui/cluster` were written then. It changes that in place, and uses none of today's types: they will change again.
+3. Enter it in `STEPS` under the format that it begins with. Steps that are there already stay as they are.
+4. `tests/lab/compatibility/test_released_labs.py` opens labs of the formats before. Put one of the format that you
+   leave behind to them.
+
+A checkpoint may come from an untrusted file. Data that passes these checks can be run. Anything else is refused with a
+message before any object is built from it.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Set as AbstractSet
+from typing import Any, Protocol
+
+import msgspec
+
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.rules.consistency import is_valid_stream, out_of_range
+from hvgui.cluster.values.ids import NodeId, VolumeId
+from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.engine.cluster_service.membership import NodeDue
+from hvgui.engine.physics.clients import Player
+from hvgui.engine.physics.precopy import Blackout
+from hvgui.engine.state.agenda import AgendaEntry, Item
+from hvgui.engine.state.procedure import Procedure, ProcedureDue
+from hvgui.engine.state.streams import StreamDue
+from hvgui.engine.state.world import PlainState
+
+FORMAT = 1
+"""The checkpoint format that this hvgui writes."""
+
+Plain = dict[str, Any]
+"""A checkpoint as plain data."""
+
+STEPS: dict[int, Callable[[Plain], None]] = {}
+"""The conversion from each older format to the next."""
+
+_MAX_ROWS = 2**22
+_MAX_NS = 2**62
+_MAX_FIGURE = 2.0**50
+
+
+class _Headed(msgspec.Struct):
+    """Only the format number of saved data."""
+
+    format: int
+
+
+_HEADS = msgspec.msgpack.Decoder(_Headed)
+
+
+def in_our_format(data: bytes) -> bytes:
+    """Convert data of any older format. Raises ValueError with a sentence, msgspec.DecodeError."""
+    number = _HEADS.decode(data).format
+    if number == FORMAT:
+        return data
+    if number > FORMAT:
+        raise ValueError(
+            f"The checkpoint has format {number}, and this version of hvgui supports formats up to {FORMAT}. "
+            "Update hvgui to open it."
+        )
+    if any(older not in STEPS for older in range(number, FORMAT)):
+        raise ValueError(f"The checkpoint is damaged: format {number} doesn't exist.")
+    plain: Plain = msgspec.msgpack.decode(data)
+    for older in range(number, FORMAT):
+        try:
+            STEPS[older](plain)
+        except (LookupError, TypeError, ValueError, AttributeError, ArithmeticError) as error:
+            raise ValueError(f"The checkpoint is damaged: it doesn't match format {older} ({error!r}).") from error
+        plain["format"] = older + 1
+    return msgspec.msgpack.encode(plain)
+
+
+class FlowRecord(Protocol):
+    """A data transfer as it is saved."""
+
+    @property
+    def row(self) -> int:
+        """Return its row."""
+
+    @property
+    def owner(self) -> int:
+        """Return the ID of its task, or ~ID of the VM for a video stream."""
+
+
+class ContradictionError(ValueError):
+    """Raised for inconsistent data. The message is a sentence."""
+
+    def __init__(self, what: str) -> None:
+        super().__init__(f"The checkpoint contradicts itself: {what}.")
+
+
+def check_ids(cluster: ClusterRecord) -> None:
+    """Check that IDs aren't too large, because tables have a row for each."""
+    ids = [*(vm.id for vm in cluster.vms), *(node.id for node in cluster.nodes)]
+    last = (cluster.last_vm_id, cluster.last_node_id)
+    if (ids and not 0 <= min(ids) <= max(ids) < _MAX_ROWS) or not all(-1 <= one < _MAX_ROWS for one in last):
+        raise ContradictionError("an id is out of range")
+
+
+def check_clock(now_ns: int, tick: int, agenda: Iterable[Item]) -> None:
+    """Check the clock, and that nothing is planned for the past."""
+    if not (0 <= now_ns < _MAX_NS and tick * NANOSECONDS <= now_ns <= (tick + 1) * NANOSECONDS):
+        raise ContradictionError("its clock doesn't match its seconds")
+    if any(not now_ns <= item[0] < _MAX_NS for item in agenda):
+        raise ContradictionError("its agenda contains past events")
+
+
+def check_references(cluster: ClusterRecord) -> None:
+    """Check that owners, disks, volumes, links and tasks exist."""
+    nodes = {node.id for node in cluster.nodes}
+    networks = {network.id for network in cluster.networks}
+    luns, volumes = {lun.id for lun in cluster.luns}, {volume.id for volume in cluster.volumes}
+    sans, vms = {san.id for san in cluster.sans}, {vm.id for vm in cluster.vms}
+    _all_in("a VM's owner", (vm.owner for vm in cluster.vms), nodes)
+    _all_in("a VM's home", (vm.fails_back_to for vm in cluster.vms if vm.fails_back_to is not None), nodes)
+    _all_in("a link's node", (link.node for link in cluster.links), nodes)
+    _all_in("a link's network", (link.network for link in cluster.links), networks)
+    _all_in("a LUN's SAN", (lun.san for lun in cluster.luns), sans)
+    _all_in("a volume's LUN", (volume.lun for volume in cluster.volumes), luns)
+    disks = [disk for vm in cluster.vms for disk in vm.disks]
+    _all_in("a disk's volume", (disk.volume for disk in disks if disk.volume is not None), volumes)
+    _all_in("a disk's LUN", (disk.lun for disk in disks if disk.lun is not None), luns)
+    _all_in("a task's VM", (task.vm for task in cluster.tasks), vms)
+    _all_in("a task's node", (node for task in cluster.tasks for node in (task.source, task.target)), nodes)
+
+
+def check_snapshots(cluster: ClusterRecord) -> None:
+    """Check that the snapshots of every VM form a tree."""
+    volumes, luns = {volume.id for volume in cluster.volumes}, {lun.id for lun in cluster.luns}
+    for vm in (vm for vm in cluster.vms if vm.snapshots or vm.current_snapshot):
+        ids = {one.id for one in vm.snapshots}
+        if len(ids) != len(vm.snapshots) or not all(
+            0 <= one.parent < one.id <= vm.last_snapshot for one in vm.snapshots
+        ):
+            raise ContradictionError(f"the snapshots of {vm.name} don't form a tree")
+        _all_in("the snapshot below another", (one.parent for one in vm.snapshots if one.parent), ids)
+        _all_in("the snapshot below Now", [vm.current_snapshot] if vm.current_snapshot else [], ids)
+        disks = [*vm.disks, *(disk for one in vm.snapshots for disk in one.disks)]
+        _all_in("a frozen disk's volume", (disk.volume for disk in disks if disk.volume is not None), volumes)
+        _all_in("a frozen disk's LUN", (disk.lun for disk in disks if disk.lun is not None), luns)
+        sizes = [size for disk in disks for size in (disk.size_bytes, disk.file_bytes, disk.rewritten_bytes)]
+        sizes += [one.memory_bytes for one in vm.snapshots]
+        startups = (one.memory.settings.startup_bytes for one in vm.snapshots)
+        if not all(0 <= size < _MAX_FIGURE for size in sizes) or not all(0 < size < _MAX_FIGURE for size in startups):
+            raise ContradictionError(f"a size in the snapshots of {vm.name} is out of range")
+
+
+def check_figures(cluster: ClusterRecord) -> None:
+    """Check that durations and periods are valid numbers."""
+    profile = cluster.profile
+    parts = (profile.timings, profile.pass_rule)
+    figures = [value for part in parts for value in msgspec.structs.astuple(part) if isinstance(value, int | float)]
+    figures += [profile.tcp_timeout_seconds, profile.guest_cluster_timeout_seconds]
+    # A comparison with NaN is false too.
+    if not all(0 <= figure < _MAX_FIGURE for figure in figures):
+        raise ContradictionError("a value of its profile is out of range")
+    for vm in cluster.vms:
+        found = out_of_range(vm)
+        if found:
+            raise ContradictionError(f"{found} {'are' if ' or ' in found else 'is'} out of range")
+
+
+def check_seed(seed: int) -> None:
+    """Check the seed of random values."""
+    if not 0 <= seed < 2**64:
+        raise ContradictionError("its seed is out of range")
+
+
+def check_players(players: Iterable[Player], now_ns: int) -> None:
+    """Check the state of video streams."""
+    for player in players:
+        figures = (player.buffer_seconds, player.delivered_bytes_per_second, player.ended_stall_seconds)
+        moments = (player.since_ns, player.stalled_since_ns)
+        if not (
+            all(0 <= figure < _MAX_FIGURE for figure in figures)
+            and is_valid_stream(player.video)
+            and all(0 <= moment <= now_ns for moment in moments)
+        ):
+            raise ContradictionError("the values of a stream are out of range")
+
+
+def check_under_way(
+    cluster: ClusterRecord,
+    procedures: Sequence[Procedure],
+    plain: PlainState,
+    flows: Sequence[FlowRecord],
+    redirected: AbstractSet[tuple[int, int]],
+) -> None:
+    """Check that every task has its procedure, and every data transfer its owner."""
+    tasks, vms = {task.id for task in cluster.tasks}, {vm.id for vm in cluster.vms}
+    by_task = {procedure.task: procedure for procedure in procedures}
+    if len(by_task) != len(procedures) or set(by_task) != tasks:
+        raise ContradictionError("its tasks don't match its procedures")
+    _all_in("the task of a VM", (vm.task for vm in cluster.vms if vm.task is not None), tasks)
+    _all_in("a stream's VM", plain.streams, vms)
+    _all_in("a procedure's VM", (procedure.vm for procedure in procedures), vms)
+    _all_in("a recovery's VM", (recovery.task.vm for recovery in plain.recoveries.values()), vms)
+    nodes = {node.id for node in cluster.nodes}
+    ends = (node for procedure in procedures for node in (procedure.source, procedure.target))
+    _all_in("a procedure's node", ends, nodes)
+    blackouts = (one for procedure in procedures if isinstance(one := getattr(procedure, "blackout", None), Blackout))
+    spans = [span for one in blackouts for span in (one.storage_handover_seconds, one.resume_seconds, one.arp_seconds)]
+    if not all(0 <= span < _MAX_FIGURE for span in spans):
+        raise ContradictionError("the blackout of a migration is out of range")
+    rows = {(_flow_of(procedure), int(task)) for task, procedure in by_task.items()}
+    rows |= {(stream.flow, ~int(vm)) for vm, stream in plain.streams.items()} | redirected
+    if {one for one in rows if one[0] is not None} != {(flow.row, flow.owner) for flow in flows}:
+        raise ContradictionError("its flows don't match their owners")
+
+
+def check_storage(cluster: ClusterRecord, plain: PlainState, redirected: Iterable[tuple[NodeId, VolumeId]]) -> None:
+    """Check coordinators, owners, paths and detached disks."""
+    nodes, sans = {node.id for node in cluster.nodes}, {san.id for san in cluster.sans}
+    luns, volumes = {lun.id for lun in cluster.luns}, {volume.id for volume in cluster.volumes}
+    vms = {vm.id for vm in cluster.vms}
+    owners = [*(one.coordinator for one in cluster.volumes), *(one.moving_to for one in cluster.volumes)]
+    owners += [*(one.owner for one in cluster.luns), *(one.moving_to for one in cluster.luns)]
+    _all_in("a volume's or LUN's node", (one for one in owners if one is not None), nodes)
+    _all_in("a path's node", (path.node for path in cluster.paths), nodes)
+    _all_in("a path's SAN", (path.san for path in cluster.paths), sans)
+    loose = [one.disk for one in cluster.detached_disks]
+    _all_in("a detached disk's volume", (disk.volume for disk in loose if disk.volume is not None), volumes)
+    _all_in("a detached disk's LUN", (disk.lun for disk in loose if disk.lun is not None), luns)
+    _all_in("a VM that waits for its disk", [*plain.stopped, *plain.suspects], vms)
+    _all_in("a VM that makes room", plain.preempted, vms)
+    _all_in("a task that boots a VM", plain.boots, {task.id for task in cluster.tasks})
+    on_nodes = Counter(node for node, _ in plain.boots.values())
+    from_sans = Counter(san for _, san in plain.boots.values())
+    # A Counter treats missing keys as 0, and either side may omit them.
+    if on_nodes != Counter(plain.boots_on) or from_sans != Counter(plain.boots_from):
+        raise ContradictionError("the VMs that boot are counted wrongly")
+    _all_in("a volume that moves", plain.volume_moves, volumes)
+    _all_in("a LUN that moves", [*plain.lun_moves, *plain.storage_changed], luns)
+    ways = list(redirected)
+    _all_in("a redirected node", (node for node, _ in ways), nodes)
+    _all_in("a redirected volume", (volume for _, volume in ways), volumes)
+    if not set(plain.background) <= sans or not all(0 <= figure < _MAX_FIGURE for figure in plain.background.values()):
+        raise ContradictionError("the disk load of other guests is out of range")
+    figures = [*(path.bytes_per_second for path in cluster.paths)]
+    figures += [one for san in cluster.sans for one in (san.bytes_per_second, san.iops, san.latency_seconds)]
+    if not all(0 <= figure < _MAX_FIGURE for figure in figures):
+        raise ContradictionError("a value of its storage is out of range")
+
+
+def check_silence(cluster: ClusterRecord, missing: dict[NodeId, int], now_ns: int) -> None:
+    """Check since when heartbeats have been missed."""
+    since = {node.id: node.silent_since_ns for node in cluster.nodes if node.silent_since_ns is not None}
+    contradicts = any(missing.get(node) != moment for node, moment in since.items())
+    if contradicts or not all(0 <= moment <= now_ns for moment in missing.values()):
+        raise ContradictionError("the first missed heartbeat has an invalid time")
+
+
+def check_membership(cluster: ClusterRecord, watched: Iterable[NodeId]) -> None:
+    """Check the settings of heartbeats and failover."""
+    _all_in("a node that is watched", watched, {node.id for node in cluster.nodes})
+    beat = cluster.heartbeat
+    delays = (beat.same_subnet_delay_ms, beat.cross_subnet_delay_ms, beat.cross_site_delay_ms)
+    thresholds = (beat.same_subnet_threshold, beat.cross_subnet_threshold, beat.cross_site_threshold)
+    if not all(0 < delay < _MAX_ROWS for delay in delays) or not all(0 < one <= 1000 for one in thresholds):
+        raise ContradictionError("its heartbeat settings are out of range")
+    losses = [*(one.heartbeat_loss for one in cluster.links), *(one.heartbeat_loss for one in cluster.networks)]
+    if not all(0 <= loss <= 1 for loss in losses):
+        raise ContradictionError("a share of lost heartbeats is out of range")
+    _check_plan(cluster)
+    chaos = cluster.chaos
+    if not (0 <= chaos.faults_per_hour <= _MAX_ROWS and 0 <= chaos.mended_after_seconds < _MAX_ROWS):
+        raise ContradictionError("its random failures are out of range")
+    if not (0 <= chaos.seed < 2**64 and 0 <= chaos.last_fault < _MAX_NS):
+        raise ContradictionError("its random failures are out of range")
+    figures = [figure for vm in cluster.vms for figure in (vm.start_delay_seconds, vm.failover.period_hours)]
+    if not all(0 <= figure < _MAX_ROWS for figure in figures):
+        raise ContradictionError("a failover policy is out of range")
+
+
+def _check_plan(cluster: ClusterRecord) -> None:
+    plan = cluster.maintenance
+    _all_in("a node of the plan", (*plan.nodes, *plan.done), {node.id for node in cluster.nodes})
+    if not 0 <= plan.offline_seconds < _MAX_ROWS or not 0 <= plan.began_ns < _MAX_NS:
+        raise ContradictionError("its maintenance plan is out of range")
+
+
+def check_entries(entries: Iterable[AgendaEntry], cluster: ClusterRecord, plain: PlainState) -> None:
+    """Check that planned events refer to existing VMs and nodes."""
+    vms, nodes = {vm.id for vm in cluster.vms}, {node.id for node in cluster.nodes}
+    _all_in("a halted VM", (*plain.halted, *plain.unreachable), vms)
+    _all_in("a node that boots", plain.joining, nodes)
+    for entry in entries:
+        if (isinstance(entry, NodeDue) and entry.node not in nodes) or (
+            isinstance(entry, StreamDue | ProcedureDue) and entry.stamp < 0
+        ):
+            raise ContradictionError("its agenda refers to something that is missing")
+
+
+def _flow_of(procedure: Procedure) -> int | None:
+    flow: int | None = getattr(procedure, "flow", None)
+    return flow
+
+
+def _all_in(what: str, wanted: Iterable[int], there: Iterable[int]) -> None:
+    missing = set(wanted).difference(there)
+    if missing:
+        raise ContradictionError(f"{what} (number {min(missing)}) is missing")

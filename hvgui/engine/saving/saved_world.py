@@ -1,0 +1,437 @@
+"""Saves a simulation as bytes (MessagePack) and restores it. Damaged data is refused.
+
+Numpy columns are stored as little-endian bytes whose length is checked against the records that they belong to.
+Anything that can be recalculated (look-ahead seconds, curves, sums) isn't stored. Read `checkpoint_formats` before you
+change what is stored, because existing labs must always remain readable.
+"""
+
+from __future__ import annotations
+
+import heapq
+from collections.abc import Iterator
+from typing import TYPE_CHECKING, Any, get_args
+
+import msgspec
+import numpy as np
+from numpy.typing import NDArray
+
+import hvgui.engine.run  # noqa: F401 - imported for what it registers
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.balancing import WINDOW_SAMPLES, LoadWatch
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.tasks import EndedTask, TaskState
+from hvgui.cluster.values.ids import NodeId, VmId, VolumeId, any_of, every_kind
+from hvgui.engine.cluster_service.failover import Failover, FailoverStep, lost_vms
+from hvgui.engine.cluster_service.membership import with_silence
+from hvgui.engine.physics.bandwidth import FlowLinks
+from hvgui.engine.procedures.migration.live_migration import LiveMigration
+from hvgui.engine.procedures.vms.lifecycle import Start, StartStep
+from hvgui.engine.procedures.vms.snapshots import MergeProcedure, TakeSnapshotProcedure
+from hvgui.engine.saving import loading
+from hvgui.engine.state import operations
+from hvgui.engine.state.agenda import Agenda, AgendaEntry
+from hvgui.engine.state.columns import RESOURCES, LoadColumns, MemoryColumns
+from hvgui.engine.state.flows import Flows, LinkRows, redirection_owner
+from hvgui.engine.state.guests import Guests
+from hvgui.engine.state.procedure import Procedure
+from hvgui.engine.state.world import PlainState, World
+from hvgui.requests.balancing.load_balancing import impossible
+
+FORMAT = loading.FORMAT
+"""The checkpoint format that this hvgui writes. `checkpoint_formats` says when and how to raise it."""
+MAX_BYTES = 2**30
+"""A larger checkpoint can't have been written by hvgui."""
+
+_ENCODER = msgspec.msgpack.Encoder()
+
+_MAX_FIGURE = 2.0**50
+_MAX_COUNT = 2**40
+_MAX_NS = 2**62
+
+if TYPE_CHECKING:
+    AnyEntry = AgendaEntry
+    AnyProcedure = Procedure
+else:
+    AnyEntry = any_of(every_kind(AgendaEntry))
+    AnyProcedure = any_of(every_kind(Procedure))
+
+
+class _Flow(msgspec.Struct, frozen=True, array_like=True):
+    row: int
+    owner: int
+    links: FlowLinks
+    cap: float | None
+    """None: no cap. Infinity isn't portable in MessagePack."""
+
+
+class _Columns(msgspec.Struct, frozen=True, kw_only=True):
+    """The parts of a simulation that are saved in a special form."""
+
+    format: int
+    cluster: ClusterRecord
+    agenda: list[tuple[int, int, int, AnyEntry]]
+    agenda_serial: int
+    procedures: list[AnyProcedure]
+    tick: int
+    delivered: bytes
+    pace: bytes
+    work: bytes
+    flows: list[_Flow]
+    flow_rows: tuple[bytes, bytes, bytes, bytes]
+    """Remaining, rate, since and end of every row."""
+    free_rows: list[int]
+    levels: bytes
+    unsettled: tuple[list[int], list[int]]
+    redirected: list[tuple[NodeId, VolumeId, int]] = []
+    """Node, volume, row of the flow."""
+    memory_average: bytes = b""
+    """Empty in checkpoints from before dynamic memory, as are the next two fields."""
+    memory_before: bytes = b""
+    memory_visible: bytes = b""
+    memory_moving: list[VmId] = []
+    storage_capacities: dict[int, float] = {}
+    """The capacity that guests currently leave on busy SANs and paths, and on links that iSCSI shares."""
+    watch: WatchRecord | None = None
+    ended: list[EndedTask] = []
+
+
+def _written(field: msgspec.structs.FieldInfo) -> tuple[str, Any, Any]:
+    """Return a value as it is saved. Sets become lists."""
+    if get_args(field.type)[1:] == (None,):
+        return field.name, list[get_args(field.type)[0]], []  # type: ignore[misc]  # known at run time only
+    return field.name, field.type, field.default if field.default_factory is msgspec.NODEFAULT else {}
+
+
+_PLAIN = [_written(field) for field in msgspec.structs.fields(PlainState)]
+_SETS = {name for name, _, default in _PLAIN if default == []}
+
+
+class WatchRecord(msgspec.Struct, frozen=True):
+    """The measurements as bytes."""
+
+    samples: bytes
+    filled: bytes
+    held: bytes
+    vm_means: bytes
+    last_tip: int
+
+
+_WorldRecord: Any = msgspec.defstruct("_WorldRecord", _PLAIN, bases=(_Columns,), frozen=True, kw_only=True)
+"""The complete state of a world, as plain data."""
+
+_DECODER: msgspec.msgpack.Decoder[_Columns] = msgspec.msgpack.Decoder(_WorldRecord)
+
+
+def snapshot(world: World) -> bytes:
+    """Return the simulation as bytes."""
+    return _ENCODER.encode(_record(world, world.cluster.record()))
+
+
+def in_pieces(world: World, vms_a_piece: int = 256) -> Iterator[bytes]:
+    """Save the simulation a few VMs at a time: yields empty bytes, and the result at the end. Other threads can work in
+    between, and the simulation may continue."""
+    return _pieces(world.fork(), vms_a_piece)
+
+
+def _pieces(world: World, vms_a_piece: int) -> Iterator[bytes]:
+    cluster = world.cluster.record()
+    vms: list[msgspec.Raw] = []
+    for start in range(0, len(cluster.vms), vms_a_piece):
+        vms += [msgspec.Raw(_ENCODER.encode(vm)) for vm in cluster.vms[start : start + vms_a_piece]]
+        yield b""
+    encoded = {name: getattr(cluster, name) for name in cluster.__struct_fields__} | {"vms": vms}
+    record = _record(world, ClusterRecord())
+    whole = {name: getattr(record, name) for name in record.__struct_fields__} | {"cluster": encoded}
+    yield _ENCODER.encode(whole)
+
+
+def _record(world: World, cluster: ClusterRecord) -> _Columns:
+    flows, sharing, guests = world.flows, world.flows.sharing, world.guests
+    plain = {name: getattr(world, name) for name, _, _ in _PLAIN}
+    record: _Columns = _WorldRecord(
+        **plain | {name: list(plain[name]) for name in _SETS},
+        format=loading.FORMAT,
+        cluster=cluster,
+        # Omit stale entries, because whether they have been discarded yet depends on what has been queried.
+        agenda=sorted((item for item in world.agenda.heap if item[3].counts(world)), key=lambda item: item[:3]),
+        agenda_serial=world.agenda.serial,
+        procedures=list(world.procedures.values()),
+        tick=guests.tick,
+        delivered=_bytes(guests.delivered),
+        pace=_bytes(guests.pace),
+        work=_bytes(guests.work),
+        flows=[
+            _Flow(row, flows.owners[row], links, None if sharing.caps[row] == np.inf else sharing.caps[row])
+            for row, links in sharing.links_of.items()
+        ],
+        flow_rows=(_bytes(flows.remaining), _bytes(flows.rate), _bytes(flows.since_ns), _bytes(flows.end_ns)),
+        free_rows=flows.free_rows,
+        levels=_bytes(np.array(sharing.levels)),
+        unsettled=sharing.unsettled,
+        redirected=[(node, volume, row) for (node, volume), row in world.redirected.items()],
+        memory_average=_bytes(world.memory.average),
+        memory_before=_bytes(world.memory.before),
+        memory_visible=_bytes(world.memory.visible),
+        memory_moving=[VmId(row) for row in np.flatnonzero(world.memory.moving).tolist()],
+        storage_capacities={
+            **{row: sharing.capacities[row] for row in world.rows.storage if row in sharing.members},
+            **{row: sharing.capacities[row] for row in world.rows.shared_with_storage(world.cluster)},
+        },
+        watch=watch_record(world.watch),
+        ended=list(world.ended.values()),
+    )
+    return record
+
+
+def restore(data: bytes) -> World:
+    """Load a simulation. It continues exactly like the saved one. Raises ValueError with a sentence."""
+    if len(data) > MAX_BYTES:
+        raise ValueError(f"The checkpoint has {len(data):,} bytes, which is more than hvgui supports.")
+    try:
+        return _world(_DECODER.decode(loading.in_our_format(data)))
+    except msgspec.DecodeError as error:
+        raise ValueError(f"The checkpoint is damaged: {error}.") from error
+    except (KeyError, IndexError, OverflowError) as error:
+        raise ValueError(f"The checkpoint contradicts itself: it refers to {error!r}, which is missing.") from error
+
+
+def record_of(data: bytes) -> msgspec.Struct:
+    """Return the saved values by name, to compare them. Raises ValueError, msgspec.DecodeError."""
+    return _DECODER.decode(loading.in_our_format(data))
+
+
+def _world(record: _Columns) -> World:
+    values = {name: getattr(record, name) for name, _, _ in _PLAIN}
+    plain = PlainState(**values | {name: dict.fromkeys(values[name]) for name in _SETS})
+    _check(record, plain)
+    cluster = Cluster(with_silence(record.cluster, plain.missing))
+    rows = LinkRows(cluster.links, cluster.sans, cluster.nodes)
+    heap = list(record.agenda)
+    heapq.heapify(heap)
+    world = World(
+        **{name: getattr(plain, name) for name in values},
+        cluster=cluster,
+        rows=rows,
+        agenda=Agenda(heap, record.agenda_serial),
+        procedures={procedure.task: procedure for procedure in record.procedures},
+        waiting={task.id: None for task in cluster.tasks.values() if task.state is TaskState.QUEUED},
+        ended=operations.ended_task_by_id(record.ended, plain.last_task),
+        drawn=operations.with_passes(record.ended),
+        watch=restored_watch(record.watch, record.cluster),
+        redirected={(node, volume): row for node, volume, row in record.redirected},
+        short={
+            one.task: None
+            for one in record.procedures
+            if isinstance(one, Start | Failover) and one.step in (StartStep.WAITING, FailoverStep.WAITING)
+        },
+        guests=_guests(cluster, record, plain),
+        memory=_memory(cluster, record, plain),
+        flows=_flows(cluster, rows, record),
+    )
+    world.lost = lost_vms(world)
+    return world
+
+
+def _check(record: _Columns, plain: PlainState) -> None:
+    cluster = record.cluster
+    loading.check_seed(plain.seed)
+    loading.check_ids(cluster)
+    loading.check_clock(plain.now_ns, record.tick, record.agenda)
+    loading.check_references(cluster)
+    loading.check_snapshots(cluster)
+    loading.check_figures(cluster)
+    owners = {(row, redirection_owner(node, volume)) for node, volume, row in record.redirected}
+    for one in record.procedures:
+        _check_snapshot_procedure(cluster, one)
+    loading.check_under_way(cluster, record.procedures, plain, record.flows, owners)
+    loading.check_storage(cluster, plain, [one[:2] for one in record.redirected])
+    loading.check_players((stream.player for stream in plain.streams.values()), plain.now_ns)
+    loading.check_membership(cluster, (*plain.missing, *plain.lossy, *plain.hung, *plain.drains))
+    loading.check_silence(cluster, plain.missing, plain.now_ns)
+    loading.check_entries((item[3] for item in record.agenda), cluster, plain)
+
+
+def _check_snapshot_procedure(cluster: ClusterRecord, procedure: AnyProcedure) -> None:
+    """Check that the snapshots of a merge or an apply exist."""
+    wanted = 0
+    if isinstance(procedure, MergeProcedure):
+        wanted = procedure.snapshot
+    elif isinstance(procedure, TakeSnapshotProcedure):
+        wanted = procedure.then_apply
+    if wanted and not any(one.id == wanted for vm in cluster.vms if vm.id == procedure.vm for one in vm.snapshots):
+        raise loading.ContradictionError(f"it refers to snapshot {wanted}, which is missing")
+
+
+def _guests(cluster: Cluster, record: _Columns, plain: PlainState) -> Guests:
+    guests = Guests(cluster)
+    size = len(guests.work)
+    guests.tick = record.tick
+    guests.delivered = _figures(record.delivered, size, "delivered")
+    guests.pace = _figures(record.pace, size, "pace")
+    guests.work = _figures(record.work, size, "work")
+    for vm in plain.halted:
+        guests.follow(cluster.vms[vm], stands_still=True)
+    for node, cores in _burdens(record).items():
+        guests.set_burden(node, cores)
+    return guests
+
+
+def _burdens(record: _Columns) -> dict[NodeId, float]:
+    """Return the processor time that compression for live migrations takes, by node."""
+    found: dict[NodeId, float] = {}
+    for one in sorted(record.procedures, key=lambda procedure: procedure.task):
+        if isinstance(one, LiveMigration) and one.cores:
+            found[one.source] = found.get(one.source, 0.0) + one.cores
+    return found
+
+
+def _memory(cluster: Cluster, record: _Columns, plain: PlainState) -> MemoryColumns:
+    memory = MemoryColumns(cluster)
+    size = len(memory.average)
+    if record.memory_average:
+        memory.average = _figures(record.memory_average, size, "memory average")
+        memory.before = _figures(record.memory_before, size, "memory before")
+        memory.visible = _figures(record.memory_visible, size, "memory visible")
+    for vm in plain.halted:
+        memory.follow(cluster, cluster.vms[vm], stands_still=True)
+    for moving in record.memory_moving:
+        if moving not in cluster.vms:
+            raise ValueError(f"The checkpoint is damaged: it moves memory for VM {moving}, which is missing.")
+        memory.moving[moving] = True
+    return memory
+
+
+def _flows(cluster: Cluster, rows: LinkRows, record: _Columns) -> Flows:
+    flows = Flows(rows.capacities(cluster))
+    remaining, rate, since, end = record.flow_rows
+    size = len(rate) // 8
+    used = {flow.row for flow in record.flows} | set(record.free_rows)
+    if used != set(range(len(used))) or len(used) > size or len(used) != len(record.flows) + len(record.free_rows):
+        raise ValueError("The checkpoint is damaged: its flows don't match their rows.")
+    flows.restore_rows(
+        _floats(remaining, size, "remaining"),
+        _floats(rate, size, "rate"),
+        _moments(since, size, "since"),
+        _moments(end, size, "end"),
+        list(record.free_rows),
+        len(used),
+    )
+    levels = _levels(cluster, rows, record)
+    for flow in record.flows:
+        if not 1 <= len(flow.links) <= 2 or not all(0 <= link < len(levels) - 1 for link in flow.links):
+            raise ValueError("The checkpoint is damaged: a flow uses a link that is missing.")
+        flows.owners[flow.row] = flow.owner
+        flows.sharing.open(flow.row, flow.links, np.inf if flow.cap is None else flow.cap)
+    taken = {flow.row for flow in record.flows}
+    if not taken.issuperset(record.unsettled[1]) or not all(
+        0 <= link < len(levels) - 1 for link in record.unsettled[0]
+    ):
+        raise ValueError("The checkpoint is damaged: a change refers to a flow or link that is missing.")
+    rates = {flow.row: float(flows.rate[flow.row]) for flow in record.flows}
+    flows.sharing.restore(levels, rates, record.unsettled)
+    shared = rows.shared_with_storage(cluster)
+    for row, capacity in record.storage_capacities.items():
+        if not (row in rows.storage or row in shared) or not 0.0 <= capacity < 2.0**50:
+            raise ValueError("The checkpoint is damaged: the bandwidth of a storage path isn't a number.")
+        flows.sharing.capacities[row] = capacity
+    return flows
+
+
+def _levels(cluster: Cluster, rows: LinkRows, record: _Columns) -> list[float]:
+    """Return the speed level of each link. Older files have none for storage paths."""
+    size = rows.storage.stop + 1
+    known = len(record.levels) // 8
+    if known == size - len(cluster.nodes) * len(cluster.sans):
+        return [*_floats(record.levels, known, "levels").tolist(), *[np.inf] * (size - known)]
+    return [*_floats(record.levels, size, "levels").tolist()]
+
+
+def _bytes(column: NDArray[np.float64] | NDArray[np.int64]) -> bytes:
+    return column.astype(column.dtype.newbyteorder("<")).tobytes()
+
+
+def _floats(data: bytes, size: int, name: str) -> NDArray[np.float64]:
+    _check_size(data, size, name)
+    return np.frombuffer(data, dtype="<f8").astype(np.float64)
+
+
+def _figures(data: bytes, size: int, name: str) -> NDArray[np.float64]:
+    figures = _floats(data, size, name)
+    if not ((figures >= 0.0) & (figures < 2.0**50)).all():
+        raise ValueError(f"The checkpoint is damaged: its column '{name}' contains an invalid number.")
+    return figures
+
+
+def _moments(data: bytes, size: int, name: str) -> NDArray[np.int64]:
+    _check_size(data, size, name)
+    return np.frombuffer(data, dtype="<i8").astype(np.int64)
+
+
+def _check_size(data: bytes, size: int, name: str) -> None:
+    if len(data) != 8 * size:
+        raise ValueError(f"The checkpoint is damaged: its column '{name}' has {len(data)} bytes instead of {8 * size}.")
+
+
+def watch_record(columns: LoadColumns) -> WatchRecord | None:
+    """Return the measurements to save. None: there are none."""
+    if not len(columns.filled) and not columns.last_tip:
+        return None
+    return WatchRecord(
+        columns.samples.astype("<f8").tobytes(),
+        columns.filled.astype("<i8").tobytes(),
+        columns.held.astype("<i8").tobytes(),
+        columns.vm_means.astype("<f8").tobytes(),
+        columns.last_tip,
+    )
+
+
+def restored_watch(record: WatchRecord | None, cluster: ClusterRecord) -> LoadColumns:
+    """Load the measurements. Raises ValueError if they make no sense."""
+    _check_settings(cluster)
+    if record is None:
+        return LoadColumns()
+    nodes, vms = len(record.filled) // 8, len(record.vm_means) // (8 * RESOURCES)
+    most_nodes = max((node.id for node in cluster.nodes), default=-1) + 1
+    most_vms = max(int(cluster.last_vm_id), max((int(vm.id) for vm in cluster.vms), default=-1)) + 1
+    sizes = (
+        len(record.filled) == 8 * nodes,
+        len(record.samples) == 8 * WINDOW_SAMPLES * RESOURCES * nodes,
+        len(record.held) == 8 * RESOURCES * nodes,
+        len(record.vm_means) == 8 * RESOURCES * vms,
+        nodes <= most_nodes,
+        vms <= most_vms,
+        0 <= record.last_tip < _MAX_COUNT,
+    )
+    if not all(sizes):
+        raise ValueError("The checkpoint is damaged: the measurements of load balancing don't match the cluster.")
+    columns = LoadColumns()
+    columns.samples = np.frombuffer(record.samples, "<f8").astype(np.float64).reshape(WINDOW_SAMPLES, RESOURCES, nodes)
+    columns.filled = np.frombuffer(record.filled, "<i8").astype(np.int64)
+    columns.held = np.frombuffer(record.held, "<i8").astype(np.int64).reshape(RESOURCES, nodes)
+    columns.vm_means = np.frombuffer(record.vm_means, "<f8").astype(np.float64).reshape(RESOURCES, vms)
+    columns.last_tip = record.last_tip
+    _check_figures(columns)
+    return columns
+
+
+def _check_figures(columns: LoadColumns) -> None:
+    figures = all(((one >= 0.0) & (one < _MAX_FIGURE)).all() for one in (columns.samples, columns.vm_means))
+    counts = ((columns.filled >= 0) & (columns.filled <= WINDOW_SAMPLES)).all()
+    if not (figures and counts and ((columns.held >= 0) & (columns.held < _MAX_COUNT)).all()):
+        raise ValueError("The checkpoint is damaged: the measurements of load balancing contain an invalid number.")
+
+
+def _check_settings(cluster: ClusterRecord) -> None:
+    if cluster.load_watch != LoadWatch() and impossible(cluster.load_watch):
+        raise ValueError("The checkpoint contradicts itself: the settings of load balancing are out of range.")
+    nodes = {node.id for node in cluster.nodes}
+    tips = cluster.tips.all
+    known = all(tip.node in nodes and (tip.target is None or tip.target in nodes) for tip in tips)
+    if not (known and len({tip.node for tip in tips}) == len(tips)):
+        raise ValueError("The checkpoint contradicts itself: a recommendation refers to a node that is missing.")
+    course = cluster.power
+    named = {*course.serving, *course.woken, *course.kept_on, *(() if course.node is None else (course.node,))}
+    moments = [course.changed_ns, course.tried_ns, course.covered_ns, course.saved_ns]
+    moments += [0 if node.saving_since_ns is None else node.saving_since_ns for node in cluster.nodes]
+    if not named <= nodes or not all(-1 <= moment < _MAX_NS for moment in moments):
+        raise ValueError("The checkpoint contradicts itself: the settings of power optimization are out of range.")

@@ -1,0 +1,91 @@
+"""Records of what is in progress besides procedures: video streams, drains, failbacks and shutdowns."""
+
+from __future__ import annotations
+
+import enum
+
+import msgspec
+
+from hvgui.cluster.records.tasks import Task
+from hvgui.cluster.records.vm_settings import StopAction
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.engine.physics.clients import Player
+
+
+class Stream(msgspec.Struct, frozen=True, gc=False):
+    """The video stream of a VM. `flow` is its data transfer while the VM is available, `link` the link that it uses."""
+
+    player: Player
+    flow: int | None = None
+    link: int | None = None
+    stamp: int = 0
+    """Counts the scheduled edges, so that older ones can be ignored."""
+
+
+class Before(msgspec.Struct, frozen=True, gc=False):
+    """How long a video stream was interrupted before a migration."""
+
+    stalls: int = 0
+    stall_seconds: float = 0.0
+
+
+class Recovery(msgspec.Struct, frozen=True, gc=False):
+    """A finished migration that isn't reported yet, because its video stream is still interrupted."""
+
+    task: Task
+    before: Before
+
+
+class DrainKind(enum.Enum):
+    """Why VMs leave a node, and how."""
+
+    PAUSE = "pause"
+    """Live migration; the node stays paused."""
+    STOP_SERVICE = "stop service"
+    """Quick migration; then the cluster service stops."""
+    SAVE_POWER = "save power"
+    """Live migration, each VM to the node that has been planned for it; then `power_saving` switches the node off."""
+    QUARANTINE = "quarantine"
+    """Live migration; then the cluster service stops, until the quarantine is over."""
+
+
+class Drain(msgspec.Struct, frozen=True, gc=False):
+    """The drain of a node."""
+
+    kind: DrainKind
+    tries: tuple[tuple[VmId, int], ...] = ()
+    """How often each VM's migration has been attempted."""
+    targets: tuple[tuple[VmId, NodeId], ...] = ()
+    """SAVE_POWER: where each VM goes."""
+
+
+class Return(msgspec.Struct, frozen=True, gc=False):
+    """The return of the VMs that were drained from a node."""
+
+    vms: tuple[VmId, ...]
+    waiting: tuple[VmId, ...]
+    """The VMs that haven't started moving yet."""
+
+
+class ShutdownStep(enum.Enum):
+    """See the table in `shutdowns`."""
+
+    VMS = "vms"
+    DRAIN = "drain"
+    WINDOWS = "windows"
+
+
+class Shutdown(msgspec.Struct, frozen=True, gc=False):
+    """The shutdown of a node, or of the whole cluster."""
+
+    began_ns: int
+    node: NodeId | None = None
+    """None: the whole cluster."""
+    action: StopAction = StopAction.SAVE
+    """What happens to clustered VMs when the whole cluster stops."""
+    powers_off: bool = True
+    step: ShutdownStep = ShutdownStep.VMS
+    stopped: tuple[VmId, ...] = ()
+    """VMs that ran and were stopped for it."""
+    note: str = ""
+    """What happened to the VMs, as sentences."""

@@ -1,0 +1,280 @@
+"""Moves the coordinators of Cluster Shared Volumes and the owners of LUNs, and logs lost access to volumes.
+
+=============================  ==================================================================================
+What begins                    What happens to it meanwhile
+=============================  ==================================================================================
+coordinator moves (asked for)  new coordinator fails or loses its path: another one takes over; if none can, the
+                               volume is unavailable until one can
+coordinator takes over         as above. A failed node is noticed once it is removed (`membership`), a lost path at once
+coordinator follows VMs        as above. An affinity rule names the volume with them
+coordinators are spread        as above. From 2012 R2 on, when a node has joined or was resumed
+LUN moves                      new owner fails or loses its path: the LUN stays where it was
+volume leaves (maintenance,    a VM that can't be saved: the volume stays, and an event names the VM
+offline)
+=============================  ==================================================================================
+"""
+
+from __future__ import annotations
+
+from collections.abc import Collection, Sequence
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.storage import Lun, Volume, VolumeState
+from hvgui.cluster.rules.storage_access import Access, is_working, reaches_lun, volume_access
+from hvgui.cluster.rules.versions import spreads_coordinators
+from hvgui.cluster.values.ids import LunId, NodeId, SanId, VolumeId
+from hvgui.cluster.values.units import nanoseconds
+from hvgui.engine.state.agenda import AgendaEntry, Class, handles
+from hvgui.requests.checks.host_rules import coordinator_conflict
+from hvgui.requests.storage.shared_volumes import users_of
+
+if TYPE_CHECKING:
+    from hvgui.engine.state.world import World
+
+COORDINATOR_MOVE_SECONDS = 1.0
+"""How long a volume's I/O is paused while its coordinator changes.
+
+This is an estimate, based on the observed duration of event 5120 ("paused state").
+"""
+
+_MAX_NAMED = 3
+
+
+class VolumeDue(AgendaEntry, frozen=True, gc=False, tag="volume"):
+    """Time when a volume has its new coordinator. Only the latest change counts."""
+
+    volume: VolumeId
+    asked_ns: int
+
+    def counts(self, world: World) -> bool:
+        return world.volume_moves.get(self.volume) == self.asked_ns
+
+
+class LunDue(AgendaEntry, frozen=True, gc=False, tag="lun"):
+    """Time when a LUN has its new owner. Only the latest move counts."""
+
+    lun: LunId
+    asked_ns: int
+
+    def counts(self, world: World) -> bool:
+        return world.lun_moves.get(self.lun) == self.asked_ns
+
+
+def change_coordinator(world: World, volume: Volume, to: NodeId, seconds: float) -> None:
+    """Begin to move the coordinator of a volume."""
+    world.cluster.put(replace(volume, moving_to=to))
+    world.volume_moves[volume.id] = world.now_ns
+    world.storage_changed[volume.lun] = None
+    world.agenda.add(world.now_ns + nanoseconds(seconds), Class.NODE, VolumeDue(volume.id, world.now_ns))
+
+
+@handles(VolumeDue)
+def volume_due(world: World, entry: VolumeDue) -> None:
+    """Finish moving a coordinator, if the new node still can be one."""
+    del world.volume_moves[entry.volume]
+    volume = world.cluster.volumes.get(entry.volume)
+    if volume is None or volume.moving_to is None:
+        return
+    world.storage_changed[volume.lun] = None
+    to = volume.moving_to
+    if not can_coordinate(world.cluster, to, volume):
+        world.cluster.put(replace(volume, moving_to=None))
+        return
+    world.cluster.put(replace(volume, coordinator=to, moving_to=None))
+    world.cluster.put(replace(world.cluster.luns[volume.lun], owner=to))
+    if not reaches_lun(world.cluster, volume.coordinator, world.cluster.luns[volume.lun]):
+        tell_redirected(world, volume.coordinator, (world.cluster.volumes[volume.id],))
+    name = world.cluster.nodes[to].name
+    world.tell("coordinator-changed", f"{name} is the new coordinator of {volume.name}", node=to)
+
+
+def take_over(world: World, lun: LunId) -> None:
+    """Give a volume another coordinator if it has lost its own."""
+    cluster = world.cluster
+    volume = next((one for one in cluster.volumes.values() if one.lun == lun), None)
+    if volume is None or volume.share or volume.state is VolumeState.OFFLINE:
+        return
+    moving_to = volume.moving_to
+    if moving_to is not None and can_coordinate(cluster, moving_to, volume):
+        return
+    if moving_to is not None:
+        volume = replace(volume, moving_to=None)
+        cluster.put(volume)
+        world.volume_moves.pop(volume.id, None)
+    if can_coordinate(cluster, volume.coordinator, volume):
+        _keep_rules(world, volume)
+        return
+    able = [node for node in cluster.nodes if can_coordinate(cluster, node, volume)]
+    if not able:
+        return
+    to = best_coordinator(cluster, volume, able)
+    if cluster.nodes[volume.coordinator].is_unnoticed:
+        return
+    was = cluster.nodes[volume.coordinator]
+    what = "has lost its path to the storage" if is_working(cluster, was.id) else f"has {was.fate}"
+    text = f"{was.name}, the coordinator of {volume.name}, {what}. {cluster.nodes[to].name} takes over as coordinator"
+    if cluster.profile.failures.isolates:
+        text = f"Cluster Shared Volume {volume.name} has entered a paused state. {text}"
+        world.tell("volume-paused", text, Level.WARNING, node=was.id)
+    else:
+        world.tell("coordinator-lost", text, Level.WARNING, node=was.id)
+    change_coordinator(world, volume, to, COORDINATOR_MOVE_SECONDS)
+
+
+def _keep_rules(world: World, volume: Volume) -> None:
+    """Move a volume's coordinator if it breaks an affinity rule with VMs and another node would keep the rules."""
+    cluster = world.cluster
+    conflict = coordinator_conflict(cluster, volume.id, volume.coordinator)
+    if conflict is None or volume.going is not None:
+        return
+    able = [node.id for node in cluster.nodes.values() if node.takes_vms and node.id not in world.missing]
+    able = [node for node in able if can_coordinate(cluster, node, volume)]
+    to = best_coordinator(cluster, volume, able) if able else volume.coordinator
+    if coordinator_conflict(cluster, volume.id, to) is None:
+        text = (
+            f"The coordinator of {volume.name} is being moved to {cluster.nodes[to].name} because of the affinity rule"
+        )
+        world.tell("coordinator-moves", f"{text} {conflict.rule.name}", node=to)
+        change_coordinator(world, volume, to, COORDINATOR_MOVE_SECONDS)
+
+
+class SpreadDue(AgendaEntry, frozen=True, gc=False, tag="spread"):
+    """Time to spread the coordinators, because a node has joined or was resumed."""
+
+
+def spread_soon(world: World) -> None:
+    """Spread the coordinators evenly at the end of this moment, where the release does that."""
+    if spreads_coordinators(world.cluster.profile) and len(world.cluster.volumes) > 1:
+        world.agenda.add(world.now_ns, Class.SETTLED, SpreadDue())
+
+
+@handles(SpreadDue)
+def spread(world: World, _entry: SpreadDue) -> None:
+    """Move coordinators until no node has two more than another that could have them. They stay in the site of their
+    storage, and keep affinity rules."""
+    cluster = world.cluster
+    count = {node.id: 0 for node in cluster.nodes.values() if node.takes_vms and node.id not in world.missing}
+    resting: list[Volume] = []
+    for volume in cluster.volumes.values():
+        node = volume.coordinator if volume.moving_to is None else volume.moving_to
+        if node in count and not volume.share and volume.state is not VolumeState.OFFLINE:
+            count[node] += 1
+            if volume.moving_to is None and volume.going is None and volume.state is not VolumeState.MAINTENANCE:
+                resting.append(volume)
+    while resting:
+        volume = max(resting, key=lambda one: (count[one.coordinator], one.id))
+        resting.remove(volume)
+        site = cluster.sans[cluster.luns[volume.lun].san].site
+        is_near = bool(site) and cluster.nodes[volume.coordinator].site == site
+        emptier = sorted((node for node in count if count[node] + 1 < count[volume.coordinator]), key=count.__getitem__)
+        able = (node for node in emptier if not is_near or cluster.nodes[node].site == site)
+        able = (node for node in able if can_coordinate(cluster, node, volume))
+        to = next((node for node in able if coordinator_conflict(cluster, volume.id, node) is None), None)
+        if to is not None:
+            count[volume.coordinator] -= 1
+            count[to] += 1
+            text = f"The coordinator of {volume.name} is being moved to {cluster.nodes[to].name} to spread the volumes"
+            world.tell("coordinator-moves", f"{text} evenly", node=to)
+            change_coordinator(world, volume, to, COORDINATOR_MOVE_SECONDS)
+
+
+def best_coordinator(cluster: Cluster, volume: Volume, able: Collection[NodeId]) -> NodeId:
+    """Return the node that breaks no affinity rule as the volume's coordinator and coordinates the fewest others."""
+    kept = [one.coordinator if one.moving_to is None else one.moving_to for one in cluster.volumes.values()]
+    broken = {node: coordinator_conflict(cluster, volume.id, node) is not None for node in able}
+    return min(able, key=lambda node: (broken[node], kept.count(node), node))
+
+
+def can_coordinate(cluster: Cluster, node: NodeId, volume: Volume) -> bool:
+    """Return whether a node is up and can access the volume's LUN directly."""
+    return is_working(cluster, node) and reaches_lun(cluster, node, cluster.luns[volume.lun])
+
+
+def move_lun(world: World, lun: Lun, to: NodeId) -> None:
+    """Begin to move a LUN to another owner."""
+    world.cluster.put(replace(lun, moving_to=to))
+    world.lun_moves[lun.id] = world.now_ns
+    seconds = world.cluster.profile.timings.lun_move_seconds
+    world.agenda.add(world.now_ns + nanoseconds(seconds), Class.NODE, LunDue(lun.id, world.now_ns))
+    world.tell("lun-moves", f"The ownership of {lun.name} is being moved to {world.cluster.nodes[to].name}", node=to)
+
+
+@handles(LunDue)
+def lun_due(world: World, entry: LunDue) -> None:
+    """Finish moving a LUN, if the new owner still can access it."""
+    del world.lun_moves[entry.lun]
+    lun = world.cluster.luns[entry.lun]
+    to = lun.moving_to
+    world.storage_changed[entry.lun] = None
+    if to is None or not (is_working(world.cluster, to) and reaches_lun(world.cluster, to, lun)):
+        world.cluster.put(replace(lun, moving_to=None))
+        world.tell(
+            "lun-stays",
+            f"The ownership of {lun.name} wasn't moved because the new owner can't access it",
+            Level.ERROR,
+            node=to,
+        )
+        return
+    world.cluster.put(replace(lun, moving_to=None, owner=to))
+    world.tell("lun-moved", f"{world.cluster.nodes[to].name} is the new owner of {lun.name}", node=to)
+
+
+def finish_leaving(world: World) -> None:
+    """Turn on maintenance mode or take volumes offline as soon as their VMs are saved. If one can't be saved, the
+    volume stays online."""
+    for volume in [one for one in world.cluster.volumes.values() if one.going is not None]:
+        users = [world.cluster.vms[vm] for vm in users_of(world.cluster, volume.id)]
+        if any(vm.task is not None for vm in users):
+            continue
+        world.storage_changed[volume.lun] = None
+        if users or volume.going is None:
+            world.cluster.put(replace(volume, going=None))
+            text = f"{volume.name} wasn't changed because {users[0].name} couldn't be saved"
+            world.tell("volume-stays", text, Level.ERROR, vm=users[0].id)
+            continue
+        world.cluster.put(replace(volume, state=volume.going, going=None))
+        now = "in maintenance mode" if volume.going is VolumeState.MAINTENANCE else "offline"
+        world.tell("volume-state", f"{volume.name} is {now}")
+
+
+def tell_paused(world: World, volumes: Sequence[Volume], why: str) -> None:
+    """Report the volumes that no node can access, so that reads and writes wait. Windows logs this from 2016 on."""
+    shared = [one for one in volumes if not one.share and one.state in (VolumeState.DIRECT, VolumeState.REDIRECTED)]
+    if not shared or not world.cluster.profile.failures.isolates:
+        return
+    text = f"Cluster Shared Volume {_names(shared)} has entered a paused state because {why}"
+    if len(shared) > 1:
+        text = f"Cluster Shared Volumes {_names(shared)} have entered a paused state because {why}"
+    world.tell("volume-paused", text, Level.ERROR)
+
+
+def volumes_on(cluster: Cluster, san: SanId) -> list[Volume]:
+    """Return the volumes whose LUNs are on a SAN."""
+    return [one for one in cluster.volumes.values() if cluster.luns[one.lun].san == san]
+
+
+def tell_redirected(world: World, node: NodeId, volumes: Sequence[Volume]) -> None:
+    """Report that a node has lost its storage path, and now accesses volumes through their coordinators."""
+    cluster = world.cluster
+    longer = [one for one in volumes if one.state is VolumeState.DIRECT]
+    longer = [one for one in longer if volume_access(cluster, node, one) is Access.REDIRECTED]
+    if not longer:
+        return
+    name = cluster.nodes[node].name
+    text = f"Cluster Shared Volume {_names(longer)} is no longer directly accessible from {name}"
+    if len(longer) > 1:
+        text = f"Cluster Shared Volumes {_names(longer)} are no longer directly accessible from {name}"
+    world.tell(
+        "volume-redirected", f"{text}. It uses redirected access through the coordinator", Level.WARNING, node=node
+    )
+
+
+def _names(volumes: Sequence[Volume]) -> str:
+    names = [one.name for one in volumes]
+    if len(names) > _MAX_NAMED:
+        return f"{', '.join(names[:_MAX_NAMED])} and {len(names) - _MAX_NAMED} more"
+    return names[0] if len(names) == 1 else f"{', '.join(names[:-1])} and {names[-1]}"

@@ -1,0 +1,214 @@
+"""Pauses VMs that lose access to their disks, detaches lost shared disks, and resumes when access is restored.
+
+=====================================  ============================================================================
+What a running VM meets                What follows
+=====================================  ============================================================================
+a disk inaccessible (SAN, LUN, path,   paused-critical at once; back within 60 s: it continues unharmed;
+volume gone)                           later: its guest has given up its disk, the VM is lost (critical). From 2016 on
+                                       it waits for 30 minutes, or as long as it is set to; or it isn't paused, and
+                                       fails after a minute
+a disk that it shares with other VMs   as above; from 2016 on the disk is detached, and the VM runs on: see
+`lost_access` inaccessible
+its volume or LUN is nearly full, and  paused-critical; it runs on as soon as there is room again, however long that
+it has a disk that grows               takes. From 2016 on see `growth`: a VM that finds no room waits to be resumed
+coordinator or owner just changing     it runs on; reads and writes wait for that moment
+=====================================  ============================================================================
+
+The tables of the procedures describe the effect on a VM with a task in progress.
+
+A shared disk is looked for again every 10 minutes, as Hyper-V does from 2016 on. A VM that starts has all of its disks.
+"""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.storage_access import needed_disks
+from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId
+from hvgui.cluster.values.units import format_seconds, in_seconds, nanoseconds
+from hvgui.engine.state import register
+from hvgui.engine.state.agenda import AgendaEntry, Class, handles
+from hvgui.engine.storage import coordinators
+from hvgui.requests.checks.storage_checks import (
+    DISK_TIMEOUT_SECONDS,
+    full_storage,
+    lost_disk,
+    pauses_without_storage,
+    storage_pause_seconds,
+    vms_above,
+)
+
+if TYPE_CHECKING:
+    from hvgui.engine.state.world import World
+
+MAX_AT_ONCE = 500
+"""Maximum VMs examined in one step. The others follow in the next step, at the same instant."""
+_Home = tuple[NodeId, VolumeId | None, LunId | None]
+
+LOOKED_FOR_EVERY_SECONDS = 600.0
+
+
+def look_again(world: World) -> None:
+    """Examine the VMs whose storage has changed at this moment."""
+    luns, world.storage_changed = world.storage_changed, {}
+    vms, world.suspects = world.suspects, {}
+    if luns:
+        world.layout = None
+    for lun in luns:
+        coordinators.take_over(world, lun)
+    found = {vm for lun in luns for vm in vms_above(world.cluster, lun)}
+    found.update(vm for vm in vms if vm in world.cluster.vms)
+    if luns:
+        found.update(procedure.vm for procedure in world.procedures.values() if procedure.writes_elsewhere)
+    known: dict[_Home, str] = {}
+    in_turn = sorted(found)
+    later = in_turn[MAX_AT_ONCE:]
+    for vm in in_turn[:MAX_AT_ONCE]:
+        _look_at(world, vm, known)
+    world.suspects.update(dict.fromkeys(later))
+    if not later:
+        coordinators.finish_leaving(world)
+
+
+class DiskDue(AgendaEntry, frozen=True, gc=False, tag="disk"):
+    """Time when a VM has been without its disks for too long. It only counts if nothing has changed since."""
+
+    vm: VmId
+    since_ns: int
+
+    def counts(self, world: World) -> bool:
+        return world.stopped.get(self.vm) == self.since_ns
+
+
+@handles(DiskDue)
+def waited_long_enough(world: World, entry: DiskDue) -> None:
+    """Fail a VM that has been without its disks for too long, unless it was given more time."""
+    vm = entry.vm
+    if world.now_ns < _end_ns(world, world.cluster.vms[vm]):
+        return
+    name, owner = world.cluster.vms[vm].name, world.cluster.vms[vm].owner
+    waited = in_seconds(world.now_ns - entry.since_ns)
+    register.lose_vm(world, vm)
+    lasted = f"{waited:.0f} seconds" if waited <= DISK_TIMEOUT_SECONDS else format_seconds(waited)
+    text = f"{name} has failed because its disks were unavailable for {lasted}"
+    world.tell("vm-lost", text, Level.ERROR, vm=vm, node=owner)
+    task = world.cluster.vms[vm].task
+    if task is not None:
+        world.procedures[task].guest_gave_up(world)
+    world.freed[owner] = None
+
+
+def _end_ns(world: World, vm: VirtualMachine) -> int:
+    """Until when a VM that has lost its disks stays paused."""
+    return world.stopped[vm.id] + nanoseconds(storage_pause_seconds(world.cluster, vm))
+
+
+def plan_end(world: World, vm: VirtualMachine) -> None:
+    """Schedule the time at which a VM without its disks fails. Does nothing if it has them."""
+    if vm.id in world.stopped:
+        world.agenda.add(max(world.now_ns, _end_ns(world, vm)), Class.NODE, DiskDue(vm.id, world.stopped[vm.id]))
+
+
+def _look_at(world: World, vm_id: VmId, known: dict[_Home, str]) -> None:
+    vm = world.cluster.vms[vm_id]
+    lost = _lost(world.cluster, vm, known)
+    if vm.task is not None:
+        procedure = world.procedures[vm.task]
+        elsewhere = procedure.elsewhere_lost(world)
+        if lost or elsewhere:
+            procedure.storage_lost(world, lost or elsewhere)
+        else:
+            procedure.storage_changed(world)
+        if vm_id not in world.cluster.vms:
+            return  # a VM that was being imported is lost with its storage
+        vm = world.cluster.vms[vm_id]
+    if not vm.state.holds_memory or vm_id in world.halted:
+        return
+    cause = lost or full_storage(world.cluster, vm)
+    runs_without = bool(lost) and vm.state is VmState.RUNNING and not pauses_without_storage(world.cluster, vm)
+    if cause and vm.state is VmState.RUNNING and not runs_without:
+        register.stop_critical(world, vm_id, cause)
+    if not lost:
+        world.stopped.pop(vm_id, None)
+    elif vm_id not in world.stopped and (runs_without or world.cluster.vms[vm_id].state is VmState.PAUSED_CRITICAL):
+        world.stopped[vm_id] = world.now_ns
+        plan_end(world, vm)
+        if runs_without:
+            text = f"{vm.name} isn't paused, although {lost}"
+            world.tell("runs-without-disks", text, Level.ERROR, vm=vm_id, node=vm.owner)
+    node = world.cluster.nodes[vm.owner]
+    works = node.is_up or (node.isolated_since_ns is not None and node.has_power)
+    if not cause and vm.state is VmState.PAUSED_CRITICAL and works:
+        register.keep_vm(world, replace(vm, state=VmState.RUNNING))
+        world.tell("runs-on", f"{vm.name} has resumed because its disks are available again", vm=vm_id, node=vm.owner)
+        world.freed[vm.owner] = None
+    detach_lost(world, world.cluster.vms[vm_id])
+
+
+def _lost(cluster: Cluster, vm: VirtualMachine, known: dict[_Home, str]) -> str:
+    """Return why a disk that the VM can't do without isn't accessible. Empty: all are."""
+    for disk in needed_disks(cluster, vm):
+        home = (vm.owner, disk.volume, disk.lun)
+        if home not in known:
+            known[home] = lost_disk(cluster, vm.owner, disk)
+        if known[home]:
+            return known[home]
+    return ""
+
+
+class SharedDisksDue(AgendaEntry, frozen=True, gc=False, tag="shared-disks"):
+    """Time to look whether the detached shared disks of a VM are available again."""
+
+    vm: VmId
+
+    def counts(self, world: World) -> bool:
+        vm = world.cluster.vms.get(self.vm)
+        return vm is not None and any(disk.away for disk in vm.disks)
+
+
+def detach_lost(world: World, vm: VirtualMachine) -> None:
+    """Detach the shared disks that a running VM can't access."""
+    shares = any(disk.shared for disk in vm.disks)
+    if not shares or not world.cluster.profile.failures.isolates or vm.state is not VmState.RUNNING:
+        return
+    causes = {
+        disk.slot: cause
+        for disk in vm.disks
+        if disk.shared and not disk.away and (cause := lost_disk(world.cluster, vm.owner, disk))
+    }
+    if not causes:
+        return
+    if not any(disk.away for disk in vm.disks):
+        world.agenda.add(world.now_ns + nanoseconds(LOOKED_FOR_EVERY_SECONDS), Class.NODE, SharedDisksDue(vm.id))
+    _put(world, vm, frozenset(causes), away=True)
+    for disk in vm.disks:
+        if disk.slot in causes:
+            text = f"The shared disk {disk.name} was detached from {vm.name} because {causes[disk.slot]}"
+            world.tell("shared-disk-lost", text, Level.ERROR, vm=vm.id, node=vm.owner)
+
+
+@handles(SharedDisksDue)
+def look_for_detached(world: World, entry: SharedDisksDue) -> None:
+    """Reattach the shared disks that are available, and check the others again later."""
+    vm = world.cluster.vms[entry.vm]
+    detached = [disk for disk in vm.disks if disk.away]
+    back = [disk for disk in detached if not lost_disk(world.cluster, vm.owner, disk)]
+    if len(back) < len(detached):
+        world.agenda.add(world.now_ns + nanoseconds(LOOKED_FOR_EVERY_SECONDS), Class.NODE, entry)
+    if not back:
+        return
+    _put(world, vm, frozenset(disk.slot for disk in back), away=False)
+    for disk in back:
+        text = f"The shared disk {disk.name} was attached to {vm.name} again because it is available"
+        world.tell("shared-disk-back", text, vm=vm.id, node=vm.owner)
+
+
+def _put(world: World, vm: VirtualMachine, slots: frozenset[object], *, away: bool) -> None:
+    disks = tuple(replace(disk, away=away) if disk.slot in slots else disk for disk in vm.disks)
+    register.keep_vm(world, replace(vm, disks=disks))
+    world.layout = None

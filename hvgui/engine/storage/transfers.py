@@ -1,0 +1,237 @@
+"""Writes files, and saves and restores the memory of VMs, at the speed of the storage."""
+
+from __future__ import annotations
+
+from math import inf
+from typing import TYPE_CHECKING, ClassVar
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.storage import DiskKind, LunUse, VirtualDisk
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.storage_access import Access, disk_access, max_bytes_per_second, volume_access
+from hvgui.cluster.values.ids import LunId, NodeId, TaskId, VolumeId
+from hvgui.engine.physics.migration_time import QuickPlan, plan_quick
+from hvgui.engine.state.procedure import Procedure, keep, keep_until
+from hvgui.engine.state.register import home_of
+from hvgui.engine.storage import io as storage_io
+from hvgui.engine.storage.io import network_rows, san_rows
+from hvgui.requests.checks.migration_checks import own_luns
+from hvgui.requests.checks.storage_checks import lost_disk
+
+if TYPE_CHECKING:
+    from hvgui.engine.state.world import World
+
+LOCAL_DISK_BYTES_PER_SECOND = 100_000_000.0
+"""The write speed of a node's local disk, for VMs without shared storage: sequential writes to a 2009 SATA disk."""
+
+
+class FileWriting(Procedure, frozen=True, kw_only=True):
+    """The state of writing several files. Number `written` is in progress."""
+
+    files: tuple[VirtualDisk, ...]
+    """The files that have to be written in full, in order."""
+    written: int = 0
+    flow: int | None = None
+
+    writes_elsewhere: ClassVar[bool] = True
+    local_bytes_per_second: ClassVar[float] = LOCAL_DISK_BYTES_PER_SECOND
+    """The speed on a node's own disk."""
+
+    @property
+    def now(self) -> VirtualDisk | None:
+        """Return the file in progress. None: all are finished."""
+        return self.files[self.written] if self.written < len(self.files) else None
+
+    @property
+    def new_files(self) -> tuple[VirtualDisk, ...]:
+        return self.files
+
+    def bytes_of(self, disk: VirtualDisk) -> float:
+        """Return how much data has to be sent for a file."""
+        return float(disk.file_bytes)
+
+    def saying(self, disk: VirtualDisk) -> str:
+        """Return the task's message in the meantime."""
+        return f"{disk.name} is being written"
+
+    def way(self, world: World, disk: VirtualDisk) -> tuple[int, int] | None:
+        """Return the storage paths that limit the speed. None: only the node's own disk does."""
+        return way_to(world, self.source, disk)
+
+    def most_rate(self, world: World, disk: VirtualDisk) -> float:
+        """Return the maximum speed regardless of the storage path."""
+        del world, disk
+        return inf
+
+    def touched(self, world: World, disk: VirtualDisk) -> tuple[VirtualDisk, ...]:
+        """Return the file that is written, and those that are read for it."""
+        del world
+        return (disk,)
+
+    def cap(self, world: World, disk: VirtualDisk) -> float:
+        """Return the maximum speed, also for the latency of the storage."""
+        return min(self.most_rate(world, disk), max_bytes_per_second(world.cluster, self.touched(world, disk)))
+
+    def file_written(self, world: World, disk: VirtualDisk) -> None:
+        """One of the files is finished."""
+
+    def complete(self, world: World) -> None:
+        """Continue after all files have been written."""
+        raise NotImplementedError
+
+    def timer(self, world: World) -> None:
+        self._next(world)
+
+    def flow_ended(self, world: World) -> None:
+        self._next(world)
+
+    def storage_changed(self, world: World) -> None:
+        disk = self.now
+        if disk is None or self.flow is None:
+            return
+        way = self.way(world, disk)
+        sharing = world.flows.sharing
+        if way is not None and (way, self.cap(world, disk)) != (sharing.links_of[self.flow], sharing.caps[self.flow]):
+            left = world.flows.left_bytes(self.flow, world.now_ns)
+            world.flows.close(self.flow)
+            _carry(world, replace(self, flow=None), way, left)
+
+    def elsewhere_lost(self, world: World) -> str:
+        disk = self.now
+        return lost_disk(world.cluster, self.source, disk) if disk is not None else ""
+
+    def close_flow(self, world: World) -> None:
+        """Stop writing."""
+        if self.flow is not None:
+            world.flows.close(self.flow)
+
+    def _next(self, world: World) -> None:
+        self.close_flow(world)
+        self.file_written(world, self.files[self.written])
+        write(world, replace(self, flow=None, written=self.written + 1))
+
+
+def stop_writing(world: World, cause: str, *, volume: VolumeId | None = None, lun: LunId | None = None) -> None:
+    """Fail the tasks that make files on a volume or directly on a LUN, before it's put to another use."""
+
+    def is_there(file: VirtualDisk) -> bool:
+        return file.volume == volume if volume is not None else file.lun == lun
+
+    # The newest first: the end of one lets the next in the queue begin.
+    for task in sorted(world.procedures, reverse=True):
+        procedure = world.procedures.get(task)
+        if procedure is not None and any(is_there(file) for file in procedure.new_files):
+            procedure.new_files_lost(world, cause)
+
+
+def lun_taken(world: World, procedure: Procedure) -> str:
+    """Return why a LUN can't take the new files anymore, as a sentence fragment. Empty: it can."""
+    cluster = world.cluster
+    for lun in (cluster.luns[file.lun] for file in procedure.new_files if file.lun is not None):
+        others = [cluster.vms[vm] for vm in cluster.vms_on_lun(lun.id) if vm != procedure.vm]
+        is_raw = any(disk.lun == lun.id and disk.kind is DiskKind.PHYSICAL for vm in others for disk in vm.disks)
+        if lun.use is LunUse.WITNESS or is_raw or any(vm.owner != procedure.target for vm in others):
+            return f"{lun.name} was put to another use"
+    return ""
+
+
+def write(world: World, procedure: FileWriting) -> None:
+    """Begin the next file, or finish if there is none."""
+    disk = procedure.now
+    if disk is None:
+        cause = lun_taken(world, procedure)
+        if cause:
+            procedure.new_files_lost(world, cause)
+        else:
+            procedure.complete(world)
+        return
+    task = world.cluster.tasks[procedure.task]
+    world.cluster.put(replace(task, pass_number=procedure.written + 1, message=procedure.saying(disk)))
+    way = procedure.way(world, disk)
+    if way is None:
+        keep_until(world, procedure, procedure.bytes_of(disk) / procedure.local_bytes_per_second)
+    else:
+        _carry(world, procedure, way, procedure.bytes_of(disk))
+
+
+def _carry(world: World, procedure: FileWriting, way: tuple[int, int], left_bytes: float) -> None:
+    disk = procedure.now
+    flow = world.flows.open(procedure.task, way, inf if disk is None else procedure.cap(world, disk))
+    world.flows.carry(flow, left_bytes, world.now_ns)
+    storage_io.share(world)
+    keep(world, replace(procedure, flow=flow))
+
+
+def way_to(world: World, node: NodeId, disk: VirtualDisk) -> tuple[int, int] | None:
+    """Return the paths that limit the speed between a node and a file. None: the file is on the node's own disk."""
+    cluster = world.cluster
+    volume = cluster.volumes[disk.volume] if disk.volume is not None else None
+    lun_id = volume.lun if volume is not None else disk.lun
+    if lun_id is None:
+        return None
+    if volume is not None and volume_access(cluster, node, volume) is Access.REDIRECTED:
+        return network_rows(world, node, volume.coordinator)
+    san = cluster.luns[lun_id].san
+    return san_rows(world, node, san)
+
+
+def saved_state_plan(cluster: Cluster, vm: VirtualMachine) -> QuickPlan:
+    """Return what saving a VM and restoring it takes."""
+    return plan_quick(vm.memory_bytes, cluster.profile.timings, moves_owner=bool(own_luns(cluster, vm)))
+
+
+def is_state_inaccessible(cluster: Cluster, vm: VirtualMachine) -> bool:
+    """Return whether the VM's owner can't access one of its disks at the moment."""
+    return any(
+        disk_access(cluster, vm.owner, disk) is not Access.DIRECT for disk in vm.disks if disk.local_node is None
+    )
+
+
+def open_state_flow(world: World, task: TaskId, vm: VirtualMachine, size_bytes: float | None = None) -> int | None:
+    """Begin to write or read a VM's saved state. None: its disks aren't on a SAN."""
+    way = _way(world, vm)
+    if way is None:
+        return None
+    flow = world.flows.open(task, way, max_bytes_per_second(world.cluster, vm.disks))
+    size = float(saved_state_plan(world.cluster, vm).state_bytes) if size_bytes is None else size_bytes
+    world.flows.carry(flow, size, world.now_ns)
+    storage_io.share(world)
+    return flow
+
+
+def reroute_state_flow(world: World, procedure: Procedure, flow: int | None) -> int | None:
+    """Continue over another path or at another speed, because the access to the storage has changed."""
+    vm = world.cluster.vms[procedure.vm]
+    way, most = _way(world, vm), max_bytes_per_second(world.cluster, vm.disks)
+    if (
+        flow is None
+        or way is None
+        or (way, most) == (world.flows.sharing.links_of[flow], world.flows.sharing.caps[flow])
+    ):
+        return flow
+    left = world.flows.left_bytes(flow, world.now_ns)
+    world.flows.close(flow)
+    flow = world.flows.open(procedure.task, way, most)
+    world.flows.carry(flow, left, world.now_ns)
+    storage_io.share(world)
+    return flow
+
+
+def _way(world: World, vm: VirtualMachine) -> tuple[int, int] | None:
+    """Return the links that limit the speed: path and SAN, or the cluster network for redirected access."""
+    cluster, home = world.cluster, home_of(world.cluster, vm)
+    if home is None:
+        return None
+    volume, lun = home
+    if volume is not None and volume_access(cluster, vm.owner, volume) is Access.REDIRECTED:
+        detour = network_rows(world, vm.owner, volume.coordinator)
+        if detour is not None:
+            return detour
+    return san_rows(world, vm.owner, lun.san, reads=vm.state in (VmState.RESTORING, VmState.STARTING))
+
+
+def local_seconds(cluster: Cluster, vm: VirtualMachine) -> float:
+    """Return how long it takes on the node's own disk."""
+    return saved_state_plan(cluster, vm).state_bytes / LOCAL_DISK_BYTES_PER_SECOND

@@ -1,1 +1,0 @@
-"""What a cluster does by itself: drains, failback, load balancing, power optimization and random failures."""

@@ -1,0 +1,1 @@
+"""Builds clusters: samples, generated clusters and new labs, with their hardware and workloads."""

@@ -1,0 +1,244 @@
+"""The plan of a new lab, as the wizard and `hvgui new` ask for it, and the command line that creates it."""
+
+from __future__ import annotations
+
+import enum
+import shlex
+from collections.abc import Iterator
+
+import msgspec
+
+from hvgui.cluster.records.network import GIGABIT, NetworkRole
+from hvgui.cluster.releases.profiles import PROFILES, TEST_LAB
+from hvgui.cluster.values.units import GIB
+from hvgui.exchange.building.workloads import WORKLOADS
+
+MAX_NODES = 64
+MAX_VMS = 8_000
+MAX_VOLUMES = 256
+MAX_NETWORKS = 8
+MAX_SITES = 8
+
+ROLES = {
+    "cluster and client": NetworkRole.CLUSTER_AND_CLIENT,
+    "cluster only": NetworkRole.CLUSTER_ONLY,
+    "none": NetworkRole.NONE,
+}
+_ROLE_NAMES = {role: name for name, role in ROLES.items()}
+
+_VALUES = {
+    "--name": "cluster",
+    "--profile": "profile",
+    "--domain": "domain",
+    "--nodes": "nodes",
+    "--node-prefix": "node_prefix",
+    "--processor": "processor",
+    "--sockets": "sockets",
+    "--memory": "memory_bytes",
+    "--san": "san",
+    "--san-speed": "san_bytes_per_second",
+    "--san-iops": "san_iops",
+    "--san-latency": "san_latency_seconds",
+    "--volumes": "volumes",
+    "--volume-size": "volume_bytes",
+    "--sites": "sites",
+    "--seed": "seed",
+}
+"""Options that take a value, and the plan's field that each sets. Sizes, rates and durations are in plain units."""
+_SWITCHED_OFF = {
+    "--no-domain-controller": "domain_controller",
+    "--no-hardware-virtualisation": "hardware_virtualisation",
+    "--no-csv": "shared_volumes",
+    "--no-witness": "witness",
+    "--no-video": "video",
+}
+
+
+class NetworkPlan(msgspec.Struct, frozen=True):
+    """A network with one switch. Every node is connected to it at the same speed."""
+
+    name: str
+    bytes_per_second: float = GIGABIT
+    role: NetworkRole = NetworkRole.CLUSTER_ONLY
+
+
+class VmGroup(msgspec.Struct, frozen=True):
+    """A number of VMs of one kind of `workloads`."""
+
+    kind: str
+    count: int
+
+
+class PlanPart(enum.Enum):
+    """The part of a plan that a problem is about: a page of the wizard."""
+
+    CLUSTER = "cluster"
+    DOMAIN = "domain"
+    NODES = "nodes"
+    NETWORKS = "networks"
+    STORAGE = "storage"
+    MACHINES = "virtual machines"
+
+
+class PlanProblem(msgspec.Struct, frozen=True):
+    """Why a plan can't be carried out, and where to fix it."""
+
+    part: PlanPart
+    sentence: str
+
+
+class LabPlan(msgspec.Struct, frozen=True):
+    """A planned lab. The defaults are those of the two-node test lab."""
+
+    cluster: str = "LAB-CLUSTER"
+    profile: str = "2008 R2 SP1"
+    domain: str = "lab.example"
+    domain_controller: bool = True
+    """Whether the lab includes a domain controller. It is a separate computer, unless `controller_is_vm`."""
+    nodes: int = 2
+    node_prefix: str = "NODE"
+    processor: str = "xeon-e5540"
+    """A key of `processors`."""
+    sockets: int = 1
+    memory_bytes: int = 8 * GIB
+    hardware_virtualisation: bool = True
+    networks: tuple[NetworkPlan, ...] = (
+        NetworkPlan("Client", role=NetworkRole.CLUSTER_AND_CLIENT),
+        NetworkPlan("Cluster"),
+    )
+    san: str = "iSCSI SAN"
+    san_bytes_per_second: float = 110e6
+    san_iops: float = 2_000.0
+    san_latency_seconds: float = 0.003
+    shared_volumes: bool = True
+    """Cluster Shared Volumes; without them every VM has a LUN of its own."""
+    volumes: int = 1
+    volume_bytes: int = 500 * GIB
+    """Size of each volume. 0: as large as its disks need."""
+    witness: bool = True
+    machines: tuple[VmGroup, ...] = (VmGroup("file server", 1),)
+    video: bool = True
+    """Whether a client streams a video from the first file server."""
+    seed: int = 1
+    controller_is_vm: bool = False
+    """The domain controller is a VM on the first node's own disk. It isn't clustered: the cluster needs it to start."""
+
+    sites: int = 1
+    """Number of sites that the nodes are divided into, in order. 1: no site is named."""
+    storage_per_site: bool = False
+    """Each site has a storage system, which fails with it. Otherwise one is mirrored between them."""
+
+    def site_of(self, node: int) -> int:
+        """Return the number of the site that a node is in."""
+        return node * self.sites // max(1, self.nodes)
+
+    @property
+    def site_names(self) -> tuple[str, ...]:
+        """Return the names of the sites, or none if there is only one."""
+        return tuple(f"Site{row + 1}" for row in range(self.sites)) if self.sites > 1 else ()
+
+    @property
+    def storage_systems(self) -> int:
+        """Return the number of storage systems."""
+        return self.sites if self.storage_per_site else 1
+
+    def volume_of(self, vm: int, node: int) -> int:
+        """Return the volume for the VM with that number. The volumes in its node's site are used round-robin."""
+        first = self.site_of(node) if self.storage_per_site else 0
+        among = range(first, max(1, self.volumes), self.storage_systems)
+        return among[vm % len(among)] if among else 0
+
+    @property
+    def has_controller_vm(self) -> bool:
+        """Whether one of the VMs is the domain's controller."""
+        return self.domain_controller and self.controller_is_vm
+
+    @property
+    def platform(self) -> str:
+        """Return the display name of the platform."""
+        known = PROFILES.get(self.profile)
+        return self.profile if known is None else known.title
+
+
+ARTICLE = LabPlan(profile=TEST_LAB)
+"""Two nodes, a domain controller, an iSCSI SAN, a gigabit switch, and a file server that streams a video."""
+
+LARGER = LabPlan(
+    cluster="CLUSTER1",
+    profile="2025",
+    domain="corp.example",
+    domain_controller=False,
+    nodes=4,
+    processor="xeon-gold-6326",
+    sockets=2,
+    memory_bytes=256 * GIB,
+    networks=(
+        NetworkPlan("Client", 10 * GIGABIT, NetworkRole.CLUSTER_AND_CLIENT),
+        NetworkPlan("Live Migration", 10 * GIGABIT),
+        NetworkPlan("Cluster", 10 * GIGABIT),
+    ),
+    san="SAN1",
+    san_bytes_per_second=2e9,
+    san_iops=50_000.0,
+    san_latency_seconds=0.0005,
+    volumes=4,
+    volume_bytes=0,
+    machines=(),
+)
+"""The starting plan for a cluster of any size, before VMs are chosen."""
+
+
+def typical_vm_mix(vms: int) -> tuple[VmGroup, ...]:
+    """Return this many VMs in a typical mix: each kind as often as its `frequency` says."""
+    row = sorted(WORKLOADS.values(), key=lambda kind: -kind.frequency)
+    whole = sum(kind.frequency for kind in row)
+    counts = {kind.name: vms * kind.frequency // whole for kind in row}
+    left = vms - sum(counts.values())
+    for kind in row[:left]:
+        counts[kind.name] += 1
+    return tuple(VmGroup(kind.name, counts[kind.name]) for kind in WORKLOADS.values() if counts[kind.name])
+
+
+def new_lab_command(plan: LabPlan, file: str = "lab.hvlab") -> str:
+    """Return the command `hvgui new lab.hvlab --nodes 4 ...` for a plan, leaving out default values."""
+    return shlex.join(("hvgui", "new", file, *_options(plan)))
+
+
+def _options(plan: LabPlan) -> Iterator[str]:
+    for option, field in _VALUES.items():
+        value = getattr(plan, field)
+        if value != getattr(ARTICLE, field):
+            yield from (option, _written(field, value))
+    for option, field in _SWITCHED_OFF.items():
+        if not getattr(plan, field):
+            yield option
+    if plan.controller_is_vm:
+        yield "--domain-controller-vm"
+    if plan.storage_systems > 1:
+        yield "--storage-per-site"
+    if plan.networks != ARTICLE.networks:
+        yield "--network"
+        yield from (_network(one) for one in plan.networks)
+    if plan.machines != ARTICLE.machines:
+        yield "--vm"
+        yield from (f"{group.kind}={group.count}" for group in plan.machines or (VmGroup("file server", 0),))
+
+
+def _written(field: str, value: object) -> str:
+    """Format a value with a readable unit if that is exact, and otherwise in plain units."""
+    if field.endswith("_bytes") and isinstance(value, int) and value and value % GIB == 0:
+        return f"{value // GIB}GiB"
+    if field.endswith("_per_second") and isinstance(value, float) and value % 1e6 == 0.0:
+        return f"{value / 1e6:.0f}MB/s"
+    return repr(value) if isinstance(value, float) else str(value)
+
+
+def _speed(bytes_per_second: float) -> str:
+    megabits = bytes_per_second / 125_000.0
+    if megabits != round(megabits):
+        return repr(bytes_per_second)
+    return f"{megabits / 1000:.0f}Gbit/s" if megabits % 1000 == 0 else f"{megabits:.0f}Mbit/s"
+
+
+def _network(network: NetworkPlan) -> str:
+    return f"{network.name}={_speed(network.bytes_per_second)}:{_ROLE_NAMES[network.role]}"

@@ -1,0 +1,517 @@
+"""Creates the cluster of a new lab: checks its plan, places its VMs and builds its records."""
+
+from __future__ import annotations
+
+import heapq
+import ipaddress
+import re
+from collections import Counter
+from collections.abc import Iterator
+from functools import lru_cache
+from random import Random
+
+import msgspec
+
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.network import LabSurroundings, Link, MachineRole, Network, NetworkRole, OutsideMachine
+from hvgui.cluster.records.nodes import MIN_NODE_BYTES, Node, usual_root_reserve_bytes
+from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings
+from hvgui.cluster.records.storage import Lun, LunUse, San, VirtualDisk, Volume
+from hvgui.cluster.records.vms import VirtualMachine, is_computer_name, memory_files
+from hvgui.cluster.releases.processors import PROCESSOR_MODELS, Processor
+from hvgui.cluster.releases.profiles import PROFILES, Profile, profile_named
+from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VmId, VolumeId
+from hvgui.cluster.values.units import GIB, MIB, format_bytes
+from hvgui.exchange.building.generated import VmBuilder, load_factor, node_address
+from hvgui.exchange.building.lab_plan import (
+    MAX_NETWORKS,
+    MAX_NODES,
+    MAX_SITES,
+    MAX_VMS,
+    MAX_VOLUMES,
+    LabPlan,
+    PlanPart,
+    PlanProblem,
+)
+from hvgui.exchange.building.workloads import WORKLOADS, Workload
+
+_STEP_BYTES = 64 * GIB
+"""LUN sizes are multiples of this."""
+_WITNESS_SHARE = "\\\\WITNESS\\Quorum"
+"""On a server outside the sites."""
+_FEW_NODES = 4
+"""Up to this many nodes, one physical switch and its table can be shown."""
+
+_WORKGROUPS_FROM = 12
+"""Functional level from which a cluster needs no domain: 2025."""
+CONTROLLER_KIND = "domain controller"
+_LABEL = r"[A-Za-z0-9](?:[A-Za-z0-9-]*[A-Za-z0-9])?"
+_DOMAIN = re.compile(rf"(?=.{{3,64}}$){_LABEL}(?:\.{_LABEL})+")
+SYSTEM_DISK_BYTES = 80 * GIB
+DESKTOP_DISK_BYTES = 60 * GIB
+
+
+def build_lab_cluster(plan: LabPlan) -> ClusterRecord:
+    """Return the cluster that the plan describes. Raises ValueError with the plan's first problem."""
+    problems = plan_problems(plan)
+    if problems:
+        raise ValueError(problems[0].sentence)
+    return _Builder(plan).record()
+
+
+class _Builder:
+    def __init__(self, plan: LabPlan) -> None:
+        self._plan = plan
+        self._layout: LabLayout = layout_of(plan)
+        self._nodes = _nodes(plan)
+        self._networks = _networks(plan)
+        kinds = [vm.kind for vm in self._layout.placed]
+        sizes = [(vm.memory_bytes, vm.vcpus) for vm in self._layout.placed]
+        self._machines = VmBuilder(
+            self._nodes,
+            profile_named(plan.profile),
+            Random(plan.seed),
+            max(1, plan.volumes),
+            load_factor(kinds, sizes, self._nodes),
+        )
+        self._luns: list[Lun] = []
+        self._volumes: list[Volume] = []
+
+    def record(self) -> ClusterRecord:
+        """Assemble the whole cluster."""
+        plan = self._plan
+        vms = tuple(self._vm(VmId(row), vm) for row, vm in enumerate(self._layout.placed))
+        if plan.shared_volumes:
+            self._shared_storage(vms)
+        else:
+            vms = tuple(self._on_its_own_lun(vm) for vm in vms)
+        if plan.witness and plan.storage_systems == 1:
+            self._luns.append(Lun(LunId(len(self._luns)), "Witness", SanId(0), GIB, LunUse.WITNESS, NodeId(0)))
+        return ClusterRecord(
+            name=plan.cluster,
+            domain=plan.domain,
+            profile=profile_named(plan.profile),
+            nodes=self._nodes,
+            vms=vms,
+            sans=_sans(plan),
+            luns=tuple(self._luns),
+            volumes=tuple(self._volumes),
+            networks=self._networks,
+            links=_links(plan),
+            shared_volumes_enabled=plan.shared_volumes,
+            surroundings=_surroundings(plan, self._networks),
+            quorum=_quorum(plan),
+        )
+
+    def _vm(self, vm: VmId, placed: PlacedVm) -> VirtualMachine:
+        owner = NodeId(placed.node)
+        # The usual size of its data disk, so that volumes are as large as was planned.
+        kind = msgspec.structs.replace(placed.kind, data_gib=placed.kind.data_gib[:1])
+        made = self._machines.build(
+            vm, kind, placed.memory_bytes, placed.vcpus, owner, running=True, volume=self._plan.volume_of(vm, owner)
+        )
+        network = _client_network(self._networks)
+        changes: dict[str, object] = {
+            "adapters": tuple(msgspec.structs.replace(one, network=network) for one in made.adapters)
+        }
+        if placed.is_controller:
+            changes["highly_available"] = False
+            changes["disks"] = tuple(_moved(disk, f"D:\\Hyper-V\\{made.name}", owner) for disk in made.disks)
+            changes["notes"] = f"Domain controller of {self._plan.domain}, which the cluster needs to start."
+        if made.clients.video is not None and not self._plan.video:
+            changes["clients"] = msgspec.structs.replace(made.clients, video=None)
+        return msgspec.structs.replace(made, **changes)
+
+    def _shared_storage(self, vms: tuple[VirtualMachine, ...]) -> None:
+        """Create a LUN and a volume for each planned volume. Coordinators are assigned round-robin."""
+        used = [0] * self._plan.volumes
+        for vm in vms:
+            for disk in vm.disks:
+                if disk.volume is not None:
+                    used[disk.volume] += disk.file_bytes
+        needed = clustered_disk_bytes(self._plan, self._layout)
+        files = memory_files(profile_named(self._plan.profile), vms)
+        needed = [disks + files[VolumeId(row)] for row, disks in enumerate(needed)]
+        if not any(needed):
+            # Future VMs are unknown, so leave space for the memory files of as many as the nodes can run.
+            needed = [self._plan.nodes * self._plan.memory_bytes]
+        for row, disk_bytes in enumerate(used):
+            size = self._plan.volume_bytes or _stepped(max(*needed, _STEP_BYTES))
+            used_bytes = min(size, disk_bytes + files[VolumeId(row)])
+            san = SanId(row % self._plan.storage_systems)
+            node = self._coordinator(row, san)
+            self._luns.append(Lun(LunId(row), f"LUN{row + 1}", san, size, LunUse.SHARED_VOLUME, node))
+            self._volumes.append(Volume(VolumeId(row), f"Volume{row + 1}", LunId(row), node, size, used_bytes))
+
+    def _coordinator(self, volume: int, san: SanId) -> NodeId:
+        """Choose a coordinator round-robin. With storage per site, only nodes in the volume's site are used."""
+        nodes = range(self._plan.nodes)
+        near = [node for node in nodes if not self._plan.storage_per_site or self._plan.site_of(node) == san]
+        return NodeId(near[volume // self._plan.storage_systems % len(near)])
+
+    def _on_its_own_lun(self, vm: VirtualMachine) -> VirtualMachine:
+        """Give a VM a dedicated LUN so that it can move alone.
+
+        It is mounted in a folder, because drive letters run out.
+        """
+        if not vm.highly_available:
+            return vm
+        lun = LunId(len(self._luns))
+        size = _stepped(sum(disk.size_bytes for disk in vm.disks) + vm.memory.settings.most_bytes)
+        san = SanId(self._plan.site_of(vm.owner) if self._plan.storage_per_site else 0)
+        self._luns.append(Lun(lun, f"LUN {vm.name}", san, size, LunUse.VM, vm.owner))
+        return msgspec.structs.replace(
+            vm,
+            disks=tuple(
+                msgspec.structs.replace(disk, path=f"C:\\VMStorage\\{vm.name}\\{disk.name}", volume=None, lun=lun)
+                for disk in vm.disks
+            ),
+        )
+
+
+def _moved(disk: VirtualDisk, folder: str, node: NodeId) -> VirtualDisk:
+    """Return the disk moved to a node's local storage."""
+    return msgspec.structs.replace(disk, path=f"{folder}\\{disk.name}", volume=None, local_node=node)
+
+
+def _stepped(size_bytes: int) -> int:
+    return -(-size_bytes // _STEP_BYTES) * _STEP_BYTES
+
+
+def _nodes(plan: LabPlan) -> tuple[Node, ...]:
+    digits = len(str(plan.nodes)) if plan.nodes > 9 else 1
+    return tuple(
+        Node(
+            NodeId(row),
+            f"{plan.node_prefix}{row + 1:0{digits}d}",
+            processor=processor_of(plan),
+            memory_bytes=plan.memory_bytes,
+            root_reserve_bytes=usual_root_reserve_bytes(plan.memory_bytes),
+            domain=plan.domain,
+            manufacturer="Contoso",
+            model="Lab server",
+            hardware_virtualisation=can_virtualize(plan),
+            site=plan.site_names[plan.site_of(row)] if plan.site_names else "",
+        )
+        for row in range(plan.nodes)
+    )
+
+
+def _sans(plan: LabPlan) -> tuple[San, ...]:
+    """Return one storage system that survives the loss of any site, or one per site."""
+    name = plan.san.strip()
+    san = San(SanId(0), name, plan.san_bytes_per_second, plan.san_iops, plan.san_latency_seconds)
+    if not plan.storage_per_site or not plan.site_names:
+        return (san,)
+    return tuple(
+        msgspec.structs.replace(san, id=SanId(row), name=f"{name} {site}", site=site)
+        for row, site in enumerate(plan.site_names)
+    )
+
+
+def _quorum(plan: LabPlan) -> QuorumSettings:
+    """Choose the quorum. With sites, the witness is a file share elsewhere, because a disk would fail with its site."""
+    if not plan.witness:
+        return QuorumSettings(QuorumModel.NODE_MAJORITY)
+    if plan.storage_systems > 1:
+        return QuorumSettings(QuorumModel.NODE_AND_SHARE, witness_share=_WITNESS_SHARE)
+    return QuorumSettings(QuorumModel.NODE_AND_DISK)
+
+
+def _networks(plan: LabPlan) -> tuple[Network, ...]:
+    """Create networks with Windows' metrics: high with a gateway, low for cluster networks, the last one lowest."""
+    found: list[Network] = []
+    for row, one in enumerate(plan.networks):
+        first_of_clients = one.role is NetworkRole.CLUSTER_AND_CLIENT and not any(net.has_gateway for net in found)
+        metric = 10_000 if first_of_clients else 1_000 + 100 * (len(plan.networks) - 1 - row)
+        found.append(Network(NetworkId(row), one.name.strip(), one.role, first_of_clients, metric, str(subnet_of(row))))
+    return tuple(found)
+
+
+def _client_network(networks: tuple[Network, ...]) -> NetworkId:
+    """Return the network that clients use to reach VMs: the one with a gateway, or else the first."""
+    return next((network.id for network in networks if network.has_gateway), networks[0].id)
+
+
+def _surroundings(plan: LabPlan, networks: tuple[Network, ...]) -> LabSurroundings:
+    """Return the switch, the domain controller unless it is a VM, and the client that streams the video."""
+    network = _client_network(networks)
+    machines: list[OutsideMachine] = []
+    if plan.domain_controller and not plan.controller_is_vm:
+        machines.append(OutsideMachine("DC01", MachineRole.DOMAIN_CONTROLLER, network))
+    if plan.video and any(group.kind == "file server" and group.count for group in plan.machines):
+        machines.append(OutsideMachine("CLIENT01", MachineRole.CLIENT, network))
+    return LabSurroundings("Switch" if plan.nodes <= _FEW_NODES else "", tuple(machines))
+
+
+def _links(plan: LabPlan) -> tuple[Link, ...]:
+    return tuple(
+        Link(
+            NodeId(row),
+            NetworkId(number),
+            network.bytes_per_second,
+            adapter=f"{network.name.strip()} port",
+            address=node_address(row, number),
+        )
+        for row in range(plan.nodes)
+        for number, network in enumerate(plan.networks)
+    )
+
+
+class PlacedVm(msgspec.Struct, frozen=True):
+    """A planned VM and the node that it will run on."""
+
+    kind: Workload
+    memory_bytes: int
+    vcpus: int
+    node: int
+    is_controller: bool = False
+
+
+class LabLayout(msgspec.Struct, frozen=True):
+    """Placed VMs; those that no node has room for are only counted."""
+
+    placed: tuple[PlacedVm, ...]
+    homeless: int
+    free_bytes: tuple[int, ...]
+    """Memory left for VMs by node."""
+    vcpus: tuple[int, ...]
+    """Virtual processors by node."""
+    vms: tuple[int, ...]
+    """VMs by node."""
+
+
+def processor_of(plan: LabPlan) -> Processor:
+    """Return the processors of each node. Raises KeyError for a model that isn't in the catalog."""
+    return PROCESSOR_MODELS[plan.processor].processor(plan.sockets)
+
+
+def can_virtualize(plan: LabPlan) -> bool:
+    """Return whether the nodes can run VMs: the processor supports virtualization and it is turned on."""
+    return plan.hardware_virtualisation and PROCESSOR_MODELS[plan.processor].virtualises
+
+
+def planned_vms(plan: LabPlan, profile: Profile) -> list[tuple[Workload, int, int, bool]]:
+    """Return each VM's kind, memory, virtual processors and whether it is the domain controller, which comes first."""
+    limits = profile.limits
+    found: list[tuple[Workload, int, int, bool]] = []
+    kinds = [CONTROLLER_KIND] if plan.has_controller_vm else []
+    kinds.extend(group.kind for group in plan.machines for _ in range(group.count))
+    for number, name in enumerate(kinds):
+        kind = WORKLOADS[name]
+        memory = min(kind.memory_gib[0] * GIB, limits.memory_per_vm_bytes)
+        is_controller = number == 0 and plan.has_controller_vm
+        found.append((kind, GIB if is_controller else memory, min(kind.vcpus[0], limits.vcpus_per_vm), is_controller))
+    return found
+
+
+@lru_cache(maxsize=8)
+def layout_of(plan: LabPlan) -> LabLayout:
+    """Place each VM on the node with the most free memory, and the domain controller on the first node."""
+    profile = PROFILES[plan.profile]
+    memory = max(0, plan.memory_bytes - usual_root_reserve_bytes(plan.memory_bytes))
+    shadow = 0 if PROCESSOR_MODELS[plan.processor].slat else MIB
+    free = [memory] * plan.nodes
+    heap = [(-memory, node) for node in range(plan.nodes)]
+    placed: list[PlacedVm] = []
+    homeless = 0
+    for kind, size, vcpus, is_controller in planned_vms(plan, profile):
+        node = 0 if is_controller else heap[0][1]
+        if free[node] < size + shadow:
+            homeless += 1
+            continue
+        free[node] -= size + shadow
+        placed.append(PlacedVm(kind, size, vcpus, node, is_controller))
+        if is_controller:
+            heap[0] = (-free[0], 0)
+            heapq.heapify(heap)
+        else:
+            heapq.heapreplace(heap, (-free[node], node))
+    vcpus_on, vms_on = Counter[int](), Counter[int]()
+    for vm in placed:
+        vcpus_on[vm.node] += vm.vcpus
+        vms_on[vm.node] += 1
+    rows = range(plan.nodes)
+    return LabLayout(
+        tuple(placed), homeless, tuple(free), tuple(vcpus_on[row] for row in rows), tuple(vms_on[row] for row in rows)
+    )
+
+
+def clustered_disk_bytes(plan: LabPlan, layout: LabLayout) -> list[int]:
+    """Bytes that virtual disks may grow to, by volume."""
+    placed = [0] * max(1, plan.volumes)
+    for number, vm in enumerate(layout.placed):
+        placed[plan.volume_of(number, vm.node)] += 0 if vm.is_controller else disk_bytes(vm.kind)
+    return placed
+
+
+def disk_bytes(kind: Workload) -> int:
+    """Return the maximum size of the system and data disks of a kind of VM."""
+    data = sum(kind.data_gib[:1]) * GIB
+    return (DESKTOP_DISK_BYTES if kind.desktop else SYSTEM_DISK_BYTES) + data
+
+
+# Problems
+
+
+def plan_problems(plan: LabPlan) -> tuple[PlanProblem, ...]:
+    """Why the plan can't be carried out, in the order of the wizard's pages; empty: it can."""
+    found = [
+        *(PlanProblem(PlanPart.CLUSTER, text) for text in _cluster(plan)),
+        *(PlanProblem(PlanPart.DOMAIN, text) for text in _domain(plan)),
+        *(PlanProblem(PlanPart.NODES, text) for text in _node_problems(plan)),
+        *(PlanProblem(PlanPart.NETWORKS, text) for text in _network_problems(plan)),
+        *(PlanProblem(PlanPart.STORAGE, text) for text in _storage(plan)),
+    ]
+    if not found:
+        found.extend(PlanProblem(PlanPart.MACHINES, text) for text in _machines(plan))
+    if not found:
+        found.extend(PlanProblem(PlanPart.STORAGE, text) for text in _room(plan))
+    return tuple(found)
+
+
+def _cluster(plan: LabPlan) -> Iterator[str]:
+    if not is_computer_name(plan.cluster):
+        yield f"'{plan.cluster[:40]}' isn't a valid cluster name. Use up to 15 letters, digits and hyphens."
+    if plan.profile not in PROFILES:
+        yield f"There is no platform '{plan.profile[:40]}'. Available: {', '.join(PROFILES)}."
+
+
+def _domain(plan: LabPlan) -> Iterator[str]:
+    profile = PROFILES.get(plan.profile)
+    if not plan.domain:
+        if profile is not None and profile.functional_level >= _WORKGROUPS_FROM and not plan.domain_controller:
+            return
+        yield "Failover clusters require a domain. Enter the domain of the nodes."
+    elif _DOMAIN.fullmatch(plan.domain) is None:
+        yield f"'{plan.domain[:40]}' isn't a valid domain name. Enter a name such as lab.example."
+
+
+def _node_problems(plan: LabPlan) -> Iterator[str]:
+    profile = PROFILES.get(plan.profile)
+    most = profile.limits.nodes if profile is not None else MAX_NODES
+    model = PROCESSOR_MODELS.get(plan.processor)
+    if not 1 <= plan.nodes <= most:
+        yield f"A cluster on Windows Server {plan.platform} has 1 to {most} nodes, not {plan.nodes:,}."
+    if not is_computer_name(plan.node_prefix + "01"):
+        yield f"'{plan.node_prefix[:40]}' isn't a valid node prefix. Use up to 13 letters, digits and hyphens."
+    if not 1 <= plan.sites <= min(MAX_SITES, max(1, plan.nodes)):
+        many = f"{plan.nodes:,} nodes can be in 1 to {min(MAX_SITES, plan.nodes)} sites, not {plan.sites:,}."
+        yield many if plan.nodes > 1 else f"One node can't be in {plan.sites:,} sites. Enter 1 site."
+    elif plan.sites > 1 and profile is not None and not profile.failures.preferred_site:
+        yield f"Windows Server {plan.platform} doesn't support sites. Enter 1 site, or use version 2016 or later."
+    if model is None:
+        yield f"The processor '{plan.processor[:40]}' isn't in the catalog."
+        return
+    if not 1 <= plan.sockets <= 8:
+        yield f"A node has 1 to 8 sockets, not {plan.sockets:,}."
+        return
+    if profile is None:
+        return
+    logical, limits = model.processor(plan.sockets).logical, profile.limits
+    if logical > limits.most_logical_processors:
+        most_logical = limits.most_logical_processors
+        yield (
+            f"{plan.sockets} × {model.name} have {logical:,} logical processors, but Windows Server "
+            f"{plan.platform} supports only {most_logical:,}. Select fewer sockets or a smaller model."
+        )
+    if not MIN_NODE_BYTES <= plan.memory_bytes <= limits.host_memory_bytes:
+        least, largest = format_bytes(MIN_NODE_BYTES), format_bytes(limits.host_memory_bytes)
+        yield (
+            f"A node with Windows Server {plan.platform} has {least} to {largest} of memory, not "
+            f"{format_bytes(plan.memory_bytes)}."
+        )
+
+
+def _network_problems(plan: LabPlan) -> Iterator[str]:
+    if not 1 <= len(plan.networks) <= MAX_NETWORKS:
+        yield f"A lab has 1 to {MAX_NETWORKS} networks, not {len(plan.networks)}."
+    names = Counter(network.name.strip().casefold() for network in plan.networks)
+    for network in plan.networks:
+        name = network.name.strip()
+        if not name or len(name) > 40:
+            yield "Each network needs a name of up to 40 characters."
+        elif names[name.casefold()] > 1:
+            yield f"Two networks are named {name}."
+        if not 125_000.0 <= network.bytes_per_second <= 1e12:
+            yield f"{name}: enter a speed between 1 Mbit/s and 8,000 Gbit/s."
+    if plan.networks and all(network.role is NetworkRole.NONE for network in plan.networks):
+        yield "No network allows cluster communication. Set one to 'cluster only' or 'cluster and client'."
+
+
+def _storage(plan: LabPlan) -> Iterator[str]:
+    if not plan.san.strip() or len(plan.san) > 40:
+        yield "The storage system needs a name of up to 40 characters."
+    if not 1e6 <= plan.san_bytes_per_second <= 1e12:
+        yield "Enter a speed between 1 MB/s and 1 TB/s for the storage system."
+    if not 1.0 <= plan.san_iops <= 1e9:
+        yield "Enter 1 to 1,000,000,000 IOPS for the storage system."
+    if not 0.0 <= plan.san_latency_seconds <= 10.0:
+        yield "Enter a latency between 0 and 10 seconds for the storage system."
+    if plan.shared_volumes and not 1 <= plan.volumes <= MAX_VOLUMES:
+        yield f"Enter 1 to {MAX_VOLUMES} volumes, not {plan.volumes:,}."
+    elif plan.shared_volumes and plan.volumes < plan.storage_systems:
+        yield f"Enter at least {plan.storage_systems} volumes, one for the storage system of each site."
+    if plan.volume_bytes and not GIB <= plan.volume_bytes <= 1024**5:
+        yield "Enter a volume size between 1 GB and 1 PB."
+
+
+def _machines(plan: LabPlan) -> Iterator[str]:
+    unknown = [group.kind for group in plan.machines if group.kind not in WORKLOADS]
+    if unknown:
+        yield f"There is no type of virtual machine '{unknown[0][:40]}'. Available: {', '.join(WORKLOADS)}."
+        return
+    wanted = sum(max(0, group.count) for group in plan.machines) + plan.has_controller_vm
+    most = min(MAX_VMS, PROFILES[plan.profile].limits.vms)
+    if wanted > most:
+        yield f"A cluster on Windows Server {plan.platform} supports up to {most:,} virtual machines, not {wanted:,}."
+        return
+    if wanted and not can_virtualize(plan):
+        yield (
+            "Hyper-V can't start virtual machines because the nodes have no hardware virtualization. Turn it on "
+            "(page Nodes), or leave out the virtual machines and the domain controller."
+        )
+        return
+    yield from _places(plan, layout_of(plan))
+
+
+def _places(plan: LabPlan, layout: LabLayout) -> Iterator[str]:
+    if layout.homeless:
+        wanted = len(layout.placed) + layout.homeless
+        verb = "doesn't" if layout.homeless == 1 else "don't"
+        yield (
+            f"{layout.homeless:,} of {wanted:,} virtual machines {verb} fit, because each node has only "
+            f"{format_bytes(plan.memory_bytes)}. Use fewer virtual machines, more nodes or more memory."
+        )
+    limits = PROFILES[plan.profile].limits
+    logical = limits.used_logical_processors(processor_of(plan).logical)
+    ratio = limits.vcpus_per_logical_processor
+    most = min(limits.vcpus_per_node, ratio * logical) if ratio else limits.vcpus_per_node
+    if max(layout.vcpus) > most:
+        yield (
+            f"A node would have {max(layout.vcpus):,} virtual processors on {logical:,} logical processors. On "
+            f"Windows Server {plan.platform}, the maximum is {most:,}. Use fewer virtual machines, more nodes or "
+            "larger processors."
+        )
+    if max(layout.vms) > limits.running_vms_per_node:
+        yield (
+            f"A node would run {max(layout.vms):,} virtual machines. On Windows Server {plan.platform}, the maximum is "
+            f"{limits.running_vms_per_node:,}."
+        )
+
+
+def _room(plan: LabPlan) -> Iterator[str]:
+    """Check that the volumes are large enough for their disks at maximum size."""
+    if not plan.shared_volumes or not plan.volume_bytes:
+        return
+    needed = max(clustered_disk_bytes(plan, layout_of(plan)))
+    if needed > plan.volume_bytes:
+        yield (
+            f"The disks on a volume can grow to {format_bytes(needed)}, but the volume has only "
+            f"{format_bytes(plan.volume_bytes)}. Use larger or more volumes."
+        )
+
+
+def subnet_of(number: int) -> ipaddress.IPv4Network:
+    """The subnet of the network of that number: 10.0.0.0/16, 10.1.0.0/16, ..."""
+    return ipaddress.IPv4Network((f"10.{number}.0.0", 16))

@@ -1,0 +1,571 @@
+"""Sample clusters: reads their definitions in `resources/samples` and builds them from a seed.
+
+Sizes, rates and times are written with units (`4 GB`, `1 Gbit/s`). References are names. A sample either lists its
+nodes and VMs, or has a `[generate]` table and is generated.
+"""
+
+from __future__ import annotations
+
+from functools import cache
+from random import Random
+
+import msgspec
+from msgspec.structs import replace
+
+from hvgui.cluster.records.balancing import LoadWatch, WatchMode
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.network import LabSurroundings, Link, MachineRole, Network, NetworkRole, OutsideMachine
+from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.storage import Controller, DiskKind, Lun, LunUse, San, VirtualDisk, Volume
+from hvgui.cluster.records.vm_settings import (
+    Clients,
+    Guest,
+    GuestMemory,
+    Load,
+    LoadCurve,
+    MemoryRegion,
+    MemorySettings,
+    NetworkAdapter,
+    VideoStream,
+    WritePattern,
+)
+from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
+from hvgui.cluster.releases.processors import Processor, seen_with_compatibility
+from hvgui.cluster.releases.profiles import profile_named
+from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VmId, VolumeId
+from hvgui.cluster.values.units import GIB, PAGE_BYTES, parse_bytes, parse_duration, parse_rate
+from hvgui.exchange.building.generated import MacPools, Platform, generate_cluster, random_guid
+from hvgui.exchange.building.hardware import PROCESSORS
+from hvgui.exchange.building.workloads import Workload, regions_of, workload_named
+from hvgui.requests.checks.disk_plan import lun_root
+from hvgui.shipped import shipped_file
+
+DEFAULT_SAMPLE = "article-lab"
+"""The sample for users who have no cluster of their own at hand."""
+
+_ROLES = {
+    "none": NetworkRole.NONE,
+    "cluster only": NetworkRole.CLUSTER_ONLY,
+    "cluster and client": NetworkRole.CLUSTER_AND_CLIENT,
+}
+_SPARE_BYTES = 110 * GIB
+"""Free space on a VM's dedicated LUN: enough for one more disk."""
+_DATA_FILL = 0.6
+_SYSTEM_FILL = 0.4
+"""How full the files of a data disk and a system disk are, as shares of their maximum size."""
+
+
+class SampleInfo(msgspec.Struct, frozen=True):
+    """A sample as a welcome menu shows it."""
+
+    name: str
+    """Its name in scenarios and on the command line."""
+    title: str
+    description: str
+    """One line."""
+
+
+def sample_names() -> tuple[str, ...]:
+    """The samples' names, in the order of the welcome menu."""
+    return tuple(_definitions())
+
+
+def sample_infos() -> tuple[SampleInfo, ...]:
+    """Every sample with its title and description, in the order of the welcome menu."""
+    return tuple(SampleInfo(name, one.title, one.description) for name, one in _definitions().items())
+
+
+def sample_title(name: str) -> str:
+    """The title of a sample, or its name if there is no such sample."""
+    definition = _definitions().get(name)
+    return name if definition is None else definition.title
+
+
+def sample(name: str, seed: int = 1) -> ClusterRecord:
+    """The sample of that name; the same seed gives the same cluster.
+
+    Raises ValueError, which lists the available samples.
+    """
+    definition = _definitions().get(name)
+    if definition is None:
+        raise ValueError(f"There is no sample cluster '{name}'. Available: {', '.join(sample_names())}.")
+    return build_sample(definition, seed)
+
+
+@cache
+def _definitions() -> dict[str, SampleDefinition]:
+    found: dict[str, SampleDefinition] = {}
+    for path in sorted(shipped_file("samples").glob("*.toml")):
+        try:
+            found[path.stem] = msgspec.toml.decode(path.read_bytes(), type=SampleDefinition)
+        except msgspec.DecodeError as wrong:
+            raise ValueError(f"The sample {path.name} is damaged ({wrong}). Reinstall hvgui to repair it.") from wrong
+    return dict(sorted(found.items(), key=lambda item: (item[1].order, item[0])))
+
+
+class GenerateTable(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """A sample that is generated: see hvgui.exchange.building.generated."""
+
+    nodes: int
+    vms: int
+    link: str = "1 Gbit/s"
+
+
+class NodeTable(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """A node. `processor` is a name from hvgui.exchange.building.hardware."""
+
+    name: str
+    address: str
+    """Its address on the first network. Its other addresses have the same last two octets."""
+    memory: str
+    processor: str
+    root_reserve: str = "2 GB"
+    manufacturer: str = ""
+    model: str = ""
+    domain: str | None = None
+    """Its domain, if that differs from the cluster's. Empty: it isn't joined to a domain."""
+    system_drive: str = "C:"
+    hardware_virtualisation: bool = True
+    site: str = ""
+    rack: str = ""
+
+
+class NetworkTable(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """A network. Every node is connected to it at the same speed."""
+
+    name: str
+    address: str
+    role: str = "cluster and client"
+    gateway: bool = False
+    metric: int = 1000
+    speed: str = "1 Gbit/s"
+
+
+class SanTable(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """A SAN. The first one holds all LUNs that name no other."""
+
+    name: str
+    rate: str
+    iops: float = 20_000.0
+    latency: str = "0.5 ms"
+    network: str = ""
+    """The network that iSCSI shares with the cluster. Empty: a dedicated network."""
+    site: str = ""
+    """The site that it fails with. Empty: it survives the loss of any site."""
+
+
+class VolumeTable(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """A Cluster Shared Volume and the LUN under it."""
+
+    name: str
+    size: str
+    coordinator: str
+    san: str = ""
+    """Empty: the first one."""
+
+
+class LunTable(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """An unused LUN."""
+
+    name: str
+    size: str
+
+
+class MachineTable(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """A computer outside the cluster, on one of its networks."""
+
+    name: str
+    role: MachineRole
+    network: str
+    address: str = ""
+
+
+class LoadBalancingTable(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """Load balancing, as it is set when the sample is opened."""
+
+    mode: WatchMode
+    aggressiveness: int = 3
+    window: str = "5 min"
+    processors_limit: float = 0.85
+
+
+class RegionTable(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """An explicit memory region that replaces the regions of the VM's kind."""
+
+    name: str
+    size: str
+    write: str = "0"
+    pattern: WritePattern = WritePattern.RANDOM
+    zero_share: float = 0.0
+
+
+class VideoTable(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """A player that streams a video from the VM."""
+
+    rate: str
+    buffer: str = "2 s"
+
+
+class VmTable(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """A VM. Omitted values come from its kind."""
+
+    name: str
+    kind: str
+    owner: str
+    memory: str
+    vcpus: int
+    volume: str = ""
+    """Empty: on the owner's own disk, unless the VM has a LUN."""
+    own_lun: bool = False
+    """Whether its disks are on a dedicated LUN."""
+    system_disk: str = "60 GB"
+    data_disk: str = ""
+    guest: str = ""
+    state: VmState = VmState.RUNNING
+    dynamic_maximum: str = ""
+    regions: tuple[RegionTable, ...] | None = None
+    cold_zero_share: float | None = None
+    cpu_factor: float = 1.0
+    cpu: LoadCurve | None = None
+    """An explicit load that replaces the load of the VM's kind."""
+    memory_demand: LoadCurve | None = None
+    """An explicit memory demand, as a share of its startup memory."""
+    is_steady: bool = False
+    """Whether its load is constant all day, so that the sample behaves the same at any hour."""
+    integration_components: bool = True
+    processor_compatibility: bool = False
+    connections: int | None = None
+    guest_cluster: bool = False
+    video: VideoTable | None = None
+    clustered: bool = True
+    possible_owners: tuple[str, ...] | None = None
+    preferred_owners: tuple[str, ...] = ()
+    anti_affinity: tuple[str, ...] = ()
+    priority: str = ""
+    notes: str = ""
+    tags: tuple[str, ...] = ()
+
+
+class SampleDefinition(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
+    """One file of `resources/samples`."""
+
+    title: str
+    description: str
+    order: int
+    """Its position in the welcome menu."""
+    cluster: str
+    domain: str
+    profile: str
+    generate: GenerateTable | None = None
+    node: tuple[NodeTable, ...] = ()
+    network: tuple[NetworkTable, ...] = ()
+    san: SanTable | tuple[SanTable, ...] | None = None
+    volume: tuple[VolumeTable, ...] = ()
+    lun: tuple[LunTable, ...] = ()
+    switch: str = ""
+    """The physical switch that connects all computers, if the sample shows it."""
+    machine: tuple[MachineTable, ...] = ()
+    load_watch: LoadBalancingTable | None = None
+    witness: bool = False
+    vm: tuple[VmTable, ...] = ()
+
+
+def build_sample(definition: SampleDefinition, seed: int) -> ClusterRecord:
+    """Build the cluster that a definition describes. The same seed gives the same cluster.
+
+    Raises ValueError if the definition contradicts itself.
+    """
+    return _Listed(definition, seed).record() if definition.generate is None else _generated(definition, seed)
+
+
+def _generated(definition: SampleDefinition, seed: int) -> ClusterRecord:
+    table = definition.generate
+    if table is None:
+        raise ValueError(f"{definition.title}: the sample has nothing to generate")
+    return generate_cluster(
+        table.nodes,
+        table.vms,
+        profile_named(definition.profile),
+        seed,
+        name=definition.cluster,
+        domain=definition.domain,
+        link_bytes_per_second=parse_rate(table.link),
+    )
+
+
+class _Listed:
+    """Turns a definition that lists its nodes and VMs into records."""
+
+    def __init__(self, definition: SampleDefinition, seed: int) -> None:
+        self._definition = definition
+        self._random = Random(seed)
+        self._profile = profile_named(definition.profile)
+        sans = definition.san
+        self._san_tables = sans if isinstance(sans, tuple) else () if sans is None else (sans,)
+        self._platform = Platform.of(self._profile)
+        self._nodes = tuple(self._node(row, table) for row, table in enumerate(definition.node))
+        self._node_ids = {node.name: node.id for node in self._nodes}
+        self._network_ids = {table.name: NetworkId(row) for row, table in enumerate(definition.network)}
+        self._volume_ids = {table.name: VolumeId(row) for row, table in enumerate(definition.volume)}
+        alone = (table.name for table in definition.vm if table.own_lun)
+        self._lun_ids = {name: LunId(row) for row, name in enumerate(alone, start=len(definition.volume))}
+        self._macs = MacPools(table.address for table in definition.node)
+        self._used_bytes = [0] * len(definition.volume)
+
+    def record(self) -> ClusterRecord:
+        """The definition as records."""
+        definition = self._definition
+        vms = tuple(self._vm(VmId(row), table) for row, table in enumerate(definition.vm))
+        return ClusterRecord(
+            name=definition.cluster,
+            domain=definition.domain,
+            profile=self._profile,
+            nodes=self._nodes,
+            vms=vms,
+            sans=self._sans(),
+            luns=self._luns(),
+            volumes=self._volumes(),
+            networks=tuple(
+                Network(NetworkId(row), one.name, _ROLES[one.role], one.gateway, one.metric, one.address)
+                for row, one in enumerate(definition.network)
+            ),
+            links=self._links(),
+            surroundings=self._surroundings(),
+            load_watch=_load_watch(definition.load_watch),
+        )
+
+    def _surroundings(self) -> LabSurroundings:
+        definition = self._definition
+        machines = (
+            OutsideMachine(one.name, one.role, self._network(one.network, one.name), one.address)
+            for one in definition.machine
+        )
+        return LabSurroundings(definition.switch, tuple(machines))
+
+    def _network(self, name: str, of: str) -> NetworkId:
+        if name not in self._network_ids:
+            raise ValueError(f"{of}: there is no network '{name}' in this sample")
+        return self._network_ids[name]
+
+    def _node(self, row: int, table: NodeTable) -> Node:
+        return Node(
+            NodeId(row),
+            table.name,
+            processor=self._processor(table),
+            memory_bytes=parse_bytes(table.memory),
+            root_reserve_bytes=parse_bytes(table.root_reserve),
+            domain=self._definition.domain if table.domain is None else table.domain,
+            system_drive=table.system_drive,
+            manufacturer=table.manufacturer,
+            model=table.model,
+            hardware_virtualisation=table.hardware_virtualisation,
+            site=table.site,
+            rack=table.rack,
+        )
+
+    def _processor(self, table: NodeTable) -> Processor:
+        processor = PROCESSORS.get(table.processor)
+        if processor is None:
+            raise ValueError(
+                f"{table.name}: there is no processor '{table.processor}'. Available: {', '.join(PROCESSORS)}"
+            )
+        return processor
+
+    def _sans(self) -> tuple[San, ...]:
+        return tuple(self._san(SanId(row), table) for row, table in enumerate(self._san_tables))
+
+    def _san(self, san: SanId, table: SanTable) -> San:
+        rate, latency = parse_rate(table.rate), parse_duration(table.latency)
+        made = San(san, table.name, rate, table.iops, latency, site=table.site)
+        return replace(made, network=self._network(table.network, table.name)) if table.network else made
+
+    def _san_of(self, table: VolumeTable) -> SanId:
+        names = [one.name for one in self._san_tables]
+        if table.san and table.san not in names:
+            raise ValueError(f"{table.name}: there is no SAN '{table.san}' in this sample")
+        return SanId(names.index(table.san) if table.san else 0)
+
+    def _luns(self) -> tuple[Lun, ...]:
+        volumes = self._definition.volume
+        luns = [
+            Lun(
+                LunId(row),
+                f"LUN{row + 1}",
+                self._san_of(table),
+                parse_bytes(table.size),
+                LunUse.SHARED_VOLUME,
+                self._owner(table.coordinator, table.name),
+            )
+            for row, table in enumerate(volumes)
+        ]
+        for vm in self._definition.vm:
+            if vm.own_lun:
+                size = sum(parse_bytes(one) for one in (vm.system_disk, vm.data_disk) if one) + _SPARE_BYTES
+                owner = self._owner(vm.owner, vm.name)
+                luns.append(Lun(self._lun_ids[vm.name], f"LUN {vm.name}", SanId(0), size, LunUse.VM, owner))
+        for spare in self._definition.lun:
+            size = parse_bytes(spare.size)
+            luns.append(Lun(LunId(len(luns)), spare.name, SanId(0), size, LunUse.AVAILABLE, NodeId(0)))
+        if self._definition.witness:
+            luns.append(Lun(LunId(len(luns)), "Witness", SanId(0), GIB, LunUse.WITNESS, NodeId(0)))
+        return tuple(luns)
+
+    def _volumes(self) -> tuple[Volume, ...]:
+        return tuple(
+            Volume(
+                VolumeId(row),
+                table.name,
+                LunId(row),
+                self._owner(table.coordinator, table.name),
+                parse_bytes(table.size),
+                self._used_bytes[row],
+            )
+            for row, table in enumerate(self._definition.volume)
+        )
+
+    def _links(self) -> tuple[Link, ...]:
+        links: list[Link] = []
+        for row, node in enumerate(self._definition.node):
+            for column, network in enumerate(self._definition.network):
+                address = ".".join((*network.address.split(".")[:2], *node.address.split(".")[2:]))
+                speed = parse_rate(network.speed)
+                links.append(
+                    Link(NodeId(row), NetworkId(column), speed, adapter=f"{network.name} port", address=address)
+                )
+        return tuple(links)
+
+    def _owner(self, node: str, of: str) -> NodeId:
+        if node not in self._node_ids:
+            raise ValueError(f"{of}: the node '{node}' isn't in this sample")
+        return self._node_ids[node]
+
+    def _vm(self, vm: VmId, table: VmTable) -> VirtualMachine:
+        kind = workload_named(table.kind)
+        owner = self._owner(table.owner, table.name)
+        memory_bytes = parse_bytes(table.memory)
+        running = table.state.holds_memory
+        processor = self._nodes[owner].processor
+        system = self._platform.desktop if kind.desktop else self._platform.server
+        possible = table.possible_owners
+        return VirtualMachine(
+            id=vm,
+            name=table.name,
+            guid=random_guid(self._random),
+            owner=owner,
+            state=table.state,
+            vcpus=table.vcpus,
+            memory=_guest_memory(table, kind, memory_bytes),
+            assigned_bytes=memory_bytes if running else 0,
+            load=self._load(table, kind),
+            disks=self._disks(table, owner),
+            adapters=(NetworkAdapter("Network Adapter", self._macs.take(owner), NetworkId(0)),),
+            guest=Guest(
+                table.guest or system,
+                integration_components=table.integration_components,
+                is_domain_controller=kind.is_domain_controller,
+            ),
+            clients=_clients(table, kind),
+            processor_compatibility=table.processor_compatibility,
+            seen_features=_seen(processor, table) if running else (),
+            booted_vendor=processor.vendor if running else "",
+            preferred_owners=tuple(self._owner(node, table.name) for node in table.preferred_owners),
+            possible_owners=None if possible is None else tuple(self._owner(node, table.name) for node in possible),
+            anti_affinity=table.anti_affinity,
+            priority=Priority[table.priority.upper()] if table.priority else kind.priority,
+            highly_available=table.clustered,
+            generation=self._platform.generation,
+            notes=table.notes,
+            tags=table.tags,
+        )
+
+    def _load(self, table: VmTable, kind: Workload) -> Load:
+        load = kind.load(self._random.uniform(-3600.0, 3600.0), table.cpu_factor)
+        if table.is_steady:
+            load = _steady(load)
+        written = {"cpu": table.cpu, "memory": table.memory_demand}
+        return replace(load, **{name: curve for name, curve in written.items() if curve is not None})
+
+    def _disks(self, table: VmTable, owner: NodeId) -> tuple[VirtualDisk, ...]:
+        system = self._disk(table, owner, f"{table.name}", table.system_disk, self._platform.system_controller)
+        if not table.data_disk:
+            return (system,)
+        data = self._disk(table, owner, f"{table.name}-data", table.data_disk, Controller.SCSI)
+        return (system, replace(data, controller_location=self._platform.data_location))
+
+    def _disk(self, table: VmTable, owner: NodeId, stem: str, size: str, controller: Controller) -> VirtualDisk:
+        size_bytes = parse_bytes(size)
+        used = round(size_bytes * (_DATA_FILL if stem.endswith("-data") else _SYSTEM_FILL))
+        volume = self._volume_ids.get(table.volume)
+        if volume is None and table.volume:
+            raise ValueError(f"{table.name}: the volume '{table.volume}' isn't in this sample")
+        if volume is not None:
+            self._used_bytes[volume] += used
+        lun = self._lun_ids.get(table.name)
+        root = "D:\\Hyper-V" if volume is None else f"C:\\ClusterStorage\\{table.volume}"
+        if lun is not None:
+            root = lun_root(lun)
+        name = f"{stem}.{self._platform.disk_extension}"
+        return VirtualDisk(
+            name,
+            size_bytes,
+            DiskKind.DYNAMIC,
+            used,
+            f"{root}\\{table.name}\\{name}",
+            controller,
+            volume=volume,
+            lun=lun,
+            local_node=owner if volume is None and lun is None else None,
+        )
+
+
+def _seen(processor: Processor, table: VmTable) -> tuple[str, ...]:
+    return seen_with_compatibility(processor.features) if table.processor_compatibility else processor.features
+
+
+def _steady(load: Load) -> Load:
+    """Return the load held at its mean all day. It keeps its noise, except for memory use, which has none."""
+    curves = {
+        name: LoadCurve(level=curve.usual, noise=0.0 if name == "memory" else curve.noise)
+        for name in load.__struct_fields__
+        if isinstance(curve := getattr(load, name), LoadCurve)
+    }
+    return replace(load, **curves)
+
+
+def _load_watch(table: LoadBalancingTable | None) -> LoadWatch:
+    if table is None:
+        return LoadWatch()
+    return LoadWatch(
+        table.mode,
+        table.aggressiveness,
+        round(parse_duration(table.window)),
+        processors_limit=table.processors_limit,
+    )
+
+
+def _guest_memory(table: VmTable, kind: Workload, memory_bytes: int) -> GuestMemory:
+    maximum = parse_bytes(table.dynamic_maximum) if table.dynamic_maximum else 0
+    settings = MemorySettings(memory_bytes, maximum_bytes=maximum, dynamic=bool(maximum))
+    if table.regions is None:
+        regions = regions_of(kind.regions, memory_bytes)
+    else:
+        regions = tuple(
+            MemoryRegion(
+                region.name,
+                parse_bytes(region.size) // PAGE_BYTES * PAGE_BYTES,
+                parse_rate(region.write),
+                region.pattern,
+                region.zero_share,
+            )
+            for region in table.regions
+        )
+    zero = kind.cold_zero_share if table.cold_zero_share is None else table.cold_zero_share
+    return GuestMemory(settings, regions, zero)
+
+
+def _clients(table: VmTable, kind: Workload) -> Clients:
+    connections = kind.connections if table.connections is None else table.connections
+    video = None
+    if table.video is not None:
+        video = VideoStream(parse_rate(table.video.rate), parse_duration(table.video.buffer))
+    return Clients(connections if table.state is VmState.RUNNING else 0, table.guest_cluster, video)

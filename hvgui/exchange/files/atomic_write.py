@@ -1,0 +1,144 @@
+"""Atomic writes: a file is saved completely or not at all, and survives a power failure.
+
+A file is written as a hidden draft next to its destination. The writer holds a lock, which the system releases when the
+process ends. The next writer in that folder can therefore recognize drafts left by a killed process, and removes them.
+
+On macOS, `fsync` hands the data to the drive, which may keep it in its cache for a while; `F_FULLFSYNC` asks the drive
+to write it, too. File systems that don't support `F_FULLFSYNC` (most network drives) get the plain `fsync`.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import re
+import secrets
+import sys
+from collections.abc import Callable, Iterable, Iterator, Mapping
+from pathlib import Path
+
+from hvgui.exchange.files.file_lock import FileLock
+
+_LOCK = re.compile(r"(\..+\.[0-9a-f]{8}\.part)-writing")
+_NAME_BYTES = 120
+"""How much of a file's name goes into its draft's name. File systems limit names to 255 bytes."""
+
+
+@contextlib.contextmanager
+def temporary_path_beside(path: Path) -> Iterator[Path]:
+    """Provide an unused hidden name next to a file. Anything left under that name at the end is deleted."""
+    _remove_dead_drafts(path.parent)
+    stem = path.name.encode("utf-8", errors="replace")[:_NAME_BYTES].decode("utf-8", errors="ignore")
+    draft = path.with_name(f".{stem}.{secrets.token_hex(4)}.part")
+    lock = FileLock.taken(draft.with_name(f"{draft.name}-writing"))
+    try:
+        yield draft
+    finally:
+        _remove(draft)
+        if lock is not None:
+            lock.release()
+
+
+@contextlib.contextmanager
+def atomic_write(path: Path) -> Iterator[Path]:
+    """Provide a temporary path to write to. The file only replaces `path` if everything was written. Raises OSError."""
+    with temporary_path_beside(path) as draft:
+        yield draft
+        draft.replace(path)
+
+
+def write_files_atomically(files: Mapping[Path, bytes]) -> None:
+    """Write files that belong together. None is replaced before all are written. Raises OSError that names the file."""
+    with contextlib.ExitStack() as stack:
+        drafts = {path: stack.enter_context(temporary_path_beside(path)) for path in files}
+        for path, draft in drafts.items():
+            try:
+                draft.write_bytes(files[path])
+            except OSError as error:
+                raise OSError(error.errno, error.strerror or str(error), str(path)) from error
+        for path, draft in drafts.items():
+            draft.replace(path)
+
+
+def write_text_atomically(pieces: Iterable[str], path: Path, breathe: Callable[[], None] = lambda: None) -> None:
+    """Write a text file, creating its folder.
+
+    `breathe` is called between the chunks, as there may be many. Raises OSError.
+    """
+    path.parent.mkdir(parents=True, exist_ok=True)
+    with atomic_write(path) as draft, draft.open("w", encoding="utf-8") as file:
+        for piece in pieces:
+            file.write(piece)
+            breathe()
+
+
+def _remove_dead_drafts(folder: Path) -> None:
+    with contextlib.suppress(OSError):
+        for path in list(folder.glob(".*.part-writing")):
+            found = _LOCK.fullmatch(path.name)
+            if found is not None and (lock := FileLock.taken(path)) is not None:
+                _remove(folder / found[1])
+                lock.release()
+
+
+def _remove(draft: Path) -> None:
+    # SQLite has a journal beside a database that it's writing.
+    for path in (draft, draft.with_name(f"{draft.name}-journal")):
+        with contextlib.suppress(OSError):
+            path.unlink(missing_ok=True)
+
+
+if sys.platform == "win32":
+
+    def _full_sync() -> Callable[[int], object] | None:
+        return None
+
+else:
+    import fcntl
+
+    def _full_sync() -> Callable[[int], object] | None:
+        """What reaches the drive's own memory, too; None where the system has no such thing."""
+        command: int | None = getattr(fcntl, "F_FULLFSYNC", None)
+        return None if command is None else lambda handle: fcntl.fcntl(handle, command)
+
+
+def sync(handle: int) -> None:
+    """Wait until an open file has been written to disk. Raises OSError."""
+    full_sync = _full_sync()
+    if full_sync is not None:
+        try:
+            full_sync(handle)
+        except OSError:  # the file system doesn't support it
+            os.fsync(handle)
+    else:
+        os.fsync(handle)
+
+
+def sync_file(path: Path) -> None:
+    """Wait until a file has been written to disk. Raises OSError."""
+    with path.open("rb+") as file:
+        sync(file.fileno())
+
+
+def sync_folder(folder: Path) -> None:
+    """Wait until a folder's entries have been written to disk, if the system supports that. Raises OSError."""
+    if os.name == "nt":
+        return
+    handle = os.open(folder, os.O_RDONLY)
+    try:
+        sync(handle)
+    except OSError:  # the file system can't sync folders
+        return
+    finally:
+        os.close(handle)
+
+
+def with_extension(path: Path, ending: str, *others: str) -> Path:
+    """Return the path with an extension (".hvlab") added, unless it already has that or one of the alternatives.
+
+    The text after the last dot can be part of the name: `cluster 1.5` becomes `cluster 1.5.hvlab`.
+    """
+    name = path.name.lower()
+    if any(name.endswith(one.lower()) and len(name) > len(one) for one in (ending, *others)):
+        return path
+    return path.with_name(path.name + ending)

@@ -1,0 +1,81 @@
+"""A file lock that the operating system releases when its process ends.
+
+The lock is held on a small separate file, not on the file that it protects: on POSIX, closing any handle of a file
+drops every `fcntl` lock that the process has on it, SQLite's own included.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import sys
+from pathlib import Path
+from typing import Self
+
+if sys.platform == "win32":
+    import msvcrt
+
+    def _seize(handle: int) -> None:
+        msvcrt.locking(handle, msvcrt.LK_NBLCK, 1)
+
+    def _let_go(handle: int) -> None:
+        os.lseek(handle, 0, os.SEEK_SET)
+        msvcrt.locking(handle, msvcrt.LK_UNLCK, 1)
+
+else:
+    import fcntl
+
+    def _seize(handle: int) -> None:
+        fcntl.flock(handle, fcntl.LOCK_EX | fcntl.LOCK_NB)
+
+    def _let_go(handle: int) -> None:
+        fcntl.flock(handle, fcntl.LOCK_UN)
+
+
+class FileLock:
+    """A lock held on a lock file. `taken` acquires it and `release` releases it."""
+
+    def __init__(self, path: Path, handle: int) -> None:
+        self._path = path
+        self._handle: int | None = handle
+
+    @classmethod
+    def taken(cls, path: Path) -> Self | None:
+        """Acquire and return the lock. Returns None if another program holds it or the file can't be created."""
+        flags = os.O_RDWR | os.O_CREAT | getattr(os, "O_CLOEXEC", 0) | getattr(os, "O_NOFOLLOW", 0)
+        try:
+            handle = os.open(path, flags, 0o600)
+        except OSError:
+            return None
+        try:
+            _seize(handle)
+        except OSError:
+            os.close(handle)
+            return None
+        if not _is_still_at(handle, path):
+            os.close(handle)
+            return None
+        return cls(path, handle)
+
+    def release(self) -> None:
+        """Release the lock. Its file is deleted first, so that nothing is left."""
+        if self._handle is None:
+            return
+        handle, self._handle = self._handle, None
+        if sys.platform != "win32":
+            with contextlib.suppress(OSError):
+                self._path.unlink()
+        with contextlib.suppress(OSError):
+            _let_go(handle)
+        os.close(handle)
+        if sys.platform == "win32":
+            with contextlib.suppress(OSError):
+                self._path.unlink()
+
+
+def _is_still_at(handle: int, path: Path) -> bool:
+    """Return whether the locked file is still at its path. The previous holder may have deleted it in the meantime."""
+    try:
+        return os.path.samestat(os.fstat(handle), path.stat())
+    except OSError:
+        return False

@@ -1,0 +1,340 @@
+"""The VMs that an import found, and the checks of their values."""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Iterator
+
+import msgspec
+
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.snapshots import Snapshot
+from hvgui.cluster.records.storage import LETTERS, Controller, DiskContents, DiskKind, VirtualDisk
+from hvgui.cluster.records.vm_settings import GuestMemory
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.consistency import MAX_FIGURE, is_valid_region, out_of_range
+from hvgui.cluster.values.units import MIB, TIB, format_bytes, one_line
+from hvgui.requests.core.problems import Problem, Severity, blockers
+
+MAX_VCPUS = 2_048
+MIN_MEMORY, MAX_MEMORY = 1 * MIB, 240 * TIB
+MAX_DISK_BYTES = 64 * TIB
+MAX_CONNECTIONS = 10_000_000
+MAX_FAILURES = 10_000
+MAX_DELAY_SECONDS = 30 * 86_400
+MAX_DISKS, MAX_ADAPTERS, MAX_SNAPSHOTS = 260, 68, 500
+LONGEST_NAME, LONGEST_NOTES, LONGEST_PATH = 100, 10_000, 1_000
+_MAX_FLOAT = 2.0**62
+_MAX_ITEMS = 1_000_000
+
+
+class ImportRefusedError(Exception):
+    """Raised if nothing can be imported. The message says what is wrong and what to do."""
+
+    def __init__(self, message: str, powershell: tuple[str, ...] = ()) -> None:
+        super().__init__(f"{message} {'; '.join(powershell)}" if powershell else message)
+        self.message = message
+        self.powershell = powershell
+        """PowerShell lines that convert the file, if only Hyper-V can read it. The error message ends with them."""
+
+
+class SourceFormat(enum.Enum):
+    """The type of file that a VM was read from."""
+
+    OWN = "an export of hvgui's"
+    HYPER_V = "an export of Hyper-V's"
+    CONFIGURATION = "a configuration of Hyper-V's"
+    OVF = "an OVF file"
+    LIBVIRT = "a domain of libvirt's"
+    PROXMOX = "a list of Proxmox VE's"
+
+
+class FoundDisk(msgspec.Struct, frozen=True):
+    """A disk file as it was found."""
+
+    key: str
+    """Identifies the disk within its VM: see `file_key`."""
+    name: str
+    """Its file's name."""
+    file: str = ""
+    """Its path, or empty if the file is missing."""
+    kind: DiskKind | None = None
+    """None: its file is missing, or can't be read."""
+    size_bytes: int = 0
+    """The size that the guest sees."""
+    file_bytes: int = 0
+    parents: tuple[str, ...] = ()
+    """Names of its parent files, nearest first."""
+    home: str = ""
+    """Name of the volume, LUN or node that it was stored on, if known."""
+
+
+class FoundVm(msgspec.Struct, frozen=True):
+    """One VM as it was found. Its record has no ids of other records; `plan` gives it those of a cluster."""
+
+    machine: VirtualMachine
+    source: SourceFormat
+    file: str
+    """The file that describes it."""
+    disks: tuple[FoundDisk, ...] = ()
+    """Every file, those of snapshots included."""
+    networks: tuple[str, ...] = ()
+    """The name of each adapter's switch or network; empty: none."""
+    held_networks: tuple[tuple[str, ...], ...] = ()
+    """The same for the adapters of each snapshot."""
+    owner: str = ""
+    preferred_owners: tuple[str, ...] = ()
+    possible_owners: tuple[str, ...] | None = None
+    migration_networks: tuple[str, ...] = ()
+    problems: tuple[Problem, ...] = ()
+    """Blockers and warnings about anything missing, damaged or doubtful."""
+    assumed: tuple[str, ...] = ()
+    """One sentence for each value that the file lacks, saying what was assumed."""
+
+    @property
+    def is_importable(self) -> bool:
+        """Return whether the VM can be imported."""
+        return not blockers(self.problems)
+
+
+class ScanResult(msgspec.Struct, frozen=True):
+    """Everything that was found in a folder or file."""
+
+    path: str
+    machines: tuple[FoundVm, ...]
+    problems: tuple[Problem, ...] = ()
+    """Problems that concern no single VM, such as one unreadable file among readable ones."""
+
+    @property
+    def all_problems(self) -> tuple[Problem, ...]:
+        """Return all problems, those of the VMs included."""
+        return (*self.problems, *(problem for one in self.machines for problem in one.problems))
+
+
+class ImportNotes:
+    """Collects problems and assumptions about one VM."""
+
+    MOST = 200
+    """Further entries are only counted."""
+
+    def __init__(self) -> None:
+        self._problems: dict[str, Problem] = {}
+        self._assumed: dict[str, None] = {}
+        self._beyond = 0
+
+    def block(self, code: str, message: str, remedy: str) -> None:
+        """Add a problem that prevents the import."""
+        self._add(Problem(code, message, remedy))
+
+    def doubt(self, code: str, message: str, remedy: str) -> None:
+        """Add a warning. `remedy` says what was done instead, or what to do."""
+        self._add(Problem(code, message, remedy, Severity.WARNING))
+
+    def assume(self, sentence: str) -> None:
+        """Add an assumption about something that the file doesn't contain."""
+        self._assumed[sentence] = None
+
+    def _add(self, problem: Problem) -> None:
+        text = str(problem)
+        if text in self._problems or len(self._problems) < self.MOST or problem.severity is Severity.BLOCKER:
+            self._problems.setdefault(text, problem)
+        else:
+            self._beyond += 1
+
+    @property
+    def problems(self) -> tuple[Problem, ...]:
+        """Return all problems, the most serious first."""
+        found = sorted(self._problems.values(), key=lambda one: one.severity is not Severity.BLOCKER)
+        if self._beyond:
+            text = f"There are {self._beyond:,} more warnings of this type."
+            found.append(Problem("more", text, severity=Severity.WARNING))
+        return tuple(found[: 2 * self.MOST])
+
+    @property
+    def assumed(self) -> tuple[str, ...]:
+        """Return all assumptions in the order in which they were added."""
+        return tuple(self._assumed)
+
+
+SOURCES = {
+    SourceFormat.OWN: "hvgui export",
+    SourceFormat.HYPER_V: "Hyper-V export",
+    SourceFormat.CONFIGURATION: "Hyper-V configuration file",
+    SourceFormat.OVF: "OVF file",
+    SourceFormat.LIBVIRT: "libvirt domain",
+    SourceFormat.PROXMOX: "Proxmox VE list",
+}
+"""The label of each kind of source in tables and reports."""
+
+
+def invalid_values(vm: VirtualMachine) -> tuple[str, ...]:
+    """Return what is invalid in a VM's record, as sentence fragments such as `has 0 processors`."""
+    wild = next(_wild(vm), None)
+    if wild is not None:
+        return (wild,)
+    return tuple(
+        text for texts in (_self(vm), _memory(vm.memory), _figures(vm), _disks(vm), _snapshots(vm)) for text in texts
+    )
+
+
+def _wild(value: object) -> Iterator[str]:
+    """Return invalid numbers and texts or lists that are too long, anywhere in the record."""
+    waiting = [value]
+    while waiting:
+        one = waiting.pop()
+        if isinstance(one, bool) or one is None:
+            continue
+        if isinstance(one, int) and abs(one) >= 2**62:
+            yield f"has a number with {len(str(abs(one)))} digits" if abs(one) < 10**100 else "has an infinite number"
+        elif isinstance(one, float) and not abs(one) < _MAX_FLOAT:
+            yield "has an invalid number"
+        elif isinstance(one, str) and len(one) > LONGEST_NOTES:
+            yield f"has a text with {len(one):,} characters"
+        elif isinstance(one, tuple):
+            if len(one) > _MAX_ITEMS:
+                yield f"has a list with {len(one):,} entries"
+            else:
+                waiting += one
+        elif isinstance(one, msgspec.Struct):
+            waiting += msgspec.structs.astuple(one)
+
+
+def _self(vm: VirtualMachine) -> Iterator[str]:
+    yield from _name("its name", vm.name)
+    if not 1 <= vm.vcpus <= MAX_VCPUS:
+        yield f"has {vm.vcpus:,} processors, but a VM can have 1 to {MAX_VCPUS:,}"
+    if vm.state not in (VmState.OFF, VmState.SAVED):
+        yield f"is {label(vm.state)}, but only VMs that are off or saved can be imported"
+    if vm.generation not in (1, 2):
+        yield f"is of generation {vm.generation}, but only generations 1 and 2 exist"
+    if not 0 <= vm.saved_bytes <= MAX_MEMORY or (vm.state is VmState.SAVED) != (vm.saved_bytes > 0):
+        yield f"is {label(vm.state)} with {format_bytes(vm.saved_bytes)} of saved memory"
+    if vm.assigned_bytes:
+        yield "has memory assigned although it isn't running"
+    if not 0 <= vm.scsi_controllers <= 4:
+        yield f"has {vm.scsi_controllers} SCSI controllers, but a VM can have up to 4"
+    if len(vm.adapters) > MAX_ADAPTERS:
+        yield f"has {len(vm.adapters):,} network adapters"
+    for one in vm.adapters[:MAX_ADAPTERS]:
+        if len(one.name) > LONGEST_PATH or one.name != one_line(one.name) or len(one.mac) > 17:
+            yield "has a network adapter with an invalid name or MAC address"
+    if not 0 <= vm.clients.connections <= MAX_CONNECTIONS:
+        yield f"has {vm.clients.connections:,} connections"
+
+
+def _name(what: str, text: str) -> Iterator[str]:
+    if not text.strip() or len(text) > LONGEST_NAME or text != one_line(text):
+        yield f"has an invalid name: {what} is '{one_line(text)[:40]}', but names have 1 to {LONGEST_NAME} characters"
+
+
+def _memory(memory: GuestMemory) -> Iterator[str]:
+    settings = memory.settings
+    for what, size in (("", settings.startup_bytes), ("least ", settings.least_bytes), ("most ", settings.most_bytes)):
+        if not MIN_MEMORY <= size <= MAX_MEMORY:
+            yield f"has {format_bytes(max(0, size))} of {what}memory, but a VM can have 1 MB to 240 TB"
+    if not settings.least_bytes <= settings.startup_bytes <= settings.most_bytes:
+        yield "has startup memory that is less than its minimum or more than its maximum"
+    if not (5 <= settings.buffer_percent <= 2_000 and 0 <= settings.weight <= 10_000):
+        yield "has an invalid memory buffer or memory weight"
+    if not 0 <= memory.cold_zero_share <= 1:
+        yield "has an invalid share of zero pages"
+    if sum(max(0, region.size_bytes) for region in memory.regions) > settings.startup_bytes:
+        yield "has memory regions that are larger than its memory"
+    for region in memory.regions:
+        if not is_valid_region(region):
+            yield f"has an invalid value in the memory region '{one_line(region.name)[:40]}'"
+
+
+def _figures(vm: VirtualMachine) -> Iterator[str]:
+    what = out_of_range(vm)
+    if what:
+        yield f"has invalid values: {one_line(what)[:200]}"
+    load, asked = vm.load, vm.scheduling
+    shares = 0 <= load.disk_read_share <= 1 and 0 <= (load.cpu_at_write_rates or 0.0) < MAX_FIGURE
+    if not shares or load.disk_bytes_per_io <= 0 or not 1 <= asked.weight <= 10_000:
+        yield "has an invalid load or processor weight"
+    policy, hours = vm.failover, range(24)
+    often = 0 <= (policy.most_failures or 0) <= MAX_FAILURES and 0 < policy.period_hours < MAX_FIGURE
+    if not often or policy.from_hour not in hours or policy.to_hour not in hours:
+        yield "has an invalid failover policy"
+    if not 0 <= vm.start_delay_seconds < MAX_DELAY_SECONDS or len(vm.anti_affinity) > LONGEST_NAME:
+        yield "has an invalid start delay or an invalid list of anti-affinity classes"
+
+
+def _disks(vm: VirtualMachine) -> Iterator[str]:
+    if len(vm.disks) > MAX_DISKS:
+        yield f"has {len(vm.disks):,} disks, but a VM can have up to {MAX_DISKS}"
+        return
+    slots = [disk.slot for disk in vm.disks]
+    if len(set(slots)) != len(slots):
+        yield "has two disks at the same controller location"
+    every = [*vm.disks, *(disk for one in vm.snapshots[:MAX_SNAPSHOTS] for disk in one.disks[:MAX_DISKS])]
+    if len({(disk.path or disk.name).lower() for disk in every}) != len(every):
+        yield "has two disks that use the same file"
+    for disk in every:
+        yield from _disk(disk)
+
+
+def _disk(disk: VirtualDisk) -> Iterator[str]:
+    name = one_line(disk.name)[:60]
+    texts = (disk.name, disk.path, disk.parent, disk.origin)
+    if not disk.name.strip() or any(len(text) > LONGEST_PATH or text != one_line(text) for text in texts):
+        yield f"has a disk '{name}' with an invalid name or path"
+    if not 512 <= disk.size_bytes <= MAX_DISK_BYTES:
+        yield f"has a disk '{name}' with {disk.size_bytes:,} bytes, but disks have 512 bytes to 64 TB"
+    if not 0 <= disk.rewritten_bytes <= disk.file_bytes <= 2 * MAX_DISK_BYTES:
+        yield f"has a disk '{name}' with a file of {disk.file_bytes:,} bytes"
+    controllers, places = (2, 2) if disk.controller is Controller.IDE else (4, 64)
+    if not (0 <= disk.controller_number < controllers and 0 <= disk.controller_location < places):
+        yield f"has a disk '{name}' at an invalid controller location"
+    if disk.kind is DiskKind.PHYSICAL:
+        yield f"has a pass-through disk '{name}', which is a LUN of another cluster"
+    if disk.contents is not None:
+        yield from _contents(disk.contents, disk.size_bytes, name)
+
+
+def _contents(contents: DiskContents, size_bytes: int, name: str) -> Iterator[str]:
+    sizes = [one.size_bytes for one in contents.partitions]
+    if len(sizes) > 128 or any(size <= 0 for size in sizes) or sum(sizes) > size_bytes:
+        yield f"has partitions on '{name}' that don't fit on the disk"
+    for one in contents.partitions:
+        if (
+            one.letter and (len(one.letter) != 1 or one.letter not in LETTERS)
+        ) or not 0 <= one.used_bytes <= size_bytes:
+            yield f"has a partition with an invalid drive letter or size on '{name}'"
+
+
+def _snapshots(vm: VirtualMachine) -> Iterator[str]:
+    tree = vm.snapshots
+    if len(tree) > MAX_SNAPSHOTS:
+        yield f"has {len(tree):,} checkpoints (snapshots)"
+        return
+    known: set[int] = set()
+    for one in tree:
+        if one.id in known or not 1 <= one.id <= vm.last_snapshot or (one.parent and one.parent not in known):
+            yield f"has a checkpoint (snapshot) '{one_line(one.name)[:40]}' with an invalid parent"
+        known.add(one.id)
+        yield from _snapshot(one)
+    if (vm.current_snapshot and vm.current_snapshot not in known) or not 0 <= vm.last_snapshot < 2**31:
+        yield "is based on a checkpoint (snapshot) that is missing"
+
+
+def _snapshot(one: Snapshot) -> Iterator[str]:
+    yield from _name("the name of a checkpoint (snapshot)", one.name)
+    if not (1 <= one.vcpus <= MAX_VCPUS and 0 <= one.memory_bytes <= MAX_MEMORY and 0 <= one.taken_ns < 2**62):
+        yield f"has a checkpoint (snapshot) '{one_line(one.name)[:40]}' with an invalid value"
+    if len(one.disks) > MAX_DISKS:
+        yield f"has a checkpoint (snapshot) with {len(one.disks):,} disks"
+    yield from _memory(one.memory)
+    held = one.held
+    if held is not None:
+        asked = held.scheduling
+        claims = 1 <= asked.weight <= 10_000 and 0 <= asked.reserve_percent <= 100 and 1 <= asked.limit_percent <= 100
+        if not claims or not 0 <= held.scsi_controllers <= 4 or len(held.adapters) > MAX_ADAPTERS:
+            yield f"has a checkpoint (snapshot) '{one_line(one.name)[:40]}' with invalid settings"
+
+
+def with_value_blockers(vm: VirtualMachine, notes: ImportNotes, file: str) -> None:
+    """Add a problem for every invalid value of the VM."""
+    for text in invalid_values(vm):
+        notes.block("impossible", f"{vm.name[:100]} {text}.", f"Correct it in {file}, or export the VM again.")

@@ -1,0 +1,306 @@
+"""Scans a folder or file for VMs to import and reports their problems, without writing anything."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import partial
+from pathlib import Path
+from xml.etree.ElementTree import Element
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.values.units import one_line
+from hvgui.exchange.export.plan import DISKS, MACHINES, SNAPSHOTS
+from hvgui.exchange.export.writing import is_draft
+from hvgui.exchange.findings import Findings
+from hvgui.exchange.imports.found_vms import FoundVm, ImportRefusedError, ScanResult, SourceFormat
+from hvgui.exchange.imports.hvgui_export import embedded_record, read_exported_vm
+from hvgui.exchange.imports.hyper_v import ConfigurationFiles, read_hyper_v_vm
+from hvgui.exchange.imports.hyper_v_formats import (
+    BINARY,
+    UnreadableError,
+    configuration_from_exp,
+    json_path_beside,
+    read_compare_vm_json,
+    read_vmcx,
+    vmcx_to_json_commands,
+)
+from hvgui.exchange.imports.hyper_v_formats import configuration_from_json as as_vm_configuration
+from hvgui.exchange.imports.kvm import domain_in, proxmox_resources, read_libvirt_vm, read_proxmox_vms
+from hvgui.exchange.imports.ovf import is_envelope, read_ovf_from_ova, read_ovf_vms
+from hvgui.exchange.imports.source_files import (
+    OutsideFolderError,
+    file_within,
+    folder_entries,
+    local_name,
+    parse_xml,
+    read_xml,
+)
+from hvgui.exchange.inventory.powershell_json import InventoryError, read_json_file
+from hvgui.exchange.recognition import (
+    HEAD_BYTES,
+    FileKind,
+    archive_kind,
+    disk_kind,
+    is_ova_file,
+    other_product,
+    unsupported_file_message,
+)
+from hvgui.exchange.vhd.errors import VhdError
+from hvgui.exchange.vhd.image import describe_disk
+from hvgui.requests.core.problems import Problem, Severity
+
+MAX_MACHINES = 1_000
+"""The maximum number of VMs in a cluster of the platform."""
+Told = Callable[[int], None]
+_CONFIGURATIONS = (".xml", ".exp")
+_CHOOSE = "Select the folder of an export, a configuration file (.xml), or an OVF or OVA file."
+
+
+def scan_for_vms(path: Path, cluster: Cluster | None = None, told: Told = lambda _: None) -> ScanResult:
+    """Read what is at a path: an export folder, a folder of exports, a single configuration or an OVF file.
+
+    With `cluster`, VMs that already exist in it are reported too. `told` is called before each further file with the
+    number of VMs found so far, and can stop the reading by raising an exception.
+
+    Raises ImportRefusedError if nothing can be imported. Problems with individual parts are in the result.
+    """
+    path = path.absolute()
+    other = unsupported_file_message(path, FileKind.MACHINES, FileKind.DISK, FileKind.INVENTORY)
+    if other:
+        raise ImportRefusedError(one_line(other))
+    try:
+        found = _folder(path, told) if path.is_dir() else _file(path)
+    except OSError as error:
+        reason = (error.strerror or str(error)).lower()
+        raise ImportRefusedError(f"Can't read {one_line(str(path))[:300]}: {reason}.") from None
+    if not found.machines and found.problems:
+        raise ImportRefusedError(str(found.problems[0]))
+    if not found.machines:
+        raise ImportRefusedError(f"{path} doesn't contain a virtual machine. {_CHOOSE}")
+    return found if cluster is None else _beside(found, cluster)
+
+
+def _file(path: Path) -> ScanResult:
+    if not path.exists():
+        raise ImportRefusedError(f"{path} doesn't exist. {_CHOOSE}")
+    folder = path.parent.parent if path.parent.name in (MACHINES, SNAPSHOTS) else path.parent
+    return _described_by(path, folder, alone=True)
+
+
+def _described_by(path: Path, folder: Path, *, alone: bool) -> ScanResult:
+    """Return the VMs that a file describes. Raises ImportRefusedError."""
+    if path.suffix.lower() == BINARY:
+        return _of_2016(path, folder, alone=alone)
+    head, tail = _ends(path)
+    _refuse_others(path, head, tail)
+    if path.suffix.lower() == ".ova" or is_ova_file(head):
+        root = parse_xml(read_ovf_from_ova(path), path)
+        return ScanResult(str(path), tuple(read_ovf_vms(path, root, archive=True)))
+    if head.lstrip(b"\xef\xbb\xbf\xff\xfe\0 \t\r\n")[:1] in (b"{", b"["):
+        return _json(path, folder, alone=alone)
+    return ScanResult(str(path), tuple(_machines(path, folder, alone=alone)))
+
+
+def _ends(path: Path) -> tuple[bytes, bytes]:
+    """Return the first bytes and the last 512 bytes of a regular file."""
+    if not path.is_file():
+        return b"", b""
+    with path.open("rb") as file:
+        head = file.read(HEAD_BYTES)
+        file.seek(max(0, path.stat().st_size - 512))
+        return head, file.read(512)
+
+
+def _refuse_others(path: Path, head: bytes, tail: bytes) -> None:
+    """Refuse a file that doesn't describe a VM, and say what to do with it."""
+    name, packed, disk = one_line(path.name)[:200], archive_kind(head), disk_kind(head, tail)
+    other = other_product(head[:4_096])
+    if other:
+        text = f"{name} is a virtual machine file of {other}."
+        raise ImportRefusedError(f"{text} Export the VM there as an OVF file, and import that file.")
+    if packed:
+        raise ImportRefusedError(f"{name} is {packed}. Extract it, and select the folder.")
+    if disk or path.suffix.lower() in (".vhd", ".vhdx"):
+        wrong = ""
+        if path.suffix.lower() == ".vhdx" or disk in ("a VHDX disk", "a VHD disk"):
+            try:
+                describe_disk(path)
+            except VhdError as error:
+                reason = str(error).rpartition("can't be used: ")[2]
+                wrong = f", and is damaged: {one_line(reason)[:300]}"
+        text = f"{name} is {disk or 'a disk'}, not a virtual machine{wrong}."
+        raise ImportRefusedError(f"{text} Add it to a VM, or select the folder of the export.")
+
+
+def _of_2016(path: Path, folder: Path, *, alone: bool) -> ScanResult:
+    """Read a binary configuration, or the JSON file that Hyper-V has made of it."""
+    beside = json_path_beside(path)
+    if beside.is_file():
+        return _json(beside, folder, alone=alone)
+    try:
+        return ScanResult(str(path), (_foreign(path, read_vmcx(path), folder, alone=alone, damaged=False),))
+    except UnreadableError:
+        text = (
+            f"{one_line(path.name)} was exported from Windows Server 2016 or later (.vmcx), and hvgui can't read it. "
+            "If it isn't damaged, Hyper-V can."
+        )
+    how = (
+        "On a computer with Hyper-V, run these commands in PowerShell in the folder of the file, and open the "
+        "export again:"
+    )
+    raise ImportRefusedError(f"{text} {how}", vmcx_to_json_commands(one_line(path.name)))
+
+
+def _json(path: Path, folder: Path, *, alone: bool) -> ScanResult:
+    try:
+        value = read_json_file(path, Findings())
+    except InventoryError as error:
+        raise ImportRefusedError(str(error)) from None
+    rows = proxmox_resources(value)
+    if rows is not None:
+        return read_proxmox_vms(path, rows)
+    compared = read_compare_vm_json(value)
+    if compared is None:
+        text = f"{one_line(path.name)} is a JSON file without virtual machines to import."
+        raise ImportRefusedError(f"{text} If it is an inventory, create a lab from it with hvgui inventory.")
+    made = [as_vm_configuration(one, path) for one in compared[:MAX_MACHINES]]
+    return ScanResult(str(path), tuple(_foreign(path, one, folder, alone=alone, damaged=False) for one in made))
+
+
+def _machines(path: Path, folder: Path, *, alone: bool) -> list[FoundVm]:
+    """Return the VMs that an XML file describes. Raises ImportRefusedError."""
+    root = _read(path)
+    if is_envelope(root):
+        return read_ovf_vms(path, root)
+    domain = domain_in(root)
+    if domain is not None:
+        return [read_libvirt_vm(path, domain)]
+    if local_name(root) != "configuration":
+        what = f"{one_line(path.name)} is neither a Hyper-V configuration file nor an OVF file"
+        raise ImportRefusedError(f"{what}. It begins with <{one_line(local_name(root))[:40]}>. {_CHOOSE}")
+    text = embedded_record(root)
+    own = read_exported_vm(path, root, folder, text, brings_disks=not alone or _is_in_export(path)) if text else None
+    return [own if own is not None else _foreign(path, root, folder, alone=alone, damaged=text is not None)]
+
+
+def _read(path: Path) -> Element:
+    """Return a document's root element. An `.exp` file is converted to the structure of later configurations."""
+    root = read_xml(path)
+    told = configuration_from_exp(root) if local_name(root) in ("declarations", "cim") else None
+    return root if told is None else told
+
+
+def _foreign(path: Path, root: Element, folder: Path, *, alone: bool, damaged: bool) -> FoundVm:
+    """Read a Hyper-V configuration. In an export folder, its disks and snapshots are read too."""
+    in_export = _is_in_export(path)
+    snapshots = _snapshots(folder) if in_export else ()
+    has_files = any(folder_entries(folder / DISKS)) or any(folder_entries(folder / SNAPSHOTS))
+    given = ConfigurationFiles(
+        file=path,
+        root=root,
+        folder=folder,
+        source=SourceFormat.HYPER_V if in_export or not alone else SourceFormat.CONFIGURATION,
+        snapshots=snapshots,
+        brings_disks=in_export and has_files,
+    )
+    found = read_hyper_v_vm(given)
+    if not damaged:
+        return found
+    text = f"Can't read the part of {one_line(path.name)} that hvgui has added."
+    remedy = "The Hyper-V configuration is used, which has no workload and no contents of memory."
+    problem = Problem("own-part", text, remedy, Severity.WARNING)
+    return _with_problems(found, (problem,))
+
+
+def _is_in_export(path: Path) -> bool:
+    return path.parent.name == MACHINES
+
+
+def _snapshots(folder: Path) -> tuple[tuple[Path, Element], ...]:
+    """Read the snapshot configurations. An unreadable one is noticed later, when its disks are unaccounted for."""
+    found = []
+    for path in folder_entries(folder / SNAPSHOTS):
+        if path.suffix.lower() not in (*_CONFIGURATIONS, BINARY):
+            continue
+        try:
+            if file_within(folder, path) is not None:
+                root = read_vmcx(path) if path.suffix.lower() == BINARY else _read(path)
+                if local_name(root) == "configuration":
+                    found.append((path, root))
+        except (ImportRefusedError, OutsideFolderError):
+            continue
+    return tuple(found)
+
+
+def _folder(path: Path, told: Told) -> ScanResult:
+    if is_draft(path):
+        text = f"{path} is an incomplete export that was interrupted."
+        raise ImportRefusedError(f"{text} Export the VM again.")
+    machines, problems = _export(path, _described(path) or _loose(path), told)
+    for inner in () if machines or problems else folder_entries(path):
+        if len(machines) + len(problems) >= MAX_MACHINES:
+            break
+        if inner.is_dir() and not inner.is_symlink() and not inner.name.startswith("."):
+            more, wrong = _export(inner, _described(inner), partial(_told_more, told, len(machines)))
+            machines, problems = [*machines, *more], [*problems, *wrong]
+    return ScanResult(str(path), tuple(machines[:MAX_MACHINES]), tuple(problems[:MAX_MACHINES]))
+
+
+def _told_more(told: Told, before: int, count: int) -> None:
+    told(before + count)
+
+
+def _export(folder: Path, described: list[Path], told: Told) -> tuple[list[FoundVm], list[Problem]]:
+    """Return the VMs in the folder of an export."""
+    machines: list[FoundVm] = []
+    problems: list[Problem] = []
+    for path in described:
+        told(len(machines))
+        try:
+            if file_within(folder, path) is not None:
+                found = _described_by(path, folder, alone=False)
+                machines, problems = [*machines, *found.machines], [*problems, *found.problems]
+        except OutsideFolderError as error:
+            text = f"{one_line(path.name)} can't be used: {error}."
+            problems.append(Problem("outside", text, "Copy the file itself into the folder."))
+        except ImportRefusedError as error:
+            if error.powershell and len(described) == 1:
+                raise
+            problems.append(Problem("unreadable", str(error)))
+    return machines, problems
+
+
+def _described(folder: Path) -> list[Path]:
+    """Return the files that describe VMs."""
+    within_it = folder_entries(folder / MACHINES)
+    found = [path for path in within_it if path.suffix.lower() in _CONFIGURATIONS]
+    found = found or [path for path in within_it if path.suffix.lower() == BINARY]
+    found = found or [path for path in folder_entries(folder) if path.suffix.lower() in (".ovf", ".ova")]
+    return found[:MAX_MACHINES]
+
+
+def _loose(folder: Path) -> list[Path]:
+    """Return the configurations directly in the folder. `config.xml` describes an export, not a VM."""
+    found = [one for one in folder_entries(folder) if one.suffix.lower() in (*_CONFIGURATIONS, BINARY)]
+    return [one for one in found if one.name.lower() != "config.xml"][:MAX_MACHINES]
+
+
+def _with_problems(machine: FoundVm, more: tuple[Problem, ...]) -> FoundVm:
+    return replace(machine, problems=(*machine.problems, *more))
+
+
+def _beside(found: ScanResult, cluster: Cluster) -> ScanResult:
+    """Add warnings about VMs that already exist in the cluster."""
+    guids = {vm.guid.lower(): vm.name for vm in cluster.vms.values()}
+    return replace(found, machines=tuple(_if_taken(one, guids) for one in found.machines))
+
+
+def _if_taken(one: FoundVm, guids: dict[str, str]) -> FoundVm:
+    there = guids.get(one.machine.guid.lower())
+    if there is None:
+        return one
+    text = f"{one.machine.name} has the same unique ID as {there} in this cluster."
+    remedy = "Import it as a copy with a new ID, or remove the existing VM first."
+    return _with_problems(one, (Problem("id-taken", text, remedy, Severity.WARNING),))

@@ -1,0 +1,295 @@
+"""Reads the untrusted files of an import: XML within limits, disk files, and no path outside the folder."""
+
+from __future__ import annotations
+
+import os
+import re
+from pathlib import Path, PurePosixPath
+from xml.etree.ElementTree import Element, ParseError
+
+import defusedxml.ElementTree as Defused
+import msgspec
+from defusedxml.common import DefusedXmlException
+
+from hvgui.cluster.records.storage import DiskKind
+from hvgui.cluster.values.units import MIB, format_bytes, one_line
+from hvgui.exchange.export.plan import DISKS, MACHINES, SNAPSHOTS
+from hvgui.exchange.files.text_encoding import DamagedTextError, as_utf8
+from hvgui.exchange.imports.found_vms import ImportRefusedError
+from hvgui.exchange.vhd.checking import check_file
+from hvgui.exchange.vhd.errors import VhdError
+from hvgui.exchange.vhd.image import open_image
+from hvgui.exchange.vhd.vhd_format import VhdType
+
+MAX_BYTES = 32 * MIB
+"""Larger files are refused unread. A VM's configuration has a few dozen KB, or some MB with a recorded load."""
+MAX_ELEMENTS = 200_000
+MAX_DEPTH = 40
+LONGEST_TEXT = 10_000
+"""Maximum text length of a leaf element, except for hvgui's own part."""
+_INTEGER = re.compile(r"\s*[+-]?[0-9]{1,18}\s*")
+
+MAX_ENTRIES = 20_000
+"""Maximum entries read per folder. The rest are ignored."""
+_FOLDERS = (DISKS, SNAPSHOTS, MACHINES, "")
+
+KINDS = {VhdType.FIXED: DiskKind.FIXED, VhdType.DYNAMIC: DiskKind.DYNAMIC, VhdType.DIFFERENCING: DiskKind.DIFFERENCING}
+MAX_TABLE_BYTES = 16 * 1024**3
+"""Maximum total size of the block tables read in one import: enough for 50 snapshots of three 2,040 GB disks."""
+_MAX_NAMED = 3
+
+
+def read_xml(path: Path) -> Element:
+    """Return the root element of an XML file. Raises ImportRefusedError with a sentence that names the file."""
+    raw = read_limited_bytes(path)
+    return parse_xml(raw, path)
+
+
+def parse_xml(raw: bytes, path: Path) -> Element:
+    """Return the root element of an XML document."""
+    try:
+        root = _root(raw)
+    except DefusedXmlException:
+        text = "wasn't read because it declares a document type or entities, which can refer to other files"
+        raise ImportRefusedError(f"{_name(path)} {text}. Remove the DOCTYPE declaration.") from None
+    except (ParseError, ValueError, LookupError, RecursionError) as error:
+        reason = one_line(str(error))[:200]
+        raise ImportRefusedError(f"{_name(path)} isn't valid XML ({reason}). Copy the file again.") from None
+    check_xml_limits(root, path)
+    return root
+
+
+def _root(raw: bytes) -> Element:
+    """Parse XML whose declared encoding may be wrong: Windows programs often declare UTF-16 and save UTF-8."""
+    try:
+        return Defused.fromstring(raw, forbid_dtd=True)
+    except ParseError as error:
+        try:
+            found = as_utf8(raw)
+        except DamagedTextError:
+            raise error from None
+        if found.encoding == "utf-8" and "encoding" not in str(error):
+            raise
+        return Defused.fromstring(found.text, forbid_dtd=True)
+
+
+def read_limited_bytes(path: Path) -> bytes:
+    """Return the content of a file. Raises ImportRefusedError if it is too large or can't be read."""
+    try:
+        if not path.is_file():
+            raise ImportRefusedError(
+                f"{_name(path)} isn't a regular file. Select a configuration file (.xml) or an OVF file."
+            )
+        with path.open("rb") as file:
+            raw = file.read(MAX_BYTES + 1)
+    except (OSError, ValueError) as error:
+        reason = error.strerror if isinstance(error, OSError) and error.strerror else str(error)
+        raise ImportRefusedError(f"Can't read {_name(path)}: {reason.lower()}.") from None
+    if len(raw) > MAX_BYTES:
+        text = f"wasn't read because it is larger than {format_bytes(MAX_BYTES)}, the maximum for a VM configuration"
+        raise ImportRefusedError(f"{_name(path)} {text}. Select the configuration file itself.")
+    return raw
+
+
+def _name(path: Path) -> str:
+    return one_line(path.name)[:200]
+
+
+def check_xml_limits(root: Element, path: Path) -> None:
+    """Refuse a tree that is larger or deeper than that of a VM. Raises ImportRefusedError."""
+    level, count, depth = [root], 0, 0
+    while level:
+        count, depth = count + len(level), depth + 1
+        if count > MAX_ELEMENTS or depth > MAX_DEPTH:
+            what = "is nested too deeply" if depth > MAX_DEPTH else f"has more than {MAX_ELEMENTS:,} elements"
+            raise ImportRefusedError(f"{_name(path)} wasn't read because it {what}. Select a VM configuration file.")
+        level = [child for one in level for child in one]
+
+
+def local_name(element: Element) -> str:
+    """Return an element's name in lower case without its namespace."""
+    return str(element.tag).rpartition("}")[2].lower()
+
+
+def find_child(element: Element, *names: str) -> Element | None:
+    """Return the element at a path of names, ignoring namespaces and case, or None."""
+    found: Element | None = element
+    for name in names:
+        if found is None:
+            return None
+        found = next((one for one in found if local_name(one) == name.lower()), None)
+    return found
+
+
+def find_children(element: Element | None, name: str) -> list[Element]:
+    """Return all child elements with a name."""
+    return [] if element is None else [one for one in element if local_name(one) == name.lower()]
+
+
+def element_text(element: Element | None, *names: str, longest: int = LONGEST_TEXT) -> str | None:
+    """Return the text of an element without surrounding spaces, or None if it has none."""
+    found = find_child(element, *names) if element is not None else None
+    return None if found is None else (found.text or "").strip()[:longest]
+
+
+def element_integer(element: Element | None, *names: str) -> int | None:
+    """Return the whole number in an element, or None if it has none."""
+    text = element_text(element, *names)
+    return int(text) if text is not None and _INTEGER.fullmatch(text) else None
+
+
+def element_boolean(element: Element | None, *names: str) -> bool | None:
+    """Return the Boolean value in an element, or None if it has none."""
+    text = (element_text(element, *names) or "").lower()
+    return {"true": True, "1": True, "false": False, "0": False}.get(text)
+
+
+def attribute_text(element: Element, name: str) -> str:
+    """Return the value of an attribute in any namespace, or an empty text."""
+    for key, value in element.attrib.items():
+        if str(key).rpartition("}")[2].lower() == name.lower():
+            return str(value).strip()[:LONGEST_TEXT]
+    return ""
+
+
+class OutsideFolderError(Exception):
+    """Raised for a file outside the folder. The message is a sentence fragment."""
+
+
+def file_within(folder: Path, path: Path) -> Path | None:
+    """Return the path if it is a regular file in the folder, otherwise None. Raises OutsideError."""
+    try:
+        real, root = path.resolve(), folder.resolve()
+        if not real.is_relative_to(root):
+            raise OutsideFolderError("it is a link to a location outside the folder")
+        return path if real.is_file() else None
+    except (OSError, RuntimeError, ValueError):
+        return None
+
+
+class ImportFolder:
+    """The folder of an import. Its contents are listed only once."""
+
+    def __init__(self, root: Path) -> None:
+        self.root = root
+        self._listed: dict[str, dict[str, Path]] = {}
+
+    def located(self, text: str) -> Path | None:
+        """Resolve a path that Hyper-V or hvgui wrote.
+
+        The path is followed if it stays inside the folder; otherwise the file is looked up by name in the export's
+        folders. Returns None if it is missing. Raises OutsideError.
+        """
+        parts = PurePosixPath(text.replace("\\", "/")).parts
+        if not parts or "\0" in text:
+            return None
+        if _stays(parts):
+            found = file_within(self.root, self.root.joinpath(*parts))
+            if found is not None:
+                return found
+        name = parts[-1]
+        if name in ("..", ".", "/") or ":" in name:
+            return None
+        places = (self._names(one).get(name.lower()) for one in _FOLDERS)
+        files = (file_within(self.root, place) for place in places if place is not None)
+        return next((file for file in files if file is not None), None)
+
+    def _names(self, inner: str) -> dict[str, Path]:
+        """Return files by lowercase name, because Windows treats `Disk.VHD` and `disk.vhd` as the same."""
+        if inner not in self._listed:
+            self._listed[inner] = {entry.name.lower(): entry for entry in folder_entries(self.root / inner)}
+        return self._listed[inner]
+
+
+def _stays(parts: tuple[str, ...]) -> bool:
+    return not parts[0].startswith("/") and not any(part == ".." or ":" in part for part in parts)
+
+
+def folder_entries(folder: Path) -> list[Path]:
+    """Return the names and paths of a folder's contents, up to a maximum. It is empty if it can't be read."""
+    found = []
+    try:
+        with os.scandir(folder) as scanned:
+            for entry in scanned:
+                found.append(folder / entry.name)
+                if len(found) >= MAX_ENTRIES:
+                    break
+    except (OSError, ValueError):
+        return []
+    return sorted(found)
+
+
+def short_file_name(text: str) -> str:
+    """Return the file name in a path, shortened for use in a sentence."""
+    return one_line(text.replace("\\", "/").rstrip("/").rsplit("/", 1)[-1])[:200] or "?"
+
+
+class OtherFormatError(VhdError):
+    """Raised for a disk of another product, which can be valid but isn't supported."""
+
+
+class RealDisk(msgspec.Struct, frozen=True):
+    """A VHD or VHDX file as it was found."""
+
+    path: Path
+    kind: DiskKind
+    size_bytes: int
+    file_bytes: int
+    unique_id: str
+    parents: tuple[Path, ...] = ()
+    """Real paths, nearest parent first."""
+    all_bytes: int = 0
+    """Total size of its file and its parents' files."""
+
+
+class DiskReader:
+    """Reads the disks of one import. Each file is read once, and none outside the folder."""
+
+    def __init__(self, folder: Path) -> None:
+        self._folder = folder
+        self._damages: dict[Path, tuple[str, ...]] = {}
+        self._table_bytes = 0
+
+    def look_at(self, path: Path) -> RealDisk:
+        """Read a disk and its parents. Raises VhdError if it isn't a VHD, is damaged or has a missing parent."""
+        _known_format(path)
+        with open_image(path, within=self._folder) as image:
+            chain = image.chain
+            self._table_bytes += sum(one.table_bytes for one in chain)
+            if self._table_bytes > MAX_TABLE_BYTES:
+                raise VhdError(f"the disk chains of {one_line(path.name)} and the disks before it are too long to read")
+            found = RealDisk(
+                path=path,
+                kind=KINDS[image.kind],
+                size_bytes=image.size_bytes,
+                file_bytes=image.file_bytes,
+                unique_id=str(image.unique_id),
+                parents=tuple(one.path.resolve() for one in chain[1:]),
+                all_bytes=sum(one.file_bytes for one in chain),
+            )
+            sizes = {one.size_bytes for one in chain}
+        if len(sizes) > 1:
+            raise VhdError(f"{one_line(path.name)} and its parent disk have different sizes")
+        for one in (path.resolve(), *found.parents):
+            self._refuse_damaged(one)
+        return found
+
+    def _refuse_damaged(self, path: Path) -> None:
+        if path not in self._damages:
+            self._damages[path] = tuple(one_line(str(damage))[:200] for damage in check_file(path))
+        damages = self._damages[path]
+        if damages:
+            named = "; ".join(damages[:_MAX_NAMED])
+            more = f"; and {len(damages) - _MAX_NAMED} more" if len(damages) > _MAX_NAMED else ""
+            raise VhdError(f"{one_line(path.name)} is damaged: {named}{more}")
+
+
+def _known_format(path: Path) -> None:
+    try:
+        with path.open("rb") as file:
+            head = file.read(8)
+    except OSError as error:
+        raise VhdError(f"{path.name} can't be read: {(error.strerror or str(error)).lower()}") from None
+    for begin, name in ((b"KDMV", "a VMDK"), (b"# Disk D", "a VMDK"), (b"QFI\xfb", "a QCOW2")):
+        if head.startswith(begin):
+            raise OtherFormatError(f"{one_line(path.name)} is {name} file, but only VHD and VHDX files are supported")

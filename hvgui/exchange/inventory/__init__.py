@@ -1,0 +1,1 @@
+"""Inventories of real clusters: collecting, reading, comparing, anonymizing and writing them."""

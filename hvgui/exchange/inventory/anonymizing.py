@@ -1,0 +1,456 @@
+"""Anonymizes an inventory: replaces every name, address and note consistently, so that it can be shared.
+
+Only values that can't identify anyone are kept: numbers, states, sizes and Windows keywords. All other text is
+replaced, or left out if it isn't needed.
+
+The key, which maps replacements to original names, is a file that the user keeps. With it, a later inventory gets the
+same names.
+"""
+
+from __future__ import annotations
+
+import re
+import uuid
+from collections import Counter
+from collections.abc import Callable, Iterable, Iterator
+from pathlib import Path
+
+import msgspec
+
+from hvgui.cluster.records.vm_settings import IntegrationService
+from hvgui.exchange.findings import Findings
+from hvgui.exchange.inventory import enumerations
+from hvgui.exchange.inventory.powershell_json import InventoryError, PsObject, Value, as_list, as_scalar, read_json_file
+from hvgui.exchange.inventory.reading import inventory_sections
+
+_LONGEST = 4_096
+
+_SECTIONS = ("cluster", "quorum", "nodes", "hosts", "groups", "resources", "sharedVolumes", "disks", "networks")
+_LAST_SECTIONS = ("networkInterfaces", "faultDomains", "storageSystems", "affinityRules", "groupSets", "vms")
+
+_ENUMS = [table for name, table in vars(enumerations).items() if name.isupper() and isinstance(table, dict)]
+
+_USUAL_NAMES = frozenset(("available storage", "cluster group", "file share witness", "cloud witness"))
+"""Standard names that every cluster has and that describe an object's purpose."""
+_PLAIN = re.compile(
+    r"-?\d{1,20}(\.\d{1,9})?( ?[KMGT]i?B)?|(\d+\.)?\d\d:\d\d:\d\d(\.\d+)?|\d{4}-\d\d-\d\dT[\d:.+Z-]+"
+    r"|/Date\(-?\d+\)/|KB\d+"
+)
+_VERSION = re.compile(r"\d{1,2}\.\d{1,2}\.\d{4,6}(\.\d+)?")
+_PROCESSOR = re.compile(r"(Intel|AMD|Genuine Intel|QEMU|Virtual)\b[\w ()@.,+/-]{0,100}")
+_SYSTEM = re.compile(r"(Microsoft |Hyper-V |Windows |Azure )[\w ().,-]{0,80}")
+_ENDINGS = re.compile(r"\.(vhdx?|avhdx?|vhds|iso|vfd|vsv|bin|vmcx|xml)$", re.IGNORECASE)
+_VOLUME = re.compile(r"Volume\{([0-9a-f-]+)\}", re.IGNORECASE)
+_HOST_ADAPTER = re.compile(r"vEthernet \((.+)\)", re.IGNORECASE)
+_PCI = re.compile(r"[\\?]{0,4}PCIP?[\\#]VEN_[0-9A-F]{4}&DEV_[0-9A-F]{4}", re.IGNORECASE)
+_PASSED_THROUGH = re.compile(r"Disk (\d+)\b", re.IGNORECASE)
+
+KEY_FORMAT = "hvgui-names"
+_WORD = re.compile(r"[^\W_]+")
+
+
+def anonymize_inventory(path: Path, key: NameKey | None = None) -> tuple[bytes, NameKey]:
+    """Return the inventory in a file as JSON with its names replaced, and the name key, which extends `key`.
+
+    Raises InventoryError if the file isn't an inventory.
+    """
+    findings = Findings()
+    root = inventory_sections(read_json_file(path, findings), path, findings)
+    names = ReplacedNames(_texts(root), key)
+    _name_first(names, root)
+    told: dict[str, Value] = {
+        "format": "hvgui-inventory",
+        "version": 1,
+        "collector": "names replaced by hvgui",
+        "collected": _collected(root),
+        "problems": _problems(root),
+    }
+    for section in (*_SECTIONS, *_LAST_SECTIONS):
+        value = root.raw(section)
+        if value is not None:
+            told[section] = _section(names, section, value)
+    return msgspec.json.format(msgspec.json.encode(told), indent=1), names.key
+
+
+def _name_first(names: ReplacedNames, root: PsObject) -> None:
+    """Take names of roles, folders, files and switches from the VM or network that they are usually named after."""
+    for section in ("nodes", "vms", "networks"):
+        rule = rule_for(section, "name")
+        for one in root.objects(section):
+            name = one.text("Name", "NodeName", "VMName")
+            if rule is not None and name:
+                rule(names, name)
+
+
+def _collected(root: PsObject) -> str | None:
+    moment = root.moment("collected")
+    return None if moment is None else moment.isoformat()
+
+
+def _problems(root: PsObject) -> list[Value]:
+    """Keep only the number of problems that the collector had: their messages can contain any name."""
+    count = len(list(root.objects("problems")))
+    said = f"{count:,} queries failed. Their error messages were removed when names were replaced."
+    if count == 1:
+        said = "A query failed. Its error message was removed when names were replaced."
+    return [{"where": "collector", "message": said}] if count else []
+
+
+def _section(names: ReplacedNames, section: str, value: Value) -> Value:
+    if section in ("cluster", "quorum"):
+        return _object(names, section, value) if isinstance(value, dict) else {}
+    return [_object(names, section.lower(), one) for one in as_list(value) if isinstance(one, dict)]
+
+
+def _object(names: ReplacedNames, within: str, table: dict[str, Value]) -> dict[str, Value]:
+    found: dict[str, Value] = {}
+    for name, value in table.items():
+        key = name.lower()
+        if key in INNER:
+            found[name] = _inner(names, key, value)
+            continue
+        rule = rule_for(within, key)
+        if rule is not None:
+            found[name] = _replaced(names, rule, value)
+    return found
+
+
+def _inner(names: ReplacedNames, key: str, value: Value) -> Value:
+    if isinstance(value, dict):
+        return _object(names, key, value)
+    return [_object(names, key, one) for one in as_list(value) if isinstance(one, dict)]
+
+
+def _replaced(names: ReplacedNames, rule: Rule, value: Value) -> Value:
+    """Replace every text, except numbers where a rule expects words."""
+    if isinstance(value, list):
+        return [_replaced(names, rule, one) for one in value]
+    plain = as_scalar(value)
+    if plain is None or isinstance(plain, bool):
+        return plain
+    if isinstance(plain, int | float):
+        return plain if rule is keep_windows_word else rule(names, f"{plain:g}")
+    return rule(names, plain[:_LONGEST])
+
+
+def _texts(root: PsObject) -> Iterator[str]:
+    """Return every text in the file that will be replaced or left out."""
+    waiting: list[Value] = [root.raw(name) for name in root.property_names()]
+    while waiting:
+        value = waiting.pop()
+        if isinstance(value, dict):
+            waiting.extend(value.values())
+        elif isinstance(value, list):
+            waiting.extend(value)
+        elif isinstance(value, str) and keep_windows_word(_NOBODY, value) is None:
+            yield value[:_LONGEST]
+
+
+class NameKey(msgspec.Struct, omit_defaults=True):
+    """The contents of a key file: original names by their replacements."""
+
+    format: str = KEY_FORMAT
+    originals: dict[str, str] = {}
+
+
+class ReplacedNames:
+    """Replaces texts by kind. `originals` has all original texts, so that none of their words is used as a new name."""
+
+    def __init__(self, originals: Iterable[str], key: NameKey | None = None) -> None:
+        self.key = NameKey() if key is None else key
+        self._by_original = {original.casefold(): new for new, original in self.key.originals.items()}
+        self._words = {word.casefold() for text in originals for word in _WORD.findall(text) if not word.isdigit()}
+        self._addresses = {text.casefold() for text in originals}
+        self._counts: Counter[str] = Counter()
+        self._networks: dict[str, str] = {}
+
+    def name(self, text: str, kind: str) -> str:
+        """Return the new name: `SQL01` of the kind `vm` becomes `vm001`, or the next free one."""
+        return self._kept(text, lambda: self._fresh_name(kind))
+
+    def guid(self, text: str) -> str:
+        """Return the new ID."""
+        return self._kept(text.strip("{}"), lambda: str(uuid.uuid4()))
+
+    def mac(self, text: str) -> str:
+        """Return a replacement MAC address that no manufacturer assigns."""
+        digits = re.sub(r"[^0-9A-Fa-f]", "", text)
+        return self._kept(digits, self._fresh_mac) if digits.strip("0") else ""
+
+    def address(self, text: str) -> str:
+        """Return a replacement address from a test range. Addresses in one network stay together."""
+        return self._kept(text, lambda: self._fresh_address(text))
+
+    def subnet(self, text: str) -> str:
+        """Return a replacement subnet that contains the replacements of its addresses."""
+        address, _, bits = text.partition("/")
+        return f"{self.address(address)}/{bits}" if bits.isdigit() else self.address(address)
+
+    def _kept(self, text: str, make: Callable[[], str]) -> str:
+        original = text.strip()
+        if not original:
+            return ""
+        new = self._by_original.get(original.casefold())
+        if new is None:
+            new = self._by_original[original.casefold()] = make()
+            self.key.originals[new] = original
+        return new
+
+    def _fresh_name(self, kind: str) -> str:
+        while True:
+            self._counts[kind] += 1
+            new = f"{kind}{self._counts[kind]:03d}"
+            if new not in self.key.originals and new not in self._words:
+                return new
+
+    def _fresh_mac(self) -> str:
+        while True:
+            self._counts["mac"] += 1
+            new = f"02{self._counts['mac']:010X}"
+            if new not in self.key.originals and new.casefold() not in self._words:
+                return new
+
+    def _fresh_address(self, text: str) -> str:
+        is_old = ":" not in text
+        beginning, _, end = text.rpartition("." if is_old else ":")
+        while True:
+            network = self._networks.get(beginning)
+            if network is None:
+                self._counts["network"] += 1
+                number = self._counts["network"]
+                network = f"198.{18 + number // 256}.{number % 256}." if is_old else f"2001:db8:{number:x}::"
+                self._networks[beginning] = network
+            new = f"{network}{end if is_old and end.isdigit() else len(self._by_original) % 65_536:}"
+            if new not in self.key.originals and new.casefold() not in self._addresses:
+                return new
+            del self._networks[beginning]
+
+
+_NOBODY = ReplacedNames(())
+
+
+def default_key_path(path: Path) -> Path:
+    """Return the usual place of the key to an inventory: `office.key.json` for `office.json`."""
+    return path.with_name(f"{path.stem}.key.json")
+
+
+Rule = Callable[[ReplacedNames, str], str | None]
+"""Returns the replacement text, or None to leave the text out."""
+
+
+def word_set(text: str) -> frozenset[str]:
+    """A list of words as a set."""
+    return frozenset(text.split())
+
+
+_OTHER_WORDS = word_set(
+    """
+    true false normal isolated quarantined draininprogress draincompleted drainfailed avoidplacement server
+    servercore nanoserver hyper-vserver compression tcpip smb vhd vhdx vhdset 64-bit 32-bit site rack chassis
+    node production productiononly standard pause virtualmachine filesharewitness cloudwitness physicaldisk
+    livemigration default servicepack1 servicepack2 guestserviceinterface minimumfeatureset commonclusterfeatureset
+    """
+)
+_WORDS = frozenset(
+    (
+        *(key for table in _ENUMS for key in table if isinstance(key, str)),
+        *(one.value.replace(" ", "").lower() for one in IntegrationService),
+        *_OTHER_WORDS,
+    )
+)
+"""Windows keywords, without spaces."""
+
+
+def _named(kind: str) -> Rule:
+    def rule(names: ReplacedNames, text: str) -> str:
+        return text if text.strip().lower() in _USUAL_NAMES else names.name(text, kind)
+
+    return rule
+
+
+def keep_windows_word(_names: ReplacedNames, text: str) -> str | None:
+    """Keep Windows keywords, numbers and dates, and drop all other text."""
+    is_known = text.replace(" ", "").lower() in _WORDS or all(
+        part.strip().lower() in _WORDS for part in text.split(",")
+    )
+    return text if is_known or _PLAIN.fullmatch(text.strip()) else None
+
+
+def _like(pattern: re.Pattern[str]) -> Rule:
+    return lambda _names, text: text if pattern.fullmatch(text.strip()) else None
+
+
+def _kind_of_role(names: ReplacedNames, text: str) -> str:
+    return keep_windows_word(names, text) or "Other"
+
+
+def _computer(names: ReplacedNames, text: str) -> str:
+    """Replace a computer name, treating it as the same with or without its domain."""
+    short, _, domain = text.strip().partition(".")
+    return names.name(short, "node") + (f".{_domain(names, domain)}" if domain else "")
+
+
+def _domain(names: ReplacedNames, text: str) -> str:
+    return f"{names.name(text, 'domain')}.example" if text.strip() else ""
+
+
+def _adapter(names: ReplacedNames, text: str) -> str:
+    """Replace an adapter name. It contains the name of its virtual switch, which is used to find the network."""
+    match = _HOST_ADAPTER.fullmatch(text.strip())
+    return f"vEthernet ({names.name(match[1], 'network')})" if match else names.name(text, "adapter")
+
+
+def _guids(names: ReplacedNames, text: str) -> str:
+    return ";".join(names.guid(one) for one in text.split(";"))
+
+
+def _node_id(names: ReplacedNames, text: str) -> str:
+    return text if text.isdigit() else names.guid(text)
+
+
+def _path(names: ReplacedNames, text: str) -> str:
+    """Replace a path folder by folder, so that files stay together in their folders and on their volumes."""
+    match = _PASSED_THROUGH.match(text)
+    if match:
+        return f"Disk {match[1]}"
+    return "\\".join(_folder(names, part) for part in text.replace("/", "\\").split("\\"))
+
+
+def _folder(names: ReplacedNames, part: str) -> str:
+    if part in ("", "?", ".") or part.lower() == "clusterstorage" or re.fullmatch("[A-Za-z]:", part):
+        return part
+    volume = _VOLUME.fullmatch(part)
+    if volume:
+        return f"Volume{{{names.guid(volume[1])}}}"
+    ending = _ENDINGS.search(part)
+    stem = part[: ending.start()] if ending else part
+    return names.name(stem, "file" if ending else "folder") + (ending[0] if ending else "")
+
+
+def _pci_device(_names: ReplacedNames, text: str) -> str | None:
+    """Keep the make and model of a device, and drop what identifies the individual device."""
+    match = _PCI.match(text)
+    return match[0] if match else None
+
+
+_EVERYWHERE: dict[str, Rule] = {
+    **dict.fromkeys(
+        ("computername", "pscomputername", "ownernode", "node", "preferredowners", "possibleowners"), _computer
+    ),
+    **dict.fromkeys(("domain",), _domain),
+    **dict.fromkeys(("path", "parentpath", "friendlyvolumename", "volumename", "paths", "sharepath"), _path),
+    **dict.fromkeys(("ipaddress", "address", "defaultipgateway"), ReplacedNames.address),
+    "subnet": ReplacedNames.subnet,
+    "macaddress": ReplacedNames.mac,
+    **dict.fromkeys(("migrationnetworkorder", "migrationexcludenetworks"), _guids),
+    **dict.fromkeys(("id", "vmid", "parentsnapshotid"), _node_id),
+    "notes": _named("note"),
+    "antiaffinityclassnames": _named("class"),
+    **dict.fromkeys(("preferredsite", "faultdomain", "parentname", "location", "site", "rack"), _named("place")),
+    **dict.fromkeys(("ownergroup", "groups", "groupnames"), _named("role")),
+    **dict.fromkeys(("providernames", "providers"), _named("set")),
+    **dict.fromkeys(("quorumresource", "clusterdisks"), _named("disk")),
+    **dict.fromkeys(("network", "switchname"), _named("network")),
+    **dict.fromkeys(("adapter", "description", "netconnectionid", "netadapterinterfacedescriptions"), _adapter),
+    "netadapternames": _adapter,
+    "component": lambda _names, text: text if text.upper() in {one.guid for one in IntegrationService} else "0",
+    "grouptype": _kind_of_role,
+    "version": lambda names, text: _like(_VERSION)(names, text) or keep_windows_word(names, text),
+    "integrationservicesversion": _like(_VERSION),
+    **dict.fromkeys(("caption", "guestsystem"), _like(_SYSTEM)),
+    "instanceid": _pci_device,
+    "locationpath": _like(re.compile(r"PCIROOT\([0-9A-F]{1,4}\)(#PCI\([0-9A-F]{4}\)){1,20}", re.IGNORECASE)),
+    "classcode": _like(re.compile("[0-9A-F]{4}")),
+    "videocontroller": _named("gpu"),
+    "systemdrive": _like(re.compile("[A-Za-z]:")),
+}
+"""The rule for a text, by lowercase property name."""
+_TECHNICAL = word_set(
+    """
+    clusterfunctionallevel s2denabled dynamicquorum witnessdynamicweight samesubnetdelay samesubnetthreshold
+    crosssubnetdelay crosssubnetthreshold crosssitedelay crosssitethreshold routehistorylength resiliencylevel
+    resiliencydefaultperiod quarantinethreshold quarantineduration maximumparallelmigrations
+    setsmbbandwidthlimit smbbandwidthlimitfactor autobalancermode autobalancerlevel clusterenforcedantiaffinity
+    drainonshutdown movetypethreshold state enabledstate statusinformation drainstatus nodeweight dynamicweight
+    quorumtype resourcetype priority autofailbacktype failoverthreshold failoverperiod failbackwindowstart
+    failbackwindowend resiliencyperiod coldstartsetting maintenancemode redirectedaccess faultstate size
+    freespace usedspace iswitness role metric automatic autometric type totalphysicalmemory numberofprocessors
+    csdversion osarchitecture operatingsystemsku installationtype hotfixid numberofcores
+    numberoflogicalprocessors secondleveladdresstranslationextensions speed logicalprocessorcount memorycapacity
+    numaspanningenabled virtualmachinemigrationenabled maximumvirtualmachinemigrations maximumstoragemigrations
+    virtualmachinemigrationperformanceoption useanynetworkformigration switchtype allowmanagementos
+    embeddedteamingenabled vlanid category bytespersecond uptime generation processorcount cpuusage
+    memorystartup memoryassigned memorydemand memoryminimum memorymaximum dynamicmemoryenabled isclustered
+    heartbeat automaticstartaction automaticstartdelay automaticstopaction automaticcriticalerroraction
+    automaticcriticalerroractiontimeout checkpointtype startup minimum maximum buffer reserve relativeweight
+    ruletype startupsetting startupdelaytrigger startupcount startupdelay isglobal
+    assignabledevices gpupartitions partitioncount guestisdomaincontroller replicationmode iscoregroup
+    count compatibilityformigrationenabled compatibilityformigrationmode controllertype
+    controllernumber controllerlocation disknumber
+    supportpersistentreservations vhdformat vhdtype filesize enabled islegacy connected ticks totalseconds
+    clustermonitored dynamicmacaddressenabled defaultmovetype
+    """
+)
+"""Properties whose values are numbers, Booleans or Windows keywords."""
+_NAMES: dict[str, Rule] = {
+    "cluster": _named("cluster"),
+    "nodes": _computer,
+    "hosts": _computer,
+    "processors": _like(_PROCESSOR),
+    "gpus": _named("gpu"),
+    "partitionablegpus": _pci_device,
+    "switches": _named("network"),
+    "groups": _named("role"),
+    "resources": _named("resource"),
+    "sharedvolumes": _named("disk"),
+    "partition": _path,
+    "disks": _named("disk"),
+    "networks": _named("network"),
+    "networkinterfaces": _named("interface"),
+    "faultdomains": _named("place"),
+    "storagesystems": _named("storage"),
+    "affinityrules": _named("rule"),
+    "groupsets": _named("set"),
+    "vms": _named("vm"),
+    "virtualmachines": _named("vm"),
+    "checkpoints": _named("checkpoint"),
+    "harddrives": _named("file"),
+    "networkadapters": _named("adapter"),
+    "integrationservices": keep_windows_word,
+}
+"""The rule for `Name`, by the list or object that contains it."""
+INNER = word_set(
+    """
+    computersystem operatingsystem updates processors adapters vmhost migrationnetworks gpus switches smbbandwidthlimits
+    sharedvolumeinfo partition memory processor harddrives harddiskdrives dvddrives networkadapters
+    integrationservices vms virtualmachines dismounteddevices partitionablegpus assigneddevices checkpoints
+    """
+)
+"""Properties that are objects, or lists of them."""
+
+
+def rule_for(within: str, key: str) -> Rule | None:
+    """Return the rule for a lowercase property of an object in `within`, or None if the property is left out."""
+    if key in ("name", "vmname", "nodename"):
+        return _NAMES.get(within)
+    if key == "manufacturer" and within == "processors":
+        return _like(re.compile("GenuineIntel|AuthenticAMD|Intel|AMD"))
+    return keep_windows_word if key in _TECHNICAL else _EVERYWHERE.get(key)
+
+
+def read_key(path: Path) -> NameKey:
+    """Read a key. Raises InventoryError if the file isn't a key."""
+    try:
+        key = msgspec.json.decode(path.read_bytes(), type=NameKey)
+    except OSError as error:
+        raise InventoryError(f"Can't read the key {path}: {(error.strerror or str(error)).lower()}.") from None
+    except (msgspec.MsgspecError, UnicodeDecodeError):
+        key = NameKey("")
+    if key.format != KEY_FORMAT:
+        raise InventoryError(f"{path.name} isn't a key to replaced names. Select another file for the key.")
+    return key
+
+
+def key_bytes(key: NameKey) -> bytes:
+    """Return the key as the bytes of its file."""
+    return msgspec.json.format(msgspec.json.encode(key), indent=1)

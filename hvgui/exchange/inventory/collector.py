@@ -1,0 +1,217 @@
+"""Runs the PowerShell collector on a real cluster, with progress, cancellation and error messages."""
+
+from __future__ import annotations
+
+import os
+import re
+import shutil
+import signal
+import subprocess
+import sys
+import tempfile
+import time
+from collections.abc import Callable, Iterator, Mapping
+from pathlib import Path
+
+import msgspec
+
+from hvgui.exchange.inventory.powershell_json import InventoryError
+from hvgui.shipped import shipped_file
+
+SCRIPT_NAME = "Collect-HvguiInventory.ps1"
+_LOOK_SECONDS = 0.1
+_LONGEST_NAME = 255
+_COMPUTER = re.compile(r"[^\W_][\w.-]*|[0-9a-fA-F:]+", re.UNICODE)
+_NODE_DONE = re.compile(r"^\s*(?P<node>\S+) \((?P<done>\d{1,6}) of (?P<whole>\d{1,6})\)")
+_INSTALL = "Install-WindowsFeature RSAT-Clustering-PowerShell, Hyper-V-PowerShell"
+
+_REASONS: tuple[tuple[int, str, str], ...] = (
+    (
+        0,
+        r"about_Execution_Policies|PSSecurityException|runningscriptsisdisabled|isnotdigitallysigned",
+        "Can't read {cluster} because a group policy on this computer blocks PowerShell scripts. Run the "
+        "collector on a computer where scripts are allowed, and open its file here.",
+    ),
+    (
+        3,
+        r"module'?FailoverClusters'?was|FailoverClustersmoduleismissing",
+        "Can't read {cluster} because the management tools for failover clusters aren't installed on this "
+        f"computer. To install them, run {_INSTALL} on a server, or add RSAT in Settings, Optional features.",
+    ),
+    (
+        5,
+        r"accessisdenied|accessdenied|deniesaccess|UnauthorizedAccess|requiredpermission|administrativeprivileges|0x80070005",
+        "Can't read {cluster} because access was denied. Start hvgui with an account that is a local "
+        "administrator on all nodes.",
+    ),
+    (
+        4,
+        r"spellingoftheclustername|wasnotfound\.Checkthename|RPCserverisunavailable|0x800706BA|nosuchhost",
+        "Can't read {cluster} because no cluster with this name responds. Check the name, or enter the name "
+        "of one of its nodes.",
+    ),
+)
+"""The collector's exit codes, markers in PowerShell's output, and the matching messages.
+
+Markers are matched without spaces, because PowerShell wraps its lines anywhere.
+"""
+
+
+class CollectorStep(msgspec.Struct, frozen=True):
+    """The collector's progress: how many nodes have been read, of how many, and its last line of output."""
+
+    done: int
+    whole: int
+    text: str
+
+
+Told = Callable[[CollectorStep], None]
+"""Called several times a second with the progress. An error that it raises stops the collector."""
+
+
+def find_powershell(variables: Mapping[str, str] = os.environ, system: str = sys.platform) -> str | None:
+    """Return the path of Windows PowerShell, or None on a computer without it. PowerShell 7 can't load the old
+    modules."""
+    if system != "win32":
+        return shutil.which("powershell")
+    # A search would begin in the current folder, where anyone may have put a powershell.exe.
+    windows = Path(variables.get("SYSTEMROOT", "C:\\Windows"))
+    program = windows / "System32" / "WindowsPowerShell" / "v1.0" / "powershell.exe"
+    return str(program) if program.is_file() else None
+
+
+def collector_command_line(cluster: str) -> str:
+    """Return the command that runs the collector by hand in its own folder. Raises InventoryError for an invalid
+    name."""
+    name = checked_name(cluster) if cluster else ""
+    about = f" -Cluster {name}" if name else ""
+    return f"powershell -ExecutionPolicy Bypass -File {SCRIPT_NAME}{about}"
+
+
+def collect(cluster: str, path: Path, told: Told) -> None:
+    """Collect the inventory of a cluster into a new file. `cluster` is its name or that of one of its nodes.
+
+    Raises InventoryError with a one-sentence message on failure. No file is left then, or if `told` raises.
+    """
+    name = checked_name(cluster)
+    program = find_powershell()
+    if program is None:
+        raise InventoryError(
+            f"Can't read {name} because Windows PowerShell isn't available on this computer. On a node of the "
+            f"cluster, run: {collector_command_line(name)}"
+        )
+    with tempfile.TemporaryDirectory(prefix="hvgui-") as folder:
+        written = Path(folder) / "inventory.json"
+        arguments = [program, "-NoProfile", "-NonInteractive", "-ExecutionPolicy", "Bypass"]
+        arguments += ["-File", str(shipped_file(f"collector/{SCRIPT_NAME}"))]
+        arguments += ["-Cluster", name, "-OutFile", str(written), "-Force"]
+        code, said = _run(arguments, Path(folder), told)
+        if code or not written.is_file():
+            raise InventoryError(_reason(name, code, said))
+        try:
+            shutil.move(written, path)
+        except OSError as error:
+            why = (error.strerror or str(error)).lower()
+            raise InventoryError(f"The inventory can't be written to {path}: {why}. Select another folder.") from None
+
+
+def checked_name(cluster: str) -> str:
+    """Return the name of a cluster or node without surrounding spaces. Raises InventoryError for an invalid name."""
+    name = cluster.strip()
+    if not name:
+        raise InventoryError("Enter the name of the cluster or of one of its nodes.")
+    if len(name) > _LONGEST_NAME or not _COMPUTER.fullmatch(name):
+        shown = " ".join(name[:60].split())
+        raise InventoryError(f"'{shown}' isn't a valid cluster name. Use letters, digits, hyphens and periods.")
+    return name
+
+
+def _run(arguments: list[str], folder: Path, told: Told) -> tuple[int, str]:
+    """Run a command, and return its exit code and error output. Output goes into files, so no pipe can fill up."""
+    output, errors = folder / "output", folder / "errors"
+    with output.open("wb") as to_output, errors.open("wb") as to_errors:
+        try:
+            process = subprocess.Popen(  # noqa: S603  the name was checked, and no shell reads it
+                arguments,
+                stdin=subprocess.DEVNULL,
+                stdout=to_output,
+                stderr=to_errors,
+                # If hvgui was started from PowerShell 7, this points to its modules, which Windows PowerShell can't
+                # load.
+                env={name: value for name, value in os.environ.items() if name.upper() != "PSMODULEPATH"},
+                start_new_session=True,
+                creationflags=getattr(subprocess, "CREATE_NO_WINDOW", 0),
+            )
+        except OSError as error:
+            raise InventoryError(f"Can't start Windows PowerShell: {error.strerror or error}.") from None
+        with process:
+            try:
+                _follow(process, output, told)
+            finally:
+                _end(process)
+    return process.returncode, f"{_text(errors)}\n{_text(output)}"
+
+
+def _follow(process: subprocess.Popen[bytes], output: Path, told: Told) -> None:
+    """Report the progress until the collector has ended."""
+    step, is_over = CollectorStep(0, 0, ""), False
+    while not is_over:
+        is_over = process.poll() is not None
+        step = _latest(_text(output).splitlines(), step)
+        told(step)
+        if not is_over:
+            time.sleep(_LOOK_SECONDS)
+
+
+def _latest(lines: list[str], step: CollectorStep) -> CollectorStep:
+    for line in lines:
+        match = _NODE_DONE.match(line)
+        if match is not None:
+            step = CollectorStep(int(match["done"]), int(match["whole"]), line.strip())
+        elif line.strip():
+            step = CollectorStep(step.done, step.whole, line.strip())
+    return step
+
+
+def _end(process: subprocess.Popen[bytes]) -> None:
+    """Stop the collector and all processes that it has started."""
+    if process.poll() is not None:
+        return
+    if sys.platform == "win32":
+        process.kill()
+    else:
+        os.killpg(process.pid, signal.SIGKILL)
+    process.wait()
+
+
+def _text(path: Path) -> str:
+    """Return the text that PowerShell wrote, which usually is in the console's code page."""
+    data = path.read_bytes()
+    try:
+        return data.decode("utf-8")
+    except UnicodeDecodeError:
+        return data.decode("oem" if sys.platform == "win32" else "cp1252", "replace")
+
+
+def _reason(cluster: str, code: int, said: str) -> str:
+    squeezed = re.sub(r"\s+", "", said)
+    by_code = (sentence for known, _, sentence in _REASONS if known and known == code)
+    by_signs = (sentence for _, signs, sentence in _REASONS if re.search(signs, squeezed, re.IGNORECASE))
+    sentence = next(by_code, None) or next(by_signs, None)
+    if sentence is not None:
+        return sentence.format(cluster=cluster)
+    line = next(_meaningful(said), "")
+    if not line:
+        return (
+            f"Can't read {cluster}: PowerShell ended with exit code {code} without an inventory. Run the collector "
+            "on a node."
+        )
+    return f"Can't read {cluster}: {line.rstrip('.')}."
+
+
+def _meaningful(said: str) -> Iterator[str]:
+    """Return the lines of PowerShell's error output that are meant for people."""
+    for line in said.splitlines():
+        text = line.strip()
+        if text and not text.startswith(("At ", "+ ", "#<", "<Objs", "Collecting ")) and not _NODE_DONE.match(line):
+            yield text[:300]

@@ -1,0 +1,205 @@
+"""Enums of the Hyper-V and FailoverClusters modules by number and by name, as inventories hold them.
+
+Names are in lower case without blanks. Numbers of VM states: Microsoft.HyperV.PowerShell.VMState, and the EnabledState
+of the WMI provider of 2008 R2; the two do not contradict each other.
+"""
+
+from __future__ import annotations
+
+from typing import TypeVar
+
+from hvgui.cluster.records.balancing import BalancerLevel, BalancerMode
+from hvgui.cluster.records.failover import AffinityKind, ResiliencyLevel, StartupSetting
+from hvgui.cluster.records.network import NetworkRole, SwitchKind
+from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.quorum import QuorumModel
+from hvgui.cluster.records.storage import Controller, DiskKind
+from hvgui.cluster.records.vm_settings import CheckpointType, StartAction, StopAction
+from hvgui.cluster.records.vms import Priority, VmState
+from hvgui.cluster.releases.profiles import Transport
+
+T = TypeVar("T")
+
+
+def _table(*rows: tuple[tuple[int | str, ...], T]) -> dict[int | str, T]:
+    return {key: meaning for keys, meaning in rows for key in keys}
+
+
+VM_STATES = _table(
+    (
+        (2, "running", "enabled", 4, "stopping", 32774, 10, "starting", 32770, 11, "reset", 32777, "resuming"),
+        VmState.RUNNING,
+    ),
+    ((32776, "pausing", 9, 32768, "paused"), VmState.PAUSED),
+    ((3, "off", "disabled", "poweredoff", "offcritical"), VmState.OFF),
+    (
+        (6, "saved", 32769, "suspended", 32773, "saving", 32779, "fastsaved", 32780, "fastsaving", "hibernated"),
+        VmState.SAVED,
+    ),
+    (("savedcritical", "fastsavedcritical"), VmState.SAVED),
+    (
+        (
+            *range(32783, 32800),
+            *("runningcritical", "pausedcritical", "stoppingcritical", "startingcritical", "resetcritical"),
+            *("savingcritical", "pausingcritical", "resumingcritical", "fastsavingcritical"),
+        ),
+        VmState.CRITICAL,
+    ),
+)
+"""A transitional state maps to its start or end state, because an import contains no unfinished operations.
+
+The numbers of the critical states differ between releases (RunningCritical is 32783 on some and 32785 on others), so a
+number only shows that the VM is in some critical state. The collector writes names.
+"""
+
+PASSING_STATES = frozenset(
+    (4, "stopping", 10, "starting", 11, "reset", 32770, 32773, "saving", 32774, 32776, "pausing", 32777, "resuming")
+)
+"""The transitional states among those above."""
+
+NODE_STATES = _table(
+    ((0, "up"), NodeState.UP),
+    ((1, "down", -1, "unknown"), NodeState.DOWN),
+    ((2, "paused"), NodeState.PAUSED),
+    ((3, "joining"), NodeState.JOINING),
+    (("isolated", "quarantined"), NodeState.ISOLATED),
+)
+
+NETWORK_ROLES = _table(
+    ((0, "none"), NetworkRole.NONE),
+    ((1, "cluster", "clusteronly", "internal"), NetworkRole.CLUSTER_ONLY),
+    ((3, "clusterandclient", "both"), NetworkRole.CLUSTER_AND_CLIENT),
+)
+
+NETWORK_UP = _table(
+    ((3, "up", 2, "partitioned"), True),
+    ((0, "unavailable", 1, "down", -1, "unknown"), False),
+)
+"""Get-ClusterNetwork's State: whether any traffic gets through."""
+
+INTERFACE_UP = _table(
+    ((3, "up"), True),
+    ((0, "unavailable", 1, "failed", 2, "unreachable", -1, "unknown"), False),
+)
+"""Get-ClusterNetworkInterface's State."""
+
+RESOURCE_ONLINE = _table(
+    ((2, "online", 129, "onlinepending", 128, "pending", 1, "initializing"), True),
+    ((3, "offline", 4, "failed", 130, "offlinepending", 0, "inherited", -1, "unknown"), False),
+)
+"""State of a cluster resource, such as a Cluster Shared Volume."""
+
+GROUP_ONLINE = _table(
+    ((0, "online", 3, "partialonline", 4, "pending"), True),
+    ((1, "offline", 2, "failed", -1, "unknown"), False),
+)
+"""State of a cluster group."""
+
+VM_GROUP = _table(((111, "virtualmachine"), True))
+"""GroupType of a VM's group; every other type is another role."""
+
+PRIORITIES = _table(
+    ((0, "noautostart"), Priority.NO_AUTO_START),
+    ((1000, "low"), Priority.LOW),
+    ((2000, "medium"), Priority.MEDIUM),
+    ((3000, "high"), Priority.HIGH),
+)
+
+QUORUM_TYPES = _table(
+    ((1, "nodemajority"), QuorumModel.NODE_MAJORITY),
+    ((2, "nodeanddiskmajority"), QuorumModel.NODE_AND_DISK),
+    ((3, "nodeandfilesharemajority"), QuorumModel.NODE_AND_SHARE),
+    (("cloudwitness", "nodeandcloudmajority", "nodeandcloudwitnessmajority"), QuorumModel.NODE_AND_CLOUD),
+    ((4, "diskonly", "nomajoritydiskonly"), QuorumModel.DISK_ONLY),
+)
+"""Get-ClusterQuorum's QuorumType before 2016. Later releases report Majority, and the witness determines the model."""
+
+QUORUM_TYPES_2016 = _table(((1, "majority"), False), ((2, "diskonly", "nomajoritydiskonly"), True))
+"""QuorumType from 2016 on, where the numbers have other meanings: whether only the disk has a vote."""
+
+FAILBACK_TYPES = _table(
+    ((0, "prevent", "preventfailback", "false"), False), ((1, "allow", "allowfailback", "true"), True)
+)
+"""AutoFailbackType of a group."""
+
+CONTROLLERS = _table(((0, "ide"), Controller.IDE), ((1, "scsi"), Controller.SCSI))
+
+DISK_KINDS = _table(
+    ((2, "fixed"), DiskKind.FIXED), ((3, "dynamic"), DiskKind.DYNAMIC), ((4, "differencing"), DiskKind.DIFFERENCING)
+)
+
+NO_HEARTBEAT = _table(
+    ((1, "disabled", 2, 12, "nocontact", 3, "error", 4, 13, "lostcommunication"), True),
+    (
+        *((0, "unknown", "ok", 5, "okapplicationsunknown", 6, "okapplicationshealthy", 7, "okapplicationscritical"),),
+        False,
+    ),
+    ((8, "paused"), False),
+)
+"""Whether a running guest's heartbeat is permanently missing, which indicates a guest without integration components.
+12 and 13 are WMI's numbers, the others the module's.
+"""
+
+RESILIENCY_LEVELS = _table(
+    ((1, "isolateonspecialheartbeat"), ResiliencyLevel.SPECIAL_HEARTBEAT),
+    ((2, "alwaysisolate"), ResiliencyLevel.ALWAYS),
+)
+BALANCER_MODES = _table(((0,), BalancerMode.OFF), ((1,), BalancerMode.ON_JOIN), ((2,), BalancerMode.ALWAYS))
+BALANCER_LEVELS = _table(((1,), BalancerLevel.LOW), ((2,), BalancerLevel.MEDIUM), ((3,), BalancerLevel.HIGH))
+TRANSPORTS = _table(
+    ((0, "tcpip"), Transport.TCP_IP), ((1, "compression"), Transport.COMPRESSION), ((2, "smb"), Transport.SMB)
+)
+SMB_TRAFFIC = _table(
+    ((2, "livemigration"), True), ((0, "default", 1, "virtualmachine", 3, "storagereplication"), False)
+)
+"""Category of MSFT_SmbBandwidthLimit: whether the limit is for live migrations."""
+CHECKPOINT_TYPES = _table(
+    ((2, "disabled"), CheckpointType.DISABLED),
+    ((3, "production"), CheckpointType.PRODUCTION),
+    ((4, "productiononly"), CheckpointType.PRODUCTION_ONLY),
+    ((5, "standard"), CheckpointType.STANDARD),
+)
+"""Get-VM's CheckpointType, from 2016 on."""
+
+IS_REPLICA = _table(
+    ((0, "none", 1, "primary", 3, "testreplica"), False),
+    ((2, "replica", 4, "extendedreplica"), True),
+)
+"""Get-VM's ReplicationMode. A test replica is started like any VM."""
+
+AFFINITY_KINDS = _table(
+    ((1, "samefaultdomain"), AffinityKind.SAME_FAULT_DOMAIN),
+    ((2, "samenode"), AffinityKind.SAME_NODE),
+    ((3, "differentfaultdomain"), AffinityKind.DIFFERENT_FAULT_DOMAIN),
+    ((4, "differentnode"), AffinityKind.DIFFERENT_NODE),
+)
+"""RuleType of Get-ClusterAffinityRule."""
+FAULT_DOMAINS = _table(
+    ((1000, "site"), "site"),
+    ((2000, "rack"), "rack"),
+    ((3000, "chassis"), "chassis"),
+    ((0, "unknown", 4000, "node", 5000, "storagenode"), "node"),
+)
+"""Type of Get-ClusterFaultDomain."""
+STARTUP_SETTINGS = _table(((1, "delay"), StartupSetting.DELAY), ((2, "online"), StartupSetting.ONLINE))
+"""StartupDelayTrigger of Get-ClusterGroupSet."""
+
+SWITCH_KINDS = _table(
+    ((0, "private"), SwitchKind.PRIVATE),
+    ((1, "internal"), SwitchKind.INTERNAL),
+    ((2, "external"), SwitchKind.EXTERNAL),
+)
+
+START_ACTIONS = _table(
+    ((2, "nothing"), StartAction.NOTHING),
+    ((3, "startifrunning"), StartAction.IF_RUNNING),
+    ((4, "start"), StartAction.ALWAYS),
+)
+STOP_ACTIONS = _table(
+    ((2, "turnoff"), StopAction.TURN_OFF),
+    ((3, "save"), StopAction.SAVE),
+    ((4, "shutdown"), StopAction.SHUT_DOWN),
+)
+"""Get-VM's AutomaticStartAction and AutomaticStopAction."""
+PAUSES = _table(((0, "none"), False), ((1, "pause"), True))
+"""Get-VM's AutomaticCriticalErrorAction."""

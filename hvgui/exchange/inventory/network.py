@@ -1,0 +1,337 @@
+"""The networks of an inventory: cluster networks, links, virtual switches and live migration networks."""
+
+from __future__ import annotations
+
+import ipaddress
+from collections.abc import Mapping
+
+from msgspec.structs import replace
+
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.network import GIGABIT, Link, Network, NetworkRole, SwitchKind, VirtualSwitch
+from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.rules.switches import default_switch
+from hvgui.cluster.values.ids import NetworkId, NodeId
+from hvgui.exchange.findings import Findings
+from hvgui.exchange.inventory.enumerations import INTERFACE_UP, NETWORK_ROLES, NETWORK_UP, SWITCH_KINDS
+from hvgui.exchange.inventory.nodes import InventoryNodes, short_name
+from hvgui.exchange.inventory.powershell_json import InventoryError, PsObject, Value
+
+MAX_NETWORKS = 256
+MAX_SWITCHES = 4_096
+"""Virtual switches, and adapters, that are compared by name; a cluster has a handful of each."""
+_FASTEST = 1e12
+_FIRST_METRIC_WITH_GATEWAY = 10_000
+"""2008 R2 numbers networks with a gateway from 10,000 on and the others from 1,000."""
+
+
+_LONGEST_ORDER = 40 * MAX_NETWORKS
+_ROLE_TEXTS = frozenset(str(key) for key in NETWORK_ROLES)
+
+HIGHEST_VLAN = 4094
+
+_NO_NETWORK = "0.0.0.0/32"
+"""Placeholder for a subnet that belongs to none of the cluster's networks."""
+
+
+class InventoryNetworks:
+    """The networks and links of an inventory, and which network a virtual switch is bound to."""
+
+    def __init__(self, root: PsObject, nodes: InventoryNodes, findings: Findings) -> None:
+        self._findings = findings
+        self._nodes = nodes
+        self._adapters = self._adapters_by_address()
+        self._by_switch: dict[str, NetworkId | None] = {}
+        listed = list(root.objects("networks"))
+        if len(listed) > MAX_NETWORKS:
+            raise InventoryError(f"The inventory contains {len(listed):,} networks, but the maximum is {MAX_NETWORKS}.")
+        self._ids: dict[str, NetworkId] = {}
+        interfaces = list(root.objects("networkInterfaces"))
+        named = self._named(listed)
+        for row, name in enumerate(named):
+            self._ids[name.lower()] = NetworkId(row)
+        self._some_role = any(one.text("Role").replace(" ", "").lower() in _ROLE_TEXTS for one in named.values())
+        ways_out = self._gateways(interfaces)
+        self._down = {
+            NetworkId(row)
+            for row, one in enumerate(named.values())
+            if one.has("State") and one.one_of(NETWORK_UP, "State") is False
+        }
+        self.records = [
+            self._network(NetworkId(row), name, one, ways_out) for row, (name, one) in enumerate(named.items())
+        ]
+        if not self.records:
+            findings.doubt(
+                "networks", "The inventory contains no cluster networks. One client network was assumed on every node."
+            )
+            self.records = [Network(NetworkId(0), "Cluster Network 1", has_gateway=True)]
+        self.migration_order = self._migration_order(root.child("cluster"), named)
+        """The live migration networks in order of preference, if an administrator chose them. Otherwise empty."""
+        self.links = self._links(interfaces)
+        self._network_of_adapter: dict[str, NetworkId] = {}
+        for link in self.links[:MAX_SWITCHES]:
+            self._network_of_adapter.setdefault(link.adapter.lower(), link.network)
+
+    def of_switch(self, switch: str, where: str) -> NetworkId | None:
+        """Return the network that a virtual switch is bound to, matched by name. Defaults to the client network."""
+        if not switch:
+            return None
+        if switch not in self._by_switch:
+            self._by_switch[switch] = self._named_like(switch)
+        matched = self._by_switch[switch]
+        if matched is not None:
+            return matched
+        clients = [one for one in self.records if one.role is NetworkRole.CLUSTER_AND_CLIENT] or self.records
+        chosen = min(clients, key=lambda one: (not one.has_gateway, one.id))
+        self._findings.assumed(
+            f"The cluster network of the virtual switch '{switch}' couldn't be determined. {chosen.name} was assumed.",
+            where,
+        )
+        return chosen.id
+
+    def _migration_order(self, cluster: PsObject, named: dict[str, PsObject]) -> tuple[NetworkId, ...]:
+        """MigrationNetworkOrder, or else the cluster's usual order, without MigrationExcludeNetworks."""
+        by_id = {one.text("Id").lower(): NetworkId(row) for row, one in enumerate(named.values()) if one.has("Id")}
+        chosen = _ids_in(cluster.text("MigrationNetworkOrder", longest=_LONGEST_ORDER))
+        excluded = _ids_in(cluster.text("MigrationExcludeNetworks", longest=_LONGEST_ORDER))
+        for network in (*chosen, *excluded):
+            if network not in by_id:
+                self._findings.doubt(
+                    "cluster",
+                    f"Its live migration networks include {network[:60]}, which isn't listed. This network was "
+                    "left out.",
+                )
+        if not chosen and not excluded:
+            return ()
+        usable = [one for one in self.records if one.role is not NetworkRole.NONE]
+        usual = sorted(usable, key=lambda one: (one.has_gateway, -one.metric, one.id))
+        order = dict.fromkeys([by_id[one] for one in chosen if one in by_id] or [one.id for one in usual])
+        barred = {by_id[one] for one in excluded if one in by_id}
+        return tuple(network for network in order if network not in barred)
+
+    def _named_like(self, switch: str) -> NetworkId | None:
+        """Return the network whose adapter (`vEthernet (Client)`) or whose own name contains the switch's name."""
+        if len(self._by_switch) > MAX_SWITCHES:
+            return None
+        for adapter, network in self._network_of_adapter.items():
+            if switch.lower() in adapter:
+                return network
+        for one in self.records:
+            if switch.lower() in one.name.lower():
+                return one.id
+        return None
+
+    def _named(self, listed: list[PsObject]) -> dict[str, PsObject]:
+        named: dict[str, PsObject] = {}
+        taken: set[str] = set()
+        for one in listed:
+            name = one.text("Name") or f"Network {len(named) + 1}"
+            if name.lower() in taken:
+                self._findings.loss(one.where, f"The network {name} is listed twice. The second one was left out.")
+            else:
+                taken.add(name.lower())
+                named[name] = one
+        return named
+
+    def _network(self, network: NetworkId, name: str, one: PsObject, ways_out: set[str]) -> Network:
+        role = one.one_of(NETWORK_ROLES, "Role")
+        if role is None:
+            role = NetworkRole.NONE if self._some_role else NetworkRole.CLUSTER_AND_CLIENT
+            used = "No cluster use" if self._some_role else "Cluster and client use"
+            self._findings.doubt(name, f"Its role is unknown. {used} was assumed.")
+        metric = one.count("Metric", most=10_000_000)
+        gateway = name.lower() in ways_out
+        if not self._adapters:
+            gateway = role is NetworkRole.CLUSTER_AND_CLIENT and (
+                metric is None or metric >= _FIRST_METRIC_WITH_GATEWAY
+            )
+            self._findings.assumed(
+                "It isn't given whether the network has a gateway. This was assumed from its role and metric.", name
+            )
+        address = one.text("Address")
+        return Network(network, name, role, gateway, 1000 if metric is None else metric, address)
+
+    def _adapters_by_address(self) -> dict[tuple[NodeId, str], PsObject]:
+        """The hosts' adapters by node and address."""
+        found: dict[tuple[NodeId, str], PsObject] = {}
+        for key, host in self._nodes.hosts.items():
+            node = self._nodes.find(key)
+            for adapter in host.objects("Adapters") if node is not None else ():
+                for address in adapter.names("IPAddress"):
+                    found.setdefault((node or NodeId(0), address), adapter)
+        return found
+
+    def _gateways(self, interfaces: list[PsObject]) -> set[str]:
+        """The networks on which some node has a default gateway."""
+        found: set[str] = set()
+        for one in interfaces:
+            node = self._nodes.find(one.text("Node"))
+            adapter = self._adapters.get((node, one.text("Address"))) if node is not None else None
+            if adapter is not None and adapter.names("DefaultIPGateway"):
+                found.add(one.text("Network").lower())
+        return found
+
+    def _links(self, interfaces: list[PsObject]) -> list[Link]:
+        if not interfaces:
+            self._findings.doubt(
+                "networkInterfaces",
+                "The inventory contains no network interfaces. Every node was connected to every network.",
+            )
+            return [
+                Link(node.id, network.id, up=network.id not in self._down)
+                for node in self._nodes.records
+                for network in self.records
+            ]
+        links: dict[tuple[NodeId, NetworkId], Link] = {}
+        for one in interfaces:
+            link = self._link(one)
+            if link is None:
+                continue
+            if link.key in links:
+                self._findings.loss(
+                    one.where, "The node has a second interface on the same network, which was left out."
+                )
+            else:
+                links[link.key] = link
+        return list(links.values())
+
+    def _link(self, one: PsObject) -> Link | None:
+        node, network = self._nodes.find(one.text("Node")), self._ids.get(one.text("Network").lower())
+        name = one.text("Name") or one.where
+        if node is None or network is None:
+            lacking = f"node {one.text('Node')!r}" if node is None else f"network {one.text('Network')!r}"
+            self._findings.loss(
+                one.where, f"The interface {name} belongs to {lacking}, which isn't listed. The interface was left out."
+            )
+            return None
+        up = one.one_of(INTERFACE_UP, "State") if one.has("State") else True
+        address = one.text("Address")
+        adapter = self._adapters.get((node, address))
+        return Link(
+            node,
+            network,
+            self._speed(name, adapter),
+            up=up is not False and network not in self._down,
+            adapter=(adapter.text("NetConnectionID") if adapter is not None else "") or one.text("Adapter") or name,
+            address=address,
+        )
+
+    def _speed(self, interface: str, adapter: PsObject | None) -> float:
+        """Return bytes per second. Windows reports bits, and 2^63 - 1 or 0 for a disconnected cable."""
+        bits = adapter.number("Speed") if adapter is not None else None
+        if bits is not None and 0 < bits / 8 <= _FASTEST:
+            return bits / 8
+        self._findings.assumed("The speed of the interface isn't given. 1 Gbit/s was assumed.", interface)
+        return GIGABIT
+
+
+def _ids_in(text: str) -> tuple[str, ...]:
+    return tuple(one.strip().lower() for one in text.split(";") if one.strip())
+
+
+class InventorySwitches:
+    """The switches of all hosts by name. Hosts that list none are assumed to have all of them."""
+
+    def __init__(self, nodes: InventoryNodes, networks: InventoryNetworks, findings: Findings) -> None:
+        self._networks, self._findings = networks, findings
+        self._every = [node.id for node in nodes.records]
+        self._by_name: dict[str, VirtualSwitch] = {}
+        listed = {nodes.find(key): list(host.objects("Switches")) for key, host in nodes.hosts.items()}
+        self._told = [node for node, switches in listed.items() if node is not None and switches]
+        for node in self._told:
+            for one in listed[node]:
+                self._add(node, one)
+
+    def _add(self, node: NodeId, one: PsObject) -> None:
+        name = one.text("Name")
+        before = self._by_name.get(name)
+        if not name or (before is None and len(self._by_name) >= MAX_SWITCHES):
+            self._findings.loss(
+                one.where, "A virtual switch has no name or exceeds the maximum number of switches. It was left out."
+            )
+            return
+        kind = one.one_of(SWITCH_KINDS, "SwitchType") or SwitchKind.EXTERNAL
+        if before is None:
+            self._by_name[name] = self._made(name, kind, one, node)
+            return
+        if before.kind is not kind:
+            text = f"The virtual switch {name} is {label(kind)} on this node and {label(before.kind)} on another node. "
+            self._findings.doubt(one.where, f"{text}It was assumed to be {label(before.kind)} on all nodes.")
+        self._by_name[name] = replace(before, nodes=(*(before.nodes or ()), node))
+
+    def _made(self, name: str, kind: SwitchKind, one: PsObject, node: NodeId) -> VirtualSwitch:
+        is_external = kind is SwitchKind.EXTERNAL
+        members = (one.names("NetAdapterNames") or one.names("NetAdapterInterfaceDescriptions")) if is_external else ()
+        return VirtualSwitch(
+            name,
+            kind,
+            self._networks.of_switch(name, one.where) if is_external else None,
+            (node,),
+            members if len(members) > 1 else (),
+            not is_external or one.flag("AllowManagementOS") is not False,
+            one.count("VlanId", most=HIGHEST_VLAN) or 0,
+        )
+
+    @property
+    def records(self) -> tuple[VirtualSwitch, ...]:
+        """Return the switches that differ from each network's default switch, and the missing ones."""
+        if not self._by_name:
+            return ()
+        silent = [node for node in self._every if node not in self._told]
+        found = {}
+        for switch in self._by_name.values():
+            nodes = tuple(sorted({*(switch.nodes or ()), *silent}))
+            found[switch.name] = replace(switch, nodes=None if len(nodes) == len(self._every) else nodes)
+        own = {one.name: default_switch(one) for one in self._networks.records}
+        missing = (own[one.name] for one in self._networks.records if self._is_missing(one))
+        changed = (switch for name, switch in found.items() if switch != own.get(name))
+        return (*changed, *(replace(switch, nodes=()) for switch in missing))
+
+    def _is_missing(self, network: Network) -> bool:
+        return network.role is NetworkRole.CLUSTER_AND_CLIENT and network.name not in self._by_name
+
+    def connection(self, adapter: PsObject, vm: str) -> tuple[NetworkId | None, str]:
+        """Return the network that an adapter is connected to, and its switch's name if that isn't the network's
+        default.
+        """
+        name = adapter.text("SwitchName")
+        switch = self._by_name.get(name)
+        if switch is None:
+            return self._networks.of_switch(name, vm), ""
+        own = {one.name for one in self._networks.records if one.id == switch.network}
+        return switch.network, "" if name in own else name
+
+
+def with_host_networks(
+    nodes: tuple[Node, ...], networks: tuple[Network, ...], hosts: Mapping[str, PsObject]
+) -> tuple[Node, ...]:
+    """Return the nodes with the networks that their hosts accept."""
+    return tuple(_with_networks(node, networks, hosts.get(short_name(node.name))) for node in nodes)
+
+
+def _with_networks(node: Node, networks: tuple[Network, ...], host: PsObject | None) -> Node:
+    # An unconfigured host leaves the choice to its cluster, although it reports that it accepts no network.
+    if host is None or host.child("VMHost").flag("UseAnyNetworkForMigration"):
+        return node
+    subnets = [one.text("Subnet") for one in host.objects("MigrationNetworks")]
+    subnets = [subnet for subnet in subnets if subnet]
+    if not subnets:
+        return node
+    accepted = tuple(one.id for one in networks if any(_is_in(one.address, subnet) for subnet in subnets))
+    return replace(node, migration_networks=accepted)
+
+
+def _is_in(address: str, subnet: str) -> bool:
+    try:
+        return ipaddress.ip_address(address.partition("/")[0]) in ipaddress.ip_network(subnet, strict=False)
+    except ValueError:
+        return False
+
+
+def host_networks_table(record: ClusterRecord, node: Node) -> dict[str, Value]:
+    """Return the inventory properties of a host that accepts only certain networks."""
+    if node.migration_networks is None:
+        return {}
+    accepted = [one.address for one in record.networks if one.id in node.migration_networks and one.address]
+    return {"MigrationNetworks": [{"Subnet": subnet} for subnet in accepted or [_NO_NETWORK]]}

@@ -1,0 +1,566 @@
+"""The nodes of an inventory: their hardware, Windows release, fault domains and GPUs."""
+
+from __future__ import annotations
+
+import re
+from collections import Counter
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from typing import NamedTuple
+
+import msgspec
+from msgspec.structs import replace
+
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.nodes import Installation, InstallationOption, Node, NodeState
+from hvgui.cluster.records.storage import Lun, San
+from hvgui.cluster.records.vm_settings import DeviceKind, HostDevice, first_level_of
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.releases.processors import Processor
+from hvgui.cluster.releases.profiles import DEFAULT_PROFILE, Profile, profile_named
+from hvgui.cluster.values.ids import NodeId, SanId
+from hvgui.cluster.values.units import GIB, format_bytes
+from hvgui.exchange.building.hardware import MEMORY_STEPS, assumed_features, assumed_slat, processor_vendor
+from hvgui.exchange.findings import Findings
+from hvgui.exchange.inventory.enumerations import FAULT_DOMAINS, NODE_STATES
+from hvgui.exchange.inventory.powershell_json import InventoryError, PsObject, Value, as_number, clean_text
+from hvgui.requests.vms.gpus import MAX_GPUS, MAX_PARTITIONS
+
+MAX_NODES = 4_096
+_ROOT_RESERVE = 2 * GIB
+_UNKNOWN = "unknown"
+_MAX_UPDATES = 500
+_CORE_EDITIONS = frozenset((12, 13, 14, 29, 39, 40, 41, 42))
+"""Win32_OperatingSystem.OperatingSystemSKU of Server Core installations up to 2008 R2, and of Hyper-V Server (42)."""
+_ISOLATED, _QUARANTINED = 1, 2
+"""Flags of StatusInformation, the only property that shows that a node is isolated or quarantined."""
+_TRADE_MARKS = re.compile(r"\((?:r|tm|c)\)", re.IGNORECASE)
+
+_BY_LEVEL = {7: "2012 R2", 8: "2012 R2", 9: "2016", 10: "2019", 11: "2022", 12: "2025"}
+"""Get-Cluster's ClusterFunctionalLevel, integer part (2019 is 10.x); 7 is 2012, which has no profile of its own."""
+
+_BY_BUILD = (
+    (7600, "2008 R2"),
+    (7601, "2008 R2 SP1"),
+    (9200, "2012 R2"),
+    (9600, "2012 R2"),
+    (14393, "2016"),
+    (17763, "2019"),
+    (20348, "2022"),
+    (26100, "2025"),
+)
+"""The first build of Windows of each profile; 9200 is 2012."""
+
+_FIRST_BUILD_OF_HYPER_V_R2 = 7600
+
+_MAX_SYSTEMS = 1_000
+_DEEPEST = 8
+"""Four levels: site, rack, chassis and node."""
+
+_WHOLE, _PARTS, _EACH = "AssignableDevices", "GpuPartitions", "AssignedDevices"
+_DISMOUNTED, _DIVIDED = "DismountedDevices", "PartitionableGpus"
+_MAX_DEVICES = 64
+_OLD_WINDOWS = "6."
+"""Releases up to 2012 R2, which can't assign devices to VMs."""
+_GPU = "GPU"
+_DISPLAY = "03"
+"""The PCI class of graphics processors."""
+_OTHERS = {"01": "Storage controller", "02": "Network adapter", "FF": "Device"}
+"""Names of other devices by the PCI class."""
+_VENDORS = {"10DE": "NVIDIA", "1002": "AMD", "8086": "Intel"}
+_MAKE_GPUS = ("10DE", "1002")
+"""Vendors whose devices count as GPUs if the class isn't given."""
+_VENDOR = re.compile(r"VEN_([0-9A-F]{4})", re.IGNORECASE)
+
+
+def short_name(name: str) -> str:
+    """A computer's name as a key: `NODE1.corp.example` and `node1` are the same."""
+    return name.split(".", maxsplit=1)[0].strip().lower()
+
+
+class InventoryNodes:
+    """The nodes of an inventory, found by name in whatever form a property gives it."""
+
+    def __init__(self, root: PsObject, vms: list[PsObject], findings: Findings) -> None:
+        self._findings = findings
+        self.hosts = self._by_name(root, "hosts", ("ComputerName", "Name", "PSComputerName"))
+        listed = self._by_name(root, "nodes", ("Name", "NodeName"))
+        names = {key: one.text("Name", "NodeName") for key, one in listed.items()}
+        if listed:
+            for key, host in self.hosts.items():
+                if key not in listed:
+                    findings.loss(
+                        host.where, f"{host.text('ComputerName', 'Name')} isn't a node of the cluster and was left out."
+                    )
+        else:
+            names = self._names_without_cluster(vms)
+        if len(names) > MAX_NODES:
+            raise InventoryError(f"The inventory contains {len(names):,} nodes, but the maximum is {MAX_NODES:,}.")
+        self._ids = {key: NodeId(row) for row, key in enumerate(names)}
+        domain = root.child("cluster").text("Domain")
+        nothing = PsObject({}, "nodes", findings)
+        described = [
+            self._node(
+                self._ids[key], name, listed.get(key, nothing), self.hosts.get(key, nothing), domain, bool(self.hosts)
+            )
+            for key, name in names.items()
+        ]
+        self.records = [self._like_its_neighbours(node, described) for node in described]
+
+    def find(self, name: str) -> NodeId | None:
+        """Return the node with a name, with or without its domain, or None."""
+        return self._ids.get(short_name(name)) if name else None
+
+    def find_all(self, names: tuple[str, ...], where: str) -> tuple[NodeId, ...]:
+        """Return the named nodes in order, without duplicates. Unknown names become findings."""
+        found: dict[NodeId, None] = {}
+        for name in names:
+            node = self.find(name)
+            if node is None:
+                self._findings.doubt(
+                    where, f"The node {name} isn't in the inventory. This reference to it was left out."
+                )
+            else:
+                found[node] = None
+        return tuple(found)
+
+    def versions(self) -> dict[str, str]:
+        """The version of Windows by node, where it is known."""
+        found = {key: host.child("OperatingSystem").text("Version") for key, host in self.hosts.items()}
+        return {key: version for key, version in found.items() if version}
+
+    def _by_name(self, root: PsObject, section: str, properties: tuple[str, ...]) -> dict[str, PsObject]:
+        found: dict[str, PsObject] = {}
+        for one in root.objects(section):
+            name = one.text(*properties)
+            if not short_name(name):
+                self._findings.loss(one.where, "This computer has no name and was left out.")
+            elif short_name(name) in found:
+                self._findings.loss(one.where, f"{name} is listed twice. The second one was left out.")
+            else:
+                found[short_name(name)] = one
+        return found
+
+    def _names_without_cluster(self, vms: list[PsObject]) -> dict[str, str]:
+        """Without Get-ClusterNode the hosts are the nodes, or else the computers that the VMs are on."""
+        names = {key: host.text("ComputerName", "Name", "PSComputerName") for key, host in self.hosts.items()}
+        for vm in vms:
+            name = vm.text("ComputerName", "PSComputerName")
+            if short_name(name):
+                names.setdefault(short_name(name), name)
+        if not names and vms:
+            names = {"node1": "NODE1"}
+        if names:
+            first = ", ".join(list(names.values())[:10])
+            self._findings.doubt(
+                "nodes", f"The inventory contains no cluster nodes. They were derived from hosts and VMs: {first}."
+            )
+        return names
+
+    def _node(self, node: NodeId, name: str, member: PsObject, host: PsObject, domain: str, any_hosts: bool) -> Node:
+        if any_hosts and not host.property_names():
+            self._findings.doubt(name, "The collector couldn't read this node. Its hardware was assumed.")
+        cut_off = _cut_off(member)
+        state = NodeState.ISOLATED if cut_off else _state(member)
+        system = host.child("ComputerSystem")
+        installed = self._memory_bytes(name, host, system)
+        own_domain = system.text("Domain") or domain
+        return Node(
+            node,
+            name.split(".", maxsplit=1)[0] if name else name,
+            state,
+            self._processor(name, host),
+            installed,
+            min(_ROOT_RESERVE, installed // 4),
+            _vm_host(host).count("MaximumVirtualMachineMigrations", most=1_000),
+            own_domain,
+            (host.child("OperatingSystem").text("SystemDrive") or "C:")[:2],
+            member.text("Manufacturer") or system.text("Manufacturer"),
+            member.text("Model") or system.text("Model"),
+            installation=_installation(host),
+            # Both periods restart when the lab is created, because no cmdlet reports when they began.
+            isolated_since_ns=0 if cut_off & _ISOLATED else None,
+            quarantined_until_ns=0 if cut_off & _QUARANTINED else None,
+        )
+
+    @staticmethod
+    def _like_its_neighbours(node: Node, described: list[Node]) -> Node:
+        """Fill in a node's missing values from another node, since the servers of a cluster are usually identical."""
+        if node.processor.model == _UNKNOWN:
+            known = (other.processor for other in described if other.processor.model != _UNKNOWN)
+            like = next(known, Processor())
+            logical = node.processor.logical
+            if logical > 1 and logical != like.logical:
+                like = Processor(like.model, like.vendor, 1, logical, 1, like.features, like.slat)
+            node = msgspec.structs.replace(node, processor=like)
+        if not node.installation.system:
+            told = (other.installation for other in described if other.installation.system)
+            node = msgspec.structs.replace(node, installation=next(told, node.installation))
+        if not node.memory_bytes:
+            installed = next((other.memory_bytes for other in described if other.memory_bytes), 0)
+            node = _with_memory(node, installed, min(_ROOT_RESERVE, installed // 4))
+        return node
+
+    def _memory_bytes(self, name: str, host: PsObject, system: PsObject) -> int:
+        installed = _vm_host(host).size("MemoryCapacity") or system.size("TotalPhysicalMemory")
+        if installed:
+            return installed
+        self._findings.assumed(
+            "The node's memory isn't given. The memory of another node, or the memory that its VMs need, was assumed.",
+            name,
+        )
+        return 0
+
+    def _processor(self, name: str, host: PsObject) -> Processor:
+        sockets = list(host.objects("Processors"))
+        logical = _vm_host(host).count("LogicalProcessorCount", most=100_000)
+        if not sockets:
+            self._findings.assumed(
+                "The node's processors aren't given. The processors of another node were assumed.", name
+            )
+            return Processor(_UNKNOWN, "", 1, logical or 1, 1, ())
+        first = sockets[0]
+        model = " ".join(_TRADE_MARKS.sub("", first.text("Name")).split())
+        vendor = processor_vendor(first.text("Manufacturer"), model)
+        cores = first.count("NumberOfCores", most=10_000) or 1
+        threads = max(1, (first.count("NumberOfLogicalProcessors", most=100_000) or cores) // cores)
+        self._findings.assumed(
+            "Windows doesn't list processor features. They were assumed from the name of the processor.",
+            name,
+        )
+        features = assumed_features(vendor, model)
+        # Windows says "no" once Hyper-V runs, whatever the processor has: the hypervisor hides it.
+        told = first.flag("SecondLevelAddressTranslationExtensions")
+        slat = bool(told) or assumed_slat(vendor, model)
+        return Processor(model or f"{vendor} processor", vendor, len(sockets), cores, threads, features, slat)
+
+
+def isolation_table(node: Node) -> dict[str, Value]:
+    """Return the inventory properties of an isolated or quarantined node. Empty for other nodes."""
+    flags = _ISOLATED * (node.isolated_since_ns is not None) | _QUARANTINED * (node.quarantined_until_ns is not None)
+    return {"StatusInformation": flags} if flags else {}
+
+
+def _cut_off(member: PsObject) -> int:
+    """Return whether a node is isolated or in quarantine, as flags."""
+    flags = member.raw("StatusInformation")
+    number, told = as_number(flags), clean_text(flags).lower()
+    if number is not None:
+        return int(number) & (_ISOLATED | _QUARANTINED)
+    return _ISOLATED * ("isolated" in told) | _QUARANTINED * ("quarantined" in told)
+
+
+def _state(member: PsObject) -> NodeState:
+    state = member.one_of(NODE_STATES, "State") if member.has("State") else NodeState.UP
+    return state or NodeState.DOWN
+
+
+def _installation(host: PsObject) -> Installation:
+    """Return the Windows installation that the collector found.
+
+    The firmware's virtualization setting can't be queried once Hyper-V runs, because the hypervisor hides it.
+    """
+    about = host.child("OperatingSystem")
+    updates = {one.text("HotFixID").upper() for one in host.objects("Updates")}
+    sku = about.count("OperatingSystemSKU", most=100_000)
+    bits = about.text("OSArchitecture")
+    kind = about.text("InstallationType").lower()
+    # From 2012 on, the number is the same with and without a desktop, so the registry value decides.
+    is_core = "core" in kind if kind else sku in _CORE_EDITIONS
+    return Installation(
+        system=about.text("Caption").removeprefix("Microsoft ").strip(),
+        service_pack=about.text("CSDVersion"),
+        option=InstallationOption.CORE if is_core else InstallationOption.FULL,
+        architecture="x86" if bits.startswith("32") else "x64",
+        updates=tuple(sorted(update for update in updates if update.startswith("KB")))[:_MAX_UPDATES],
+    )
+
+
+def _vm_host(host: PsObject) -> PsObject:
+    """Return the output of Get-VMHost: nested in the host object, or that object itself if it was saved directly."""
+    return host.child("VMHost") if host.has("VMHost") else host
+
+
+def fit_node_memory(nodes: list[Node], assigned_bytes: dict[NodeId, int], findings: Findings) -> list[Node]:
+    """Return nodes with enough memory for their VMs, correcting values that are missing or contradictory.
+
+    First the parent partition's reserve is reduced, then the installed memory is raised to the next typical size.
+    """
+    return [_settled(node, assigned_bytes.get(node.id, 0), findings) for node in nodes]
+
+
+def _settled(node: Node, assigned: int, findings: Findings) -> Node:
+    reserve = node.root_reserve_bytes or _ROOT_RESERVE
+    installed = node.memory_bytes
+    if installed and assigned <= installed - reserve:
+        return node
+    if installed and assigned <= installed:
+        findings.note(
+            node.name, "Its VMs leave less memory than usual for the parent partition. The reserve was reduced."
+        )
+        return _with_memory(node, installed, installed - assigned)
+    needed = assigned + reserve
+    size = next((step for step in MEMORY_STEPS if step >= needed), needed)
+    if installed:
+        findings.doubt(
+            node.name,
+            f"Its VMs use {format_bytes(assigned)} of memory, but the node has {format_bytes(installed)}. "
+            f"{format_bytes(size)} was assumed.",
+        )
+    return _with_memory(node, size, reserve)
+
+
+def _with_memory(node: Node, installed: int, reserve: int) -> Node:
+    return msgspec.structs.replace(node, memory_bytes=installed, root_reserve_bytes=reserve)
+
+
+def profile_of(cluster: PsObject, versions: dict[str, str], modern_files: bool, findings: Findings) -> Profile:
+    """Choose the profile by the functional level, else by the oldest node's Windows version, else by the VM files.
+
+    `versions` is the version of Windows by node, `modern_files` whether a VM has features introduced in 2012.
+    """
+    level = cluster.number("ClusterFunctionalLevel")
+    if level is not None:
+        name = _BY_LEVEL.get(int(level))
+        if name is not None:
+            return _told(name, int(level) == 7, findings)
+        findings.doubt(
+            cluster.where, f"ClusterFunctionalLevel {level:g} is unknown. The version of Windows is used instead."
+        )
+    builds = {node: build for node, version in versions.items() if (build := _build(version)) is not None}
+    if builds:
+        if len({_profile_name(build) for build in builds.values()}) > 1:
+            findings.doubt(cluster.where, "The nodes run different releases of Windows. The oldest release is used.")
+        build = min(builds.values())
+        return _told(_profile_name(build), build == 9200, findings)
+    profile = profile_named("2012 R2") if modern_files else DEFAULT_PROFILE
+    findings.doubt(cluster.where, f"The release of Windows isn't given. Windows Server {profile.title} was assumed.")
+    return profile
+
+
+def _build(version: str) -> int | None:
+    """Return the build number in `6.1.7601` or `10.0.17763`, or None if it is too old or not a version."""
+    parts = version.split(".")
+    if len(parts) < 3 or not all(part.isdigit() and len(part) < 9 for part in parts[:3]):
+        return None
+    build = int(parts[2])
+    return build if build >= _FIRST_BUILD_OF_HYPER_V_R2 else None
+
+
+def _profile_name(build: int) -> str:
+    return [name for first, name in _BY_BUILD if build >= first][-1]
+
+
+def _told(name: str, is_2012: bool, findings: Findings) -> Profile:
+    if is_2012:
+        findings.note("cluster", "Windows Server 2012 isn't simulated. Windows Server 2012 R2 is used instead.")
+    return profile_named(name)
+
+
+def first_build(profile: Profile) -> int:
+    """Return the build number of a platform's Windows."""
+    return max((build for build, name in _BY_BUILD if name == profile.name), default=_FIRST_BUILD_OF_HYPER_V_R2)
+
+
+def with_fault_domains(nodes: Sequence[Node], root: PsObject) -> tuple[Node, ...]:
+    """Return the nodes with their site, rack and chassis."""
+    domains = {one.text("Name").lower(): one for one in root.objects("faultDomains")}
+    return tuple(_placed(node, domains) for node in nodes) if domains else tuple(nodes)
+
+
+def _placed(node: Node, domains: dict[str, PsObject]) -> Node:
+    found, name = dict[str, str](), node.name.lower()
+    for _ in range(_DEEPEST):
+        domain = domains.get(name)
+        if domain is None:
+            break
+        found[domain.one_of(FAULT_DOMAINS, "Type") or ""] = domain.text("Name")
+        name = domain.text("ParentName").lower()
+    site, rack, chassis = (found.get(kind, "") for kind in ("site", "rack", "chassis"))
+    return replace(node, site=site, rack=rack, chassis=chassis)
+
+
+def fault_domains_table(nodes: Sequence[Node]) -> list[Value]:
+    """Return the tree for an exported inventory, empty if no node has a site, a rack or a chassis."""
+    found: dict[tuple[str, str], Value] = {}
+    for node in nodes:
+        parent = ""
+        if not (node.site or node.rack or node.chassis):
+            continue
+        for kind, name in (("Site", node.site), ("Rack", node.rack), ("Chassis", node.chassis), ("Node", node.name)):
+            if name:
+                found[kind, name] = {"Name": name, "Type": kind, "ParentName": parent}
+                parent = name
+    return list(found.values())
+
+
+def with_storage_systems(
+    san: San, luns: Sequence[Lun], root: PsObject, findings: Findings
+) -> tuple[tuple[San, ...], tuple[Lun, ...]]:
+    """Return the storage systems that the inventory names, and the LUNs on them. `san` has all others."""
+    places = {name.lower(): name for domain in root.objects("faultDomains") if (name := domain.text("Name"))}
+    listed = {lun.name.lower() for lun in luns}
+    by_name: dict[str, int] = {}
+    sans = [san]
+    for one in list(root.objects("storageSystems"))[:_MAX_SYSTEMS]:
+        site, rack = (places.get(place.lower(), place) for place in (one.text("Site"), one.text("Rack")))
+        name, disks = one.text("Name") or f"SAN {site or len(sans)}", one.names("ClusterDisks")
+        for kind, place in (("site", site), ("rack", rack)):
+            if place and place.lower() not in places:
+                text = f"No node is in the {kind} '{place}' of the storage system {name}. Check its spelling."
+                findings.doubt(one.where, text)
+        for disk in disks:
+            if disk.lower() not in listed:
+                findings.doubt(one.where, f"The cluster disk '{disk}' isn't listed in this inventory. It was ignored.")
+        by_name.update(dict.fromkeys((disk.lower() for disk in disks), len(sans)))
+        sans.append(replace(san, name=name, site=site, rack=rack))
+    placed = [by_name.get(lun.name.lower(), 0) for lun in luns]
+    rows = {number: SanId(row) for row, number in enumerate(sorted(set(placed)))}
+    for number, unused in enumerate(sans):
+        if number and number not in rows:
+            text = f"The storage system {unused.name} has no cluster disk of this inventory. It was left out."
+            findings.loss("storageSystems", text)
+    return (
+        tuple(replace(sans[number], id=row) for number, row in rows.items()),
+        tuple(replace(lun, san=rows[number]) for lun, number in zip(luns, placed, strict=True)),
+    )
+
+
+def storage_systems_table(record: ClusterRecord) -> list[Value]:
+    """Return the storage systems with their sites and racks, for an exported inventory. Empty: none has any."""
+    if not any(san.site or san.rack for san in record.sans):
+        return []
+    return [
+        {
+            "Name": san.name,
+            "Site": san.site,
+            "Rack": san.rack,
+            "ClusterDisks": [lun.name for lun in record.luns if lun.san == san.id],
+        }
+        for san in record.sans
+    ]
+
+
+class _Gpus(NamedTuple):
+    """The GPUs that a node offers to VMs."""
+
+    number: int = 0
+    name: str = ""
+    partitions: int = 0
+
+
+def devices_of(vm: PsObject) -> tuple[HostDevice, ...]:
+    """Return the host devices that are assigned to a VM, whole or partitioned."""
+    whole, parts = (vm.count(key, most=_MAX_DEVICES) or 0 for key in (_WHOLE, _PARTS))
+    others = [HostDevice(DeviceKind.ASSIGNED, name, is_gpu=False) for name in _names_of_others(vm)][:whole]
+    gpus = [HostDevice(DeviceKind.ASSIGNED, _GPU)] * (whole - len(others))
+    return (*gpus, *others, *[HostDevice(DeviceKind.PARTITION, _GPU)] * parts)
+
+
+def devices_table(vm: VirtualMachine) -> dict[str, Value]:
+    """Return a VM's devices in inventory format, or an empty table if it has none."""
+    if not vm.devices:
+        return {}
+    whole = [one for one in vm.devices if one.kind is DeviceKind.ASSIGNED]
+    classes = {name: f"{kind}00" for kind, name in _OTHERS.items()}
+    others: list[Value] = [{"ClassCode": classes.get(one.name, "FF00")} for one in whole if not one.is_gpu]
+    told: dict[str, Value] = {_WHOLE: len(whole), _PARTS: len(vm.devices) - len(whole)}
+    return told | {_EACH: others} if others else told
+
+
+def gpus_table(node: Node) -> dict[str, Value]:
+    """Return the GPUs that a node has for VMs, for an inventory; empty where there are none."""
+    if not node.gpu_count:
+        return {}
+    return {"Gpus": {"Name": node.gpu_name, "Count": node.gpu_count, "PartitionCount": node.gpu_partitions}}
+
+
+def with_gpus(
+    nodes: Iterable[Node],
+    hosts: Mapping[str, PsObject],
+    vms: Iterable[PsObject],
+    profile: Profile,
+    findings: Findings,
+) -> tuple[Node, ...]:
+    """Return the nodes with their GPUs. A node that wasn't read is assumed to have the same as another node."""
+    of_node: dict[str, list[PsObject]] = {}
+    for vm in vms:
+        if vm.has(_WHOLE, _PARTS):
+            of_node.setdefault(short_name(vm.text("ComputerName", "PSComputerName")), []).append(vm)
+    listed = tuple(nodes)
+    found = {key: _gpus_of(host, of_node.get(key, []), profile, findings) for key, host in hosts.items()}
+    like = next((gpus for gpus in found.values() if gpus is not None and gpus.number), None)
+    if like is None:
+        return listed
+    if any(host.has("Gpus") for host in hosts.values()):
+        like = _Gpus()  # written by hvgui or added by hand, so a node without them has none
+    return tuple(_with(node, found.get(short_name(node.name)), like, findings) for node in listed)
+
+
+def _with(node: Node, gpus: _Gpus | None, like: _Gpus, findings: Findings) -> Node:
+    if gpus is None and like.number:
+        findings.assumed("The node's GPUs couldn't be read. Those of another node were assumed.", node.name)
+    gpus = like if gpus is None else gpus
+    return replace(node, gpu_count=gpus.number, gpu_name=gpus.name, gpu_partitions=gpus.partitions)
+
+
+def _gpus_of(host: PsObject, vms: list[PsObject], profile: Profile, findings: Findings) -> _Gpus | None:
+    """Return the GPUs of one node, or None if the inventory doesn't say."""
+    if host.has("Gpus"):
+        gpus = host.child("Gpus")
+        count = gpus.count("Count", most=MAX_GPUS) or 0
+        parts = gpus.count("PartitionCount", most=MAX_PARTITIONS) or 0
+        return _Gpus(count, gpus.text("Name") or _GPU, parts) if count else _Gpus()
+    if not host.has(_DISMOUNTED, _DIVIDED):
+        return _Gpus() if host.child("OperatingSystem").text("Version").startswith(_OLD_WINDOWS) else None
+    whole, divided = _dismounted(host, vms), list(_divided(host))
+    has_partition = any(vm.count(_PARTS, most=_MAX_DEVICES) for vm in vms)
+    gives_partitions = profile.functional_level >= first_level_of(DeviceKind.PARTITION, is_clustered=True)
+    if not divided or not (has_partition or (gives_partitions and not whole.number)):
+        return whole
+    if whole.number:
+        where = host.text("ComputerName", "Name")
+        findings.doubt(
+            where, "Some of its GPUs are divided and others are dismounted. The dismounted ones were ignored."
+        )
+    fewest = min(gpu.partitions for gpu in divided)
+    return _Gpus(min(len(divided), MAX_GPUS), _commonest(gpu.name for gpu in divided), fewest)
+
+
+def _divided(host: PsObject) -> Iterator[_Gpus]:
+    for gpu in host.objects(_DIVIDED):
+        parts = gpu.count("PartitionCount", most=65_535)
+        if parts:
+            yield _Gpus(1, gpu.text("VideoController") or _by_vendor(gpu.text("Name")), min(parts, MAX_PARTITIONS))
+
+
+def _dismounted(host: PsObject, vms: list[PsObject]) -> _Gpus:
+    """Return the GPUs for direct assignment, both free ones and those already assigned to VMs."""
+    devices = (*host.objects(_DISMOUNTED), *(device for vm in vms for device in vm.objects(_EACH)))
+    by_place = {place: device for device in devices if (place := device.text("LocationPath", "InstanceID"))}
+    names = [_by_vendor(device.text("InstanceID")) for device in by_place.values() if _is_gpu(device)]
+    return _Gpus(min(len(names), MAX_GPUS), _commonest(names)) if names else _Gpus()
+
+
+def _commonest(names: Iterable[str]) -> str:
+    return Counter(names).most_common(1)[0][0]
+
+
+def _names_of_others(vm: PsObject) -> Iterator[str]:
+    """Return the names of a VM's directly assigned devices that aren't GPUs."""
+    for device in vm.objects(_EACH):
+        if not _is_gpu(device):
+            yield _OTHERS.get(device.text("ClassCode")[:2], _OTHERS["FF"])
+
+
+def _is_gpu(device: PsObject) -> bool:
+    kind, vendor = device.text("ClassCode"), _VENDOR.search(device.text("InstanceID"))
+    if kind:
+        return kind.startswith(_DISPLAY)
+    # A VM that gets its device from a pool has no specific one until it starts. Pools are meant for GPUs.
+    return vendor is None or vendor[1].upper() in _MAKE_GPUS
+
+
+def _by_vendor(path: str) -> str:
+    vendor = _VENDOR.search(path)
+    make = _VENDORS.get(vendor[1].upper()) if vendor else None
+    return f"{make} {_GPU}" if make else _GPU

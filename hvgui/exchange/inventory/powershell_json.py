@@ -1,0 +1,367 @@
+"""Reads the JSON that PowerShell writes: size limits, syntax errors, and the forms that a property can have.
+
+ConvertTo-Json writes enums as numbers, or as names, or (from a remote session) as `{"value": 2, "Value": "Running"}`; a
+list with one item as just that item; in Windows PowerShell 5.1 some lists as `{"value": [...], "Count": n}`; dates as
+`/Date(milliseconds)/`, alone or inside an object, or in ISO form; time spans as `1.02:03:04` or as an object with
+Ticks; and names of other objects as text or as objects with a Name. Property names differ in case between sources.
+"""
+
+from __future__ import annotations
+
+import math
+import re
+from collections.abc import Callable, Iterator, Mapping
+from datetime import UTC, datetime, timedelta
+from pathlib import Path
+from typing import TypeVar
+
+import msgspec
+
+from hvgui.cluster.values.units import MIB, format_bytes, parse_bytes
+from hvgui.exchange.files.text_encoding import DamagedTextError, as_utf8
+from hvgui.exchange.findings import Findings
+from hvgui.exchange.recognition import FileKind, unsupported_file_message
+
+MAX_BYTES = 256 * MIB
+"""A larger file is refused before it is read; the inventory of 8,000 VMs is some 40 MB."""
+
+MAX_VALUES = 5_000_000
+"""JSON with more brackets and commas than this is refused before decoding, because it would exhaust memory."""
+
+Value = None | bool | int | float | str | list["Value"] | dict[str, "Value"]
+
+_OFFSET = re.compile(r"\s*\(byte (\d+)\)")
+
+LONGEST_NAME = 256
+LONGEST_NOTE = 4_000
+_FEWEST_MEGABYTES = 16
+"""The smallest plausible memory size of a VM."""
+_DATE = re.compile(r"/Date\((-?\d{1,16})(?:[+-]\d{4})?\)/")
+_SPAN = re.compile(r"(-)?(?:(\d{1,8})\.)?(\d{1,4}):(\d{1,2}):(\d{1,2})(?:\.(\d{1,9}))?")
+_DIGITS = re.compile(r"[+-]?\d{1,25}(?:\.\d{1,25})?(?:[eE][+-]?\d{1,3})?")
+_THOUSANDS = re.compile(r"\d{1,3}(?:,\d{3}){1,8}(?:\.\d{1,25})?")
+_CONTROL = re.compile(r"[\x00-\x1f\x7f]+")
+T = TypeVar("T")
+
+
+class InventoryError(Exception):
+    """Raised if a file isn't a readable inventory. The message names the file, the problem and what to do."""
+
+
+def read_json_file(path: Path, findings: Findings) -> Value:
+    """Return the JSON value in a file. Raises InventoryError."""
+    data = _content(path)
+    text = _as_utf8(data, path, findings)
+    if sum(text.count(mark) for mark in b"[{,") > MAX_VALUES:
+        raise InventoryError(
+            f"{path.name} wasn't read because it contains more than {MAX_VALUES:,} values, which is too many "
+            "for an inventory."
+        )
+    try:
+        value: Value = msgspec.json.decode(text)
+    except (msgspec.DecodeError, UnicodeDecodeError) as wrong:
+        other = unsupported_file_message(path, FileKind.INVENTORY)
+        raise InventoryError(other or _broken(path, text, wrong)) from None
+    except RecursionError:
+        raise InventoryError(f"{path.name} wasn't read because it is nested too deeply for an inventory.") from None
+    return value
+
+
+def _content(path: Path) -> bytes:
+    try:
+        if not path.is_file():
+            what = "is a folder" if path.is_dir() else "doesn't exist" if not path.exists() else "isn't a regular file"
+            raise InventoryError(f"{path} {what}. Select the JSON file that the collector wrote.")
+        size = path.stat().st_size
+        if size > MAX_BYTES:
+            raise InventoryError(
+                f"{path.name} wasn't read because it has {format_bytes(size)}. The maximum for an inventory is "
+                f"{format_bytes(MAX_BYTES)}. Collect each cluster into its own file."
+            )
+        with path.open("rb") as file:
+            data = file.read(MAX_BYTES + 1)
+    except (OSError, ValueError) as wrong:
+        reason = wrong.strerror if isinstance(wrong, OSError) and wrong.strerror else str(wrong)
+        raise InventoryError(f"Can't read {path}: {reason}.") from None
+    if len(data) > MAX_BYTES:
+        raise InventoryError(
+            f"{path.name} wasn't read because it grew to more than {format_bytes(MAX_BYTES)} in the meantime."
+        )
+    if not data.strip(b" \t\r\n\0"):
+        raise InventoryError(f"{path.name} is empty. Run the collector again.")
+    return data
+
+
+def _as_utf8(data: bytes, path: Path, findings: Findings) -> bytes:
+    """Return the text as UTF-8 without a BOM. PowerShell's `>` writes UTF-16, and older tools the ANSI code page."""
+    try:
+        read = as_utf8(data)
+    except DamagedTextError as wrong:
+        raise InventoryError(f"{path.name}: {wrong}. Copy the file again without converting it.") from None
+    if read.is_guess:
+        page = read.encoding.replace("cp", "Windows-")
+        findings.doubt(
+            path.name, f"The file isn't in UTF-8. {page} was assumed, so accented characters in names may be wrong."
+        )
+    return read.utf8
+
+
+def _broken(path: Path, text: bytes, wrong: Exception) -> str:
+    said = str(wrong)
+    offset = _OFFSET.search(said)
+    if "truncated" in said or "surrogate" in said:
+        at, what = len(text.rstrip()), "it ends with an incomplete character"
+    else:
+        at = int(offset[1]) if offset else 0
+        what = _OFFSET.sub("", said).removeprefix("JSON is malformed: ")
+    line = text.count(b"\n", 0, at) + 1
+    column = len(text[text.rfind(b"\n", 0, at) + 1 : at].decode("utf-8", "replace")) + 1
+    return (
+        f"{path.name}, line {line}, column {column}: this isn't valid JSON ({what}). Copy the file again, or "
+        "run the collector again."
+    )
+
+
+def as_list(value: Value) -> list[Value]:
+    """Return a list from any of PowerShell's forms: null, a single object, an array or a wrapped array."""
+    value = _unwrapped_list(value)
+    if value is None:
+        return []
+    return value if isinstance(value, list) else [value]
+
+
+def _unwrapped_list(value: Value) -> Value:
+    if isinstance(value, dict) and len(value) <= 3:
+        keys = {key.lower(): key for key in value}
+        if "count" in keys and "value" in keys and isinstance(value[keys["value"]], list):
+            return value[keys["value"]]
+    return value
+
+
+def as_scalar(value: Value) -> bool | int | float | str | None:
+    """The text or number in a value that may be wrapped: an enum from a remote session, or an object with a Name."""
+    for _ in range(4):
+        if isinstance(value, list):
+            value = value[0] if len(value) == 1 else None
+        elif isinstance(value, dict):
+            value = _inner(value)
+        else:
+            return value
+    return None
+
+
+def _inner(value: dict[str, Value]) -> Value:
+    """Return the value that represents an object: an enum's name (or else number), an object's Name or an ID's text."""
+    found: list[Value] = [
+        inner for key, inner in value.items() if key.lower() in ("value", "name", "guid", "id") and inner is not None
+    ]
+    texts = [inner for inner in found if isinstance(inner, str)]
+    return texts[0] if texts else found[0] if found else None
+
+
+def as_number(value: Value) -> float | None:
+    """Return a finite number from a number or numeric text, or None."""
+    plain = as_scalar(value)
+    if isinstance(plain, bool) or plain is None:
+        return None
+    if isinstance(plain, str):
+        text = plain.strip()
+        if _THOUSANDS.fullmatch(text):
+            text = text.replace(",", "")
+        if not _DIGITS.fullmatch(text):
+            return None
+        plain = float(text)
+    number = float(plain)
+    return number if math.isfinite(number) else None
+
+
+def as_datetime(value: Value) -> datetime | None:
+    """Return a date from `/Date(ms)/`, ISO text or an object that contains one, or None."""
+    if isinstance(value, dict):
+        inner = {key.lower(): one for key, one in value.items()}
+        value = inner.get("value") or inner.get("datetime")
+    if not isinstance(value, str):
+        return None
+    match = _DATE.fullmatch(value.strip())
+    try:
+        if match is not None:
+            return datetime(1970, 1, 1, tzinfo=UTC) + timedelta(milliseconds=int(match[1]))
+        moment = datetime.fromisoformat(value.strip())
+    except (ValueError, OverflowError):
+        return None
+    return moment if moment.tzinfo is not None else moment.replace(tzinfo=UTC)
+
+
+def as_span_seconds(value: Value) -> float | None:
+    """Return seconds from `1.02:03:04`, a TimeSpan object or a number of seconds, or None."""
+    if isinstance(value, dict):
+        inner = {key.lower(): one for key, one in value.items()}
+        ticks, seconds = as_number(inner.get("ticks")), as_number(inner.get("totalseconds"))
+        return seconds if seconds is not None else None if ticks is None else ticks / 1e7
+    if isinstance(value, str):
+        match = _SPAN.fullmatch(value.strip())
+        if match is None:
+            return None
+        sign, days, hours, minutes, seconds_text, fraction = match.groups()
+        whole = int(days or 0) * 86_400 + int(hours) * 3_600 + int(minutes) * 60 + int(seconds_text)
+        total = whole + float(f"0.{fraction or 0}")
+        return -total if sign else total
+    return as_number(value)
+
+
+def clean_text(value: Value, longest: int = LONGEST_NAME) -> str:
+    """Return text for display: trimmed, without control characters and of limited length. Numbers become text."""
+    plain = as_scalar(value)
+    if plain is None or isinstance(plain, bool):
+        return ""
+    if isinstance(plain, float) and plain.is_integer():
+        plain = int(plain)  # some serializers write every number with decimals: 111.0 is the type 111
+    return _CONTROL.sub(" ", str(plain)[: longest * 2]).strip()[:longest]
+
+
+class PsObject:
+    """One object of an inventory, with its position in the file.
+
+    Reading a property never fails: an unreadable value becomes a finding, and the result is None or empty.
+    """
+
+    __slots__ = ("_findings", "_keys", "_values", "where")
+
+    def __init__(self, values: Mapping[str, Value], where: str, findings: Findings) -> None:
+        self._values = values
+        self._keys = {key.lower(): key for key in values}
+        self._findings = findings
+        self.where = where
+
+    def raw(self, *names: str) -> Value:
+        """Return the first of these properties that exists and isn't null. Names are case-insensitive."""
+        for name in names:
+            key = self._keys.get(name.lower())
+            if key is not None and self._values[key] is not None:
+                return self._values[key]
+        return None
+
+    def has(self, *names: str) -> bool:
+        """Return whether one of these properties exists and isn't null."""
+        return self.raw(*names) is not None
+
+    def text(self, *names: str, longest: int = LONGEST_NAME) -> str:
+        """A property as text; empty where it is missing."""
+        return clean_text(self.raw(*names), longest)
+
+    def number(self, *names: str) -> float | None:
+        """A property as a number."""
+        return self._read(as_number, "a number", names)
+
+    def count(self, *names: str, most: int = 1_000_000) -> int | None:
+        """A property as a whole number of at least 0."""
+        number = self.number(*names)
+        if number is None:
+            return None
+        if not 0 <= number <= most or number != int(number):
+            self._findings.doubt(self.where, f"{names[0]} is {number:g}, which isn't valid. It was ignored.")
+            return None
+        return int(number)
+
+    def size(self, *names: str) -> int | None:
+        """A property as bytes, below 2^60: a number, its text, or text with a unit."""
+        value = self.raw(*names)
+        if value is None:
+            return None
+        number = as_number(value)
+        if number is None and isinstance(value, str):
+            try:
+                number = float(parse_bytes(value[:64]))
+            except ValueError:
+                number = None
+        if number is None or not 0 <= number < 2**60:
+            self._findings.doubt(self.where, f"{names[0]} isn't a size in bytes. It was ignored.")
+            return None
+        return round(number)
+
+    def memory(self, *names: str) -> int | None:
+        """A property as bytes of memory. A value that is too small to be bytes is read as megabytes."""
+        size = self.size(*names)
+        if size is None or size >= MIB or size == 0:
+            return size
+        if size >= _FEWEST_MEGABYTES:
+            self._findings.doubt(
+                self.where, f"{names[0]} is {size}, which is too small for bytes. It was read as megabytes."
+            )
+            return size * MIB
+        return size
+
+    def flag(self, *names: str) -> bool | None:
+        """A property as yes or no: true, 1, `True`."""
+        value = as_scalar(self.raw(*names))
+        if value is None or isinstance(value, bool):
+            return value
+        known = {"true": True, "1": True, "yes": True, "false": False, "0": False, "no": False}
+        answer = known.get(str(value).strip().lower())
+        if answer is None:
+            self._findings.doubt(
+                self.where, f"{names[0]} is '{clean_text(value, 40)}', which is neither true nor false. It was ignored."
+            )
+        return answer
+
+    def span_seconds(self, *names: str) -> float | None:
+        """A property as a span of time."""
+        return self._read(as_span_seconds, "a duration", names)
+
+    def moment(self, *names: str) -> datetime | None:
+        """A property as a date."""
+        return self._read(as_datetime, "a date", names)
+
+    def one_of(self, meanings: Mapping[int | str, T], *names: str) -> T | None:
+        """Look up an enum property in `meanings` by its number or its name, ignoring case and spaces."""
+        value = as_scalar(self.raw(*names))
+        if value is None:
+            return None
+        number = as_number(value)
+        key: int | str = int(number) if number is not None else str(value).replace(" ", "").lower()
+        found = meanings.get(key)
+        if found is None:
+            self._findings.doubt(self.where, f"{names[0]} is '{clean_text(value, 40)}', which is unknown.")
+        return found
+
+    def objects(self, *names: str) -> Iterator[PsObject]:
+        """A property as a list of objects. Entries that aren't objects become findings."""
+        yield from objects_in(self.raw(*names), f"{self.where}.{names[0]}", self._findings)
+
+    def child(self, *names: str) -> PsObject:
+        """A property as an object; an empty one where it is missing."""
+        value = self.raw(*names)
+        if isinstance(value, list) and len(value) == 1:
+            value = value[0]
+        return PsObject(value if isinstance(value, dict) else {}, f"{self.where}.{names[0]}", self._findings)
+
+    def with_default(self, name: str, value: str) -> PsObject:
+        """Return the object with this property, if it lacks it."""
+        return self if self.has(name) else PsObject({**self._values, name: value}, self.where, self._findings)
+
+    def names(self, *names: str) -> tuple[str, ...]:
+        """A property as a list of names."""
+        texts = (clean_text(value) for value in as_list(self.raw(*names)))
+        return tuple(text for text in texts if text)
+
+    def property_names(self) -> tuple[str, ...]:
+        """Return the names of all properties."""
+        return tuple(self._values)
+
+    def _read(self, reader: Callable[[Value], T | None], what: str, names: tuple[str, ...]) -> T | None:
+        value = self.raw(*names)
+        if value is None:
+            return None
+        answer = reader(value)
+        if answer is None:
+            self._findings.doubt(self.where, f"{names[0]} isn't {what}. It was ignored.")
+        return answer
+
+
+def objects_in(value: Value, where: str, findings: Findings) -> Iterator[PsObject]:
+    """Return the objects in a list. Other entries become findings."""
+    for row, entry in enumerate(as_list(value)):
+        if isinstance(entry, dict):
+            yield PsObject(entry, f"{where}[{row}]", findings)
+        elif entry is not None:
+            findings.loss(f"{where}[{row}]", "This isn't an object. It was left out.")

@@ -1,0 +1,258 @@
+"""Reads an inventory as a cluster: the JSON of the collector, or of `Get-VM` with `ConvertTo-Json`.
+
+Every missing, contradictory or unrecognized value becomes a finding that says what was assumed instead. A file that
+can't be read at all raises InventoryError with a one-sentence message. There is no other outcome, whatever the file
+contains.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from datetime import datetime
+from pathlib import Path
+
+import msgspec
+
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.consistency import beyond_limits, inconsistencies
+from hvgui.cluster.values.ids import NodeId
+from hvgui.exchange.findings import Finding, Findings
+from hvgui.exchange.inventory.failover import (
+    InventoryRoles,
+    affinity_of,
+    balancer_of,
+    heartbeat_of,
+    migration_of,
+    quorum_of,
+    resiliency_of,
+    with_dynamic_quorum,
+    with_preferred_site,
+    with_rules,
+    with_smb_limit,
+    with_votes,
+)
+from hvgui.exchange.inventory.network import InventoryNetworks, InventorySwitches, with_host_networks
+from hvgui.exchange.inventory.nodes import InventoryNodes, fit_node_memory, profile_of, with_fault_domains, with_gpus
+from hvgui.exchange.inventory.powershell_json import (
+    InventoryError,
+    PsObject,
+    Value,
+    as_list,
+    clean_text,
+    objects_in,
+    read_json_file,
+)
+from hvgui.exchange.inventory.storage import InventoryStorage
+from hvgui.exchange.inventory.vms import InventoryDevices, InventoryVms
+
+FORMAT_NAME = "hvgui-inventory"
+FORMAT_VERSION = 1
+"""The version that the collector writes and this module reads. Properties added later are reported as unused."""
+
+_SECTIONS = frozenset(
+    (
+        *("format", "version", "collected", "collector", "problems", "cluster", "quorum", "nodes", "hosts"),
+        *("groups", "resources", "sharedvolumes", "disks", "networks", "networkinterfaces", "faultdomains", "vms"),
+        *("storagesystems", "affinityrules", "groupsets"),
+    )
+)
+_OTHER_NAMES = {
+    "virtualmachines": "vms",
+    "vmhosts": "hosts",
+    "clusternodes": "nodes",
+    "clustergroups": "groups",
+    "clusterresources": "resources",
+    "clustersharedvolumes": "sharedVolumes",
+    "csvs": "sharedVolumes",
+    "clusternetworks": "networks",
+    "clusternetworkinterfaces": "networkInterfaces",
+}
+"""Section names that other collectors use, which are the names of the cmdlets."""
+
+_SIGNS_OF_A_VM = ("memorystartup", "memoryassigned", "processorcount", "vmid", "state")
+_SIGNS_OF_A_NODE = ("nodeweight", "dynamicweight", "nodename", "nodeinstanceid", "drainstatus", "nodehighestversion")
+_MAX_LIMITS_NAMED = 20
+
+
+class ImportedInventory(msgspec.Struct, frozen=True):
+    """A cluster that was read from an inventory, with all findings, the most serious first."""
+
+    record: ClusterRecord
+    findings: tuple[Finding, ...]
+    collected: datetime | None = None
+    """When the collector ran, if the file says so."""
+
+
+def read_inventory(path: Path) -> ImportedInventory:
+    """Read the cluster in an inventory file. Raises InventoryError with one sentence if it isn't an inventory."""
+    findings = Findings()
+    root = inventory_sections(read_json_file(path, findings), path, findings)
+    try:
+        record = _cluster(root, findings)
+    except InventoryError as wrong:
+        raise InventoryError(f"{path.name}: {wrong}") from None
+    contradictions = inconsistencies(record)
+    if contradictions:
+        raise InventoryError(f"{path.name} contains contradictory values: {contradictions[0]} Run the collector again.")
+    _name_excesses(record, findings)
+    collected = root.moment("collected")
+    if collected is not None:
+        record = msgspec.structs.replace(record, collected=collected.isoformat(timespec="minutes"))
+    return ImportedInventory(record, findings.gathered(), collected)
+
+
+def inventory_sections(value: Value, path: Path, findings: Findings) -> PsObject:
+    """Return the sections of a file from the collector, or of the output of commands such as Get-VM."""
+    if isinstance(value, dict):
+        value = _with_our_names(value)
+        keys = {key.lower() for key in value}
+        if keys & {"vms", "nodes", "hosts", "format"}:
+            return _checked(PsObject(value, path.name, findings), path, findings)
+    objects = [one for one in as_list(value) if isinstance(one, dict)]
+    if objects and all(_looks_like_node(one) for one in objects):
+        findings.doubt(
+            path.name,
+            "This is the output of Get-ClusterNode, not an inventory. It contains nodes without VMs, memory or disks.",
+        )
+        return PsObject({"nodes": as_list(value)}, path.name, findings)
+    vms = [one for one in objects if _looks_like_vm(one)]
+    if not vms:
+        raise InventoryError(
+            f"{path.name} is a JSON file, but not an inventory. Run Collect-HvguiInventory.ps1 on the cluster, "
+            "and open the file that it writes. Save any other list of VMs with Export-Csv."
+        )
+    findings.doubt(
+        path.name,
+        "This is the output of Get-VM, not an inventory. Nodes, networks and volumes were assumed.",
+    )
+    return PsObject({"vms": as_list(value)}, path.name, findings)
+
+
+def _with_our_names(sections: dict[str, Value]) -> dict[str, Value]:
+    """Rename sections from other collectors' names to ours, unless a section with our name exists too."""
+    present = {key.lower() for key in sections}
+    renamed: dict[str, Value] = {}
+    for key, value in sections.items():
+        ours = _OTHER_NAMES.get(key.lower(), key)
+        renamed[key if ours.lower() in present else ours] = value
+    return renamed
+
+
+def _vm_objects(root: PsObject, findings: Findings) -> list[PsObject]:
+    """Return all VMs in the file, also those that are listed inside their hosts."""
+    found = list(objects_in(root.raw("vms"), "vms", findings))
+    for host in root.objects("hosts"):
+        name = host.text("ComputerName", "Name", "PSComputerName")
+        found.extend(vm.with_default("ComputerName", name) for vm in host.objects("VMs", "VirtualMachines"))
+    return found
+
+
+def _checked(root: PsObject, path: Path, findings: Findings) -> PsObject:
+    name, version = root.text("format"), root.number("version")
+    if name.lower() != FORMAT_NAME:
+        if name:
+            raise InventoryError(
+                f"{path.name} has the format '{name[:60]}', which isn't an inventory. Open a file that the "
+                "collector wrote."
+            )
+        findings.doubt(path.name, f"The file doesn't name its format. {FORMAT_NAME} was assumed.")
+    elif version is None or version < 1:
+        findings.doubt(
+            path.name, f"The version of the format is missing or invalid. Version {FORMAT_VERSION} was assumed."
+        )
+    elif version > FORMAT_VERSION:
+        findings.doubt(
+            path.name,
+            f"The file was written by a newer collector (version {version:g}). Only what version "
+            f"{FORMAT_VERSION} contains was read.",
+        )
+    for key in root.property_names():
+        if key.lower() not in _SECTIONS:
+            findings.note(path.name, f"The section '{clean_text(key, 60)}' is unknown and was ignored.")
+    return root
+
+
+def _looks_like_node(one: dict[str, Value]) -> bool:
+    keys = {key.lower() for key in one}
+    return any(sign in keys for sign in _SIGNS_OF_A_NODE) and not any(sign in keys for sign in _SIGNS_OF_A_VM[:-1])
+
+
+def _looks_like_vm(one: dict[str, Value]) -> bool:
+    keys = {key.lower() for key in one}
+    return ("name" in keys or "vmname" in keys) and any(sign in keys for sign in _SIGNS_OF_A_VM)
+
+
+def _cluster(root: PsObject, findings: Findings) -> ClusterRecord:
+    for problem in root.objects("problems"):
+        said = problem.text("message", "Message", longest=400) or "no reason given"
+        remedy = problem.text("remedy", longest=400)
+        told = f"The collector couldn't read this: {said}{' ' if remedy else ''}{remedy}"
+        findings.doubt(problem.text("where", "Where") or problem.where, told)
+    vm_objects = _vm_objects(root, findings)
+    nodes = InventoryNodes(root, vm_objects, findings)
+    if not nodes.records:
+        raise InventoryError("it contains neither nodes nor VMs. Run the collector on a node as an administrator.")
+    about = root.child("cluster")
+    profile = profile_of(about, nodes.versions(), _modern_files(vm_objects), findings)
+    profile = with_dynamic_quorum(profile, about, findings)
+    networks = InventoryNetworks(root, nodes, findings)
+    storage = InventoryStorage(root, nodes, findings)
+    switches = InventorySwitches(nodes, networks, findings)
+    devices = InventoryDevices(storage, networks, findings, switches)
+    roles = InventoryRoles(root, findings)
+    # Up to 2008 R2 each VM has its own order of networks for live migration, later the cluster has one for all.
+    order = networks.migration_order
+    of_each_vm, of_cluster = ((), order) if profile.functional_level else (order, ())
+    machines = InventoryVms(nodes, roles, devices, of_each_vm, profile, findings)
+    vms = machines.build(vm_objects)
+    sans, luns = storage.placed(root)
+    record = ClusterRecord(
+        name=about.text("Name") or "Imported cluster",
+        domain=about.text("Domain"),
+        profile=profile,
+        nodes=with_fault_domains(
+            with_votes(fit_node_memory(nodes.records, _assigned(vms), findings), root, profile), root
+        ),
+        vms=tuple(vms),
+        sans=sans,
+        luns=luns,
+        volumes=tuple(storage.volumes),
+        networks=tuple(networks.records),
+        links=tuple(networks.links),
+        quorum=with_preferred_site(quorum_of(root, storage.luns, profile, findings), about),
+        heartbeat=heartbeat_of(about, profile, findings),
+        switches=switches.records,
+        migration=msgspec.structs.replace(migration_of(root, profile, findings), networks=of_cluster),
+        resiliency=resiliency_of(about),
+        auto_balancer=balancer_of(about),
+        affinity=affinity_of(about),
+    )
+    accepting = with_host_networks(record.nodes, record.networks, nodes.hosts)
+    equipped = with_gpus(accepting, nodes.hosts, vm_objects, profile, findings)
+    migration = with_smb_limit(record, nodes.hosts)
+    return with_rules(msgspec.structs.replace(record, nodes=equipped, migration=migration), root, findings)
+
+
+def _assigned(vms: list[VirtualMachine]) -> dict[NodeId, int]:
+    given: Counter[NodeId] = Counter()
+    for vm in vms:
+        given[vm.owner] += vm.assigned_bytes
+    return given
+
+
+def _modern_files(vms: list[PsObject]) -> bool:
+    """Return whether a VM uses VHDX files or generation 2, which require Windows Server 2012 or later."""
+    return any(
+        vm.text("Generation") == "2"
+        or any(drive.text("Path").lower().endswith(("vhdx", "vhds")) for drive in vm.objects("HardDrives"))
+        for vm in vms
+    )
+
+
+def _name_excesses(record: ClusterRecord, findings: Findings) -> None:
+    excesses = beyond_limits(record)
+    for sentence in excesses[:_MAX_LIMITS_NAMED]:
+        findings.note("limits", sentence)
+    if len(excesses) > _MAX_LIMITS_NAMED:
+        findings.note("limits", f"{len(excesses) - _MAX_LIMITS_NAMED:,} more platform limits are exceeded.")

@@ -1,0 +1,216 @@
+"""The storage of an inventory: Cluster Shared Volumes, other cluster disks, and where a VM's files are stored."""
+
+from __future__ import annotations
+
+import msgspec
+
+from hvgui.cluster.records.storage import POOL_NOT_SIMULATED, Lun, LunUse, San, Volume, VolumeState
+from hvgui.cluster.values.ids import LunId, NodeId, SanId, VolumeId
+from hvgui.cluster.values.units import GIB, TIB
+from hvgui.exchange.findings import Findings
+from hvgui.exchange.inventory.enumerations import RESOURCE_ONLINE
+from hvgui.exchange.inventory.failover import core_groups
+from hvgui.exchange.inventory.nodes import InventoryNodes, with_storage_systems
+from hvgui.exchange.inventory.powershell_json import InventoryError, PsObject
+
+MAX_VOLUMES = 10_000
+_SHARED_FOLDER = "clusterstorage"
+_SAN_RATE_PER_NODE = 200e6
+_DEEPEST_FOLDER = 64
+"""How many folder levels of a path are tried as mount points."""
+
+
+class FileLocation(msgspec.Struct, frozen=True):
+    """The location of a file. It is unknown if all values are None."""
+
+    volume: VolumeId | None = None
+    lun: LunId | None = None
+    local_node: NodeId | None = None
+
+
+class InventoryStorage:
+    """The SAN, LUNs and volumes of an inventory. A file in an unlisted location creates a new one, with a finding."""
+
+    def __init__(self, root: PsObject, nodes: InventoryNodes, findings: Findings) -> None:
+        self._nodes = nodes
+        self._findings = findings
+        self.luns: list[Lun] = []
+        self.volumes: list[Volume] = []
+        self._volume_names: set[str] = set()
+        self._volume_at: dict[str, VolumeId] = {}
+        """Volumes by their folder's name in lower case, and by the start of their volume path."""
+        self._lun_at: dict[str, LunId] = {}
+        """LUNs without a shared volume by the start of a path on them."""
+        self._core_groups = core_groups(root)
+        for one in root.objects("sharedVolumes"):
+            self._shared_volume(one)
+        for one in root.objects("disks"):
+            self._cluster_disk(one)
+
+    def placed(self, root: PsObject) -> tuple[tuple[San, ...], tuple[Lun, ...]]:
+        """Return the SANs and LUNs. All LUNs are on one SAN unless storage systems were added to the inventory, and no
+        inventory says how fast they are."""
+        if not self.luns:
+            return (), ()
+        rate = _SAN_RATE_PER_NODE * max(2, len(self._nodes.records))
+        if root.child("cluster").flag("S2DEnabled"):
+            self._findings.doubt("storage", f"{POOL_NOT_SIMULATED} A speed of {rate / 1e6:,.0f} MB/s was assumed.")
+            pool = San(SanId(0), "Storage Spaces Direct", rate, is_pool=True)
+            return with_storage_systems(pool, self.luns, root, self._findings)
+        self._findings.note(
+            "storage",
+            f"Inventories don't contain the speed of storage. One SAN with {rate / 1e6:,.0f} MB/s was assumed.",
+        )
+        return with_storage_systems(San(SanId(0), "SAN", rate), self.luns, root, self._findings)
+
+    def place_of(self, path: str, owner: NodeId, where: str, *, clustered: bool) -> FileLocation:
+        """Return the location of a file, as seen from the node that owns its VM."""
+        key = path.lower().replace("/", "\\")
+        parts = key.split("\\")
+        if _SHARED_FOLDER in parts[1:3] and len(parts) > 3:
+            return FileLocation(
+                volume=self._shared_folder(path.replace("/", "\\").split("\\")[parts.index(_SHARED_FOLDER) + 1], where)
+            )
+        if key.startswith("\\\\?\\volume{"):
+            return self._by_volume_path("\\".join(parts[:4]), owner, where, clustered)
+        if key.startswith("\\\\") and len(parts) > 4 and parts[2] not in ("?", "."):
+            return FileLocation(volume=self._share(parts[2], parts[3], where))
+        for length in range(min(len(parts) - 1, _DEEPEST_FOLDER), 0, -1):
+            lun = self._lun_at.get("\\".join(parts[:length]))
+            if lun is not None:
+                return FileLocation(lun=lun)
+        return self._local(path, owner, where, clustered)
+
+    def own_lun(self, name: str, size_bytes: int, owner: NodeId) -> LunId:
+        """Return a new LUN for a pass-through disk."""
+        return self._add_lun(name, size_bytes, LunUse.VM, owner)
+
+    def in_use(self, lun: LunId) -> None:
+        """Mark a LUN as used by VMs."""
+        if self.luns[lun].use is LunUse.AVAILABLE:
+            self.luns[lun] = msgspec.structs.replace(self.luns[lun], use=LunUse.VM)
+
+    def _shared_volume(self, one: PsObject) -> None:
+        owner = self._owner(one)
+        online = one.one_of(RESOURCE_ONLINE, "State") if one.has("State") else True
+        parts = list(one.objects("SharedVolumeInfo")) or [one]
+        for part in parts:
+            self._partition(one, part, owner, online is not False)
+
+    def _partition(self, one: PsObject, part: PsObject, owner: NodeId, online: bool) -> None:
+        folder = part.text("FriendlyVolumeName").replace("/", "\\").rstrip("\\").rpartition("\\")[2]
+        name = folder or one.text("Name") or f"Volume{len(self.volumes) + 1}"
+        if not folder:
+            self._findings.doubt(one.where, f"The folder of this volume isn't given. '{name}' was assumed.")
+        partition = part.child("Partition")
+        size, free = partition.size("Size"), partition.size("FreeSpace")
+        used = partition.size("UsedSpace")
+        if not size:
+            self._findings.doubt(name, "The size of this volume isn't given. 1 TB was assumed.")
+            size = TIB
+        if used is None:
+            used = 0 if free is None else size - free
+        volume = self._add_volume(name, size, used, owner, _volume_state(part, online), one.text("Name"))
+        for path in (partition.text("Name"), part.text("VolumeName")):
+            if path.lower().startswith("\\\\?\\volume{"):
+                self._volume_at.setdefault(path.lower().rstrip("\\"), volume)
+
+    def _cluster_disk(self, one: PsObject) -> None:
+        """Add a cluster disk that isn't a shared volume: a witness, available storage or a VM's dedicated LUN."""
+        name = one.text("Name") or f"Disk {len(self.luns) + 1}"
+        group = one.text("OwnerGroup")
+        size = one.size("Size") or 0
+        if not size:
+            self._findings.doubt(name, "The size of this cluster disk isn't given. 100 GB was assumed.")
+            size = 100 * GIB
+        use = LunUse.WITNESS if one.flag("IsWitness") else LunUse.AVAILABLE
+        if use is LunUse.AVAILABLE and group and group.lower() not in self._core_groups:
+            use = LunUse.VM
+        lun = self._add_lun(name, size, use, self._owner(one))
+        for start in dict.fromkeys(path.lower().replace("/", "\\").rstrip("\\") for path in one.names("Paths")):
+            if start in self._lun_at:
+                self._findings.doubt(name, f"{start} is on two cluster disks. The first one is used.")
+            elif len(start) >= 2:
+                self._lun_at[start] = lun
+
+    def _owner(self, one: PsObject) -> NodeId:
+        name = one.text("OwnerNode")
+        owner = self._nodes.find(name)
+        if owner is None:
+            first = self._nodes.records[0].name
+            said = f"Its owner node '{name}' isn't listed" if name else "Its owner node isn't given"
+            self._findings.doubt(one.text("Name") or one.where, f"{said}. {first} was assumed.")
+            return NodeId(0)
+        return owner
+
+    def _shared_folder(self, folder: str, where: str) -> VolumeId:
+        volume = self._volume_at.get(folder.lower())
+        if volume is None:
+            self._findings.doubt(
+                where,
+                f"It has a file on C:\\ClusterStorage\\{folder}, which isn't listed. A volume of 1 TB was assumed.",
+            )
+            volume = self._add_volume(folder or "Volume", TIB, 0, NodeId(0), VolumeState.DIRECT)
+            self._volume_at.setdefault(folder.lower(), volume)
+        return volume
+
+    def _share(self, server: str, share: str, where: str) -> VolumeId:
+        key = f"\\\\{server}\\{share}"
+        volume = self._volume_at.get(key)
+        if volume is None:
+            self._findings.doubt(
+                where, f"It has a file on the file share {key}, whose size isn't given. 1 TB was assumed."
+            )
+            volume = self._add_volume(f"{server}-{share}", TIB, 0, NodeId(0), VolumeState.DIRECT)
+            self.volumes[volume] = msgspec.structs.replace(self.volumes[volume], share=key)
+            self._volume_at[key] = volume
+        return volume
+
+    def _by_volume_path(self, start: str, owner: NodeId, where: str, clustered: bool) -> FileLocation:
+        if start in self._volume_at:
+            return FileLocation(volume=self._volume_at[start])
+        if start in self._lun_at:
+            return FileLocation(lun=self._lun_at[start])
+        return self._local(start, owner, where, clustered)
+
+    def _local(self, path: str, owner: NodeId, where: str, clustered: bool) -> FileLocation:
+        if clustered:
+            self._findings.doubt(
+                where,
+                f"Its file {path or '(path not given)'} isn't on a volume or disk of the cluster. A local disk "
+                "of the node was assumed, so other nodes can't run this VM.",
+            )
+        return FileLocation(local_node=owner)
+
+    def _add_volume(
+        self, name: str, size: int, used: int, owner: NodeId, state: VolumeState, resource: str = ""
+    ) -> VolumeId:
+        """`resource` is the name of the volume's cluster disk, which cmdlets use to find the volume."""
+        unique = name
+        while unique.lower() in self._volume_names:
+            unique = f"{name} ({len(self.volumes) + 1})" if unique == name else f"{unique}'"
+        self._volume_names.add(unique.lower())
+        if unique != name:
+            self._findings.doubt(name, f"Two volumes have this name. The second one was renamed to '{unique}'.")
+        lun = self._add_lun(resource or f"LUN of {unique}", size, LunUse.SHARED_VOLUME, owner)
+        volume = VolumeId(len(self.volumes))
+        self.volumes.append(Volume(volume, unique, lun, owner, size, max(0, min(used, size)), state))
+        self._volume_at.setdefault(name.lower(), volume)
+        return volume
+
+    def _add_lun(self, name: str, size: int, use: LunUse, owner: NodeId) -> LunId:
+        if len(self.luns) >= MAX_VOLUMES:
+            raise InventoryError(
+                f"The inventory wasn't read because it contains more than {MAX_VOLUMES:,} disks and volumes."
+            )
+        lun = LunId(len(self.luns))
+        self.luns.append(Lun(lun, name, SanId(0), size, use, owner))
+        return lun
+
+
+def _volume_state(part: PsObject, online: bool) -> VolumeState:
+    if not online:
+        return VolumeState.OFFLINE
+    if part.flag("MaintenanceMode"):
+        return VolumeState.MAINTENANCE
+    return VolumeState.REDIRECTED if part.flag("RedirectedAccess") else VolumeState.DIRECT

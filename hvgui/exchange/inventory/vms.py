@@ -1,0 +1,673 @@
+"""The VMs of an inventory, with their disks, network adapters, checkpoints and settings."""
+
+from __future__ import annotations
+
+import re
+import uuid
+
+from msgspec.structs import replace
+
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.snapshots import Snapshot, TakenOf
+from hvgui.cluster.records.storage import Controller, DiskKind, VirtualDisk
+from hvgui.cluster.records.vm_settings import (
+    AS_USUAL,
+    AutomaticActions,
+    DvdImage,
+    Guest,
+    GuestMemory,
+    IntegrationService,
+    MemorySettings,
+    MoveType,
+    NetworkAdapter,
+    Scheduling,
+    StartAction,
+    StopAction,
+)
+from hvgui.cluster.records.vms import FailoverPolicy, Priority, VirtualMachine, VmState
+from hvgui.cluster.releases.profiles import Profile
+from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
+from hvgui.cluster.values.units import GIB
+from hvgui.exchange.building.generated import Platform
+from hvgui.exchange.building.workloads import (
+    KnownGuest,
+    assumed_clients,
+    assumed_cold_zero_share,
+    assumed_load,
+    assumed_regions,
+)
+from hvgui.exchange.findings import Findings
+from hvgui.exchange.inventory.enumerations import (
+    CONTROLLERS,
+    DISK_KINDS,
+    IS_REPLICA,
+    NO_HEARTBEAT,
+    PASSING_STATES,
+    PAUSES,
+    START_ACTIONS,
+    STOP_ACTIONS,
+    VM_STATES,
+)
+from hvgui.exchange.inventory.failover import InventoryRoles, Role, checkpoints_of, guid_in, version_of
+from hvgui.exchange.inventory.network import HIGHEST_VLAN, InventoryNetworks, InventorySwitches
+from hvgui.exchange.inventory.nodes import InventoryNodes, devices_of
+from hvgui.exchange.inventory.powershell_json import LONGEST_NOTE, InventoryError, PsObject, Value, as_number, as_scalar
+from hvgui.exchange.inventory.storage import FileLocation, InventoryStorage
+from hvgui.requests.failover.resiliency import LONGEST_PAUSE_SECONDS
+from hvgui.requests.vms import settings as vm_settings
+from hvgui.requests.vms.settings import LONGEST_DELAY_SECONDS, START_IN_POWERSHELL, STOP_IN_POWERSHELL
+
+MAX_VMS = 100_000
+_ASSUMED_MEMORY = 2 * GIB
+_NAMESPACE = uuid.UUID("6f0d6e2e-9d0b-4f0e-8f6e-2f5f0c9d7b11")
+"""VMs without an ID get one derived from this namespace and their position in the file."""
+
+MAX_DISKS_PER_VM = 1_024
+LONGEST_PATH = 1_024
+_ASSUMED_DISK = 60 * GIB
+_LAST_LOCATION = 63
+_MAC = re.compile(r"(?:[0-9A-F]{2}[-:. ]?){5}[0-9A-F]{2}", re.IGNORECASE)
+
+MAX_CHECKPOINTS = 200
+"""Maximum per VM. Hyper-V supports 50."""
+
+_SHARED = ("\\\\", "c:\\clusterstorage\\")
+_BY_GUID = {one.guid: one for one in IntegrationService}
+_SERVICES: dict[str, IntegrationService | None] = {
+    **{one.value.casefold(): one for one in IntegrationService},
+    "herunterfahren": IntegrationService.SHUTDOWN,
+    "zeitsynchronisierung": IntegrationService.TIME,
+    "austausch von schlüsselwertepaaren".casefold(): IntegrationService.KEY_EXCHANGE,
+    "takt": IntegrationService.HEARTBEAT,
+    "guest service interface": None,
+    "gastdienstschnittstelle": None,
+}
+"""By their English and German names, for inventories without IDs. None: it isn't simulated."""
+
+_ACTION, _TIMEOUT = "AutomaticCriticalErrorAction", "AutomaticCriticalErrorActionTimeout"
+
+
+class InventoryVms:
+    """Creates the VMs of an inventory."""
+
+    def __init__(
+        self,
+        nodes: InventoryNodes,
+        roles: InventoryRoles,
+        devices: InventoryDevices,
+        migration_order: tuple[NetworkId, ...],
+        profile: Profile,
+        findings: Findings,
+    ) -> None:
+        self._nodes = nodes
+        self._roles = roles
+        self._devices = devices
+        self._migration_order = migration_order
+        self._system = Platform.of(profile).server
+        self._profile = profile
+        self._findings = findings
+        self._names: set[str] = set()
+
+    def build(self, listed: list[PsObject]) -> list[VirtualMachine]:
+        """Return every VM once, in the order of the file, then VMs that only the cluster lists."""
+        if len(listed) > MAX_VMS:
+            raise InventoryError(f"The inventory contains {len(listed):,} VMs, but the maximum is {MAX_VMS:,}.")
+        chosen = self._each_once(listed)
+        vms = [self._vm(VmId(row), guid, one) for row, (guid, one) in enumerate(chosen.items())]
+        guids = set(chosen)
+        for role in self._roles.unmatched():
+            vms.append(self._from_role(VmId(len(vms)), role, guids))
+            guids.add(vms[-1].guid)
+        if vms:
+            self._findings.note(
+                "guests",
+                "Inventories don't contain memory activity, clients or disk and network traffic of VMs. They "
+                "were assumed from the memory, memory demand and processor usage of each VM, with a few "
+                "connections for each running VM.",
+            )
+        return vms
+
+    def _each_once(self, listed: list[PsObject]) -> dict[str, PsObject]:
+        """Return VMs by ID. If two have the same ID (during a migration), the one on the owner node is used."""
+        chosen: dict[str, PsObject] = {}
+        for one in listed:
+            guid = guid_in(one.text("Id", "VMId"))
+            if not guid:
+                guid = str(uuid.uuid5(_NAMESPACE, one.where + one.text("Name", "VMName")))
+                self._findings.doubt(
+                    one.text("Name") or one.where, "Its ID is missing or invalid. A new ID was created."
+                )
+            other = chosen.get(guid)
+            if other is None:
+                chosen[guid] = one
+                continue
+            keep, drop = (one, other) if self._is_righter(guid, one, other) else (other, one)
+            chosen[guid] = keep
+            self._findings.loss(
+                drop.where,
+                f"The VM {drop.text('Name')} ({guid}) is listed twice. The one on "
+                f"{keep.text('ComputerName') or 'the other node'} was used.",
+            )
+        return chosen
+
+    def _is_righter(self, guid: str, one: PsObject, other: PsObject) -> bool:
+        role = self._roles.peek(guid)
+        owner = self._nodes.find(role.owner) if role is not None else None
+        ours, theirs = (self._nodes.find(vm.text("ComputerName", "PSComputerName")) for vm in (one, other))
+        if owner is not None and (ours == owner) != (theirs == owner):
+            return ours == owner
+        return bool(one.number("MemoryAssigned")) and not other.number("MemoryAssigned")
+
+    def _vm(self, vm: VmId, guid: str, one: PsObject) -> VirtualMachine:
+        name = self._name(one)
+        role = self._roles.of(guid, name)
+        owner = self._owner(one, name, role)
+        clustered = self._is_clustered(one, name, role)
+        state = self._state(one, name, owner, role)
+        settings = self._memory(one, name)
+        assigned = (one.memory("MemoryAssigned") or settings.startup_bytes) if state.holds_memory else 0
+        guest = KnownGuest(
+            assigned or settings.startup_bytes,
+            one.memory("MemoryDemand"),
+            _share(one.number("CPUUsage")),
+            one.span_seconds("Uptime") if state is VmState.RUNNING else None,
+            state is VmState.RUNNING,
+        )
+        processor = self._nodes.records[owner].processor
+        booted = state not in (VmState.OFF, VmState.CRITICAL)
+        made = VirtualMachine(
+            id=vm,
+            name=name,
+            guid=guid,
+            owner=owner,
+            state=state,
+            vcpus=self._vcpus(one, name),
+            memory=GuestMemory(settings, assumed_regions(guest), assumed_cold_zero_share(guest)),
+            assigned_bytes=assigned,
+            load=assumed_load(guest),
+            disks=self._devices.disks(one, name, owner, clustered=clustered),
+            adapters=self._devices.adapters(one, name),
+            guest=self._guest(one, state),
+            clients=assumed_clients(guest),
+            processor_compatibility=bool(
+                one.child("Processor").flag("CompatibilityForMigrationEnabled")
+                or one.flag("CompatibilityForMigrationEnabled")
+            ),
+            minimum_features=one.child("Processor").text("CompatibilityForMigrationMode") == "MinimumFeatureSet",
+            scheduling=_scheduling(one.child("Processor")),
+            seen_features=processor.features if booted else (),
+            booted_vendor=processor.vendor if booted else "",
+            preferred_owners=self._nodes.find_all(role.preferred_owners, name) if role else (),
+            possible_owners=self._possible_owners(role, name),
+            priority=role.priority if role and role.priority is not None else Priority.MEDIUM,
+            failover=role.failover if role else FailoverPolicy(),
+            role=role.name if role and role.name != name else "",
+            anti_affinity=role.anti_affinity if role else (),
+            resiliency_seconds=role.resiliency_seconds if role else 0.0,
+            storage_pause_seconds=storage_pause_of(one, self._profile),
+            preferred_site=role.preferred_site if role else "",
+            move_type=role.move_type if role else MoveType.LIVE,
+            migration_networks=self._migration_order,
+            highly_available=clustered,
+            generation=2 if one.count("Generation") == 2 else 1,
+            notes=one.text("Notes", longest=LONGEST_NOTE),
+            dvd=dvd_of(one, owner),
+            services_off=disabled_integration_services(one, self._findings),
+            automatic=automatic_actions_of(one, clustered=clustered),
+            version=version_of(one, self._profile),
+            checkpoints=checkpoints_of(one, self._profile),
+            devices=devices_of(one),
+            is_replica=self._is_replica(one, name, state),
+        )
+        return with_checkpoints(made, one, self._devices, self._findings)
+
+    def _is_replica(self, one: PsObject, name: str, state: VmState) -> bool:
+        """A replica that isn't off has been failed over, and is what clients use."""
+        if not one.has("ReplicationMode") or not one.one_of(IS_REPLICA, "ReplicationMode") or state is not VmState.OFF:
+            return False
+        self._findings.assumed("The VM is a replica. It stays off, because Hyper-V Replica isn't simulated.", name)
+        return True
+
+    def _guest(self, one: PsObject, state: VmState) -> Guest:
+        is_controller = bool(one.flag("GuestIsDomainController"))
+        system = one.text("GuestSystem") or self._system
+        return Guest(system, self._has_components(one, state), is_domain_controller=is_controller)
+
+    def _from_role(self, vm: VmId, role: Role, taken: set[str]) -> VirtualMachine:
+        """Create a VM that only the cluster lists, because its node didn't respond."""
+        owner = self._nodes.find(role.owner) or NodeId(0)
+        up = self._nodes.records[owner].is_up
+        self._findings.doubt(
+            role.name,
+            "The cluster has a role for this VM, but no node has described the VM. One processor, 2 GB of "
+            f"memory and no disks were assumed, {'running' if role.online and up else 'off'} on "
+            f"{self._nodes.records[owner].name}.",
+        )
+        guid = role.vm_guid if role.vm_guid and role.vm_guid not in taken else ""
+        running = role.online and up
+        guest = KnownGuest(_ASSUMED_MEMORY, running=running)
+        processor = self._nodes.records[owner].processor
+        return VirtualMachine(
+            id=vm,
+            name=role.name,
+            guid=guid or str(uuid.uuid5(_NAMESPACE, role.where + role.name)),
+            owner=owner,
+            state=VmState.RUNNING if running else VmState.OFF,
+            vcpus=1,
+            memory=GuestMemory(MemorySettings(_ASSUMED_MEMORY), assumed_regions(guest), assumed_cold_zero_share(guest)),
+            assigned_bytes=_ASSUMED_MEMORY if running else 0,
+            load=assumed_load(guest),
+            guest=Guest(self._system),
+            clients=assumed_clients(guest),
+            seen_features=processor.features if running else (),
+            booted_vendor=processor.vendor if running else "",
+            preferred_owners=self._nodes.find_all(role.preferred_owners, role.name),
+            possible_owners=self._possible_owners(role, role.name),
+            priority=Priority.MEDIUM if role.priority is None else role.priority,
+            failover=role.failover,
+            anti_affinity=role.anti_affinity,
+            resiliency_seconds=role.resiliency_seconds,
+            preferred_site=role.preferred_site,
+            move_type=role.move_type,
+            migration_networks=self._migration_order,
+        )
+
+    def _name(self, one: PsObject) -> str:
+        name = one.text("Name", "VMName")
+        if not name:
+            self._findings.doubt(one.where, "This VM has no name. 'unnamed' was assumed.")
+            name = "unnamed"
+        if name.lower() in self._names:
+            self._findings.note(name, "Several VMs have this name. Their IDs are different.")
+        self._names.add(name.lower())
+        return name
+
+    def _owner(self, one: PsObject, name: str, role: Role | None) -> NodeId:
+        computer = one.text("ComputerName", "PSComputerName")
+        owner = self._nodes.find(computer)
+        cluster_says = self._nodes.find(role.owner) if role is not None else None
+        if owner is not None:
+            if cluster_says is not None and cluster_says != owner and role is not None:
+                self._findings.doubt(
+                    name,
+                    f"The VM is on {computer}, but according to the cluster its owner is {role.owner}. "
+                    f"{computer} was assumed.",
+                )
+            return owner
+        chosen = cluster_says if cluster_says is not None else NodeId(0)
+        said = f"Its host '{computer}' isn't a node of the cluster" if computer else "Its host isn't given"
+        self._findings.doubt(name, f"{said}. {self._nodes.records[chosen].name} was assumed.")
+        return chosen
+
+    def _is_clustered(self, one: PsObject, name: str, role: Role | None) -> bool:
+        said = one.flag("IsClustered")
+        if role is not None:
+            return True
+        if said is None:
+            if self._roles.known:
+                self._findings.assumed(
+                    "The VM has no role in the cluster. It was imported as a VM that isn't clustered.", name
+                )
+            else:
+                self._findings.assumed(
+                    "It isn't given whether the VM is clustered. It was imported as a clustered VM.", name
+                )
+            return not self._roles.known
+        if not said:
+            self._findings.assumed("The VM isn't clustered, so the cluster can't move it.", name)
+        elif self._roles.known:
+            self._findings.doubt(
+                name,
+                "The VM is marked as clustered, but has no role in the cluster. It was imported as a clustered VM.",
+            )
+        return said
+
+    def _state(self, one: PsObject, name: str, owner: NodeId, role: Role | None) -> VmState:
+        state = one.one_of(VM_STATES, "State", "EnabledState")
+        if state is None:
+            runs = bool(one.number("MemoryAssigned")) or (role is not None and role.online)
+            state = VmState.RUNNING if runs else VmState.OFF
+            self._findings.doubt(name, f"Its state is unknown. It was assumed to be {label(state)}.")
+        elif _passing(one):
+            self._findings.doubt(name, f"Its state was changing. It was assumed to be {label(state)}.")
+        if state.holds_memory and self._nodes.records[owner].state is NodeState.DOWN:
+            self._findings.doubt(
+                name, f"Its state is {label(state)}, but its node is down. It was assumed to be critical."
+            )
+            state = VmState.CRITICAL
+        return state
+
+    def _memory(self, one: PsObject, name: str) -> MemorySettings:
+        table = one.child("Memory")
+        startup = one.memory("MemoryStartup") or table.memory("Startup") or one.memory("MemoryAssigned")
+        if not startup:
+            self._findings.assumed("The VM's memory isn't given. 2 GB was assumed.", name)
+            startup = _ASSUMED_MEMORY
+        dynamic = one.flag("DynamicMemoryEnabled")
+        if dynamic is None:
+            dynamic = bool(table.flag("DynamicMemoryEnabled"))
+        if not dynamic:
+            return MemorySettings(startup)
+        buffer, priority = table.count("Buffer", most=2_000), table.count("Priority", most=100)
+        return MemorySettings(
+            startup,
+            min(startup, one.memory("MemoryMinimum") or table.memory("Minimum") or 0),
+            max(startup, one.memory("MemoryMaximum") or table.memory("Maximum") or 0),
+            dynamic=True,
+            buffer_percent=20 if buffer is None else max(5, buffer),
+            weight=5_000 if priority is None else priority * 100,
+        )
+
+    def _vcpus(self, one: PsObject, name: str) -> int:
+        count = one.count("ProcessorCount", most=10_000) or one.child("Processor").count("Count", most=10_000)
+        if not count:
+            self._findings.assumed("The VM's number of processors isn't given. 1 was assumed.", name)
+        return count or 1
+
+    def _has_components(self, one: PsObject, state: VmState) -> bool:
+        """Assume that integration components are installed, unless a running guest shows no sign of them."""
+        version = one.text("IntegrationServicesVersion")
+        heartbeat = as_scalar(one.raw("Heartbeat"))
+        number = as_number(heartbeat)
+        key: int | str = int(number) if number is not None else str(heartbeat).replace(" ", "").lower()
+        return not (state is VmState.RUNNING and version in ("", "0.0") and NO_HEARTBEAT.get(key, False))
+
+    def _possible_owners(self, role: Role | None, name: str) -> tuple[NodeId, ...] | None:
+        if role is None or not role.possible_owners:
+            return None
+        found = self._nodes.find_all(role.possible_owners, name)
+        return None if len(found) in (0, len(self._nodes.records)) else found
+
+
+def _passing(one: PsObject) -> bool:
+    value = as_scalar(one.raw("State", "EnabledState"))
+    number = as_number(value)
+    return (int(number) if number is not None else str(value).lower()) in PASSING_STATES
+
+
+def _share(percent: float | None) -> float | None:
+    return None if percent is None or percent < 0 else min(1.0, percent / 100)
+
+
+def _scheduling(table: PsObject) -> Scheduling:
+    """Read the VM's resource controls from Get-VMProcessor. Missing or invalid values get their defaults."""
+    usual = Scheduling()
+    weight = table.count("RelativeWeight", most=10_000)
+    limit = table.count("Maximum", most=100)
+    reserve = table.count("Reserve", most=100)
+    return Scheduling(
+        weight or usual.weight,
+        min(reserve or 0, limit or usual.limit_percent),
+        limit or usual.limit_percent,
+    )
+
+
+class InventoryDevices:
+    """Reads disks and adapters, and ensures that no file or MAC address belongs to two VMs."""
+
+    def __init__(
+        self,
+        storage: InventoryStorage,
+        networks: InventoryNetworks,
+        findings: Findings,
+        switches: InventorySwitches | None = None,
+    ) -> None:
+        self._storage = storage
+        self._networks = networks
+        self._switches = switches
+        self._findings = findings
+        self._files: dict[tuple[NodeId | None, str], str] = {}
+        self._macs: dict[str, str] = {}
+
+    def disks(self, vm: PsObject, name: str, owner: NodeId, *, clustered: bool) -> tuple[VirtualDisk, ...]:
+        """Return the VM's disks, each at a unique location."""
+        found = list(vm.objects("HardDrives", "HardDiskDrives"))
+        if len(found) > MAX_DISKS_PER_VM:
+            raise InventoryError(f"The VM {name} has {len(found):,} disks, but the maximum is {MAX_DISKS_PER_VM:,}.")
+        if not found:
+            self._findings.assumed("The inventory contains no disks for this VM. None were assumed.", name)
+        taken: set[tuple[Controller, int, int]] = set()
+        return tuple(self._disk(drive, name, owner, clustered, taken) for drive in found)
+
+    def adapters(self, vm: PsObject, name: str) -> tuple[NetworkAdapter, ...]:
+        """The VM's network adapters."""
+        return tuple(self._adapter(one, name) for one in vm.objects("NetworkAdapters"))
+
+    def _adapter(self, one: PsObject, vm: str) -> NetworkAdapter:
+        if self._switches is None:
+            network, switch = self._networks.of_switch(one.text("SwitchName"), vm), ""
+        else:
+            network, switch = self._switches.connection(one, vm)
+        name, vlan = one.text("Name") or "Network Adapter", one.count("VlanId", most=HIGHEST_VLAN) or 0
+        protected, static = one.flag("ClusterMonitored") is not False, one.flag("DynamicMacAddressEnabled") is False
+        legacy = bool(one.flag("IsLegacy"))
+        return NetworkAdapter(name, self._mac(one, vm), network, legacy, switch, vlan, protected, static)
+
+    def _disk(
+        self, drive: PsObject, vm: str, owner: NodeId, clustered: bool, taken: set[tuple[Controller, int, int]]
+    ) -> VirtualDisk:
+        path = drive.text("Path", longest=LONGEST_PATH)
+        controller, number, location = self._position(drive, vm, taken)
+        size = drive.size("Size")
+        passed = drive.has("DiskNumber") or path.lower().startswith("disk ")
+        if not size:
+            self._findings.assumed("The size of a disk isn't given. 60 GB was assumed.", vm)
+            size = _ASSUMED_DISK
+        if passed:
+            name = f"Disk {drive.text('DiskNumber')} of {vm}" if drive.has("DiskNumber") else f"{path[:40]} of {vm}"
+            self._findings.note(vm, f"{name} is a pass-through disk. A dedicated LUN was assumed.")
+            lun = self._storage.own_lun(name, size, owner)
+            return VirtualDisk(name, size, DiskKind.PHYSICAL, 0, "", controller, number, location, lun=lun)
+        place = self._storage.place_of(path, owner, vm, clustered=clustered)
+        if place.lun is not None:
+            self._storage.in_use(place.lun)
+        kind = drive.one_of(DISK_KINDS, "VhdType") or self._kind_of(path)
+        file_bytes = drive.size("FileSize")
+        name = path.replace("/", "\\").rpartition("\\")[2] or drive.text("Name") or "disk"
+        shared = bool(drive.flag("SupportPersistentReservations")) and place.volume is not None
+        return VirtualDisk(
+            name,
+            size,
+            kind,
+            size if file_bytes is None and kind is DiskKind.FIXED else file_bytes or 0,
+            path if shared else self._own_path(path, place, vm),
+            controller,
+            number,
+            location,
+            place.volume,
+            place.lun,
+            place.local_node,
+            shared=shared,
+        )
+
+    @staticmethod
+    def _kind_of(path: str) -> DiskKind:
+        return DiskKind.DIFFERENCING if path.lower().endswith((".avhd", ".avhdx")) else DiskKind.DYNAMIC
+
+    def _own_path(self, path: str, place: FileLocation, vm: str) -> str:
+        if not path:
+            return ""
+        key = (place.local_node, path.lower())
+        other = self._files.get(key)
+        if other is None:
+            self._files[key] = vm
+            return path
+        self._findings.doubt(vm, f"It has the file {path} of {other}, which isn't a shared disk. It got its own disk.")
+        return ""
+
+    def _position(
+        self, drive: PsObject, vm: str, taken: set[tuple[Controller, int, int]]
+    ) -> tuple[Controller, int, int]:
+        controller = drive.one_of(CONTROLLERS, "ControllerType") or Controller.SCSI
+        number = drive.count("ControllerNumber", most=_LAST_LOCATION)
+        location = drive.count("ControllerLocation", most=_LAST_LOCATION)
+        position = (controller, number or 0, location or 0)
+        if number is None or location is None or position in taken:
+            if position in taken and number is not None and location is not None:
+                self._findings.doubt(
+                    vm, f"Two disks are attached to {label(controller)} {number}:{location}. One of them was moved."
+                )
+            position = _free_position(controller, taken)
+        taken.add(position)
+        return position
+
+    def _mac(self, adapter: PsObject, vm: str) -> str:
+        text = adapter.text("MacAddress")
+        digits = re.sub(r"[^0-9A-Fa-f]", "", text).upper()
+        if not digits.strip("0"):
+            return ""
+        if not _MAC.fullmatch(text):
+            self._findings.doubt(vm, f"'{text[:40]}' isn't a valid MAC address and was left out.")
+            return ""
+        mac = "-".join(digits[at : at + 2] for at in range(0, 12, 2))
+        other = self._macs.setdefault(mac, adapter.where)
+        if other != adapter.where:
+            self._findings.doubt(vm, f"Its MAC address {mac} is already used by another adapter and was left out.")
+            return ""
+        return mac
+
+
+def _free_position(controller: Controller, taken: set[tuple[Controller, int, int]]) -> tuple[Controller, int, int]:
+    return next(
+        (controller, number, location)
+        for number in range(MAX_DISKS_PER_VM)
+        for location in range(_LAST_LOCATION + 1)
+        if (controller, number, location) not in taken
+    )
+
+
+def with_checkpoints(
+    vm: VirtualMachine, one: PsObject, devices: InventoryDevices, findings: Findings
+) -> VirtualMachine:
+    """Return a VM with the checkpoints that the inventory lists for it."""
+    listed = list(one.objects("Checkpoints"))
+    if not listed:
+        if any(_is_of_checkpoint(disk) for disk in vm.disks):
+            text = "The VM has disk files of checkpoints, but the inventory lists no checkpoints. None were assumed."
+            findings.assumed(text, vm.name)
+        return vm
+    ordered = _parents_first(listed[:MAX_CHECKPOINTS])
+    if len(ordered) < len(listed):
+        findings.loss(vm.name, "Its checkpoints are too many, or don't form a tree. Some were left out.")
+    made: dict[str, Snapshot] = {}
+    for guid, held in ordered.items():
+        parent = made.get(guid_in(held.text("ParentSnapshotId")))
+        disks = devices.disks(held, vm.name, vm.owner, clustered=vm.highly_available) if held.has("HardDrives") else ()
+        has_memory = held.one_of(VM_STATES, "State") not in (None, VmState.OFF)
+        made[guid] = Snapshot(
+            len(made) + 1,
+            held.text("Name") or f"Checkpoint {len(made) + 1}",
+            0,
+            _above(disks, parent),
+            held.count("ProcessorCount", most=10_000) or vm.vcpus,
+            vm.memory,
+            parent.id if parent else 0,
+            vm.memory.settings.startup_bytes if has_memory else 0,
+            vm.seen_features if has_memory else (),
+            vm.processor_compatibility,
+            taken_of=TakenOf.SAVED if has_memory else TakenOf.OFF,
+        )
+    findings.assumed("The settings in checkpoints aren't read, besides processors. The VM's own were assumed.", vm.name)
+    base = made.get(guid_in(one.text("ParentSnapshotId")))
+    return replace(
+        vm,
+        disks=_above(vm.disks, base),
+        snapshots=tuple(made.values()),
+        current_snapshot=base.id if base else 0,
+        last_snapshot=len(made),
+    )
+
+
+def _is_of_checkpoint(disk: VirtualDisk) -> bool:
+    return disk.path.lower().endswith((".avhd", ".avhdx"))
+
+
+def _parents_first(listed: list[PsObject]) -> dict[str, PsObject]:
+    """Return checkpoints by ID, oldest first, but never before their parent. Checkpoints in a cycle are left out."""
+    by_age = sorted(listed, key=lambda one: moment.timestamp() if (moment := one.moment("CreationTime")) else 0.0)
+    waiting = {guid_in(one.text("Id")) or one.where: one for one in by_age}
+    found: dict[str, PsObject] = {}
+    while guid := next(
+        (key for key, one in waiting.items() if guid_in(one.text("ParentSnapshotId")) not in waiting), ""
+    ):
+        found[guid] = waiting.pop(guid)
+    return found
+
+
+def _above(disks: tuple[VirtualDisk, ...], parent: Snapshot | None) -> tuple[VirtualDisk, ...]:
+    """Return the disks with their checkpoint files based on the snapshot's disks at the same locations."""
+    below = {disk.slot: disk.path for disk in parent.disks} if parent else {}
+    return tuple(
+        replace(disk, kind=DiskKind.DIFFERENCING, parent=below[disk.slot])
+        if _is_of_checkpoint(disk) and below.get(disk.slot)
+        else disk
+        for disk in disks
+    )
+
+
+def automatic_actions_of(vm: PsObject, *, clustered: bool) -> AutomaticActions:
+    """Return the VM's automatic actions.
+
+    Clustering turns off a VM's automatic start, so that value is meaningless then.
+    """
+    if clustered:
+        return AS_USUAL
+    found = AutomaticActions(
+        vm.one_of(START_ACTIONS, "AutomaticStartAction") or StartAction.IF_RUNNING,
+        float(vm.count("AutomaticStartDelay", most=int(LONGEST_DELAY_SECONDS)) or 0),
+        vm.one_of(STOP_ACTIONS, "AutomaticStopAction") or StopAction.SAVE,
+    )
+    return AS_USUAL if found == AS_USUAL else found
+
+
+def storage_pause_of(vm: PsObject, profile: Profile) -> float | None:
+    """Return how long a VM stays paused without its storage, or None for the platform's default."""
+    pauses = vm.one_of(PAUSES, _ACTION) if vm.has(_ACTION) else None
+    if pauses is None or not profile.failures.isolates:
+        return None
+    minutes = vm.count(_TIMEOUT, most=LONGEST_PAUSE_SECONDS // 60) if pauses else 0
+    seconds = None if minutes is None else minutes * 60.0
+    return None if seconds == profile.failures.storage_pause_seconds else seconds
+
+
+def storage_pause_table(vm: VirtualMachine) -> dict[str, Value]:
+    """Return a VM's storage pause setting in inventory format. Empty for the platform's default."""
+    seconds = vm.storage_pause_seconds
+    if seconds is None:
+        return {}
+    return {_ACTION: 1, _TIMEOUT: round(seconds / 60.0)} if seconds else {_ACTION: 0}
+
+
+def dvd_of(vm: PsObject, owner: NodeId) -> DvdImage | None:
+    """Return the image in its first DVD drive that has one."""
+    paths = (drive.text("Path", longest=vm_settings.LONGEST_PATH) for drive in vm.objects("DvdDrives"))
+    path = next((one for one in paths if one.casefold().endswith(".iso")), "")
+    if not path:
+        return None
+    return DvdImage(path, None if path.casefold().startswith(_SHARED) else owner)
+
+
+def disabled_integration_services(vm: PsObject, findings: Findings | None = None) -> tuple[IntegrationService, ...]:
+    """Return the integration services that are turned off. They are known by their IDs, or else by their names."""
+    off = []
+    for one in (one for one in vm.objects("IntegrationServices") if one.flag("Enabled") is False):
+        guid, name = one.text("Component", "Id").rpartition("\\")[2].upper(), one.text("Name")
+        off.append(_BY_GUID.get(guid) if guid else _SERVICES.get(name.casefold()))
+        if not guid and name.casefold() not in _SERVICES and findings is not None:
+            text = f"The disabled integration service '{name[:60]}' is unknown and was ignored. Collect again."
+            findings.assumed(text, vm.text("Name") or vm.where)
+    return tuple(dict.fromkeys(filter(None, off)))
+
+
+def vm_settings_table(vm: VirtualMachine) -> dict[str, Value]:
+    """Return a VM's settings in inventory format."""
+    return {
+        "AutomaticStartAction": START_IN_POWERSHELL[vm.automatic.start],
+        "AutomaticStartDelay": round(vm.automatic.delay_seconds),
+        "AutomaticStopAction": STOP_IN_POWERSHELL[vm.automatic.stop],
+        "DvdDrives": [{"Path": "" if vm.dvd is None else vm.dvd.path}],
+        "IntegrationServices": [
+            {"Name": one.value, "Enabled": one not in vm.services_off} for one in IntegrationService
+        ],
+    }

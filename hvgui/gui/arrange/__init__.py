@@ -1,1 +1,0 @@
-"""Commands and dialogs for folders, saved searches and tags in the tree."""

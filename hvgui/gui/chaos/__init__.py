@@ -1,1 +1,0 @@
-"""Random failures: starts and stops them, and shows that they are on."""

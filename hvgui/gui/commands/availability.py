@@ -1,0 +1,111 @@
+"""Checks which commands are available, for menus, buttons and the command palette.
+
+With thousands of selected objects, each command checks a few immediately and the rest in later turns of the event loop.
+Until then it keeps its previous state or stays enabled. When it is run, it reports every object that it couldn't be
+applied to.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+from PySide6.QtCore import QObject, Signal
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.values.ids import VmId
+from hvgui.gui.commands.command import Availability, AvailabilityCheck, Command, availability_check_of, first_verdict
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.model.objects import Kind, Ref
+from hvgui.gui.model.scheduling import Slices
+
+FEW = 64
+"""Up to this number of objects, a command is checked immediately."""
+_OF_MANY = 8
+"""Number of objects checked immediately for larger selections after a change. None are checked when the selection
+changes, so that selecting thousands of rows is fast."""
+_FIRST_REST_MS, _REST_MS = 2, 50
+"""Pauses between slices, until every command has been checked and afterwards."""
+
+
+class AvailabilityChecker(QObject):
+    """Belongs to the command registry."""
+
+    changed = Signal()
+    """Emitted when all selected objects were checked and a command's availability has changed."""
+
+    def __init__(self, context: CommandContext, parent: QObject) -> None:
+        super().__init__(parent)
+        self._context = context
+        self._verdicts: dict[str, Availability] = {}
+        self._inquiries: dict[str, AvailabilityCheck] = {}
+        self._vms: frozenset[VmId] = frozenset()
+        self._of: tuple[tuple[Ref, ...], Cluster | None] = ((), None)
+        self._slices = Slices("ask chosen objects", self, rest_ms=_FIRST_REST_MS)
+        self._changed: dict[VmId, None] = {}
+
+    def look_at(self, vms: Iterable[VmId]) -> None:
+        """Note objects that have changed since the last `renew`."""
+        self._changed.update(dict.fromkeys(vms))
+
+    def renew(self) -> None:
+        """Check all commands again after the selection or the cluster has changed."""
+        self._verdicts.clear()
+        if self._is_of_before:
+            self._of = (self._context.refs, self._context.cluster if self._context.has_lab else None)
+            self._vms = frozenset(self._context.vms())
+            self._inquiries.clear()
+            self._slices.stop()
+            self._slices.rest_for(_FIRST_REST_MS)
+        many = len(self._of[0]) > FEW
+        changed = [Ref(Kind.VM, vm) for vm in self._changed if vm in self._vms] if many else []
+        self._changed.clear()
+        for inquiry in self._inquiries.values():
+            inquiry.renew(changed)
+
+    @property
+    def _is_of_before(self) -> bool:
+        """Return whether the checks belong to an earlier selection or another moment."""
+        refs, cluster = self._of
+        return refs is not self._context.refs or cluster is not (
+            self._context.cluster if self._context.has_lab else None
+        )
+
+    def verdict(self, command: Command) -> Availability:
+        """Return whether the command is available, as of the last `renew`."""
+        if self._is_of_before:
+            self.renew()
+        if command.id not in self._verdicts:
+            self._verdicts[command.id] = first_verdict(command, self._context) or self._ask(command)
+        return self._verdicts[command.id]
+
+    def _ask(self, command: Command) -> Availability:
+        inquiry = self._inquiries.get(command.id)
+        are_few = len(self._of[0]) <= FEW
+        if inquiry is None:
+            inquiry = self._inquiries[command.id] = availability_check_of(command, self._context)
+            inquiry.ask(self._context.cluster, FEW if are_few else 0)
+        else:
+            inquiry.ask(self._context.cluster, FEW if are_few else _OF_MANY)
+        if not inquiry.is_certain and not self._slices.is_busy:
+            self._slices.begin(self._ask_others(), at_once=False)
+        return inquiry.verdict or Availability(True)
+
+    def _ask_others(self) -> Iterator[None]:
+        """Check one object per step, for each command in turn, until all answers are reliable."""
+        while not self._is_of_before:
+            open_ones = [(one, inquiry) for one, inquiry in self._inquiries.items() if not inquiry.is_certain]
+            if not open_ones:
+                break
+            for command, inquiry in open_ones:
+                rounds = inquiry.rounds
+                while inquiry.rounds == rounds and not (inquiry.is_certain or self._is_of_before):
+                    inquiry.ask(self._context.cluster, 1)
+                    yield
+                self._tell(command, inquiry)
+            self._slices.rest_for(_REST_MS)
+
+    def _tell(self, command: str, inquiry: AvailabilityCheck) -> None:
+        said, before = inquiry.verdict, self._verdicts.get(command)
+        if before is not None and said is not None and said != before:
+            self._verdicts[command] = said
+            self.changed.emit()

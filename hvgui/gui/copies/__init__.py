@@ -1,1 +1,0 @@
-"""Dialogs for new virtual machines, clones, templates, imports and exports."""

@@ -1,0 +1,357 @@
+"""Selects the status to show for an object: an outage, maintenance, or its own task or problem."""
+
+from __future__ import annotations
+
+from dataclasses import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.balancing import TipState
+from hvgui.cluster.records.failover import ends_by_itself
+from hvgui.cluster.records.nodes import Node, NodeState
+from hvgui.cluster.records.storage import Volume, VolumeState
+from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.storage_access import Access, needed_disks, volume_access, volume_state
+from hvgui.cluster.values.ids import LunId, SanId, VolumeId
+from hvgui.cluster.values.units import format_bytes, format_clock, format_seconds
+from hvgui.gui.details.maintenance_status import failback_result, maintenance_in_progress, maintenance_result, shut_down
+from hvgui.gui.details.outage_status import outage_in_progress, outage_result
+from hvgui.gui.details.status import ALERT, Status, StatusAction, listed, sentence
+from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.labels.balancing import RESOURCES, move_text
+from hvgui.gui.model.labels.failover import following_text
+from hvgui.gui.model.labels.states import PHASES, TASK_KINDS
+from hvgui.gui.model.labels.storage import lun_text, volume_text
+from hvgui.gui.model.labels.vms import conflict_text, is_pending, node_name, rough_time_left
+from hvgui.gui.model.migration import steps_of
+from hvgui.gui.model.objects import Kind, Ref, vm_ref
+from hvgui.gui.style.translate import counted, tr
+from hvgui.lab.messages.incidents import is_restarting
+from hvgui.requests.checks.storage_checks import lost_disk
+from hvgui.requests.nodes.membership import why_node_waits
+from hvgui.requests.nodes.pause_and_drain import drained_vms
+
+
+def status_of(cluster_view: ClusterView, ref: Ref, ended: Task | None = None) -> Status | None:
+    """Return what is happening to an object, or None if there is nothing to report. `ended`: a task of the VM that has
+    ended while it was selected."""
+    if ref.kind is Kind.VM:
+        return _about_vm(cluster_view, ref, ended)
+    stopped = shut_down(cluster_view) if ref.kind in (Kind.CLUSTER, Kind.NODES, Kind.NODE) else None
+    in_progress = stopped or outage_in_progress(cluster_view, ref) or maintenance_in_progress(cluster_view, ref)
+    if in_progress is not None:
+        return in_progress
+    results = filter(None, (tell(cluster_view, ref) for tell in (outage_result, maintenance_result, failback_result)))
+    result = max(results, key=lambda one: one.result_of.first.serial if one.result_of else 0, default=None)
+    own = _own(cluster_view, ref)
+    if result is None or own is None:
+        return result or own
+    # A result that offers to repair the object also describes its state.
+    repairs = {way.command for way in result.ways}
+    return result if ref.kind is Kind.CLUSTER or any(way.command in repairs for way in own.ways) else own
+
+
+def _own(cluster_view: ClusterView, ref: Ref) -> Status | None:
+    """Return the state of an object or its tasks, apart from outages and maintenance."""
+    match ref.kind:
+        case Kind.NODE:
+            return _of_node(cluster_view.cluster, ref) or _tasks_on(cluster_view, ref)
+        case Kind.CLUSTER:
+            return _tasks_on(cluster_view, ref)
+        case Kind.VOLUME | Kind.LUN | Kind.SAN:
+            return _of_storage(cluster_view.cluster, ref)
+        case Kind.LINK:
+            return _of_link(cluster_view.cluster, ref)
+        case _:
+            return None
+
+
+# Virtual machines
+
+
+def _about_vm(cluster_view: ClusterView, ref: Ref, ended: Task | None) -> Status | None:
+    cluster, vm = cluster_view.cluster, cluster_view.cluster.vms[ref.vm]
+    has_own_work = vm.lacks_room or (vm.task is not None and not is_restarting(cluster, vm.task))
+    present = (None if has_own_work else outage_in_progress(cluster_view, ref)) or _of_vm(cluster_view, vm)
+    present = present or maintenance_in_progress(cluster_view, ref)
+    result = None if present or (ended and ended.kind is not TaskKind.FAILOVER) else outage_result(cluster_view, ref)
+    return present or result or (None if ended is None else _ended(cluster, ended))
+
+
+def _of_vm(cluster_view: ClusterView, vm: VirtualMachine) -> Status | None:
+    cluster = cluster_view.cluster
+    task = cluster.tasks.get(vm.task) if vm.task is not None else None
+    if task is not None:
+        return task_status(cluster_view, task)
+    me = (vm_ref(vm.id),)
+    if vm.is_failed:
+        return Status(
+            tr("{name} has failed", name=vm.name),
+            vm.pending or tr("The cluster has given up starting it."),
+            "bad",
+            "circle-x",
+            ways=(StatusAction(tr("Start"), "vm.start", me, tr("Starts it on its node."), is_main=True),),
+        )
+    if is_pending(vm):
+        text = tr("{why} The cluster starts it as soon as a node can host it.", why=sentence(vm.pending))
+        return Status(tr("{name} is waiting to start", name=vm.name), text, "warning", "hourglass")
+    if vm.state in (VmState.CRITICAL, VmState.PAUSED_CRITICAL):
+        return _unavailable(cluster, vm)
+    conflict = conflict_text(cluster, vm)
+    if conflict:
+        return Status(tr("{name} conflicts with another virtual machine", name=vm.name), conflict, "warning", ALERT)
+    away = following_text(cluster, vm)
+    return Status(tr("{name} is in another site than its storage", name=vm.name), away) if away else None
+
+
+def _unavailable(cluster: Cluster, vm: VirtualMachine) -> Status:
+    """Describe a VM that has failed or is paused because of its storage."""
+    if vm.lacks_room:
+        tip = tr("Possible as soon as there is room.")
+        resume = StatusAction(tr("Resume"), "vm.resume", (vm_ref(vm.id),), tip, is_main=True)
+        text = tr("Its disks had to grow and found no room. Free some space, then resume it.")
+        return Status(tr("{name} is paused", name=vm.name), text, "bad", "circle-x", ways=(resume,))
+    text = _why_unavailable(cluster, vm)
+    return Status(tr("{name} is unavailable", name=vm.name), text, "bad", "circle-x")
+
+
+def _why_unavailable(cluster: Cluster, vm: VirtualMachine) -> str:
+    """Name what has failed: a disk's storage, or the VM's node."""
+    lost = next(filter(None, (lost_disk(cluster, vm.owner, disk) for disk in needed_disks(cluster, vm))), "")
+    if vm.state is VmState.PAUSED_CRITICAL and lost:
+        return tr("{why}. The virtual machine resumes as soon as it can access its disks again.", why=lost)
+    return tr("Its node has failed, or it can't access its disks. It resumes as soon as that is fixed.")
+
+
+def task_status(cluster_view: ClusterView, task: Task) -> Status:
+    """Describe a task that is queued or running."""
+    cluster = cluster_view.cluster
+    progress = cluster_view.progress.get(task.id)
+    ways: list[StatusAction] = []
+    if task.kind.is_migration:
+        ways.append(StatusAction(tr("Show graph"), "vm.show-migration", (vm_ref(task.vm),)))
+    if task.can_cancel:
+        ways.append(StatusAction(tr("Cancel"), _CANCELS.get(task.kind, "vm.cancel-migration"), (vm_ref(task.vm),)))
+    return Status(
+        _task_title(cluster, task),
+        _task_text(cluster_view, task),
+        icon="hourglass" if task.state is TaskState.QUEUED else "transfer",
+        aside=rough_time_left(progress),
+        steps=steps_of(cluster_view, task),
+        ways=tuple(ways),
+    )
+
+
+_COMPARED = (TaskKind.LIVE_MIGRATION, TaskKind.QUICK_MIGRATION)
+
+
+def _ended(cluster: Cluster, task: Task) -> Status:
+    """Describe how a task of a VM ended. The band shows it until another object is selected."""
+    title = _task_title(cluster, task)
+    me = (vm_ref(task.vm),)
+    ways = (StatusAction(tr("Show graph"), "vm.show-migration", me),) if task.kind.is_migration and task.result else ()
+    if task.kind in _COMPARED and task.state is TaskState.SUCCEEDED:
+        ways = (*ways, StatusAction(tr("Compare live and quick"), "vm.compare-result", me))
+    if task.state is not TaskState.SUCCEEDED:
+        was_cancelled = task.state is TaskState.CANCELLED
+        ended = tr("{title}: canceled") if was_cancelled else tr("{title}: failed")
+        tone, icon = ("warning", "player-stop") if was_cancelled else ("bad", "circle-x")
+        return Status(ended.format(title=title), sentence(task.message), tone, icon, ways=ways)
+    lost = task.result is not None and task.result.connections_lost > 0
+    tone, icon = ("warning", ALERT) if lost else ("good", "circle-check")
+    return Status(tr("{title}: succeeded", title=title), _result(task), tone, icon, ways=ways)
+
+
+def _result(task: Task) -> str:
+    result = task.result
+    if result is None:
+        return sentence(task.message)
+    took = tr("It took {span}.", span=format_seconds(result.duration_seconds))
+    pause = tr("The virtual machine was paused for {span}.", span=format_seconds(result.blackout_seconds))
+    lost = result.connections_lost
+    clients = (
+        counted(lost, "{count} client lost its connection.", "{count} clients lost their connections.")
+        if lost
+        else tr("No client lost its connection.")
+    )
+    return f"{took} {pause} {clients}"
+
+
+def _task_title(cluster: Cluster, task: Task) -> str:
+    kind = tr(TASK_KINDS[task.kind])
+    if task.source == task.target:
+        return kind
+    return tr(
+        "{kind} from {source} to {target}",
+        kind=kind,
+        source=node_name(cluster, task.source),
+        target=node_name(cluster, task.target),
+    )
+
+
+def _task_text(cluster_view: ClusterView, task: Task) -> str:
+    progress = cluster_view.progress.get(task.id)
+    if task.message and task.state is TaskState.QUEUED:
+        return sentence(task.message)
+    if task.phase is Phase.COPYING and progress is not None:
+        rest = format_bytes(progress.rest_bytes)
+        if task.pass_number > 1:
+            return tr("Copying changed memory, {rest} left. Clients stay connected.", rest=rest)
+        return tr("Copying memory, {rest} left. Clients stay connected.", rest=rest)
+    return tr("{phase}.", phase=tr(PHASES[task.phase]))
+
+
+_CANCELS = {
+    TaskKind.ADD_DISKS: "vm.cancel-disks",
+    TaskKind.SNAPSHOT: "vm.cancel-snapshot",
+    TaskKind.APPLY_SNAPSHOT: "vm.cancel-snapshot",
+    TaskKind.MERGE: "vm.cancel-snapshot",
+    TaskKind.IMPORT: "vm.cancel-import",
+    TaskKind.CLONE: "vm.cancel-import",
+    TaskKind.STORAGE_MIGRATION: "vm.cancel-storage",
+}
+
+# Nodes and the cluster
+
+
+def _of_node(cluster: Cluster, ref: Ref) -> Status | None:
+    node, me = cluster.nodes[ref.node], (ref,)
+    if node.quarantined_until_ns is not None and not node.is_up:
+        text = tr(
+            "It failed too often within an hour, and can't join the cluster until {moment}."
+            if ends_by_itself(node.quarantined_until_ns)
+            else "It failed too often within an hour, and can't join the cluster until its quarantine is cleared.",
+            moment=format_clock(node.quarantined_until_ns),
+        )
+        way = StatusAction(tr("Clear quarantine"), "node.clear-quarantine", me, tr("The node joins now."), is_main=True)
+        return Status(tr("{name} is quarantined", name=node.name), text, "bad", "lock", ways=(way,))
+    if node.state is NodeState.DOWN and not node.saves_power:
+        there = len(cluster.vms_on(node.id))
+        text = (
+            counted(there, "{count} virtual machine is on this node.", "{count} virtual machines are on this node.")
+            if there
+            else tr("No virtual machines are on this node.")
+        )
+        up = tr("The node starts and joins the cluster.")
+        service = tr("The node has power, but its Cluster service is stopped.")
+        way = (
+            StatusAction(tr("Start Cluster Service"), "node.start-service", me, service, is_main=True)
+            if node.has_power
+            else StatusAction(tr("Power on"), "node.power-on", me, up, is_main=True)
+        )
+        return Status(tr("{name} is down", name=node.name), text, "bad", "server-off", ways=(way,))
+    if node.state is NodeState.ISOLATED:
+        text = why_node_waits(cluster, node.id)
+        return Status(tr("{name} is waiting to join", name=node.name), text, "warning", "server-off")
+    if node.state is NodeState.PAUSED:
+        text = tr("The cluster places no virtual machines on this node until it is resumed.")
+        resumes = [StatusAction(tr("Resume"), "node.resume", me, is_main=True)]
+        away = len(drained_vms(cluster, node.id))
+        if away:
+            back = counted(away, "Resumes it and moves {count} VM back.", "Resumes it and moves {count} VMs back.")
+            resumes.append(StatusAction(tr("Fail roles back"), "node.fail-back", me, back))
+        return Status(tr("{name} is paused", name=node.name), text, "warning", "player-pause", ways=tuple(resumes))
+    tip = cluster.tips.of(ref.node)
+    if tip is not None and tip.state is TipState.OPEN:
+        ways = (
+            StatusAction(tr("Implement"), "node.implement-tip", me, is_main=True),
+            StatusAction(tr("Dismiss"), "node.dismiss-tip", me),
+        )
+        title = tr("{name} is overloaded ({what})", name=node.name, what=tr(RESOURCES[tip.resource]).lower())
+        return Status(title, sentence(move_text(cluster, tip)), "warning", "flame", ways=ways)
+    return None
+
+
+def _tasks_on(cluster_view: ClusterView, ref: Ref) -> Status | None:
+    """Describe the tasks on a node or in the cluster. Several tasks take one line with their number."""
+    cluster = cluster_view.cluster
+    tasks = cluster.tasks.values() if ref.kind is Kind.CLUSTER else cluster.tasks_on(ref.node)
+    present = [task for task in tasks if not task.state.has_ended]
+    # The overview shows a migration itself, and a band would push its cards away from under the pointer.
+    if not present or (ref.kind is Kind.CLUSTER and len(present) == 1 and present[0].kind.is_migration):
+        return None
+    if len(present) == 1 and present[0].vm in cluster.vms:
+        only = task_status(cluster_view, present[0])
+        return replace(only, title=f"{cluster.vms[present[0].vm].name}: {only.title}")
+    running = sum(task.state is TaskState.RUNNING for task in present)
+    title = counted(len(present), "{count} task in progress", "{count} tasks in progress")
+    names = listed([cluster.vms[task.vm].name for task in present if task.vm in cluster.vms])
+    waits = len(present) - running
+    more = counted(waits, "{count} is queued.", "{count} are queued.") if waits else ""
+    ways = [StatusAction(tr("Show tasks"), "view.tasks", (ref,))]
+    migrations = tuple(vm_ref(task.vm) for task in present if task.kind.is_migration and task.can_cancel)
+    if migrations:
+        ways.append(StatusAction(tr("Cancel all"), "vm.cancel-migration", migrations))
+    return Status(title, f"{names}. {more}".strip(), icon="list-check", ways=tuple(ways))
+
+
+# Storage and networks
+
+
+def _of_storage(cluster: Cluster, ref: Ref) -> Status | None:
+    me = (ref,)
+    if ref.kind is Kind.SAN:
+        san = cluster.sans[SanId(ref.number)]
+        if san.up:
+            return None
+        text = tr("No node can access its LUNs.")
+        return Status(tr("{name} has failed", name=san.name), text, "bad", "circle-x", ways=_restore("san.restore", me))
+    if ref.kind is Kind.LUN:
+        lun = cluster.luns[LunId(ref.number)]
+        words, tone = lun_text(cluster, lun)
+        if tone not in ("warning", "bad"):
+            return None
+        ways = () if lun.up else _restore("lun.restore", me)
+        text = tr(_UNAVAILABLE if tone == "bad" else _WAIT)
+        return Status(tr("{name}: {state}", name=lun.name, state=words), text, tone, ALERT, ways=ways)
+    volume = cluster.volumes[VolumeId(ref.number)]
+    words, tone = volume_text(cluster, volume)
+    if tone not in ("warning", "bad"):
+        return None
+    ways = _restore("lun.restore", (Ref(Kind.LUN, volume.lun),)) if not cluster.luns[volume.lun].up else ()
+    text = _volume_text(cluster, volume)
+    return Status(tr("{name}: {state}", name=volume.name, state=words), text, tone, ALERT, ways=ways)
+
+
+def _volume_text(cluster: Cluster, volume: Volume) -> str:
+    """Say what the state of a volume means for the VMs on it."""
+    if volume.going is not None or volume.moving_to is not None:
+        return tr(_WAIT)
+    state = volume_state(cluster, volume)
+    if state is VolumeState.MAINTENANCE:
+        return tr("Virtual machines can't use it until maintenance mode is turned off.")
+    if state is not VolumeState.REDIRECTED:
+        return tr(_UNAVAILABLE)
+    slow = [
+        node.name for node in cluster.nodes.values() if volume_access(cluster, node.id, volume) is Access.REDIRECTED
+    ]
+    if not slow:  # A share has no coordinator: nodes without a path to its storage lose it.
+        lost = [one.name for one in cluster.nodes.values() if one.is_up and not _has(cluster, one, volume)]
+        return tr(
+            "{names} can't access it. Virtual machines with disks on it are unavailable there.", names=listed(lost)
+        )
+    words = "{names} accesses it through its coordinator, {coordinator}. That is slower."
+    if len(slow) > 1:
+        words = "{names} access it through its coordinator, {coordinator}. That is slower."
+    return tr(words, names=listed(slow), coordinator=node_name(cluster, volume.coordinator))
+
+
+def _has(cluster: Cluster, node: Node, volume: Volume) -> bool:
+    return volume_access(cluster, node.id, volume).is_there
+
+
+def _of_link(cluster: Cluster, ref: Ref) -> Status | None:
+    link = cluster.links[ref.link]
+    if link.up:
+        return None
+    node, network = node_name(cluster, link.node), cluster.networks[link.network].name
+    text = tr("{node} can't communicate over {network}.", node=node, network=network)
+    return Status(tr("The link is down"), text, "bad", "plug-off", ways=_restore("link.restore", (ref,)))
+
+
+def _restore(command: str, refs: tuple[Ref, ...]) -> tuple[StatusAction, ...]:
+    return (StatusAction(tr("Restore"), command, refs, is_main=True),)
+
+
+_UNAVAILABLE = "Virtual machines with disks on it are unavailable until it is restored."
+_WAIT = "Virtual machines with disks on it wait until this is finished."

@@ -1,0 +1,320 @@
+"""Describes a drain or rolling maintenance for the status band: progress, remaining time and result."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.nodes import DrainState, Node, NodeState
+from hvgui.cluster.records.settings import PlanStep
+from hvgui.cluster.records.tasks import Task, TaskState
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.units import format_seconds
+from hvgui.gui.details.status import (
+    ALERT,
+    Status,
+    StatusAction,
+    clock,
+    joined,
+    listed,
+    lost_connections,
+    one_bar,
+    sentence,
+    skip_way,
+    span,
+)
+from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.labels.vms import node_name
+from hvgui.gui.model.migration import ProgressStep, share_done
+from hvgui.gui.model.objects import Kind, Ref, node_ref
+from hvgui.gui.style.translate import counted, tr
+from hvgui.lab.messages.incidents import DrainIncident, Ending, Maintenance
+from hvgui.requests.nodes.pause_and_drain import drained_vms
+
+_EVERYWHERE = (Kind.CLUSTER, Kind.NODES)
+_MAX_STEPS = 8
+"""A plan with more nodes shows a single bar instead of one step per node."""
+_PLAN_TITLES = {
+    (False, PlanStep.DRAINING): "Rolling maintenance: {node} is draining. {done} of {all} nodes are done.",
+    (False, PlanStep.RESTARTING): "Rolling maintenance: {node} is restarting. {done} of {all} nodes are done.",
+    (False, PlanStep.RETURNING): "Rolling maintenance: {node} gets its VMs back. {done} of {all} nodes are done.",
+    (True, PlanStep.DRAINING): "Upgrade: {node} is draining. {done} of {all} nodes are done.",
+    (True, PlanStep.RESTARTING): "Upgrade: {node} gets the next release. {done} of {all} nodes are done.",
+}
+"""By whether the plan is an upgrade, and by its step."""
+
+
+class DrainProgress:
+    """The progress of draining some nodes."""
+
+    def __init__(self, view: ClusterView, nodes: list[Node]) -> None:
+        cluster, drains = view.cluster, view.incidents.log.drains
+        self.left = [vm for node in nodes for vm in _still_there(cluster, node.id)]
+        there = {vm.id for vm in self.left}
+        self.moved = [
+            task
+            for node in nodes
+            if node.id in drains
+            for task in drains[node.id].moves.values()
+            if task.vm not in there
+        ]
+        tasks = (task for node in nodes for task in cluster.tasks_on(node.id) if task.source == node.id)
+        self.moving = [task for task in tasks if task.kind.is_migration and task.state is TaskState.RUNNING]
+        # A VM has its new owner a moment before its migration ends.
+        arriving = [cluster.vms[task.vm] for task in self.moving if task.vm not in there and task.vm in cluster.vms]
+        self.left += arriving
+        self.count = len(self.moved) + len(self.left)
+        # Migration time is roughly proportional to memory, so this tracks time more closely than a VM count.
+        sizes = {
+            task.vm: cluster.vms[task.vm].memory_bytes for task in (*self.moved, *self.moving) if task.vm in cluster.vms
+        }
+        moved_bytes = sum(sizes.get(task.vm, 0) for task in self.moved)
+        moving_bytes = sum(sizes.get(task.vm, 0) * share_done(view, task) for task in self.moving)
+        self.share = (moved_bytes + moving_bytes) / max(1, moved_bytes + sum(vm.memory_bytes for vm in self.left))
+        ends = [view.incidents.milestones().drained_ns.get(node.id) for node in nodes]
+        self.end_ns = None if None in ends else max(one or 0 for one in ends)
+
+    def words(self, cluster: Cluster) -> str:
+        """Return how many VMs have moved, which are moving, and how many clients the remaining ones have."""
+        done = tr("{done} of {all} virtual machines have moved.", done=f"{len(self.moved):,}", all=f"{self.count:,}")
+        moving = _are_moving(cluster, self.moving)
+        count, lost = sum(vm.clients.connections for vm in self.left), _lost(self.moved)
+        clients = counted(count, "The remaining VMs have {count} client.", "The remaining VMs have {count} clients.")
+        return joined(done, moving, clients if count else "", lost_connections(lost) if lost else "")
+
+
+def _still_there(cluster: Cluster, node: NodeId) -> list[VirtualMachine]:
+    """Return the VMs that a drain has to migrate. Those that are off change their node at once."""
+    vms = (cluster.vms[vm] for vm in cluster.vms_on(node))
+    return [vm for vm in vms if vm.highly_available and (vm.state.holds_memory or vm.task is not None)]
+
+
+def _are_moving(cluster: Cluster, tasks: Iterable[Task]) -> str:
+    names = [cluster.vms[task.vm].name for task in tasks if task.kind.is_migration and task.vm in cluster.vms]
+    return counted(len(names), "{names} is moving.", "{names} are moving.", names=listed(names)) if names else ""
+
+
+def _lost(tasks: Iterable[Task]) -> int:
+    return sum(task.result.connections_lost for task in tasks if task.result is not None)
+
+
+def _time_left(view: ClusterView, end_ns: int | None) -> str:
+    return "" if end_ns is None else tr("About {span} left", span=span(max(1, end_ns - view.time_ns)))
+
+
+def _concerns(cluster: Cluster, ref: Ref, nodes: Iterable[NodeId]) -> bool:
+    if ref.kind is Kind.VM:
+        vm = cluster.vms[ref.vm]
+        return vm.highly_available and vm.state.holds_memory and vm.owner in nodes
+    return ref.kind in _EVERYWHERE or (ref.kind is Kind.NODE and ref.node in nodes)
+
+
+# In progress
+
+
+def maintenance_in_progress(view: ClusterView, ref: Ref) -> Status | None:
+    """Return the rolling maintenance, the drains or the failback that concern an object."""
+    cluster, plan = view.cluster, view.cluster.maintenance
+    planned = plan.nodes[:1] if ref.kind is Kind.VM else (*plan.done, *plan.nodes)
+    if plan.present is not None and _concerns(cluster, ref, planned):
+        return _plan(view, cluster.nodes[plan.present])
+    draining = (node for node in cluster.nodes.values() if node.drain is DrainState.IN_PROGRESS)
+    nodes = [node for node in draining if _concerns(cluster, ref, (node.id,))]
+    return _draining(view, nodes) if nodes else _failing_back(view, ref)
+
+
+def _failing_back(view: ClusterView, ref: Ref) -> Status | None:
+    cluster = view.cluster
+    resumed = (one.node for one in cluster.operations.running if one.request == "resume-node")
+    node = next((one for one in resumed if one is not None and _concerns(cluster, ref, (one,))), None)
+    if node is None or ref.kind is Kind.VM or not cluster.nodes[node].is_up:
+        return None
+    tasks = (task for task in cluster.tasks_on(node) if task.target == node and task.state is TaskState.RUNNING)
+    text = joined(
+        counted(len(cluster.vms_on(node)), "{count} virtual machine is on it.", "{count} virtual machines are on it."),
+        _are_moving(cluster, tasks),
+    )
+    title = tr("{node} gets its VMs back.", node=node_name(cluster, node))
+    end_ns = view.incidents.milestones().nodes.get(("failed-back", node))
+    return Status(title, text, icon="tool", aside=_time_left(view, end_ns), ways=(skip_way(),), next_ns=end_ns)
+
+
+def shut_down(view: ClusterView) -> Status | None:
+    """Report that the cluster was shut down on purpose, which isn't a loss of quorum. None if it wasn't."""
+    since_ns = view.incidents.log.shut_down_ns
+    if since_ns is None or view.standing.active:
+        return None
+    title = tr("The cluster was shut down at {moment}.", moment=clock(since_ns))
+    coming = (node for node in view.cluster.nodes.values() if node.is_starting or node.state is NodeState.ISOLATED)
+    if not any(coming):
+        way = StatusAction(tr("Start Cluster"), "cluster.start", (Ref(Kind.CLUSTER),), is_main=True)
+        return Status(
+            title, tr("Clustered virtual machines can't run until it's started."), "warning", "power", ways=(way,)
+        )
+    joins = view.incidents.milestones().nodes.items()
+    back_ns = min((time_ns for (code, _), time_ns in joins if code == "node-up"), default=None)
+    if back_ns is None:
+        way = StatusAction(tr("Start Cluster"), "cluster.start", (Ref(Kind.CLUSTER),))
+        text = tr("It starts as soon as enough votes are present.")
+        return Status(title, text, "warning", "power", ways=(skip_way(), way))
+    text = tr("It starts again in {span}.", span=span(back_ns - view.time_ns))
+    return Status(title, text, icon="power", ways=(skip_way(),), next_ns=back_ns)
+
+
+def _draining(view: ClusterView, nodes: list[Node]) -> Status:
+    progress, names = DrainProgress(view, nodes), listed([node.name for node in nodes])
+    title = counted(len(nodes), "{names} is draining.", "{names} are draining.", names=names)
+    text, tone, icon = progress.words(view.cluster), "accent", "stairs-down"
+    refs = tuple(node_ref(node.id) for node in nodes)
+    way = StatusAction(
+        tr("Cancel drain"), "node.resume", refs, tip=tr("Resumes the node. Migrations in progress continue.")
+    )
+    drain = view.incidents.log.drains.get(nodes[0].id)
+    if all(node.quarantined_until_ns is not None for node in nodes):
+        title = counted(len(nodes), "{names} is quarantined.", "{names} are quarantined.", names=names)
+        text = joined(text, tr("A quarantined node leaves the cluster as soon as it's empty."))
+        tone, icon, way = "bad", "lock", StatusAction(tr("Clear quarantine"), "node.clear-quarantine", refs)
+    elif len(nodes) == 1 and drain is not None and drain.saves_power:
+        title = tr("Power optimization is draining {name}.", name=names)
+    aside, steps = _time_left(view, progress.end_ns), one_bar(progress.share)
+    return Status(title, text, tone, icon, aside, steps, (skip_way(), way), progress.end_ns)
+
+
+def _plan(view: ClusterView, node: Node) -> Status:
+    cluster, plan = view.cluster, view.cluster.maintenance
+    done, count = len(plan.done), len(plan.done) + len(plan.nodes)
+    title = tr(_PLAN_TITLES[bool(plan.release), plan.step], node=node.name, done=done, all=count)
+    if plan.step is PlanStep.DRAINING:
+        progress = DrainProgress(view, [node])
+        end_ns, share = progress.end_ns, progress.share / (2 if plan.restarts else 1)
+        text, then = progress.words(cluster), "The drain ends in about {span}."
+    elif plan.step is PlanStep.RETURNING:
+        end_ns, share, then = None, 1.0, ""
+        back = len(cluster.vms_on(node.id))
+        text = counted(back, "{count} virtual machine is on it again.", "{count} virtual machines are on it again.")
+    else:
+        end_ns = view.incidents.milestones().nodes.get(("node-up", node.id))
+        share = 0.5 if end_ns is None else 1 - (end_ns - view.time_ns) / max(1, end_ns - plan.step_since_ns) / 2
+        maintenance = view.incidents.log.maintenance
+        moves = [] if maintenance is None or maintenance.is_partial else _moves(maintenance)
+        one, many = "{count} migration so far.", "{count} migrations so far."
+        text = joined(counted(len(moves), one, many), lost_connections(_lost(moves))) if moves else ""
+        then = "{node} joins the cluster again in {span}."
+    if end_ns is not None and end_ns > view.time_ns:
+        text = joined(text, tr(then, node=node.name, span=span(end_ns - view.time_ns)))
+    steps = one_bar((done + share) / count)
+    if count <= _MAX_STEPS:
+        steps = tuple(
+            ProgressStep(
+                node_name(cluster, one), 1.0, min(1.0, share) if one == node.id else place < done, one == node.id
+            )
+            for place, one in enumerate((*plan.done, *plan.nodes))
+        )
+    me = (Ref(Kind.CLUSTER),)
+    ways = (
+        skip_way(),
+        StatusAction(tr("Details"), "cluster.maintenance", me),
+        StatusAction(
+            tr("Cancel"), "cluster.maintenance-cancel", me, tip=tr("Resumes the current node and ends the plan.")
+        ),
+    )
+    return Status(title, text, icon="tool", steps=steps, ways=ways, next_ns=end_ns)
+
+
+def _moves(plan: Maintenance) -> list[Task]:
+    return [task for drain in plan.drains for task in drain.moves.values()]
+
+
+# The result
+
+
+def maintenance_result(view: ClusterView, ref: Ref) -> Status | None:
+    """Return the result of the last drain or rolling maintenance that affected an object, unless it was dismissed.
+
+    A drain's result also disappears when its node is back in service.
+    """
+    cluster, log = view.cluster, view.incidents.log
+    if ref.kind is Kind.VM:
+        return None
+    drains = (one for one in log.drains.values() if one.plan is None and not one.is_past and not one.saves_power)
+    ended: list[DrainIncident | Maintenance] = [one for one in drains if _concerns(cluster, ref, (one.node,))]
+    if log.maintenance is not None and _concerns(cluster, ref, (*cluster.maintenance.done, *cluster.maintenance.nodes)):
+        ended.append(log.maintenance)
+    last = max((one for one in ended if one.last), key=lambda one: one.last.serial if one.last else 0, default=None)
+    if last is None or last.last is None or view.incidents.is_closed(last):
+        return None
+    took = span(last.last.time_ns - last.first.time_ns)
+    return _drained(cluster, last, took) if isinstance(last, DrainIncident) else _maintained(cluster, last, took)
+
+
+def failback_result(view: ClusterView, ref: Ref) -> Status | None:
+    """Return the result of the last failback if it concerned an object, unless it was closed."""
+    failback = view.incidents.log.failback
+    if failback is None or failback.first.node is None or ref.kind is Kind.VM or view.incidents.is_closed(failback):
+        return None
+    if not _concerns(view.cluster, ref, (failback.first.node,)):
+        return None
+    title, _, text = failback.first.message.partition(". ")
+    tone, icon = ("good", "circle-check") if failback.first.level is Level.INFORMATION else ("warning", ALERT)
+    return Status(sentence(title), text, tone, icon, result_of=failback)
+
+
+def _noticed(moves: list[Task]) -> str:
+    """Return what clients noticed of the migrations."""
+    pauses = [task.result.blackout_seconds for task in moves if task.result is not None]
+    if not pauses:
+        return ""
+    longest = tr("The longest blackout was {span}.", span=format_seconds(max(pauses)))
+    return joined(longest, lost_connections(_lost(moves)))
+
+
+def _drained(cluster: Cluster, drain: DrainIncident, took: str) -> Status | None:
+    node = cluster.nodes.get(drain.node)
+    if node is None or not node.is_member or drain.last is None or drain.ending is Ending.INTERRUPTED:
+        return None
+    moves, me = list(drain.moves.values()), (node_ref(node.id),)
+    targets = listed(sorted({node_name(cluster, task.target) for task in moves}))
+    moved = counted(len(moves), "{count} VM moved to {nodes}.", "{count} VMs moved to {nodes}.", nodes=targets)
+    text, ways = joined(moved if moves else "", _noticed(moves)), []
+    if node.state is NodeState.PAUSED:
+        ways = [StatusAction(tr("Resume {name}", name=node.name), "node.resume", me)]
+        if drained_vms(cluster, node.id):
+            tip = tr("Resumes the node, and moves the VMs back that were drained from it.")
+            ways.append(StatusAction(tr("Fail roles back"), "node.fail-back", me, tip=tip))
+    elif node.state is NodeState.DOWN and node.has_power:
+        text = joined(text, tr("Its Cluster service is stopped."))
+        ways = [StatusAction(tr("Start Cluster Service"), "node.start-service", me)]
+    if drain.ending is not Ending.COMPLETED:
+        title = tr("The drain of {name} failed after {span}.", name=node.name, span=took)
+        text = joined(sentence(drain.last.message), text)
+        return Status(title, text, "bad", "circle-x", ways=tuple(ways), result_of=drain)
+    staying = [vm.name for vm in map(cluster.vms.__getitem__, cluster.vms_on(node.id)) if vm.state.holds_memory]
+    if staying:
+        one, many = "{names} is still on it.", "{names} are still on it."
+        text = joined(text, counted(len(staying), one, many, names=listed(staying)))
+    tone, icon = ("warning", ALERT) if staying or _lost(moves) else ("good", "circle-check")
+    title = tr("{name} was drained in {span}.", name=node.name, span=took)
+    text = text or tr("No virtual machine had to be migrated.")
+    return Status(title, text, tone, icon, ways=tuple(ways), result_of=drain)
+
+
+def _maintained(cluster: Cluster, maintenance: Maintenance, took: str) -> Status:
+    plan, moves = cluster.maintenance, _moves(maintenance)
+    done, count = len(plan.done), len(plan.done) + len(plan.nodes)
+    nodes = tr("{done} of {all} nodes are done.", done=done, all=count)
+    text = joined(
+        counted(len(moves), "There was {count} migration.", "There were {count} migrations."), _noticed(moves)
+    )
+    if maintenance.is_partial:
+        text = tr("The task list has the latest migrations.")
+    if maintenance.ending is Ending.COMPLETED:
+        title = tr("{plan} succeeded in {span}.", plan=plan.called(), span=took)
+        tone, icon = ("warning", ALERT) if _lost(moves) else ("good", "circle-check")
+    elif maintenance.ending is Ending.CANCELLED:
+        title, tone, icon = tr("{plan} was canceled after {span}.", plan=plan.called(), span=took), "warning", ALERT
+    else:
+        title, tone, icon = tr("{plan} failed after {span}.", plan=plan.called(), span=took), "bad", "circle-x"
+        text = joined(sentence(plan.message), text)
+    return Status(joined(title, nodes), text, tone, icon, result_of=maintenance)

@@ -1,0 +1,103 @@
+"""The contents of the status band below an object's header, and the texts that all statuses share."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from hvgui.cluster.values.units import format_clock, format_seconds, in_seconds
+from hvgui.gui.model.migration import ProgressStep
+from hvgui.gui.model.objects import Ref
+from hvgui.gui.style.translate import counted, tr
+from hvgui.lab.messages.incidents import Incident
+from hvgui.requests.core.request import Request
+
+SKIP = "time.skip"
+"""The command of the button that skips to `Happening.next_ns`."""
+ALERT = "alert-triangle"
+
+
+@dataclass(frozen=True)
+class StatusAction:
+    """A way to solve the problem: a command and the objects that it acts on."""
+
+    title: str
+    command: str
+    refs: tuple[Ref, ...]
+    explanation: str = ""
+    """What the command does, shown beside its button."""
+    is_main: bool = False
+    tip: str = ""
+    requests: tuple[Request, ...] = ()
+    """Sent instead of running the command, if the command would ask for its objects."""
+
+
+@dataclass(frozen=True)
+class Status:
+    """What the band below the header shows."""
+
+    title: str
+    text: str
+    tone: str = "accent"
+    """`accent` for progress, `good`, `warning` or `bad`."""
+    icon: str = "info-circle"
+    aside: str = ""
+    """How long it takes, shown at the right of the title."""
+    steps: tuple[ProgressStep, ...] = ()
+    ways: tuple[StatusAction, ...] = ()
+    next_ns: int | None = None
+    """The time of the cluster's next action, if known."""
+    result_of: Incident | None = None
+    """Set if this is the result of an incident, which stays until it's closed."""
+
+
+def skip_way() -> StatusAction:
+    """Return the button that runs the simulation to what happens next."""
+    return StatusAction(
+        tr("Skip ahead"), SKIP, (), tip=tr("Runs the simulation as fast as possible until the wait is over.")
+    )
+
+
+def one_bar(share: float) -> tuple[ProgressStep, ...]:
+    """Return a progress bar without steps."""
+    return (ProgressStep("", 1.0, min(1.0, share), is_present=True),)
+
+
+def clock(time_ns: int) -> str:
+    """Return a moment in whole seconds: `00:03:54`."""
+    return format_clock(time_ns).rpartition(".")[0]
+
+
+def span(duration_ns: int) -> str:
+    """Return a duration in whole seconds. It's rounded up, so that a countdown shows 1 s until it's over."""
+    seconds = max(0, math.ceil(round(in_seconds(duration_ns), 3)))
+    return tr("{count} s", count=seconds) if seconds < 60 else format_seconds(seconds)
+
+
+def lost_connections(count: int) -> str:
+    """Return how many client connections were lost, as a sentence."""
+    if not count:
+        return tr("No connection was lost.")
+    return counted(count, "{count} connection was lost.", "{count} connections were lost.")
+
+
+def listed(names: Sequence[str], most: int = 3) -> str:
+    """Return `A, B and C`, or `A, B and 5 more`."""
+    if len(names) > most:
+        return tr("{names} and {count} more", names=", ".join(names[: most - 1]), count=f"{len(names) - most + 1:,}")
+    if len(names) < 2:
+        return "".join(names)
+    return tr("{names} and {last}", names=", ".join(names[:-1]), last=names[-1])
+
+
+def sentence(text: str) -> str:
+    """Return the text as a sentence: capitalized, with a period at the end."""
+    text = text.strip()
+    text = text[:1].upper() + text[1:]
+    return text if not text or text.endswith((".", "!", "?")) else f"{text}."
+
+
+def joined(*sentences: str) -> str:
+    """Return the sentences that aren't empty as one text."""
+    return " ".join(filter(None, sentences))

@@ -1,0 +1,360 @@
+"""The status band below an object's header: an outage, maintenance, task or problem, with buttons to act on it."""
+
+from __future__ import annotations
+
+from PySide6.QtCore import QRectF, QSize, Qt, Signal
+from PySide6.QtGui import QAccessible, QColor, QFont, QFontMetrics, QIcon, QPainter, QPaintEvent, QPixmap, QResizeEvent
+from PySide6.QtWidgets import QBoxLayout, QFrame, QHBoxLayout, QLabel, QPushButton, QSizePolicy, QVBoxLayout, QWidget
+
+from hvgui.cluster.records.tasks import Task
+from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.gui.details.current_status import status_of
+from hvgui.gui.details.status import SKIP, Status, StatusAction, joined, sentence
+from hvgui.gui.model.cluster_view import ClusterView, Refresh
+from hvgui.gui.model.migration import ProgressStep
+from hvgui.gui.model.objects import Kind, Ref, exists
+from hvgui.gui.model.undo import reason_of
+from hvgui.gui.style.accessibility import keep_space, set_accessible_role
+from hvgui.gui.style.icons import icon, pixmap
+from hvgui.gui.style.plain_text import escape_mnemonic
+from hvgui.gui.style.theme import colors
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import hbox, tool_button, vbox
+from hvgui.lab.messages.frames import Frame
+
+_BAR, _GAP = 6, 4
+_WORDS_BELOW = 3
+_AFTER_WORDS = 8
+_SHARE_OF_BUTTONS = 0.45
+"""Buttons that need more than this share of the band's width go below the text."""
+_ICONS = {SKIP: "player-track-next", "edit.undo": "undo", "node.power-on": "power"}
+_ICON_WITH_GAP = QSize(20, 16)
+_ONLY_SHOW = frozenset({"vm.show-migration", "vm.compare-result", "view.tasks"})
+"""Commands that change nothing, and so can be used in the past."""
+
+
+class StepMeter(QWidget):
+    """Progress of each step side by side, with the step's name below it."""
+
+    def __init__(self, parent: QWidget) -> None:
+        super().__init__(parent)
+        set_accessible_role(self, QAccessible.Role.ProgressBar)
+        self.setObjectName("steps")
+        self._steps: tuple[ProgressStep, ...] = ()
+        self.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Fixed)
+
+    def show_steps(self, steps: tuple[ProgressStep, ...]) -> None:
+        """Show other steps, or new progress of the same steps."""
+        if steps == self._steps:
+            return
+        grows = bool(steps) and any(step.title for step in steps) is not any(step.title for step in self._steps)
+        self._steps = steps
+        self.setVisible(bool(steps))
+        present = next((step for step in steps if step.is_present), None)
+        if present is not None:
+            self.setAccessibleName(tr("{step}, {percent} %", step=present.title, percent=round(present.done * 100)))
+        if grows:
+            self.updateGeometry()
+        self.update()
+
+    def sizeHint(self) -> QSize:
+        words = self.fontMetrics().height() + _WORDS_BELOW if any(step.title for step in self._steps) else 0
+        return QSize(200, _BAR + words)
+
+    def widths(self) -> tuple[list[float], bool]:
+        """Return the width of each step, and whether all names fit.
+
+        Each step is as wide as its name, and the weights share the rest. Without room for that, only the current step
+        is named.
+        """
+        room, whole = self.width() - _GAP * (len(self._steps) - 1), sum(step.weight for step in self._steps)
+        least = [QFontMetrics(self._bold()).horizontalAdvance(_title(step)) + _AFTER_WORDS for step in self._steps]
+        shares = [room * step.weight / whole for step in self._steps]
+        if sum(least) > room or all(share >= needed for share, needed in zip(shares, least, strict=True)):
+            return shares, sum(least) <= room
+        rest = room - sum(least)
+        return [needed + rest * step.weight / whole for step, needed in zip(self._steps, least, strict=True)], True
+
+    def _bold(self) -> QFont:
+        bold = QFont(self.font())
+        bold.setWeight(QFont.Weight.DemiBold)
+        return bold
+
+    def paintEvent(self, event: QPaintEvent) -> None:
+        scheme, painter = colors(), QPainter(self)
+        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+        left, bold = 0.0, self._bold()
+        widths, all_fit = self.widths()
+        for step, width in zip(self._steps, widths, strict=True):
+            painter.setPen(QColor(scheme.border) if scheme.name == "contrast" else Qt.PenStyle.NoPen)
+            painter.setBrush(QColor(scheme.border) if scheme.name != "contrast" else Qt.BrushStyle.NoBrush)
+            painter.drawRoundedRect(QRectF(left, 0.5, width, _BAR - 1), 3, 3)
+            if step.done > 0:
+                painter.setPen(Qt.PenStyle.NoPen)
+                painter.setBrush(QColor(scheme.accent))
+                painter.drawRoundedRect(QRectF(left, 0.5, max(4.0, width * step.done), _BAR - 1), 3, 3)
+            painter.setFont(bold if step.is_present else self.font())
+            painter.setPen(QColor(scheme.text if step.is_present else scheme.muted))
+            if all_fit or step.is_present:
+                start = max(0.0, min(left, self.width() - QFontMetrics(bold).horizontalAdvance(_title(step))))
+                painter.drawText(QRectF(start, _BAR + _WORDS_BELOW, self.width(), self.height()), _title(step))
+            left += width + _GAP
+        painter.end()
+
+
+def _title(step: ProgressStep) -> str:
+    return f"{step.number}  {step.title}" if step.number else step.title
+
+
+def _with_gap(name: str) -> QIcon:
+    """Return an icon with room at its right, because a push button puts its text directly beside it."""
+    drawn = pixmap(name, "text", _ICON_WITH_GAP.height())
+    wider = QPixmap(_ICON_WITH_GAP * drawn.devicePixelRatio())
+    wider.setDevicePixelRatio(drawn.devicePixelRatio())
+    wider.fill(Qt.GlobalColor.transparent)
+    painter = QPainter(wider)
+    painter.drawPixmap(0, 0, drawn)
+    painter.end()
+    return QIcon(wider)
+
+
+class StatusBand(QFrame):
+    """Hidden while nothing is happening. Keeps the result of an outage or maintenance until it's closed, and that of a
+    task until another object is selected."""
+
+    way_chosen = Signal(object)
+    """Emitted with a WayOut when its button is clicked."""
+
+    def __init__(self, cluster_view: ClusterView, parent: QWidget | None = None) -> None:
+        super().__init__(parent)
+        self.setObjectName("object band")
+        self.setProperty("role", "object band")
+        self._cluster_view = cluster_view
+        self._ref = Ref(Kind.CLUSTER)
+        self._shown: Status | None = None
+        self._ended: Task | None = None
+        self._sign = QLabel(self)
+        self._title = QLabel(self)
+        self._title.setObjectName("band title")
+        self._title.setProperty("role", "strong")
+        self._title.setWordWrap(True)
+        self._aside = QLabel(self)
+        self._aside.setObjectName("band aside")
+        self._aside.setProperty("role", "strong")
+        self._text = QLabel(self)
+        self._text.setObjectName("band text")
+        self._text.setWordWrap(True)
+        self._text.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
+        for label in (self._title, self._text):
+            label.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
+        self._steps = StepMeter(self)
+        self._steps.hide()
+        self._close = tool_button("x", tr("Close"), "close band", self._close_result)
+        self._close.hide()
+        keep_space(self._close)
+        self._second = -1
+        """The simulated second for which the countdown was last shown."""
+        self._top = QBoxLayout(QBoxLayout.Direction.LeftToRight)
+        self._beside = QHBoxLayout()
+        self._below = QVBoxLayout()
+        self._ways: tuple[StatusAction, ...] = ()
+        self._parts: list[QWidget] = []
+        self.buttons: tuple[QPushButton, ...] = ()
+        self._lay_out()
+        self.hide()
+        cluster_view.refreshed.connect(self.follow)
+        cluster_view.incidents.changed.connect(self._refresh)
+        cluster_view.bridge.timeline_changed.connect(self._take_timeline)
+        cluster_view.bridge.frame_arrived.connect(self._count_down)
+
+    @property
+    def text(self) -> str:
+        """All text in the band. Empty while the band is hidden."""
+        return "" if self._shown is None else joined(sentence(self._shown.title), self._shown.text)
+
+    @property
+    def can_skip(self) -> bool:
+        """Whether the band offers to skip ahead."""
+        return self._shown is not None and any(way.command == SKIP for way in self._shown.ways)
+
+    def skip(self) -> None:
+        """Run the simulation to the end of the wait that the band shows."""
+        if self._shown is not None and self.can_skip:
+            self._cluster_view.bridge.session.skip_to(self._shown.next_ns)
+
+    def show_ref(self, ref: Ref) -> None:
+        """Show what is happening to another object."""
+        if ref != self._ref:
+            self._ref, self._ended = ref, None
+        self._refresh()
+
+    def follow(self, refresh: Refresh) -> None:
+        """See ClusterView.refreshed."""
+        if refresh.replaced:
+            self._ended = None
+        for task in refresh.ended_tasks:
+            if self._ref.kind is Kind.VM and task.vm == self._ref.vm:
+                self._ended = task
+        self._refresh()
+
+    def redraw(self) -> None:
+        """Redraw in the colors of the new scheme."""
+        self._close.setIcon(icon("x"))
+        self._show_ways(self._ways)
+        shown, self._shown = self._shown, None
+        if shown is not None:
+            self._show(shown)
+
+    def resizeEvent(self, event: QResizeEvent) -> None:
+        super().resizeEvent(event)
+        if event.oldSize().width() != event.size().width():
+            self._text.setMinimumHeight(0)
+        self._place_buttons()
+
+    def _count_down(self, frame: Frame) -> None:
+        if self._shown is not None and self._shown.next_ns is not None:
+            second = (self._shown.next_ns - frame.time_ns) // NANOSECONDS
+            # At high speeds the second changes with every frame, and the regular refreshes are enough.
+            if second != self._second and (not frame.pace.playing or frame.pace.wanted_speed <= 2):
+                self._second = second
+                self._refresh()
+
+    def _take_timeline(self, _timeline: object) -> None:
+        self._refresh()
+        self._enable_buttons()
+
+    def _close_result(self) -> None:
+        if self._shown is not None and self._shown.result_of is not None:
+            self._ended = None
+            self._cluster_view.incidents.close(self._shown.result_of)
+
+    def _refresh(self) -> None:
+        is_there = exists(self._cluster_view.cluster, self._ref)
+        present = status_of(self._cluster_view, self._ref, self._ended) if is_there else None
+        if present != self._shown:
+            self._show(present)
+
+    def _show(self, happening: Status | None) -> None:
+        before, self._shown = self._shown, happening
+        if happening is None:
+            self._give_up_focus()
+            self.hide()
+            return
+        if before is None or (before.tone, before.icon) != (happening.tone, happening.icon):
+            self.setProperty("tone", happening.tone)
+            self.style().unpolish(self)
+            self.style().polish(self)
+            self._sign.setPixmap(pixmap(happening.icon, happening.tone, 20))
+        # A countdown that wraps now and then must not move the page up and down.
+        goes_on = before is not None and before.next_ns is not None and before.ways == happening.ways
+        self._text.setMinimumHeight(self._text.height() if goes_on and self._text.isVisible() else 0)
+        for label, words in (
+            (self._title, happening.title),
+            (self._aside, happening.aside),
+            (self._text, happening.text),
+        ):
+            if label.text() != words:
+                label.setText(words)
+        self._aside.setVisible(bool(happening.aside))
+        self._text.setVisible(bool(happening.text))
+        self._steps.show_steps(happening.steps)
+        if happening.ways != self._ways:
+            self._show_ways(happening.ways)
+        self._close.setVisible(happening.result_of is not None)
+        self.setAccessibleName(self.text)
+        self.show()
+
+    def _show_ways(self, ways: tuple[StatusAction, ...]) -> None:
+        """Show the buttons: below each other if they have explanations, otherwise beside the text."""
+        focused = next((button.objectName() for button in self.buttons if button.hasFocus()), None)
+        self._give_up_focus()
+        self._ways = ways
+        for part in self._parts:
+            part.hide()
+            part.deleteLater()
+        self._parts, made = [], []
+        for number, way in enumerate(ways):
+            button = QPushButton(escape_mnemonic(way.title), self)
+            button.setObjectName(f"band {way.command}")
+            button.setProperty("role", "main" if way.is_main else "")
+            button.setProperty("number", number)
+            if way.command in _ICONS and not way.is_main:
+                button.setIcon(_with_gap(_ICONS[way.command]))
+                button.setIconSize(_ICON_WITH_GAP)
+            button.clicked.connect(self._choose)
+            keep_space(button)
+            made.append(button)
+            if way.explanation:
+                self._below.addWidget(self._explained(button, way.explanation))
+            else:
+                self._beside.addWidget(button)
+                self._parts.append(button)
+        explained = [button for button, way in zip(made, ways, strict=True) if way.explanation]
+        widest = max((button.sizeHint().width() for button in explained), default=0)
+        for button in explained:
+            button.setMinimumWidth(widest)
+        self.buttons = tuple(made)
+        self._enable_buttons()
+        self._place_buttons()
+        for part in self._parts:
+            part.show()
+        for button in made:
+            if button.objectName() == focused:
+                button.setFocus()
+
+    def _give_up_focus(self) -> None:
+        """Release the focus. Qt would pass it from a disappearing button to Undo, which Space would then press."""
+        page = self.parentWidget()
+        if page is not None and any(button.hasFocus() for button in (*self.buttons, self._close)):
+            page.setFocus()
+
+    def _enable_buttons(self) -> None:
+        reason = reason_of(self._cluster_view.bridge.timeline)
+        for button, way in zip(self.buttons, self._ways, strict=True):
+            is_possible = not reason or way.command in _ONLY_SHOW
+            button.setEnabled(is_possible)
+            button.setToolTip(way.tip if is_possible else reason)
+
+    def _place_buttons(self) -> None:
+        """Put the buttons beside the text, or below it if they would leave too little room for it."""
+        beside = (button for button, way in zip(self.buttons, self._ways, strict=True) if not way.explanation)
+        fits = sum(button.sizeHint().width() + 8 for button in beside) <= _SHARE_OF_BUTTONS * self.width()
+        self._top.setDirection(QBoxLayout.Direction.LeftToRight if fits else QBoxLayout.Direction.TopToBottom)
+
+    def _explained(self, button: QPushButton, explanation: str) -> QWidget:
+        row = QWidget(self)
+        words = QLabel(explanation, row)
+        words.setWordWrap(True)
+        words.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
+        line = QHBoxLayout(row)
+        line.setContentsMargins(0, 0, 0, 0)
+        line.setSpacing(12)
+        line.addWidget(button)
+        line.addWidget(words, 1)
+        self._parts.append(row)
+        return row
+
+    def _choose(self) -> None:
+        button = self.sender()
+        if not isinstance(button, QPushButton) or self._shown is None:
+            return
+        way = self._ways[int(button.property("number"))]
+        if way.command == SKIP:
+            self.skip()
+        else:
+            self.way_chosen.emit(way)
+
+    def _lay_out(self) -> None:
+        words = vbox(hbox((self._title, 1), self._aside, spacing=12), self._text, spacing=3)
+        self._beside.setSpacing(8)
+        self._top.setSpacing(8)
+        self._top.addLayout(words, 1)
+        self._top.addLayout(self._beside)
+        self._top.setAlignment(self._beside, Qt.AlignmentFlag.AlignLeft | Qt.AlignmentFlag.AlignVCenter)
+        self._below.setSpacing(8)
+        row = QHBoxLayout(self)
+        row.setContentsMargins(12, 8, 12, 8)
+        row.setSpacing(10)
+        row.addWidget(self._sign, 0, Qt.AlignmentFlag.AlignTop)
+        row.addLayout(vbox(self._top, self._below, self._steps, spacing=8), 1)
+        row.addWidget(self._close, 0, Qt.AlignmentFlag.AlignVCenter)

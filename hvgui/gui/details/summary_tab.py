@@ -1,0 +1,293 @@
+"""The Summary tab: what a node failure would do to a VM, the key values as tiles, and the properties."""
+
+from __future__ import annotations
+
+import time
+from concurrent.futures import Future
+from typing import NamedTuple
+
+from PySide6.QtCore import QEvent, Qt
+from PySide6.QtGui import QHideEvent
+from PySide6.QtWidgets import QFrame, QGridLayout, QLabel, QScrollArea, QSizePolicy, QVBoxLayout, QWidget
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.storage import POOL_NOT_SIMULATED
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.assessment import Aspect
+from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind, WhatIfOutcome
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import format_seconds, nanoseconds
+from hvgui.gui.details.graphs_tab import GraphsTab, GraphTopic
+from hvgui.gui.details.properties import Section, properties
+from hvgui.gui.details.tiles import TileRow, tiles, trends
+from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.labels.vms import node_name
+from hvgui.gui.model.objects import Kind, Ref
+from hvgui.gui.style.icons import pixmap
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.background_work import LabQuestions
+from hvgui.gui.widgets.controls import WrappedLabel, hbox, vbox
+
+_TWO_COLUMNS = 780
+"""Minimum width for showing cards side by side."""
+_HIGH = 480
+"""Minimum height for graphs on this tab."""
+_GRAPHS_HEIGHT = 220
+_LONGEST_WORD = 24
+
+_REST_MS = 500
+"""Delay before a trial, so that none starts for VMs that the user only passes with the arrow keys."""
+_OLD_NS, _OLD_REAL_SECONDS = nanoseconds(60.0), 10.0
+"""Loads drift, so a forecast is renewed when it is this old in both simulated and real time."""
+_ICONS = {"good": "circle-check", "warning": "alert-triangle", "bad": "circle-x", "muted": "info-circle"}
+
+
+class SummaryTab(QScrollArea):
+    """Shows one object, and reuses its labels while only values change."""
+
+    def __init__(self, parent: QWidget | None = None) -> None:
+        super().__init__(parent)
+        self.setObjectName("summary")
+        self.setAccessibleName(tr("Summary"))
+        self.setWidgetResizable(True)
+        self.setFrameShape(QFrame.Shape.NoFrame)
+        self._values: list[QLabel] = []
+        self._captions: tuple[tuple[str, tuple[str, ...]], ...] | None = None
+        self._columns = 0
+        self._tiles: TileRow | None = None
+        self._graphs: GraphsTab | None = None
+        self.outlook: FailureForecast | None = None
+
+    def show_ref(self, cluster_view: ClusterView, ref: Ref) -> None:
+        """Update all values."""
+        sections = properties(cluster_view, ref)
+        captions = tuple((heading, tuple(caption for caption, _ in rows)) for heading, rows in sections)
+        columns = 2 if self.viewport().width() >= _TWO_COLUMNS else 1
+        has_graphs = ref.kind in (Kind.VM, Kind.NODE) and self.height() >= _HIGH
+        if captions != self._captions or columns != self._columns or has_graphs is not (self._graphs is not None):
+            self._captions, self._columns = captions, columns
+            self._graphs = GraphsTab(cluster_view.bridge, GraphTopic.GLANCE) if has_graphs else None
+            self._build(sections, columns, cluster_view)
+        if self.outlook is not None:
+            self.outlook.show_vm(ref.vm if ref.kind is Kind.VM else None)
+        if self._graphs is not None:
+            self._graphs.show_ref(ref)
+        if self._tiles is not None:
+            self._tiles.show_tiles(tiles(cluster_view, ref), trends(cluster_view.bridge, ref))
+        values = (value for _, rows in sections for _, value in rows)
+        for shown, value in zip(self._values, values, strict=True):
+            if shown.text() != value:
+                _say(shown, value)
+
+    def _build(self, sections: tuple[Section, ...], columns: int, cluster_view: ClusterView) -> None:
+        content = QWidget()
+        # It moves from one content to the next, and keeps its forecast.
+        self.outlook = self.outlook or FailureForecast(cluster_view)
+        row = QGridLayout(content)
+        row.setContentsMargins(16, 12, 16, 12)
+        row.setSpacing(12)
+        self._tiles = TileRow(content)
+        row.addLayout(vbox(self.outlook, self._tiles, spacing=12), 0, 0, 1, columns)
+        if self._graphs is not None:
+            self._graphs.setFixedHeight(_GRAPHS_HEIGHT)
+            row.addWidget(self._graphs, 1, 0, 1, columns)
+        self._values = []
+        stacks = [QVBoxLayout() for _ in range(columns)]
+        lengths = [0] * columns
+        for heading, rows in sections:
+            shortest = lengths.index(min(lengths))
+            stacks[shortest].addWidget(self._card(heading, rows, content))
+            lengths[shortest] += len(rows) + 2
+        for number, stack in enumerate(stacks):
+            stack.setSpacing(12)
+            stack.addStretch()
+            row.addLayout(stack, 2, number)
+            row.setColumnStretch(number, 1)
+        self.setWidget(content)
+
+    def _card(self, heading: str, rows: tuple[tuple[str, str], ...], parent: QWidget) -> QFrame:
+        card = QFrame(parent)
+        card.setProperty("role", "card")
+        grid = QGridLayout(card)
+        grid.setContentsMargins(12, 10, 12, 12)
+        grid.setHorizontalSpacing(12)
+        grid.setVerticalSpacing(4)
+        title = QLabel(heading, card)
+        title.setProperty("role", "section")
+        grid.addWidget(title, 0, 0, 1, 2)
+        for number, (caption, value) in enumerate(rows, start=1):
+            name = QLabel(caption, card)
+            name.setProperty("role", "muted")
+            name.setAlignment(Qt.AlignmentFlag.AlignTop)
+            grid.addWidget(name, number, 0)
+            grid.addWidget(self._value(caption, value, card), number, 1)
+        grid.setColumnStretch(1, 1)
+        return card
+
+    def _value(self, caption: str, value: str, parent: QWidget) -> QLabel:
+        label = QLabel(parent)
+        label.setProperty("caption", caption)
+        _say(label, value)
+        label.setTextFormat(Qt.TextFormat.PlainText)
+        label.setWordWrap(True)
+        label.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
+        label.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
+        self._values.append(label)
+        return label
+
+
+def _say(label: QLabel, value: str) -> None:
+    """Show a value. Paths and IDs can't wrap, so the tooltip has the full text if a narrow column cuts them off."""
+    label.setText(value)
+    label.setAccessibleName(f"{label.property('caption')}: {value}")
+    label.setToolTip(value if max(map(len, value.split()), default=0) > _LONGEST_WORD else "")
+
+
+class FailureVerdict(NamedTuple):
+    """A verdict and what explains it. `tone` is `good`, `warning`, `bad`, or `muted` if there is no result."""
+
+    tone: str
+    verdict: str
+    why: str
+
+
+def failure_forecast_of(cluster: Cluster, vm: VirtualMachine, outcome: WhatIfOutcome) -> FailureVerdict:
+    """Describe what the failure of its node has done to a VM in a trial."""
+    node = node_name(cluster, vm.owner)
+    fate = next((one for one in outcome.fates if one.vm == vm.id), None)
+    if fate is None:
+        return _unknown(node, outcome.refused or tr("The trial has no result for {name}.", name=vm.name))
+    if fate.down_seconds is None or fate.node is None:
+        why = fate.why if outcome.has_quorum else tr("The cluster loses quorum.")
+        if not fate.is_clustered:
+            why = tr("{name} isn't highly available, so it waits for {node}.", name=vm.name, node=node)
+        return FailureVerdict(
+            "bad" if fate.is_clustered else "warning", tr("If {node} fails: stays offline", node=node), why
+        )
+    target = node_name(cluster, fate.node)
+    verdict = tr(
+        "If {node} fails: restarts on {target} in {span}",
+        node=node,
+        target=target,
+        span=format_seconds(max(1, round(fate.down_seconds))),
+    )
+    lost = counted(fate.connections_lost, "{count} connection is lost.", "{count} connections are lost.")
+    overloaded = tr("{node} is overloaded afterwards.", node=target) if fate.node in outcome.overloaded else ""
+    rules = (one.forecast for one in outcome.troubles if one.aspect is Aspect.RULES and vm.id in one.vms)
+    troubles = " ".join(filter(None, (overloaded, *rules, tr(POOL_NOT_SIMULATED) if cluster.has_pool else "")))
+    why = " ".join(filter(None, (troubles, lost if fate.connections_lost else "", tr("Tried on a copy of the lab."))))
+    return FailureVerdict("warning" if troubles else "good", verdict, why)
+
+
+def _unknown(node: str, why: str) -> FailureVerdict:
+    return FailureVerdict("muted", tr("If {node} fails: not known", node=node), why)
+
+
+class FailureForecast(QFrame):
+    """One trial serves all VMs of a node. Its result is dropped as soon as a request is made, or a node or VM changes
+    its state."""
+
+    def __init__(self, cluster_view: ClusterView) -> None:
+        super().__init__()
+        self.setObjectName("failure outlook")
+        self.setProperty("role", "card")
+        self._view = cluster_view
+        self._vm: VmId | None = None
+        self._about: object = None
+        self._result: WhatIfOutcome | str | None = None
+        """The outcome, why there is none, or None while it is awaited."""
+        self._future: Future[WhatIfOutcome] | None = None
+        self._asked_at = (0, 0.0)
+        self.said = FailureVerdict("muted", "", "")
+        self._sign = QLabel(self)
+        self._verdict, self._why = WrappedLabel(role="section", name="verdict"), WrappedLabel(role="muted", name="why")
+        row = hbox(self._sign, (vbox(self._verdict, self._why, spacing=2), 1), spacing=12, margins=(12, 8, 12, 8))
+        row.setAlignment(self._sign, Qt.AlignmentFlag.AlignVCenter)
+        self.setLayout(row)
+        self._asker = LabQuestions[NodeId](cluster_view.bridge, self, self._ask, "ask about a failure", _REST_MS)
+        self._asker.answered.connect(self._take)
+        self._asker.failed.connect(self._take_failure)
+
+    def show_vm(self, vm_id: VmId | None) -> None:
+        """Show the outlook of a VM as the lab is now. None hides it."""
+        self._vm = vm_id
+        cluster = self._view.cluster
+        vm = cluster.vms.get(vm_id) if vm_id is not None else None
+        self.setVisible(vm is not None)
+        if vm is None:
+            return
+        node = node_name(cluster, vm.owner)
+        if not vm.state.holds_memory:
+            why = tr("A forecast for the failure of {node} is shown while the VM runs.", node=node)
+            self._show(FailureVerdict("muted", tr("{name} is {state}", name=vm.name, state=label(vm.state)), why))
+            return
+        self._renew(vm.owner)
+        if self._result is None:
+            self._show(
+                FailureVerdict("muted", tr("If {node} fails: ...", node=node), tr("Trying it on a copy of the lab."))
+            )
+        elif isinstance(self._result, str):
+            self._show(_unknown(node, self._result))
+        else:
+            self._show(failure_forecast_of(cluster, vm, self._result))
+
+    def hideEvent(self, event: QHideEvent) -> None:
+        """Stop a trial whose result wouldn't be shown."""
+        super().hideEvent(event)
+        if self._asker.is_busy and not event.spontaneous():
+            self._forget()
+
+    def changeEvent(self, event: QEvent) -> None:
+        """Draw the icon in the colors of a new scheme."""
+        super().changeEvent(event)
+        if event.type() is QEvent.Type.PaletteChange and self.layout() is not None:
+            self._draw()
+
+    def _renew(self, node: NodeId) -> None:
+        cluster, bridge = self._view.cluster, self._view.bridge
+        timeline = bridge.timeline
+        about = (
+            node,
+            None if timeline is None else (timeline.commands[-1:], timeline.looking_at_ns),
+            [(one.state, one.service) for one in cluster.nodes.values()],
+            [(one.owner, one.state) for one in cluster.vms.values()],
+            (list(cluster.links.values()), list(cluster.paths.values()), list(cluster.luns.values())),
+            list(cluster.sans.values()),
+        )
+        asked_ns, asked_seconds = self._asked_at
+        is_old = abs(bridge.time_ns - asked_ns) > _OLD_NS and time.monotonic() - asked_seconds > _OLD_REAL_SECONDS
+        if about != self._about:
+            self._forget()
+        elif not is_old or self._asker.is_busy:
+            return
+        self._about, self._asked_at = about, (bridge.time_ns, time.monotonic())
+        self._asker.put(node)
+
+    def _forget(self) -> None:
+        self._about = self._result = None
+        self._asker.drop()
+        if self._future is not None:
+            self._future.cancel()
+
+    def _ask(self, node: NodeId) -> Future[WhatIfOutcome]:
+        self._future = self._view.bridge.session.try_case(WhatIfCase(WhatIfKind.CRASH, (node,)))
+        return self._future
+
+    def _take(self, _node: NodeId, outcome: WhatIfOutcome) -> None:
+        self._result = outcome
+        self.show_vm(self._vm)
+
+    def _take_failure(self, why: str) -> None:
+        self._result = why
+        self.show_vm(self._vm)
+
+    def _show(self, said: FailureVerdict) -> None:
+        if said != self.said:
+            self.said = said
+            self._verdict.setText(said.verdict)
+            self._why.setText(said.why)
+            self._draw()
+
+    def _draw(self) -> None:
+        self._sign.setPixmap(pixmap(_ICONS[self.said.tone], self.said.tone, 24))

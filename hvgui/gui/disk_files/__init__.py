@@ -1,1 +1,0 @@
-"""Virtual hard disk files in dialogs: inspected, made, and edited with progress and Cancel."""

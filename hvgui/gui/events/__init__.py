@@ -1,1 +1,0 @@
-"""The event log of the lab: what happened, when, and to which object."""

@@ -1,0 +1,77 @@
+"""Commands for validation, reports and runbooks."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from hvgui.gui.commands.command import CLUSTER_MENU, FILE_MENU, Command
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.commands.opens import OpenMode, calls, opens
+from hvgui.gui.commands.request_commands import no_lab
+from hvgui.gui.style.translate import tr
+
+RUNBOOK_COMMANDS = (
+    Command(
+        "file.save-runbook",
+        "Save runbook...",
+        FILE_MENU,
+        icon="terminal-2",
+        run=calls("features.analysis.runbook_dialog:open_runbook"),
+        reason=no_lab,
+        explanation="Saves your actions in this lab as a PowerShell script for the real cluster, with a report.",
+    ),
+)
+
+
+def _report(context: CommandContext) -> Path | None:
+    from hvgui.lab.validation.running import last_report  # noqa: PLC0415  not before the first paint
+
+    return last_report(context.bridge.session.path) if context.bridge is not None else None
+
+
+def _no_report(context: CommandContext) -> str:
+    if not context.has_lab:
+        return no_lab(context)
+    return "" if _report(context) is not None else tr("This cluster hasn't been validated yet.")
+
+
+def _view_report(context: CommandContext) -> None:
+    from hvgui.gui.model.labels.validation import view_report  # noqa: PLC0415  not before it is wanted
+
+    path = _report(context)
+    wrong = view_report(path) if path is not None else ""
+    if wrong:
+        context.window.show_message(wrong)
+
+
+VALIDATION_COMMANDS = (
+    Command(
+        "cluster.validate",
+        "Validate",
+        CLUSTER_MENU,
+        icon="circle-check",
+        shortcut="Ctrl+Shift+V",
+        run=opens("features.analysis.validation_wizard:ValidationWizard", place=OpenMode.ONCE),
+        reason=no_lab,
+        explanation="Tests nodes, networks, storage and the cluster configuration, and creates a report.",
+    ),
+    Command(
+        "cluster.report",
+        "View last validation report",
+        CLUSTER_MENU,
+        icon="search",
+        run=_view_report,
+        reason=_no_report,
+        explanation="Opens the last validation report of this lab in your browser.",
+    ),
+    Command(
+        "cluster.status-report",
+        "Report",
+        CLUSTER_MENU,
+        icon="file-plus",
+        run=lambda context: context.window.report_cluster(),
+        reason=no_lab,
+        changes=False,
+        explanation="Creates one page with the cluster's state, warnings, tasks and forecasts to read, print or save.",
+    ),
+)

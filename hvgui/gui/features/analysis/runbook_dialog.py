@@ -1,0 +1,146 @@
+"""The dialog that saves a runbook: it goes through the lab's past, lists the steps, and writes those selected."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import platformdirs
+
+from hvgui.cluster.values.units import format_seconds
+from hvgui.exchange.export.plan import safe_file_name
+from hvgui.exchange.files.atomic_write import write_files_atomically
+from hvgui.exchange.reports.runbook_report import runbook_html
+from hvgui.exchange.runbook.plan import Runbook, RunbookStep
+from hvgui.exchange.runbook.script import MARK, runbook_script
+from hvgui.exchange.vhd.writing import Watch
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.model.labels.validation import view_report
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.background_work import FileJob
+from hvgui.gui.widgets.controls import Explanation, hbox, push_button, spring
+from hvgui.gui.widgets.dialogs import PageDialog
+from hvgui.gui.widgets.forms.file_forms import PathKind, WorkPage, path_field
+from hvgui.gui.widgets.forms.lists import ListedRow, row_checks
+from hvgui.lab.batch.runbook import runbook_of
+from hvgui.lab.messages.errors import LabError
+
+
+class RunbookPage(WorkPage):
+    """Reads the lab's history first, and can then write the runbook."""
+
+    def __init__(self, lab: Path, cluster: str, time_ns: int) -> None:
+        self._lab, self._time_ns = lab, time_ns
+        self._report: Path | None = None
+        self._found: Runbook | None = None
+        self._nothing = tr("this lab has no steps to save")
+        kinds = (tr("PowerShell script (*.ps1)"),)
+        self.file = path_field(
+            "runbook file", tr("&File"), str(_free_name(lab, cluster)), asks=PathKind.NEW_FILE, kinds=kinds
+        )
+        words = tr("Saves the steps of this lab as a script for the real cluster, with a printable report.")
+        super().__init__(
+            tr("Save runbook"), (Explanation(words), self.file), self._writing, name="runbook", verb=tr("&Save")
+        )
+        self.least_width = 720
+        self.view = push_button(tr("&View report"), "view report", self._view_report, self)
+        self.view.hide()
+        self.column.insertLayout(self.column.count() - 1, hbox(self.view, spring()))
+        self.file.changed.connect(self._say_what_is_replaced)
+
+    def entered(self) -> None:
+        """Go through the lab's history to find out how long each step took."""
+        self.bar.show()
+        self.work.begin(self._reading)
+        self.recheck()
+
+    def _reading(self, watch: Watch) -> str:
+        """Read the history. Runs on the worker thread."""
+        try:
+            self._found = runbook_of(
+                self._lab, lambda now, until, _: watch(int(now), int(until)), until_ns=self._time_ns
+            )
+        except LabError as error:
+            raise ValueError(str(error).rstrip(".")) from None
+        return ""
+
+    def _ended(self, sentence: str, went_well: bool) -> None:
+        if self._found is not None and len(self.fields) == 1:
+            titles = (tr("Step"), tr("Duration"), tr("Interruption"))
+            rows = {step.number: _row(step) for step in self._found.steps}
+            self.steps = row_checks("runbook steps", tr("Steps"), titles, rows, tuple(rows))
+            self.add_rows((self.steps,))
+        elif self._found is None and not went_well:
+            # The reason is shown beside the disabled button.
+            self._nothing, sentence = sentence.rstrip("."), ""
+        self.view.setVisible(self._report is not None)
+        super()._ended(sentence, went_well)
+
+    def _view_report(self) -> None:
+        wrong = view_report(self._report) if self._report is not None else ""
+        if wrong:
+            self.told.setText(wrong)
+
+    def _say_what_is_replaced(self) -> None:
+        path = self.file.value
+        there = next((one.name for one in (_files(path) if path is not None else ()) if one.exists()), "")
+        self.told.setText(tr("{file} will be replaced.", file=there) if there else "")
+
+    def _writing(self) -> FileJob:
+        found, path = self._found, self.file.value
+        if found is None:
+            raise ValueError(self._nothing)
+        chosen = found.only(self.steps.value)
+        if not chosen.steps:
+            raise ValueError(tr("select at least one step"))
+        if path is None:
+            raise ValueError(tr("enter the name of a file"))
+        if not path.parent.is_dir():
+            raise ValueError(tr("the folder doesn't exist"))
+        script, report = _files(path)
+
+        def work(_watch: Watch) -> str:
+            texts = {script: MARK + runbook_script(chosen, script.name), report: "".join(runbook_html(chosen))}
+            write_files_atomically({path: text.encode() for path, text in texts.items()})
+            self._report = report
+            return tr("The runbook was saved as {script}, and the report as {report}.", script=script, report=report)
+
+        return work
+
+
+def _files(path: Path) -> tuple[Path, Path]:
+    """Return the script and report files for a path."""
+    return path.with_suffix(".ps1"), path.with_suffix(".html")
+
+
+def _free_name(lab: Path, cluster: str) -> Path:
+    """Return an unused script name beside the lab.
+
+    Unnamed labs are kept in a folder that is hard to find, so their scripts go to Documents.
+    """
+    beside = lab
+    if lab.is_relative_to(platformdirs.user_data_path("hvgui")):
+        documents = platformdirs.user_documents_path()
+        name = safe_file_name(tr("Runbook {cluster}", cluster=cluster))
+        beside = (documents if documents.is_dir() else Path.home()) / f"{name}.ps1"
+    path, number = beside.with_suffix(".ps1"), 1
+    while any(one.exists() for one in _files(path)):
+        number += 1
+        path = beside.with_name(f"{beside.stem}-{number}.ps1")
+    return path
+
+
+def _row(step: RunbookStep) -> ListedRow:
+    forecast = step.forecast
+    interrupted = format_seconds(forecast.interruption_seconds) if forecast.interruption_seconds else ""
+    return ListedRow((f"{step.number}. {step.title}", step.duration, interrupted))
+
+
+def open_runbook(context: CommandContext) -> PageDialog | None:
+    """Show the dialog over the window."""
+    bridge = context.bridge
+    if bridge is None:
+        return None
+    dialog = PageDialog(RunbookPage(bridge.session.path, bridge.cluster.name, bridge.time_ns), context.parent)
+    bridge.destroyed.connect(dialog.reject)
+    dialog.open()
+    return dialog

@@ -1,0 +1,223 @@
+"""Compares the effect of the same failure on each release of Windows Server."""
+
+from __future__ import annotations
+
+from concurrent.futures import Future
+
+from PySide6.QtCore import QRectF, QSize, Qt, QTimer
+from PySide6.QtGui import QAccessible, QColor, QFont, QPainter, QPaintEvent
+from PySide6.QtWidgets import QLabel, QProgressBar, QWidget
+
+from hvgui.cluster.records.failover import ResiliencySettings
+from hvgui.cluster.releases.profiles import TEST_LAB
+from hvgui.cluster.results.what_if import Interruptions, Mishap, MishapQuestion, ReleaseCourse
+from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.units import format_clock, format_seconds
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.graphs.painted_chart import LEFT, paint_labelled_bar
+from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.style.accessibility import set_accessible_role
+from hvgui.gui.style.application_style import fit_on_screen
+from hvgui.gui.style.theme import colors
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.background_work import LabQuestions
+from hvgui.gui.widgets.controls import WrappedLabel, hbox, spring, vbox, with_name
+from hvgui.gui.widgets.dialogs import BottomRow, SecondaryWindow
+from hvgui.gui.widgets.forms.choices import Choice, ChoiceBox
+
+_LOOK_MS = 200
+
+_ROW, _BAR, _NAMES = 34, 16, 110
+_AROUND_VALUE = 24
+
+
+class ReleaseWindow(SecondaryWindow):
+    """Simulates again whenever a different scenario is selected."""
+
+    def __init__(self, parent: QWidget | None, bridge: Bridge, node: NodeId) -> None:
+        super().__init__(parent, "release window")
+        self._bridge, self._node = bridge, node
+        name = bridge.cluster.nodes[node].name
+        self.setWindowTitle(tr("Compare releases: {node}", node=name))
+        self.choice = with_name(ChoiceBox(_choices(name), Mishap.NODE_FAILS), "mishap", tr("What happens"))
+        own = bridge.cluster.profile
+        self.bars = ReleaseBars("2008 R2" if own.name == TEST_LAB else own.title, self)
+        self.reason = WrappedLabel("", self, name="release reason", role="muted")
+        self.bar = with_name(QProgressBar(self), "progress", tr("Progress"))
+        self.bar.setRange(0, 0)
+        self.bar.setTextVisible(False)
+        self._look = QTimer(self)
+        self._look.setObjectName("release progress")
+        self._look.setInterval(_LOOK_MS)
+        self._look.timeout.connect(self._tell_progress)
+        self.asker: LabQuestions[MishapQuestion] = LabQuestions(bridge, self, self._ask, "compare releases")
+        self.asker.answered.connect(self._answered)
+        self.asker.failed.connect(self._failed)
+        self.choice.currentIndexChanged.connect(self.ask)
+        bridge.destroyed.connect(self.reject)
+        about = WrappedLabel(
+            tr(
+                "Simulates the same failure with this cluster on each release. The bars show how long virtual machines "
+                "are interrupted. The cluster itself isn't affected."
+            ),
+            self,
+            role="muted",
+        )
+        label = QLabel(tr("&What happens:"), self)
+        label.setBuddy(self.choice)
+        row = hbox(label, (self.choice, 1), spacing=12)
+        body = vbox(about, row, self.bar, self.bars, self.reason, spring(), margins=(24, 16, 24, 12), spacing=12)
+        self.setLayout(vbox((body, 1), BottomRow(self, only_close=True), margins=0, spacing=0))
+        self.resize(760, 500)
+        fit_on_screen(self)
+        self.ask()
+
+    def ask(self) -> None:
+        """Simulate what is selected."""
+        self.bar.setRange(0, 0)
+        self.bar.show()
+        self._look.start()
+        # Results for another failure would be mistaken for this one's.
+        self.bars.show_courses(())
+        self.reason.setText("")
+        self.asker.put(MishapQuestion(self.choice.chosen, self._node))
+
+    def _ask(self, question: MishapQuestion) -> Future[tuple[ReleaseCourse, ...]]:
+        return self._bridge.session.on_each_release(question)
+
+    def _tell_progress(self) -> None:
+        fraction = self._bridge.session.releases_fraction
+        if fraction:
+            self.bar.setRange(0, 100)
+            self.bar.setValue(round(100 * fraction))
+
+    def _ended(self) -> None:
+        self._look.stop()
+        self.bar.hide()
+
+    def _answered(self, question: MishapQuestion, courses: tuple[ReleaseCourse, ...]) -> None:
+        self._ended()
+        self.bars.show_courses(courses)
+        self.bars.show()
+        moment = tr("Based on the state at {moment} on the lab's clock.", moment=format_clock(self.asker.asked_ns))
+        others = ""
+        if self._bridge.cluster.resiliency != ResiliencySettings():
+            others = tr("This cluster has other settings for compute resiliency.")
+        self.reason.setText(" ".join(filter(None, (_reason(question.mishap), others, moment))))
+
+    def _failed(self, why: str) -> None:
+        self._ended()
+        self.bars.hide()
+        self.reason.setText(why)
+
+    def done(self, result: int) -> None:
+        """Cancel pending simulations when the window closes."""
+        self._look.stop()
+        self.asker.drop()
+        super().done(result)
+
+
+def _choices(node: str) -> tuple[Choice[Mishap], ...]:
+    return (
+        Choice(Mishap.NODE_FAILS, tr("{node} loses power", node=node)),
+        Choice(Mishap.NODE_CUT_OFF, tr("{node} loses all cluster networks for one minute", node=node)),
+        Choice(Mishap.STORAGE_FAILS, tr("The storage fails for 90 seconds")),
+        Choice(Mishap.NODE_DRAINED, tr("{node} is drained", node=node)),
+    )
+
+
+def _reason(mishap: Mishap) -> str:
+    """Return why the releases differ."""
+    reasons = {
+        Mishap.NODE_FAILS: tr(
+            "From 2016 on, a node that stops responding is isolated for four minutes by default, before its virtual "
+            "machines start on other nodes."
+        ),
+        Mishap.NODE_CUT_OFF: tr(
+            "From 2016 on, virtual machines are paused while their node is isolated, and continue when it is back. "
+            "Before, they are restarted on other nodes."
+        ),
+        Mishap.STORAGE_FAILS: tr(
+            "From 2016 on, virtual machines wait up to 30 minutes for their disks by default. Before, they fail after "
+            "a minute and are restarted."
+        ),
+        Mishap.NODE_DRAINED: tr(
+            "From 2012 R2 on, a drain saves virtual machines of low priority by default to move them. Others are live "
+            "migrated."
+        ),
+    }
+    return reasons[mishap]
+
+
+def compare_releases(context: CommandContext) -> None:
+    """Open the comparison for the selected node."""
+    if context.bridge is not None and context.one_node is not None:
+        # Two windows would cancel each other's simulations.
+        for other in context.parent.findChildren(ReleaseWindow):
+            other.close()
+        window = ReleaseWindow(context.parent, context.bridge, context.one_node)
+        window.setWindowModality(Qt.WindowModality.NonModal)
+        window.show()
+
+
+class ReleaseBars(QWidget):
+    """One row per release. The cluster's own release is bold."""
+
+    def __init__(self, own: str, parent: QWidget) -> None:
+        super().__init__(parent)
+        self.setObjectName("release bars")
+        set_accessible_role(self, QAccessible.Role.Chart)
+        self.setAccessibleName(tr("Interruption by release"))
+        self._own = own
+        self.courses: tuple[ReleaseCourse, ...] = ()
+
+    def show_courses(self, courses: tuple[ReleaseCourse, ...]) -> None:
+        """Show these results."""
+        self.courses = courses
+        self.setAccessibleDescription("; ".join(f"{one.release}: {in_words(one.interruptions)}" for one in courses))
+        self.updateGeometry()
+        self.update()
+
+    def sizeHint(self) -> QSize:
+        """Return the size for one row per release."""
+        return QSize(680, _ROW * max(7, len(self.courses)))
+
+    def minimumSizeHint(self) -> QSize:
+        """Return a narrower size."""
+        return QSize(480, self.sizeHint().height())
+
+    def paintEvent(self, event: QPaintEvent) -> None:
+        del event
+        painter, scheme = QPainter(self), colors()
+        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+        bold = QFont(self.font())
+        bold.setWeight(QFont.Weight.DemiBold)
+        longest = max((one.interruptions.longest_seconds for one in self.courses), default=0.0) or 1.0
+        measured = self.fontMetrics().horizontalAdvance
+        values = max((measured(in_words(one.interruptions)) for one in self.courses), default=0) + _AROUND_VALUE
+        for number, course in enumerate(self.courses):
+            line = QRectF(0, number * _ROW, self.width(), _ROW)
+            painter.setFont(bold if course.release == self._own else self.font())
+            painter.setPen(QColor(scheme.text))
+            painter.drawText(line, LEFT, course.release)
+            painter.setFont(self.font())
+            length = max(0, self.width() - _NAMES - values) * course.interruptions.longest_seconds / longest
+            paint_labelled_bar(painter, line.adjusted(_NAMES, 0, 0, 0), length, _BAR, in_words(course.interruptions))
+        painter.end()
+
+
+def in_words(found: Interruptions) -> str:
+    """Return the text of a release's bar."""
+    if not found.count:
+        return tr("no interruption")
+    longest, down = format_seconds(found.longest_seconds), len(found.still_down)
+    if found.count == 1:
+        return (
+            tr("{longest}, one VM, which stays offline", longest=longest)
+            if down
+            else tr("{longest}, one VM", longest=longest)
+        )
+    if not down:
+        return tr("{longest}, {count} VMs", longest=longest, count=found.count)
+    one, many = "{longest}, {count} VMs, 1 stays offline", "{longest}, {count} VMs, {down} stay offline"
+    return tr(one if down == 1 else many, longest=longest, count=found.count, down=down)

@@ -1,0 +1,353 @@
+"""Shows the results: N-1 and N-2 capacity, the selected scenario, and how many more VMs fit."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from functools import partial
+from html import escape
+from typing import TYPE_CHECKING
+
+from msgspec.structs import replace
+from PySide6.QtCore import Qt, Signal
+from PySide6.QtWidgets import (
+    QComboBox,
+    QCompleter,
+    QFrame,
+    QHBoxLayout,
+    QLabel,
+    QPushButton,
+    QSplitter,
+    QVBoxLayout,
+    QWidget,
+)
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.results.what_if import RoomLeft, WhatIfKind, WhatIfOutcome, WhatIfReport
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import format_bytes
+from hvgui.gui.cards.before_after import BeforeAfter, ClusterChange
+from hvgui.gui.cards.picture import NodeCard
+from hvgui.gui.features.analysis.what_if.outcomes import FATE_TABLE, LOOKS, CaseRow, FateRow, fate_rows
+from hvgui.gui.model.objects import Kind, Ref, vm_ref
+from hvgui.gui.style.icons import pixmap
+from hvgui.gui.style.theme import set_tone
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.tables.table_model import TableModel
+from hvgui.gui.tables.table_view import TableView
+from hvgui.gui.widgets.background_work import LabQuestions
+from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, vbox, with_name
+from hvgui.requests.core.request import vm_name
+
+if TYPE_CHECKING:
+    from hvgui.gui.model.bridge import Bridge
+
+_ICON = 32
+_ICONS = {"good": "circle-check", "warning": "alert-triangle", "bad": "circle-x", "muted": "info-circle"}
+
+
+def verdict_of(report: WhatIfReport) -> tuple[str, str]:
+    """Return the result in a few words with its tone. It's only good if nothing needs attention."""
+    words, tone = _of_losses(report)
+    if tone == "good" and report.has_trouble:
+        return tr("{verdict}, with warnings", verdict=words), "warning"
+    return words, tone
+
+
+def _of_losses(report: WhatIfReport) -> tuple[str, str]:
+    losses = [one for one in report.outcomes if one.case.kind is WhatIfKind.CRASH]
+    failed = [one for one in losses if not one.is_survived]
+    if report.survives >= 2:
+        return tr("N-{count} capacity available", count=report.survives), "good"
+    if report.survives == 1:
+        if any(len(one.case.nodes) == 2 for one in failed):
+            return tr("N-1 capacity available, but not N-2"), "warning"
+        return tr("N-1 capacity available"), "good"
+    if any(len(one.case.nodes) == 1 for one in failed):
+        return tr("No N-1 capacity"), "bad"
+    if failed:
+        return tr("No N-2 capacity"), "warning"
+    return _of_places(report)
+
+
+def _of_places(report: WhatIfReport) -> tuple[str, str]:
+    """Return the result if no failure of single nodes was simulated."""
+    places = [one.is_survived for one in report.outcomes if one.case.kind.is_place]
+    if not places:
+        return tr("N-1 capacity not determined"), "muted"
+    return (tr("Any site or rack can fail"), "good") if all(places) else (tr("Not every site or rack can fail"), "bad")
+
+
+class VerdictBanner(QFrame):
+    """An icon, the result, an explanation, and the moment that it applies to."""
+
+    def __init__(self, parent: QWidget | None = None) -> None:
+        super().__init__(parent)
+        self.setObjectName("verdict")
+        self.setProperty("role", "band")
+        self._icon = QLabel(self)
+        self._icon.setFixedWidth(_ICON + 6)
+        self.words = Label(parent=self, role="figure", name="verdict words")
+        self.sentence = WrappedLabel(parent=self, name="verdict sentence")
+        self.moment = WrappedLabel(parent=self, role="muted", name="verdict moment")
+        self.basis = WrappedLabel(parent=self, role="muted", name="verdict basis")
+        text = vbox(self.words, self.sentence, self.basis, self.moment, spacing=1)
+        self.setLayout(hbox(self._icon, (text, 1), margins=(10, 6, 10, 6)))
+
+    def show_message(self, words: str, tone: str, sentence: str, basis: str = "") -> None:
+        """Show another result. `basis`: what it assumed and didn't check."""
+        self.basis.setText(basis)
+        self.basis.setVisible(bool(basis))
+        set_tone(self, tone)
+        set_tone(self.words, tone)
+        self._icon.setPixmap(pixmap(_ICONS[tone], tone, _ICON))
+        self.words.setText(words)
+        self.sentence.setText(sentence)
+        self.sentence.setVisible(bool(sentence))
+
+    def say_moment(self, text: str, *, is_old: bool) -> None:
+        """Show the moment of the analysis, and whether it is up to date."""
+        set_tone(self.moment, "warning" if is_old else "")
+        self.moment.setText(text)
+        self.moment.setVisible(bool(text))
+
+
+class CasePage(QWidget):
+    """Selecting a VM in the picture selects its row, and the other way round."""
+
+    wanted = Signal(int)
+    """Emitted with the ID of a VM to show in the tree."""
+
+    def __init__(self, parent: QWidget) -> None:
+        super().__init__(parent)
+        self.title = QLabel(self)
+        self.title.setObjectName("case title")
+        self.title.setProperty("role", "section")
+        self.title.setWordWrap(True)
+        self.words = QLabel(self)
+        self.words.setObjectName("case words")
+        self.words.setWordWrap(True)
+        self.picture = BeforeAfter("case picture", self)
+        self._is_from_picture = False
+        self.table = TableModel(FATE_TABLE, parent=self)
+        self.view = TableView(self.table, self)
+        self.view.setMinimumHeight(5 * self.fontMetrics().height())
+        self.show_vm = QPushButton(tr("S&how in tree"), self)
+        self.show_vm.setObjectName("show vm")
+        self.show_vm.setAutoDefault(False)
+        self.counts = QLabel(self)
+        self.counts.setProperty("role", "muted")
+        row = QHBoxLayout()
+        row.addWidget(self.counts, 1)
+        row.addWidget(self.show_vm)
+        column = QVBoxLayout(self)
+        column.setContentsMargins(8, 6, 0, 0)
+        column.setSpacing(4)
+        column.addWidget(self.title)
+        column.addWidget(self.words)
+        both = QSplitter(Qt.Orientation.Vertical, self)
+        both.addWidget(self.picture)
+        both.addWidget(self.view)
+        both.setSizes([300, 150])
+        column.addWidget(both, 1)
+        column.addLayout(row)
+        self.show_vm.clicked.connect(self._show_current)
+        self.view.opened.connect(self._show)
+        self.view.chosen.connect(self._mark)
+        self.picture.cards.chosen.connect(self._chosen_in_picture)
+        self.picture.cards.opened.connect(self._open)
+        self.view.selectionModel().currentRowChanged.connect(self._enable)
+        self.table.modelReset.connect(self._enable)
+        self.show_case(None, None)
+
+    def show_case(self, row: CaseRow | None, cluster: Cluster | None) -> None:
+        """Show another scenario or its new result."""
+        if row is None or cluster is None:
+            self.title.setText(tr("Select a scenario at the left, or on the tab All scenarios."))
+            self._say("", "")
+            self.table.show_rows(())
+            self.picture.show_change(None)
+            return
+        grade = tr(LOOKS[row.grade].title) if row.grade is not None else tr("Not simulated yet")
+        self.title.setText(f"{row.title}: {grade}")
+        fates = fate_rows(row.outcome, cluster) if row.outcome is not None else []
+        self._say(
+            row.words,
+            counted(len(fates), "{count} virtual machine affected", "{count} virtual machines affected")
+            if fates
+            else "",
+        )
+        outcome = row.outcome if row.is_tried else None
+        self.picture.show_change(None if outcome is None else change_of(cluster, outcome, fates))
+        self.table.show_rows(fates)
+        if fates:
+            self.view.choose((fates[0].fate.vm,))
+
+    def _mark(self, rows: tuple[FateRow, ...]) -> None:
+        self.picture.cards.mark(tuple(row.fate.vm for row in rows), keeps_selection=self._is_from_picture)
+
+    def _chosen_in_picture(self, refs: tuple[Ref, ...]) -> None:
+        self._is_from_picture = True
+        self.view.choose(ref.vm for ref in refs[:1] if ref.kind is Kind.VM)
+        self._is_from_picture = False
+
+    def _open(self, ref: Ref) -> None:
+        if ref.kind is Kind.VM:
+            self.wanted.emit(ref.number)
+
+    def _say(self, words: str, counts: str) -> None:
+        self.words.setText(words)
+        self.words.setVisible(bool(words))
+        self.counts.setText(counts)
+
+    def _enable(self) -> None:
+        has_row = self.view.currentIndex().isValid()
+        self.show_vm.setEnabled(has_row)
+        self.show_vm.setToolTip("" if has_row else tr("Select a virtual machine above first."))
+
+    def _show_current(self) -> None:
+        row = self.table.row_at(self.view.currentIndex())
+        if row is not None:
+            self._show(row)
+
+    def _show(self, row: FateRow) -> None:
+        self.wanted.emit(int(row.fate.vm))
+
+
+def change_of(cluster: Cluster, outcome: WhatIfOutcome, rows: Sequence[FateRow]) -> ClusterChange:
+    """Return where the VMs end up. One that stays offline is drawn on its former node."""
+    targets = {
+        fate.vm: fate.node
+        for fate in outcome.fates
+        if fate.down_seconds is not None and fate.node is not None and fate.node != cluster.vms[fate.vm].owner
+    }
+    hindered = tr("Short of CPU") if outcome.case.kind is WhatIfKind.LOAD else tr("Not moved")
+    troubles = {fate.vm: (hindered, "warning") for fate in outcome.left_behind if fate.vm not in targets}
+    troubles |= {fate.vm: (tr("Offline"), "bad") for fate in outcome.stays_down}
+    words = {vm_ref(row.fate.vm): f"{row.words}\n{row.clients}" for row in rows}
+    return ClusterChange(cluster.nodes, cluster.vms, targets, partial(_dress, outcome, targets), troubles, words)
+
+
+def _dress(outcome: WhatIfOutcome, targets: dict[VmId, NodeId], card: NodeCard, is_after: bool) -> NodeCard:
+    """An outcome has no node metrics, so a card shows what happens to its VMs instead of its CPU usage."""
+    tiles = [tile for tile in card.tiles if not tile.is_outline]
+    moving, offline = sum(tile.vm in targets for tile in tiles), sum(tile.tone == "bad" for tile in tiles)
+    if not is_after:
+        return replace(card, remark=counted(moving, "{count} VM leaves", "{count} VMs leave") if moving else "")
+    parts = (
+        counted(moving, "{count} VM arrives", "{count} VMs arrive") if moving else "",
+        counted(offline, "{count} stays offline", "{count} stay offline") if offline else "",
+    )
+    card = replace(card, remark=", ".join(filter(None, parts)))
+    if card.node in outcome.case.nodes and outcome.case.kind.is_loss:
+        return replace(card, icon=("server-off", "bad"), state=tr("Down"), tone="bad")
+    if card.node in outcome.case.nodes:
+        return replace(card, icon=("stairs-down", "accent"), state=tr("Paused"), tone="accent")
+    if not outcome.has_quorum:
+        return replace(card, icon=("alert-triangle", "bad"), state=tr("No quorum"), tone="bad")
+    if card.node in outcome.overloaded:
+        return replace(card, icon=("alert-triangle", "warning"), state=tr("Overloaded"), tone="warning")
+    return card
+
+
+class RemainingCapacityLine(QWidget):
+    """Asks the session whenever another VM is selected."""
+
+    counted = Signal()
+    """Emitted when an answer has arrived."""
+
+    def __init__(self, bridge: Bridge, like: VmId | None, parent: QWidget) -> None:
+        super().__init__(parent)
+        self._bridge = bridge
+        self._like = like
+        self._asker = LabQuestions(bridge, self, bridge.session.room_left, "count room", rest_ms=0)
+        self._asker.answered.connect(self._take)
+        self._asker.failed.connect(self._fail)
+        self.vms = with_name(QComboBox(self), "like", tr("More virtual machines like"))
+        self.vms.setEditable(True)
+        self.vms.setInsertPolicy(QComboBox.InsertPolicy.NoInsert)
+        self.vms.setMinimumWidth(26 * self.fontMetrics().averageCharWidth())
+        completer = self.vms.completer()
+        if completer is not None:
+            completer.setCompletionMode(QCompleter.CompletionMode.PopupCompletion)
+            completer.setFilterMode(Qt.MatchFlag.MatchContains)
+        self.answer = WrappedLabel(parent=self, name="room")
+        self.answer.setTextFormat(Qt.TextFormat.RichText)
+        self.why = WrappedLabel(parent=self, role="muted", name="room why")
+        label = QLabel(tr("Capacity for more &like"), self)
+        label.setBuddy(self.vms)
+        words = vbox(self.answer, self.why, spacing=1)
+        self.setLayout(hbox(label, self.vms, (words, 1), margins=0, spacing=8))
+        self._fill()
+        self.vms.activated.connect(self._chosen)
+        self.ask()
+
+    @property
+    def like(self) -> VmId | None:
+        """The selected VM, or None for the most common size."""
+        return self._like
+
+    def choose(self, vm: VmId) -> None:
+        """Compute the capacity for another VM."""
+        self._like = vm
+        self._show_like()
+        self.ask()
+
+    def ask(self) -> None:
+        """Compute the capacity again."""
+        if self._like is not None and self._like not in self._bridge.cluster.vms:
+            self._like = None
+        if self.vms.count() == 0:
+            self._say(tr("This cluster has no virtual machines."), "")
+            return
+        self._say(tr("Calculating..."), "")
+        self._asker.put(self._like)
+
+    def _fill(self) -> None:
+        vms = sorted(self._bridge.cluster.vms.values(), key=lambda vm: (vm.name.casefold(), vm.id))
+        for vm in vms:
+            self.vms.addItem(vm.name, int(vm.id))
+        self._show_like()
+
+    def _show_like(self) -> None:
+        self.vms.setCurrentIndex(-1 if self._like is None else self.vms.findData(int(self._like)))
+
+    def _chosen(self, index: int) -> None:
+        self.choose(VmId(int(self.vms.itemData(index))))
+
+    def _take(self, _like: VmId | None, room: RoomLeft | None) -> None:
+        self.show_room(room)
+        self.counted.emit()
+
+    def _fail(self, sentence: str) -> None:
+        self._say(escape(sentence), "")
+        self.counted.emit()
+
+    def show_room(self, room: RoomLeft | None) -> None:
+        """Show the answer."""
+        if room is None:
+            self._say(tr("No capacity can be calculated, because there are no virtual machines or no node is up."), "")
+            return
+        self._like = room.like
+        self._show_like()
+        self._say(
+            tr(
+                "({size}): <b>{all}</b> more in total, <b>{covered}</b> with N-1 capacity.",
+                size=format_bytes(room.memory_bytes),
+                all=f"{room.in_all:,}",
+                covered=f"{room.covered:,}",
+            ),
+            f"{room.why} {room.why_covered}".strip(),
+        )
+        name = vm_name(self._bridge.cluster, room.like)
+        plain = tr(
+            "{all} more like {vm} in total, {covered} with N-1 capacity.",
+            all=room.in_all,
+            vm=name,
+            covered=room.covered,
+        )
+        self.answer.setAccessibleName(plain)
+
+    def _say(self, html: str, why: str) -> None:
+        self.answer.setText(html)
+        self.why.setText(why)
+        self.why.setVisible(bool(why))

@@ -1,0 +1,331 @@
+"""The what-if window: options, progress, the overall result, all scenarios, and the remaining capacity."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from PySide6.QtCore import Qt
+from PySide6.QtGui import QKeyEvent
+from PySide6.QtWidgets import QHBoxLayout, QProgressBar, QPushButton, QSplitter, QTabWidget, QWidget
+
+from hvgui.cluster.results.what_if import WhatIfKind, WhatIfOutcome, WhatIfReport
+from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.units import format_clock
+from hvgui.gui.features.analysis.what_if.export import AnalysisExport
+from hvgui.gui.features.analysis.what_if.form import ChoiceForm, FailureChoice, rough_duration
+from hvgui.gui.features.analysis.what_if.matrix_view import GradeLegend, MatrixView
+from hvgui.gui.features.analysis.what_if.outcomes import CASE_TABLE, CaseRow, Grade, case_row, tried_row
+from hvgui.gui.features.analysis.what_if.results import CasePage, RemainingCapacityLine, VerdictBanner, verdict_of
+from hvgui.gui.features.analysis.what_if.run import StudyRun
+from hvgui.gui.model.objects import vm_ref
+from hvgui.gui.style.application_style import fit_on_screen
+from hvgui.gui.style.theme import set_role, set_tone
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.tables.table_model import TableModel
+from hvgui.gui.tables.table_view import TableView
+from hvgui.gui.widgets.controls import WrappedLabel, hbox, push_button, vbox, with_name
+from hvgui.gui.widgets.dialogs import SecondaryWindow
+
+if TYPE_CHECKING:
+    from hvgui.gui.commands.context import CommandContext
+    from hvgui.gui.model.bridge import Bridge
+    from hvgui.gui.model.cluster_view import Refresh
+
+
+class WhatIfWindow(SecondaryWindow):
+    """Not modal. Closes with its lab."""
+
+    def __init__(
+        self, context: CommandContext, bridge: Bridge, choice: FailureChoice, like: VmId | None = None
+    ) -> None:
+        super().__init__(context.parent, "what-if", can_maximize=True)
+        self.setWindowTitle(tr("What if: {cluster}", cluster=bridge.cluster.name))
+        self.context, self._bridge = context, bridge
+        self.report: WhatIfReport | None = None
+        self._numbers: dict[object, int] = {}
+        self.run = StudyRun(bridge, self)
+        self.form = ChoiceForm(bridge.cluster, choice)
+        self.room = RemainingCapacityLine(bridge, like, self)
+        self.banner = VerdictBanner(self)
+        self.table = TableModel(CASE_TABLE, parent=self)
+        self.view = TableView(self.table, self)
+        self.matrix = MatrixView(self)
+        self.legend = GradeLegend(self)
+        self.page = CasePage(self)
+        self.saving = AnalysisExport(self)
+        self._build()
+        self._connect()
+        self.form.changed.emit()
+        self.banner.show_message(
+            tr("No analysis yet"),
+            "muted",
+            tr("All scenarios are simulated on a copy of the lab. The lab itself isn't affected."),
+        )
+        self.banner.say_moment("", is_old=False)
+        self.resize(1400, 860)
+        fit_on_screen(self)
+
+    # Layout
+
+    def _build(self) -> None:
+        self.estimate = WrappedLabel(parent=self, role="muted", name="estimate")
+        self.start = self._button(tr("S&tart"), "start")
+        self.start.setDefault(True)
+        self.cancel = self._button(tr("Ca&ncel"), "cancel")
+        self.cancel.setEnabled(False)
+        self.bar = with_name(QProgressBar(self), "progress", tr("Progress"))
+        self.bar.setTextVisible(False)
+        self.bar.setFixedHeight(8)
+        self.bar.setRange(0, 1)
+        self.said = WrappedLabel(parent=self, name="said")
+        going = hbox((self.estimate, 1), self.start, self.cancel)
+        column = vbox(margins=(14, 12, 14, 10), spacing=8)
+        self.setLayout(column)
+        for part in (self.form, going, self.bar, self.banner, self.room):
+            if isinstance(part, QWidget):
+                column.addWidget(part)
+            else:
+                column.addLayout(part)
+        column.addWidget(self._results(), 1)
+        column.addLayout(self._ending())
+
+    def _results(self) -> QWidget:
+        left = QWidget(self)
+        self.caption = WrappedLabel(tr("The scenarios appear here when you start."), self, role="muted")
+        self.caption.setToolTip(tr("To zoom, use Ctrl and the mouse wheel, or + and -. Press 0 to fit."))
+        left.setLayout(vbox(self.caption, (self.matrix, 1), self.legend, margins=0))
+        self.tabs = with_name(QTabWidget(self), "results", tr("Results"))
+        self.tabs.addTab(self.page, tr("Selected scenario"))
+        self.tabs.addTab(self.view, tr("All scenarios"))
+        both = QSplitter(Qt.Orientation.Horizontal, self)
+        both.addWidget(left)
+        both.addWidget(self.tabs)
+        both.setSizes([370, 900])
+        both.setChildrenCollapsible(False)
+        return both
+
+    def _ending(self) -> QHBoxLayout:
+        close = self._button(tr("Close"), "close")
+        close.clicked.connect(self.reject)
+        return hbox((self.said, 1), self.saving.view, self.saving.save, close)
+
+    def _button(self, title: str, name: str) -> QPushButton:
+        return push_button(title, name, parent=self)
+
+    def _connect(self) -> None:
+        self.start.clicked.connect(self.begin)
+        self.cancel.clicked.connect(self._cancel)
+        self.form.changed.connect(self._estimate)
+        self.run.began.connect(self._began)
+        self.run.came.connect(self._take)
+        self.run.ended.connect(self._ended)
+        self.run.failed.connect(self._failed)
+        self.run.aged.connect(self._say_moment)
+        self.view.chosen.connect(self._chosen_in_table)
+        self.view.opened.connect(self._go_to_page)
+        self.matrix.picture.chosen.connect(self.view.choose)
+        self.matrix.picture.opened.connect(self._go_to_page)
+        self.page.wanted.connect(self._reveal)
+        self.saving.said.connect(self._say)
+        self.context.window.theme.changed.connect(self._redress)
+        if self.context.cluster_view is not None:
+            self.context.cluster_view.refreshed.connect(self._follow)
+        self._bridge.world_replaced.connect(self._world_replaced)
+        self._bridge.destroyed.connect(self.reject)
+
+    # User actions
+
+    def choose(self, choice: FailureChoice | None, like: VmId | None = None) -> None:
+        """Select other options or another VM when the command is used again."""
+        if choice is not None and self.run.is_busy:
+            self._say(
+                tr("An analysis is running. Cancel it or wait until it is finished before you start another one."),
+                "warning",
+            )
+        elif choice is not None:
+            self.form.choose(choice)
+        if like is not None:
+            self.room.choose(like)
+
+    def begin(self) -> None:
+        """Simulate the selected scenarios, unless an analysis is running."""
+        cluster = self._bridge.cluster
+        cases = self.form.choice.cases(cluster)
+        if not cases or self.run.is_busy:
+            return
+        self.report = None
+        self._numbers = {case: number for number, case in enumerate(cases)}
+        self.table.show_rows(case_row(number, case, cluster) for number, case in enumerate(cases))
+        self.matrix.picture.show_rows(self.table.all_rows, cluster)
+        self.legend.count(self.table.all_rows)
+        self.page.show_case(None, None)
+        has_pairs = any(case.kind is WhatIfKind.CRASH and len(case.nodes) > 1 for case in cases)
+        set_role(self.caption, "section")
+        self.caption.setText(
+            tr(
+                "Each cell shows the simultaneous failure of the nodes in its row and column. The diagonal shows "
+                "single failures."
+            )
+            if has_pairs
+            else tr("Scenarios")
+        )
+        self.bar.setRange(0, len(cases))
+        self.bar.setValue(0)
+        self.banner.show_message(tr("Simulating..."), "muted", "")
+        self.banner.say_moment("", is_old=False)
+        self._say("", "")
+        self.run.begin(cases, self.room.like)
+        self._enable()
+
+    def _cancel(self) -> None:
+        self.cancel.setEnabled(False)
+        self.run.cancel()
+
+    def _chosen_in_table(self, rows: tuple[CaseRow, ...]) -> None:
+        for row in rows:
+            self.matrix.picture.show_trial(row.number)
+            self._show(row.number)
+
+    def _show(self, number: int) -> None:
+        self.page.show_case(self.table.known[number], self.run.cluster or self._bridge.cluster)
+
+    def _go_to_page(self) -> None:
+        self.tabs.setCurrentWidget(self.page)
+        self.page.view.setFocus()
+
+    def _reveal(self, vm: int) -> None:
+        if vm not in self._bridge.cluster.vms:
+            self._say(tr("This virtual machine is no longer in the lab."), "warning")
+            return
+        self._say("", "")
+        self.context.window.reveal(vm_ref(vm))
+
+    # Progress
+
+    def _began(self) -> None:
+        self._say_moment()
+
+    def _take(self, news: tuple[WhatIfOutcome, ...]) -> None:
+        cluster = self.run.cluster
+        if cluster is None:
+            return
+        rows = {self._numbers[one.case]: one for one in news}
+        self.table.put(tried_row(self.table.known[number], one, cluster) for number, one in rows.items())
+        self.matrix.picture.refresh(self.table.all_rows, rows)
+        self.legend.count(self.table.all_rows)
+        tried = self.bar.value() + len(news)
+        self.bar.setValue(tried)
+        if self.run.is_busy:
+            self._say_progress(tried)
+        if self.matrix.picture.number in rows:
+            self._show(self.matrix.picture.number or 0)
+        self.saving.enable()
+
+    def _say_progress(self, tried: int) -> None:
+        whole, rest = self.bar.maximum(), self.run.rest_seconds
+        bad = sum(row.grade in (Grade.DOWN, Grade.NO_QUORUM) for row in self.table.all_rows)
+        said = tr("{tried} of {whole} simulated", tried=f"{tried:,}", whole=f"{whole:,}")
+        if rest is not None:
+            said = tr("{said}, {time} remaining", said=said, time=rough_duration(rest))
+        so_far = (
+            counted(
+                bad,
+                "In {count} scenario so far, virtual machines stay offline.",
+                "In {count} scenarios so far, virtual machines stay offline.",
+            )
+            if bad
+            else tr("So far, all virtual machines restart in every scenario.")
+        )
+        self.banner.show_message(said, "muted", so_far)
+
+    def _ended(self, report: WhatIfReport) -> None:
+        self.report = report
+        words, tone = verdict_of(report)
+        said = "\n• ".join((report.conclusion, *report.warnings))
+        if not report.is_complete:
+            said = tr(
+                "Canceled after {tried} of {whole} scenarios. {conclusion}",
+                tried=f"{len(report.outcomes):,}",
+                whole=f"{self.bar.maximum():,}",
+                conclusion=said,
+            )
+        self.banner.show_message(words, tone, said, report.assessment.basis)
+        self._say_moment()
+        if report.room is not None and report.room.like == (self.room.like or report.room.like):
+            self.room.show_room(report.room)
+        self._enable()
+        if self.matrix.picture.number is None:
+            self._choose_worst()
+
+    def _choose_worst(self) -> None:
+        tried = [row for row in self.table.all_rows if row.grade is not None and row.grade is not Grade.REFUSED]
+        worst = max(tried, key=lambda row: (row.grade, row.down, row.longest_seconds, -row.number), default=None)
+        if worst is not None:
+            self.view.choose((worst.number,))
+
+    def _failed(self, sentence: str) -> None:
+        self.banner.show_message(tr("Analysis not completed"), "bad", sentence)
+        self._enable()
+
+    def _say_moment(self) -> None:
+        if self.run.cluster is None:
+            return
+        moment = format_clock(self.run.time_ns)
+        said = (
+            tr("Based on {moment}, a moment in the past.", moment=moment)
+            if self.run.is_of_past
+            else tr("Based on the state at {moment} on the lab's clock.", moment=moment)
+        )
+        changed = self.run.changes.words if self.run.changes is not None else ""
+        self.banner.say_moment(f"{said} {changed}".strip(), is_old=bool(changed))
+        if not self.run.is_busy:
+            self.start.setText(tr("Run a&gain") if self.report is not None else tr("S&tart"))
+
+    # State
+
+    def _enable(self) -> None:
+        busy, why = self.run.is_busy, self.form.why_not()
+        self.start.setEnabled(not busy and not why)
+        self.start.setToolTip(tr("An analysis is running.") if busy else why)
+        self.start.setText(tr("Run a&gain") if self.report is not None and not busy else tr("S&tart"))
+        self.cancel.setEnabled(busy)
+        self.cancel.setToolTip("" if busy else tr("No analysis is running."))
+        self.form.setEnabled(not busy)
+        self.saving.enable()
+
+    def _estimate(self) -> None:
+        self.estimate.setText(self.form.estimate(self.run.paces))
+        self._enable()
+
+    def _follow(self, refresh: Refresh) -> None:
+        if refresh.nodes and not self.run.is_busy:
+            self.form.show_cluster(self._bridge.cluster)
+
+    def _world_replaced(self) -> None:
+        self.form.show_cluster(self._bridge.cluster)
+        self.room.ask()
+
+    def _redress(self) -> None:
+        """Redraw in the colors of the new scheme."""
+        self.matrix.picture.update()
+        self.legend.update()
+
+    def _say(self, text: str, tone: str) -> None:
+        set_tone(self.said, tone)
+        self.said.setText(text)
+
+    def keyPressEvent(self, event: QKeyEvent) -> None:
+        """Start the analysis with Enter only in the form. In a table, Enter opens a row."""
+        is_enter = event.key() in (Qt.Key.Key_Return, Qt.Key.Key_Enter)
+        if is_enter and not any(one.hasFocus() for one in (self.start, *self.form.findChildren(QWidget))):
+            event.accept()
+        else:
+            super().keyPressEvent(event)
+
+    def done(self, result: int) -> None:
+        """Stop all background work when the window closes."""
+        self.run.drop()
+        self.saving.close()
+        self.view.keep_settings()
+        self.page.view.keep_settings()
+        super().done(result)

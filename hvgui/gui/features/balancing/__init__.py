@@ -1,0 +1,1 @@
+"""Load balancing: tips with evidence and forecast, power optimization, and Optimize Cluster."""

@@ -1,0 +1,1 @@
+"""Failover: quorum, heartbeats, affinity rules, start order, resiliency and sites."""

@@ -1,0 +1,308 @@
+"""The Quorum tab: the votes as a diagram, and a table of the failures that each quorum model survives."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from PySide6.QtCore import QPointF, QRectF, QSize, Qt, Signal
+from PySide6.QtGui import QColor, QFont, QFontMetrics, QPainter, QPen, QRegion, QResizeEvent
+from PySide6.QtWidgets import (
+    QAbstractItemView,
+    QFrame,
+    QHeaderView,
+    QLabel,
+    QScrollArea,
+    QTreeWidget,
+    QTreeWidgetItem,
+    QWidget,
+)
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.quorum import QuorumModel
+from hvgui.gui.features.failover.quorum.votes import Ballot, Survival, VoteCount, count_votes, survivals
+from hvgui.gui.graphs.painted_chart import PaintedChart, fitting, write
+from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.labels.failover import heartbeat_sentence
+from hvgui.gui.model.objects import Ref
+from hvgui.gui.style.icons import icon, pixmap
+from hvgui.gui.style.theme import Colors, colors, set_tone
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import WrappedLabel, spring, vbox
+
+_MARGIN, _GAP = 12.0, 10.0
+_BAR_TOP, _BAR_HEIGHT = 26.0, 18.0
+_BOX_TOP = _BAR_TOP + _BAR_HEIGHT + 18.0
+_BOX_HEIGHT, _MIN_BOX, _MAX_BOX = 64.0, 176.0, 260.0
+
+_TABLE_GAP = 12
+"""Between columns, so that their texts don't read as one sentence."""
+
+
+class QuorumTab(QScrollArea):
+    """Follows the cluster while it is visible."""
+
+    chosen = Signal(object)
+    """Forwarded from VoteDiagram, like the next two signals."""
+    opened = Signal(object)
+    menu_wanted = Signal(object)
+
+    def __init__(self, cluster_view: ClusterView, parent: QWidget | None = None) -> None:
+        super().__init__(parent)
+        self.setObjectName("quorum")
+        self.setAccessibleName(tr("Quorum"))
+        self.setWidgetResizable(True)
+        self.setFrameShape(QFrame.Shape.NoFrame)
+        self.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
+        self._cluster_view = cluster_view
+        content = QWidget()
+        self.sentence = _label(content, "quorum sentence", "title")
+        self.model = _label(content, "quorum model", "muted")
+        self.diagram = VoteDiagram(content)
+        heading = _label(content, "survival heading", "section")
+        heading.setText(tr("Failures that each model can sustain"))
+        self.table = SurvivalTable(content)
+        self.heartbeat = _label(content, "heartbeat sentence", "muted")
+        content.setLayout(
+            vbox(
+                self.sentence,
+                self.model,
+                self.diagram,
+                heading,
+                self.table,
+                self.heartbeat,
+                spring(0),
+                margins=(14, 12, 14, 12),
+                spacing=6,
+            )
+        )
+        self.setWidget(content)
+        self.diagram.chosen.connect(self.chosen)
+        self.diagram.opened.connect(self.opened)
+        self.diagram.menu_wanted.connect(self.menu_wanted)
+
+    def refresh(self) -> None:
+        """Update everything."""
+        cluster = self._cluster_view.cluster
+        count = count_votes(cluster, self._cluster_view.standing)
+        self.sentence.setText(count.sentence)
+        set_tone(self.sentence, count.tone)
+        self.model.setText(_model_text(cluster, count))
+        self.diagram.show_count(count)
+        self.table.show_rows(survivals(cluster), count.standing.model)
+        self.heartbeat.setText(heartbeat_sentence(cluster))
+
+
+def _model_text(cluster: Cluster, count: VoteCount) -> str:
+    chosen = cluster.quorum.model is not None
+    model = tr(label(count.standing.model))
+    words = model if chosen else tr("{model} (recommended default)", model=model)
+    if cluster.profile.features.dynamic_quorum:
+        return tr("{model} with dynamic quorum. Nodes that leave the cluster lose their votes.", model=words)
+    return tr(
+        "{model}. Windows Server {profile} doesn't support dynamic quorum.", model=words, profile=cluster.profile.title
+    )
+
+
+def _label(parent: QWidget, name: str, role: str) -> QLabel:
+    label = WrappedLabel(parent=parent, role=role, name=name)
+    label.setTextFormat(Qt.TextFormat.PlainText)
+    label.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
+    return label
+
+
+@dataclass(frozen=True)
+class Boxes:
+    """The positions of the voters."""
+
+    places: tuple[QRectF, ...]
+    columns: int
+    height: float
+
+
+def lay_out(number: int, width: float) -> Boxes:
+    """Lay out this number of voters in a picture of this width."""
+    room = max(_MIN_BOX, width - 2 * _MARGIN)
+    columns = max(1, min(number, int((room + _GAP) // (_MIN_BOX + _GAP))))
+    each = min(_MAX_BOX, (room + _GAP) / columns - _GAP)
+    places = tuple(
+        QRectF(
+            _MARGIN + (one % columns) * (each + _GAP),
+            _BOX_TOP + (one // columns) * (_BOX_HEIGHT + _GAP),
+            each,
+            _BOX_HEIGHT,
+        )
+        for one in range(number)
+    )
+    rows = -(-number // columns)
+    return Boxes(places, columns, _BOX_TOP + rows * (_BOX_HEIGHT + _GAP) + _MARGIN)
+
+
+class VoteDiagram(PaintedChart):
+    """Its items are the numbers of the ballots."""
+
+    def __init__(self, parent: QWidget | None = None) -> None:
+        super().__init__("votes", tr("Votes"), parent)
+        self._count: VoteCount | None = None
+        self.boxes = lay_out(0, 0.0)
+
+    @property
+    def ballots(self) -> Sequence[Ballot]:
+        """The ballots that are drawn."""
+        return self._count.ballots if self._count is not None else ()
+
+    def show_count(self, count: VoteCount) -> None:
+        """Show another vote count."""
+        if count != self._count:
+            self._count = count
+            self._lay_out()
+            self.describe()
+            self.update()
+
+    def sizeHint(self) -> QSize:
+        """Return the height that the rows need."""
+        return QSize(round(_MIN_BOX * 2), round(self.boxes.height))
+
+    def items(self) -> Sequence[int]:
+        """Return the numbers of the ballots."""
+        return range(len(self.ballots))
+
+    def place_of(self, item: int) -> QRectF:
+        """Return a voter's box."""
+        return self.boxes.places[item]
+
+    def words_of(self, item: int) -> str:
+        """Describe a ballot in one line."""
+        return self.ballots[item].words if item < len(self.ballots) else ""
+
+    def summary(self) -> str:
+        """Describe the result of the vote count."""
+        return self._count.sentence if self._count is not None else ""
+
+    def told(self, item: int) -> Ref | None:
+        """Return the object that a voter represents, or None for a share."""
+        return self.ballots[item].ref if item < len(self.ballots) else None
+
+    def paint(self, painter: QPainter, sight: QRegion) -> None:
+        """Paint the bar and the visible boxes."""
+        if self._count is None:
+            return
+        painting = _DiagramPainting(painter, colors())
+        painting.bar(self._count, float(self.width()))
+        for number, (ballot, box) in enumerate(zip(self.ballots, self.boxes.places, strict=True)):
+            if box.intersects(QRectF(sight.boundingRect())):
+                painting.box(ballot, box, is_chosen=number == self.current)
+
+    def resizeEvent(self, event: QResizeEvent) -> None:
+        """Resize the boxes to the available space."""
+        super().resizeEvent(event)
+        self._lay_out()
+
+    def _lay_out(self) -> None:
+        self.boxes = lay_out(len(self.ballots), float(self.width()))
+        self.columns = self.boxes.columns
+        if self.minimumHeight() != round(self.boxes.height):
+            self.setMinimumHeight(round(self.boxes.height))
+
+
+class _DiagramPainting:
+    """Paints in a scheme's colors. A missing vote is also dashed, so that color is never the only cue."""
+
+    def __init__(self, painter: QPainter, scheme: Colors) -> None:
+        self._painter, self._scheme = painter, scheme
+        self._metrics = QFontMetrics(painter.font())
+
+    def bar(self, count: VoteCount, width: float) -> None:
+        """Paint one segment per vote, those that count first, and a line that marks the majority."""
+        tally, painter, scheme = count.standing.tally, self._painter, self._scheme
+        votes = max(1, tally.votes)
+        room = min(width - 2 * _MARGIN, 56.0 * votes)
+        each = room / votes
+        for number in range(tally.votes):
+            piece = QRectF(_MARGIN + number * each + 1, _BAR_TOP, each - 2, _BAR_HEIGHT)
+            is_there = number < tally.present
+            pen = QPen(QColor(getattr(scheme, count.tone) if is_there else scheme.muted), 1)
+            pen.setStyle(Qt.PenStyle.SolidLine if is_there else Qt.PenStyle.DashLine)
+            painter.setPen(pen)
+            painter.setBrush(QColor(getattr(scheme, count.tone)) if is_there else Qt.BrushStyle.NoBrush)
+            painter.drawRoundedRect(piece, 3, 3)
+        across = _MARGIN + tally.needed * each
+        painter.setPen(QPen(QColor(scheme.text), 2))
+        painter.drawLine(QPointF(across, _BAR_TOP - 5), QPointF(across, _BAR_TOP + _BAR_HEIGHT + 5))
+        words = tr("{needed} required", needed=tally.needed)
+        left = max(_MARGIN, across - self._metrics.horizontalAdvance(words))
+        write(painter, QRectF(left, 2, 200, self._metrics.height()), words, scheme.text)
+
+    def box(self, ballot: Ballot, box: QRectF, *, is_chosen: bool) -> None:
+        """Paint one voter: icon, name, state and vote."""
+        scheme, painter = self._scheme, self._painter
+        edge = scheme.accent if is_chosen else scheme.good if ballot.counts else scheme.border
+        pen = QPen(QColor(edge), 2 if is_chosen else 1)
+        if not ballot.counts and not is_chosen:
+            pen.setColor(QColor(scheme.muted))
+            pen.setStyle(Qt.PenStyle.DashLine)
+        painter.setPen(pen)
+        painter.setBrush(QColor(scheme.selected if is_chosen else scheme.base))
+        painter.drawRoundedRect(box, 6, 6)
+        painter.drawPixmap(QPointF(box.left() + 10, box.top() + 10), pixmap(*ballot.drawing, 20))
+        height, left = self._metrics.height(), box.left() + 40
+        room = box.width() - 48
+        ink = scheme.on_selected if is_chosen else scheme.text
+        tint = ballot.drawing[1]
+        quiet = scheme.on_selected if is_chosen else scheme.muted
+        tone = quiet if tint in ("good", "muted") else getattr(scheme, tint)
+        top = box.top() + (box.height() - 3 * height) / 2
+        write(painter, QRectF(left, top, room, height), ballot.name, ink, bold=True)
+        write(
+            painter,
+            QRectF(left, top + height, room, height),
+            fitting(painter, room, ballot.state, ballot.in_short or ballot.state),
+            tone,
+        )
+        write(painter, QRectF(left, top + 2 * height, room, height), ballot.vote_words, quiet)
+
+
+class SurvivalTable(QTreeWidget):
+    """A read-only table."""
+
+    def __init__(self, parent: QWidget) -> None:
+        super().__init__(parent)
+        self.setObjectName("survival")
+        self.setAccessibleName(tr("Failures that each quorum model can sustain"))
+        self.setRootIsDecorated(False)
+        self.setSelectionMode(QAbstractItemView.SelectionMode.NoSelection)
+        self.setVerticalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
+        without = tr("Without its witness")
+        self.setHeaderLabels([tr("Model"), tr("Votes"), tr("Can sustain the failure of"), without, tr("Remark")])
+        self.header().setStretchLastSection(True)
+        self.header().setSectionResizeMode(QHeaderView.ResizeMode.Fixed)
+        self._shown: tuple[tuple[Survival, ...], QuorumModel] | None = None
+
+    def show_rows(self, rows: tuple[Survival, ...], chosen: QuorumModel) -> None:
+        """Show one row per model. The selected one is checked and bold."""
+        if self._shown == (rows, chosen):
+            return
+        self._shown = (rows, chosen)
+        self.clear()
+        for row in rows:
+            self.addTopLevelItem(_item(row, is_chosen=row.model is chosen))
+        for column in range(self.columnCount() - 1):
+            needed = max(self.sizeHintForColumn(column), self.header().sectionSizeHint(column))
+            self.setColumnWidth(column, needed + _TABLE_GAP)
+        height = self.header().sizeHint().height() + sum(max(22, self.sizeHintForRow(one)) for one in range(len(rows)))
+        self.setFixedHeight(height + 2 * self.frameWidth() + 6)
+
+
+def _item(row: Survival, *, is_chosen: bool) -> QTreeWidgetItem:
+    remark = row.remark
+    if row.is_recommended:
+        remark = f"{tr('Recommended.')} {remark}".strip()
+    item = QTreeWidgetItem([tr(label(row.model)), row.votes, row.with_witness, row.without_witness, remark])
+    item.setIcon(0, icon("circle-check", "accent") if is_chosen else icon("circle", "muted"))
+    font = QFont(item.font(0))
+    font.setBold(is_chosen)
+    item.setFont(0, font)
+    for column in range(5):
+        item.setToolTip(column, item.text(column))
+    return item

@@ -1,0 +1,268 @@
+"""Describes the votes of a cluster, and the failures that each quorum model survives."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass, replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.nodes import Node, NodeState
+from hvgui.cluster.records.quorum import QuorumModel, losses_in_turn, recommended_model, survivable_losses
+from hvgui.cluster.records.storage import LunUse
+from hvgui.cluster.rules.connectivity import is_alive
+from hvgui.cluster.rules.quorum import (
+    QuorumStatus,
+    knows_configuration,
+    members,
+    model_of,
+    reaches_witness,
+    voters,
+    witness_lun,
+    witness_site,
+)
+from hvgui.cluster.values.ids import NodeId
+from hvgui.gui.model.labels.nodes import node_look, node_state, short_node_state
+from hvgui.gui.model.labels.states import first_names
+from hvgui.gui.model.objects import Kind, Ref, node_ref
+from hvgui.gui.model.tree import name_key
+from hvgui.gui.style.translate import counted, tr
+
+_REMARKS = {
+    QuorumModel.NODE_AND_DISK: "Every node must have access to the disk.",
+    QuorumModel.NODE_AND_SHARE: "The file share must be on a server outside the cluster.",
+    QuorumModel.NODE_AND_CLOUD: "Requires an Azure storage account and HTTPS access to it.",
+}
+
+
+@dataclass(frozen=True)
+class Ballot:
+    """One voter of the diagram."""
+
+    name: str
+    state: str
+    """Its state as text."""
+    votes: bool
+    """Whether it currently has a vote."""
+    counts: bool
+    """Whether its vote counts for the surviving side."""
+    vote_words: str
+    drawing: tuple[str, str]
+    """Name and tint of the icon."""
+    ref: Ref | None = None
+    """The object that it represents, or None for a share."""
+    in_short: str = ""
+    """Its state for a narrow box, if that differs."""
+
+    @property
+    def words(self) -> str:
+        """The whole ballot in one line."""
+        return f"{self.name}: {self.state}, {self.vote_words}"
+
+
+@dataclass(frozen=True)
+class VoteCount:
+    """All ballots, and a sentence with the result."""
+
+    standing: QuorumStatus
+    ballots: tuple[Ballot, ...]
+    sentence: str
+    tone: str
+
+
+def count_votes(cluster: Cluster, now: QuorumStatus) -> VoteCount:
+    """Count the current votes, whether or not the cluster has noticed a change yet."""
+    nodes = sorted((cluster.nodes[one] for one in members(cluster)), key=lambda one: name_key(one.name))
+    ballots = [_of_node(cluster, now, node) for node in nodes]
+    if now.model.has_witness:
+        ballots.append(_of_witness(cluster, now))
+    return VoteCount(now, tuple(ballots), quorum_status_text(cluster, now), quorum_status_tone(now))
+
+
+def _of_node(cluster: Cluster, now: QuorumStatus, node: Node) -> Ballot:
+    votes = node.has_vote and now.model is not QuorumModel.DISK_ONLY
+    waits = node.state is NodeState.ISOLATED or is_alive(cluster, node.id)
+    there = node.id in now.active if now.active else waits
+    state, in_short, drawing = node_state(node), short_node_state(node), node_look(node)
+    if now.active and not there and is_alive(cluster, node.id):
+        state = in_short = tr("Lost communication")
+        drawing = ("server-off", "bad")
+    words = tr("no vote in this model") if now.model is QuorumModel.DISK_ONLY else _vote_text(node.has_vote, there)
+    return Ballot(node.name, state, votes, votes and there, words, drawing, node_ref(node.id), in_short)
+
+
+def _vote_text(has_vote: bool, there: bool) -> str:
+    if not has_vote:
+        return tr("vote removed")
+    return tr("1 vote") if there else tr("1 vote, unavailable")
+
+
+def _of_witness(cluster: Cluster, now: QuorumStatus) -> Ballot:
+    votes = cluster.quorum.witness_votes or now.model is QuorumModel.DISK_ONLY
+    words = _vote_text(votes, now.has_witness)
+    if now.model.needs_disk:
+        lun = witness_lun(cluster)
+        name = cluster.luns[lun].name if lun is not None else tr("Disk witness")
+        drawing = ("device-sd-card", "good" if now.has_witness else "bad")
+        return Ballot(name, _disk_state(cluster, now), votes, votes and now.has_witness, words, drawing, _lun_ref(lun))
+    is_cloud = now.model is QuorumModel.NODE_AND_CLOUD
+    name = cluster.quorum.cloud_account if is_cloud else cluster.quorum.witness_share
+    name = name or (tr("Cloud witness") if is_cloud else tr("File share witness"))
+    if witness_site(cluster):
+        name = tr("{witness} in {site}", witness=name, site=witness_site(cluster))
+    drawing = ("share", "good" if now.has_witness else "bad")
+    return Ballot(name, _share_state(cluster, now), votes, votes and now.has_witness, words, drawing)
+
+
+def _lun_ref(lun: int | None) -> Ref | None:
+    return None if lun is None else Ref(Kind.LUN, lun)
+
+
+def _disk_state(cluster: Cluster, now: QuorumStatus) -> str:
+    lun = witness_lun(cluster)
+    if lun is None:
+        return tr("Not configured")
+    record = cluster.luns[lun]
+    if not record.up or not cluster.sans[record.san].up:
+        return tr("Failed")
+    return _held(cluster, now)
+
+
+def _share_state(cluster: Cluster, now: QuorumStatus) -> str:
+    return _held(cluster, now) if cluster.quorum.share_up else tr("Server unavailable")
+
+
+def _held(cluster: Cluster, now: QuorumStatus) -> str:
+    """Describe the witness's state: owned by this side, available, or unreachable."""
+    if now.has_witness:
+        return tr("Owned by this side") if now.active else tr("Available")
+    reached = any(reaches_witness(cluster, node) for node in cluster.nodes)
+    return tr("Owned by the other side") if reached else tr("Unavailable")
+
+
+def quorum_status_text(cluster: Cluster, now: QuorumStatus) -> str:
+    """`2 of 3 votes, one more loss stops the cluster.`"""
+    if now.forced:
+        return tr("Running without quorum: {tally}.", tally=now.tally)
+    if not now.active and now.tally.has_quorum and not knows_configuration(cluster, _waiting(cluster)):
+        last = [cluster.nodes[node].name for node in cluster.quorum.informed if node in cluster.nodes]
+        return tr(
+            "{cluster} has stopped: its configuration has changed since these nodes were up. Start {last}.",
+            cluster=cluster.name,
+            last=first_names(last),
+        )
+    if not now.active and now.tally.has_quorum:
+        votes, present = now.tally.votes, now.tally.present
+        return tr(
+            "{cluster} is restarting with {present} of {votes} votes.",
+            cluster=cluster.name,
+            present=present,
+            votes=votes,
+        )
+    if not now.active:
+        return tr("{cluster} has stopped: {tally}.", cluster=cluster.name, tally=now.tally)
+    return f"{now.tally}."
+
+
+def _waiting(cluster: Cluster) -> list[NodeId]:
+    return [node.id for node in cluster.nodes.values() if node.is_member and node.state is NodeState.ISOLATED]
+
+
+def quorum_status_tone(now: QuorumStatus) -> str:
+    """Return `good`, `warning` if one more loss would stop the cluster, or `bad` if it has stopped."""
+    if not now.active:
+        return "bad"
+    return "warning" if now.forced or now.tally.spare == 0 else "good"
+
+
+def vote_of(cluster: Cluster, node: NodeId) -> str:
+    """Describe a node's vote for its page."""
+    if not cluster.nodes[node].is_member:
+        return tr("none, because the node isn't in the cluster")
+    if model_of(cluster) is QuorumModel.DISK_ONLY:
+        return tr("none, because only the disk has a vote")
+    record = cluster.nodes[node]
+    if record.may_vote and record.has_vote:
+        return tr("one")
+    is_dynamic = record.may_vote and cluster.profile.features.dynamic_quorum
+    return tr("removed by dynamic quorum") if is_dynamic else tr("removed by an administrator")
+
+
+@dataclass(frozen=True)
+class Survival:
+    """The failures that one quorum model survives."""
+
+    model: QuorumModel
+    votes: str
+    with_witness: str
+    without_witness: str
+    is_recommended: bool
+    remark: str = ""
+
+
+def survivals(cluster: Cluster) -> tuple[Survival, ...]:
+    """Return one row per model that the release supports, for the cluster's number of nodes."""
+    rules = cluster.profile.failures
+    every = members(cluster)
+    nodes, others = len(voters(cluster, every)), len(every) - 1
+    free = witness_lun(cluster) is not None or any(lun.use is LunUse.AVAILABLE for lun in cluster.luns.values())
+    best = recommended_model(nodes, has_disk=free, dynamic_witness=rules.dynamic_witness)
+    models = [model for model in QuorumModel if rules.cloud_witness or model is not QuorumModel.NODE_AND_CLOUD]
+    rows = (_survival(model, nodes, others, best) for model in models)
+    return tuple(_in_turn(row, nodes, others) if cluster.profile.features.dynamic_quorum else row for row in rows)
+
+
+def _in_turn(row: Survival, nodes: int, others: int) -> Survival:
+    """Account for dynamic quorum, which keeps the number of votes odd and recounts them after each loss.
+
+    More nodes can fail one after the other, and losing the witness doesn't cost the majority.
+    """
+    if row.model is not QuorumModel.DISK_ONLY:
+        votes = nodes + row.model.has_witness
+        row = replace(row, votes=f"{votes - (votes % 2 == 0):,}")
+        if row.model.has_witness:
+            alone = survivable_losses(QuorumModel.NODE_MAJORITY, nodes, witness_up=True)
+            row = replace(row, without_witness=losses_text(alone, others))
+    if row.model is QuorumModel.NODE_MAJORITY and nodes > 1:
+        row = replace(row, remark=tr("The next failure stops the cluster in half of the cases."))
+    losses = losses_in_turn(nodes, has_witness=row.model.has_witness)
+    at_once = survivable_losses(row.model, nodes, witness_up=True) or 0
+    if row.model is QuorumModel.DISK_ONLY or losses <= at_once:
+        return row
+    words = tr("{at_once} at once, or {more} one after the other", at_once=row.with_witness, more=losses)
+    # The witness also helps with an odd number of nodes.
+    is_for_fixed_votes = row.model.has_witness and nodes % 2
+    return replace(row, with_witness=words, remark="" if is_for_fixed_votes else row.remark)
+
+
+def _survival(model: QuorumModel, nodes: int, others: int, best: QuorumModel) -> Survival:
+    votes = 1 if model is QuorumModel.DISK_ONLY else nodes + model.has_witness
+    return Survival(
+        model,
+        f"{votes:,}",
+        losses_text(survivable_losses(model, nodes, witness_up=True), others),
+        losses_text(survivable_losses(model, nodes, witness_up=False), others) if model.has_witness else "–",
+        model is best,
+        _remark(model, nodes),
+    )
+
+
+def losses_text(losses: int | None, others: int) -> str:
+    """Return how many nodes may be lost. `others`: all but one, whether or not they have a vote."""
+    if losses is None:
+        return tr("the cluster stops")
+    if not losses:
+        return tr("no node")
+    if losses == others:
+        return counted(losses, "the other node", "all nodes but one")
+    return counted(losses, "{count} node", "{count} nodes")
+
+
+def _remark(model: QuorumModel, nodes: int) -> str:
+    match model:
+        case QuorumModel.DISK_ONLY:
+            return tr("The disk is a single point of failure.")
+        case QuorumModel.NODE_MAJORITY if nodes % 2 == 0:
+            return tr("With an even number of nodes, the cluster stops if it is split in half.")
+        case QuorumModel.NODE_AND_DISK | QuorumModel.NODE_AND_SHARE if nodes % 2:
+            return tr("With an odd number of nodes, a witness isn't needed.")
+        case _:
+            return tr(_REMARKS.get(model, ""))

@@ -1,0 +1,1 @@
+"""The lab's history: undo and redo, the timeline, branches, tasks and events."""

@@ -1,0 +1,522 @@
+"""Dialogs that list, create, switch, rename, compare and delete the branches of a lab."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from concurrent.futures import Future
+from typing import TYPE_CHECKING, Any
+
+from PySide6.QtCore import Qt, Signal
+from PySide6.QtGui import QFont, QGuiApplication
+from PySide6.QtWidgets import (
+    QAbstractItemView,
+    QDialog,
+    QHBoxLayout,
+    QLabel,
+    QLineEdit,
+    QPushButton,
+    QSplitter,
+    QTreeWidget,
+    QTreeWidgetItem,
+    QVBoxLayout,
+    QWidget,
+)
+
+from hvgui.cluster.values.units import format_clock, format_seconds, in_seconds
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.model.undo import branch_of
+from hvgui.gui.style.icons import icon, pixmap
+from hvgui.gui.style.plain_text import escape_mnemonic
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.controls import hbox, vbox
+from hvgui.gui.widgets.dialogs import BottomRow, SecondaryWindow
+
+if TYPE_CHECKING:
+    from hvgui.gui.model.undo import UndoController
+    from hvgui.lab.messages.frames import BranchComparison, BranchMark, CommandMark, Timeline
+
+_ID = int(Qt.ItemDataRole.UserRole)
+_TITLES = ("Branch", "Created from", "Saved until", "Commands", "")
+
+_MAX_ROWS = 2_000
+_ICONS = {
+    "vm": "device-desktop",
+    "node": "server-2",
+    "volume": "folders",
+    "network": "network",
+    "link": "plug-connected",
+}
+
+_LONGEST = 80
+
+
+class BranchesDialog(QDialog):
+    """Opens beside the window and follows the timeline."""
+
+    def __init__(self, past: UndoController, context: CommandContext) -> None:
+        super().__init__(context.parent)
+        self.setObjectName("branches dialog")
+        self.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
+        self.setWindowTitle(tr("Branches"))
+        self._past = past
+        self._compared: Future[Any] | None = None
+        self._shown: Timeline | None = None
+        self._asked_about = -1
+        self._heading = QLabel(
+            tr(
+                "A branch is a separate history of the lab. To create one, go to a moment on the timeline and select "
+                "Create branch from here."
+            ),
+            self,
+        )
+        self._heading.setProperty("role", "muted")
+        self._heading.setWordWrap(True)
+        self.tree = self._made_tree()
+        self.comparison = ComparisonView(self)
+        self.comparison.hide()
+        self.live_button = self._button("branch live", tr("Switch to branch"), self.live)
+        self.rename_button = self._button("branch rename", tr("Rename..."), self.rename)
+        self.compare_button = self._button("branch compare", tr("Compare"), self.compare)
+        self.delete_button = self._button("branch delete", tr("Delete..."), self.delete)
+        self.close_button = self._button("branch close", tr("Close"), self.reject)
+        self._why = QLabel(self)
+        self._why.setObjectName("branch reason")
+        self._why.setProperty("role", "muted")
+        self._why.setWordWrap(True)
+        self._lay_out()
+        self.tree.itemSelectionChanged.connect(self._judge)
+        self.tree.itemActivated.connect(self._activated)
+        past.changed.connect(self.refresh)
+        past.destroyed.connect(self.reject)
+        self.refresh()
+
+    def chosen(self) -> tuple[BranchMark, ...]:
+        """The selected branches in the order of the tree."""
+        timeline = self._past.timeline
+        if timeline is None:
+            return ()
+        ids = {item.data(0, _ID) for item in self.tree.selectedItems()}
+        return tuple(one for one in timeline.branches if one.id in ids)
+
+    def choose(self, *branches: int) -> None:
+        """Select these branches."""
+        for item in self._items():
+            item.setSelected(item.data(0, _ID) in branches)
+
+    # Commands
+
+    def live(self) -> None:
+        """Switch to the selected branch, which continues where it was left."""
+        for mark in self.chosen()[:1]:
+            self._past.switch_to(mark.id)
+
+    def rename(self) -> None:
+        """Ask for a new name."""
+        timeline = self._past.timeline
+        if timeline is None:
+            return
+        for mark in self.chosen()[:1]:
+            taken = tuple(one.name for one in timeline.branches if one.id != mark.id)
+            about = tr("New name for {name}:", name=mark.name)
+            dialog = BranchNameDialog(tr("Rename branch"), about, tr("Rename"), mark.name, taken, self)
+            dialog.named.connect(self._take_name)
+            self._asked_about = mark.id
+            dialog.open()
+
+    def compare(self) -> None:
+        """Compare two selected branches, or one with the current branch."""
+        pair = self._pair()
+        if pair is None:
+            return
+        self._compared = self._past.bridge.session.compare(pair[0].id, pair[1].id)
+        self._past.bridge.follow(self._compared, self._show_comparison)
+        self.comparison.begin(pair[0].name, pair[1].name)
+        self.comparison.show()
+        if self.height() < 560:
+            self.resize(self.width(), 560)
+
+    def delete(self) -> None:
+        """Ask before deleting a branch, and show what will be lost."""
+        for mark in self.chosen()[:1]:
+            dialog = DeleteBranchDialog(mark.name, lost_text(mark), self)
+            dialog.confirmed.connect(self._take_deletion)
+            self._asked_about = mark.id
+            dialog.open()
+
+    def _take_name(self, name: str) -> None:
+        self._past.rename(self._asked_about, name)
+
+    def _take_deletion(self) -> None:
+        self._past.delete(self._asked_about)
+
+    def _pair(self) -> tuple[BranchMark, BranchMark] | None:
+        marks, timeline = self.chosen(), self._past.timeline
+        if len(marks) == 2:
+            return marks[0], marks[1]
+        lived = branch_of(timeline, timeline.branch) if timeline is not None else None
+        if len(marks) == 1 and lived is not None and marks[0].id != lived.id:
+            return lived, marks[0]
+        return None
+
+    def _show_comparison(self, asked: Future[BranchComparison]) -> None:
+        if asked is not self._compared:
+            return
+        error = None if asked.cancelled() else asked.exception()
+        if error is not None:
+            self.comparison.show_message(str(error) or type(error).__name__)
+        elif not asked.cancelled():
+            self.comparison.show_comparison(asked.result())
+
+    # Contents
+
+    def refresh(self) -> None:
+        """Update the list and keep the selection."""
+        timeline = self._past.timeline
+        if timeline is not None and (
+            self._shown is None or (timeline.branches, timeline.branch) != (self._shown.branches, self._shown.branch)
+        ):
+            self._shown = timeline
+            self._fill(timeline)
+        self._judge()
+
+    def _fill(self, timeline: Timeline) -> None:
+        chosen = {mark.id for mark in self.chosen()} or {timeline.branch}
+        self.tree.blockSignals(True)
+        self.tree.clear()
+        items: dict[int, QTreeWidgetItem] = {}
+        for mark in timeline.branches:
+            items[mark.id] = self._item(timeline, mark)
+        for mark in timeline.branches:
+            parent = items.get(mark.parent) if mark.parent is not None else None
+            if parent is None:
+                self.tree.addTopLevelItem(items[mark.id])
+            else:
+                parent.addChild(items[mark.id])
+        self.tree.expandAll()
+        for one, item in items.items():
+            item.setSelected(one in chosen)
+        self.tree.blockSignals(False)
+
+    def _item(self, timeline: Timeline, mark: BranchMark) -> QTreeWidgetItem:
+        lived = mark.id == timeline.branch
+        columns = (mark.name, parted_text(timeline, mark), format_clock(mark.last_ns), f"{mark.commands:,}")
+        item = QTreeWidgetItem([*columns, tr("current") if lived else ""])
+        item.setData(0, _ID, mark.id)
+        item.setToolTip(0, mark.name)
+        item.setIcon(0, icon("branches", "good" if lived else "muted"))
+        item.setTextAlignment(3, Qt.AlignmentFlag.AlignRight | Qt.AlignmentFlag.AlignVCenter)
+        if lived:
+            font = QFont(self.tree.font())
+            font.setBold(True)
+            item.setFont(0, font)
+        return item
+
+    def _judge(self) -> None:
+        timeline, marks = self._past.timeline, self.chosen()
+        one = marks[0] if len(marks) == 1 else None
+        keeps = self._past.bridge.session.is_read_only
+        reading = tr("The lab is read-only.") if keeps else ""
+        lived = one is not None and timeline is not None and one.id == timeline.branch and not self._past.is_looking
+        alone = "" if one is not None else tr("Select one branch.")
+        undeleted = why_not_deleted(timeline, one) if one is not None and timeline is not None else ""
+        self._allow(self.live_button, alone or reading or (tr("This is the current branch.") if lived else ""))
+        self._allow(self.rename_button, alone or reading)
+        self._allow(self.delete_button, alone or reading or undeleted)
+        pair = self._pair()
+        self._allow(
+            self.compare_button, "" if pair else tr("Select two branches, or one that isn't the current branch.")
+        )
+        self.compare_button.setText(
+            tr("Compare with {name}", name=escape_mnemonic(pair[0].name)) if pair and one else tr("Compare")
+        )
+        words = (
+            undeleted
+            if one is not None
+            else counted(len(marks), "{count} branch selected", "{count} branches selected")
+        )
+        self._why.setText(self._past.busy or words)
+
+    def _allow(self, button: QPushButton, reason: str) -> None:
+        button.setEnabled(not reason)
+        button.setToolTip(reason)
+
+    def _items(self) -> list[QTreeWidgetItem]:
+        found: list[QTreeWidgetItem] = []
+        waiting = [self.tree.topLevelItem(row) for row in range(self.tree.topLevelItemCount())]
+        while waiting:
+            item = waiting.pop(0)
+            if item is not None:
+                found.append(item)
+                waiting += [item.child(row) for row in range(item.childCount())]
+        return found
+
+    def _activated(self, _item: QTreeWidgetItem) -> None:
+        if self.live_button.isEnabled():
+            self.live()
+
+    # Layout
+
+    def _button(self, name: str, words: str, slot: Callable[[], None]) -> QPushButton:
+        button = QPushButton(words, self)
+        button.setObjectName(name)
+        button.setAutoDefault(False)
+        button.clicked.connect(slot)
+        return button
+
+    def _made_tree(self) -> QTreeWidget:
+        tree = QTreeWidget(self)
+        tree.setObjectName("branches")
+        tree.setAccessibleName(tr("Branches"))
+        tree.setHeaderLabels([tr(title) if title else "" for title in _TITLES])
+        tree.setUniformRowHeights(True)
+        tree.setAlternatingRowColors(True)
+        tree.setSelectionMode(QAbstractItemView.SelectionMode.ExtendedSelection)
+        for column, width in enumerate((230, 230, 110, 90)):
+            tree.setColumnWidth(column, width)
+        return tree
+
+    def _lay_out(self) -> None:
+        buttons = QHBoxLayout()
+        for button in (self.live_button, self.rename_button, self.compare_button, self.delete_button):
+            buttons.addWidget(button)
+        buttons.addStretch()
+        buttons.addWidget(self.close_button)
+        split = QSplitter(Qt.Orientation.Vertical, self)
+        split.addWidget(self.tree)
+        split.addWidget(self.comparison)
+        split.setStretchFactor(0, 2)
+        split.setStretchFactor(1, 3)
+        split.setChildrenCollapsible(False)
+        column = QVBoxLayout(self)
+        column.setContentsMargins(16, 14, 16, 14)
+        column.setSpacing(10)
+        column.addWidget(self._heading)
+        column.addWidget(split, 1)
+        column.addWidget(self._why)
+        column.addLayout(buttons)
+        self.resize(800, 380)
+
+
+class ComparisonView(QWidget):
+    """A heading and a table."""
+
+    def __init__(self, parent: QWidget | None = None) -> None:
+        super().__init__(parent)
+        self.setObjectName("branch comparison")
+        self._sentences: tuple[str, ...] = ()
+        self.words = QLabel(self)
+        self.words.setObjectName("comparison words")
+        self.words.setWordWrap(True)
+        self.table = QTreeWidget(self)
+        self.table.setObjectName("comparison table")
+        self.table.setAccessibleName(tr("Differences"))
+        self.table.setRootIsDecorated(False)
+        self.table.setUniformRowHeights(True)
+        self.table.setAlternatingRowColors(True)
+        self._copy = QPushButton(tr("Copy"), self)
+        self._copy.setObjectName("copy comparison")
+        self._copy.setAutoDefault(False)
+        self._copy.clicked.connect(self.copy)
+        top = QHBoxLayout()
+        top.addWidget(self.words, 1)
+        top.addWidget(self._copy)
+        column = QVBoxLayout(self)
+        column.setContentsMargins(0, 6, 0, 0)
+        column.addLayout(top)
+        column.addWidget(self.table, 1)
+
+    def begin(self, first: str, second: str) -> None:
+        """Show that two branches are being compared."""
+        self.table.clear()
+        self.table.setHeaderLabels([tr("Object"), tr("Property"), first, second])
+        for number, width in enumerate((190, 150, 200)):
+            self.table.setColumnWidth(number, width)
+        self.show_message(tr("Comparing {first} with {second}...", first=first, second=second))
+
+    def show_message(self, sentence: str) -> None:
+        """Show a sentence in place of the heading."""
+        self._sentences = ()
+        self._copy.setEnabled(False)
+        self.words.setText(sentence)
+
+    def show_comparison(self, comparison: BranchComparison) -> None:
+        """Fill the table."""
+        first, second = comparison.first.name, comparison.second.name
+        self.begin(first, second)
+        self._sentences = comparison.sentences
+        self._copy.setEnabled(bool(self._sentences))
+        self.words.setText(_heading(comparison))
+        rows = [
+            QTreeWidgetItem([one.name, one.what, one.first or "–", one.second or "–"])
+            for one in comparison.differences[:_MAX_ROWS]
+        ]
+        for row, one in zip(rows, comparison.differences, strict=False):
+            row.setToolTip(0, one.sentence)
+            row.setIcon(0, icon(_ICONS.get(one.kind, "circle"), "muted"))
+        rows += [_command_row(mark, in_first=True) for mark in comparison.only_in_first[:_MAX_ROWS]]
+        rows += [_command_row(mark, in_first=False) for mark in comparison.only_in_second[:_MAX_ROWS]]
+        self.table.addTopLevelItems(rows)
+
+    def copy(self) -> None:
+        """Copy the comparison as text."""
+        QGuiApplication.clipboard().setText("\n".join(self._sentences))
+
+
+def _heading(comparison: BranchComparison) -> str:
+    differences, left = len(comparison.differences), max(0, len(comparison.differences) - _MAX_ROWS)
+    words = tr(
+        "The branches are identical up to {parted}. {first} at {first_moment} and {second} at {second_moment}: "
+        "{differences}.",
+        parted=format_clock(comparison.parted_ns),
+        first=comparison.first.name,
+        first_moment=format_clock(comparison.first_ns),
+        second=comparison.second.name,
+        second_moment=format_clock(comparison.second_ns),
+        differences=counted(differences, "{count} difference", "{count} differences"),
+    )
+    if not left:
+        return words
+    return f"{words} " + counted(left, "{count} more isn't listed.", "{count} more aren't listed.")
+
+
+def _command_row(mark: CommandMark, *, in_first: bool) -> QTreeWidgetItem:
+    words = tr("run at {moment}", moment=format_clock(mark.time_ns))
+    row = QTreeWidgetItem([mark.title, tr("command"), words if in_first else "–", "–" if in_first else words])
+    row.setIcon(0, icon("command", "muted"))
+    row.setToolTip(0, mark.title)
+    return row
+
+
+class BranchNameDialog(SecondaryWindow):
+    """Emits the name when it is accepted."""
+
+    named = Signal(str)
+    """Emitted with a name that isn't empty or used by another branch."""
+
+    def __init__(
+        self, title: str, about: str, button: str, default: str, taken: tuple[str, ...], parent: QWidget
+    ) -> None:
+        super().__init__(parent, "branch name dialog")
+        self.setWindowTitle(title)
+        self._taken = {one.casefold() for one in taken}
+        words = QLabel(about, self)
+        words.setWordWrap(True)
+        self.line = QLineEdit(default, self)
+        self.line.setObjectName("branch name")
+        self.line.setAccessibleName(tr("Branch name"))
+        self.line.setMaxLength(_LONGEST)
+        self.line.selectAll()
+        self._verb, self._buttons = button, BottomRow(self)
+        self._buttons.main.setObjectName("branch name accept")
+        self._buttons.main.clicked.connect(self.accept)
+        column = vbox(words, self.line, margins=(20, 16, 20, 4), spacing=10)
+        self.setLayout(vbox((column, 1), self._buttons, margins=0, spacing=0))
+        self.setMinimumWidth(460)
+        self.line.textChanged.connect(self._check)
+        self.accepted.connect(self._tell)
+        self._check(default)
+
+    def _check(self, text: str) -> None:
+        name = text.strip()
+        why = ""
+        if not name:
+            why = tr("Enter a name.")
+        elif name.casefold() in self._taken:
+            why = tr("A branch with this name already exists.")
+        self._buttons.judge(self._verb, why)
+
+    def _tell(self) -> None:
+        self.named.emit(self.line.text().strip())
+
+
+def open_create_branch(context: CommandContext) -> None:
+    """Ask for the name of a branch that continues from the moment that is shown."""
+    past = context.past
+    timeline = past.timeline if past is not None else None
+    if past is None or timeline is None or timeline.looking_at_ns is None:
+        return
+    moment = format_clock(timeline.looking_at_ns)
+    about = tr(
+        "The new branch begins at {moment}. {branch} stays as it is, and you can switch back to it.",
+        moment=moment,
+        branch=timeline.branch_name,
+    )
+    default = free_name(timeline, tr("From {moment}", moment=moment))
+    taken = tuple(one.name for one in timeline.branches)
+    dialog = BranchNameDialog(tr("Create branch from here"), about, tr("Create branch"), default, taken, context.parent)
+    dialog.named.connect(past.go_on)
+    dialog.open()
+
+
+class DeleteBranchDialog(SecondaryWindow):
+    """Cancel is the default button."""
+
+    confirmed = Signal()
+    """Emitted when the user confirms."""
+
+    def __init__(self, name: str, lost: str, parent: QWidget) -> None:
+        super().__init__(parent, "delete branch dialog")
+        self.setWindowTitle(tr("Delete branch"))
+        sign = QLabel(self)
+        sign.setPixmap(pixmap("alert-triangle", "warning", 32))
+        heading = QLabel(tr("Do you want to permanently delete the branch {name}?", name=name), self)
+        heading.setProperty("role", "section")
+        heading.setWordWrap(True)
+        words = QLabel(tr("This will delete {what}", what=lost), self)
+        words.setObjectName("delete branch words")
+        words.setWordWrap(True)
+        buttons = BottomRow(self)
+        buttons.main.setText(tr("Delete"))
+        buttons.main.setObjectName("delete branch")
+        buttons.main.clicked.connect(self.accept)
+        self.is_final = True
+        self.accepted.connect(self.confirmed)
+        sign.setAlignment(Qt.AlignmentFlag.AlignTop)
+        top = hbox(sign, (vbox(heading, words), 1), margins=(20, 18, 20, 14), spacing=14)
+        self.setLayout(vbox((top, 1), buttons, margins=0, spacing=0))
+        self.setMinimumWidth(460)
+
+
+def parted_text(timeline: Timeline, mark: BranchMark) -> str:
+    """Return where a branch began: `main at 00:03:12.0`, or the beginning of the lab."""
+    parent = branch_of(timeline, mark.parent)
+    if parent is None:
+        return tr("the beginning of the lab")
+    return tr("{branch} at {moment}", branch=parent.name, moment=format_clock(mark.parted_ns))
+
+
+def commands_text(count: int) -> str:
+    """Describe how many commands belong only to a branch."""
+    return counted(count, "{count} command", "{count} commands")
+
+
+def lost_text(mark: BranchMark) -> str:
+    """Describe what is deleted with a branch."""
+    return tr(
+        "{commands} and {span} of history, from {begin} to {end}, including all events. This can't be undone.",
+        commands=commands_text(mark.commands),
+        span=format_seconds(max(0.0, in_seconds(mark.last_ns - mark.parted_ns))),
+        begin=format_clock(mark.parted_ns),
+        end=format_clock(mark.last_ns),
+    )
+
+
+def why_not_deleted(timeline: Timeline, mark: BranchMark) -> str:
+    """Return why a branch can't be deleted, or an empty string if it can."""
+    if mark.id == timeline.branch:
+        return tr("{name} is the current branch. Switch to another branch first.", name=mark.name)
+    if timeline.looking_at_ns is not None and mark.id == timeline.looking_at_branch:
+        return tr("You are looking at {name}. Return to the present first.", name=mark.name)
+    below = [one.name for one in timeline.branches if one.parent == mark.id]
+    if below:
+        return tr("{others} began on {name}. Delete them first.", others=", ".join(below), name=mark.name)
+    return ""
+
+
+def free_name(timeline: Timeline | None, wanted: str) -> str:
+    """Return the name, with a number if another branch has it."""
+    taken = {one.name.casefold() for one in timeline.branches} if timeline is not None else set()
+    name, number = wanted, 2
+    while name.casefold() in taken:
+        name, number = f"{wanted} ({number})", number + 1
+    return name

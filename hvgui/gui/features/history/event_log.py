@@ -1,0 +1,453 @@
+"""The event log with its filters and export, and an explanation of the selected event."""
+
+from __future__ import annotations
+
+from PySide6.QtCore import QEvent, QModelIndex, QObject, QPoint, Qt, Signal
+from PySide6.QtGui import QGuiApplication, QKeyEvent, QResizeEvent
+from PySide6.QtWidgets import (
+    QComboBox,
+    QFormLayout,
+    QFrame,
+    QHBoxLayout,
+    QLabel,
+    QMenu,
+    QPushButton,
+    QScrollArea,
+    QSizePolicy,
+    QToolButton,
+    QVBoxLayout,
+    QWidget,
+)
+
+from hvgui.cluster.records.events import Event, Level, help_for
+from hvgui.cluster.values.units import format_clock, in_seconds
+from hvgui.gui.features.history.event_model import LEVELS, EventGroup, EventModel, number_of, object_of
+from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.model.labels.vms import ref_name
+from hvgui.gui.model.objects import Kind, Ref
+from hvgui.gui.style.accessibility import keep_space
+from hvgui.gui.style.icons import icon, pixmap
+from hvgui.gui.style.plain_text import escape_mnemonic
+from hvgui.gui.style.translate import tr
+from hvgui.gui.tables.table_view import ListTools, TableView
+from hvgui.gui.widgets.controls import hbox
+from hvgui.gui.widgets.file_dialogs import Fields, ask_new_file, save_at, writing
+from hvgui.requests.core.request import node_name, vm_name
+
+_OPENS: dict[int, bool | None] = {
+    Qt.Key.Key_Right: True,
+    Qt.Key.Key_Left: False,
+    Qt.Key.Key_Return: None,
+    Qt.Key.Key_Enter: None,
+}
+"""Whether a key expands or collapses a group. None means that it toggles."""
+
+WIDTH = 480
+_REST_OF_WINDOW = 540
+"""The height that the window needs for everything but the explanation's text."""
+_ICONS = {
+    Level.INFORMATION: ("info-circle", "accent"),
+    Level.WARNING: ("alert-triangle", "warning"),
+    Level.ERROR: ("circle-x", "bad"),
+}
+
+_ROLES = (QFormLayout.ItemRole.LabelRole, QFormLayout.ItemRole.FieldRole)
+_LONGEST = 18
+
+EVENT_FIELDS: Fields = {
+    "time_seconds": lambda _, event: f"{in_seconds(event.time_ns):.6f}",
+    "level": lambda _, event: LEVELS[event.level],
+    "number": lambda _, event: number_of(event),
+    "code": lambda _, event: event.code,
+    "message": lambda _, event: event.message,
+    "vm": lambda cluster, event: "" if event.vm is None else vm_name(cluster, event.vm),
+    "node": lambda cluster, event: "" if event.node is None else node_name(cluster, event.node),
+    "task": lambda _, event: "" if event.task is None else str(event.task),
+}
+"""Takes a cluster and an event. Times are on the lab's clock."""
+
+
+class EventArea(QWidget):
+    """Opens the explanation when an event is selected."""
+
+    time_wanted = Signal(object)
+    """See EventDetails.time_wanted."""
+    task_wanted = Signal(object)
+    """See EventDetails.task_wanted."""
+
+    def __init__(self, bridge: Bridge, parent: QWidget | None = None) -> None:
+        super().__init__(parent)
+        self.setObjectName("events")
+        self.pane = EventPane(bridge, self)
+        self.details = EventDetails(bridge, self)
+        self.details.hide()
+        self.setFocusProxy(self.pane.view)
+        row = QHBoxLayout(self)
+        row.setContentsMargins(0, 0, 0, 0)
+        row.setSpacing(0)
+        row.addWidget(self.pane, 1)
+        row.addWidget(self.details)
+        self.details.closed.connect(self.close_details)
+        self.details.time_wanted.connect(self.time_wanted)
+        self.details.task_wanted.connect(self.task_wanted)
+        self.details.object_wanted.connect(self.pane.opened)
+        # Not the current row: the first row becomes current as soon as the log gets the focus.
+        self.pane.view.selectionModel().selectionChanged.connect(self._follow)
+        self.pane.view.clicked.connect(self._show)
+
+    def dress(self) -> None:
+        """Draw icons in the scheme's colors."""
+        self.pane.dress()
+        self.details.dress()
+
+    def close_details(self) -> None:
+        """Close the explanation."""
+        self.details.hide()
+        self.pane.show()
+        self.pane.view.setFocus()
+
+    def resizeEvent(self, event: QResizeEvent) -> None:
+        """Show log and explanation side by side, or only the explanation if there isn't enough room."""
+        super().resizeEvent(event)
+        self._share()
+
+    def keyPressEvent(self, event: QKeyEvent) -> None:
+        """Close the explanation with Escape."""
+        if event.key() == Qt.Key.Key_Escape and not self.details.isHidden():
+            self.close_details()
+        else:
+            super().keyPressEvent(event)
+
+    def _follow(self) -> None:
+        """Follow the arrow keys without hiding the log."""
+        selection, index = self.pane.view.selectionModel(), self.pane.view.currentIndex()
+        if selection.isSelected(index) and (not self.details.isHidden() or self._has_room_for_both):
+            self._show(index)
+
+    @property
+    def _has_room_for_both(self) -> bool:
+        return self.width() >= WIDTH + self.pane.minimumSizeHint().width()
+
+    def _show(self, index: QModelIndex) -> None:
+        row = self.pane.model.row_at(index)
+        is_group = isinstance(row, EventGroup)
+        # A click on a group opens it, so the explanation must not take the place of the log.
+        if row is not None and (self._has_room_for_both or not is_group):
+            self.details.show_event(row.first if is_group else row)
+            self.details.show()
+            self._share()
+
+    def _share(self) -> None:
+        if self.details.isHidden():
+            return
+        fits = self._has_room_for_both
+        self.details.setMinimumWidth(WIDTH if fits else 0)
+        self.details.setMaximumWidth(WIDTH if fits else self.maximumWidth())
+        self.pane.setVisible(fits)
+        if not fits:
+            self.details.go_to.setFocus()
+
+
+class EventPane(QWidget):
+    """A row of filters over the log."""
+
+    opened = Signal(object)
+    """Emitted with the object of an event that the user wants to see."""
+    said = Signal(str, str)
+    """Emitted with a message for the window and its tone."""
+
+    def __init__(self, bridge: Bridge, parent: QWidget | None = None) -> None:
+        super().__init__(parent)
+        self._bridge = bridge
+        self._chosen: tuple[Ref, ...] = ()
+        self.model = EventModel(bridge, self)
+        self.view = TableView(self.model, self)
+        self.tools = ListTools(self.view, self.model, tr("Filter events"), "events")
+        """Shown above the log unless it is placed elsewhere."""
+        self._level = QComboBox()
+        self._about, self._export = QToolButton(), QToolButton()
+        self._lay_out()
+        self._level.currentIndexChanged.connect(self._filter)
+        self.tools.search.textChanged.connect(self._filter)
+        self._about.toggled.connect(self._filter)
+        self._export.clicked.connect(self.ask_export)
+        self.view.opened.connect(self._open)
+        # Not `clicked`: the explanation opens on the press, and moves the cell away from under the pointer.
+        self.view.pressed.connect(self._toggle)
+        self.view.installEventFilter(self)
+        self.view.menu_wanted.connect(self._show_menu)
+
+    def dress(self) -> None:
+        """Draw icons in the scheme's colors."""
+        self._export.setIcon(icon("download"))
+        self._about.setIcon(icon("filter"))
+
+    def show_chosen(self, refs: tuple[Ref, ...]) -> None:
+        """Set the current selection. If the button is pressed, only events about it are shown."""
+        if refs == self._chosen:
+            return
+        self._chosen = refs
+        if self._about.isChecked():
+            self._filter()
+
+    def ask_export(self) -> None:
+        """Ask for a file and write the visible events."""
+        kinds, file = (tr("Tables (*.csv)"),), tr("events.csv")
+        ask_new_file(self, tr("Export events"), kinds, self.export_to, name="export events", proposed=file)
+
+    def export_to(self, path: str) -> None:
+        """Write the visible events, oldest first, and report the result."""
+        save_at(path, writing(EVENT_FIELDS, self._bridge.cluster, self.model.events[::-1]), self.said.emit)
+
+    def eventFilter(self, watched: QObject, event: QEvent) -> bool:
+        """Open and close a group with Enter and the arrow keys, as in a tree."""
+        if isinstance(event, QKeyEvent) and event.type() is QEvent.Type.KeyPress:
+            row = self.model.row_at(self.view.currentIndex())
+            if isinstance(row, EventGroup) and event.key() in _OPENS:
+                opens = _OPENS[event.key()]
+                self.model.set_open(row, not row.is_open if opens is None else opens)
+                return True
+        return super().eventFilter(watched, event)
+
+    def _toggle(self, index: QModelIndex) -> None:
+        row = self.model.row_at(index)
+        if isinstance(row, EventGroup) and QGuiApplication.mouseButtons() != Qt.MouseButton.RightButton:
+            self.model.set_open(row, not row.is_open)
+
+    def _show_menu(self, place: QPoint) -> None:
+        """Show a menu with commands to copy, filter and export."""
+        menu = QMenu(self)
+        menu.setObjectName("event menu")
+        menu.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
+        menu.addAction(self.view.copy_action)
+        current = self.model.row_at(self.view.currentIndex())
+        if isinstance(current, Event) and current.number:
+            only = menu.addAction(tr("Show only events {number}", number=number_of(current)))
+            only.triggered.connect(self._only_this_number)
+        menu.addAction(tr("Export as CSV...")).triggered.connect(self.ask_export)
+        menu.popup(place)
+
+    def _only_this_number(self) -> None:
+        self.tools.search.setText(number_of(self.model.row_at(self.view.currentIndex())))
+
+    def _lay_out(self) -> None:
+        for level, words in (
+            (Level.INFORMATION, tr("All levels")),
+            (Level.WARNING, tr("Warnings and errors")),
+            (Level.ERROR, tr("Errors")),
+        ):
+            self._level.addItem(words, int(level))
+        self._level.setObjectName("event level")
+        self._level.setAccessibleName(tr("Event level"))
+        self.tools.search.setToolTip(tr("Text of an event or its explanation, or an event number"))
+        self._about.setObjectName("event chosen")
+        self._about.setCheckable(True)
+        self._export.setObjectName("event export")
+        for button, words in (
+            (self._about, tr("Show only events about the selected objects")),
+            (self._export, tr("Export as CSV...")),
+        ):
+            button.setToolTip(words)
+            button.setAccessibleName(words)
+            button.setAutoRaise(True)
+        self.dress()
+        keep_space(self._level, self._about, self._export)
+        for place, widget in enumerate((self._about, self._level)):
+            self.tools.row.insertWidget(1 + place, widget)
+        self.tools.row.addWidget(self._export)
+        bar = hbox(self.tools, margins=(8, 0, 8, 0))
+        bar.insertStretch(0, 1)
+        column = QVBoxLayout(self)
+        column.setContentsMargins(0, 0, 0, 0)
+        column.setSpacing(0)
+        column.addLayout(bar)
+        column.addWidget(self.view)
+
+    def _filter(self) -> None:
+        about = self._chosen if self._about.isChecked() else None
+        self.model.narrow(Level(self._level.currentData()), self.tools.search.text(), about)
+
+    def _open(self, row: Event | EventGroup) -> None:
+        ref = object_of(self._bridge.cluster, row) if isinstance(row, Event) else None
+        if ref is not None:
+            self.opened.emit(ref)
+
+
+class EventDetails(QFrame):
+    """Appears beside the log, or replaces it if there isn't enough room."""
+
+    closed = Signal()
+    """Emitted when the user closes the explanation."""
+    object_wanted = Signal(object)
+    """Emitted with the object of the event."""
+    time_wanted = Signal(object)
+    """Emitted with the time of the event in ns."""
+    task_wanted = Signal(object)
+    """Emitted with the task to which the event belongs."""
+
+    def __init__(self, bridge: Bridge, parent: QWidget) -> None:
+        super().__init__(parent)
+        self.setObjectName("event details")
+        self.setProperty("role", "aside")
+        self._bridge = bridge
+        self._event: Event | None = None
+        self._sign, self._title = QLabel(self), _text(self, "event title")
+        self._title.setProperty("role", "strong")
+        self._close = QToolButton(self)
+        self._close.setObjectName("close event")
+        self._close.setToolTip(tr("Close (Esc)"))
+        self._close.setAccessibleName(tr("Close"))
+        self._close.setAutoRaise(True)
+        self._close.clicked.connect(self.closed)
+        self._message = _text(self, "event message")
+        self._cause, self._action, self._log = (
+            _text(self, name) for name in ("event cause", "event action", "event log")
+        )
+        self._form = QFormLayout()
+        self._form.setHorizontalSpacing(12)
+        self._form.setVerticalSpacing(6)
+        self.show_task = self._button("show task", "list-check")
+        self.show_task.setText(tr("Show task"))
+        self.show_task.clicked.connect(self._ask_task)
+        for caption, value in (
+            (tr("Cause"), self._cause),
+            (tr("What to do"), self._action),
+            (tr("Log"), self._log),
+            (tr("Part of task"), self.show_task),
+        ):
+            name = QLabel(caption, self)
+            name.setProperty("role", "muted")
+            self._form.addRow(name, value)
+        self.go_to = self._button("go to event", "history")
+        self.go_to.clicked.connect(self._ask_time)
+        self.show_object = self._button("show event object", "search")
+        self.show_object.clicked.connect(self._ask_object)
+        self.copy = self._button("copy event", "copy")
+        self.copy.setText(tr("Copy"))
+        self.copy.clicked.connect(self._copy_text)
+        self._lay_out()
+        self.dress()
+
+    @property
+    def text(self) -> str:
+        """Return all text in the pane."""
+        lines = [self._title.text(), self._message.text()]
+        for row in range(self._form.rowCount()):
+            caption, value = (self._form.itemAt(row, role) for role in _ROLES)
+            if caption is not None and value is not None and self._form.isRowVisible(row):
+                label, words = caption.widget(), value.widget()
+                if isinstance(label, QLabel) and isinstance(words, QLabel):
+                    lines.append(f"{label.text()}: {words.text()}")
+        return "\n".join(lines)
+
+    def show_event(self, event: Event) -> None:
+        """Explain an event."""
+        self._event = event
+        explained = help_for(event.code)
+        clock = format_clock(event.time_ns)
+        where = tr("(Event {number}, {clock})", number=event.number, clock=clock) if event.number else f"({clock})"
+        self._title.setText(tr(explained.title))
+        self._message.setText(f"{event.message} {where}")
+        for label, words in (
+            (self._cause, explained.cause),
+            (self._action, explained.action),
+            (self._log, event.log if event.number else ""),
+        ):
+            label.setText(tr(words) if words else "")
+            self._form.setRowVisible(label, bool(words))
+        self._form.setRowVisible(self.show_task, event.task is not None)
+        self._sign.setPixmap(pixmap(*_ICONS[event.level], 16))
+        self.go_to.setText(tr("Go to {clock}", clock=clock.rpartition(".")[0]))
+        about = object_of(self._bridge.cluster, event)
+        self.show_object.setVisible(about is not None)
+        if about is not None:
+            name = ref_name(self._bridge.cluster, about)
+            self.show_object.setText(tr("Show {name}", name=escape_mnemonic(_short(name))))
+            self.show_object.setToolTip(name)
+        self.setAccessibleName(self._title.text())
+        self._ask_for_room()
+
+    def _ask_for_room(self) -> None:
+        """Make the pane tall enough for the whole text. It only scrolls in a small window."""
+        words = self._scroll.widget()
+        needed = 0 if words is None else words.heightForWidth(WIDTH - 24)
+        self._scroll.setMinimumHeight(max(0, min(needed + 2, self.window().height() - _REST_OF_WINDOW)))
+
+    def dress(self) -> None:
+        """Draw icons in the scheme's colors."""
+        self._close.setIcon(icon("x"))
+        for button, drawing in (
+            (self.go_to, "history"),
+            (self.show_object, "search"),
+            (self.copy, "copy"),
+            (self.show_task, "list-check"),
+        ):
+            button.setIcon(icon(drawing))
+        if self._event is not None:
+            self._sign.setPixmap(pixmap(*_ICONS[self._event.level], 16))
+
+    def _ask_time(self) -> None:
+        if self._event is not None:
+            self.time_wanted.emit(self._event.time_ns)
+
+    def _ask_object(self) -> None:
+        about = object_of(self._bridge.cluster, self._event) if self._event is not None else None
+        if about is not None:
+            self.object_wanted.emit(about)
+
+    def _ask_task(self) -> None:
+        if self._event is not None and self._event.task is not None:
+            self.task_wanted.emit(Ref(Kind.TASK, self._event.task))
+
+    def _copy_text(self) -> None:
+        QGuiApplication.clipboard().setText(self.text)
+
+    def _button(self, name: str, drawing: str) -> QPushButton:
+        button = QPushButton(icon(drawing), "", self)
+        button.setObjectName(name)
+        return button
+
+    def _lay_out(self) -> None:
+        top = QHBoxLayout()
+        top.setSpacing(8)
+        top.addWidget(self._sign)
+        top.addWidget(self._title, 1)
+        top.addWidget(self._close)
+        words = QWidget(self)
+        inner = QVBoxLayout(words)
+        inner.setContentsMargins(0, 0, 8, 0)
+        inner.setSpacing(8)
+        inner.addWidget(self._message)
+        inner.addLayout(self._form)
+        inner.addStretch(1)
+        scroll = self._scroll = QScrollArea(self)
+        scroll.setWidget(words)
+        scroll.setWidgetResizable(True)
+        words.setAutoFillBackground(False)  # let the pane's own background show
+        scroll.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
+        bottom = QHBoxLayout()
+        bottom.setSpacing(8)
+        for button in (self.go_to, self.show_object, self.copy):
+            bottom.addWidget(button)
+        bottom.addStretch(1)
+        column = QVBoxLayout(self)
+        column.setContentsMargins(12, 8, 12, 8)
+        column.setSpacing(8)
+        column.addLayout(top)
+        column.addWidget(scroll, 1)
+        column.addLayout(bottom)
+
+
+def _short(name: str) -> str:
+    """Shorten a name for a button. The tooltip has the full name."""
+    return name if len(name) <= _LONGEST else f"{name[: _LONGEST - 1].rstrip()}…"
+
+
+def _text(parent: QWidget, name: str) -> QLabel:
+    label = QLabel(parent)
+    label.setObjectName(name)
+    label.setWordWrap(True)
+    label.setTextFormat(Qt.TextFormat.PlainText)
+    label.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
+    label.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
+    return label

@@ -1,0 +1,209 @@
+"""Recovers the readable part of a damaged lab into a new file, and reports what was lost."""
+
+from __future__ import annotations
+
+import threading
+from collections.abc import Callable
+from concurrent.futures import Future
+from functools import partial
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from PySide6.QtCore import QElapsedTimer, Qt, QTimer, Signal
+from PySide6.QtGui import QGuiApplication
+from PySide6.QtWidgets import QLabel, QListWidget, QProgressBar, QWidget
+
+from hvgui.cluster.values.units import format_clock, format_seconds
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.controls import spring, vbox
+from hvgui.gui.widgets.dialogs import BottomRow, SecondaryWindow
+
+if TYPE_CHECKING:
+    from hvgui.lab.messages.frames import Salvage
+
+_POLL_MS = 100
+
+
+def recovered_path(damaged: Path) -> Path:
+    """Return a free file name beside the damaged file."""
+    number = 1
+    while True:
+        tail = "" if number == 1 else f" {number}"
+        path = damaged.with_name(f"{damaged.stem} recovered{tail}{damaged.suffix}")
+        if not path.exists():
+            return path
+        number += 1
+
+
+class RecoverDialog(SecondaryWindow):
+    """Explains the problem, recovers the data, shows the report, and opens the new lab."""
+
+    wanted = Signal(str)
+    """Emitted with the path of the new lab to open it."""
+
+    def __init__(self, damaged: Path, why: str, parent: QWidget) -> None:
+        super().__init__(parent, "recover dialog")
+        self.setWindowTitle(tr("Recover damaged lab"))
+        self.damaged, self.to = damaged, recovered_path(damaged)
+        self._future: Future[Salvage] | None = None
+        self._thread: threading.Thread | None = None
+        self._spent = QElapsedTimer()
+        self._fraction, self._is_cancelled = 0.0, False
+        self._words = QLabel(self)
+        self._words.setObjectName("recover words")
+        self._words.setWordWrap(True)
+        self._words.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
+        self._words.setText(self._offer(why))
+        self._bar = QProgressBar(self)
+        self._bar.setRange(0, 1)
+        self._bar.setTextVisible(False)
+        self._bar.setAccessibleName(tr("Recovering"))
+        self._bar.hide()
+        self._lost = QListWidget(self)
+        self._lost.setObjectName("recover report")
+        self._lost.setAccessibleName(tr("Lost data"))
+        self._lost.setWordWrap(True)
+        self._lost.hide()
+        self._timer = QTimer(self)
+        self._timer.setObjectName("recover")
+        self._timer.setInterval(_POLL_MS)
+        self._timer.timeout.connect(self._poll)
+        self._lay_out()
+
+    @property
+    def words(self) -> str:
+        """The text in the dialog."""
+        return self._words.text()
+
+    def begin(self) -> None:
+        """Start recovering."""
+        # SQLite and the simulation are imported only when needed.
+        from hvgui.lab.running.session import Session  # noqa: PLC0415
+
+        self._future = Future()
+        work = partial(_work, Session.salvage, self.damaged, self.to, self._hear, self._future)
+        self._thread = threading.Thread(target=work, name="hvgui-recover", daemon=True)
+        self._thread.start()
+        self._spent.start()
+        self.recover_button.setEnabled(False)
+        self._bar.setRange(0, 1000)
+        self._bar.setValue(0)
+        self._bar.show()
+        self.close_button.setText(tr("Cancel"))
+        self._words.setText(tr("Reading {file}...", file=self.damaged.name))
+        self._timer.start()
+
+    def open_it(self) -> None:
+        """Open the new lab."""
+        self.wanted.emit(str(self.to))
+        self.accept()
+
+    def copy(self) -> None:
+        """Copy the report to the clipboard."""
+        rows = [self._lost.item(row).text() for row in range(self._lost.count())]
+        QGuiApplication.clipboard().setText("\n".join([self.words, *rows]))
+
+    def done(self, result: int) -> None:
+        """Close the dialog. Recovery in progress is canceled without leaving a partial file."""
+        if self._thread is not None and self._thread.is_alive():
+            self._is_cancelled = True
+            return
+        self._timer.stop()
+        super().done(result)
+
+    def _hear(self, fraction: float) -> None:
+        """Report progress. Runs on the worker thread."""
+        from hvgui.lab.messages.errors import RestoreCanceledError  # noqa: PLC0415  see `begin`
+
+        self._fraction = fraction
+        if self._is_cancelled:
+            raise RestoreCanceledError(tr("Recovery was canceled. No file was created."))
+
+    def _offer(self, why: str) -> str:
+        offer = tr(
+            "hvgui can copy the readable part of {file} to a new lab, {new}. The damaged file isn't changed.",
+            file=self.damaged.name,
+            new=self.to.name,
+        )
+        return f"{why}\n\n{offer}" if why else offer
+
+    def _poll(self) -> None:
+        future = self._future
+        if future is None:
+            return
+        if not future.done():
+            self._bar.setValue(round(1000 * self._fraction))
+            spent = self._spent.elapsed() // 1000
+            if spent:
+                words = tr("Reading {file}...", file=self.damaged.name)
+                self._words.setText(f"{words} {format_seconds(spent)}")
+            return
+        self._timer.stop()
+        self._bar.hide()
+        self.close_button.setText(tr("Close"))
+        error = future.exception()
+        if error is not None:
+            self._words.setText(str(error) or type(error).__name__)
+            self.recover_button.setEnabled(self._is_cancelled)
+            self._is_cancelled = False
+            return
+        self._report(future.result())
+
+    def _report(self, salvage: Salvage) -> None:
+        self._words.setText(_summary(salvage))
+        for sentence in salvage.sentences:
+            self._lost.addItem(sentence)
+        self._lost.setVisible(bool(salvage.sentences))
+        self.recover_button.hide()
+        self.open_button.show()
+        self.copy_button.show()
+        self.open_button.setDefault(True)
+        self.open_button.setFocus()
+
+    def _lay_out(self) -> None:
+        row = BottomRow(self)
+        self.recover_button, self.close_button = row.main, row.cancel
+        self.recover_button.setText(tr("Recover"))
+        self.recover_button.clicked.connect(self.begin)
+        self.close_button.setText(tr("Close"))
+        self.open_button = row.add(tr("Open recovered lab"), "open recovered", self.open_it)
+        self.copy_button = row.add(tr("Copy report"), "copy report", self.copy, left=True)
+        self.open_button.hide()
+        self.copy_button.hide()
+        column = vbox(self._words, self._bar, self._lost, spring(), margins=(20, 16, 20, 4), spacing=12)
+        self.setLayout(vbox((column, 1), row, margins=0, spacing=0))
+        self.resize(620, 220)
+
+
+def _work(
+    salvage: Callable[[Path, Path, Callable[[float], None]], Salvage],
+    damaged: Path,
+    to: Path,
+    tell: Callable[[float], None],
+    future: Future[Salvage],
+) -> None:
+    try:
+        future.set_result(salvage(damaged, to, tell))
+    except Exception as error:  # noqa: BLE001  whatever it is, a person gets to read it in the dialog
+        future.set_exception(error)
+
+
+def _summary(salvage: Salvage) -> str:
+    commands = counted(salvage.commands_read, "{count} command", "{count} commands")
+    events = counted(salvage.events_read, "{count} event", "{count} events")
+    kept = tr(
+        "{commands} and {events} up to {moment} were recovered to {new}.",
+        new=salvage.to.name,
+        commands=commands,
+        events=events,
+        moment=format_clock(salvage.reached_ns),
+    )
+    if not salvage.sentences:
+        return f"{kept} {tr('Everything could be read.')}"
+    lost = tr(
+        "At least {commands}, {events} and {checkpoints} were lost.",
+        commands=counted(salvage.commands_lost, "{count} command", "{count} commands"),
+        events=counted(salvage.events_lost, "{count} event", "{count} events"),
+        checkpoints=counted(salvage.checkpoints_lost, "{count} saved moment", "{count} saved moments"),
+    )
+    return f"{kept} {lost}"

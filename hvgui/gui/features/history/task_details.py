@@ -1,0 +1,108 @@
+"""Shows everything about one task: where it ran, its times, how it ended or why it failed, and its events."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from PySide6.QtCore import Qt
+from PySide6.QtWidgets import QTreeWidget, QTreeWidgetItem
+
+from hvgui.cluster.records.events import Event
+from hvgui.cluster.records.tasks import Operation, Task, TaskState
+from hvgui.cluster.values.units import format_bytes, format_clock, format_seconds, in_seconds
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.features.history.task_list import TaskRow, ref_of_operation, status_of, task_values, what_of
+from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.labels.states import TASK_STATES
+from hvgui.gui.model.labels.vms import node_name
+from hvgui.gui.model.objects import Ref, vm_ref
+from hvgui.gui.style.plain_text import escape_mnemonic
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import WrappedLabel
+from hvgui.gui.widgets.dialogs import PageDialog
+from hvgui.gui.widgets.forms.form_page import ReadingPage
+from hvgui.gui.widgets.forms.lists import listing
+
+_WIDTH, _MAX_ROWS = 680, 8
+
+
+def task_lines(view: ClusterView, row: TaskRow) -> tuple[tuple[str, str], ...]:
+    """Return captions with their values. Unknown values are left out."""
+    task, cluster = row.task, view.cluster
+    lines = [(tr("Task"), what_of(view, row)), (tr("State"), tr(TASK_STATES[task.state]))]
+    has_figures = isinstance(task, Task) and task.result is not None
+    if task.state is TaskState.FAILED or (task.message and not has_figures):
+        lines.append((tr("Reason") if task.state is TaskState.FAILED else tr("Message"), status_of(view, row)))
+    began_ns = task.started_ns if isinstance(task, Task) else task.asked_ns
+    if isinstance(task, Task):
+        lines.append((tr("From"), node_name(cluster, task.source)))
+        if task.network is not None and task.network in cluster.networks:
+            lines.append((tr("Network"), cluster.networks[task.network].name))
+    lines += [
+        (caption, format_clock(moment_ns))
+        for caption, moment_ns in (
+            (tr("Requested"), task.asked_ns),
+            (tr("Started"), began_ns),
+            (tr("Finished"), task.ended_ns),
+        )
+        if moment_ns is not None
+    ]
+    if began_ns is not None and task.ended_ns is not None:
+        lines.append((tr("Duration"), format_seconds(max(0.0, in_seconds(task.ended_ns - began_ns)))))
+    if isinstance(task, Task) and task.result is not None:
+        lines.append((tr("Result"), task_values(task.result)))
+    return tuple((caption, words) for caption, words in lines if words)
+
+
+def open_task_details(view: ClusterView, row: TaskRow, events: Iterable[Event], context: CommandContext) -> PageDialog:
+    """Open the details, with a button that shows the task's object."""
+    page = ReadingPage(row.name, "", "task details")
+    page.least_width = _WIDTH
+    for caption, words in task_lines(view, row):
+        label = WrappedLabel(words)
+        label.setTextFormat(Qt.TextFormat.PlainText)
+        label.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
+        label.setAccessibleName(caption)
+        page.form.addRow(caption, label)
+    task = row.task
+    if isinstance(task, Task) and task.result is not None and task.result.memory_passes:
+        titles = (tr("Pass"), tr("Duration"), tr("Sent"), tr("Changed during the pass"))
+        passes = listing("passes", tr("Memory passes"), titles)
+        for one in task.result.memory_passes:
+            took = format_seconds(in_seconds(one.ended_ns - one.started_ns))
+            sizes = (format_bytes(one.sent_bytes), format_bytes(one.rest_bytes))
+            passes.addTopLevelItem(QTreeWidgetItem([str(one.number), took, *sizes]))
+        _as_high_as_its_rows(passes)
+        page.add_rows((passes,))
+    told = [QTreeWidgetItem([format_clock(one.time_ns), one.message]) for one in events if one.task == task.id]
+    if told:
+        log = listing("task events", tr("Events"), (tr("Time"), tr("Event")))
+        log.addTopLevelItems(told)
+        for item in told:
+            item.setToolTip(1, item.text(1))
+        _as_high_as_its_rows(log)
+        page.add_rows((log,))
+    dialog = PageDialog(page, context.parent)
+    about = _about(view, task)
+    if about is not None:
+        words = tr("Show {name}", name=escape_mnemonic(row.name))
+
+        def show() -> None:
+            dialog.accept()
+            context.window.reveal(about)
+
+        dialog.buttons.add(words, "show object", show, left=True)
+    dialog.open()
+    return dialog
+
+
+def _as_high_as_its_rows(tree: QTreeWidget) -> None:
+    """Fit the table to its rows up to a maximum. Beyond that it scrolls."""
+    rows = min(_MAX_ROWS, tree.topLevelItemCount())
+    tree.setFixedHeight(tree.header().sizeHint().height() + rows * tree.sizeHintForRow(0) + 8)
+
+
+def _about(view: ClusterView, task: Task | Operation) -> Ref | None:
+    if isinstance(task, Operation):
+        return ref_of_operation(view.cluster, task)
+    return vm_ref(task.vm) if task.vm in view.cluster.vms else None

@@ -1,0 +1,350 @@
+"""The task list: running tasks first, then finished ones with their results."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+from itertools import chain, islice
+from typing import NamedTuple
+
+from PySide6.QtCore import QObject
+from PySide6.QtWidgets import QWidget
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.tasks import MigrationResult, Operation, Phase, Task, TaskKind, TaskState
+from hvgui.cluster.values.ids import TaskId
+from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds
+from hvgui.gui.model.cluster_view import ClusterView, Refresh
+from hvgui.gui.model.labels.states import PHASES, TASK_KINDS, TASK_STATES
+from hvgui.gui.model.labels.vms import node_name, pass_per_mille, rough_time_left, time_left
+from hvgui.gui.model.migration import share_done
+from hvgui.gui.model.objects import Kind, Ref, exists, node_ref, vm_ref
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.tables.table_model import Column, TableKind
+from hvgui.gui.tables.table_view import ListTools, NewestFirst, TableView
+from hvgui.requests.vms.snapshots import CANCELLABLE
+
+KEPT = 1000
+"""Maximum number of finished tasks in the list."""
+
+_STATE_ICONS = {
+    TaskState.QUEUED: ("hourglass", "muted"),
+    TaskState.RUNNING: ("transfer", "accent"),
+    TaskState.SUCCEEDED: ("circle-check", "good"),
+    TaskState.FAILED: ("circle-x", "bad"),
+    TaskState.CANCELLED: ("player-stop", "warning"),
+}
+_TINTS = {TaskState.FAILED: "bad", TaskState.CANCELLED: "warning"}
+_COUNTED = {
+    Phase.COPYING: "Copying, pass {number}: {percent} %",
+    Phase.CREATING_DISKS: "Creating disks, file {number}: {percent} %",
+    Phase.FORMATTING: "Formatting, disk {number}: {percent} %",
+    Phase.COPYING_FILES: "Copying files, file {number}: {percent} %",
+}
+"""Phases whose progress is known."""
+
+KINDS = {
+    "drain-node": "Drain",
+    "stop-cluster-service": "Stop Cluster Service",
+    "resume-node": "Fail roles back",
+    "shut-down-node": "Shut down node",
+    "shut-down-cluster": "Shut Down Cluster",
+    "start-cluster": "Start Cluster",
+    "patch-nodes": "Rolling maintenance",
+    "upgrade-nodes": "Rolling upgrade",
+    "power-on-node": "Power on",
+    "start-cluster-service": "Start Cluster Service",
+    "add-node": "Add Node",
+    "force-quorum": "Force Cluster Start",
+    "turn-on-maintenance": "Turn on maintenance mode",
+    "take-volume-offline": "Take offline",
+    "move-coordinator": "Move coordinator",
+    "move-lun": "Move LUN",
+    "delete-snapshot": "Delete snapshot",
+    "take-snapshot": "Take snapshot",
+    "apply-snapshot": "Apply snapshot",
+    "revert": "Revert",
+    "add-disks": "Add disks",
+    "record-export": "Export",
+}
+"""Names by the request that started the operation."""
+
+
+class TaskView(TableView):
+    """A table with links that cancel tasks."""
+
+    def __init__(self, model: TaskModel, parent: QWidget | None = None) -> None:
+        super().__init__(model, parent)
+        self.cancel_wanted = self.pressed_link
+        """Emitted with the Ref of a task."""
+        self.tools = ListTools(self, model, tr("Filter tasks"), "tasks")
+        """Shown beside the title of the list."""
+        self.tools.search.textChanged.connect(model.set_filter)
+
+
+class TaskModel(NewestFirst):
+    """One row per task, with its Ref."""
+
+    def __init__(self, cluster_view: ClusterView, parent: QObject | None = None) -> None:
+        super().__init__(TASK_TABLE, cluster_view, parent)
+        self._cluster_view = cluster_view
+        self._tasks: dict[TaskId, TaskRow] = {}
+        """Oldest first."""
+        self._take_world()
+        cluster_view.refreshed.connect(self.follow)
+
+    @property
+    def name(self) -> str:
+        return "tasks"
+
+    def newest(self) -> Iterable[Ref]:
+        newest = [(task, row.task.state.has_ended) for task, row in reversed(self._tasks.items())]
+        under_way = (task for task, has_ended in newest if not has_ended)
+        return (Ref(Kind.TASK, task) for task in chain(under_way, (task for task, has_ended in newest if has_ended)))
+
+    def record(self, row: Ref) -> TaskRow | None:
+        return self._tasks.get(row.task)
+
+    def task_of(self, ref: Ref) -> Task | Operation | None:
+        """Return the task with this number, or None if it is no longer in the list."""
+        row = self.record(ref)
+        return None if row is None else row.task
+
+    @property
+    def under_way(self) -> int:
+        """Return the tasks that are queued or running."""
+        return sum(not row.task.state.has_ended for row in self._tasks.values())
+
+    def written(self) -> tuple[tuple[str, str, str], ...]:
+        """Return the name, task and status of every row as text."""
+        rows = (self._tasks[ref.task] for ref in self.newest())
+        view = self._cluster_view
+        return tuple((row.name, what_of(view, row), status_of(view, row)) for row in rows)
+
+    def follow(self, refresh: Refresh) -> None:
+        """Add new tasks at the top, and update the others in place."""
+        if refresh.replaced:
+            self._take_world()
+        running = self._cluster_view.cluster.tasks
+        news: list[Task | Operation] = [running[one] for one in refresh.tasks if one in running]
+        news += refresh.ended_tasks
+        if refresh.things:
+            news += self._changed_operations()
+        self.note_new(len({task.id for task in news} - self._tasks.keys()))
+        for task in sorted(news, key=lambda task: task.id):
+            before = self._tasks.get(task.id)
+            self._tasks[task.id] = TaskRow(task, before.name if before is not None else self._name_of(task))
+        if news:
+            self._drop_oldest()
+            self.rearrange()
+        changed = {task.id for task in news}
+        self.tell(number for number, ref in enumerate(self._rows) if ref.task in changed or self._is_under_way(ref))
+
+    def _is_under_way(self, ref: Ref) -> bool:
+        row = self.record(ref)
+        return row is not None and not row.task.state.has_ended
+
+    def _take_world(self) -> None:
+        """Show the tasks of another moment: those that were running and those that had finished."""
+        ended = self._cluster_view.bridge.opening_ended
+        rows = {one.task.id: TaskRow(one.task, one.vm_name or self._name_of(one.task)) for one in ended}
+        present: tuple[Task | Operation, ...] = (*self._cluster_view.cluster.tasks.values(), *self._operations())
+        rows |= {task.id: TaskRow(task, self._name_of(task)) for task in present}
+        self._tasks = dict(sorted(rows.items()))
+        self.reset()
+
+    def _operations(self) -> tuple[Operation, ...]:
+        """Return the running and finished operations of the cluster."""
+        operations = self._cluster_view.cluster.operations
+        return (*operations.ended, *operations.running)
+
+    def _changed_operations(self) -> list[Operation]:
+        """Return operations that are new or have changed. Those older than every row were dropped."""
+        oldest = next(iter(self._tasks), -1)
+        return [
+            one for one in self._operations() if one.id >= oldest and self.task_of(Ref(Kind.TASK, one.id)) is not one
+        ]
+
+    def _drop_oldest(self) -> None:
+        surplus = len(self._tasks) - KEPT - self.under_way
+        ended = (one for one, row in self._tasks.items() if row.task.state.has_ended)
+        for one in tuple(islice(ended, max(0, surplus))):
+            del self._tasks[one]
+
+    def _name_of(self, task: Task | Operation) -> str:
+        if isinstance(task, Operation):
+            return task.subject
+        vm = self._cluster_view.cluster.vms.get(task.vm)
+        return vm.name if vm is not None else tr("VM {number}", number=int(task.vm))
+
+
+class TaskRow(NamedTuple):
+    """A task with the name of its VM, which may have been deleted."""
+
+    task: Task | Operation
+    name: str
+
+
+def what_of(view: ClusterView, row: TaskRow) -> str:
+    """Describe the task and its target: `Live migration to HV02`."""
+    task = row.task
+    if isinstance(task, Operation):
+        words, target = tr(KINDS.get(task.request, task.request)), task.to
+    else:
+        words, target = tr(TASK_KINDS[task.kind]), task.target if task.target != task.source else None
+    return words if target is None else tr("{task} to {node}", task=words, node=node_name(view.cluster, target))
+
+
+def _way(view: ClusterView, row: TaskRow) -> str:
+    task = row.task
+    if isinstance(task, Operation):
+        return "" if task.to is None else f"→ {node_name(view.cluster, task.to)}"
+    source = node_name(view.cluster, task.source)
+    return f"{source} → {node_name(view.cluster, task.target)}" if task.source != task.target else source
+
+
+def status_of(view: ClusterView, row: TaskRow) -> str:
+    """Describe progress or result with the reason. This column is never shortened in favor of another."""
+    task = row.task
+    if not task.state.has_ended:
+        left = rough_time_left(view.progress.get(task.id)) if isinstance(task, Task) else ""
+        return ", ".join(filter(None, (_phase(view, row), left[:1].lower() + left[1:])))
+    if task.state is TaskState.SUCCEEDED and isinstance(task, Task) and task.result is not None:
+        return ", ".join((tr("Succeeded"), *_noticed(task.result)))
+    if task.state is TaskState.SUCCEEDED and isinstance(task, Task) and task.kind is TaskKind.FAILOVER:
+        # Its message only repeats the name and the task.
+        return tr("Succeeded")
+    return task.message or tr(TASK_STATES[task.state])
+
+
+def _noticed(result: MigrationResult) -> list[str]:
+    """Describe how clients were affected by the migration."""
+    parts = []
+    if result.blackout_seconds > 0:
+        parts.append(tr("paused {span}", span=format_seconds(result.blackout_seconds)))
+    if result.streams_stalled:
+        parts.append(tr("stream stalled for {span}", span=format_seconds(result.stall_seconds)))
+    if result.connections_lost:
+        parts.append(counted(result.connections_lost, "{count} connection lost", "{count} connections lost"))
+    return parts
+
+
+def _phase(view: ClusterView, row: TaskRow) -> str:
+    task = row.task
+    if isinstance(task, Operation):
+        return tr("In progress") if task.state is TaskState.RUNNING else tr(TASK_STATES[task.state])
+    if task.state.has_ended:
+        words, passes = tr(TASK_STATES[task.state]), task.result.passes if task.result is not None else 0
+        return f"{words}, {counted(passes, '{count} pass', '{count} passes')}" if passes else words
+    per_mille = _per_mille(view, row)
+    if per_mille is None:
+        return tr(PHASES[task.phase])
+    words = "{phase}: {percent} %" if task.kind in CANCELLABLE else _COUNTED[task.phase]
+    return tr(words, phase=tr(PHASES[task.phase]), number=max(1, task.pass_number), percent=per_mille // 10)
+
+
+def _per_mille(view: ClusterView, row: TaskRow) -> int | None:
+    task = row.task
+    progress = view.progress.get(task.id)
+    if isinstance(task, Operation) or task.state.has_ended or progress is None:
+        return None
+    return pass_per_mille(progress) if task.phase in _COUNTED or task.kind in CANCELLABLE else None
+
+
+def _bar(view: ClusterView, row: TaskRow) -> int | None:
+    """Return the progress in per mille. That of a live migration covers all its passes."""
+    task = row.task
+    if isinstance(task, Task) and task.kind is TaskKind.LIVE_MIGRATION and task.state is TaskState.RUNNING:
+        return round(1000 * share_done(view, task))
+    return _per_mille(view, row)
+
+
+def _elapsed(view: ClusterView, row: TaskRow) -> str:
+    """Return the duration as `01:14` or `1:02:03`, or an empty string while the task is queued."""
+    task = row.task
+    began_ns = task.started_ns if isinstance(task, Task) else task.asked_ns
+    if began_ns is None:
+        return ""
+    end_ns = view.time_ns if task.ended_ns is None else task.ended_ns
+    minutes, seconds = divmod(max(0, round(in_seconds(end_ns - began_ns))), 60)
+    hours, minutes = divmod(minutes, 60)
+    return f"{hours}:{minutes:02d}:{seconds:02d}" if hours else f"{minutes:02d}:{seconds:02d}"
+
+
+def _left(view: ClusterView, row: TaskRow) -> str | None:
+    has_figures = isinstance(row.task, Task) and not row.task.state.has_ended
+    return time_left(view.progress.get(row.task.id)) if has_figures else None
+
+
+def _cancel(_view: ClusterView, row: TaskRow) -> str | None:
+    return tr("Cancel") if isinstance(row.task, Task) and row.task.can_cancel else None
+
+
+def result_of(view: ClusterView, row: TaskRow) -> str:
+    """Return the result in plain words, with the network that was used."""
+    task = row.task
+    if isinstance(task, Operation):
+        return task.message
+    if task.state is TaskState.RUNNING:
+        return ""
+    if task.result is None or task.state is not TaskState.SUCCEEDED:
+        return task.message
+    network = view.cluster.networks.get(task.network) if task.network is not None else None
+    figures = task_values(task.result)
+    return figures if network is None else tr("{figures}, over {network}", figures=figures, network=network.name)
+
+
+def task_values(result: MigrationResult) -> str:
+    """Summarize a migration's result in one line."""
+    parts = [
+        format_seconds(result.duration_seconds),
+        tr("paused {span}", span=format_seconds(result.blackout_seconds)),
+        tr("{size} sent", size=format_bytes(result.sent_bytes)),
+    ]
+    if not result.converged:
+        parts.append(tr("didn't converge"))
+    if result.streams_stalled:
+        parts.append(tr("stream stalled for {span}", span=format_seconds(result.stall_seconds)))
+    if result.connections_lost:
+        parts.append(counted(result.connections_lost, "{count} connection lost", "{count} connections lost"))
+    return ", ".join(parts)
+
+
+def _tint(_view: ClusterView, row: TaskRow) -> str:
+    return _TINTS.get(row.task.state, "")
+
+
+TASK_TABLE = TableKind(
+    id="task list",
+    rows="Tasks",
+    columns=(
+        Column(
+            "name", "Name", lambda _, row: row.name, 28, icon=lambda _, row: _STATE_ICONS[row.task.state], is_name=True
+        ),
+        Column("task", "Task", what_of, 26),
+        Column("status", "Status", status_of, 30, tint=_tint, per_mille=_bar, takes_rest=True),
+        Column("cancel", "", _cancel, 9, is_link=True, explanation="Cancel"),
+        Column("elapsed", "Time", _elapsed, 8, numeric=True, explanation="Time since the task started"),
+        Column("way", "From – to", _way, 18, shown=False),
+        Column("phase", "Phase", _phase, 23, shown=False),
+        Column("left", "Time left", _left, 22, shown=False),
+        Column("result", "Result", result_of, 50, tint=_tint, shown=False),
+    ),
+    sorted_by=None,
+    can_sort=False,
+    empty="No tasks yet. Drag a virtual machine onto a node to migrate it.",
+    unmatched="No tasks match the filter.",
+)
+
+
+def ref_of_operation(cluster: Cluster, operation: Operation) -> Ref | None:
+    """Return the object of an operation, or None if it was removed or there are several."""
+    found = None
+    if operation.vm is not None:
+        found = vm_ref(operation.vm)
+    elif operation.volume is not None:
+        found = Ref(Kind.VOLUME, operation.volume)
+    elif operation.lun is not None:
+        found = Ref(Kind.LUN, operation.lun)
+    elif operation.node is not None:
+        found = node_ref(operation.node)
+    return found if found is not None and exists(cluster, found) else None

@@ -1,0 +1,556 @@
+"""The timeline: shows the history with its marks, and can be dragged, clicked and zoomed."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+from PySide6.QtCore import QEvent, QPoint, QPointF, QRect, QRectF, QSize, Qt, QTimer, Signal
+from PySide6.QtGui import (
+    QAccessible,
+    QColor,
+    QFont,
+    QFontMetrics,
+    QKeyEvent,
+    QMouseEvent,
+    QPainter,
+    QPaintEvent,
+    QPen,
+    QPixmap,
+    QPolygonF,
+    QResizeEvent,
+    QWheelEvent,
+)
+from PySide6.QtWidgets import QSizePolicy, QToolTip, QWidget
+
+from hvgui.cluster.records.events import Event
+from hvgui.cluster.values.units import NANOSECONDS, format_clock
+from hvgui.gui.features.history.timeline_marks import (
+    COUNT_GAP,
+    MARK_REACH,
+    MarkGroup,
+    MarkLook,
+    Marks,
+    TimeScale,
+    mark_groups,
+    ticks,
+    whole,
+)
+from hvgui.gui.model.undo import UndoController, branch_of, shown_branch
+from hvgui.gui.style.accessibility import set_accessible_role
+from hvgui.gui.style.theme import Colors, colors
+from hvgui.gui.style.translate import counted, tr
+from hvgui.lab.messages.frames import Frame, Opening, Timeline
+
+if TYPE_CHECKING:
+    from hvgui.lab.messages.frames import CommandMark
+
+_SNAP_PIXELS = 5
+_ZOOM_STEP = 1.25
+_MARKS_MS = 250
+"""Minimum interval between two redraws for new marks."""
+
+_MIN_HEIGHT = 30
+_MARK_ROOM = 14
+"""Height of the marks below the labels."""
+_KNOB = 4.0
+
+_SQUARE = ((-3.5, -3.5), (3.5, -3.5), (3.5, 3.5), (-3.5, 3.5))
+_SHAPES = {
+    MarkLook.UNDONE: _SQUARE,
+    MarkLook.COMMAND: _SQUARE,
+    MarkLook.WARNING: ((0.0, -4.0), (4.5, 3.5), (-4.5, 3.5)),
+    MarkLook.ERROR: ((0.0, -5.0), (5.0, 0.0), (0.0, 5.0), (-5.0, 0.0)),
+}
+
+_MAX_COMMANDS, _MAX_EVENTS = 6, 6
+_LONGEST = 110
+
+
+class TimelineStrip(QWidget):
+    """Shows a lab's past and requests moments of it."""
+
+    released = Signal()
+    """Emitted when dragging ends."""
+
+    def __init__(self, past: UndoController, parent: QWidget | None = None) -> None:
+        super().__init__(parent)
+        self.setObjectName("timeline")
+        set_accessible_role(self, QAccessible.Role.Slider)
+        self.setAccessibleName(tr("Timeline"))
+        self.setFocusPolicy(Qt.FocusPolicy.StrongFocus)
+        self.setMouseTracking(True)
+        self._height = height_for(self.font())
+        self.setFixedHeight(self._height + 2)
+        self.setMinimumWidth(200)
+        self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Fixed)
+        self.past = past
+        self.marks = Marks()
+        self._scale = whole(past.present_ns, max(1, self.width() - 2))
+        self._fits = True
+        self._ground: tuple[object, QPixmap] | None = None
+        self._groups: tuple[MarkGroup, ...] = ()
+        """The marks as they were painted last."""
+        self._hover: int | None = None
+        self._dragging = False
+        self._drawn = (-1, -1)
+        self._branch = -1
+        self._marks_soon = QTimer(self)
+        self._marks_soon.setObjectName("timeline marks")
+        self._marks_soon.setSingleShot(True)
+        self._marks_soon.setInterval(_MARKS_MS)
+        self._marks_soon.timeout.connect(self._redraw)
+        bridge = past.bridge
+        self.marks.take_world(past.timeline, bridge.time_ns, bridge.opening_events)
+        bridge.world_replaced.connect(self._take_world)
+        bridge.events_arrived.connect(self._take_events)
+        bridge.timeline_changed.connect(self._take_timeline)
+        bridge.frame_arrived.connect(self._take_frame)
+        past.changed.connect(self._redraw)
+        if past.timeline is not None:
+            self._take_timeline(past.timeline)
+        self._describe()
+
+    # Visible span
+
+    @property
+    def scale(self) -> TimeScale:
+        """The visible span of time."""
+        return self._scale
+
+    @property
+    def is_dragged(self) -> bool:
+        """Whether the mouse holds the handle."""
+        return self._dragging
+
+    @property
+    def last_ns(self) -> int:
+        """The end of the history that is shown. After an undo it is later than the present."""
+        timeline = self.past.timeline
+        if timeline is None:
+            return self.past.present_ns
+        mark = branch_of(timeline, shown_branch(timeline))
+        ahead = self.marks.commands[-1].time_ns if self.marks.commands else 0
+        ends = [self.past.bridge.time_ns, ahead, mark.last_ns if mark is not None else 0]
+        if shown_branch(timeline) == timeline.branch:
+            ends.append(self.past.present_ns)
+        return max(ends)
+
+    def zoom(self, factor: float) -> None:
+        """Zoom in (factor below 1) or out around the moment that is shown."""
+        at = self.past.shown_ns
+        self._zoom(factor, at if self._scale.shows(at) else (self._scale.begin_ns + self._scale.end_ns) // 2)
+
+    def show_whole(self) -> None:
+        """Show the whole history."""
+        self._fits = True
+        self._scale = whole(self.last_ns, self._scale.pixels)
+        self._redraw()
+
+    def go_to_mark(self, *, forward: bool) -> None:
+        """Show the next or previous marked moment. After the last one comes the present."""
+        at, present = self.past.shown_ns, self.past.present_ns
+        found = self.marks.after(at) if forward else self.marks.before(at)
+        on_lived_line = self._is_lived_line()
+        if found is None and not forward:
+            found = 0
+        if found is None or (forward and on_lived_line and at < present <= found):
+            self.past.return_to_present()
+        else:
+            self.go_to(found)
+
+    def go_to(self, time_ns: int) -> None:
+        """Show a moment and scroll to it."""
+        time_ns = max(0, min(time_ns, self.last_ns))
+        branch = None if self._is_lived_line() else shown_branch(self.past.timeline) if self.past.timeline else None
+        self.past.look_at(time_ns, branch)
+        if not self._scale.shows(time_ns):
+            self._scale = self._scale.moved(time_ns - self._scale.span_ns // 2 - self._scale.begin_ns, self.last_ns)
+        self._redraw()
+
+    def _is_lived_line(self) -> bool:
+        timeline = self.past.timeline
+        return timeline is None or shown_branch(timeline) == timeline.branch
+
+    # Updates
+
+    def _take_world(self, opening: Opening) -> None:
+        self.marks.take_world(self.past.timeline, opening.time_ns, opening.events)
+        self._redraw()
+
+    def _take_events(self, events: tuple[Event, ...]) -> None:
+        before = self.marks.version
+        self.marks.take_events(events)
+        if self.marks.version != before and not self._marks_soon.isActive():
+            self._marks_soon.start()
+
+    def _take_timeline(self, timeline: Timeline) -> None:
+        self.marks.take_timeline(timeline)
+        self.marks.note_timeline(timeline)
+        if self._branch != shown_branch(timeline):
+            self._branch = shown_branch(timeline)
+            if self._fits:
+                self.show_whole()
+        self._describe()
+        self._redraw()
+
+    def _take_frame(self, _frame: Frame) -> None:
+        """Move the handles as time passes, until the present reaches the edge."""
+        if self.last_ns > self._scale.end_ns and self._follows():
+            self._redraw()
+            return
+        drawn = (round(self._scale.x(self.past.present_ns)), round(self._scale.x(self.past.shown_ns)))
+        if drawn != self._drawn:
+            low, high = min(*drawn, *self._drawn), max(*drawn, *self._drawn)
+            self.update(QRect(low - 8, 0, high - low + 18, self.height()))
+
+    def _follows(self) -> bool:
+        """Keep the present visible: extend the whole history, or scroll a part of it."""
+        if self._fits:
+            self._scale = whole(self.last_ns, self._scale.pixels)
+            return True
+        if self._scale.end_ns >= self.past.present_ns or self.past.is_looking or self._dragging:
+            return False
+        if self.past.present_ns - self._scale.end_ns > self._scale.span_ns // 4:
+            return False
+        self._scale = self._scale.moved(self._scale.span_ns // 4, self.last_ns)
+        return True
+
+    def _redraw(self) -> None:
+        if self._fits and self.last_ns > self._scale.end_ns:
+            self._scale = whole(self.last_ns, self._scale.pixels)
+        self.update()
+
+    def _describe(self) -> None:
+        words = position_text(self.past, self.marks)
+        if words != self.accessibleDescription():
+            self.setAccessibleDescription(words)
+
+    # Painting
+
+    def sizeHint(self) -> QSize:
+        """Use the available width."""
+        return QSize(600, self._height + 2)
+
+    def resizeEvent(self, event: QResizeEvent) -> None:
+        """Show the same span with another width."""
+        super().resizeEvent(event)
+        pixels = max(1, self.width() - 2)
+        self._scale = TimeScale(self._scale.begin_ns, self._scale.end_ns, pixels)
+
+    def paintEvent(self, event: QPaintEvent) -> None:
+        """Paint the cached background if it is still valid, and the handles."""
+        scheme = colors()
+        key = (self._scale, self.marks.version, scheme.name, self.devicePixelRatioF(), self.font().key())
+        if self._ground is None or self._ground[0] != key:
+            width_of = QFontMetrics(small_font(self.font())).horizontalAdvance
+            self._groups = mark_groups(self._scale, self.marks, width_of)
+            ratio = self.devicePixelRatioF()
+            self._ground = (key, ground(self._scale, self._groups, scheme, self.font(), ratio, self._height))
+        painter = QPainter(self)
+        painter.translate(1, 1)
+        painter.drawPixmap(0, 0, self._ground[1])
+        painter.setFont(small_font(self.font()))
+        past = self.past
+        self._drawn = (round(self._scale.x(past.present_ns)), round(self._scale.x(past.shown_ns)))
+        looking = past.is_looking or past.shown_ns != past.bridge.time_ns
+        painter.save()
+        painter.setClipRect(0, 0, self._scale.pixels, self._height)
+        draw_handles(
+            painter,
+            self._scale,
+            Handles(past.present_ns, past.shown_ns, self.last_ns, looking, self._hover, self._pointed()),
+            scheme,
+            self._height,
+        )
+        painter.restore()
+        painter.setPen(QColor(scheme.accent if self.hasFocus() else scheme.border))
+        painter.setBrush(Qt.BrushStyle.NoBrush)
+        painter.drawRect(-1, -1, self.width() - 1, self._height + 1)
+        painter.end()
+
+    def _pointed(self) -> str:
+        if self._dragging:
+            return format_clock(self.past.shown_ns)
+        return "" if self._hover is None else format_clock(self._scale.moment(self._hover))
+
+    # Mouse
+
+    def mousePressEvent(self, event: QMouseEvent) -> None:
+        """Go to the mark under the pointer, to the present if its handle is near, or to the moment itself."""
+        if event.button() is not Qt.MouseButton.LeftButton:
+            super().mousePressEvent(event)
+            return
+        self.setFocus(Qt.FocusReason.MouseFocusReason)
+        x = event.position().x() - 1
+        self._dragging = True
+        near_present = self._is_lived_line() and abs(self._scale.x(self.past.present_ns) - x) <= _SNAP_PIXELS
+        if near_present:
+            self.past.return_to_present()
+            return
+        begin, end = self._span_at(x)
+        marked = [one.time_ns for one in self.marks.commands_near(begin, end)]
+        marked += [one.time_ns for one in self.marks.events_near(begin, end)]
+        self.go_to(max(marked, default=self._scale.moment(x)))
+
+    def mouseMoveEvent(self, event: QMouseEvent) -> None:
+        """Show moments while dragging, or a tooltip if no button is pressed."""
+        x = event.position().x() - 1
+        self._hover = round(x)
+        if self._dragging and event.buttons() & Qt.MouseButton.LeftButton:
+            self._drag(x)
+        else:
+            self._release()
+            self._tell(x, event.globalPosition().toPoint())
+        self.update()
+
+    def mouseReleaseEvent(self, event: QMouseEvent) -> None:
+        """End dragging."""
+        self._release()
+        self.update()
+        super().mouseReleaseEvent(event)
+
+    def _release(self) -> None:
+        if self._dragging:
+            self._dragging = False
+            self.released.emit()
+
+    def mouseDoubleClickEvent(self, event: QMouseEvent) -> None:
+        """Treat a double-click as two clicks."""
+        self.mousePressEvent(event)
+
+    def leaveEvent(self, event: QEvent) -> None:
+        """Remove the highlight."""
+        self._hover = None
+        self.update()
+        super().leaveEvent(event)
+
+    def wheelEvent(self, event: QWheelEvent) -> None:
+        """Zoom at the pointer, or scroll with Shift or a horizontal wheel."""
+        turn = event.angleDelta()
+        if turn.x() or event.modifiers() & Qt.KeyboardModifier.ShiftModifier:
+            steps = (turn.x() or turn.y()) / 120
+            self._fits = False
+            self._scale = self._scale.moved(round(-steps * self._scale.span_ns / 8), self.last_ns)
+            self._redraw()
+        elif turn.y():
+            self._zoom(_ZOOM_STEP ** (-turn.y() / 120), self._scale.moment(event.position().x() - 1))
+        event.accept()
+
+    def _zoom(self, factor: float, at_ns: int) -> None:
+        self._scale = self._scale.zoomed(factor, at_ns, self.last_ns)
+        self._fits = self._scale.span_ns >= whole(self.last_ns, self._scale.pixels).span_ns
+        self._redraw()
+
+    def _drag(self, x: float) -> None:
+        x = max(0.0, min(x, self._scale.pixels))
+        if self._is_lived_line() and abs(self._scale.x(self.past.present_ns) - x) <= _SNAP_PIXELS:
+            self.past.return_to_present()
+        else:
+            self.go_to(self._scale.moment(x))
+
+    def _span_at(self, x: float) -> tuple[int, int]:
+        """Return the time span of the mark under the pointer, or an empty span if there is none."""
+        found = next((group for group in self._groups if group.covers(x)), None)
+        if found is None:
+            return self._scale.end_ns + 1, self._scale.end_ns
+        return self._scale.moment(found.x) - 1, self._scale.moment(found.last_x + 1)
+
+    def _tell(self, x: float, place: QPoint) -> None:
+        begin, end = self._span_at(x)
+        words = marks_text(self.marks.commands_near(begin, end), self.marks.events_near(begin, end))
+        if words:
+            QToolTip.showText(place, words, self)
+        elif QToolTip.isVisible():
+            QToolTip.hideText()
+
+    # Keyboard
+
+    def keyPressEvent(self, event: QKeyEvent) -> None:
+        """Left and Right go from mark to mark (with Shift by a second), Home and End to the ends, + and - zoom."""
+        shift = bool(event.modifiers() & Qt.KeyboardModifier.ShiftModifier)
+        match event.key():
+            case Qt.Key.Key_Left | Qt.Key.Key_Right as key:
+                forward = key == Qt.Key.Key_Right
+                if shift:
+                    self._step(NANOSECONDS if forward else -NANOSECONDS)
+                else:
+                    self.go_to_mark(forward=forward)
+            case Qt.Key.Key_Home:
+                self.go_to(0)
+            case Qt.Key.Key_End:
+                self.past.return_to_present()
+            case Qt.Key.Key_Plus | Qt.Key.Key_Equal:
+                self.zoom(1 / _ZOOM_STEP)
+            case Qt.Key.Key_Minus:
+                self.zoom(_ZOOM_STEP)
+            case Qt.Key.Key_0:
+                self.show_whole()
+            case _:
+                super().keyPressEvent(event)
+
+    def _step(self, by_ns: int) -> None:
+        wanted = self.past.shown_ns + by_ns
+        if self._is_lived_line() and wanted >= self.past.present_ns:
+            self.past.return_to_present()
+        else:
+            self.go_to(wanted)
+
+
+@dataclass(frozen=True)
+class Handles:
+    """What is drawn over the background."""
+
+    present_ns: int
+    shown_ns: int
+    """The moment that is shown or being loaded."""
+    last_ns: int
+    """The end of the history. After an undo it is later than the present."""
+    is_looking: bool
+    hover_x: int | None
+    words: str
+    """The text for the moment under the pointer."""
+
+
+def small_font(font: QFont) -> QFont:
+    """Return the font of labels and numbers."""
+    smaller = QFont(font)
+    smaller.setPointSizeF(font.pointSizeF() * 8 / 9)
+    return smaller
+
+
+def height_for(font: QFont) -> int:
+    """Return the height of one line of labels and one of marks."""
+    return max(_MIN_HEIGHT, QFontMetrics(small_font(font)).height() + _MARK_ROOM)
+
+
+def ground(
+    scale: TimeScale, groups: tuple[MarkGroup, ...], colours: Colors, font: QFont, ratio: float, height: int
+) -> QPixmap:
+    """Paint the ruler and marks as a picture."""
+    picture = QPixmap(round(scale.pixels * ratio), round(height * ratio))
+    picture.setDevicePixelRatio(ratio)
+    picture.fill(QColor(colours.base))
+    painter = QPainter(picture)
+    painter.setFont(small_font(font))
+    _draw_ruler(painter, scale, colours, height)
+    painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+    for group in groups:
+        _draw_mark(painter, group, colours, height)
+    painter.end()
+    return picture
+
+
+def _draw_ruler(painter: QPainter, scale: TimeScale, colours: Colors, height: int) -> None:
+    metrics = painter.fontMetrics()
+    for x, words in ticks(scale):
+        painter.setPen(QColor(colours.border))
+        painter.drawLine(QPointF(x, 0), QPointF(x, height))
+        if x + metrics.horizontalAdvance(words) + 6 <= scale.pixels:
+            painter.setPen(QColor(colours.muted))
+            painter.drawText(QPointF(x + 4, metrics.ascent() + 1), words)
+
+
+def _draw_mark(painter: QPainter, group: MarkGroup, colours: Colors, height: int) -> None:
+    middle = height - _MARK_ROOM / 2 - 1
+    color = QColor(
+        {MarkLook.UNDONE: colours.muted, MarkLook.COMMAND: colours.accent, MarkLook.WARNING: colours.warning}.get(
+            group.look, colours.bad
+        )
+    )
+    painter.setPen(QPen(color, 1))
+    painter.setBrush(Qt.BrushStyle.NoBrush if group.look is MarkLook.UNDONE else color)
+    # At the beginning, half of the mark would be cut off.
+    center = max(MARK_REACH, group.x)
+    painter.drawPolygon(QPolygonF([QPointF(center + x, middle + y) for x, y in _SHAPES[group.look]]))
+    if group.count > 1:
+        metrics = painter.fontMetrics()
+        painter.setPen(QColor(colours.text))
+        baseline = middle + metrics.capHeight() / 2
+        painter.drawText(QPointF(center + MARK_REACH + COUNT_GAP, baseline), f"{group.count:,}")
+
+
+def draw_handles(painter: QPainter, scale: TimeScale, handles: Handles, colours: Colors, height: int) -> None:
+    """Paint the present, the moment that is shown, the range between them, and the moment under the pointer."""
+    present, shown = scale.x(handles.present_ns), scale.x(handles.shown_ns)
+    if handles.is_looking:
+        _shade(painter, (shown, present), QColor(colours.warning), 0.16, height)
+    if handles.hover_x is not None:
+        painter.setPen(QPen(QColor(colours.muted), 1, Qt.PenStyle.DotLine))
+        painter.drawLine(handles.hover_x, 0, handles.hover_x, height)
+    painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+    if -MARK_REACH <= present <= scale.pixels + MARK_REACH:
+        _handle(painter, present, QColor(colours.text), height, filled=not handles.is_looking)
+    if handles.is_looking and -MARK_REACH <= shown <= scale.pixels + MARK_REACH:
+        _handle(painter, shown, QColor(colours.warning), height, filled=True)
+    if handles.words:
+        _label(painter, scale, handles, colours)
+
+
+def _shade(painter: QPainter, between: tuple[float, float], color: QColor, alpha: float, height: int) -> None:
+    left, right = max(0.0, min(between)), max(between)
+    if right > left:
+        color.setAlphaF(alpha)
+        painter.fillRect(QRectF(left, 0, right - left, height), color)
+
+
+def _handle(painter: QPainter, x: float, color: QColor, height: int, *, filled: bool) -> None:
+    """Paint a vertical line with a knob at the top."""
+    painter.setPen(QPen(color, 2))
+    painter.drawLine(QPointF(x, 2 * _KNOB), QPointF(x, height))
+    painter.setPen(QPen(color, 1.5))
+    painter.setBrush(color if filled else Qt.BrushStyle.NoBrush)
+    painter.drawEllipse(QPointF(x, _KNOB + 0.5), _KNOB - 0.5, _KNOB - 0.5)
+
+
+def _label(painter: QPainter, scale: TimeScale, handles: Handles, colours: Colors) -> None:
+    """Paint the moment under the pointer beside it on the ruler."""
+    at = handles.hover_x if handles.hover_x is not None else round(scale.x(handles.shown_ns))
+    metrics = painter.fontMetrics()
+    width = metrics.horizontalAdvance(handles.words) + 12
+    left = at + 9 if at + 9 + width <= scale.pixels else at - 9 - width
+    area = QRect(left, 0, width, metrics.height() + 2)
+    painter.setPen(QPen(QColor(colours.accent), 1))
+    painter.setBrush(QColor(colours.base))
+    painter.drawRoundedRect(QRectF(area).adjusted(0.5, 0.5, -0.5, -0.5), 3, 3)
+    painter.setPen(QColor(colours.text))
+    painter.drawText(area, int(Qt.AlignmentFlag.AlignCenter), handles.words)
+
+
+def marks_text(commands: tuple[CommandMark, ...], events: tuple[Event, ...]) -> str:
+    """List the marks at a position, one per line, or return an empty string."""
+    lines = [_command_text(one) for one in commands[:_MAX_COMMANDS]]
+    if len(commands) > _MAX_COMMANDS:
+        lines.append(counted(len(commands) - _MAX_COMMANDS, "and {count} more command", "and {count} more commands"))
+    gravest = sorted(events, key=lambda one: (-int(one.level), one.time_ns))
+    lines += [f"{format_clock(one.time_ns)}  {_short(one.message)}" for one in gravest[:_MAX_EVENTS]]
+    if len(events) > _MAX_EVENTS:
+        words = counted(
+            len(events) - _MAX_EVENTS, "and {count} more warning or error", "and {count} more warnings and errors"
+        )
+        lines.append(words)
+    return "\n".join(lines)
+
+
+def _command_text(mark: CommandMark) -> str:
+    words = tr("{title} (undone)", title=mark.title) if mark.undone else mark.title
+    return f"{format_clock(mark.time_ns)}  {_short(words)}"
+
+
+def _short(text: str) -> str:
+    return text if len(text) <= _LONGEST else f"{text[: _LONGEST - 1].rstrip()}…"
+
+
+def position_text(past: UndoController, marks: Marks) -> str:
+    """Describe the branch, the moment, the number of marks, and the keys."""
+    timeline = past.timeline
+    branch = timeline.branch_name if timeline is not None else ""
+    parts = [tr("Branch {name}.", name=branch)] if branch else []
+    if timeline is not None and timeline.looking_at_ns is not None:
+        parts.append(tr("You are looking at {moment} in the past.", moment=format_clock(timeline.looking_at_ns)))
+    else:
+        parts.append(tr("You are in the present."))
+    parts.append(counted(len(marks.commands), "{count} command.", "{count} commands."))
+    parts.append(counted(marks.event_count, "{count} warning or error.", "{count} warnings and errors."))
+    parts.append(tr("Press Left or Right to go from mark to mark, Home for the beginning, End for the present."))
+    return " ".join(parts)

@@ -1,0 +1,277 @@
+"""The marks on the timeline (commands, warnings and errors), their grouping, and the time scale."""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+import numpy as np
+from numpy.typing import NDArray
+
+from hvgui.cluster.records.events import Event, Level
+from hvgui.cluster.values.units import NANOSECONDS, format_clock, nanoseconds
+from hvgui.gui.model.undo import holds_until
+
+if TYPE_CHECKING:
+    from hvgui.lab.messages.frames import CommandMark, Timeline
+
+KEPT = 50_000
+"""Maximum number of warnings and errors. The lab file has all of them."""
+
+Moments = NDArray[np.int64]
+_UNDONE, _COMMAND, _WARNING, _ERROR = range(4)
+"""See `MarkLook`."""
+
+MARK_REACH = 5
+"""Half the width of a mark in pixels."""
+COUNT_GAP = 2
+"""Space between a mark and its number."""
+
+_MINUTE_NS = 60 * NANOSECONDS
+MIN_SPAN_NS = NANOSECONDS // 2
+_STEPS_SECONDS = (
+    *(0.1, 0.2, 0.5, 1, 2, 5, 10, 15, 30),
+    *(60, 120, 300, 600, 900, 1_800),
+    *(3_600, 7_200, 10_800, 21_600, 43_200, 86_400, 172_800, 604_800, 2_592_000),
+)
+_LABEL_PIXELS = 96
+_ROOM_AHEAD = 0.06
+_FIRST_SPAN_NS = 600 * NANOSECONDS
+
+
+class Marks:
+    """The marks of the history that is shown."""
+
+    def __init__(self) -> None:
+        self.version = 0
+        """Increases with every change."""
+        self.commands: tuple[CommandMark, ...] = ()
+        """The commands of this history, oldest first."""
+        self._command_times: Moments = np.empty(0, np.int64)
+        self._command_looks: Moments = np.empty(0, np.int64)
+        self._events: list[Event] = []
+        self._known: set[tuple[int, int]] = set()
+        self._arrays: tuple[Moments, NDArray[np.int8]] | None = None
+        self._timeline: Timeline | None = None
+
+    @property
+    def event_count(self) -> int:
+        """Number of known warnings and errors."""
+        return len(self._events)
+
+    # Updating
+
+    def take_timeline(self, timeline: Timeline) -> None:
+        """Update the commands from the timeline."""
+        commands = tuple(one for one in timeline.commands if one.on_line)
+        if commands != self.commands:
+            self.commands = tuple(sorted(commands, key=lambda one: (one.time_ns, one.number)))
+            self._command_times = np.fromiter((one.time_ns for one in self.commands), np.int64, len(self.commands))
+            looks = (_UNDONE if one.undone else _COMMAND for one in self.commands)
+            self._command_looks = np.fromiter(looks, np.int64, len(self.commands))
+            self.version += 1
+
+    def take_events(self, events: tuple[Event, ...]) -> None:
+        """Add new events. Informational events aren't marked."""
+        fresh = [one for one in events if one.level >= Level.WARNING and (one.time_ns, one.serial) not in self._known]
+        if not fresh:
+            return
+        self._events.extend(fresh)
+        if len(self._events) > KEPT + KEPT // 10:
+            del self._events[:-KEPT]
+            self._known = {(one.time_ns, one.serial) for one in self._events}
+        else:
+            self._known.update((one.time_ns, one.serial) for one in fresh)
+        self._changed()
+
+    def take_world(self, timeline: Timeline | None, time_ns: int, events: tuple[Event, ...]) -> None:
+        """Show another moment: remove marks that were undone, and keep those that are still ahead."""
+        until, comes_back = holds_until(self._timeline, timeline, time_ns)
+        same_line = until == time_ns
+        self._timeline = timeline
+        if not (comes_back and same_line):
+            # Events at exactly that moment may have been caused by the undone command. Others come with the new world.
+            self._events = [one for one in self._events if one.time_ns < until]
+            self._known = {(one.time_ns, one.serial) for one in self._events}
+        self._changed()
+        self.take_events(events)
+
+    def note_timeline(self, timeline: Timeline | None) -> None:
+        """Remember the history that belongs to the next world."""
+        self._timeline = timeline
+
+    def _changed(self) -> None:
+        self._arrays = None
+        self.version += 1
+
+    def _columns(self) -> tuple[Moments, NDArray[np.int8]]:
+        if self._arrays is None:
+            count = len(self._events)
+            times = np.fromiter((one.time_ns for one in self._events), np.int64, count)
+            levels = np.fromiter((int(one.level) for one in self._events), np.int8, count)
+            order = np.argsort(times, kind="stable")
+            if count and bool(np.any(order[1:] < order[:-1])):
+                self._events = [self._events[place] for place in order.tolist()]
+            self._arrays = (times[order], levels[order])
+        return self._arrays
+
+    # Drawing
+
+    def columns(self, scale: TimeScale) -> tuple[list[int], list[int], list[int]]:
+        """Return the visible pixels with marks, the most serious kind in each (see `MarkLook`), and the number."""
+        times, levels = self._columns()
+        first, last = np.searchsorted(times, (scale.begin_ns, scale.end_ns + 1))
+        begin, end = np.searchsorted(self._command_times, (scale.begin_ns, scale.end_ns + 1))
+        moments = np.concatenate((times[first:last], self._command_times[begin:end]))
+        grave = np.where(levels[first:last] >= Level.ERROR, _ERROR, _WARNING)
+        looks = np.concatenate((grave, self._command_looks[begin:end]))
+        if not len(moments):
+            return [], [], []
+        pixels = ((moments - scale.begin_ns) * (scale.pixels / scale.span_ns)).astype(np.int64)
+        order = np.argsort(pixels, kind="stable")
+        places, starts, counts = np.unique(pixels[order], return_index=True, return_counts=True)
+        return places.tolist(), np.maximum.reduceat(looks[order], starts).tolist(), counts.tolist()
+
+    # Searching
+
+    def commands_near(self, begin_ns: int, end_ns: int) -> tuple[CommandMark, ...]:
+        """Return the commands between two moments."""
+        first, last = np.searchsorted(self._command_times, (begin_ns, end_ns + 1)).tolist()
+        return self.commands[first:last]
+
+    def events_near(self, begin_ns: int, end_ns: int) -> tuple[Event, ...]:
+        """Return the warnings and errors between two moments."""
+        times, _ = self._columns()
+        first, last = np.searchsorted(times, (begin_ns, end_ns + 1)).tolist()
+        return tuple(self._events[first:last])
+
+    def before(self, time_ns: int) -> int | None:
+        """Return the last marked moment before this one."""
+        found = [int(times[place - 1]) for times, place in self._places(time_ns, "left") if place > 0]
+        return max(found, default=None)
+
+    def after(self, time_ns: int) -> int | None:
+        """Return the next marked moment after this one."""
+        found = [int(times[place]) for times, place in self._places(time_ns, "right") if place < len(times)]
+        return min(found, default=None)
+
+    def _places(self, time_ns: int, side: str) -> list[tuple[Moments, int]]:
+        both = (self._command_times, self._columns()[0])
+        if side == "left":
+            return [(times, int(np.searchsorted(times, time_ns, side="left"))) for times in both]
+        return [(times, int(np.searchsorted(times, time_ns, side="right"))) for times in both]
+
+
+class MarkLook(enum.IntEnum):
+    """The kind of a mark. The highest kind in a group determines its look."""
+
+    UNDONE = 0
+    COMMAND = 1
+    WARNING = 2
+    ERROR = 3
+
+
+@dataclass(frozen=True)
+class MarkGroup:
+    """One mark or group as drawn."""
+
+    x: int
+    """The pixel of its first mark."""
+    last_x: int
+    look: MarkLook
+    count: int
+    right: int
+    """The pixel where it ends, including its number."""
+
+    def covers(self, x: float) -> bool:
+        """Return whether the pointer is over it."""
+        return self.x - MARK_REACH <= x <= max(self.right, self.last_x)
+
+
+def mark_groups(scale: TimeScale, marks: Marks, width_of: Callable[[str], int]) -> tuple[MarkGroup, ...]:
+    """Return the visible marks from left to right. `width_of` returns the width of a number's text."""
+    found: list[MarkGroup] = []
+    for x, look, count in zip(*marks.columns(scale), strict=True):
+        last = found[-1] if found else None
+        if last is not None and x - MARK_REACH <= last.right:
+            found[-1] = _group(last.x, x, max(last.look, MarkLook(look)), last.count + count, width_of)
+        else:
+            found.append(_group(x, x, MarkLook(look), count, width_of))
+    return tuple(found)
+
+
+def _group(x: int, last_x: int, look: MarkLook, count: int, width_of: Callable[[str], int]) -> MarkGroup:
+    words = COUNT_GAP + width_of(f"{count:,}") if count > 1 else 0
+    return MarkGroup(x, last_x, look, count, x + MARK_REACH + words)
+
+
+@dataclass(frozen=True)
+class TimeScale:
+    """A span of time across a number of pixels."""
+
+    begin_ns: int
+    end_ns: int
+    pixels: int
+
+    @property
+    def span_ns(self) -> int:
+        """The visible span."""
+        return self.end_ns - self.begin_ns
+
+    def x(self, time_ns: int) -> float:
+        """Return the pixel of a moment. It is outside 0..pixels if the moment isn't visible."""
+        return (time_ns - self.begin_ns) * self.pixels / self.span_ns
+
+    def moment(self, x: float) -> int:
+        """Return the moment in ns at a pixel."""
+        return self.begin_ns + round(x * self.span_ns / max(1, self.pixels))
+
+    def shows(self, time_ns: int) -> bool:
+        """Return whether the moment is visible."""
+        return self.begin_ns <= time_ns <= self.end_ns
+
+    def zoomed(self, factor: float, at_ns: int, last_ns: int) -> TimeScale:
+        """Zoom in (factor < 1) or out around a moment, up to the whole history."""
+        widest = whole(last_ns, self.pixels).span_ns
+        span = min(widest, max(MIN_SPAN_NS, round(self.span_ns * factor)))
+        share = (at_ns - self.begin_ns) / self.span_ns
+        return TimeScale(at_ns - round(share * span), 0, self.pixels).with_span(span, widest)
+
+    def moved(self, by_ns: int, last_ns: int) -> TimeScale:
+        """Scroll, up to the ends of the history."""
+        return TimeScale(self.begin_ns + by_ns, 0, self.pixels).with_span(
+            self.span_ns, whole(last_ns, self.pixels).span_ns
+        )
+
+    def with_span(self, span_ns: int, widest_ns: int) -> TimeScale:
+        """Return a scale with this span, within the history."""
+        begin = max(0, min(self.begin_ns, widest_ns - span_ns))
+        return TimeScale(begin, begin + span_ns, self.pixels)
+
+
+def whole(last_ns: int, pixels: int) -> TimeScale:
+    """Return a scale from the beginning to shortly after the last moment, so that the present can continue for a
+    while."""
+    return TimeScale(0, max(_FIRST_SPAN_NS, round(last_ns * (1 + _ROOM_AHEAD))), max(1, pixels))
+
+
+def ticks(scale: TimeScale) -> tuple[tuple[float, str], ...]:
+    """Return the pixels and labels of the visible ticks."""
+    wanted = scale.span_ns * _LABEL_PIXELS / max(1, scale.pixels)
+    step = next((nanoseconds(one) for one in _STEPS_SECONDS if nanoseconds(one) >= wanted), None)
+    if step is None:
+        step = nanoseconds(_STEPS_SECONDS[-1])
+        step *= -(-round(wanted) // step)
+    first = -(-scale.begin_ns // step) * step
+    return tuple((scale.x(one), _label(one, step)) for one in range(first, scale.end_ns + 1, step))
+
+
+def _label(moment_ns: int, step_ns: int) -> str:
+    """Return a label that is as precise as the steps: `00:30`, `00:30:10` or `00:30:10.5`."""
+    clock = format_clock(moment_ns)
+    if step_ns < NANOSECONDS:
+        return clock
+    clock = clock.rpartition(".")[0]
+    return clock if step_ns % _MINUTE_NS else clock.rpartition(":")[0]

@@ -1,0 +1,155 @@
+"""Commands for undo, redo, the timeline and branches."""
+
+from __future__ import annotations
+
+from hvgui.gui.commands.command import EDIT_MENU, TIME_MENU, Command
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.commands.opens import OpenMode, calls, opens
+from hvgui.gui.style.translate import tr
+
+
+def _no_lab(context: CommandContext) -> str:
+    return "" if context.past is not None else tr("No lab is open.")
+
+
+def _undo_title(context: CommandContext) -> str:
+    timeline = context.past.timeline if context.past is not None else None
+    title = timeline.undo_title if timeline is not None else None
+    return tr("Undo {what}", what=title) if title else tr("Undo")
+
+
+def _redo_title(context: CommandContext) -> str:
+    timeline = context.past.timeline if context.past is not None else None
+    title = timeline.redo_title if timeline is not None else None
+    return tr("Redo {what}", what=title) if title else tr("Redo")
+
+
+def _nothing_to_undo(context: CommandContext) -> str:
+    if context.past is None:
+        return _no_lab(context)
+    timeline = context.past.timeline
+    return "" if timeline is not None and timeline.undo_title else tr("There is nothing to undo.")
+
+
+def _nothing_to_redo(context: CommandContext) -> str:
+    if context.past is None:
+        return _no_lab(context)
+    timeline = context.past.timeline
+    return "" if timeline is not None and timeline.redo_title else tr("There is nothing to redo.")
+
+
+def _undo(context: CommandContext) -> None:
+    if context.past is not None:
+        context.past.undo()
+
+
+def _redo(context: CommandContext) -> None:
+    if context.past is not None:
+        context.past.redo()
+
+
+def _not_looking(context: CommandContext) -> str:
+    if context.past is None:
+        return _no_lab(context)
+    return (
+        ""
+        if context.past.is_looking
+        else tr("You are in the present. Drag the handle on the timeline to look at the past.")
+    )
+
+
+def _reading_only(context: CommandContext) -> str:
+    said = _not_looking(context)
+    if said or context.bridge is None or not context.bridge.session.is_read_only:
+        return said
+    return tr("The lab is read-only. Save it under another name first (Save lab as...).")
+
+
+def _nowhere_to_return(context: CommandContext) -> str:
+    return "" if context.past is not None and context.past.busy else _not_looking(context)
+
+
+def _return(context: CommandContext) -> None:
+    if context.past is None:
+        return
+    if context.past.busy:
+        context.past.cancel()
+    else:
+        context.past.return_to_present()
+
+
+UNDO_COMMANDS = (
+    Command(
+        "edit.undo",
+        "Undo",
+        EDIT_MENU,
+        icon="undo",
+        shortcut="Ctrl+Z",
+        run=_undo,
+        reason=_nothing_to_undo,
+        changes=True,
+        naming=_undo_title,
+    ),
+    Command(
+        "edit.redo",
+        "Redo",
+        EDIT_MENU,
+        icon="redo",
+        shortcut="Ctrl+Shift+Z; Ctrl+Y",
+        run=_redo,
+        reason=_nothing_to_redo,
+        changes=True,
+        naming=_redo_title,
+    ),
+)
+
+PAST_COMMANDS = (
+    Command(
+        "time.previous-mark",
+        "Previous mark",
+        TIME_MENU,
+        icon="history",
+        shortcut="Alt+Left",
+        run=lambda context: context.window.go_to_mark(forward=False),
+        reason=_no_lab,
+        explanation="Shows the moment of the previous command, warning or error. The simulation waits meanwhile.",
+    ),
+    Command(
+        "time.next-mark",
+        "Next mark",
+        TIME_MENU,
+        shortcut="Alt+Right",
+        run=lambda context: context.window.go_to_mark(forward=True),
+        reason=_not_looking,
+        explanation="Shows the moment of the next command, warning or error, or the present after the last one.",
+    ),
+    Command(
+        "time.present",
+        "Return to the present",
+        TIME_MENU,
+        icon="present",
+        shortcut="Esc",
+        run=_return,
+        reason=_nowhere_to_return,
+        explanation="Returns to the present. If a moment is still loading, cancels it.",
+    ),
+    Command(
+        "time.go-on",
+        "Create branch from here...",
+        TIME_MENU,
+        icon="branches",
+        run=calls("features.history.branch_dialogs:open_create_branch"),
+        reason=_reading_only,
+        explanation="Continues from the moment that you are looking at. Later events stay on their branch.",
+    ),
+    Command(
+        "time.branches",
+        "Branches...",
+        TIME_MENU,
+        icon="branches",
+        shortcut="Ctrl+Shift+B",
+        run=opens("features.history.branch_dialogs:BranchesDialog", lambda context: context.past, place=OpenMode.ONCE),
+        reason=_no_lab,
+        explanation="Switches between branches, or compares, renames and deletes them.",
+    ),
+)

@@ -1,0 +1,1 @@
+"""Live migration, quick migration and storage migration: forecast, progress and result."""

@@ -1,0 +1,1 @@
+"""Networks: the network map, links, partitions, heartbeat loss and virtual switches."""

@@ -1,0 +1,210 @@
+"""The tab with the network map, which can be used with mouse and keyboard."""
+
+from __future__ import annotations
+
+from PySide6.QtCore import QPointF, QRectF, QSize, Qt, Signal
+from PySide6.QtGui import QPainter, QRegion, QResizeEvent
+from PySide6.QtWidgets import QFrame, QScrollArea, QTreeWidgetItem, QWidget
+
+from hvgui.cluster.cluster import LinkKey
+from hvgui.cluster.rules.switches import SwitchRow, switch_table
+from hvgui.gui.features.network.map_painting import (
+    MapLayout,
+    MapPainter,
+    Traffic,
+    lay_out,
+    link_text,
+    network_text,
+    node_text,
+    traffic_of,
+)
+from hvgui.gui.graphs.painted_chart import PaintedChart
+from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.labels.vms import node_name
+from hvgui.gui.model.objects import Kind, Ref, link_ref, node_ref
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.controls import Label, hbox, vbox
+from hvgui.gui.widgets.forms.lists import listing
+
+_TABLE_WIDTH = 270
+
+_NOT_KNOWN = Traffic(-1.0, -1.0)
+
+
+class NetworkMapTab(QWidget):
+    """The map, with a line that describes the selection."""
+
+    chosen = Signal(object)
+    """Forwarded from NetworkMap, like the next two signals."""
+    opened = Signal(object)
+    menu_wanted = Signal(object)
+
+    def __init__(self, cluster_view: ClusterView, parent: QWidget | None = None) -> None:
+        super().__init__(parent)
+        self.setObjectName("map")
+        self.setAccessibleName(tr("Network map"))
+        self._scroll = QScrollArea(self)
+        self._scroll.setWidgetResizable(True)
+        self._scroll.setFrameShape(QFrame.Shape.NoFrame)
+        self.map = NetworkMap(cluster_view, self._scroll)
+        self._scroll.setWidget(self.map)
+        self.words = Label(parent=self, role="muted", name="map words")
+        self.words.setContentsMargins(12, 4, 12, 6)
+        self._cluster_view = cluster_view
+        self.table_title = Label(parent=self, role="section", name="switch title")
+        self.table_title.setContentsMargins(12, 4, 12, 4)
+        titles = (tr("MAC address"), tr("VM"), tr("Port"))
+        self.table = listing("switch table", tr("MAC address table"), titles, self)
+        self.table.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
+        self.aside = QWidget(self)
+        self.aside.setFixedWidth(_TABLE_WIDTH)
+        self.aside.setLayout(vbox(self.table_title, (self.table, 1), margins=0, spacing=0))
+        self._shown: tuple[SwitchRow, ...] | None = None
+        self._of: Ref | None = None
+        picture = vbox((self._scroll, 1), self.words, margins=0, spacing=0)
+        self.setLayout(hbox((picture, 1), self.aside, spacing=0))
+        self.map.chosen.connect(self._choose)
+        self.map.opened.connect(self.opened)
+        self.map.menu_wanted.connect(self.menu_wanted)
+
+    def show_ref(self, ref: Ref) -> None:
+        """Update the map. If the object is a network, select it."""
+        if ref.kind is Kind.NETWORK and ref != self._of:
+            self.map.show_chosen(ref)
+        self._of = ref
+        self.refresh()
+
+    def refresh(self) -> None:
+        """Update after new measurements or a change in the cluster."""
+        self.map.refresh()
+        self._say()
+        self._show_switch()
+
+    def _show_switch(self) -> None:
+        """Show what the physical switch has learned, or nothing if the lab has none."""
+        cluster = self._cluster_view.cluster
+        switch, rows = cluster.surroundings.switch, switch_table(cluster)
+        self.aside.setVisible(bool(switch))
+        if rows == self._shown:
+            return
+        before, self._shown = {(row.mac, row.port) for row in self._shown or rows}, rows
+        self.table_title.setText(tr("{switch}: addresses and ports", switch=switch))
+        self.table.clear()
+        for row in rows:
+            item = QTreeWidgetItem(self.table, [row.mac, cluster.vms[row.vm].name, str(row.port)])
+            item.setToolTip(2, tr("Port {port}: {node}", port=row.port, node=node_name(cluster, row.node)))
+            if (row.mac, row.port) not in before:
+                # The switch has just learned this entry. The row stays marked until the next change.
+                self.table.setCurrentItem(item)
+
+    def resizeEvent(self, event: QResizeEvent) -> None:
+        """Resize the map to the available space."""
+        super().resizeEvent(event)
+        self.map.refresh()
+
+    def _choose(self, refs: tuple[Ref, ...]) -> None:
+        self._say()
+        self.chosen.emit(refs)
+
+    def _say(self) -> None:
+        hint = tr("Select a link, a node or a network. Right-click to change it.")
+        words = self.map.words_of(self.map.current) if self.map.current is not None else ""
+        self.words.setText(" · ".join(words.splitlines()) or hint)
+
+
+class NetworkMap(PaintedChart):
+    """Shows nodes above, networks below and links between them. Its items are their Refs."""
+
+    def __init__(self, cluster_view: ClusterView, parent: QWidget | None = None) -> None:
+        super().__init__("network map", tr("Network map"), parent)
+        self._cluster_view = cluster_view
+        self.places: MapLayout = lay_out(cluster_view.cluster, 0.0)
+        self.traffic: dict[LinkKey, Traffic] = {}
+
+    def refresh(self) -> None:
+        """Update from the cluster and the latest measurements."""
+        self.traffic = traffic_of(self._cluster_view)
+        self._lay_out()
+        self.describe()
+        self.update()
+
+    def sizeHint(self) -> QSize:
+        """Return the size that the map needs."""
+        return QSize(round(self.places.width), round(self.places.height))
+
+    def words_of(self, item: Ref) -> str:
+        """Describe an object, or return an empty string if it isn't on the map."""
+        cluster, ref = self._cluster_view.cluster, item
+        if ref.kind is Kind.LINK and ref.link in cluster.links:
+            return link_text(self._cluster_view, ref.link, self.traffic.get(ref.link, _NOT_KNOWN))
+        if ref.kind is Kind.NODE and ref.node in cluster.nodes:
+            return node_text(self._cluster_view, ref.node)
+        if ref.kind is Kind.NETWORK and ref.network in cluster.networks:
+            return "\n".join(network_text(self._cluster_view, ref.network))
+        return ""
+
+    def item_at(self, place: QPointF) -> Ref | None:
+        """Return the object at a point on the map."""
+        node = self.places.node_at(place)
+        if node is not None:
+            return node_ref(node)
+        link = self.places.link_at(place)
+        if link is not None:
+            return link_ref(*link)
+        network = self.places.network_at(place)
+        return None if network is None else Ref(Kind.NETWORK, network)
+
+    def place_of(self, item: Ref) -> QRectF:
+        """Return an object's rectangle, for scrolling to it."""
+        if item.kind is Kind.LINK and item.link in self.places.lines:
+            line = self.places.lines[item.link]
+            return QRectF(line.start, line.end).adjusted(-30, 0, 30, 0)
+        if item.kind is Kind.NODE:
+            return self.places.nodes.get(item.node, QRectF())
+        # For a network, use its left end with the name, because the rail may be wider than the window.
+        rail = self.places.rails.get(item.network, QRectF())
+        return QRectF(0.0, rail.top(), min(rail.right(), 1.0), rail.height())
+
+    def next_item(self, across: int, down: int) -> Ref | None:
+        """Return the next item. Row 0 has the nodes, and the others each network's links. Gaps are skipped."""
+        nodes, networks = sorted(self.places.nodes), sorted(self.places.rails)
+        if not nodes:
+            return None
+        column, row, at = 0, 0, self.current
+        if at is not None and at.kind in (Kind.NODE, Kind.LINK) and at.node in nodes:
+            column = nodes.index(at.node) + across
+            row = (networks.index(at.network) + 1 if at.kind is Kind.LINK else 0) + down
+        node, row = nodes[min(len(nodes) - 1, max(0, column))], min(len(networks), max(0, row))
+        if not row:
+            return node_ref(node)
+        return link_ref(node, networks[row - 1]) if (node, networks[row - 1]) in self.places.lines else None
+
+    def summary(self) -> str:
+        """Describe how many links there are, and what is wrong with them."""
+        cut = sum(not link.up for link in self._cluster_view.cluster.links.values())
+        whole = tr("{count} links, {cut} of them down", count=len(self._cluster_view.cluster.links), cut=cut)
+        parted = sum(bool(one.partition) for one in self._cluster_view.cluster.networks.values())
+        if self.places.machines:
+            whole += ". " + tr("Other computers: {machines}", machines=", ".join(self.places.machines))
+        if parted:
+            whole += ", " + counted(parted, "{count} network partitioned", "{count} networks partitioned")
+        return whole
+
+    def paint(self, painter: QPainter, sight: QRegion) -> None:
+        MapPainter(painter, self._cluster_view, self.places, self.traffic).paint(
+            QRectF(sight.boundingRect()), self.current
+        )
+
+    def resizeEvent(self, event: QResizeEvent) -> None:
+        """Resize the map to the available space."""
+        super().resizeEvent(event)
+        self._lay_out()
+
+    def _lay_out(self) -> None:
+        parent = self.parentWidget()
+        width = parent.width() if parent is not None else self.width()
+        places = lay_out(self._cluster_view.cluster, float(width))
+        least = QSize(round(places.width) if places.width > width else 0, round(places.height))
+        if least != self.minimumSize():
+            self.setMinimumSize(least)
+        self.places = places

@@ -1,0 +1,245 @@
+"""Dialogs that create a virtual switch, change its settings, and connect VMs to it."""
+
+from __future__ import annotations
+
+from typing import TypeVar
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.network import NetworkRole, SwitchKind, VirtualSwitch
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.switches import every_switch, switch_name, switch_named
+from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.model.labels.network import KIND_WORDS, connection_text
+from hvgui.gui.model.labels.vms import node_name
+from hvgui.gui.model.tree import name_key
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import Label
+from hvgui.gui.widgets.forms.choices import Choice
+from hvgui.gui.widgets.forms.fields import check_box, choice, number, options, text
+from hvgui.gui.widgets.forms.lists import ListedRow, row_checks
+from hvgui.gui.widgets.forms.request_page import RequestPage, UnchangedError
+from hvgui.requests.core.request import Request
+from hvgui.requests.network.adapters import HIGHEST_VLAN, SetAdapter
+from hvgui.requests.network.switches import LONGEST_SWITCH_NAME, AddSwitch, RemoveSwitch, SetSwitch
+
+T = TypeVar("T")
+_LIST_HEIGHT = 110
+_MEANINGS = {
+    SwitchKind.EXTERNAL: "Connects virtual machines, the host and a physical network",
+    SwitchKind.INTERNAL: "Connects virtual machines on the same node, and the node itself",
+    SwitchKind.PRIVATE: "Connects virtual machines on the same node",
+}
+
+_Key = tuple[VmId, int]
+"""A VM and the index of one of its adapters."""
+
+
+class SwitchFields:
+    """The fields of a switch with their current values."""
+
+    def __init__(self, cluster: Cluster, switch: VirtualSwitch, nodes: tuple[NodeId, ...]) -> None:
+        self.name = text(
+            "switch name", tr("&Name"), switch.name, most=LONGEST_SWITCH_NAME, codes=("name", "name-taken")
+        )
+        kinds = [Choice(kind, tr(KIND_WORDS[kind]), tr(words)) for kind, words in _MEANINGS.items()]
+        self.kind = options("switch type", "", switch.kind, kinds)
+        networks: dict[NetworkId | None, str] = {one.id: one.name for one in cluster.networks.values()}
+        networks = networks or {None: tr("No network")}
+        self.network = choice(
+            "switch network",
+            tr("Net&work"),
+            next(iter(networks)) if switch.network is None else switch.network,
+            networks,
+            shown=lambda: self.is_external,
+            codes=("no-network", "adapter-taken"),
+        )
+        self.team = text(
+            "switch team",
+            tr("&Physical adapters"),
+            ", ".join(switch.team),
+            example=tr("The adapter of each node on this network"),
+            tip=tr("For a team, enter the names of its adapters, separated by commas."),
+            shown=lambda: self.is_external,
+            codes=("team",),
+        )
+        self.host_shares = check_box(
+            "switch host",
+            tr("Allow &management operating system to share this network adapter"),
+            switch.host_shares,
+            shown=lambda: self.is_external,
+            codes=("host-needs-it",),
+        )
+        self.host_vlan = number(
+            "switch vlan",
+            tr("&VLAN of the host"),
+            switch.host_vlan,
+            (0, HIGHEST_VLAN),
+            least=tr("Untagged"),
+            shown=lambda: self.kind.value is not SwitchKind.PRIVATE,
+            codes=("vlan",),
+        )
+        ordered = sorted(cluster.nodes.values(), key=lambda one: name_key(one.name))
+        rows = {one.id: ListedRow((one.name,), drawing="server-2") for one in ordered}
+        self.nodes = row_checks("switch nodes", tr("Nodes"), (tr("Node"),), rows, nodes)
+        self.nodes.control.setMinimumHeight(_LIST_HEIGHT)
+        self.rows = (
+            *(self.name, self.kind, self.network, self.team, self.host_shares, self.host_vlan),
+            Label(tr("Nodes with this switch"), role="section"),
+            self.nodes,
+        )
+
+    @property
+    def is_external(self) -> bool:
+        """Whether the switch is connected to a physical network."""
+        return self.kind.value is SwitchKind.EXTERNAL
+
+    @property
+    def adapters(self) -> tuple[str, ...]:
+        """The members of its team."""
+        names = (name.strip() for name in self.team.value.split(","))
+        return tuple(name for name in names if name) if self.is_external else ()
+
+    @property
+    def chosen_nodes(self) -> tuple[NodeId, ...]:
+        """The nodes that will have the switch. Raises ValueError if there are none."""
+        if not self.nodes.value:
+            raise ValueError(tr("select at least one node"))
+        return self.nodes.value
+
+
+def new_switch(context: CommandContext) -> RequestPage:
+    """Return the dialog for a new switch on the selected node, or on all nodes."""
+    cluster, node = context.cluster, context.one_node
+    taken = {one.network for one in every_switch(cluster)}
+    free = next((one for one in cluster.networks.values() if one.id not in taken), None)
+    is_for_clients = free is not None and free.role is NetworkRole.CLUSTER_AND_CLIENT
+    kind = SwitchKind.EXTERNAL if is_for_clients else SwitchKind.PRIVATE
+    proposed = VirtualSwitch(_free_name(cluster), kind, None if free is None else free.id)
+    fields = SwitchFields(cluster, proposed, tuple(cluster.nodes) if node is None else (node,))
+
+    def requests() -> tuple[Request, ...]:
+        nodes = fields.chosen_nodes
+        return (
+            AddSwitch(
+                name=fields.name.value,
+                kind=fields.kind.value,
+                network=fields.network.value if fields.is_external else None,
+                nodes=() if len(nodes) == len(cluster.nodes) else nodes,
+                team=fields.adapters,
+                host_shares=fields.host_shares.value or not fields.is_external,
+                host_vlan=fields.host_vlan.value if fields.kind.value is not SwitchKind.PRIVATE else 0,
+            ),
+        )
+
+    return RequestPage(
+        context,
+        tr("New virtual switch"),
+        fields.rows,
+        requests,
+        name="new switch",
+        verb=tr("&Create"),
+        shows_commands=True,
+    )
+
+
+def switch_settings(switch: VirtualSwitch, context: CommandContext) -> RequestPage:
+    """Return the settings dialog. Nodes are added and removed first, then the switch is changed everywhere."""
+    cluster = context.cluster
+    there = tuple(node for node in cluster.nodes if switch.is_on(node))
+    fields = SwitchFields(cluster, switch, there)
+
+    def requests() -> tuple[Request, ...]:
+        nodes = fields.chosen_nodes
+        more = tuple(node for node in nodes if node not in there)
+        less = tuple(node for node in there if node not in nodes)
+        found: list[Request] = []
+        if more:
+            found.append(_on_more_nodes(switch, more))
+        if less:
+            found.append(RemoveSwitch(switch.name, less))
+        changed = _changes(fields, switch)
+        if changed is not None:
+            found.append(changed)
+        if not found:
+            raise UnchangedError
+        return tuple(found)
+
+    return RequestPage(
+        context,
+        tr("Settings of {switch}", switch=switch.name),
+        fields.rows,
+        requests,
+        name="switch settings",
+        verb=tr("&Save"),
+        shows_commands=True,
+    )
+
+
+def _on_more_nodes(switch: VirtualSwitch, nodes: tuple[NodeId, ...]) -> AddSwitch:
+    """Return the request that creates the same switch on more nodes."""
+    return AddSwitch(switch.name, switch.kind, switch.network, nodes, switch.team, switch.host_shares, switch.host_vlan)
+
+
+def _changes(fields: SwitchFields, switch: VirtualSwitch) -> SetSwitch | None:
+    """Return the request with the changed values, or None."""
+    wanted = SetSwitch(
+        switch.name,
+        name=_other(fields.name.value, switch.name),
+        kind=_other(fields.kind.value, switch.kind),
+        network=_other(fields.network.value, switch.network) if fields.is_external else None,
+        team=_other(fields.adapters, switch.team),
+        host_shares=_other(fields.host_shares.value, switch.host_shares) if fields.is_external else None,
+        host_vlan=_other(fields.host_vlan.value, switch.host_vlan),
+    )
+    return None if wanted == SetSwitch(switch.name) else wanted
+
+
+def _other(value: T, before: T) -> T | None:
+    return None if value == before else value
+
+
+def _free_name(cluster: Cluster) -> str:
+    """Return the name that Hyper-V Manager suggests, with a number if it is taken."""
+    first = tr("New Virtual Switch")
+    names = (first, *(f"{first} {number}" for number in range(2, len(cluster.switches) + 3)))
+    return next(name for name in names if switch_named(cluster, name) is None)
+
+
+def connect_vms(switch: VirtualSwitch, context: CommandContext) -> RequestPage:
+    """Return the dialog with all adapters that aren't connected to this switch. Those on nodes without the switch come
+    last."""
+    found: dict[_Key, ListedRow] = {}
+    for vm in sorted(context.cluster.vms.values(), key=lambda one: name_key(one.name)):
+        found |= _rows(context.cluster, vm, switch)
+    rows = dict(sorted(found.items(), key=lambda one: bool(one[1].reason)))
+    titles = (tr("Virtual machine"), tr("Network adapter"), tr("Connected to"), tr("Owner node"))
+    adapters = row_checks("adapters to connect", tr("Network adapters"), titles, rows)
+    vlan = number("adapter vlan", tr("&VLAN"), 0, (0, HIGHEST_VLAN), least=tr("Untagged"), codes=("vlan",))
+
+    def requests() -> tuple[SetAdapter, ...]:
+        if not adapters.value:
+            raise UnchangedError
+        return tuple(SetAdapter(vm, adapter, switch.name, vlan.value) for vm, adapter in adapters.value)
+
+    return RequestPage(
+        context,
+        tr("Connect VMs to {switch}", switch=switch.name),
+        (adapters, vlan),
+        requests,
+        name="connect vms",
+        about="" if rows else tr("All network adapters are connected to {switch}.", switch=switch.name),
+        verb=tr("&Connect"),
+        shows_commands=True,
+    )
+
+
+def _rows(cluster: Cluster, vm: VirtualMachine, switch: VirtualSwitch) -> dict[_Key, ListedRow]:
+    node, reason = node_name(cluster, vm.owner), ""
+    if not switch.is_on(vm.owner):
+        reason = tr("{node} has no virtual switch named {switch}.", node=node, switch=switch.name)
+    return {
+        (vm.id, place): ListedRow((vm.name, adapter.name, connection_text(cluster, adapter), node), reason)
+        for place, adapter in enumerate(vm.adapters)
+        if switch_name(cluster, adapter) != switch.name
+    }

@@ -1,0 +1,1 @@
+"""Ways to create a lab: with a wizard, by importing a real cluster, or from a table of VMs."""

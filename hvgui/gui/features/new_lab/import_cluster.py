@@ -1,0 +1,296 @@
+"""Imports a real cluster with PowerShell or from the collector's file, and shows changes since the last import."""
+
+from __future__ import annotations
+
+import enum
+import shutil
+from dataclasses import dataclass
+from datetime import datetime
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from PySide6.QtCore import Signal
+from PySide6.QtWidgets import QSizePolicy, QTreeWidgetItem
+
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.exchange.files.atomic_write import write_files_atomically
+from hvgui.exchange.inventory.anonymizing import anonymize_inventory, default_key_path, key_bytes, read_key
+from hvgui.exchange.inventory.changes import ChangeKind, InventoryChange, changes_between
+from hvgui.exchange.inventory.collector import (
+    SCRIPT_NAME,
+    CollectorStep,
+    checked_name,
+    collect,
+    collector_command_line,
+    find_powershell,
+)
+from hvgui.exchange.inventory.powershell_json import InventoryError
+from hvgui.exchange.inventory.reading import read_inventory
+from hvgui.exchange.vhd.writing import Watch
+from hvgui.gui.style.settings import remembered_text
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.background_work import FileJob
+from hvgui.gui.widgets.controls import Explanation, push_button
+from hvgui.gui.widgets.dialogs import PageDialog
+from hvgui.gui.widgets.file_dialogs import ask_new_file
+from hvgui.gui.widgets.forms.choices import Choice
+from hvgui.gui.widgets.forms.fields import Field, check_box, options, text
+from hvgui.gui.widgets.forms.file_forms import PathKind, WorkPage, path_field
+from hvgui.gui.widgets.forms.form_page import FormPage
+from hvgui.gui.widgets.forms.lists import listing
+from hvgui.gui.widgets.forms.powershell_box import PowerShellBox
+from hvgui.shipped import shipped_file
+
+if TYPE_CHECKING:
+    from hvgui.gui.commands.context import CommandContext
+
+_WIDTH = 700
+"""Wide enough to show the whole command line."""
+
+_KINDS = {
+    ChangeKind.ADDED: "Added",
+    ChangeKind.REMOVED: "Removed",
+    ChangeKind.MOVED: "Moved",
+    ChangeKind.CHANGED: "Changed",
+}
+_WIDTHS = (84, 156, 164, 164)
+
+
+class ReadBy(enum.Enum):
+    """Where the inventory comes from."""
+
+    POWERSHELL = "powershell"
+    FILE = "file"
+
+
+class ReadClusterPage(WorkPage):
+    """With `lab`, it reads the cluster again and shows what has changed before creating a new lab."""
+
+    was_read = Signal(object)
+    """Emitted with a ClusterReading."""
+
+    def __init__(self, lab: ClusterRecord | None = None) -> None:
+        self._lab, self._reading = lab, ClusterReading(Path())
+        here = find_powershell() is not None
+        lacking = "" if here else tr("Windows PowerShell isn't available on this computer.")
+        self.source = options(
+            "source",
+            "",
+            ReadBy.POWERSHELL if here else ReadBy.FILE,
+            (
+                Choice(ReadBy.POWERSHELL, tr("Read from this computer"), tr("Uses your Windows account"), lacking),
+                Choice(ReadBy.FILE, tr("Open a file from the collector"), tr("Run the collector on a node first")),
+            ),
+        )
+        self.cluster = text(
+            "cluster",
+            tr("&Cluster"),
+            lab.name if lab is not None else "",
+            example=tr("Name of the cluster or of one of its nodes"),
+            most=255,
+        )
+        self._line = PowerShellBox(None, tr("&Run on a node, in the folder of the collector"))
+        line = Field("line", "", self._line, (lambda: self._line.text, lambda _: None), (), shown=self._is_file)
+        save = push_button(tr("&Save collector..."), "save collector", self._save_collector)
+        save.setSizePolicy(QSizePolicy.Policy.Fixed, QSizePolicy.Policy.Fixed)
+        save_row = Field("collector", "", save, (lambda: None, lambda _: None), (), shown=self._is_file)
+        kinds = (tr("Inventories (*.json)"),)
+        self.file = path_field("inventory file", tr("&Inventory file"), kinds=kinds, shown=self._is_file)
+        self.kept = path_field(
+            "kept file", tr("Save &as"), asks=PathKind.NEW_FILE, kinds=kinds, shown=self._keeps_a_file
+        )
+        self.replaces = check_box(
+            "replace names",
+            tr("Replace &names, addresses and notes, so that you can share the inventory"),
+            False,
+            shown=lambda: lab is None,
+            tip=tr("The key to the original names is saved next to the inventory. Don't share the key."),
+        )
+        self._proposed = ""
+        about = tr("hvgui only reads the cluster and doesn't change it.")
+        rows = (Explanation(about), self.source, self.cluster, line, save_row, self.file, self.kept, self.replaces)
+        title = tr("Read a cluster") if lab is None else tr("Read {cluster} again", cluster=lab.name)
+        verb = tr("Read cluster") if lab is None else tr("Read and compare")
+        super().__init__(title, rows, self._meant_work, name="read cluster", verb=verb)
+        self.least_width = _WIDTH
+        self.work.progressed.connect(lambda _: self.told.setText(self._reading.step))
+
+    def refresh(self) -> None:
+        try:
+            self._line.show_commands((collector_command_line(self.cluster.value),))
+        except InventoryError:
+            self._line.show_commands(())
+        if self.kept.value is None or str(self.kept.value) == self._proposed:
+            self._proposed = str(self._free_path())
+            with self.filling():
+                self.kept.value = Path(self._proposed)
+        super().refresh()
+
+    def _is_file(self) -> bool:
+        return self.source.value is ReadBy.FILE
+
+    def _keeps_a_file(self) -> bool:
+        return not self._is_file() or self.replaces.value
+
+    def _free_path(self) -> Path:
+        """Return an unused file name that includes the date, because inventories of a cluster get compared."""
+        source = self.file.value if self._is_file() else None
+        stem = source.stem if source is not None else self.cluster.value.partition(".")[0] or tr("cluster")
+        stem = "".join(letter if letter.isalnum() or letter in "-_ " else "_" for letter in stem)[:80]
+        folder = Path(remembered_text("folder") or Path.home())
+        name, number = f"{stem} {datetime.now().astimezone():%Y-%m-%d}", 1
+        while (folder / f"{name}.json").exists():
+            number += 1
+            name = f"{stem} {datetime.now().astimezone():%Y-%m-%d} ({number})"
+        return folder / f"{name}.json"
+
+    def _meant_work(self) -> FileJob:
+        self._reading = reading = self._wished()
+        return reading.work
+
+    def _wished(self) -> ClusterReading:
+        """Return what to read. Raises ValueError with a message if something is missing."""
+        source, kept = self.file.value, self.kept.value
+        if self._keeps_a_file():
+            if kept is None:
+                raise ValueError(tr("enter a file name for the inventory"))
+            if kept.exists():
+                raise ValueError(tr("{file} already exists. Enter another name", file=kept.name))
+            if not kept.parent.is_dir():
+                raise ValueError(tr("the folder {folder} doesn't exist", folder=kept.parent))
+        if not self._is_file():
+            try:
+                name = checked_name(self.cluster.value)
+            except InventoryError as error:
+                raise ValueError(str(error).rstrip(".")) from None
+            return ClusterReading(kept or Path(), name, None, self.replaces.value, self._lab)
+        if source is None:
+            raise ValueError(tr("select the file that the collector wrote"))
+        if not source.is_file():
+            raise ValueError(tr("{file} wasn't found", file=source))
+        return ClusterReading(
+            kept if self.replaces.value and kept else source, "", source, self.replaces.value, self._lab
+        )
+
+    def _save_collector(self) -> None:
+        """Save the collector script, so that it can be copied to a node."""
+        kinds = (tr("PowerShell scripts (*.ps1)"),)
+        ask_new_file(self, tr("Save collector"), kinds, self._copy_collector, proposed=SCRIPT_NAME)
+
+    def _copy_collector(self, path: str) -> None:
+        try:
+            shutil.copyfile(shipped_file(f"collector/{SCRIPT_NAME}"), path)
+        except OSError as error:
+            self.told.setText(tr("Can't save the collector: {why}.", why=(error.strerror or str(error)).lower()))
+        else:
+            self.told.setText(tr("The collector was saved as {path}.", path=path))
+
+    def _ended(self, sentence: str, went_well: bool) -> None:
+        super()._ended(sentence, went_well)
+        if went_well:
+            self.was_read.emit(self._reading)
+
+
+def open_read_cluster(context: CommandContext) -> PageDialog:
+    """Open the dialog. The cluster that was read becomes a new lab."""
+    page = ReadClusterPage()
+    dialog = PageDialog(page, context.parent)
+
+    def take(reading: ClusterReading) -> None:
+        dialog.done(0)
+        context.window.open_path(str(reading.path))
+
+    page.was_read.connect(take)
+    dialog.open()
+    return dialog
+
+
+def open_read_again(context: CommandContext) -> PageDialog:
+    """Open the dialog that shows what has changed since the lab was created, and offers a new lab."""
+
+    lab = context.cluster.record()
+    page = ReadClusterPage(lab)
+    dialog = PageDialog(page, context.parent)
+
+    def compare(reading: ClusterReading) -> None:
+        dialog.done(0)
+        open_changes(reading, lab, context)
+
+    page.was_read.connect(compare)
+    dialog.open()
+    return dialog
+
+
+class ChangesPage(FormPage):
+    """Shows one row per difference. Its main button creates the new lab."""
+
+    def __init__(self, cluster: str, changes: tuple[InventoryChange, ...]) -> None:
+        title = tr("Changes in {cluster}", cluster=cluster)
+        found = counted(
+            len(changes), "{count} change since the lab was created.", "{count} changes since the lab was created."
+        )
+        offer = tr("A new lab contains the cluster as it is today, with the policies and notes from this lab.")
+        super().__init__(title, "", "cluster changes", (Explanation(f"{found} {offer}"),))
+        self.next_text, self.cancel_text = tr("Create new lab"), tr("Keep this lab")
+        self.list = listing(
+            "changes list", tr("Changes"), (tr("Change"), tr("Object"), tr("In the lab"), tr("In the cluster")), self,
+            widths=_WIDTHS,
+        )  # fmt: skip
+        self.list.addTopLevelItems([QTreeWidgetItem(_cells(change)) for change in changes])
+        self.list.setVisible(bool(changes))
+        self.column.addWidget(self.list, 1)
+
+
+def _cells(change: InventoryChange) -> list[str]:
+    return [tr(_KINDS[change.kind]), f"{change.what} {change.name}", change.before, change.now]
+
+
+def open_changes(reading: ClusterReading, lab: ClusterRecord, context: CommandContext) -> PageDialog:
+    """Open the dialog over the window."""
+    dialog = PageDialog(ChangesPage(lab.name, reading.changes), context.parent)
+    dialog.accepted.connect(lambda: context.window.open_newer(str(reading.path), lab))
+    dialog.open()
+    return dialog
+
+
+@dataclass
+class ClusterReading:
+    """Reads `cluster` into `path`, or uses the existing inventory at `collected`."""
+
+    path: Path
+    cluster: str = ""
+    collected: Path | None = None
+    replaces_names: bool = False
+    lab: ClusterRecord | None = None
+    """The lab to compare it with."""
+    step: str = ""
+    """The current step, which the window reads while the work runs."""
+    changes: tuple[InventoryChange, ...] = ()
+
+    def work(self, watch: Watch) -> str:
+        """Run on the worker thread. Return a sentence, or raise an error with one. `watch` raises StoppedError."""
+        found = self.collected
+        if found is None:
+            collect(self.cluster, self.path, lambda step: self._follow(step, watch))
+            found = self.path
+        if self.replaces_names:
+            self.step = tr("Replacing names...")
+            watch(0, 0)
+            self._replace_names(found)
+        elif found != self.path:
+            shutil.copyfile(found, self.path)
+        if self.lab is not None:
+            self.step = tr("Comparing with the lab...")
+            watch(0, 0)
+            self.changes = changes_between(self.lab, read_inventory(self.path).record)
+        return tr("The inventory was saved as {path}.", path=self.path)
+
+    def _follow(self, step: CollectorStep, watch: Watch) -> None:
+        self.step = step.text or tr("Starting PowerShell...")
+        watch(step.done, step.whole)
+
+    def _replace_names(self, found: Path) -> None:
+        """Anonymize the names. The key is written before the inventory that needs it."""
+        place = default_key_path(self.path)
+        content, key = anonymize_inventory(found, read_key(place) if place.exists() else None)
+        write_files_atomically({place: key_bytes(key), self.path: content})

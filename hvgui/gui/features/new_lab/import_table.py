@@ -1,0 +1,452 @@
+"""The wizard that plans a cluster for the VMs of an RVTools export or another table."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+
+from msgspec.structs import replace
+from PySide6.QtCore import QSize, Qt, Signal
+from PySide6.QtWidgets import QTreeWidgetItem, QWidget
+
+from hvgui.cluster.releases.processors import PROCESSOR_MODELS
+from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.values.units import format_bytes
+from hvgui.exchange.building.lab_plan import MAX_NODES
+from hvgui.exchange.tables.opening import OpenedTable
+from hvgui.exchange.tables.sizing import (
+    MAX_GROWTH_PERCENT,
+    NewNodes,
+    Proposal,
+    Sizing,
+    SizingPlan,
+    calculate_sizing,
+    plan_problem,
+    propose_node_count,
+)
+from hvgui.exchange.tables.table import ListedInventory, ListedVm
+from hvgui.gui.features.new_lab.import_table_columns import ColumnsPage
+from hvgui.gui.model.scheduling import soon
+from hvgui.gui.style.icons import icon
+from hvgui.gui.style.theme import set_tone
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.controls import WrappedLabel, push_button, vbox
+from hvgui.gui.widgets.forms.choices import Choice
+from hvgui.gui.widgets.forms.fields import check_box, choice, decimal, number, options, quantity, text
+from hvgui.gui.widgets.forms.form_page import FieldRow, FormPage
+from hvgui.gui.widgets.forms.lists import listing
+from hvgui.gui.widgets.forms.quantity_field import SIZE
+from hvgui.gui.widgets.server_hardware import processor_titles
+from hvgui.gui.widgets.wizard import Wizard
+from hvgui.requests.nodes.servers import MAX_SOCKETS
+
+_CHECKED, _UNCHECKED = Qt.CheckState.Checked, Qt.CheckState.Unchecked
+_PLACE = Qt.ItemDataRole.UserRole
+_ROW = QSize(0, 20)
+"""All rows are as tall as the first one. Without icons, their check boxes would touch."""
+
+
+class TableWizard(Wizard):
+    """Produces a plan, from which the window creates the lab."""
+
+    planned = Signal(object, object)
+    """Emitted with the MachineList and SizingPlan of the lab to create and open."""
+
+    def __init__(self, opened: OpenedTable, parent: QWidget | None) -> None:
+        super().__init__(tr("Plan a cluster for the VMs in {file}", file=opened.title), "table wizard", parent)
+        self.columns = ColumnsPage(opened)
+        self.machines = VmSelectionPage(self._listed)
+        self.target = TargetPage(self._listed, self.machines)
+        self.accepted.connect(self._tell)
+        self.resize(1080, 640)
+        self.begin((self.columns, self.machines, self.target))
+        if not self.columns.needs_a_look:
+            self.go_on()
+
+    def _listed(self) -> ListedInventory | None:
+        return self.columns.listed
+
+    def _tell(self) -> None:
+        self.columns.keep()
+        listed = self._listed()
+        if listed is not None:
+            self.planned.emit(listed, self.target.plan)
+
+
+class VmSelectionPage(FormPage):
+    """A tree of clusters with their VMs."""
+
+    def __init__(self, listed: Callable[[], ListedInventory | None]) -> None:
+        self._listed = listed
+        self._shown: ListedInventory | None = None
+        self.with_off = check_box(
+            "with off", tr("Include VMs that are &off"), False, tip=tr("They get the room to be started.")
+        )
+        self.with_templates = check_box("with templates", tr("Include &templates"), False)
+        titles = (tr("Name"), tr("Processors"), tr("Memory"), tr("Disks"), tr("Operating system"))
+        self.tree = listing("listed vms", tr("VMs in the table"), titles, widths=(230, 100, 80, 80, 180))
+        self.tree.setRootIsDecorated(True)
+        super().__init__(
+            tr("Virtual machines"),
+            tr("Select the VMs to run on the new cluster."),
+            "listed machines",
+            (FieldRow(self.with_off, self.with_templates),),
+        )
+        self.column.addWidget(self.tree, 1)
+        self._told = soon("listed vms", self, self.recheck)
+        self.tree.itemChanged.connect(lambda *_: self._told.start())
+        for field in (self.with_off, self.with_templates):
+            field.changed.connect(self._hide_others)
+
+    def entered(self) -> None:
+        """Update the list, because different columns produce different VMs."""
+        listed = self._listed()
+        if listed is not None and listed is not self._shown:
+            self._shown = listed
+            self._fill(listed)
+
+    def _fill(self, listed: ListedInventory) -> None:
+        self.tree.blockSignals(True)
+        self.tree.clear()
+        groups: dict[str, QTreeWidgetItem] = {}
+        for name in listed.clusters:
+            group = groups[name] = QTreeWidgetItem([name or tr("Not in a cluster")])
+            group.setSizeHint(0, _ROW)
+            group.setFlags(group.flags() | Qt.ItemFlag.ItemIsAutoTristate | Qt.ItemFlag.ItemIsUserCheckable)
+        rows: dict[str, list[QTreeWidgetItem]] = {name: [] for name in groups}
+        for place, vm in enumerate(listed.vms):
+            row = QTreeWidgetItem(_texts(vm))
+            row.setData(0, _PLACE, place)
+            row.setCheckState(0, _CHECKED)
+            rows[vm.cluster].append(row)
+        for name, group in groups.items():
+            group.addChildren(rows[name])
+            group.setText(1, "")
+            self.tree.addTopLevelItem(group)
+            group.setExpanded(len(groups) == 1 or len(listed.vms) <= 40)
+        self.tree.blockSignals(False)
+        self._hide_others()
+
+    def _hide_others(self) -> None:
+        """Hide the VMs that can't be selected."""
+        if self._shown is None:
+            return
+        for row in self._rows():
+            vm = self._shown.vms[row.data(0, _PLACE)]
+            is_apart = self.with_templates.value if vm.is_template else vm.is_on or self.with_off.value
+            if row.isHidden() == is_apart:
+                row.setHidden(not is_apart)
+
+    def _rows(self) -> list[QTreeWidgetItem]:
+        groups = (self.tree.topLevelItem(number) for number in range(self.tree.topLevelItemCount()))
+        rows = (group.child(row) for group in groups if group is not None for row in range(group.childCount()))
+        return [row for row in rows if row is not None]
+
+    @property
+    def left_out(self) -> frozenset[int]:
+        """Return the positions of VMs that were cleared in the list."""
+        return frozenset(row.data(0, _PLACE) for row in self._rows() if row.checkState(0) is _UNCHECKED)
+
+    @property
+    def clusters(self) -> tuple[str, ...] | None:
+        """The existing clusters from which at least one VM moves, or None for all."""
+        if self._shown is None:
+            return None
+        groups = zip(self._shown.clusters, range(self.tree.topLevelItemCount()), strict=False)
+        wanted = [name for name, row in groups if self._is_wanted(self.tree.topLevelItem(row))]
+        return None if len(wanted) == len(self._shown.clusters) else tuple(wanted)
+
+    @staticmethod
+    def _is_wanted(group: QTreeWidgetItem | None) -> bool:
+        return group is not None and group.checkState(0) is not _UNCHECKED
+
+    def why_not(self) -> str:
+        if self._shown is None or any(row.checkState(0) is _CHECKED and not row.isHidden() for row in self._rows()):
+            return ""
+        return tr("Select at least one VM.")
+
+    def first_field(self) -> QWidget:
+        return self.tree
+
+
+def _texts(vm: ListedVm) -> list[str]:
+    state = tr("{name} (template)", name=vm.name) if vm.is_template else vm.name
+    if not vm.is_on and not vm.is_template:
+        state = tr("{name} (off)", name=vm.name)
+    disks = format_bytes(vm.disk_bytes) if vm.disks else tr("None")
+    return [state, f"{vm.vcpus:,}", format_bytes(vm.memory_bytes), disks, vm.system]
+
+
+class TargetPage(FormPage):
+    """The last page: its button creates the lab."""
+
+    def __init__(self, listed: Callable[[], ListedInventory | None], machines: VmSelectionPage) -> None:
+        self._listed, self._machines = listed, machines
+        self.answer = AnswerPanel()
+        usual, new = SizingPlan(), NewNodes()
+        listed_now = listed()
+        hosts = len(listed_now.hosts) if listed_now is not None else 0
+        self.source = options("target", "", "hosts" if hosts else "new", _sources(hosts))
+        self.count = number("node count", tr("&Nodes"), new.count, (1, MAX_NODES), shown=self._is_new)
+        titles = {key: title for key, title in processor_titles().items() if PROCESSOR_MODELS[key].virtualises}
+        self.processor = choice("processor", tr("&Processor"), new.processor, titles, shown=self._is_new)
+        self.sockets = number("sockets", tr("&Sockets"), new.sockets, (1, MAX_SOCKETS), shown=self._is_new)
+        self.memory = quantity("node memory", tr("&Memory per node"), new.memory_bytes, SIZE, shown=self._is_new)
+        self.storage = quantity("storage", tr("S&hared storage"), 0, SIZE, empty=tr("as in the table, or as needed"))
+        self.release = choice("platform", tr("&Release"), usual.profile, {name: name for name in PROFILES})
+        self.ratio = decimal(
+            "vcpus per core",
+            tr("&Overcommitment"),
+            usual.vcpus_per_core,
+            (0.0, 1_000.0),
+            unit=tr("virtual processors per core"),
+            tip=tr("0 means no limit."),
+        )
+        self.growth = number("growth", tr("&Growth"), 0, (0, int(MAX_GROWTH_PERCENT)), step=5, unit="%")
+        self.name = text("cluster name", tr("&Cluster name"), usual.cluster)
+        super().__init__(
+            tr("New cluster"),
+            "",
+            "table target",
+            (
+                *(self.source, self.count, self.processor, self.sockets, self.memory),
+                *(self.storage, self.release, self.ratio, self.growth, self.name),
+            ),
+        )
+        self.column.addStretch()
+        self.column.setContentsMargins(0, 0, 18, 0)
+        self.put_aside(self.answer, 46)
+        self.next_text = tr("&Create")
+        self._work_out = soon("sizing", self, self._answer)
+        self.changed.connect(self._work_out.start)
+        self._proposal: Proposal | None = None
+        self._proposed_count = new.count
+        """The number of nodes follows the proposal until the user enters another one."""
+        self.answer.proposal_taken.connect(self._take_proposal)
+
+    def _is_new(self) -> bool:
+        return self.source.value == "new"
+
+    def entered(self) -> None:
+        self._answer()
+
+    @property
+    def plan(self) -> SizingPlan:
+        """Return the plan from all pages. Raises ValueError if a field can't be parsed."""
+        new = NewNodes(self.count.value, self.processor.value, self.sockets.value, int(self.memory.value))
+        return SizingPlan(
+            cluster=self.name.value,
+            profile=self.release.value,
+            clusters=self._machines.clusters,
+            left_out=self._machines.left_out,
+            with_off=self._machines.with_off.value,
+            with_templates=self._machines.with_templates.value,
+            new_nodes=new if self._is_new() else None,
+            storage_bytes=int(self.storage.value),
+            vcpus_per_core=self.ratio.value,
+            growth_percent=float(self.growth.value),
+        )
+
+    def why_not(self) -> str:
+        unread = next((why for field in self.fields if (why := field.why_unread())), "")
+        listed = self._listed()
+        return unread or (plan_problem(listed, self.plan) if listed is not None else "")
+
+    def _answer(self) -> None:
+        listed = self._listed()
+        sizing: Sizing | None = None
+        self._proposal = None
+        is_read = not any(field.why_unread() for field in self.fields)
+        if listed is not None and is_read and not plan_problem(listed, self._unnamed_plan()):
+            self._proposal = propose_node_count(listed, self._unnamed_plan())
+            if self._is_new() and self.count.value == self._proposed_count:
+                with self.filling():
+                    self._take_proposal()
+            sizing = calculate_sizing(listed, self._unnamed_plan())
+        self.answer.show_sizing(sizing)
+        self.answer.show_proposal(self._proposal, is_new=self._is_new())
+
+    def _unnamed_plan(self) -> SizingPlan:
+        """Return the plan without its name, so that a half-typed name doesn't affect the answer."""
+        return replace(self.plan, cluster=SizingPlan().cluster)
+
+    def _take_proposal(self) -> None:
+        if self._proposal is not None and self._proposal.count is not None:
+            self.count.value = self._proposed_count = self._proposal.count
+
+
+def _sources(hosts: int) -> tuple[Choice[str], ...]:
+    """Return the choices of nodes. If the table has no hosts, only new nodes can be planned."""
+    reason = "" if hosts else tr("The table lists no hosts.")
+    today = (
+        counted(hosts, "The &host in the table", "The &hosts in the table") if hosts else tr("The &hosts in the table")
+    )
+    return Choice("hosts", today, reason=reason), Choice("new", tr("N&ew nodes"))
+
+
+class AnswerPanel(QWidget):
+    """Appears beside the form and updates with it."""
+
+    proposal_taken = Signal()
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._sizing: Sizing | None = None
+        self.verdict = WrappedLabel(role="section", name="sizing verdict")
+        self.figures = WrappedLabel(role="muted", name="sizing figures")
+        self.n_minus_1 = push_button("", "sizing n-1", self.show_losses)
+        self.losses = listing("sizing losses", tr("VMs that don't fit"), (tr("Failed node"), tr("VMs that don't fit")))
+        self.losses.setRootIsDecorated(True)
+        self.losses.setMinimumWidth(0)
+        self.losses.hide()
+        self.proposal = WrappedLabel(name="sizing proposal")
+        self.take = push_button("", "take proposal", self.proposal_taken.emit)
+        self.take.hide()
+        self.assumed = WrappedLabel(role="muted", name="sizing assumptions")
+        parts = (self.verdict, self.figures, self.n_minus_1, (self.losses, 1), self.proposal, self.take, self.assumed)
+        self.setLayout(vbox(*parts, margins=0, spacing=10))
+        self.layout().addStretch(0)  # type: ignore[union-attr]
+
+    def show_sizing(self, sizing: Sizing | None) -> None:
+        """Show whether the VMs fit. None means that this can't be calculated, and the page says why."""
+        self._sizing = sizing
+        self.n_minus_1.setVisible(sizing is not None)
+        if sizing is None:
+            self.verdict.setText("")
+            self.figures.setText("")
+            self.losses.hide()
+            return
+        self.verdict.setText(_verdict(sizing))
+        is_good = sizing.survives_one and not sizing.overloads
+        set_tone(self.verdict, "good" if is_good else "warning" if sizing.fits else "bad")
+        self.figures.setText("\n".join(_figures(sizing)))
+        self.n_minus_1.setText(_answer(sizing))
+        self.n_minus_1.setIcon(
+            icon("circle-check", "good") if sizing.survives_one else icon("alert-triangle", "warning")
+        )
+        if not self.losses.isHidden():
+            self._fill()
+
+    def show_proposal(self, proposal: Proposal | None, *, is_new: bool) -> None:
+        """Show how many nodes give N-1 capacity, and what the answer assumes. Call it after `show_sizing`."""
+        sizing = self._sizing
+        count = None if proposal is None else proposal.count
+        self.take.setVisible(is_new and sizing is not None and count not in (None, len(sizing.nodes)))
+        self.take.setText(tr("&Use {count} nodes", count=count))
+        self.proposal.setText("" if proposal is None else _proposal(proposal))
+        self.assumed.setText("" if sizing is None else " ".join(_assumptions(sizing, is_new=is_new)))
+
+    def show_losses(self) -> None:
+        """Show or hide what doesn't fit, grouped by the node that fails."""
+        self.losses.setVisible(self.losses.isHidden())
+        self._fill()
+
+    def _fill(self) -> None:
+        self.losses.clear()
+        if self._sizing is None:
+            return
+        sizing, rows = self._sizing, []
+        if sizing.homeless:
+            rows.append(_row(tr("None (VMs never fit)"), sizing, sizing.homeless))
+        rows += [_row(sizing.nodes[one.node].name, sizing, one.vms) for one in sizing.losses]
+        if sizing.unknown:
+            rows.append(_row(tr("Memory isn't known"), sizing, sizing.unknown))
+        if not rows:
+            rows.append(QTreeWidgetItem([tr("Any node"), tr("None. All VMs restart")]))
+        self.losses.addTopLevelItems(rows)
+
+
+def _row(name: str, sizing: Sizing, vms: Sequence[int]) -> QTreeWidgetItem:
+    row = QTreeWidgetItem([name, counted(len(vms), "{count} VM", "{count} VMs")])
+    for place in vms:
+        vm = sizing.vms[place]
+        about = tr("{count} processors, {size}", count=vm.vcpus, size=format_bytes(vm.memory_bytes))
+        row.addChild(QTreeWidgetItem([vm.name, about]))
+    return row
+
+
+def _verdict(sizing: Sizing) -> str:
+    if sizing.homeless:
+        said = counted(len(sizing.homeless), "{count} VM doesn't fit.", "{count} VMs don't fit.")
+        return f"{said} {_reason(sizing)}"
+    if not sizing.fits_storage:
+        return tr("All VMs fit on the nodes, but the storage is too small.")
+    if sizing.unknown:
+        return counted(
+            len(sizing.unknown),
+            "It isn't known whether the VMs fit: the table doesn't tell the memory of {count} VM.",
+            "It isn't known whether the VMs fit: the table doesn't tell the memory of {count} VMs.",
+        )
+    if sizing.survives_one:
+        fit = tr("All VMs fit, even if any one node fails.")
+        return " ".join((fit, *(one.forecast for one in sizing.overloads[:1])))
+    return tr("All VMs fit, but not if a node fails.")
+
+
+def _reason(sizing: Sizing) -> str:
+    if sizing.lacks_memory:
+        return tr("The nodes don't have enough memory.")
+    if sizing.lacks_processors:
+        most = f"{sizing.most_vcpus:,.0f}"
+        return tr("The maximum is {count} virtual processors on these nodes with this overcommitment.", count=most)
+    return tr("No single node has enough available capacity.")
+
+
+def _answer(sizing: Sizing) -> str:
+    if len(sizing.nodes) < 2:
+        return tr("N-1 capacity: No. The cluster has only one node")
+    if sizing.n_minus_1 == "unknown":
+        return tr("N-1 capacity: Unknown. See which VMs lack values")
+    if sizing.has_spare_node and not sizing.fits_storage:
+        return tr("N-1 capacity: No. The storage is too small")
+    return tr("N-1 capacity: Yes") if sizing.survives_one else tr("N-1 capacity: No. See which VMs don't fit")
+
+
+def _proposal(proposal: Proposal) -> str:
+    node = proposal.node
+    kind = tr("{cores} cores and {memory}", cores=node.cores, memory=format_bytes(node.memory_bytes))
+    if proposal.too_large:
+        return tr("{vm} is too large for a node with {kind}. Select larger nodes.", vm=proposal.too_large[0], kind=kind)
+    if proposal.count is None:
+        return tr("No number of nodes with {kind} is enough. Select larger nodes, or fewer VMs.", kind=kind)
+    return tr(
+        "Proposal: {count} nodes with {kind} each are the fewest with N-1 capacity.", count=proposal.count, kind=kind
+    )
+
+
+def _assumptions(sizing: Sizing, *, is_new: bool) -> Iterator[str]:
+    if is_new:
+        yield tr("The nodes are those that you describe here, not hosts from the table.")
+    if any(not vm.is_on and not vm.is_template for vm in sizing.vms):
+        yield tr("VMs that are off count as if they were running.")
+    if sizing.is_storage_assumed:
+        yield tr("The storage wasn't checked, because its capacity isn't given.")
+    yield tr("The load of processors, disks and networks isn't checked.")
+
+
+def _figures(sizing: Sizing) -> list[str]:
+    return [
+        tr(
+            "{vms} on {nodes}",
+            vms=counted(len(sizing.vms), "{count} VM", "{count} VMs"),
+            nodes=counted(len(sizing.nodes), "{count} node", "{count} nodes"),
+        ),
+        tr(
+            "Memory: {needed} of {all}",
+            needed=format_bytes(sizing.needed_memory_bytes),
+            all=format_bytes(sizing.memory_bytes),
+        ),
+        tr(
+            "Virtual processors: {vcpus} on {cores} cores ({ratio} per core)",
+            vcpus=f"{sizing.vcpus:,}",
+            cores=f"{sizing.cores:,}",
+            ratio=f"{sizing.vcpus / max(1, sizing.cores):.1f}",
+        ),
+        tr(
+            "Storage: disks of up to {needed}, {used} used"
+            if sizing.is_storage_assumed
+            else "Storage: disks of up to {needed} on {all}, {used} used",
+            needed=format_bytes(sizing.needed_storage_bytes),
+            all=format_bytes(sizing.storage_bytes),
+            used=format_bytes(sizing.used_storage_bytes),
+        ),
+    ]

@@ -1,0 +1,268 @@
+"""Maps the columns of an imported table, previews its VMs, and remembers the mapping."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping, Sequence
+from functools import partial
+
+import msgspec
+from PySide6.QtCore import Signal
+from PySide6.QtWidgets import QFrame, QHeaderView, QScrollArea, QTreeWidgetItem, QWidget
+
+from hvgui.cluster.records.events import Level
+from hvgui.cluster.values.units import format_bytes
+from hvgui.exchange.files.csv_files import heading_key
+from hvgui.exchange.tables.any_table import ColumnMeaning, OpenQuestionError
+from hvgui.exchange.tables.opening import OpenedTable
+from hvgui.exchange.tables.table import ColumnUse, ListedInventory, TableError, TableQuestion
+from hvgui.gui.style.settings import remember, remembered_text
+from hvgui.gui.style.theme import set_tone
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.controls import WrappedLabel, hbox, vbox
+from hvgui.gui.widgets.forms.fields import Field, choice
+from hvgui.gui.widgets.forms.form_page import FormPage
+from hvgui.gui.widgets.forms.lists import listing
+
+_SHOWN = 3
+_MAX_DOUBTS = 6
+_ANSWER_WIDTH = 112
+
+_KEY = "tables/columns"
+_MOST = 20
+_Kept = dict[str, dict[str, str]]
+
+
+class ColumnsPage(FormPage):
+    """Has a field for each column meaning and for each open question, with the resulting interpretation beside them.
+
+    An RVTools export has known column names, so it needs no fields.
+    """
+
+    def __init__(self, opened: OpenedTable) -> None:
+        self._opened = opened
+        self._headings = opened.table.headings if opened.table is not None else ()
+        self._read_with: tuple[dict[ColumnMeaning, str], dict[str, str]] | None = None
+        self._listed: ListedInventory | None = None
+        self._problem = ""
+        self._questions: tuple[TableQuestion, ...] = ()
+        chosen = columns_for(self._headings, opened.columns)
+        offered = {"": tr("(none)")} | {heading: heading for heading in self._headings if heading}
+        self.meanings: dict[ColumnMeaning, Field[str]] = {
+            one: choice(f"column {one.value}", title, chosen.get(one, ""), offered)
+            for one, title in (_titles() if opened.machines is None else {}).items()
+        }
+        about = tr(
+            "Select the column for each value. hvgui remembers your selection for tables with the same headings."
+        )
+        super().__init__(
+            tr("Columns"),
+            about if self.meanings else tr("This export names its columns itself. Check which of them are used."),
+            "table columns",
+            tuple(self.meanings.values()),
+        )
+        self.reading = ReadingPanel()
+        if self.meanings:
+            self.column.addStretch()
+            self.column.setContentsMargins(0, 0, 18, 0)
+            self.put_aside(self.reading, 58)
+            self.least_width = 860
+        else:
+            self.column.addWidget(self.reading, 1)
+        self.reading.answered.connect(self.recheck)
+        self.changed.connect(self._show_reading)
+        self._show_reading()
+
+    @property
+    def needs_a_look(self) -> bool:
+        """Whether there is something to select, or a warning."""
+        listed = self.listed
+        return bool(self.meanings) or listed is None or any(one.severity >= Level.WARNING for one in listed.findings)
+
+    @property
+    def columns(self) -> dict[ColumnMeaning, str]:
+        """Return the selected columns."""
+        return {one: field.value for one, field in self.meanings.items() if field.value}
+
+    @property
+    def listed(self) -> ListedInventory | None:
+        """Return the VMs for the selected columns and answers, or None if `why_not` has a reason."""
+        chosen = self.columns, dict(self.reading.answers)
+        if self._read_with != chosen:
+            self._read_with, self._listed, self._problem, self._questions = chosen, None, "", ()
+            try:
+                self._listed = self._opened.read(*chosen)
+                self._questions = self._listed.questions
+            except OpenQuestionError as error:
+                self._problem, self._questions = tr("Answer the question about the numbers."), (error.question,)
+            except TableError as error:
+                self._problem = str(error)
+        return self._listed
+
+    def why_not(self) -> str:
+        return self._problem if self.listed is None else ""
+
+    def first_field(self) -> QWidget:
+        return super().first_field() or self.reading.uses
+
+    def keep(self) -> None:
+        """Remember the columns for next time."""
+        if self.meanings:
+            remember_columns(self._headings, self.columns)
+
+    def _show_reading(self) -> None:
+        self.reading.show_list(self.listed, self._questions)
+
+
+def _titles() -> dict[ColumnMeaning, str]:
+    return {
+        ColumnMeaning.NAME: tr("&Name"),
+        ColumnMeaning.VCPUS: tr("&Processors"),
+        ColumnMeaning.MEMORY: tr("&Memory"),
+        ColumnMeaning.ASSIGNED: tr("&Assigned memory"),
+        ColumnMeaning.DISK: tr("&Disk size"),
+        ColumnMeaning.USED: tr("Disk space &used"),
+        ColumnMeaning.STATE: tr("&State"),
+        ColumnMeaning.TEMPLATE: tr("&Template"),
+        ColumnMeaning.GENERATION: tr("&Generation"),
+        ColumnMeaning.HOST: tr("&Host"),
+        ColumnMeaning.CLUSTER: tr("&Cluster"),
+        ColumnMeaning.SYSTEM: tr("&Operating system"),
+        ColumnMeaning.NETWORK: tr("Net&work"),
+    }
+
+
+class ReadingPanel(QScrollArea):
+    """Shows how the table is read with the selected columns."""
+
+    answered = Signal()
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.answers: dict[str, str] = {}
+        self.questions: dict[str, Field[str]] = {}
+        """The field of each question that is shown, by its subject."""
+        self._rows: dict[str, QWidget] = {}
+        self._asking = vbox(margins=0, spacing=6)
+        self.found = WrappedLabel(role="section", name="found")
+        self.understood = WrappedLabel(role="muted", name="understood")
+        self.doubts = WrappedLabel(name="doubts")
+        set_tone(self.doubts, "warning")
+        self.uses = listing("column uses", tr("Columns of the table"), (tr("Column"), tr("Used as")))
+        self.uses.setRootIsDecorated(True)
+        self.uses.header().setStretchLastSection(False)
+        self.uses.header().setSectionResizeMode(0, QHeaderView.ResizeMode.Stretch)
+        self.uses.setMinimumSize(0, 150)
+        inner = QWidget()
+        inner.setLayout(vbox(self.found, self.understood, self._asking, self.doubts, (self.uses, 1), margins=0))
+        self.setWidget(inner)
+        self.setWidgetResizable(True)
+        self.setFrameShape(QFrame.Shape.NoFrame)
+        inner.setAutoFillBackground(False)
+        self.viewport().setAutoFillBackground(False)
+
+    def show_list(self, listed: ListedInventory | None, questions: Sequence[TableQuestion]) -> None:
+        """Show what was read, or None if nothing could be read."""
+        self._ask(questions)
+        self.uses.clear()
+        self.found.setText(tr("No VMs were read yet.") if listed is None else _found(listed))
+        self.understood.setText("" if listed is None else _examples(listed))
+        asked = {one.subject for one in questions}
+        doubts = [
+            str(one)
+            for one in (listed.findings if listed else ())
+            if one.severity >= Level.WARNING and one.where not in asked
+        ]
+        if len(doubts) > _MAX_DOUBTS:
+            doubts[_MAX_DOUBTS:] = [tr("The new lab lists {count} more.", count=len(doubts) - _MAX_DOUBTS)]
+        self.doubts.setText("\n".join(doubts))
+        self.doubts.setVisible(bool(doubts))
+        if listed is not None:
+            self._list_columns(listed.columns)
+
+    def _ask(self, questions: Sequence[TableQuestion]) -> None:
+        """Show the questions. One that remains keeps its field, which may have the focus."""
+        for subject in self._rows.keys() - {one.subject for one in questions}:
+            del self.questions[subject]
+            row = self._rows.pop(subject)
+            row.hide()
+            row.deleteLater()
+        for one in (one for one in questions if one.subject not in self._rows):
+            options = ({} if one.answer else {"": tr("(select)")}) | {word: tr(word) for word in one.options}
+            field = self.questions[one.subject] = choice(f"answer {one.subject}", "", one.answer, options)
+            field.control.setAccessibleName(one.sentence)
+            field.control.setFixedWidth(_ANSWER_WIDTH)
+            field.setFixedWidth(_ANSWER_WIDTH)
+            field.changed.connect(partial(self._take, one.subject))
+            row = self._rows[one.subject] = QWidget()
+            row.setLayout(hbox((WrappedLabel(one.sentence), 1), field, margins=0, spacing=12))
+            self._asking.addWidget(row)
+
+    def _take(self, subject: str) -> None:
+        self.answers[subject] = self.questions[subject].value
+        if not self.answers[subject]:
+            del self.answers[subject]
+        self.answered.emit()
+
+    def _list_columns(self, columns: Sequence[ColumnUse]) -> None:
+        has_sheets = len({one.sheet for one in columns}) > 1
+        for is_used in (False, True):
+            own = [one for one in columns if bool(one.used_as) == is_used]
+            group = QTreeWidgetItem(
+                [tr("Used ({count})", count=len(own)) if is_used else tr("Not used ({count})", count=len(own))]
+            )
+            for one in own:
+                name = f"{one.sheet}: {one.heading or tr('all columns')}" if has_sheets else one.heading
+                group.addChild(QTreeWidgetItem([name, "" if one.used_as == "used" else tr(one.used_as).capitalize()]))
+            self.uses.addTopLevelItem(group)
+            group.setExpanded(is_used or len(own) <= 12)
+        self.uses.setColumnHidden(1, all(one.used_as in ("", "used") for one in columns))
+
+
+def _found(listed: ListedInventory) -> str:
+    vms = counted(len(listed.vms), "{count} VM", "{count} VMs")
+    if not listed.hosts:
+        return tr("{vms} found", vms=vms)
+    return tr("{vms} and {hosts} found", vms=vms, hosts=counted(len(listed.hosts), "{count} host", "{count} hosts"))
+
+
+def _examples(listed: ListedInventory) -> str:
+    return "\n".join(
+        tr(
+            "{name}: {processors}, {memory} of memory, {disks} of disks",
+            name=vm.name,
+            processors=counted(vm.vcpus, "{count} processor", "{count} processors"),
+            memory=format_bytes(vm.memory_bytes),
+            disks=format_bytes(vm.disk_bytes),
+        )
+        for vm in listed.vms[:_SHOWN]
+    )
+
+
+def columns_for(headings: Sequence[str], guessed: Mapping[ColumnMeaning, str]) -> dict[ColumnMeaning, str]:
+    """Return the columns last selected for these headings, or else the guessed ones."""
+    kept = _kept().get(_mark(headings))
+    if kept is None:
+        return dict(guessed)
+    # Meanings that weren't offered last time are guessed.
+    chosen = {one: kept.get(one.value, guessed.get(one, "")) for one in ColumnMeaning}
+    return {one: heading for one, heading in chosen.items() if heading and heading in headings}
+
+
+def remember_columns(headings: Sequence[str], columns: Mapping[ColumnMeaning, str]) -> None:
+    """Store the selected columns. The oldest choices are discarded."""
+    kept = _kept()
+    kept.pop(_mark(headings), None)
+    kept[_mark(headings)] = {one.value: columns.get(one, "") for one in ColumnMeaning}
+    newest = dict(list(kept.items())[-_MOST:])
+    remember(_KEY, msgspec.json.encode(newest).decode())
+
+
+def _mark(headings: Sequence[str]) -> str:
+    return "|".join(heading_key(heading) for heading in headings)
+
+
+def _kept() -> _Kept:
+    try:
+        return msgspec.json.decode(remembered_text(_KEY) or "{}", type=_Kept)
+    except msgspec.MsgspecError:
+        return {}

@@ -1,0 +1,351 @@
+"""The wizard that creates a test lab, with validation and a picture that follows every change."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import reduce
+
+from PySide6.QtCore import QPointF, QRectF, QSize, Qt, Signal
+from PySide6.QtGui import QAccessible, QColor, QPainter, QPaintEvent, QPen
+from PySide6.QtWidgets import QWidget
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.network import SLOW_LINK, NetworkRole
+from hvgui.cluster.results.validation import Verdict
+from hvgui.cluster.values.units import format_bytes, format_link_speed, format_rate
+from hvgui.exchange.building.lab_plan import LabPlan, PlanPart, PlanProblem, new_lab_command
+from hvgui.exchange.building.new_lab import LabLayout, build_lab_cluster, layout_of, plan_problems
+from hvgui.gui.features.new_lab.wizard_pages import (
+    FIRST_PLAN,
+    DomainPage,
+    LabKindPage,
+    LabNetworksPage,
+    MachinesPage,
+    NodesPage,
+    PlanPage,
+    StoragePage,
+)
+from hvgui.gui.style.accessibility import set_accessible_role
+from hvgui.gui.style.theme import Colors, colors
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.controls import WrappedLabel, spring, vbox
+from hvgui.gui.widgets.forms.fields import sentence
+from hvgui.gui.widgets.validation_page import Prepared, ValidationProgressPage
+from hvgui.gui.widgets.wizard import ConfirmationPage, Wizard, WizardSummary
+from hvgui.lab.validation.running import ValidationPlan
+
+_ASIDE_WIDTH = 290
+
+MAX_DRAWN = 4
+"""Maximum number of nodes drawn. Beyond that, only the first ones and the total are shown."""
+_LINE = 30.0
+_DOTS_A_ROW = 5
+_MAX_DOTS = 15
+
+
+class LabWizard(Wizard):
+    """The wizard that plans a lab. Its caller creates the lab from the plan."""
+
+    planned = Signal(object)
+    """Emitted with the LabPlan to create and open."""
+
+    def __init__(self, parent: QWidget | None) -> None:
+        super().__init__(tr("Create test lab"), "lab wizard", parent)
+        self.kind, self.domain, self.nodes = LabKindPage(), DomainPage(), NodesPage()
+        self.networks, self.storage, self.machines = LabNetworksPage(), StoragePage(), MachinesPage()
+        self.forms: tuple[PlanPage, ...] = (
+            *(self.kind, self.domain, self.nodes),
+            *(self.networks, self.storage, self.machines),
+        )
+        self.validation = LabValidationPage(self._prepared)
+        self.create_page = ConfirmationPage(
+            (tr("Create"), tr("The following lab will be created and opened."), tr("&Create")),
+            lambda: WizardSummary(tuple(picture_description(self.plan)), commands=(new_lab_command(self.plan),)),
+            caption=tr("Command &line"),
+        )
+        self.plan: LabPlan = FIRST_PLAN
+        self._problems: tuple[PlanProblem, ...] = ()
+        self.picture = LabPicture(self)
+        self.preview = WrappedLabel(parent=self, role="muted", name="lab preview")
+        self._build_aside()
+        for page in self.forms:
+            page.problems = self._known_problems
+            page.changed.connect(self._follow)
+        self.kind.preset_wanted.connect(self.show_plan)
+        self._is_finishing = False
+        self.finish = self.add_button(tr("&Finish"), "finish", self._finish)
+        self.validation.changed.connect(self._finish_if_valid)
+        self.accepted.connect(self._tell)
+        self.resize(1080, 640)
+        self.show_plan(FIRST_PLAN)
+        self.begin((*self.forms, self.validation, self.create_page))
+
+    def _build_aside(self) -> None:
+        aside = QWidget(self)
+        aside.setFixedWidth(_ASIDE_WIDTH)
+        # Its height follows its width, which must be known before the wizard gets its first size.
+        self.preview.setFixedWidth(_ASIDE_WIDTH)
+        aside.setLayout(vbox(self.picture, self.preview, spring(0), margins=0))
+        self.put_aside(aside)
+
+    def show_plan(self, plan: LabPlan) -> None:
+        """Show this plan on every page."""
+        self.plan = plan
+        for page in self.forms:
+            page.show_record(plan)
+        self._follow()
+        if self.has_begun:
+            self.recheck()
+
+    def recheck(self) -> None:
+        """Update the buttons. Finish is available on every form as long as the whole plan is valid."""
+        super().recheck()
+        is_form = self.page in self.forms
+        self._is_finishing &= not is_form
+        reason = next((one.sentence for one in self._problems), "")
+        self.finish.setVisible(is_form)
+        self.finish.setEnabled(not reason)
+        self.finish.setToolTip(reason or tr("Validates and creates the lab as it is shown."))
+
+    def _finish(self) -> None:
+        self._is_finishing = True
+        self.skip_to(self.validation)
+
+    def _finish_if_valid(self) -> None:
+        if self._is_finishing and self.validation.done is not None and not self.validation.why_not():
+            self.accept()
+
+    def _known_problems(self) -> tuple[PlanProblem, ...]:
+        return self._problems
+
+    def _follow(self) -> None:
+        """Rebuild the plan from the pages. A value that can't be parsed is a problem of its page."""
+        unread: list[PlanProblem] = []
+        plan = reduce(lambda before, page: _applied(page, before, unread), self.forms, self.plan)
+        self.plan = plan
+        self._problems = (*unread, *plan_problems(plan))
+        early = {PlanPart.CLUSTER, PlanPart.NODES, PlanPart.NETWORKS}
+        if not any(one.part in early for one in self._problems) and all(group.count >= 0 for group in plan.machines):
+            self.picture.follow(plan)
+            for page in self.forms:
+                page.follow(plan)
+            self.preview.setText("\n".join(picture_description(plan)))
+
+    def _prepared(self) -> Prepared:
+        """Return the plan's servers before they form a cluster, with their disks unused."""
+        plan = self.plan
+        return lambda: Cluster(build_lab_cluster(plan)), ValidationPlan(is_formed=False), None
+
+    def _tell(self) -> None:
+        self.planned.emit(self.plan)
+
+
+def _applied(page: PlanPage, plan: LabPlan, unread: list[PlanProblem]) -> LabPlan:
+    """Return the plan with a page's values applied, or unchanged if they can't be parsed."""
+    try:
+        changed: LabPlan = page.applied_to(plan)
+    except ValueError as error:
+        unread.append(PlanProblem(page.part, sentence(error)))
+        return plan
+    return changed
+
+
+class LabValidationPage(ValidationProgressPage):
+    """The cluster isn't created if a test fails."""
+
+    def __init__(self, prepare: Callable[[], Prepared]) -> None:
+        super().__init__(prepare, goes_on=False)
+        # The plan of the lab leaves no room for the details: they are in the tooltips.
+        self.tree.hideColumn(self.tree.columnCount() - 1)
+        self.setObjectName("validate servers")
+        self.title = tr("Validate")
+        self.about = tr("The wizard validates the planned servers before it creates the cluster.")
+
+    def why_not(self) -> str:
+        reason = super().why_not()
+        if reason or self.done is None:
+            return reason
+        if self.done.report.verdict is Verdict.CANCELLED:
+            return tr("The tests were canceled. Go back, and run them again.")
+        return tr("{finding} Go back, and fix this problem.", finding=str(self.failures[0])) if self.failures else ""
+
+
+class LabPicture(QWidget):
+    """Draws the plan, and describes it in words for screen readers."""
+
+    def __init__(self, parent: QWidget | None = None) -> None:
+        super().__init__(parent)
+        self.setObjectName("lab picture")
+        self.setMinimumSize(QSize(250, 250))
+        self._plan: LabPlan | None = None
+        self._layout: LabLayout | None = None
+
+    def follow(self, plan: LabPlan) -> None:
+        """Draw a valid plan."""
+        self._plan, self._layout = plan, layout_of(plan)
+        set_accessible_role(self, QAccessible.Role.Graphic)
+        self.setAccessibleName(tr("Lab diagram"))
+        self.setAccessibleDescription("; ".join(picture_description(plan)))
+        self.update()
+
+    def sizeHint(self) -> QSize:
+        """Return the preferred size."""
+        return QSize(270, 300)
+
+    def paintEvent(self, event: QPaintEvent) -> None:
+        """Paint the networks, nodes and storage."""
+        plan, layout = self._plan, self._layout
+        if plan is None or layout is None:
+            return
+        painter = QPainter(self)
+        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+        look = colors()
+        width, height = float(self.width()), float(self.height())
+        networks_end = _LINE * len(plan.networks)
+        boxes = _boxes(plan.nodes, width, networks_end + 16.0, height - 74.0)
+        self._draw_networks(painter, look, plan, boxes)
+        self._draw_storage(painter, look, plan, boxes, QRectF(width * 0.27, height - 46.0, width * 0.46, 42.0))
+        self._draw_machines(painter, look, plan, height - 46.0)
+        for row, box in enumerate(boxes):
+            self._draw_node(painter, look, plan, layout, row, box)
+        painter.end()
+
+    def _draw_networks(self, painter: QPainter, look: Colors, plan: LabPlan, boxes: list[QRectF]) -> None:
+        for number, network in enumerate(plan.networks):
+            y = _LINE * number + 22.0
+            slow = network.bytes_per_second < SLOW_LINK
+            unused = network.role is NetworkRole.NONE
+            tint = QColor(look.warning if slow else look.muted if unused else look.accent)
+            painter.setPen(QPen(tint, 2.0, Qt.PenStyle.DashLine if unused else Qt.PenStyle.SolidLine))
+            painter.drawLine(QPointF(4.0, y), QPointF(self.width() - 4.0, y))
+            painter.setPen(QPen(tint, 1.0))
+            for box in boxes:
+                x = box.left() + box.width() * (number + 1) / (len(plan.networks) + 1)
+                painter.drawLine(QPointF(x, y), QPointF(x, box.top()))
+        for number, network in enumerate(plan.networks):
+            words = f"{network.name}  {format_link_speed(network.bytes_per_second)}"
+            place = QRectF(4.0, _LINE * number + 3.0, self.width() - 8.0, 17.0)
+            room = min(place.width(), painter.fontMetrics().horizontalAdvance(words) + 4.0)
+            # Cables of the networks above would run through the letters.
+            painter.fillRect(QRectF(place.left(), place.top(), room, place.height()), QColor(look.window))
+            painter.setPen(QColor(look.text))
+            self._write(painter, place, words, Qt.AlignmentFlag.AlignLeft)
+
+    def _draw_storage(self, painter: QPainter, look: Colors, plan: LabPlan, boxes: list[QRectF], place: QRectF) -> None:
+        count = plan.storage_systems
+        width = (place.width() - 4.0 * (count - 1)) / count
+        for number in range(count):
+            part = QRectF(place.left() + number * (width + 4.0), place.top(), width, place.height())
+            painter.setPen(QPen(QColor(look.muted), 1.0))
+            for row, box in enumerate(boxes):
+                if count == 1 or plan.site_of(row) == number:
+                    painter.drawLine(QPointF(box.center().x(), box.bottom()), QPointF(part.center().x(), part.top()))
+            painter.setBrush(QColor(look.raised))
+            painter.setPen(QPen(QColor(look.border), 1.2))
+            painter.drawRoundedRect(part, 6.0, 6.0)
+            painter.setPen(QColor(look.text))
+            speed = format_rate(plan.san_bytes_per_second)
+            upper, lower = (f"{plan.san}  {speed}", _disks(plan)) if count == 1 else (plan.site_names[number], speed)
+            self._write(painter, part.adjusted(4, 3, -4, -20), upper)
+            painter.setPen(QColor(look.muted))
+            self._write(painter, part.adjusted(4, 20, -4, -3), lower)
+
+    def _draw_machines(self, painter: QPainter, look: Colors, plan: LabPlan, top: float) -> None:
+        """Draw the domain controller and the client beside the storage system, connected to the first network."""
+        each = self.width() * 0.24
+        left = QRectF(2.0, top, each, 42.0)
+        right = QRectF(self.width() - each - 2.0, top, each, 42.0)
+        for place, is_there, words in (
+            (left, plan.domain_controller and not plan.controller_is_vm, tr("Domain controller")),
+            (right, plan.video, tr("Client with video")),
+        ):
+            if not is_there:
+                continue
+            painter.setPen(QPen(QColor(look.muted), 1.0))
+            x = place.left() + 4.0 if place is left else place.right() - 4.0
+            painter.drawLine(QPointF(x, 22.0), QPointF(x, place.top()))
+            painter.setPen(QPen(QColor(look.border), 1.2, Qt.PenStyle.DashLine))
+            painter.setBrush(QColor(look.base))
+            painter.drawRoundedRect(place, 5.0, 5.0)
+            painter.setPen(QColor(look.text))
+            painter.drawText(place, Qt.AlignmentFlag.AlignCenter | Qt.TextFlag.TextWordWrap, words)
+
+    def _draw_node(
+        self, painter: QPainter, look: Colors, plan: LabPlan, layout: LabLayout, row: int, box: QRectF
+    ) -> None:
+        more = plan.nodes > MAX_DRAWN and row == MAX_DRAWN - 1
+        painter.setBrush(QColor(look.base))
+        pen = QPen(QColor(look.border), 1.2, Qt.PenStyle.DashLine if more else Qt.PenStyle.SolidLine)
+        painter.setPen(pen)
+        painter.drawRoundedRect(box, 5.0, 5.0)
+        painter.setPen(QColor(look.text))
+        if more:
+            self._write(painter, box, tr("{count} more", count=plan.nodes - MAX_DRAWN + 1))
+            return
+        self._write(painter, QRectF(box.left(), box.top() + 3.0, box.width(), 17.0), f"{plan.node_prefix}{row + 1}")
+        painter.setPen(Qt.PenStyle.NoPen)
+        vms = [vm for vm in layout.placed if vm.node == row]
+        for number, vm in enumerate(vms[:_MAX_DOTS]):
+            painter.setBrush(QColor(look.warning if vm.is_controller else look.good))
+            across, down = number % _DOTS_A_ROW, number // _DOTS_A_ROW
+            painter.drawRoundedRect(
+                QRectF(box.left() + 7.0 + across * 9.5, box.top() + 24.0 + down * 9.5, 7.0, 7.0), 1.5, 1.5
+            )
+        painter.setPen(QColor(look.muted))
+        words = counted(len(vms), "{count} VM", "{count} VMs")
+        self._write(painter, QRectF(box.left(), box.bottom() - 19.0, box.width(), 17.0), words)
+
+    @staticmethod
+    def _write(
+        painter: QPainter, place: QRectF, text: str, where: Qt.AlignmentFlag = Qt.AlignmentFlag.AlignHCenter
+    ) -> None:
+        short = painter.fontMetrics().elidedText(text, Qt.TextElideMode.ElideRight, int(place.width()))
+        painter.drawText(place, where | Qt.AlignmentFlag.AlignVCenter, short)
+
+
+def _boxes(nodes: int, width: float, top: float, bottom: float) -> list[QRectF]:
+    """Return the rectangles of the nodes that are drawn, side by side."""
+    drawn = min(nodes, MAX_DRAWN)
+    gap = 8.0
+    each = min(110.0, (width - gap * (drawn + 1)) / drawn)
+    left = (width - drawn * each - (drawn - 1) * gap) / 2
+    height = max(60.0, min(110.0, bottom - top))
+    return [QRectF(left + row * (each + gap), top, each, height) for row in range(drawn)]
+
+
+def _disks(plan: LabPlan) -> str:
+    if plan.shared_volumes:
+        return counted(plan.volumes, "{count} Cluster Shared Volume", "{count} Cluster Shared Volumes")
+    return tr("a dedicated LUN for each VM")
+
+
+def _sites(plan: LabPlan) -> str:
+    names = ", ".join(plan.site_names)
+    if plan.storage_per_site:
+        return tr("{names}, each with its storage system", names=names)
+    return tr("{names}, with mirrored storage", names=names)
+
+
+def picture_description(plan: LabPlan) -> tuple[str, ...]:
+    """Describe the plan with one sentence per line."""
+    machines = ", ".join(f"{group.count} × {tr(group.kind)}" for group in plan.machines)
+    networks = ", ".join(f"{one.name} ({format_link_speed(one.bytes_per_second)})" for one in plan.networks)
+    lines = [
+        tr("Cluster {cluster} on {platform}", cluster=plan.cluster, platform=plan.platform),
+        tr("Domain {domain}", domain=plan.domain or "–"),
+        tr(
+            "{nodes} with {memory} each",
+            nodes=counted(plan.nodes, "{count} node", "{count} nodes"),
+            memory=format_bytes(plan.memory_bytes),
+        ),
+        *((tr("Sites: {names}", names=_sites(plan)),) if plan.site_names else ()),
+        tr("Networks: {networks}", networks=networks),
+        tr("{san}: {disks}", san=plan.san, disks=_disks(plan)),
+        tr("Virtual machines: {machines}", machines=machines or tr("none")),
+    ]
+    if plan.domain_controller:
+        as_vm = tr("A domain controller as a VM that isn't clustered")
+        lines.append(as_vm if plan.controller_is_vm else tr("A domain controller on a separate computer"))
+    if plan.video:
+        lines.append(tr("The first file server streams video to a client"))
+    return tuple(lines)

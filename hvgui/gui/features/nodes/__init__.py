@@ -1,0 +1,1 @@
+"""Nodes: adding, draining, maintenance, upgrades, GPUs and random failures."""

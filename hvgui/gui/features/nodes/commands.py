@@ -1,0 +1,336 @@
+"""Commands for nodes: add, drain, evict, rolling maintenance, and simulated failures and misconfigurations."""
+
+from __future__ import annotations
+
+from functools import partial
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.rules.misconfigurations import Misconfiguration, is_misconfigured
+from hvgui.cluster.values.ids import NodeId
+from hvgui.gui.commands.command import CLUSTER_MENU, NODE, NODE_MENU, Command
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.commands.opens import OpenMode, calls, opens
+from hvgui.gui.commands.request_commands import no_lab, sends, why_not
+from hvgui.gui.model.objects import Ref
+from hvgui.gui.style.translate import tr
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.core.request import NodeRequest, Request
+from hvgui.requests.nodes.failures import (
+    CrashClusterService,
+    CrashNode,
+    HangClusterService,
+    MisconfigureNode,
+    PowerOnNode,
+    SetNodeRight,
+)
+from hvgui.requests.nodes.maintenance import CancelMaintenance, UpdateFunctionalLevel, UpgradeNodes
+from hvgui.requests.nodes.membership import AddNode, EvictNode, StartClusterService, StopClusterService
+from hvgui.requests.nodes.pause_and_drain import DrainNode, PauseNode, ResumeNode, drained_vms
+from hvgui.requests.nodes.servers import RemoveServer
+from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode, StartCluster
+
+CLUSTER_COMMANDS = (
+    Command(
+        "cluster.shut-down",
+        "Shut Down Cluster...",
+        CLUSTER_MENU,
+        icon="server-off",
+        run=opens("features.nodes.shutdown_dialog:shut_down_cluster"),
+        reason=why_not(ShutDownCluster()),
+        changes=True,
+        explanation="Stops all VMs and nodes in order, and tells you before how long that takes.",
+    ),
+    Command(
+        "cluster.start",
+        "Start Cluster",
+        CLUSTER_MENU,
+        icon="power",
+        run=sends(StartCluster()),
+        reason=why_not(StartCluster()),
+        changes=True,
+        explanation="Powers on all nodes and starts their Cluster service.",
+    ),
+)
+
+_TITLES = {
+    Misconfiguration.DOMAIN: ("Leave domain", "Join domain"),
+    Misconfiguration.VIRTUALISATION: ("Turn off hardware virtualization", "Turn on hardware virtualization"),
+    Misconfiguration.FIREWALL: ("Block cluster traffic in firewall", "Allow cluster traffic in firewall"),
+    Misconfiguration.CLUSTER_SERVICE: ("Start Cluster service manually", "Start Cluster service automatically"),
+    Misconfiguration.SERVICES: ("Stop a required service", "Start required services"),
+    Misconfiguration.DRIVER: ("Install an unsigned driver", "Install signed drivers"),
+    Misconfiguration.MEMORY_DUMP: ("Turn off memory dumps", "Turn on memory dumps"),
+    Misconfiguration.UPDATE: ("Use different updates", "Match updates of other nodes"),
+    Misconfiguration.RELEASE: ("Use an older Windows release", "Match Windows release of other nodes"),
+    Misconfiguration.SERVICE_PACK: ("Use a different service pack", "Match service pack of other nodes"),
+    Misconfiguration.OPTION: ("Use a different installation option", "Match installation option of other nodes"),
+    Misconfiguration.SYSTEM_DRIVE: ("Use a different system drive", "Match system drive of other nodes"),
+    Misconfiguration.MIGRATION_NETWORK: (
+        "Accept live migrations on the wrong network",
+        "Accept live migrations on any network",
+    ),
+}
+_MATTERS = {
+    Misconfiguration.DOMAIN: "A node can't join the cluster if it isn't in the same domain as the other nodes.",
+    Misconfiguration.VIRTUALISATION: "Hyper-V requires this firmware setting. It takes effect at the next start.",
+    Misconfiguration.FIREWALL: "If the firewall blocks heartbeats, the node loses communication with the cluster.",
+    Misconfiguration.CLUSTER_SERVICE: "The node doesn't rejoin the cluster by itself after a restart.",
+    Misconfiguration.MIGRATION_NETWORK: "Live migrations use the management network, which is often slower.",
+}
+_SEEN = "Only cluster validation reports this problem."
+
+ADD_NODE_COMMANDS = (
+    Command(
+        "cluster.add-node",
+        "Add node...",
+        CLUSTER_MENU,
+        icon="circle-plus",
+        shortcut="Ctrl+Shift+A",
+        run=opens("features.nodes.add_node_wizard:AddNodeWizard", place=OpenMode.ONCE),
+        reason=no_lab,
+        changes=True,
+        explanation="Adds an existing server of the lab or a new one to the cluster.",
+    ),
+)
+
+
+def _node(kind: type[NodeRequest], cluster: Cluster, ref: Ref) -> Request | None:
+    return kind(node=ref.node)
+
+
+def _nodes(context: CommandContext) -> tuple[NodeId, ...]:
+    return tuple(ref.node for ref in context.chosen(NODE))
+
+
+def _not_to_drain(context: CommandContext) -> str:
+    refs = context.chosen(NODE)
+    if not context.has_lab or not refs:
+        return tr("Select a node first.")
+    reason = ""
+    for ref in refs:
+        found = blockers(DrainNode(node=ref.node).check(context.cluster))
+        if not found:
+            return ""
+        reason = reason or str(found[0])
+    return reason
+
+
+def _nothing_to_fail_back(context: CommandContext) -> str:
+    if not context.has_lab or not _nodes(context):
+        return tr("Select a node first.")
+    has_some = any(drained_vms(context.cluster, node) for node in _nodes(context))
+    return "" if has_some else tr("No virtual machines were drained from this node.")
+
+
+def drain_title(context: CommandContext) -> str:
+    """Return the command's title. Before 2012, draining is an hvgui extension and is labeled as such."""
+    if context.has_lab and not context.cluster.profile.features.drain:
+        return tr("Drain... (added by hvgui)")
+    return tr("Drain...")
+
+
+SERVICE_COMMANDS = (
+    Command(
+        "node.pause",
+        "Pause",
+        NODE_MENU,
+        NODE,
+        "player-pause",
+        request=partial(_node, PauseNode),
+        explanation="The node keeps its VMs, but can't host additional VMs.",
+    ),
+    Command(
+        "node.drain",
+        "Drain...",
+        NODE_MENU,
+        NODE,
+        "stairs-down",
+        "Ctrl+Shift+N",
+        run=opens("features.nodes.drain_dialog:drain_nodes", _nodes),
+        reason=_not_to_drain,
+        naming=drain_title,
+        explanation="Pauses the node, and moves its VMs to other nodes.",
+    ),
+    Command("node.resume", "Resume", NODE_MENU, NODE, "player-track-next", request=partial(_node, ResumeNode)),
+    Command(
+        "node.fail-back",
+        "Resume and fail roles back",
+        NODE_MENU,
+        NODE,
+        "undo",
+        request=lambda _, ref: ResumeNode(ref.node, failback=True),
+        reason=_nothing_to_fail_back,
+        explanation="Resumes the node, and moves the VMs back that were drained from it.",
+    ),
+    Command(
+        "node.stop-service",
+        "Stop Cluster Service",
+        NODE_MENU,
+        NODE,
+        "player-stop",
+        request=partial(_node, StopClusterService),
+        asks=True,
+        explanation="Moves the VMs of the node to other nodes first.",
+    ),
+    Command(
+        "node.start-service",
+        "Start Cluster Service",
+        NODE_MENU,
+        NODE,
+        "player-play",
+        request=partial(_node, StartClusterService),
+    ),
+)
+
+SERVER_COMMANDS = (
+    Command(
+        "node.evict",
+        "Evict",
+        NODE_MENU,
+        NODE,
+        "door-exit",
+        request=partial(_node, EvictNode),
+        asks=True,
+        explanation="Removes the node from the cluster permanently.",
+    ),
+    Command(
+        "node.add",
+        "Add to cluster",
+        NODE_MENU,
+        NODE,
+        "circle-plus",
+        request=partial(_node, AddNode),
+        explanation="Adds this server to the cluster.",
+    ),
+    Command(
+        "node.remove",
+        "Remove server from lab...",
+        NODE_MENU,
+        NODE,
+        "trash",
+        request=partial(_node, RemoveServer),
+        asks=True,
+        explanation="Removes a server that isn't in the cluster.",
+    ),
+    Command(
+        "node.crash",
+        "Simulate node failure",
+        NODE_MENU,
+        NODE,
+        "bolt",
+        request=partial(_node, CrashNode),
+        asks=True,
+        explanation="Cuts the power without shutting down the node.",
+    ),
+    Command(
+        "node.shut-down",
+        "Shut down node",
+        NODE_MENU,
+        NODE,
+        "server-off",
+        request=partial(_node, ShutDownNode),
+        asks=True,
+        explanation="Moves the VMs of the node to other nodes, and shuts Windows down.",
+    ),
+    Command("node.power-on", "Power on", NODE_MENU, NODE, "power", request=partial(_node, PowerOnNode)),
+    Command(
+        "node.hang",
+        "Simulate unresponsive Cluster service",
+        NODE_MENU,
+        NODE,
+        "hand-stop",
+        request=partial(_node, HangClusterService),
+        asks=True,
+        explanation="The Cluster service stops responding. The node and its VMs keep running.",
+    ),
+    Command(
+        "node.crash-service",
+        "Simulate crash of Cluster service",
+        NODE_MENU,
+        NODE,
+        "refresh",
+        request=partial(_node, CrashClusterService),
+        asks=True,
+        explanation="The Cluster service ends unexpectedly and restarts by itself. The node keeps running.",
+    ),
+)
+
+
+def _no_upgrade(context: CommandContext) -> str:
+    """Return why no upgrade can begin. Its dialog checks the other nodes: in a large cluster that takes a while."""
+    if not context.has_lab:
+        return no_lab(context)
+    return why_not(UpgradeNodes(UpgradeNodes().meant(context.cluster)[:1]))(context)
+
+
+MAINTENANCE_COMMANDS = (
+    Command(
+        "cluster.maintenance",
+        "Plan maintenance...",
+        CLUSTER_MENU,
+        icon="tool",
+        run=calls("features.nodes.maintenance_dialogs:open_maintenance"),
+        reason=no_lab,
+        changes=True,
+        explanation="Drains, restarts and resumes the nodes, one after the other.",
+    ),
+    Command(
+        "cluster.upgrade",
+        "Upgrade nodes...",
+        CLUSTER_MENU,
+        icon="stack-2",
+        run=opens("features.nodes.maintenance_dialogs:upgrade_nodes"),
+        needs=lambda release: release.features.rolling_upgrade,
+        reason=_no_upgrade,
+        changes=True,
+        explanation="Installs the next Windows Server release on the nodes, one after the other.",
+    ),
+    Command(
+        "cluster.functional-level",
+        "Update functional level...",
+        CLUSTER_MENU,
+        icon="lock",
+        run=opens("features.nodes.maintenance_dialogs:update_level"),
+        needs=lambda release: release.features.rolling_upgrade,
+        reason=why_not(UpdateFunctionalLevel()),
+        changes=True,
+        explanation="Completes a rolling upgrade. You can't revert this.",
+    ),
+    Command(
+        "cluster.maintenance-cancel",
+        "Cancel maintenance",
+        CLUSTER_MENU,
+        icon="x",
+        run=sends(CancelMaintenance()),
+        reason=why_not(CancelMaintenance()),
+        changes=True,
+        explanation="Resumes the current node. The remaining nodes aren't changed.",
+    ),
+)
+
+
+def _request(what: Misconfiguration, cluster: Cluster, ref: Ref) -> Request | None:
+    node = cluster.nodes[ref.node]
+    return (SetNodeRight if is_misconfigured(cluster, node, what) else MisconfigureNode)(node=ref.node, wrong=what)
+
+
+def _title(what: Misconfiguration, context: CommandContext) -> str:
+    refs = context.chosen(NODE) if context.has_lab else ()
+    nodes = [context.cluster.nodes[ref.node] for ref in refs if ref.node in context.cluster.nodes]
+    wrong, right = _TITLES[what]
+    return tr(right if nodes and all(is_misconfigured(context.cluster, node, what) for node in nodes) else wrong)
+
+
+MISCONFIGURATION_COMMANDS = tuple(
+    Command(
+        f"node.{what.value.replace(' ', '-')}",
+        _TITLES[what][0],
+        NODE_MENU,
+        NODE,
+        "adjustments",
+        request=partial(_request, what),
+        naming=partial(_title, what),
+        explanation=_MATTERS.get(what, _SEEN),
+    )
+    for what in Misconfiguration
+)

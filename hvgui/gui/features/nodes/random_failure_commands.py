@@ -1,0 +1,80 @@
+"""Commands that start and stop random failures (chaos mode), and the texts about them."""
+
+from __future__ import annotations
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.settings import Chaos, FaultKind
+from hvgui.cluster.values.units import format_seconds
+from hvgui.gui.commands.command import CLUSTER_MENU, Command
+from hvgui.gui.commands.opens import opens
+from hvgui.gui.commands.request_commands import no_lab, sends, why_not
+from hvgui.gui.style.translate import counted, tr
+from hvgui.requests.nodes.random_failures import StopChaos
+
+COMMANDS = (
+    Command(
+        "cluster.chaos",
+        "Random failures...",
+        CLUSTER_MENU,
+        icon="dice-5",
+        run=opens("features.nodes.random_failure_dialog:chaos_mode"),
+        reason=no_lab,
+        changes=True,
+        explanation="Simulates failures at random times, at the rate that you specify.",
+    ),
+    Command(
+        "cluster.chaos-stop",
+        "Stop random failures",
+        CLUSTER_MENU,
+        icon="player-stop",
+        run=sends(StopChaos()),
+        reason=why_not(StopChaos()),
+        changes=True,
+        explanation="Stops new failures. Existing ones are still repaired.",
+    ),
+)
+"""Shown in the Cluster menu, among the failures."""
+
+HOUR_SECONDS = 3600.0
+KINDS = {
+    FaultKind.CRASH: ("Node failures", "A node goes down and is powered on again later."),
+    FaultKind.LINK: ("Link failures", "A node loses its link to a network until the link is restored."),
+    FaultKind.PARTITION: ("Network partitions", "All networks are partitioned into two sides until they are restored."),
+    FaultKind.HANG: (
+        "Unresponsive Cluster services",
+        "A Cluster service stops responding, and its node restarts.",
+    ),
+    FaultKind.HEARTBEATS: ("Lost heartbeats", "A network loses at least half of its heartbeats."),
+    FaultKind.SAN: ("Storage system failures", "A SAN fails until it is restored."),
+    FaultKind.LUN: ("LUN failures", "A single LUN fails until it is restored."),
+    FaultKind.PATH: ("Storage path failures", "A node loses its path to a SAN until the path is restored."),
+    FaultKind.WITNESS: ("Witness share failures", "The server with the file share witness goes down."),
+    FaultKind.SERVICE: ("Cluster service crashes", "A Cluster service ends unexpectedly and restarts by itself."),
+}
+
+
+def gap_text(faults_per_hour: float) -> str:
+    """Describe the average time between failures."""
+    return tr("one every {span}", span=format_seconds(HOUR_SECONDS / faults_per_hour))
+
+
+def band_text(cluster: Cluster) -> str:
+    """Return the text of the band over the window, or an empty string if random failures are off."""
+    chaos = cluster.chaos
+    if not chaos.faults_per_hour:
+        return ""
+    return tr(
+        "Random failures are on: {gap} on average ({kinds}, seed {seed}). {count} so far.",
+        gap=gap_text(chaos.faults_per_hour),
+        kinds=_kinds(chaos),
+        seed=chaos.seed,
+        count=f"{chaos.last_fault:,}",
+    )
+
+
+def _kinds(chaos: Chaos) -> str:
+    if not chaos.kinds or len(chaos.kinds) == len(FaultKind):
+        return tr("all types")
+    if len(chaos.kinds) > 2:
+        return counted(len(chaos.kinds), "{count} type", "{count} types")
+    return ", ".join(tr(KINDS[kind][0]).lower() for kind in chaos.kinds)

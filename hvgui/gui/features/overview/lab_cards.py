@@ -1,0 +1,377 @@
+"""The cards of the open lab: they follow its changes, rate targets for dragged VMs, and accept drops."""
+
+from __future__ import annotations
+
+from collections import deque
+from concurrent.futures import Future
+from dataclasses import dataclass
+
+from msgspec.structs import replace
+from PySide6.QtCore import QObject, QPointF, QRectF, Signal
+from PySide6.QtGui import QDragEnterEvent, QDragLeaveEvent, QDragMoveEvent, QDropEvent
+from PySide6.QtWidgets import QWidget
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
+from hvgui.cluster.values.units import format_bytes, format_seconds
+from hvgui.gui.cards.layout import CardsLayout
+from hvgui.gui.cards.picture import DropOffer
+from hvgui.gui.cards.view import CardsView
+from hvgui.gui.features.overview.lab_picture import PictureMaker
+from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.objects import Kind, Ref, exists, node_ref
+from hvgui.gui.model.undo import reason_of
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.tables.cells import drag_many
+from hvgui.gui.tables.tree_model import vms_as_mime, vms_of_mime
+from hvgui.gui.widgets.background_work import LabQuestions
+from hvgui.gui.widgets.forecast_panel import ForecastAsker
+from hvgui.lab.messages.frames import Forecast
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.core.request import Request
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
+from hvgui.requests.migration.storage_migration import MoveStorage
+
+_REST_MS = 250
+_MAX_LAYOUTS = 200
+
+_MAX_CHECKS = 130
+"""With more VMs times nodes, only the node under the pointer is checked."""
+_MAX_VMS = 200
+"""More VMs than this are migrated in the dialog, which checks them without holding up the window."""
+_MAX_FORECASTS = 8
+"""With more nodes, only the one under the pointer gets a forecast."""
+
+
+class _PlacesOverTime:
+    """Remembers where the tiles of the cluster were, so that each moment looks as it did when it was the present."""
+
+    def __init__(self) -> None:
+        self._since_ns: deque[tuple[int, CardsLayout]] = deque(maxlen=_MAX_LAYOUTS)
+
+    def note(self, time_ns: int, layout: CardsLayout) -> None:
+        """Remember the layout of the present. Later ones were undone, or belong to another branch."""
+        known = self._since_ns
+        while known and known[-1][0] > time_ns:
+            known.pop()
+        if not known or _order(known[-1][1]) != _order(layout):
+            known.append((time_ns, layout))
+
+    def at(self, time_ns: int) -> CardsLayout | None:
+        """Return the layout of a moment, or the oldest one if that was earlier."""
+        known = self._since_ns
+        return next((one for since_ns, one in reversed(known) if since_ns <= time_ns), known[0][1] if known else None)
+
+
+def _order(layout: CardsLayout) -> list[object]:
+    return [(card.rows, card.slots, card.packed_for) for card in layout.cards.values()]
+
+
+class LabCards(CardsView):
+    """VMs can be dragged from here, from the tree and from tables. A drop on a node migrates them, and a drop on a
+    volume moves their storage."""
+
+    def __init__(self, cluster_view: ClusterView, parent: QWidget) -> None:
+        super().__init__(parent)
+        self.setObjectName("cards")
+        self.setAccessibleName(tr("Nodes and their virtual machines"))
+        self.setAccessibleDescription(
+            tr("Arrow keys move between nodes, virtual machines and volumes. Enter opens one.")
+        )
+        self.setAcceptDrops(True)
+        self._view = cluster_view
+        self.lab = PictureMaker(cluster_view)
+        self.drops = DropOffers(cluster_view, self)
+        self.drops.changed.connect(self.refresh)
+        self.drag_wanted.connect(self._drag)
+        self._landings: dict[VmId, tuple[NodeId, NodeId]] = {}
+        """The forecast: the node that each VM leaves, and its next one."""
+        self._asked_about: object = None
+        self._places = _PlacesOverTime()
+        self._shown = cluster_view.cluster, self.lab.only
+        """The cluster is another object after each jump in time."""
+        self._asker = LabQuestions[dict[VmId, NodeId]](cluster_view.bridge, self, self._ask, "ask landings", _REST_MS)
+        self._asker.answered.connect(self._take_landings)
+
+    def refresh(self) -> None:
+        """Show the lab as it is now."""
+        self._renew_landings()
+        vms = self._view.cluster.vms
+        landings = {vm: to for vm, (left, to) in self._landings.items() if vm in vms and vms[vm].owner == left}
+        if self.drop_target is not None and self.drop_target.kind is Kind.NODE:
+            landings |= dict.fromkeys(self.drops.plan(self.drop_target).vms, self.drop_target.node)
+        self.lab.landings, self.lab.offers = landings, self.drops.said()
+        view, (cluster, only), is_whole = self._view, self._shown, self.lab.only is None
+        has_jumped = cluster is not view.cluster or only != self.lab.only
+        self._shown, timeline = (view.cluster, self.lab.only), view.bridge.timeline
+        self.show_picture(self.lab.picture(), self._places.at(view.time_ns) if has_jumped and is_whole else None)
+        if is_whole and (timeline is None or timeline.looking_at_ns is None):
+            self._places.note(view.time_ns, self.placed)
+
+    def describe(self, ref: Ref) -> tuple[str, ...]:
+        return self.lab.describe(ref)
+
+    def selection_changed(self) -> None:
+        """Mark the VMs of a selected volume."""
+        volume = next((VolumeId(ref.number) for ref in self.selected[:1] if ref.kind is Kind.VOLUME), None)
+        if volume != self.lab.marked_volume:
+            self.lab.marked_volume = volume
+            self.refresh()
+
+    # Where VMs will land
+
+    def forget_landings(self) -> None:
+        """Drop the forecast, because another moment is shown."""
+        self._landings, self._asked_about = {}, None
+
+    def _renew_landings(self) -> None:
+        """Forecast again after each request and each node state change, because these change the future."""
+        cluster, timeline = self._view.cluster, self._view.bridge.timeline
+        losing = [node.id for node in cluster.nodes.values() if node.is_losing_vms]
+        states = [(node.state, node.service) for node in cluster.nodes.values()]
+        about = (losing, states, timeline.commands[-1:] if timeline is not None else ()) if losing else None
+        if about == self._asked_about:
+            return
+        self.forget_landings()
+        self._asked_about = about
+        self._asker.drop()
+        if losing:
+            self._asker.put({vm: node for node in losing for vm in cluster.vms_on(node)})
+
+    def _ask(self, _owners: dict[VmId, NodeId]) -> Future[dict[VmId, NodeId]]:
+        return self._view.bridge.session.landings()
+
+    def _take_landings(self, owners: dict[VmId, NodeId], landings: dict[VmId, NodeId]) -> None:
+        self._landings = {vm: (owners[vm], to) for vm, to in landings.items() if vm in owners}
+        if self.isVisible():
+            self.refresh()
+
+    # Dragging
+
+    def _drag(self, vms: tuple[VmId, ...]) -> None:
+        there = tuple(vm for vm in vms if vm in self._view.cluster.vms)
+        if there:
+            many = counted(len(there), "{count} virtual machine", "{count} virtual machines")
+            drag_many(self, vms_as_mime(there), self._view.cluster.vms[there[0]].name if len(there) == 1 else many)
+
+    def _target_at(self, point: QPointF) -> Ref | None:
+        card, ref = self.placed.card_at(point), self.placed.ref_at(point)
+        if card is not None:
+            return node_ref(card.card.node)
+        return ref if ref is not None and ref.kind is Kind.VOLUME else None
+
+    def dragEnterEvent(self, event: QDragEnterEvent) -> None:
+        """Let each node say whether it can host the VMs. Files are left to the window."""
+        vms = vms_of_mime(event.mimeData())
+        event.setAccepted(bool(vms))
+        if vms:
+            self.drops.begin(vms, [node_ref(node) for node in self.placed.cards])
+
+    def dragMoveEvent(self, event: QDragMoveEvent) -> None:
+        """Show where the VMs would land."""
+        target = self._target_at(event.position())
+        self.cursor_moved.emit(QRectF(event.position(), event.position()))
+        if target != self.drop_target:
+            self.drop_target = target
+            if target is not None:
+                self.drops.point_at(target)
+            self.refresh()
+            self.update()
+        event.setAccepted(target is not None and bool(self.drops.plan(target).requests))
+
+    def dragLeaveEvent(self, event: QDragLeaveEvent) -> None:
+        self._end_drag()
+
+    def dropEvent(self, event: QDropEvent) -> None:
+        """Send the requests. If the lab now refuses one, the window says why."""
+        target = self._target_at(event.position())
+        requests = () if target is None else self.drops.plan(target).requests
+        self._end_drag()
+        event.setAccepted(bool(requests))
+        self._view.bridge.submit_all(requests)
+
+    def _end_drag(self) -> None:
+        self.drop_target = None
+        self.drops.end()
+        self.refresh()
+        self.update()
+
+
+@dataclass(frozen=True)
+class DropPlan:
+    """The requests of a drop on one node or volume, and what is said about them before the forecast."""
+
+    vms: tuple[VmId, ...]
+    requests: tuple[Request, ...]
+    offer: DropOffer | None
+    """None if the VMs are already there."""
+
+
+def plan_drop(cluster: Cluster, vms: tuple[VmId, ...], target: Ref) -> DropPlan:
+    """Return the plan for dropping VMs on a node or volume. It leaves out those that can't go there."""
+    is_node = target.kind is Kind.NODE
+    moving = [cluster.vms[vm] for vm in vms if vm in cluster.vms and not _is_there(cluster.vms[vm], target)]
+    if not moving:
+        return DropPlan((), (), None)
+    if len(moving) > _MAX_VMS:
+        why = tr("Drag at most {count} VMs at once, or use the menu.", count=_MAX_VMS)
+        return DropPlan((), (), DropOffer("bad", tr("Too many virtual machines"), why))
+    if is_node:
+        free_bytes = cluster.free_bytes_on(target.node)
+    else:
+        volume = cluster.volumes[VolumeId(target.number)]
+        free_bytes = volume.size_bytes - volume.used_bytes
+    able: dict[VmId, Request] = {}
+    reason = note = ""
+    for vm in moving:
+        request = _request(vm, target)
+        problems = request.check(cluster)
+        needed = (
+            vm.assigned_bytes if is_node else sum(one.file_bytes for one in vm.disks if one.volume != target.number)
+        )
+        if blockers(problems):
+            reason = reason or blockers(problems)[0].message
+        elif able and needed > free_bytes:
+            # Each check only knows its own VM.
+            short = "{vm} needs {needed}, and the others leave {free}."
+            reason = reason or tr(short, vm=vm.name, needed=format_bytes(needed), free=format_bytes(max(0, free_bytes)))
+        else:
+            able[vm.id], free_bytes = request, free_bytes - needed
+            note = note or (problems[0].message if problems else "")
+    what = moving[0].name if len(moving) == 1 else counted(len(moving), "{count} VM", "{count} VMs")
+    if not able:
+        offer = DropOffer("bad", tr("Can't host {what}" if is_node else "Can't store {what}", what=what), reason)
+    else:
+        what = tr("{able} of {what}", able=len(able), what=what) if reason else what
+        headline = tr("Can host {what}" if is_node else "Can store {what}", what=what)
+        offer = DropOffer("warning" if reason or note else "good", headline, reason or note)
+    return DropPlan(tuple(able), tuple(able.values()), offer)
+
+
+def _is_there(vm: VirtualMachine, target: Ref) -> bool:
+    if target.kind is Kind.NODE:
+        return vm.owner == target.node
+    return bool(vm.disks) and all(disk.volume == target.number for disk in vm.disks)
+
+
+def _request(vm: VirtualMachine, target: Ref) -> Request:
+    """Return the least disruptive request that reaches the target. A drop never shuts a VM down."""
+    if target.kind is Kind.VOLUME:
+        return MoveStorage(vm.id, VolumeId(target.number))
+    if vm.state is VmState.PAUSED:
+        return QuickMigrate(vm=vm.id, to=target.node)
+    return LiveMigrate(vm.id, target.node, queue=True) if vm.state.holds_memory else MoveVm(vm.id, target.node)
+
+
+def with_forecast(offer: DropOffer, forecast: Forecast) -> DropOffer:
+    """Return an offer with how long the move takes and what clients notice."""
+    if forecast.result != "succeeded" or forecast.duration_seconds is None:
+        return DropOffer("warning", tr("May not succeed"), forecast.message)
+    results = [task.result for task in forecast.tasks if task.result is not None]
+    blackout = max((one.blackout_seconds for one in results), default=0.0)
+    if forecast.blackout_seconds is not None:
+        blackout = forecast.blackout_seconds.middle
+    takes = format_seconds(forecast.duration_seconds.middle)
+    text = tr(
+        "About {time}, blackout {blackout}." if blackout else "About {time}.",
+        time=takes,
+        blackout=format_seconds(blackout),
+    )
+    lost = max(forecast.connections_lost, sum(one.connections_lost for one in results))
+    harm = counted(lost, "{count} connection will be lost.", "{count} connections will be lost.") if lost else ""
+    if not harm and forecast.streams_stalled:
+        harm = tr("The video stream will stall.")
+    harm = f"{harm} {forecast.consequences.warning}".strip()
+    return DropOffer(
+        "warning" if harm else offer.tone, offer.headline, " ".join(filter(None, (text, harm, offer.detail)))
+    )
+
+
+class DropOffers(QObject):
+    """Follows one drag at a time. Checks answer at once, and forecasts follow one by one."""
+
+    changed = Signal()
+    """Emitted when `offers` has changed."""
+
+    def __init__(self, cluster_view: ClusterView, parent: QObject) -> None:
+        super().__init__(parent)
+        self._view = cluster_view
+        self.vms: tuple[VmId, ...] = ()
+        self.offers: dict[Ref, DropOffer] = {}
+        self._plans: dict[Ref, DropPlan] = {}
+        self._waiting: list[Ref] = []
+        self._asked: Ref | None = None
+        self._foretold: set[Ref] = set()
+        self._asker = ForecastAsker(cluster_view.bridge, self)
+        self._asker.answered.connect(self._take)
+        self._asker.failed.connect(self._go_without)
+
+    def said(self) -> dict[Ref, DropOffer]:
+        """Return the offers, with a note on those whose forecast is pending."""
+        awaited = {*self._waiting, self._asked}
+        return {
+            ref: replace(offer, detail=tr("Calculating the forecast..."))
+            if ref in awaited and not offer.detail
+            else offer
+            for ref, offer in self.offers.items()
+        }
+
+    def begin(self, vms: tuple[VmId, ...], nodes: list[Ref]) -> None:
+        """Check the nodes for the VMs that are being dragged."""
+        self.end()
+        self.vms = vms
+        if len(vms) * len(nodes) <= _MAX_CHECKS:
+            able = [node for node in nodes if self.plan(node).requests]
+            self._waiting = able if len(nodes) <= _MAX_FORECASTS else []
+            self._ask_next()
+        self.changed.emit()
+
+    def point_at(self, target: Ref) -> None:
+        """Check a node or volume, and move its forecast to the front of the queue."""
+        if self.plan(target).requests and target not in self._foretold and target != self._asked:
+            is_few = len(self._view.cluster.nodes) <= _MAX_FORECASTS
+            self._waiting = [target, *(one for one in self._waiting if one != target and is_few)]
+            if self._asked is None:
+                self._ask_next()
+
+    def plan(self, target: Ref) -> DropPlan:
+        """Return what a drop would request."""
+        if target not in self._plans:
+            past = reason_of(self._view.bridge.timeline)
+            if past or not exists(self._view.cluster, target):
+                plan = DropPlan((), (), DropOffer("bad", tr("The past can't be changed"), past) if past else None)
+            else:
+                plan = plan_drop(self._view.cluster, self.vms, target)
+            self._plans[target] = plan
+            if plan.offer is not None:
+                self.offers[target] = plan.offer
+        return self._plans[target]
+
+    def end(self) -> None:
+        """Forget the drag."""
+        self._asker.drop()
+        self.vms, self.offers, self._plans = (), {}, {}
+        self._waiting, self._asked, self._foretold = [], None, set()
+
+    def _ask_next(self) -> None:
+        self._asked = self._waiting.pop(0) if self._waiting else None
+        if self._asked is not None:
+            requests = self._plans[self._asked].requests
+            self._asker.put(requests[0] if len(requests) == 1 else requests)
+
+    def _go_without(self, why: str) -> None:
+        if self._asked is not None:
+            offer = self.offers[self._asked]
+            self._show(self._asked, replace(offer, detail=f"{offer.detail} {why}".strip()))
+
+    def _show(self, target: Ref, offer: DropOffer) -> None:
+        self._foretold.add(target)
+        self.offers[target] = offer
+        self._ask_next()
+        self.changed.emit()
+
+    def _take(self, _question: object, forecast: Forecast) -> None:
+        if self._asked is not None:
+            self._show(self._asked, with_forecast(self.offers[self._asked], forecast))

@@ -1,0 +1,307 @@
+"""Describes the open lab as a picture of cards, and its objects for tooltips and screen readers."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass, field
+
+import numpy as np
+from numpy.typing import NDArray
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.nodes import DrainState, Node
+from hvgui.cluster.records.storage import Volume
+from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.quorum import stays_until_ns
+from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
+from hvgui.cluster.values.units import format_bytes, in_seconds
+from hvgui.gui.cards.picture import CardGroup, ClusterPicture, DropOffer, MigrationLine, NodeCard, VmTile, VolumeCard
+from hvgui.gui.features.overview.top_line import Key, Shades, TileColoring, fullness_tone, shades_of
+from hvgui.gui.model.cluster_view import ClusterView, Refresh
+from hvgui.gui.model.folders import SearchFilter
+from hvgui.gui.model.labels.nodes import grouped_nodes, node_look, node_state, node_tone, short_node_state
+from hvgui.gui.model.labels.states import PHASES, TASK_KINDS, metric_value, percent
+from hvgui.gui.model.labels.storage import coordinator_text, place_text, volumes_text
+from hvgui.gui.model.labels.vms import node_name, rough_time_left, shows_unmonitored, vm_activity, vm_status
+from hvgui.gui.model.objects import Kind, Ref, node_ref
+from hvgui.gui.model.tree import name_key
+from hvgui.gui.style.translate import counted, tr
+
+_COPIED = (Phase.BLACKOUT, Phase.ARP, Phase.MOVING_OWNERSHIP, Phase.READING, Phase.STARTING)
+_FAILED = (VmState.CRITICAL, VmState.PAUSED_CRITICAL)
+
+
+@dataclass
+class _Tiles:
+    """The tiles of a node's own VMs, with what they were made from."""
+
+    made_from: object
+    records: list[VirtualMachine]
+    tiles: tuple[VmTile, ...]
+    resting: tuple[VmTile, ...]
+    ids: NDArray[np.intp]
+    by_vm: dict[VmId, tuple[VirtualMachine, VmTile, bool]] = field(default_factory=dict)
+
+
+class PictureMaker:
+    """Makes pictures of a lab. Tiles of VMs that haven't changed are reused, because there may be 8,000."""
+
+    def __init__(self, cluster_view: ClusterView) -> None:
+        self._view = cluster_view
+        self.colouring = TileColoring.CPU
+        self.only: NodeId | None = None
+        """The node to show alone."""
+        self.filter = SearchFilter()
+        self.marked_volume: VolumeId | None = None
+        """VMs that aren't stored on it are dimmed."""
+        self.landings: Mapping[VmId, NodeId] = {}
+        """Where VMs will be according to a forecast or a drag."""
+        self.offers: Mapping[Ref, DropOffer] = {}
+        self.key: Key = ()
+        """What the shades of the last picture mean."""
+        self._kept: dict[NodeId, _Tiles] = {}
+        self._volumes: dict[VolumeId, tuple[Volume, VolumeCard]] = {}
+        self._shades: tuple[object, Shades] | None = None
+        self._things = 0
+
+    def follow(self, refresh: Refresh) -> None:
+        """Discard what a change may have made out of date."""
+        self._things += refresh.things
+        if refresh.things or refresh.vms:
+            self._shades = None
+
+    def picture(self) -> ClusterPicture:
+        """Return the picture of the moment that is shown."""
+        cluster = self._view.cluster
+        if self.marked_volume not in cluster.volumes:
+            self.marked_volume = None
+        shades, outlines = self._current_shades(), self._outlines()
+        nodes = [node for node in cluster.nodes.values() if self.only in (None, node.id)]
+        groups = tuple(
+            CardGroup(title, tuple(self._card(node, shades, outlines.get(node.id, [])) for node in members), place)
+            for title, place, members in grouped_nodes(nodes)
+        )
+        states = self._view.of_hardware(volumes_text)
+        by_name = sorted(cluster.volumes.values(), key=lambda one: name_key(one.name))
+        volumes = tuple(self._volume(one, *states.get(one.id, ("", ""))) for one in by_name)
+        lines = tuple(self._line(task) for task in _arriving(cluster) if _is_under_way(task))
+        return ClusterPicture(groups, volumes, lines, self._view.bridge.pace.playing)
+
+    def _current_shades(self) -> Shades:
+        cluster, sample = self._view.cluster, self._view.sample
+        made_from = (self.colouring, cluster.last_vm_id, sample if self.colouring.is_measured else None)
+        if self._shades is None or self._shades[0] != made_from:
+            shades, self.key = shades_of(self.colouring, cluster, sample)
+            self._shades = made_from, shades
+        return self._shades[1]
+
+    def _outlines(self) -> dict[NodeId, list[VmTile]]:
+        cluster = self._view.cluster
+        found: dict[NodeId, list[VmTile]] = {}
+        for number, node in {**self.landings, **{task.vm: task.target for task in _arriving(cluster)}}.items():
+            vm = cluster.vms.get(number)
+            if vm is not None and vm.owner != node and (vm.state.holds_memory or _needs_memory(cluster, vm)):
+                outline = VmTile(vm.id, vm.name, vm.memory_bytes, is_outline=True, is_dimmed=self._is_dimmed(vm))
+                found.setdefault(node, []).append(outline)
+        return found
+
+    def _card(self, node: Node, shades: Shades, outlines: list[VmTile]) -> NodeCard:
+        cluster, sample, own = self._view.cluster, self._view.sample, self._tiles(node)
+        cpu = metric_value(sample.node_cpu_share if sample is not None and node.is_up else None, node.id)
+        tone = "accent" if node.drain is DrainState.IN_PROGRESS and node.is_up else node_tone(node)
+        tone = "warning" if node.isolated_since_ns is not None and node.quarantined_until_ns is None else tone
+        is_well = tone == "good" and node.is_up
+        return NodeCard(
+            node.id,
+            node.name,
+            node.memory_for_vms_bytes,
+            (*own.tiles, *outlines) if outlines else own.tiles,
+            shades[own.ids].tobytes(),
+            own.resting,
+            (node_look(node)[0], tone or "muted"),
+            state="" if is_well else self._state(node, own.records),
+            tone="" if is_well else tone if tone not in ("", "good") else "muted",
+            count=counted(len(own.records), "{count} VM", "{count} VMs"),
+            footer=_footer(cluster, node, own.tiles, outlines),
+            cpu_percent=None if cpu < 0 else round(100 * cpu),
+            offer=self.offers.get(node_ref(node.id)),
+        )
+
+    def _state(self, node: Node, vms: list[VirtualMachine]) -> str:
+        """Return a node's state, with a countdown while the cluster waits for it."""
+        if node.isolated_since_ns is not None and node.quarantined_until_ns is None:
+            until_ns = max(
+                (stays_until_ns(self._view.cluster, vm) or 0 for vm in vms if vm.highly_available), default=0
+            )
+            left = math.ceil(in_seconds(until_ns - self._view.time_ns))
+            if 0 < left < 6000:
+                return tr("Isolated, {minutes}:{seconds} left", minutes=left // 60, seconds=f"{left % 60:02d}")
+        return short_node_state(node)
+
+    def _tiles(self, node: Node) -> _Tiles:
+        cluster = self._view.cluster
+        records = [cluster.vms[vm] for vm in cluster.vms_on(node.id)]
+        is_isolated = node.isolated_since_ns is not None
+        made_from = (
+            node.name,
+            node.place,
+            node.state,
+            is_isolated,
+            self.filter,
+            self.marked_volume,
+            self._things if is_isolated else 0,
+        )
+        kept = self._kept.get(node.id)
+        known = kept.by_vm if kept is not None and kept.made_from == made_from else {}
+        if kept is not None and known and kept.records == records:
+            return kept
+        by_vm = {}
+        for vm in records:
+            old = known.get(vm.id)
+            by_vm[vm.id] = old if old is not None and old[0] is vm else self._tile(vm, node)
+        tiles = tuple(tile for _, tile, has_area in by_vm.values() if has_area)
+        resting = tuple(tile for _, tile, has_area in by_vm.values() if not has_area)
+        ids = np.array([tile.vm for tile in tiles], dtype=np.intp)
+        made = self._kept[node.id] = _Tiles(made_from, records, tiles, resting, ids, by_vm)
+        return made
+
+    def _tile(self, vm: VirtualMachine, node: Node) -> tuple[VirtualMachine, VmTile, bool]:
+        """Return a VM with its tile, and whether the tile is drawn in the node's memory."""
+        cluster, is_isolated = self._view.cluster, node.isolated_since_ns is not None
+        if vm.state is VmState.RUNNING and not (is_isolated and shows_unmonitored(cluster, vm)):
+            return vm, VmTile(vm.id, vm.name, vm.memory_bytes, "", "", False, self._is_dimmed(vm)), True
+        if vm.state in _FAILED or vm.is_failed or vm.state is VmState.RUNNING:
+            tone = "warning" if is_isolated and vm.highly_available else "bad"
+        else:
+            tone = "muted"
+        # A failed node shows what it had. A VM that waits on a working node has no memory there.
+        was_here = vm.state is VmState.CRITICAL and not node.is_up
+        has_area = vm.state.holds_memory or was_here or (vm.task is not None and _needs_memory(cluster, vm))
+        return (
+            vm,
+            VmTile(vm.id, vm.name, vm.memory_bytes, vm_status(cluster, vm), tone, False, self._is_dimmed(vm)),
+            has_area,
+        )
+
+    def _is_dimmed(self, vm: VirtualMachine) -> bool:
+        if self.marked_volume is not None and all(disk.volume != self.marked_volume for disk in vm.disks):
+            return True
+        return bool(self.filter) and not self.filter.fits_vm(self._view.haystack(vm.id))
+
+    def _volume(self, volume: Volume, state: str, tone: str) -> VolumeCard:
+        tone = "" if tone == "good" else tone
+        note = state if tone else coordinator_text(self._view.cluster, volume)
+        offer = self.offers.get(Ref(Kind.VOLUME, volume.id)) if self.offers else None
+        record, card = self._volumes.get(volume.id, (None, None))
+        if card is None or record is not volume or (card.note, card.offer) != (note, offer):
+            share = round(volume.used_bytes / max(1, volume.size_bytes), 3)
+            use = part_of(volume.used_bytes, volume.size_bytes)
+            card = VolumeCard(volume.id, volume.name, share, use, note, tone, fullness_tone(volume), offer)
+            self._volumes[volume.id] = volume, card
+        return card
+
+    def _line(self, task: Task) -> MigrationLine:
+        cluster, progress = self._view.cluster, self._view.progress.get(task.id)
+        share, label = float(task.phase in _COPIED), tr(PHASES[task.phase])
+        if task.phase is Phase.COPYING and progress is not None:
+            left_bytes = progress.remaining_memory_bytes or progress.rest_bytes
+            share = max(0.0, 1.0 - left_bytes / max(1, cluster.vms[task.vm].memory_bytes))
+            number, rest = max(1, progress.pass_number), format_bytes(left_bytes)
+            label = tr("Pass {number}, {rest} to copy", number=number, rest=rest)
+            label = ". ".join(filter(None, (label, rough_time_left(progress))))
+        if self.only is not None:
+            way = "To {node}: {step}" if task.source == self.only else "From {node}: {step}"
+            label = tr(
+                way, node=node_name(cluster, task.target if task.source == self.only else task.source), step=label
+            )
+        timeline = self._view.bridge.timeline
+        is_present = timeline is None or timeline.looking_at_ns is None
+        if task.phase is Phase.SETUP and is_present and not self._view.bridge.pace.playing:
+            label = tr("{step}. The clock is paused", step=label)
+        return MigrationLine(task.id, task.vm, task.source, task.target, share, label, task.phase is Phase.BLACKOUT)
+
+    def describe(self, ref: Ref) -> tuple[str, ...]:
+        """Return the lines that describe a VM, a node, a volume or a migration."""
+        return tuple(filter(None, self._lines_about(ref)))
+
+    def _lines_about(self, ref: Ref) -> Iterator[str]:
+        cluster, sample = self._view.cluster, self._view.sample
+        if ref.kind is Kind.VM and ref.vm in cluster.vms:
+            yield from self._lines_about_vm(cluster.vms[ref.vm])
+        elif ref.kind is Kind.NODE and ref.node in cluster.nodes:
+            node = cluster.nodes[ref.node]
+            yield from (node.name, node_state(node), node.place)
+            yield counted(len(cluster.vms_on(node.id)), "{count} virtual machine", "{count} virtual machines")
+            if node.is_up:
+                free = part_of(max(0, cluster.free_bytes_on(node.id)), node.memory_for_vms_bytes)
+                yield tr("{free} of memory free", free=free)
+                cpu = metric_value(None if sample is None else sample.node_cpu_share, node.id)
+                yield "" if cpu < 0 else tr("CPU usage {share}", share=percent(cpu))
+        elif ref.kind is Kind.VOLUME and ref.number in cluster.volumes:
+            volume = cluster.volumes[VolumeId(ref.number)]
+            yield from (volume.name, self._view.of_hardware(volumes_text)[volume.id][0])
+            yield tr("{use} used", use=part_of(volume.used_bytes, volume.size_bytes))
+            yield tr("Server {name}" if volume.share else "Coordinator {name}", name=coordinator_text(cluster, volume))
+            yield counted(len(cluster.vms_on_volume(volume.id)), "{count} virtual machine", "{count} virtual machines")
+        elif ref.kind is Kind.TASK and ref.task in cluster.tasks:
+            task = cluster.tasks[ref.task]
+            vm, target = cluster.vms[task.vm].name, node_name(cluster, task.target)
+            yield tr("{kind} of {vm} to {node}", kind=tr(TASK_KINDS[task.kind]), vm=vm, node=target)
+            yield from (self._line(task).label, tr("Click to open its graphs."))
+
+    def _lines_about_vm(self, vm: VirtualMachine) -> Iterator[str]:
+        cluster, sample = self._view.cluster, self._view.sample
+        yield vm.name
+        yield tr("{state} on {node}", state=vm_status(cluster, vm), node=node_name(cluster, vm.owner))
+        yield vm_activity(self._view, vm)
+        if self.landings.get(vm.id, vm.owner) != vm.owner and vm.task is None:
+            yield tr("Forecast: moves to {node}", node=node_name(cluster, self.landings[vm.id]))
+        yield tr("{size} of memory", size=format_bytes(vm.memory_bytes))
+        if sample is not None and vm.is_running and vm.id < len(sample.vm_cpu_share):
+            pressure = sample.vm_memory_demand_bytes[vm.id] / max(1.0, sample.vm_memory_bytes[vm.id])
+            cpu = percent(sample.vm_cpu_share[vm.id])
+            yield tr("CPU usage {cpu}, memory pressure {pressure}", cpu=cpu, pressure=percent(pressure))
+        if vm.disks:
+            yield tr(
+                "Stored on {places}", places=", ".join(dict.fromkeys(place_text(cluster, one) for one in vm.disks))
+            )
+        yield tr("Tags: {tags}", tags=", ".join(vm.tags)) if vm.tags else ""
+
+
+def part_of(part_bytes: float, whole_bytes: float) -> str:
+    """Return `6.2 of 10 TB`, or `512 GB of 10 TB` if the units differ."""
+    part, whole = format_bytes(part_bytes), format_bytes(whole_bytes)
+    return tr("{part} of {whole}", part=part.removesuffix(whole[whole.index(" ") :]), whole=whole)
+
+
+def _arriving(cluster: Cluster) -> Iterator[Task]:
+    """Yield the tasks that will bring a VM to another node."""
+    for task in cluster.tasks.values():
+        if task.target != task.source and task.vm in cluster.vms and cluster.vms[task.vm].owner != task.target:
+            yield task
+
+
+def _is_under_way(task: Task) -> bool:
+    return task.state is TaskState.RUNNING and task.kind is not TaskKind.FAILOVER
+
+
+def _needs_memory(cluster: Cluster, vm: VirtualMachine) -> bool:
+    """Return whether a VM is only temporarily without memory, because it has failed or is in a quick migration."""
+    task = None if vm.task is None else cluster.tasks.get(vm.task)
+    return vm.state is VmState.CRITICAL or (task is not None and task.kind is TaskKind.QUICK_MIGRATION)
+
+
+def _footer(cluster: Cluster, node: Node, tiles: tuple[VmTile, ...], outlines: list[VmTile]) -> str:
+    if not node.is_up:
+        waiting = sum(tile.tone in ("warning", "bad") for tile in tiles)
+        if waiting and node.isolated_since_ns is not None:
+            return counted(waiting, "{count} VM unmonitored", "{count} VMs unmonitored")
+        return counted(waiting, "{count} VM unavailable", "{count} VMs unavailable") if waiting else ""
+    reserved = {task.vm for task in cluster.tasks_on(node.id) if task.reserved_bytes} if outlines else set()
+    coming = sum(tile.size_bytes for tile in outlines if tile.vm not in reserved)
+    free_bytes = cluster.free_bytes_on(node.id) - coming
+    if free_bytes <= 0:
+        return tr("Will be full" if coming else "Memory full")
+    return tr("{size} will be free" if coming else "{size} free", size=format_bytes(free_bytes))

@@ -1,0 +1,46 @@
+"""Shows one graph of the whole cluster in a window of its own. Importing this module imports pyqtgraph."""
+
+from __future__ import annotations
+
+from PySide6.QtWidgets import QVBoxLayout, QWidget
+
+from hvgui.gui.features.overview.small_graphs import STYLES, ClusterTotals, Total
+from hvgui.gui.graphs.metric_panels import MetricsPanel, usual_lines
+from hvgui.gui.graphs.plot import ChartStyle
+from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.dialogs import SecondaryWindow
+
+
+class TotalPanel(MetricsPanel):
+    """One total with axes, a choice of the time span, and export."""
+
+    def __init__(self, bridge: Bridge, totals: ClusterTotals, total: Total, parent: QWidget) -> None:
+        style = STYLES[total]
+        super().__init__(bridge, tr(style.title), parent)
+        self._totals, self._total = totals, total
+        lines = usual_lines("Cluster")
+        self.chart = self.add_chart(ChartStyle(tr(style.title), style.quantity, lines, least_top=style.least_top))
+        totals.past_came.connect(self.refresh_if_seen)
+
+    def refresh(self) -> None:
+        """Update the graph."""
+        times, values = self._totals.series(self._total, self.span_shown()[0])
+        self.say_when_empty(times)
+        if len(times) > 1:
+            self.status.show_message(tr(STYLES[self._total].meaning))
+        self.draw(self.chart, times, values)
+
+
+def open_large_graph(bridge: Bridge, totals: ClusterTotals, total: Total, parent: QWidget) -> None:
+    """Open the window of a total, or bring it to the front."""
+    name = f"large graph of {total.name.lower()}"
+    window = parent.findChild(SecondaryWindow, name)
+    if window is None:
+        window = SecondaryWindow(parent, name, can_maximize=True)
+        window.setWindowTitle(tr("{graph} of {cluster}", graph=tr(STYLES[total].title), cluster=bridge.cluster.name))
+        QVBoxLayout(window).addWidget(TotalPanel(bridge, totals, total, window))
+        window.resize(760, 420)
+    window.show()
+    window.raise_()
+    window.activateWindow()

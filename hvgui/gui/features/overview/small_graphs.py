@@ -1,0 +1,302 @@
+"""Records the totals of the cluster and paints them as four small graphs, without pyqtgraph."""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Iterable
+from concurrent.futures import Future
+from dataclasses import dataclass
+
+import numpy as np
+from PySide6.QtCore import QObject, QPointF, QRectF, Qt, Signal
+from PySide6.QtGui import QContextMenuEvent, QKeyEvent, QPainter, QPaintEvent, QPen, QPolygonF
+from PySide6.QtWidgets import QAbstractButton, QHBoxLayout, QMenu, QSizePolicy, QWidget
+
+from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.values.ids import TaskId, VmId
+from hvgui.cluster.values.units import NANOSECONDS, in_seconds, nanoseconds
+from hvgui.gui.cards.layout import GAP
+from hvgui.gui.cards.picture import LEFT, RIGHT, CardStyle, box, faded, text_width, write
+from hvgui.gui.features.overview.lab_picture import part_of
+from hvgui.gui.graphs.axes import Quantity
+from hvgui.gui.graphs.ring_buffers import RowRing, Series
+from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.model.cluster_view import ClusterView, is_unavailable
+from hvgui.gui.model.undo import holds_until
+from hvgui.gui.style.theme import colors
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.background_work import LabQuestions
+from hvgui.lab.messages.frames import FigureHistory, Frame
+
+_MIN_SECONDS, _MAX_SECONDS = 10.0, 180.0
+"""A new lab stretches the history that it has across the full width."""
+
+_ROWS = 3600
+_READ_SECONDS = 600.0
+_REST_MS = 300
+
+
+@dataclass(frozen=True)
+class TotalStyle:
+    """How a total is named and drawn."""
+
+    title: str
+    quantity: Quantity
+    meaning: str
+    least_top: float = 1.0
+
+
+class Total(enum.IntEnum):
+    """A cluster-wide quantity. The value is its column, which follows the time column."""
+
+    CPU = 1
+    MEMORY = 2
+    MIGRATION = 3
+    STORAGE = 4
+    CLIENTS = 5
+    """Connections of VMs that have failed, are paused-critical, or are being restarted by a failover."""
+
+
+STYLES = {
+    Total.CPU: TotalStyle("CPU", Quantity.SHARE, "CPU usage of all nodes that are up."),
+    Total.MEMORY: TotalStyle("Memory", Quantity.BYTES, "Memory in use on all nodes that are up, with host reserves."),
+    Total.MIGRATION: TotalStyle("Live migration", Quantity.RATE, "Data that all live migrations send.", 1e6),
+    Total.STORAGE: TotalStyle("Storage", Quantity.OPERATIONS, "Disk operations of all virtual machines.", 10.0),
+    Total.CLIENTS: TotalStyle(
+        "Clients cut off",
+        Quantity.COUNT,
+        "Connections of VMs that have failed, are paused-critical or are failing over.",
+    ),
+}
+
+
+class SmallGraph(QAbstractButton):
+    """A title, the latest value, and the last minutes as a line. A click enlarges it."""
+
+    def __init__(self, total: Total, parent: QWidget) -> None:
+        super().__init__(parent)
+        self.total, self.figure = total, ""
+        self._points: list[tuple[float, float]] = []
+        """Shares of the width and the height."""
+        self.setObjectName(f"graph of {total.name.lower()}")
+        self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Expanding)
+        self.setFocusPolicy(Qt.FocusPolicy.TabFocus)
+        self.setCursor(Qt.CursorShape.PointingHandCursor)
+
+    def show_line(self, total: Total, figure: str, points: list[tuple[float, float]]) -> None:
+        """Show other values."""
+        if (total, figure, points) != (self.total, self.figure, self._points):
+            self.total, self.figure, self._points = total, figure, points
+            self.setAccessibleName(f"{tr(STYLES[total].title)}: {figure}")
+            self.setToolTip(tr("{meaning} Click to enlarge.", meaning=tr(STYLES[total].meaning)))
+            self.update()
+
+    def paintEvent(self, event: QPaintEvent) -> None:
+        inks, painter, whole = CardStyle(colors(), self.font()), QPainter(self), QRectF(self.rect())
+        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+        box(painter, whole, 6, inks.card, inks.accent if self.hasFocus() else inks.border, 1 + self.hasFocus())
+        row = QRectF(10, 6, whole.width() - 20, inks.line)
+        write(painter, row, self.figure, inks.bold, inks.text, RIGHT)
+        title = row.adjusted(0, 0, -text_width(inks.bold, self.figure) - 6, 0)
+        write(painter, title, tr(STYLES[self.total].title), inks.small, inks.muted, LEFT)
+        area = QRectF(row.left(), row.bottom() + 4, row.width(), whole.height() - row.bottom() - 12)
+        colour = {Total.MIGRATION: inks.migration, Total.CLIENTS: inks.tone("bad")}.get(self.total, inks.accent)
+        if len(self._points) > 1:
+            line = [QPointF(area.left() + x * area.width(), area.bottom() - y * area.height()) for x, y in self._points]
+            painter.setPen(Qt.PenStyle.NoPen)
+            painter.setBrush(faded(colour, 0.16))
+            feet = QPointF(line[-1].x(), area.bottom()), QPointF(line[0].x(), area.bottom())
+            painter.drawPolygon(QPolygonF([*line, *feet]))
+            painter.setPen(QPen(colour, 1.5, Qt.PenStyle.SolidLine, Qt.PenCapStyle.RoundCap, Qt.PenJoinStyle.RoundJoin))
+            painter.drawPolyline(QPolygonF(line))
+        else:
+            write(painter, area, tr("No data yet"), inks.small, inks.muted, LEFT)
+        painter.end()
+
+    def keyPressEvent(self, event: QKeyEvent) -> None:
+        """Enlarge the graph with Enter."""
+        if event.key() in (Qt.Key.Key_Return, Qt.Key.Key_Enter):
+            self.click()
+        else:
+            super().keyPressEvent(event)
+
+    def contextMenuEvent(self, event: QContextMenuEvent) -> None:
+        """Offer to enlarge the graph. The large one can be copied and saved."""
+        menu = QMenu(self)
+        menu.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
+        menu.addAction(tr("Enlarge")).triggered.connect(self.click)
+        menu.popup(event.globalPos())
+
+
+class SmallGraphs(QWidget):
+    """CPU, memory, live migration and storage. In an outage, the clients that are cut off replace live migration."""
+
+    enlarged = Signal(object)
+    """Emitted with the Total of the graph that was clicked."""
+
+    def __init__(self, cluster_view: ClusterView, parent: QWidget) -> None:
+        super().__init__(parent)
+        self._view = cluster_view
+        self.totals = ClusterTotals(cluster_view.bridge, self)
+        self.totals.past_came.connect(self.refresh)
+        self.graphs = [SmallGraph(one, self) for one in (Total.CPU, Total.MEMORY, Total.MIGRATION, Total.STORAGE)]
+        row = QHBoxLayout(self)
+        row.setContentsMargins(0, 0, 0, 0)
+        row.setSpacing(GAP)
+        for graph in self.graphs:
+            graph.clicked.connect(self._enlarge)
+            row.addWidget(graph, 1)
+
+    def _enlarge(self) -> None:
+        graph = self.sender()
+        if isinstance(graph, SmallGraph):
+            self.enlarged.emit(graph.total)
+
+    def refresh(self) -> None:
+        """Show the minutes before the moment that is shown."""
+        now, cut_off = in_seconds(self._view.time_ns), self.totals.clients_cut_off
+        times = self.totals.series(Total.CPU, now - _MAX_SECONDS)[0]
+        end = float(times[-1]) if len(times) else now
+        span = min(_MAX_SECONDS, max(_MIN_SECONDS, end - (float(times[0]) if len(times) else end)))
+        # The end of an outage stays in view until it has left the graph, unless VMs are migrating.
+        was_cut_off = self.totals.series(Total.CLIENTS, end - span)[1].any()
+        third = Total.CLIENTS if cut_off or (was_cut_off and not self._view.progress) else Total.MIGRATION
+        memory_bytes = sum(node.memory_bytes for node in self._view.cluster.nodes.values() if node.is_up)
+        for graph, total in zip(self.graphs, (Total.CPU, Total.MEMORY, third, Total.STORAGE), strict=True):
+            times, values = self.totals.series(total, end - span)
+            times, values = times[times >= end - span], values[times >= end - span]
+            style, highest = STYLES[total], float(values.max(initial=0.0))
+            figure, top = style.quantity.words(float(values[-1])) if len(values) else "–", 1.25 * highest
+            if total is Total.CPU:
+                top = 1.0
+            elif total is Total.MEMORY and len(values):
+                figure, top = part_of(float(values[-1]), memory_bytes), max(highest, memory_bytes)
+            elif total is Total.CLIENTS:
+                figure = style.quantity.words(cut_off)
+            shares = np.column_stack((1.0 - (end - times) / span, values / max(top, style.least_top)))
+            graph.show_line(total, figure, [(x, y) for x, y in shares.tolist()])
+
+
+class ClusterTotals(QObject):
+    """Keeps the last hour. For moments that this window didn't see, CPU and memory are read from the lab file, which
+    doesn't have the others."""
+
+    past_came = Signal()
+    """Emitted when another moment is shown, or earlier values were read from the lab file."""
+
+    def __init__(self, bridge: Bridge, parent: QObject) -> None:
+        super().__init__(parent)
+        self._bridge, self._timeline = bridge, bridge.timeline
+        self._ring = RowRing(_ROWS, len(Total) + 1)
+        self._older: Series = np.empty((0, len(Total) + 1))
+        self._valid_seconds = np.inf
+        """While the past is shown, the time up to which the recorded rows belong to it."""
+        self._seen_sending: set[TaskId] = set()
+        self._cut_off: dict[VmId, int] = {}
+        self._sent_bytes, self._sent_since_ns = 0, bridge.time_ns
+        self._reader = LabQuestions[int](bridge, self, self._read, "read totals", _REST_MS)
+        self._reader.answered.connect(self._take_older)
+        self._begin()
+        bridge.frame_arrived.connect(self._take)
+
+    @property
+    def clients_cut_off(self) -> int:
+        """The number of connections to VMs that are unavailable now."""
+        return sum(self._cut_off.values())
+
+    def series(self, total: Total, since_seconds: float) -> tuple[Series, Series]:
+        """Return times and values up to the moment that is shown."""
+        now = in_seconds(self._bridge.time_ns)
+        rows = self._ring.view()
+        first, last = np.searchsorted(rows[:, 0], (since_seconds - 1.0, min(now, self._valid_seconds) + 1e-6))
+        rows, older = rows[first:last], self._older
+        if len(older):
+            is_before = older[:, 0] < (rows[0, 0] if len(rows) else np.inf)
+            is_after = older[:, 0] > (rows[-1, 0] if len(rows) else np.inf)
+            rows = np.concatenate((older[is_before], rows, older[is_after]))
+        rows = rows[~np.isnan(rows[:, total]) & (rows[:, 0] <= now + 1e-6)]
+        return rows[:, 0], rows[:, total]
+
+    def _begin(self) -> None:
+        self._cut_off, self._older = {}, self._older[:0]
+        self._sent_bytes, self._sent_since_ns = 0, self._bridge.time_ns
+        self._seen_sending.clear()
+        self._count_clients(self._bridge.cluster.vms.values())
+        now = in_seconds(self._bridge.time_ns)
+        times = self.series(Total.CPU, now - _READ_SECONDS)[0]
+        self._reader.drop()
+        if now > 2 and not (len(times) and times[0] <= max(2.0, now - _READ_SECONDS) and times[-1] >= now - 2):
+            self._reader.put(self._bridge.time_ns)
+
+    def _take(self, frame: Frame) -> None:
+        if frame.opening is not None:
+            until_ns, is_past = holds_until(self._timeline, self._bridge.timeline, frame.time_ns)
+            was_past, self._timeline = self._valid_seconds < np.inf, self._bridge.timeline
+            self._valid_seconds = in_seconds(until_ns) if is_past else np.inf
+            if not is_past:
+                self._ring.forget_after(
+                    in_seconds(frame.time_ns if was_past and until_ns == frame.time_ns else until_ns)
+                )
+            self._begin()
+        self._count_clients(one for one in frame.changes.records if isinstance(one, VirtualMachine))
+        for vm in frame.changes.removed_vms:
+            self._cut_off.pop(vm, None)
+        if self._valid_seconds == np.inf:
+            self._count_sent(frame)
+            self._record(frame)
+        if frame.opening is not None:
+            self.past_came.emit()
+
+    def _count_clients(self, vms: Iterable[VirtualMachine]) -> None:
+        for vm in vms:
+            if is_unavailable(self._bridge.cluster, vm):
+                self._cut_off[vm.id] = vm.clients.connections
+            elif self._cut_off:
+                self._cut_off.pop(vm.id, None)
+
+    def _count_sent(self, frame: Frame) -> None:
+        """Add the data sent by live migrations that copied entirely between two rows, as happens at high speeds."""
+        for task in frame.ended_tasks:
+            if task.id in self._seen_sending:
+                self._seen_sending.remove(task.id)
+            elif task.kind is TaskKind.LIVE_MIGRATION and task.result is not None:
+                self._sent_bytes += task.result.sent_bytes
+
+    def _record(self, frame: Frame) -> None:
+        if not frame.samples:
+            return
+        tasks = self._bridge.cluster.tasks
+        rate = self._sent_bytes / max(in_seconds(frame.time_ns - self._sent_since_ns), 1e-3)
+        for one in frame.migrations:
+            if one.link_bytes_per_second and one.task in tasks and tasks[one.task].kind is TaskKind.LIVE_MIGRATION:
+                rate += one.link_bytes_per_second
+                self._seen_sending.add(one.task)
+        self._sent_bytes, self._sent_since_ns = 0, frame.time_ns
+        weights, clients = self._processors(len(frame.samples[-1].node_cpu_share), only_up=True), self.clients_cut_off
+        for sample in frame.samples:
+            seconds, shares = in_seconds(sample.time_ns), sample.node_cpu_share[: len(weights)]
+            if not len(self._ring) or seconds > self._ring.view()[-1, 0]:
+                cpu = float(shares @ weights[: len(shares)]) / max(1.0, weights.sum())
+                self._ring.append((seconds, cpu, sample.node_memory_bytes.sum(), rate, sample.vm_iops.sum(), clients))
+
+    def _processors(self, count: int, *, only_up: bool) -> Series:
+        weights = np.zeros(count)
+        for node in self._bridge.cluster.nodes.values():
+            if node.id < count and (node.is_up or not only_up):
+                weights[node.id] = node.processor.logical
+        return weights
+
+    def _read(self, until_ns: int) -> Future[FigureHistory]:
+        return self._bridge.session.figures(max(0, until_ns - nanoseconds(_READ_SECONDS)), until_ns)
+
+    def _take_older(self, _until_ns: int, figures: FigureHistory) -> None:
+        memory = np.nan_to_num(figures.node_memory_bytes)
+        # A node that isn't up reports no memory.
+        weights = self._processors(memory.shape[1], only_up=False) * (memory > 0)
+        older = np.full((len(figures.time_ns), len(Total) + 1), np.nan)
+        older[:, 0] = figures.time_ns / NANOSECONDS
+        busy = (np.nan_to_num(figures.node_cpu_share) * weights).sum(axis=1)
+        older[:, Total.CPU], older[:, Total.MEMORY] = busy / np.maximum(1.0, weights.sum(axis=1)), memory.sum(axis=1)
+        self._older = older
+        self.past_came.emit()

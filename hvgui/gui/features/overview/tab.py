@@ -1,0 +1,195 @@
+"""The Overview tab of the cluster and of a node."""
+
+from __future__ import annotations
+
+from PySide6.QtCore import QRectF, Qt, Signal
+from PySide6.QtGui import QContextMenuEvent, QPainter, QPaintEvent, QResizeEvent, QShowEvent
+from PySide6.QtWidgets import QFrame, QHBoxLayout, QScrollArea, QVBoxLayout, QWidget
+
+from hvgui.gui.commands.opens import import_named
+from hvgui.gui.features.overview.lab_cards import LabCards
+from hvgui.gui.features.overview.small_graphs import SmallGraphs, Total
+from hvgui.gui.features.overview.top_line import ClusterVerdict, ColorChooser, TileColoring, VerdictLine
+from hvgui.gui.model.cluster_view import ClusterView, Refresh
+from hvgui.gui.model.folders import SearchFilter
+from hvgui.gui.model.objects import Kind, Ref, vm_ref
+from hvgui.gui.model.scheduling import soon
+from hvgui.gui.style.settings import remember, remembered_text
+from hvgui.gui.style.translate import tr
+
+_COLOURING = "overview/color"
+_EDGE = 16
+_WIDE = 900
+"""Minimum width for the caption of the colors."""
+_LOW, _HIGH = 435, 540
+"""Below the first height the graphs are hidden in favor of the cards, and below the second they are shorter."""
+
+
+class OverviewTab(QWidget):
+    """Verdicts, cards and graphs of the cluster, or the card of one node. It does nothing while it's hidden, except
+    record the totals."""
+
+    chosen = Signal(object)
+    """Emitted with the selected objects."""
+    opened = Signal(object)
+    """Emitted with the object to show."""
+    tab_wanted = Signal(object, str)
+    """Emitted with an object and the name of its tab to show."""
+    what_if_wanted = Signal()
+    menu_wanted = Signal(object)
+    """Emitted with the position on the screen."""
+
+    def __init__(self, cluster_view: ClusterView, parent: QWidget) -> None:
+        super().__init__(parent)
+        self.setObjectName("overview")
+        self.setAccessibleName(tr("Overview"))
+        self._view = cluster_view
+        self._states = cluster_view.states.copy()
+        self.verdicts = VerdictLine(cluster_view, self)
+        self.colours = ColorChooser(self)
+        self._scroll = QScrollArea(self)
+        self._scroll.setWidgetResizable(True)
+        self._scroll.setFrameShape(QFrame.Shape.NoFrame)
+        self._scroll.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
+        self._scroll.setFocusPolicy(Qt.FocusPolicy.NoFocus)
+        self.cards = LabCards(cluster_view, self._scroll)
+        self._scroll.setWidget(self.cards)
+        self.graphs = SmallGraphs(cluster_view, self)
+        self.setFocusProxy(self.cards)
+        top = QHBoxLayout()
+        top.addWidget(self.verdicts, 1)
+        top.addSpacing(_EDGE)
+        top.addStretch()
+        top.addWidget(self.colours)
+        column = QVBoxLayout(self)
+        column.setContentsMargins(_EDGE, 3, _EDGE, 10)
+        column.setSpacing(0)
+        column.addLayout(top)
+        column.addSpacing(2)
+        column.addWidget(self._scroll, 1)
+        column.addWidget(self.graphs)
+        self.graphs.setContentsMargins(0, 10, 0, 0)
+        self.cards.lab.colouring = TileColoring.__members__.get(remembered_text(_COLOURING), TileColoring.CPU)
+        self.colours.show_colouring(self.cards.lab.colouring)
+        # Deferred: with 8,000 VMs, updating the tree and the cards together would block the window for too long.
+        self._soon = soon("refresh overview", self, self._refresh)
+        self._connect()
+
+    def _connect(self) -> None:
+        self.cards.chosen.connect(self.chosen)
+        self.cards.opened.connect(self._open)
+        self.cards.menu_wanted.connect(self.menu_wanted)
+        self.cards.cursor_moved.connect(self._scroll_to)
+        self.verdicts.followed.connect(self._follow_verdict)
+        self.colours.chosen.connect(self._colour_by)
+        self.graphs.enlarged.connect(self._enlarge)
+        self._view.refreshed.connect(self._follow)
+        self._view.bridge.pace_changed.connect(self._follow_pace)
+        self._view.bridge.timeline_changed.connect(self._refresh_soon)
+
+    def show_ref(self, ref: Ref) -> None:
+        """Show the cluster or one node."""
+        only = ref.node if ref.kind is Kind.NODE else None
+        if only != self.cards.lab.only:
+            self.cards.lab.only = only
+            self.cards.clear_selection()
+            self._fit()
+            self._catch_up()
+
+    def show_filter(self, text: str) -> None:
+        """Dim the tiles that don't match the tree's filter."""
+        self.cards.lab.filter = SearchFilter.read(text)
+        self._refresh_soon()
+
+    def redraw(self) -> None:
+        """Redraw in the colors of the new scheme."""
+        self.verdicts.redraw()
+        self.colours.show_colouring(self.cards.lab.colouring)
+        self.cards.redraw()
+
+    def _follow(self, refresh: Refresh) -> None:
+        self.cards.lab.follow(refresh)
+        if refresh.replaced:
+            self.cards.forget_landings()
+        states, self._states = self._states, self._view.states.copy()
+        if self.verdicts.isVisible():
+            self.verdicts.renew(is_stale=bool(refresh.nodes or refresh.things) or states != self._states)
+        self._refresh_soon()
+
+    def _refresh_soon(self) -> None:
+        if self.isVisible():
+            self._soon.start()
+
+    def _follow_pace(self) -> None:
+        if self._view.bridge.pace.playing != self.cards.placed.picture.is_moving:
+            self._refresh()
+
+    def _refresh(self) -> None:
+        if self.isVisible():
+            self.cards.refresh()
+            self.colours.show_key(self.cards.lab.key, self.width() * 2 // 5, has_squares=self.cards.placed.is_small)
+            if self.graphs.isVisible():
+                self.graphs.refresh()
+
+    def _catch_up(self) -> None:
+        if self.verdicts.isVisible():
+            self.verdicts.renew(is_stale=True)
+        self._refresh()
+
+    def _fit(self) -> None:
+        is_cluster, line = self.cards.lab.only is None, self.cards.inks.line
+        self.verdicts.setVisible(is_cluster)
+        self.colours.caption.setVisible(self.width() >= _WIDE)
+        self.graphs.setFixedHeight(line + (70 if self.height() >= _HIGH else 48))
+        self.graphs.setVisible(is_cluster and self.height() >= _LOW)
+
+    def _colour_by(self, colouring: TileColoring) -> None:
+        remember(_COLOURING, colouring.name)
+        self.cards.lab.colouring = colouring
+        self.colours.show_colouring(colouring)
+        self._refresh()
+
+    def _open(self, ref: Ref) -> None:
+        if ref.kind is not Kind.TASK:
+            self.opened.emit(ref)
+        elif ref.task in self._view.cluster.tasks:
+            self.tab_wanted.emit(vm_ref(self._view.cluster.tasks[ref.task].vm), "migration graphs")
+
+    def _follow_verdict(self, verdict: ClusterVerdict) -> None:
+        if verdict.tab == "what if":
+            self.what_if_wanted.emit()
+        else:
+            self.tab_wanted.emit(verdict.ref, verdict.tab)
+
+    def _enlarge(self, total: Total) -> None:
+        import_named("features.overview.large_graph:open_large_graph")(
+            self._view.bridge, self.graphs.totals, total, self
+        )
+
+    def _scroll_to(self, rect: QRectF) -> None:
+        self._scroll.ensureVisible(0, round(rect.top()) + 8, 0, 32)
+
+    # Qt functions
+
+    def showEvent(self, event: QShowEvent) -> None:
+        """Show what has changed while the tab was hidden."""
+        super().showEvent(event)
+        self._catch_up()
+
+    def resizeEvent(self, event: QResizeEvent) -> None:
+        """Leave out what doesn't fit."""
+        super().resizeEvent(event)
+        self._fit()
+        if self.graphs.isVisible():
+            self.graphs.refresh()
+
+    def paintEvent(self, event: QPaintEvent) -> None:
+        """Paint the background of the cards."""
+        painter = QPainter(self)
+        painter.fillRect(event.rect(), self.cards.inks.page)
+        painter.end()
+
+    def contextMenuEvent(self, event: QContextMenuEvent) -> None:
+        """Ask for the menu of the cluster or node."""
+        self.cards.select(())
+        self.menu_wanted.emit(event.globalPos())

@@ -1,0 +1,397 @@
+"""The line above the cards: verdicts such as N-1 capacity, and the choice and legend of tile colors."""
+
+from __future__ import annotations
+
+import enum
+from collections import Counter
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from functools import partial
+
+import numpy as np
+from numpy.typing import NDArray
+from PySide6.QtCore import QRectF, QSize, Qt, QTimer, Signal
+from PySide6.QtGui import QAccessible, QAction, QActionGroup, QHideEvent, QPainter, QPaintEvent, QResizeEvent
+from PySide6.QtWidgets import QHBoxLayout, QLabel, QMenu, QSizePolicy, QToolButton, QWidget, QWidgetAction
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.storage import Volume
+from hvgui.cluster.records.vms import Priority, VirtualMachine
+from hvgui.cluster.results.assessment import Aspect, Assessment, Rating, Statement
+from hvgui.cluster.results.metrics import MetricsSample
+from hvgui.gui.cards.picture import (
+    CATEGORIES,
+    FIRST_CATEGORY,
+    LEFT,
+    NO_SHADE,
+    RAMP_SHADES,
+    CardStyle,
+    box,
+    text_width,
+    write,
+)
+from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.labels.nodes import node_state, short_node_state
+from hvgui.gui.model.labels.vms import ref_name
+from hvgui.gui.model.objects import Kind, Ref, node_ref
+from hvgui.gui.style.accessibility import set_accessible_role
+from hvgui.gui.style.icons import icon
+from hvgui.gui.style.plain_text import escape_mnemonic
+from hvgui.gui.style.theme import colors
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.background_work import BackgroundWork, Channel
+from hvgui.requests.checks import assessment
+
+_ICONS = {"good": "circle-check", "warning": "alert-triangle", "bad": "circle-x", "accent": "tool", "muted": "help"}
+_MAX_SHOWN, _MAX_LISTED = 5, 14
+_SOON_MS, _LATER_MS = 100, 2000
+_WHY_WIDTH = 340
+_SWATCH = 20
+
+_ORDER = (Rating.BAD, Rating.WARNING, Rating.IN_PROGRESS, Rating.GOOD, Rating.UNKNOWN)
+"""The end of the line may be collapsed, so good news must never come before bad news."""
+_FIRST_OF_EQUALS = (Aspect.POOL, Aspect.QUORUM, Aspect.UNAVAILABLE, Aspect.N_MINUS_1)
+_FIRST_OF_GOOD = (Aspect.N_MINUS_1, Aspect.QUORUM)
+_TABS = {Aspect.N_MINUS_1: "what if", Aspect.SITES: "what if", Aspect.QUORUM: "quorum"}
+
+Shades = NDArray[np.uint8]
+"""The shade of each VM, by its ID."""
+Key = tuple[tuple[int, str], ...]
+"""Shades with their meanings. Empty for the scale from 0 to 100 %."""
+
+_PRIORITIES = {
+    Priority.HIGH: (4, "High"),
+    Priority.MEDIUM: (2, "Medium"),
+    Priority.LOW: (0, "Low"),
+    Priority.NO_AUTO_START: (NO_SHADE, "No auto start"),
+}
+
+
+class VerdictLine(QWidget):
+    """Shows the verdicts that fit. They are computed on a thread, and have an hourglass while they are out of date."""
+
+    followed = Signal(object)
+    """Emitted with the verdict that the user wants details on."""
+
+    def __init__(self, cluster_view: ClusterView, parent: QWidget) -> None:
+        super().__init__(parent)
+        self.setObjectName("verdicts")
+        self.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
+        self._view = cluster_view
+        self.verdicts: tuple[ClusterVerdict, ...] = ()
+        self.is_stale = True
+        self._changes = self._asked_changes = 0
+        self.buttons = [self._button(f"verdict {number}") for number in range(_MAX_SHOWN)]
+        self._more = self._button("more verdicts")
+        self._shown = 0
+        self._work = BackgroundWork(self, "verdicts")
+        self._work.succeeded.connect(self._take)
+        self._work.raised.connect(self._fail)
+        self._timer = QTimer(self)
+        self._timer.setObjectName("assess cluster")
+        self._timer.setSingleShot(True)
+        self._timer.timeout.connect(self._begin)
+
+    def _button(self, name: str) -> QToolButton:
+        button = QToolButton(self)
+        button.setObjectName(name)
+        button.setToolButtonStyle(Qt.ToolButtonStyle.ToolButtonTextBesideIcon)
+        button.setContextMenuPolicy(Qt.ContextMenuPolicy.CustomContextMenu)
+        button.clicked.connect(self._explain)
+        button.customContextMenuRequested.connect(self._explain)
+        button.hide()
+        return button
+
+    def renew(self, *, is_stale: bool) -> None:
+        """Judge again: soon if nodes, storage, or the places or states of VMs have changed, otherwise later."""
+        if is_stale:
+            self._changes += 1
+            if not self.is_stale:
+                self.is_stale = True
+                self.redraw()
+        wait_ms = _SOON_MS if self.is_stale else _LATER_MS
+        if not self._timer.isActive() or self._timer.remainingTime() > 2 * wait_ms:
+            self._timer.start(wait_ms)
+
+    def _begin(self) -> None:
+        if self._work.is_busy:
+            self._timer.start(_SOON_MS)
+            return
+        self._asked_changes = self._changes
+        self._work.begin_work(partial(_assessed, self._view.cluster.fork(), self._view.sample))
+
+    def _take(self, verdicts: tuple[ClusterVerdict, ...]) -> None:
+        self.verdicts, self.is_stale = verdicts, self._asked_changes != self._changes
+        self.redraw()
+
+    def _fail(self, error: BaseException) -> None:
+        self._take(())
+        raise error
+
+    def redraw(self) -> None:
+        """Show the verdicts that fit, and the number of the others."""
+        left, self._shown = 0, 0
+        self._more.setText(counted(len(self.verdicts), "{count} more", "{count} more"))
+        for number, button in enumerate(self.buttons):
+            fits = self._shown == number < len(self.verdicts)
+            if fits:
+                self._dress(button, self.verdicts[number])
+                width = button.sizeHint().width()
+                behind = self._more.sizeHint().width() if number + 1 < len(self.verdicts) else 0
+                fits = left + width + behind <= self.width()
+            if fits:
+                button.setGeometry(left, 0, width, self.height())
+                left, self._shown = left + width + 6, number + 1
+            button.setVisible(fits)
+        rest = self.verdicts[self._shown :]
+        self._more.setText(counted(len(rest), "{count} more", "{count} more"))
+        self._more.setGeometry(left, 0, self._more.sizeHint().width(), self.height())
+        self._more.setVisible(bool(rest))
+
+    def _dress(self, button: QToolButton, verdict: ClusterVerdict) -> None:
+        button.setText(" " + escape_mnemonic(verdict.text))
+        button.setIcon(icon("hourglass", "muted") if self.is_stale else icon(_ICONS[verdict.tone], verdict.tone))
+        button.setToolTip(tr("Out of date. It's being calculated again.") if self.is_stale else verdict.why)
+        button.setAccessibleName(tr("{verdict} (out of date)", verdict=verdict.text) if self.is_stale else verdict.text)
+
+    def _explain(self) -> None:
+        """Open the reason for a verdict with the way to its object, or the list of those that don't fit."""
+        button = self.sender()
+        if not isinstance(button, QToolButton):
+            return
+        menu = QMenu(self)
+        menu.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
+        menu.setToolTipsVisible(True)
+        if button is self._more:
+            for verdict in self.verdicts[self._shown :][:_MAX_LISTED]:
+                action = menu.addAction(icon(_ICONS[verdict.tone], verdict.tone), escape_mnemonic(verdict.text))
+                action.setToolTip(verdict.why)
+                action.setData(verdict)
+        else:
+            verdict = self.verdicts[self.buttons.index(button)]
+            label = QLabel(verdict.why, menu)
+            label.setWordWrap(True)
+            label.setContentsMargins(12, 8, 12, 8)
+            label.setFixedSize(_WHY_WIDTH, label.heightForWidth(_WHY_WIDTH))
+            why = QWidgetAction(menu)
+            why.setDefaultWidget(label)
+            menu.addAction(why)
+            menu.addSeparator()
+            show = tr("Show {name}", name=ref_name(self._view.cluster, verdict.ref))
+            title = {"what if": tr("What if..."), "quorum": tr("Show quorum")}.get(verdict.tab, show)
+            menu.addAction(escape_mnemonic(title)).setData(verdict)
+        menu.triggered.connect(self._follow)
+        menu.popup(button.mapToGlobal(button.rect().bottomLeft()))
+
+    def _follow(self, action: QAction) -> None:
+        if action.data() is not None:
+            self.followed.emit(action.data())
+
+    def sizeHint(self) -> QSize:
+        return QSize(0, self.fontMetrics().height() + 12)
+
+    def resizeEvent(self, event: QResizeEvent) -> None:
+        """Show as many verdicts as fit."""
+        super().resizeEvent(event)
+        self.redraw()
+
+    def hideEvent(self, event: QHideEvent) -> None:
+        """Stop working. The tab asks again when it's shown."""
+        super().hideEvent(event)
+        self._timer.stop()
+        self._work.close()
+
+
+def _assessed(cluster: Cluster, sample: MetricsSample | None, _channel: Channel) -> tuple[ClusterVerdict, ...]:
+    return assess(cluster, sample)
+
+
+class ColorLegend(QWidget):
+    """Shows what the shades mean: a scale, or the categories that fit."""
+
+    def __init__(self, parent: QWidget) -> None:
+        super().__init__(parent)
+        self._key: Key = ()
+        self._most_width, self._has_squares = 400, False
+        set_accessible_role(self, QAccessible.Role.StaticText)
+        self.show_key((), self._most_width)
+
+    def show_key(self, key: Key, most_width: int, *, has_squares: bool = False) -> None:
+        """Show other categories, or the scale if there are none."""
+        if (key, most_width, has_squares) == (self._key, self._most_width, self._has_squares) and self.accessibleName():
+            return
+        self._key, self._most_width, self._has_squares = key, most_width, has_squares
+        font = CardStyle(colors(), self.font()).small
+        widths = [text_width(font, name) + 24 for _, name in key]
+        while sum(widths) > most_width:
+            widths.pop()
+        scale = text_width(font, "0") + text_width(font, "100 %") + RAMP_SHADES * (_SWATCH + 1) + 14
+        self.setFixedWidth(sum(widths) if key else scale)
+        self.setAccessibleName(", ".join(name for _, name in key) or tr("Five shades from 0 to 100 %"))
+        self.setToolTip(self.accessibleName())
+        self.update()
+
+    def paintEvent(self, event: QPaintEvent) -> None:
+        inks, painter = CardStyle(colors(), self.font()), QPainter(self)
+        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+        edge, top, left = inks.border if inks.is_contrast else None, self.height() // 2 - 5, 0
+        shades = inks.squares if self._has_squares else inks.shades
+        scale = ((None, "0"), *((shade, "") for shade in range(RAMP_SHADES)), (None, "100 %"))
+        for shade, name in self._key or scale:
+            width = text_width(inks.small, name)
+            if self._key and left + width + 24 > self.width():
+                break
+            if shade is not None:
+                box(painter, QRectF(left, top, 10 if name else _SWATCH, 10), 2, shades[shade], edge)
+                left += 14 if name else _SWATCH + 1
+            if name:
+                left += 6 if shade is None and left else 0
+                write(painter, QRectF(left, 0, width + 1, self.height()), name, inks.small, inks.muted, LEFT)
+                left += width + (10 if self._key else 7)
+        painter.end()
+
+
+class ColorChooser(QWidget):
+    """Selects what the tile colors represent, and shows the legend."""
+
+    chosen = Signal(object)
+    """Emitted with a Colouring."""
+
+    def __init__(self, parent: QWidget) -> None:
+        super().__init__(parent)
+        self.caption = QLabel(tr("Size: memory. Color:"), self)
+        self.caption.setProperty("role", "muted")
+        self.button = QToolButton(self)
+        self.button.setObjectName("tile color")
+        self.button.setProperty("role", "choice")
+        self.button.setPopupMode(QToolButton.ToolButtonPopupMode.InstantPopup)
+        self.button.setToolButtonStyle(Qt.ToolButtonStyle.ToolButtonTextBesideIcon)
+        self.button.setLayoutDirection(Qt.LayoutDirection.RightToLeft)
+        self.button.setToolTip(tr("Selects what the color of a tile stands for."))
+        menu = QMenu(self)
+        self._choices = QActionGroup(self)
+        for colouring in TileColoring:
+            action = self._choices.addAction(menu.addAction(tr(colouring.value)))
+            action.setCheckable(True)
+            action.setData(colouring.name)
+        self._choices.triggered.connect(self._choose)
+        self.button.setMenu(menu)
+        self.key = ColorLegend(self)
+        row = QHBoxLayout(self)
+        row.setContentsMargins(0, 0, 0, 0)
+        row.setSpacing(4)
+        for widget in (self.caption, self.button, self.key):
+            row.addWidget(widget)
+
+    def show_colouring(self, colouring: TileColoring) -> None:
+        """Show the choice, in the colors of the current scheme."""
+        self.button.setText(tr(colouring.value))
+        self.button.setIcon(icon("chevron-down", "accent"))
+        self.button.setAccessibleName(tr("Color of tiles: {what}", what=tr(colouring.value)))
+        for action in self._choices.actions():
+            action.setChecked(action.data() == colouring.name)
+
+    def show_key(self, key: Key, most_width: int, *, has_squares: bool) -> None:
+        """Show what the shades and the sizes of tiles mean."""
+        self.caption.setText(tr("One square per VM. Color:") if has_squares else tr("Size: memory. Color:"))
+        self.key.show_key(key, most_width, has_squares=has_squares)
+
+    def _choose(self, action: QAction) -> None:
+        self.chosen.emit(TileColoring[action.data()])
+
+
+@dataclass(frozen=True)
+class ClusterVerdict:
+    """One finding. `tone` is `good`, `warning`, `bad`, `accent` for work in progress, or `muted` if it isn't known."""
+
+    tone: str
+    text: str
+    why: str
+    ref: Ref = Ref(Kind.CLUSTER)  # noqa: RUF009  a tuple
+    """The object that has more details."""
+    tab: str = ""
+    """The object's tab with the details, or `what if` for that window."""
+
+
+def assess(cluster: Cluster, sample: MetricsSample | None) -> tuple[ClusterVerdict, ...]:
+    """Return the verdicts, the most serious first. Any thread may call it with a copy."""
+    found = assessment.assess(cluster, assessment.cpu_shares_of(cluster, sample))
+    return tuple(_verdict(cluster, one, found) for one in sorted(found.statements, key=_place))
+
+
+def fullness_tone(volume: Volume) -> str:
+    """Return `warning` for a volume that is nearly full, `bad` for a full one, or an empty string."""
+    rating = assessment.fullness(volume)
+    return rating.value if rating.is_trouble else ""
+
+
+def _place(one: Statement) -> tuple[int, int]:
+    first = _FIRST_OF_GOOD if one.rating is Rating.GOOD else _FIRST_OF_EQUALS
+    return _ORDER.index(one.rating), first.index(one.aspect) if one.aspect in first else len(first)
+
+
+def _verdict(cluster: Cluster, one: Statement, whole: Assessment) -> ClusterVerdict:
+    text, why, ref = one.title, one.sentence, Ref(Kind.CLUSTER)
+    if one.node is not None:
+        ref, node = node_ref(one.node), cluster.nodes[one.node]
+        if one.aspect is Aspect.NODE_STATE and one.rating.is_trouble:
+            # Use the same wording as its card.
+            text = tr("{name}: {state}", name=node.name, state=short_node_state(node))
+            why = tr("State of {name}: {state}.", name=node.name, state=node_state(node))
+    elif one.volume is not None:
+        ref = Ref(Kind.VOLUME, one.volume)
+    elif one.aspect is Aspect.UNAVAILABLE:
+        ref = Ref(Kind.SERVICES)
+    elif one.aspect is Aspect.N_MINUS_1:
+        why = f"{why} {whole.basis}"
+    return ClusterVerdict(one.rating.value, text, why, ref, _TABS.get(one.aspect, ""))
+
+
+class TileColoring(enum.Enum):
+    """What the color of a tile stands for. The value is its title."""
+
+    CPU = "CPU usage"
+    PRESSURE = "Memory pressure"
+    VOLUME = "Volume"
+    PRIORITY = "Priority"
+    TAG = "Tag"
+
+    @property
+    def is_measured(self) -> bool:
+        """Whether the shades change with every sample."""
+        return self in (TileColoring.CPU, TileColoring.PRESSURE)
+
+
+def shades_of(colouring: TileColoring, cluster: Cluster, sample: MetricsSample | None) -> tuple[Shades, Key]:
+    """Return the shades of all VMs, and what they mean."""
+    shades = np.full(cluster.last_vm_id + 1, NO_SHADE, dtype=np.uint8)
+    if colouring.is_measured:
+        if sample is not None:
+            shares = sample.vm_cpu_share
+            if colouring is TileColoring.PRESSURE:
+                shares = sample.vm_memory_demand_bytes / np.maximum(sample.vm_memory_bytes, 1.0)
+            known = min(len(shares), len(shades))
+            shades[:known] = np.clip(shares[:known] * RAMP_SHADES, 0, RAMP_SHADES - 1)
+        return shades, ()
+    if colouring is TileColoring.PRIORITY:
+        shades[list(cluster.vms)] = [_PRIORITIES[vm.priority][0] for vm in cluster.vms.values()]
+        return shades, tuple((shade, tr(title)) for shade, title in _PRIORITIES.values())
+    if colouring is TileColoring.TAG:
+        return shades, _by_category(shades, cluster, lambda vm: vm.tags)
+    volumes = cluster.volumes
+    return shades, _by_category(
+        shades, cluster, lambda vm: [volumes[disk.volume].name for disk in vm.disks[:1] if disk.volume is not None]
+    )
+
+
+def _by_category(shades: Shades, cluster: Cluster, names_of: Callable[[VirtualMachine], Sequence[str]]) -> Key:
+    """Give the most common names a shade each, and each VM the shade of the first of them that it has."""
+    names = [names_of(vm) for vm in cluster.vms.values()]
+    counts = Counter(name for own in names for name in own)
+    common = sorted(name for name, _ in counts.most_common(CATEGORIES))
+    shade_of = {name: FIRST_CATEGORY + number for number, name in enumerate(common)}
+    found = [next((shade_of[name] for name in own if name in shade_of), NO_SHADE) for own in names]
+    shades[list(cluster.vms)] = found
+    used = set(found)
+    rest = ((NO_SHADE, tr("Other") if len(counts) > CATEGORIES else tr("None")),) if NO_SHADE in used else ()
+    return (*((shade, name) for name, shade in shade_of.items() if shade in used), *rest)

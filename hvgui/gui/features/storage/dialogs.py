@@ -1,0 +1,189 @@
+"""Dialogs for Cluster Shared Volumes, new LUNs and the speed of storage paths."""
+
+from __future__ import annotations
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.storage import Lun, VolumeState
+from hvgui.cluster.rules.storage_access import path_bytes_per_second
+from hvgui.cluster.values.ids import NodeId, SanId, VolumeId
+from hvgui.cluster.values.units import GIB, format_bytes
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.model.labels.states import first_names
+from hvgui.gui.model.labels.storage import use_text
+from hvgui.gui.model.objects import Kind
+from hvgui.gui.model.tree import name_key
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import Explanation
+from hvgui.gui.widgets.forms.choices import Choice
+from hvgui.gui.widgets.forms.fields import check_box, choice, options, quantity, text
+from hvgui.gui.widgets.forms.lists import ListedRow, row_checks
+from hvgui.gui.widgets.forms.quantity_field import LINK_SPEED, SIZE
+from hvgui.gui.widgets.forms.request_page import RequestPage, UnchangedError
+from hvgui.requests.core.problems import Problem, blockers
+from hvgui.requests.core.request import Request
+from hvgui.requests.storage.sans import SetPathSpeed
+from hvgui.requests.storage.shared_volumes import (
+    AddSharedVolume,
+    BringVolumeOnline,
+    CreateLun,
+    EnableSharedVolumes,
+    MoveCoordinator,
+    TakeVolumeOffline,
+    TurnOffMaintenance,
+    TurnOffRedirectedAccess,
+    TurnOnMaintenance,
+    TurnOnRedirectedAccess,
+    VolumeRequest,
+)
+
+_STATES = {
+    VolumeState.DIRECT: ("&Direct access", "Each node uses its own storage path."),
+    VolumeState.REDIRECTED: ("&Redirected access", "Nodes go through the coordinator."),
+    VolumeState.MAINTENANCE: ("&Maintenance mode", "VMs can't use the volume."),
+    VolumeState.OFFLINE: ("&Offline", "No node can access the volume."),
+}
+_BEGINS: dict[VolumeState, type[VolumeRequest]] = {
+    VolumeState.REDIRECTED: TurnOnRedirectedAccess,
+    VolumeState.MAINTENANCE: TurnOnMaintenance,
+    VolumeState.OFFLINE: TakeVolumeOffline,
+}
+_ENDS: dict[VolumeState, type[VolumeRequest]] = {
+    VolumeState.REDIRECTED: TurnOffRedirectedAccess,
+    VolumeState.MAINTENANCE: TurnOffMaintenance,
+    VolumeState.OFFLINE: BringVolumeOnline,
+}
+
+_USUAL_BYTES_PER_SECOND = 1.25e8
+
+
+def enable_shared_volumes(context: CommandContext) -> RequestPage:
+    """Return the dialog with the notice that must be read before the feature is enabled."""
+    notice = tr(
+        "Notice: On Windows Server 2008 R2, Cluster Shared Volumes are supported only for files of clustered "
+        "virtual machines. The system drive must have the same letter on all nodes, and pass-through disks can't "
+        "be used. You can't disable Cluster Shared Volumes later."
+    )
+    is_read = check_box("read notice", tr("I have &read the above notice."), False)
+
+    def requests() -> tuple[EnableSharedVolumes, ...]:
+        if not is_read.value:
+            raise ValueError(tr("select the check box to confirm that you have read the notice"))
+        return (EnableSharedVolumes(),)
+
+    about = tr(
+        "With Cluster Shared Volumes, all nodes of {cluster} can read and write the same LUN at the same time. "
+        "Virtual machines on it can be migrated individually, without moving the disk.",
+        cluster=context.cluster.name,
+    )
+    return RequestPage(
+        context,
+        tr("Enable Cluster Shared Volumes"),
+        (Explanation(notice, role=""), is_read),
+        requests,
+        name="enable csv",
+        verb=tr("Enable"),
+        about=about,
+    )
+
+
+def add_storage(context: CommandContext) -> RequestPage:
+    """Return the dialog that lists the cluster's LUNs. Those that can't be added come last, with the reason."""
+    cluster = context.cluster
+    found = [
+        (lun, AddSharedVolume(lun.id).check(cluster))
+        for lun in sorted(cluster.luns.values(), key=lambda one: name_key(one.name))
+    ]
+    rows = {lun.id: _row(lun, problems) for lun, problems in sorted(found, key=lambda one: bool(blockers(one[1])))}
+    titles = (tr("Disk"), tr("Capacity"), tr("Assigned to"), tr("Notes"))
+    luns = row_checks("luns to add", tr("Disks of the cluster"), titles, rows)
+
+    def requests() -> tuple[AddSharedVolume, ...]:
+        if not luns.value and all(row.reason for row in rows.values()):
+            raise ValueError(tr("there is no available storage; create a LUN first"))
+        if not luns.value:
+            raise ValueError(tr("select at least one disk"))
+        return tuple(AddSharedVolume(lun) for lun in luns.value)
+
+    about = tr("Select the disks to add. All nodes can then access each disk as a folder below C:\\ClusterStorage.")
+    return RequestPage(
+        context, tr("Add storage"), (luns,), requests, name="add storage", verb=tr("Add storage"), about=about
+    )
+
+
+def _row(lun: Lun, problems: tuple[Problem, ...]) -> ListedRow:
+    """Return a row. If the disk can't be added, its tooltip also says what to do."""
+    hindered = blockers(problems)
+    remark = hindered[0].message if hindered else "".join(map(str, problems[:1]))
+    texts = (lun.name, format_bytes(lun.size_bytes), use_text(lun), remark)
+    return ListedRow(texts, str(hindered[0]) if hindered else "", "device-sd-card")
+
+
+def volume_settings(volume: VolumeId, context: CommandContext) -> RequestPage:
+    """Return the dialog for one volume."""
+    cluster, first = context.cluster, context.cluster.volumes[volume]
+    states = [Choice(state, tr(title), tr(about)) for state, (title, about) in _STATES.items()]
+    state = options("volume state", tr("Access"), first.state, states)
+    nodes = {node.id: node.name for node in cluster.nodes.values()}
+    coordinator = choice("coordinator", tr("&Coordinator"), first.coordinator, nodes)
+
+    def requests() -> tuple[Request, ...]:
+        moves, changes = coordinator.value != first.coordinator, state.value is not first.state
+        if moves and changes:
+            # Each is checked against the volume as it is now, and the first would take a while.
+            raise ValueError(tr("change either the access or the coordinator, and then open Settings again"))
+        if moves:
+            return (MoveCoordinator(volume, coordinator.value),)
+        if not changes:
+            raise UnchangedError
+        return ((_BEGINS.get(state.value) or _ENDS[first.state])(volume=volume),)
+
+    title = tr("Settings for {name}", name=first.name)
+    return RequestPage(
+        context, title, (coordinator, state), requests, name="volume settings", verb=tr("Save"), shows_commands=True
+    )
+
+
+def new_lun(context: CommandContext) -> RequestPage:
+    """Return the dialog for the selected storage system. The LUN is presented to all nodes as available storage."""
+    cluster = context.cluster
+    selected = next((SanId(ref.number) for ref in context.chosen(frozenset({Kind.SAN}))), next(iter(cluster.sans)))
+    san = choice("lun san", tr("Storage system"), selected, {one.id: one.name for one in cluster.sans.values()})
+    name = text("lun name", tr("Name"), _free_name(cluster))
+    capacity = quantity("lun size", tr("Capacity"), 500 * GIB, SIZE)
+    return RequestPage(
+        context,
+        tr("New LUN"),
+        (name, san, capacity),
+        lambda: (CreateLun(san.value, name.value, int(capacity.value)),),
+        name="new lun",
+        verb=tr("Create"),
+        about=tr(
+            "The new LUN is presented to all nodes as available storage. On a real cluster, use the management tools "
+            "of the SAN."
+        ),
+    )
+
+
+def _free_name(cluster: Cluster) -> str:
+    taken = {lun.name.casefold() for lun in cluster.luns.values()}
+    number = len(taken) + 1
+    while f"lun{number}" in taken:
+        number += 1
+    return f"LUN{number}"
+
+
+def path_speed(paths: tuple[tuple[NodeId, SanId], ...], context: CommandContext) -> RequestPage:
+    """Return the dialog for one path or several."""
+    cluster = context.cluster
+    names = [f"{cluster.nodes[node].name} – {cluster.sans[san].name}" for node, san in paths]
+    now = path_bytes_per_second(cluster, *paths[0]) or _USUAL_BYTES_PER_SECOND
+    speed = quantity("path speed", tr("Speed"), now, LINK_SPEED)
+    return RequestPage(
+        context,
+        tr("Storage path speed"),
+        (speed,),
+        lambda: tuple(SetPathSpeed(node, san, speed.value) for node, san in paths),
+        name="path speed page",
+        verb=tr("Set speed"),
+        about=tr("Speed in each direction: {paths}", paths=first_names(names)),
+    )

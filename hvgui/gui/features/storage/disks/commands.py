@@ -1,0 +1,132 @@
+"""Commands for the disks and controllers of a VM."""
+
+from __future__ import annotations
+
+from functools import partial
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.records.vms import VmState
+from hvgui.gui.commands.command import VM, VM_MENU, VM_OR_TASK, Command
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.commands.opens import OpenMode, opens, the_vm
+from hvgui.gui.model.objects import Kind, Ref
+from hvgui.gui.style.translate import tr
+from hvgui.requests.core.problems import blockers, busy_problem
+from hvgui.requests.core.request import Request
+from hvgui.requests.storage.disks import AddController, CancelAddDisks, RemoveController, RemoveDisk
+from hvgui.requests.storage.guest_disks import guest_problems
+
+DISK = frozenset({Kind.DISK})
+
+
+def _controller(kind: type[AddController | RemoveController], cluster: Cluster, ref: Ref) -> Request | None:
+    return kind(vm=ref.vm)
+
+
+def _cancel(cluster: Cluster, ref: Ref) -> Request | None:
+    task = ref.task if ref.kind is Kind.TASK else cluster.vms[ref.vm].task
+    if task is None or task not in cluster.tasks or cluster.tasks[task].kind is not TaskKind.ADD_DISKS:
+        return None
+    return CancelAddDisks(task=task)
+
+
+def _not_to_add(context: CommandContext) -> str:
+    vm_id = context.one_vm
+    if vm_id is None:
+        return tr("Select one virtual machine.")
+    vm = context.cluster.vms[vm_id]
+    if vm.task is not None:
+        return str(busy_problem(context.cluster, vm, vm.task))
+    if vm.state not in (VmState.RUNNING, VmState.OFF):
+        return tr("Can't add disks to {vm} because it is {state}.", vm=vm.name, state=label(vm.state))
+    return ""
+
+
+def _not_to_manage(context: CommandContext) -> str:
+    vm = context.one_vm
+    if vm is None:
+        return tr("Select one virtual machine.")
+    found = guest_problems(context.cluster.vms[vm])
+    return str(found[0]) if found else ""
+
+
+def _disks(context: CommandContext) -> tuple[Ref, ...] | None:
+    return context.chosen(DISK) or None
+
+
+def _not_to_remove(context: CommandContext) -> str:
+    reason = ""
+    for ref in context.chosen(DISK):
+        vm, slot = ref.disk
+        found = blockers(RemoveDisk(vm, slot).check(context.cluster))
+        if not found:
+            return ""
+        reason = reason or str(found[0])
+    return reason
+
+
+COMMANDS = (
+    Command(
+        "vm.add-disk",
+        "Add disk...",
+        VM_MENU,
+        VM,
+        "file-plus",
+        "Ctrl+D",
+        run=opens("features.storage.disks.add_disk_dialog:AddDiskDialog", the_vm, place=OpenMode.BESIDE),
+        reason=_not_to_add,
+        explanation="Adds new, existing or pass-through disks, also while the VM runs.",
+    ),
+    Command(
+        "vm.disk-management",
+        "Disk Management...",
+        VM_MENU,
+        VM,
+        "device-sd-card",
+        "Ctrl+Shift+D",
+        run=opens("features.storage.disks.disk_management:open_disk_management", the_vm, place=OpenMode.BESIDE),
+        reason=_not_to_manage,
+        explanation="Initializes and formats disks in the guest, and changes drive letters.",
+    ),
+    Command(
+        "vm.cancel-disks",
+        "Cancel new disks",
+        VM_MENU,
+        VM_OR_TASK,
+        "x",
+        request=_cancel,
+        explanation="Deletes the partially created disk files.",
+    ),
+    Command(
+        "vm.add-controller",
+        "Add SCSI controller",
+        VM_MENU,
+        VM,
+        "plug",
+        request=partial(_controller, AddController),
+    ),
+    Command(
+        "vm.remove-controller",
+        "Remove the last SCSI controller",
+        VM_MENU,
+        VM,
+        "plug-off",
+        request=partial(_controller, RemoveController),
+    ),
+)
+"""Commands for VMs, in menu order."""
+
+DISK_COMMANDS = (
+    Command(
+        "disk.remove",
+        "Remove disk...",
+        VM_MENU,
+        DISK,
+        "trash",
+        run=opens("features.storage.disks.remove_disk_dialog:remove_disks", _disks),
+        reason=_not_to_remove,
+    ),
+)
+"""Commands for individual disks."""

@@ -1,0 +1,348 @@
+"""The guest's Disk Management, with its dialogs to initialize disks and to create and format volumes."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+from functools import partial
+
+from PySide6.QtCore import QPoint, Qt
+from PySide6.QtWidgets import QMenu, QSplitter, QTreeWidgetItem, QWidget
+
+from hvgui.cluster.records.storage import MBR_MOST_BYTES, Partition, PartitionStyle, Slot
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.guests import GuestDisk, free_letters, guest_disks
+from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.units import format_bytes
+from hvgui.gui.commands.command import Command, CommandPlan
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.features.storage.disks.partition_bars import DiskBars, DiskSelection
+from hvgui.gui.model.cluster_view import Refresh
+from hvgui.gui.model.labels.states import percent
+from hvgui.gui.style.application_style import fit_on_screen
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, push_button, vbox
+from hvgui.gui.widgets.dialogs import ConfirmDialog, SecondaryWindow
+from hvgui.gui.widgets.forms.choices import Choice
+from hvgui.gui.widgets.forms.fields import Field, choice, options, quantity, text
+from hvgui.gui.widgets.forms.lists import listing
+from hvgui.gui.widgets.forms.quantity_field import SIZE
+from hvgui.gui.widgets.forms.request_page import RequestPage, VmWatch
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.core.request import Request
+from hvgui.requests.storage.guest_disks import (
+    FILE_SYSTEMS,
+    ChangeDriveLetter,
+    CreatePartition,
+    DeletePartition,
+    FormatPartition,
+    InitialiseDisk,
+    SetDiskOnline,
+    guest_problems,
+)
+
+_NUMBERS = (4, 5, 6)
+_RIGHT = Qt.AlignmentFlag.AlignRight | Qt.AlignmentFlag.AlignVCenter
+
+_OF_THE_PROBE = ("mount-path", "same")
+
+_FOLDER = "folder"
+
+
+class DiskManagement(SecondaryWindow):
+    """A modeless window that follows the guest. There is one per VM."""
+
+    def __init__(self, vm: VmId, context: CommandContext) -> None:
+        super().__init__(context.parent, "disk management", can_maximize=True)
+        self.vm, self._context = vm, context
+        self._shown: VirtualMachine | None = None
+        self.setWindowTitle(tr("Disk Management in {vm}", vm=context.cluster.vms[vm].name))
+        self._notice = WrappedLabel(parent=self, name="guest notice")
+        self._notice.setProperty("tone", "warning")
+        # Beside what is selected, which changes whenever the list gets the focus.
+        self._recognized = WrappedLabel(parent=self, name="recognized disk")
+        self._recognized.hide()
+        names = (tr("Volume"), tr("Layout"), tr("File system"), tr("Status"), tr("Capacity"), tr("Free"), tr("% free"))
+        self.volumes = listing("volumes", tr("Volumes"), names, self)
+        self.volumes.header().setStretchLastSection(False)
+        for column in _NUMBERS:
+            self.volumes.headerItem().setTextAlignment(column, _RIGHT)
+        self.bars = DiskBars(self)
+        self._actions = push_button(tr("&Actions"), "disk actions", self._show_own_menu, self)
+        self._said = Label(parent=self, role="muted")
+        self._build()
+        self.bars.menu_wanted.connect(self._show_menu)
+        self.bars.chosen.connect(self._say_chosen)
+        self.volumes.itemSelectionChanged.connect(self._follow_volume)
+        if context.cluster_view is not None:
+            context.cluster_view.refreshed.connect(self._follow)
+        VmWatch(self, context, (vm,))
+        self.resize(860, 560)
+        fit_on_screen(self)
+        self.show_guest()
+
+    def _build(self) -> None:
+        parts = QSplitter(Qt.Orientation.Vertical, self)
+        parts.addWidget(self.volumes)
+        parts.addWidget(self.bars)
+        parts.setStretchFactor(0, 2)
+        parts.setStretchFactor(1, 3)
+        parts.setChildrenCollapsible(False)
+        foot = hbox(self._actions, (self._said, 1), push_button(tr("Close"), "close", self.reject, self))
+        self.setLayout(vbox(self._notice, self._recognized, (parts, 1), foot, margins=(12, 10, 12, 10), spacing=8))
+
+    # Display
+
+    def show_guest(self) -> None:
+        """Show the guest's current state and keep the selection."""
+        vm = self._context.cluster.vms.get(self.vm)
+        if vm is None:
+            return
+        problems = guest_problems(vm)
+        self._notice.setText(str(problems[0]) if problems else "")
+        self._notice.setVisible(bool(problems))
+        if vm is self._shown:
+            return
+        before, self._shown = self._shown, vm
+        disks = guest_disks(vm)
+        if before is not None:
+            self._say_recognized({disk.slot for disk in before.disks}, disks)
+        self.bars.show_disks(disks)
+        self._fill_volumes(disks)
+
+    def _say_recognized(self, before: set[Slot], disks: tuple[GuestDisk, ...]) -> None:
+        """Say which disk was added with data on it."""
+        back = [one.number for one in disks if one.disk.slot not in before and one.contents.partitions]
+        if back:
+            text = tr("Disk {number} was recognized, not foreign. Its volumes are available.", number=back[0])
+            self._recognized.setText(text)
+            self._recognized.show()
+
+    def _fill_volumes(self, disks: tuple[GuestDisk, ...]) -> None:
+        self.volumes.blockSignals(True)
+        self.volumes.clear()
+        for disk in disks:
+            if disk.contents.online:
+                for number, part in enumerate(disk.contents.partitions, start=1):
+                    self.volumes.addTopLevelItem(_volume_row(disk, number, part))
+        self.volumes.blockSignals(False)
+
+    def _follow(self, refresh: Refresh) -> None:
+        if self.vm in refresh.vms or refresh.removed_vms or refresh.replaced:
+            self.show_guest()
+
+    def _follow_volume(self) -> None:
+        rows = self.volumes.selectedItems()
+        if rows:
+            number, part = rows[0].data(0, Qt.ItemDataRole.UserRole)
+            self.bars.choose(DiskSelection(number, part))
+
+    def _say_chosen(self, chosen: DiskSelection) -> None:
+        self._said.setText(self.bars.words_of(chosen))
+
+    # Actions
+
+    def menu_for(self, chosen: DiskSelection | None) -> QMenu:
+        """Return the menu for the selection, with reasons for unavailable actions."""
+        menu = QMenu(self)
+        menu.setObjectName("guest disk menu")
+        menu.setToolTipsVisible(True)
+        menu.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
+        disk = self.bars.disk(chosen.disk) if chosen is not None else None
+        if chosen is None or disk is None:
+            menu.addAction(tr("Select a disk first")).setEnabled(False)
+            return menu
+        slot, vm = disk.disk.slot, self.vm
+        pages = GuestPages(vm, disk, self._context)
+        if disk.contents.style is None:
+            self._add(menu, tr("Initialize disk..."), InitialiseDisk(vm, slot), lambda: pages.initialise().open(self))
+        if chosen.part == 0 and disk.contents.style is not None:
+            request = CreatePartition(vm, slot)
+            self._add(menu, tr("New simple volume..."), request, lambda: pages.new_volume().open(self))
+        if chosen.part is not None and chosen.part > 0:
+            self._add_partition_actions(menu, pages, chosen.part)
+        menu.addSeparator()
+        online = not disk.contents.online
+        switch = SetDiskOnline(vm, slot, online=online)
+        self._add(menu, tr("Online") if online else tr("Offline"), switch, lambda: self._context.submit((switch,)))
+        return menu
+
+    def _add_partition_actions(self, menu: QMenu, pages: GuestPages, number: int) -> None:
+        disk, vm = pages.disk, self.vm
+        slot = disk.disk.slot
+        self._add(menu, tr("Format..."), FormatPartition(vm, slot, number), lambda: pages.format(number).open(self))
+        # Any other letter will do to check whether the volume can get one at all.
+        probe = ChangeDriveLetter(vm, slot, number, "", "?" if not disk.contents.partitions[number - 1].letter else "")
+        hindered = [one for one in blockers(probe.check(self._context.cluster)) if one.code not in _OF_THE_PROBE]
+        action = menu.addAction(tr("Change drive letter and paths..."))
+        action.setEnabled(not hindered)
+        action.setToolTip(str(hindered[0]) if hindered else "")
+        action.triggered.connect(lambda: pages.change_letter(number).open(self))
+        delete = DeletePartition(vm, slot, number)
+        self._add(menu, tr("Delete volume..."), delete, partial(self._confirm, tr("Delete volume"), delete))
+
+    def _add(self, menu: QMenu, title: str, request: Request, run: Callable[[], object]) -> None:
+        hindered = blockers(request.check(self._context.cluster))
+        past = self._context.past_reason
+        action = menu.addAction(title)
+        action.setEnabled(not hindered and not past)
+        action.setToolTip(past or (str(hindered[0]) if hindered else ""))
+        action.triggered.connect(run)
+
+    def _confirm(self, title: str, request: Request) -> None:
+        command = Command("guest.confirm", title, "", asks=True)
+        plan = CommandPlan(going=((request, request.check(self._context.cluster)),))
+        ConfirmDialog(command, plan, self._context, self).open()
+
+    def _show_menu(self, place: QPoint, chosen: DiskSelection | None) -> None:
+        self.menu_for(chosen).popup(place)
+
+    def _show_own_menu(self) -> None:
+        self._show_menu(self._actions.mapToGlobal(QPoint(0, 0)), self.bars.current)
+
+
+def _volume_row(disk: GuestDisk, number: int, part: Partition) -> QTreeWidgetItem:
+    letter = f"({part.letter}:)" if part.letter else part.mount_path
+    name = " ".join(one for one in (part.label, letter) if one) or tr("Volume {number}", number=number)
+    free = part.size_bytes - part.used_bytes if part.file_system else part.size_bytes
+    share = free / part.size_bytes if part.size_bytes else 0.0
+    texts = (
+        name,
+        tr("Simple"),
+        part.file_system or "RAW",
+        tr("Healthy (boot)") if part.boot else tr("Healthy"),
+        format_bytes(part.size_bytes),
+        format_bytes(free),
+        percent(share),
+    )
+    row = QTreeWidgetItem(list(texts))
+    row.setData(0, Qt.ItemDataRole.UserRole, (disk.number, number))
+    for column in _NUMBERS:
+        row.setTextAlignment(column, _RIGHT)
+    return row
+
+
+def open_disk_management(vm: VmId, context: CommandContext) -> DiskManagement:
+    """Open Disk Management for a VM, or bring it to the front."""
+    for dialog in context.parent.findChildren(DiskManagement):
+        if dialog.vm == vm and dialog.isVisible():
+            dialog.raise_()
+            dialog.activateWindow()
+            return dialog
+    dialog = DiskManagement(vm, context)
+    dialog.show()
+    return dialog
+
+
+@dataclass(frozen=True)
+class GuestPages:
+    """The pages for one disk in a VM's guest."""
+
+    vm: VmId
+    disk: GuestDisk
+    context: CommandContext
+
+    def initialise(self) -> RequestPage:
+        """Return the page that asks for the partition style."""
+        titles = (
+            Choice(PartitionStyle.MBR, tr("&MBR (master boot record), up to 2 TB and 4 partitions")),
+            Choice(PartitionStyle.GPT, tr("&GPT (GUID partition table), larger disks and up to 128 partitions")),
+        )
+        is_large = self.disk.disk.size_bytes > MBR_MOST_BYTES
+        style = options("partition style", "", PartitionStyle.GPT if is_large else PartitionStyle.MBR, titles)
+        about = tr("Disk {number} must be initialized before it can be used.", number=self.disk.number)
+        return self._page(
+            "initialise disk",
+            (tr("Initialize disk"), tr("Initialize"), about),
+            (style,),
+            lambda: InitialiseDisk(self.vm, self.disk.disk.slot, style.value),
+        )
+
+    def new_volume(self) -> RequestPage:
+        """Return the page that creates a simple volume, with the questions of Windows' wizard."""
+        record = self._record
+        left = format_bytes(self.disk.contents.unallocated_bytes(self.disk.disk.size_bytes))
+        size = quantity("volume size", tr("Size"), 0.0, SIZE, empty=tr("maximum"))
+        access = AccessFields(record, next(iter(free_letters(record)), ""), "")
+        systems = {one: one for one in FILE_SYSTEMS} | {"": tr("Don't format")}
+        system = choice("volume file system", tr("File system"), FILE_SYSTEMS[0], systems)
+        label = text("volume label", tr("Label"), tr("New Volume"))
+        return self._page(
+            "new volume",
+            (
+                tr("New simple volume"),
+                tr("Create"),
+                tr("Disk {number} has {size} of unallocated space.", number=self.disk.number, size=left),
+            ),
+            (size, *access.rows, system, label),
+            lambda: CreatePartition(
+                self.vm, self.disk.disk.slot, int(size.value), label.value, *access.value, system.value
+            ),
+        )
+
+    def format(self, number: int) -> RequestPage:
+        """Return the page that reformats a volume."""
+        part = self._part(number)
+        name = part.label or (f"{part.letter}:" if part.letter else tr("volume {number}", number=number))
+        label = text("format label", tr("Label"), part.label or tr("New Volume"))
+        systems = {one: one for one in FILE_SYSTEMS}
+        system = choice("format file system", tr("File system"), FILE_SYSTEMS[0], systems)
+        return self._page(
+            "format volume",
+            (tr("Format"), tr("Format"), tr("Formatting deletes all data on {name}.", name=name)),
+            (label, system),
+            lambda: FormatPartition(self.vm, self.disk.disk.slot, number, label.value, system.value),
+        )
+
+    def change_letter(self, number: int) -> RequestPage:
+        """Return the page that changes or removes a drive letter or mount folder."""
+        part = self._part(number)
+        access = AccessFields(self._record, part.letter, part.mount_path)
+        about = tr("Programs access the volume by its drive letter or folder.")
+        return self._page(
+            "change letter",
+            (tr("Change drive letter and paths"), tr("Change"), about),
+            access.rows,
+            lambda: ChangeDriveLetter(self.vm, self.disk.disk.slot, number, *access.value),
+        )
+
+    @property
+    def _record(self) -> VirtualMachine:
+        return self.context.cluster.vms[self.vm]
+
+    def _part(self, number: int) -> Partition:
+        return self.disk.contents.partitions[number - 1]
+
+    def _page(
+        self, name: str, said: tuple[str, str, str], rows: Sequence[QWidget], request: Callable[[], Request]
+    ) -> RequestPage:
+        """Build a page. `said`: the title, the main button's text, and the subject."""
+        title, verb, about = said
+        return RequestPage(
+            self.context, title, rows, lambda: (request(),), name=name, verb=verb, about=about, vms=(self.vm,)
+        )
+
+
+class AccessFields:
+    """Fields for a drive letter, a mount folder, or neither."""
+
+    def __init__(self, vm: VirtualMachine, letter: str, folder: str) -> None:
+        letters = sorted({*free_letters(vm), letter} - {""}, key=lambda one: (one < "C", one))
+        ways = {one: tr("Drive letter {letter}:", letter=one) for one in letters}
+        ways |= {_FOLDER: tr("Mounted in an empty NTFS folder"), "": tr("No drive letter or path")}
+        now = letter or (_FOLDER if folder or not letters else "")
+        self.how: Field[str] = choice("access", tr("Drive letter or path"), now, ways)
+        self.folder = text(
+            "mount folder", tr("Folder"), folder, example="C:\\Data\\Logs", shown=lambda: self.how.value == _FOLDER
+        )
+        self.rows = (self.how, self.folder)
+
+    @property
+    def value(self) -> tuple[str, str]:
+        """The letter and the folder, one of which is empty. Raises ValueError if a folder is required but missing."""
+        if self.how.value != _FOLDER:
+            return self.how.value, ""
+        folder = self.folder.value.rstrip("\\")
+        if not folder:
+            raise ValueError(tr("enter an empty NTFS folder for the volume"))
+        return "", folder

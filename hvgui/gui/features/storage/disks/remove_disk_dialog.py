@@ -1,0 +1,50 @@
+"""The dialog that removes disks: shows what the guest loses, and asks what to do with the files."""
+
+from __future__ import annotations
+
+from hvgui.cluster.records.storage import DiskKind
+from hvgui.cluster.rules.guests import GuestDisk, disk_at
+from hvgui.cluster.values.units import format_bytes
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.model.labels.states import first_names
+from hvgui.gui.model.labels.vms import ref_name
+from hvgui.gui.model.objects import Ref
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import Explanation
+from hvgui.gui.widgets.forms.choices import Choice
+from hvgui.gui.widgets.forms.fields import options
+from hvgui.gui.widgets.forms.request_page import RequestPage
+from hvgui.requests.storage.disks import RemoveDisk
+
+_MAX_SHOWN = 6
+
+
+def remove_disks(refs: tuple[Ref, ...], context: CommandContext) -> RequestPage:
+    """Return the page that removes disks. Their files are kept unless the user selects otherwise."""
+    cluster = context.cluster
+    seen = [disk for ref in refs if (disk := disk_at(cluster.vms[ref.disk[0]], ref.disk[1])) is not None]
+    whole = tr("Pass-through disks have no file to delete.")
+    is_whole = any(one.disk.kind is DiskKind.PHYSICAL for one in seen)
+    keep = Choice(False, tr("&Keep the file, so that the disk can be attached again"))
+    delete = Choice(True, tr("&Delete the file with all its data"), reason=whole if is_whole else "")
+    deletes = options("delete file", "", False, (keep, delete))
+    names = first_names([ref_name(cluster, ref) for ref in refs])
+    return RequestPage(
+        context,
+        tr("Remove disk"),
+        (Explanation("\n".join(map(_inside, seen[:_MAX_SHOWN])), role=""), deletes),
+        lambda: tuple(RemoveDisk(*ref.disk, delete_file=deletes.value) for ref in refs),
+        name="remove disk",
+        verb=tr("Remove"),
+        about=tr("Removes {disks} from {vm}.", disks=names, vm=cluster.vms[refs[0].disk[0]].name),
+        vms=tuple(dict.fromkeys(ref.disk[0] for ref in refs)),
+    )
+
+
+def _inside(seen: GuestDisk) -> str:
+    """Describe what the guest has stored on the disk."""
+    parts = seen.contents.partitions
+    found = [f"{part.letter}:" if part.letter else part.mount_path or part.label for part in parts]
+    volumes = ", ".join(one for one in found if one) or tr("no volumes")
+    used = format_bytes(sum(part.used_bytes for part in parts))
+    return tr("{disk}: {volumes} in the guest, {used} used", disk=seen.disk.name, volumes=volumes, used=used)

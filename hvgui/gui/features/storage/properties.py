@@ -1,0 +1,134 @@
+"""Lists the properties of SANs, LUNs and Cluster Shared Volumes by section."""
+
+from __future__ import annotations
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.storage import Lun, LunUse, San, Volume
+from hvgui.cluster.rules.storage_access import redirection_network, volume_access
+from hvgui.cluster.values.units import format_bytes, format_rate
+from hvgui.gui.model.labels.affinity_rules import volume_rule_rows
+from hvgui.gui.model.labels.failover import place_of
+from hvgui.gui.model.labels.storage import (
+    access_text,
+    coordinator_text,
+    lun_path,
+    lun_text,
+    path_text,
+    san_network_text,
+    use_text,
+    volume_text,
+)
+from hvgui.gui.model.labels.vms import node_name
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.tables.network_columns import latency_text
+from hvgui.requests.checks.disk_plan import growth_ahead_bytes
+from hvgui.requests.core.problems import vm_names
+
+Section = tuple[str, tuple[tuple[str, str], ...]]
+_MAX_NODES = 64
+
+
+def volume_sections(cluster: Cluster, volume: Volume) -> tuple[Section, ...]:
+    """Return a volume's properties: state, space, and how each node accesses it."""
+    vms = cluster.vms_on_volume(volume.id)
+    free = max(0, volume.size_bytes - volume.used_bytes)
+    growth = growth_ahead_bytes(cluster, volume.id, None)
+    return (
+        (
+            tr("General"),
+            (
+                (tr("State"), volume_text(cluster, volume)[0]),
+                (tr("Path"), volume.path),
+                (tr("Disk"), cluster.luns[volume.lun].name),
+                (tr("Coordinator"), coordinator_text(cluster, volume)),
+                *volume_rule_rows(cluster, volume.id),
+                (tr("Virtual machines"), f"{len(vms):,}"),
+            ),
+        ),
+        (
+            tr("Space"),
+            (
+                (tr("Capacity"), format_bytes(volume.size_bytes)),
+                (tr("Used"), format_bytes(volume.used_bytes)),
+                (tr("Free"), format_bytes(free)),
+                (tr("Possible growth"), format_bytes(growth)),
+            ),
+        ),
+        (tr("Access by node"), tuple(_volume_access(cluster, volume))),
+    )
+
+
+def _volume_access(cluster: Cluster, volume: Volume) -> list[tuple[str, str]]:
+    rows: list[tuple[str, str]] = []
+    for node in list(cluster.nodes.values())[:_MAX_NODES]:
+        access = volume_access(cluster, node.id, volume)
+        words = access_text(access)[0]
+        if node.id == volume.coordinator and not volume.share:
+            words = tr("{access} (coordinator)", access=words)
+        network = redirection_network(cluster, node.id, volume.coordinator)
+        if access.value == "redirected" and network is not None:
+            words = tr("{access}, over {network}", access=words, network=cluster.networks[network].name)
+        rows.append((node.name, words))
+    return rows
+
+
+def lun_sections(cluster: Cluster, lun: Lun) -> tuple[Section, ...]:
+    """Return a LUN's properties: use, owner, and paths."""
+    paths = tr("All nodes")
+    if lun.paths is not None:
+        paths = ", ".join(node_name(cluster, node) for node in lun.paths) or tr("None")
+    rows = [
+        (tr("State"), lun_text(cluster, lun)[0]),
+        (tr("Assigned to"), use_text(lun)),
+        (tr("Path"), lun_path(cluster, lun) or tr("None")),
+        (tr("Owner node"), tr("None") if lun.owner is None else node_name(cluster, lun.owner)),
+        (tr("Storage system"), cluster.sans[lun.san].name),
+        (tr("Presented to"), paths),
+        (tr("Capacity"), format_bytes(lun.size_bytes)),
+    ]
+    if lun.use is LunUse.VM:
+        rows.append((tr("Used by files"), format_bytes(cluster.lun_used_bytes(lun.id))))
+    users = cluster.vms_on_lun(lun.id)
+    if len(users) > 1:
+        names = vm_names(cluster, users)
+        rows.append((tr("Moves together"), tr("{vms} (only one node can own the LUN at a time)", vms=names)))
+    carried = next((volume for volume in cluster.volumes.values() if volume.lun == lun.id), None)
+    if carried is not None:
+        rows.append((tr("Volume"), carried.path))
+    return (
+        (tr("General"), tuple(rows)),
+        (tr("Paths by node"), _paths(cluster, cluster.sans[lun.san], lun)),
+    )
+
+
+def san_sections(cluster: Cluster, san: San) -> tuple[Section, ...]:
+    """Return a SAN's properties and the path of each node."""
+    luns = [lun for lun in cluster.luns.values() if lun.san == san.id]
+    return (
+        (
+            tr("General"),
+            (
+                (tr("State"), tr("Up") if san.up else tr("Failed")),
+                (tr("Bandwidth"), format_rate(san.bytes_per_second)),
+                (tr("Maximum IOPS"), tr("{iops} per second", iops=f"{san.iops:,.0f}")),
+                (tr("Latency when idle"), latency_text(san.latency_seconds)),
+                (tr("Connected over"), san_network_text(cluster, san)),
+                (tr("Site and rack"), place_of(san)),
+                (
+                    tr("Persistent reservations"),
+                    tr("Supported") if san.persistent_reservations else tr("Not supported"),
+                ),
+                (tr("LUNs"), counted(len(luns), "{count} LUN", "{count} LUNs")),
+                (tr("Total capacity"), format_bytes(sum(lun.size_bytes for lun in luns))),
+            ),
+        ),
+        (tr("Paths by node"), _paths(cluster, san)),
+    )
+
+
+def _paths(cluster: Cluster, san: San, lun: Lun | None = None) -> tuple[tuple[str, str], ...]:
+    rows: list[tuple[str, str]] = []
+    for node in list(cluster.nodes.values())[:_MAX_NODES]:
+        presented = lun is None or lun.paths is None or node.id in lun.paths
+        rows.append((node.name, path_text(cluster, node.id, san) if presented else tr("Not presented")))
+    return tuple(rows)

@@ -1,0 +1,1 @@
+"""Virtual machines: power, console, memory, processors, checkpoints, import and export, folders and tags."""

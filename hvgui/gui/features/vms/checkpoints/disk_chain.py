@@ -1,0 +1,228 @@
+"""Shows the disk files of a VM, the checkpoint of each, its size, and the space that merging frees."""
+
+from __future__ import annotations
+
+from dataclasses import dataclass
+
+from PySide6.QtCore import Qt
+from PySide6.QtGui import QBrush, QColor, QFont
+from PySide6.QtWidgets import QHeaderView, QTreeWidget, QTreeWidgetItem, QWidget
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.snapshots import Snapshot, by_id, children, deleted, is_single
+from hvgui.cluster.records.storage import VirtualDisk
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.values.units import format_bytes
+from hvgui.gui.style.icons import icon
+from hvgui.gui.style.theme import colors
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.controls import WrappedLabel, vbox, with_name
+from hvgui.requests.vms.snapshots import merging_of, next_merging, why_pending
+
+_RIGHT = Qt.AlignmentFlag.AlignRight | Qt.AlignmentFlag.AlignVCenter
+
+NOW = 0
+"""The number that stands for "Now" instead of a checkpoint."""
+
+
+class ChainView(QWidget):
+    """Lists the files of each disk from the oldest parent to "Now", and highlights the chain of the selected
+    checkpoint."""
+
+    def __init__(self, parent: QWidget | None = None) -> None:
+        super().__init__(parent)
+        self.files = with_name(QTreeWidget(self), "snapshot chain", tr("Disk files"))
+        self.files.setHeaderLabels(
+            [tr("File"), tr("Snapshot"), tr("Type"), tr("File size"), tr("Virtual size"), tr("Freed by merging")]
+        )
+        self.files.setUniformRowHeights(True)
+        self.files.setIndentation(14)
+        self.files.setRootIsDecorated(False)
+        self.files.setItemsExpandable(False)
+        self.files.setMinimumHeight(80)
+        header = self.files.header()
+        header.setStretchLastSection(False)
+        header.setSectionResizeMode(0, QHeaderView.ResizeMode.Stretch)
+        header.setMinimumSectionSize(56)
+        self.total = WrappedLabel(parent=self, role="muted", name="snapshot total")
+        self.setLayout(vbox((self.files, 1), self.total, margins=0, spacing=4))
+        self._rows: list[tuple[QTreeWidgetItem, int]] = []
+
+    def show_vm(self, cluster: Cluster, vm: VirtualMachine, chosen: int) -> None:
+        """Show another VM or its new state."""
+        place = self.files.verticalScrollBar().value()
+        self.files.clear()
+        self._rows = []
+        names = {one.id: one.name for one in vm.snapshots}
+        for name, rows in chains(vm).items():
+            head = QTreeWidgetItem([name, "", "", format_bytes(sum(row.disk.file_bytes for row in rows))])
+            head.setIcon(0, icon("device-sd-card"))
+            head.setTextAlignment(3, _RIGHT)
+            self.files.addTopLevelItem(head)
+            for row in rows:
+                item = _item(row, names)
+                head.addChild(item)
+                self._rows.append((item, row.snapshot))
+        self._add_memory(vm)
+        self.files.expandAll()
+        self.mark(vm, chosen)
+        for column in range(1, self.files.columnCount()):
+            self.files.resizeColumnToContents(column)
+        self.total.setText(total_text(cluster, vm))
+        self.files.verticalScrollBar().setValue(place)
+
+    def _add_memory(self, vm: VirtualMachine) -> None:
+        held = [one for one in vm.snapshots if one.memory_bytes]
+        if not held:
+            return
+        head = QTreeWidgetItem([tr("Saved memory"), "", "", format_bytes(sum(one.memory_bytes for one in held))])
+        head.setIcon(0, icon("device-floppy"))
+        head.setTextAlignment(3, _RIGHT)
+        self.files.addTopLevelItem(head)
+        for one in held:
+            size = format_bytes(one.memory_bytes)
+            item = QTreeWidgetItem([tr("Memory"), one.name, "", size, "", size])
+            _align(item)
+            head.addChild(item)
+            self._rows.append((item, one.id))
+
+    def mark(self, vm: VirtualMachine, chosen: int) -> None:
+        """Highlight the files that the selected checkpoint (or "Now") depends on."""
+        chain = set(ancestry(vm, chosen)) if chosen == NOW or chosen in by_id(vm.snapshots) else {NOW}
+        strong, pale = QBrush(QColor(colors().text)), QBrush(QColor(colors().muted))
+        for item, snapshot in self._rows:
+            font = QFont(self.files.font())
+            font.setBold(snapshot in chain)
+            for column in range(self.files.columnCount()):
+                item.setFont(column, font)
+                item.setForeground(column, strong if snapshot in chain else pale)
+            in_chain = snapshot in chain
+            item.setIcon(0, icon("filled-circle" if in_chain else "circle", "accent" if in_chain else "muted"))
+
+    def texts(self) -> list[list[str]]:
+        """Return the text of all rows, for screen readers and tests."""
+        found = self.files.findItems("", Qt.MatchFlag.MatchContains | Qt.MatchFlag.MatchRecursive)
+        return [[item.text(column) for column in range(self.files.columnCount())] for item in found]
+
+
+def _item(row: FileRow, names: dict[int, str]) -> QTreeWidgetItem:
+    whose = tr("Now") if row.snapshot == NOW else names[row.snapshot]
+    if row.is_deleted:
+        whose = tr("{name} (deleted)", name=whose)
+    size, virtual = format_bytes(row.disk.file_bytes), format_bytes(row.disk.size_bytes)
+    item = QTreeWidgetItem([row.name, whose, tr(label(row.disk.kind)), size, virtual, frees_text(row)])
+    item.setToolTip(0, row.disk.path)
+    item.setToolTip(1, whose)
+    item.setToolTip(5, _why(row))
+    _align(item)
+    return item
+
+
+def _align(item: QTreeWidgetItem) -> None:
+    for column in (3, 4, 5):
+        item.setTextAlignment(column, _RIGHT)
+
+
+def frees_text(row: FileRow) -> str:
+    """Return the space that merging frees, or why it frees none."""
+    if row.snapshot == NOW:
+        return ""
+    if row.frees is None:
+        return counted(row.branches, "{count} branch", "{count} branches")
+    return format_bytes(row.frees)
+
+
+def _why(row: FileRow) -> str:
+    if row.snapshot == NOW:
+        return tr("The virtual machine writes to this file.")
+    if row.frees is None:
+        return tr("Several snapshots depend on this file. It is kept until only one is left.")
+    if row.is_deleted:
+        return tr("This space is freed when the file is merged.")
+    return tr("This space is freed when you delete the snapshot and the files have been merged.")
+
+
+def total_text(cluster: Cluster, vm: VirtualMachine) -> str:
+    """Describe the total size of all files, and pending merges."""
+    rows = [row for found in chains(vm).values() for row in found]
+    memory = sum(one.memory_bytes for one in vm.snapshots)
+    size = format_bytes(sum(row.disk.file_bytes for row in rows) + memory)
+    text = counted(len(rows), "{count} file", "{count} files")
+    text = tr("{files}, {size} in total.", size=size, files=text)
+    waiting = deleted(vm.snapshots)
+    if not waiting:
+        return text
+    text += " " + counted(
+        len(waiting), "Merge pending for {count} deleted snapshot.", "Merge pending for {count} deleted snapshots."
+    )
+    merging = next_merging(vm)
+    if merging is not None:
+        moves, frees = format_bytes(merging.moved_bytes), format_bytes(merging.freed_bytes)
+        text += " " + tr("The next merge copies {moves} and frees {frees}.", moves=moves, frees=frees)
+    if vm.task is None:
+        problem = why_pending(cluster, vm)
+        text += f" {problem}" if problem is not None else ""
+    return text
+
+
+@dataclass(frozen=True)
+class FileRow:
+    """One file of a disk."""
+
+    disk: VirtualDisk
+    snapshot: int
+    """Its checkpoint, or NOW for the VM's current file."""
+    frees: int | None
+    """Space that is freed by deleting its checkpoint, or by merging if it was already deleted. None if several files
+    depend on it, or if it has no checkpoint."""
+    leads_to_now: bool
+    is_deleted: bool = False
+    branches: int = 1
+    """Number of files that depend on it."""
+
+    @property
+    def name(self) -> str:
+        """The file name without its folder."""
+        return self.disk.path.rpartition("\\")[2] or self.disk.name
+
+
+def chains(vm: VirtualMachine) -> dict[str, tuple[FileRow, ...]]:
+    """Return the files of each disk by its name: those that lead to "Now", oldest first, then the others."""
+    found: dict[str, list[FileRow]] = {}
+    line = set(ancestry(vm, NOW))
+    for one in vm.snapshots:
+        for disk in one.disks:
+            found.setdefault(_of(vm, disk), []).append(_row(vm, one, disk, leads_to_now=one.id in line))
+    for disk in vm.disks:
+        found.setdefault(_of(vm, disk), []).append(FileRow(disk, NOW, None, leads_to_now=True))
+    return {name: tuple(sorted(rows, key=lambda row: not row.leads_to_now)) for name, rows in found.items()}
+
+
+def ancestry(vm: VirtualMachine, snapshot: int) -> tuple[int, ...]:
+    """Return a checkpoint (or NOW) and its ancestors, starting with itself."""
+    known = by_id(vm.snapshots)
+    chain = [snapshot]
+    below = vm.current_snapshot if snapshot == NOW else known[snapshot].parent if snapshot in known else 0
+    while below:
+        chain.append(below)
+        below = known[below].parent
+    return tuple(chain)
+
+
+def _of(vm: VirtualMachine, disk: VirtualDisk) -> str:
+    """Return what identifies a disk: its name and its slot."""
+    del vm
+    return f"{disk.name} ({label(disk.controller)} {disk.controller_number}:{disk.controller_location})"
+
+
+def _row(vm: VirtualMachine, one: Snapshot, disk: VirtualDisk, *, leads_to_now: bool) -> FileRow:
+    above = len(children(vm.snapshots, one.id)) + (vm.current_snapshot == one.id)
+    frees: int | None = None
+    if above == 0:
+        frees = disk.file_bytes
+    elif is_single(vm.snapshots, vm.current_snapshot, one.id):
+        pairs = merging_of(vm, one).pairs
+        merged = next(((upper, both) for upper, both in pairs if both.path == disk.path), None)
+        frees = 0 if merged is None else disk.file_bytes + merged[0].file_bytes - merged[1].file_bytes
+    return FileRow(disk, one.id, frees, leads_to_now, one.is_deleted, above)

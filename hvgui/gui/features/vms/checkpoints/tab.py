@@ -1,0 +1,267 @@
+"""The Checkpoints tab of a VM, with the commands and buttons for the selected checkpoint."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+
+from PySide6.QtCore import QPoint, QSize, Qt, Signal
+from PySide6.QtGui import QKeyEvent, QResizeEvent
+from PySide6.QtWidgets import QHBoxLayout, QMenu, QSplitter, QToolButton, QWidget
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.snapshots import by_id
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.values.ids import VmId
+from hvgui.gui.features.vms.checkpoints.disk_chain import NOW, ChainView
+from hvgui.gui.features.vms.checkpoints.tree import SnapshotTree
+from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.objects import Ref
+from hvgui.gui.style.icons import icon
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import Label, spring, vbox, with_name
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.core.request import Request
+from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RenameSnapshot, RevertVm, TakeSnapshot
+
+_MIN_PART = 48
+"""Minimum height of tree and files on a small screen: the header and one row."""
+Asked = tuple[str, VmId, int]
+"""A command, its VM and its checkpoint. Selecting a checkpoint is the command `choose`."""
+
+ICONS, WORDS = Qt.ToolButtonStyle.ToolButtonIconOnly, Qt.ToolButtonStyle.ToolButtonTextBesideIcon
+
+
+class SnapshotsTab(QWidget):
+    """Emits the requested command. The receiver has the context to run it."""
+
+    wanted = Signal(object)
+    """Emitted with an `Asked`."""
+
+    def __init__(self, cluster_view: ClusterView, parent: QWidget | None = None) -> None:
+        super().__init__(parent)
+        self.setObjectName("snapshots")
+        self.setAccessibleName(tr("Snapshots"))
+        self._cluster_view = cluster_view
+        self._ref: Ref | None = None
+        self._shown: VirtualMachine | None = None
+        self.tree = SnapshotTree(self)
+        self.chain = ChainView(self)
+        self.empty = Label(
+            tr("No snapshots. Take a snapshot so that you can return to the current state."), self, role="muted"
+        )
+        self.parts = QSplitter(Qt.Orientation.Vertical, self)
+        self.buttons: dict[str, QToolButton] = {}
+        self._build()
+        self.tree.currentItemChanged.connect(self._choose)
+        self.tree.customContextMenuRequested.connect(self._show_menu)
+        self.tree.itemDoubleClicked.connect(lambda *_: self._want("settings"))
+
+    def _build(self) -> None:
+        row = ButtonRow(self)
+        for doing in DOINGS:
+            button = with_name(QToolButton(self), f"snapshot {doing.id}")
+            button.setText(tr(doing.title).rstrip("."))
+            button.setIcon(icon(doing.icon))
+            button.clicked.connect(self._pressed(doing.id))
+            self.buttons[doing.id] = button
+            row.add(button)
+        self.parts.setChildrenCollapsible(False)
+        for part in (self.tree, self.chain):
+            part.setMinimumHeight(_MIN_PART)
+        self.parts.addWidget(self.tree)
+        self.parts.addWidget(self.chain)
+        self.parts.setStretchFactor(0, 1)
+        self.parts.setStretchFactor(1, 1)
+        self.setLayout(vbox(row, self.empty, (self.parts, 1), spring(0), margins=(8, 6, 8, 6), spacing=4))
+
+    def _pressed(self, what: str) -> Callable[[], None]:
+        return lambda: self._want(what)
+
+    def show_ref(self, ref: Ref) -> None:
+        """Show another VM."""
+        self._ref = ref
+        self._shown = None
+        self.refresh()
+
+    def refresh(self) -> None:
+        """Update after the VM has changed."""
+        vm = self._cluster_view.cluster.vms.get(self._ref.vm) if self._ref is not None else None
+        if vm is None or not self.isVisible():
+            return
+        before, self._shown = self._shown, vm
+        if before is None or (before.snapshots, before.current_snapshot) != (vm.snapshots, vm.current_snapshot):
+            self.tree.show_vm(vm)
+            self._choose()
+            return
+        if before.disks != vm.disks:
+            self.tree.show_now(vm)
+        if before.disks != vm.disks or before.task != vm.task or before.state is not vm.state:
+            self.chain.show_vm(self._cluster_view.cluster, vm, self.tree.chosen)
+        self._judge(vm)
+
+    def redraw(self) -> None:
+        """Redraw in the colors of the new scheme."""
+        for doing in DOINGS:
+            self.buttons[doing.id].setIcon(icon(doing.icon))
+        self._shown = None
+        self.refresh()
+
+    def _choose(self) -> None:
+        """Highlight the chain of the selected row, and apply commands to it."""
+        vm = self._shown
+        if vm is None:
+            return
+        self.chain.show_vm(self._cluster_view.cluster, vm, self.tree.chosen)
+        self._judge(vm)
+        self.wanted.emit(("choose", vm.id, self.tree.chosen))
+
+    def _judge(self, vm: VirtualMachine) -> None:
+        self.empty.setVisible(not vm.snapshots)
+        self.parts.setVisible(bool(vm.snapshots))
+        for doing in DOINGS:
+            why = reason(self._cluster_view.cluster, vm, doing.id, self.tree.chosen if vm.snapshots else NOW)
+            key = f" ({doing.key_name})" if doing.key_name else ""
+            self.buttons[doing.id].setEnabled(not why)
+            self.buttons[doing.id].setToolTip(why or f"{tr(doing.explanation)}{key}")
+
+    def _want(self, what: str) -> None:
+        if self._ref is not None and self.buttons[what].isEnabled():
+            self.wanted.emit((what, self._ref.vm, self.tree.chosen))
+
+    def _show_menu(self, place: QPoint) -> None:
+        menu = QMenu(self)
+        menu.setObjectName("snapshot menu")
+        menu.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
+        menu.setToolTipsVisible(True)
+        for doing in DOINGS:
+            button = self.buttons[doing.id]
+            words = f"{tr(doing.title)}\t{doing.key_name}" if doing.key_name else tr(doing.title)
+            action = menu.addAction(icon(doing.icon), words)
+            action.setEnabled(button.isEnabled())
+            action.setToolTip(button.toolTip())
+            action.triggered.connect(self._pressed(doing.id))
+        menu.popup(self.tree.viewport().mapToGlobal(place))
+
+    def keyPressEvent(self, event: QKeyEvent) -> None:
+        """Run commands for the selected checkpoint with Enter, F2 and Delete."""
+        pressed = Qt.Key.Key_Return if event.key() == Qt.Key.Key_Enter else Qt.Key(event.key())
+        what = next((doing.id for doing in DOINGS if doing.key == pressed), None)
+        if what is not None:
+            self._want(what)
+        else:
+            super().keyPressEvent(event)
+
+
+class ButtonRow(QWidget):
+    """Tool buttons side by side. Screen readers and tooltips always have the text."""
+
+    def __init__(self, parent: QWidget) -> None:
+        super().__init__(parent)
+        self._buttons: list[QToolButton] = []
+        self._row = QHBoxLayout(self)
+        self._row.setContentsMargins(0, 0, 0, 0)
+        self._row.setSpacing(2)
+        self._row.addStretch(1)
+
+    def add(self, button: QToolButton) -> None:
+        """Add a button at the end."""
+        self._buttons.append(button)
+        button.setToolButtonStyle(Qt.ToolButtonStyle.ToolButtonTextBesideIcon)
+        self._row.insertWidget(len(self._buttons) - 1, button)
+
+    def minimumSizeHint(self) -> QSize:
+        """Return the size that is needed for the icons."""
+        heights = [button.sizeHint().height() for button in self._buttons]
+        return QSize(self._wanted(ICONS), max(heights, default=0))
+
+    def resizeEvent(self, event: QResizeEvent) -> None:
+        """Show text if there is enough room."""
+        super().resizeEvent(event)
+        style = ICONS if self.width() < self._wanted(WORDS) else WORDS
+        for button in self._buttons:
+            button.setToolButtonStyle(style)
+
+    def _wanted(self, style: Qt.ToolButtonStyle) -> int:
+        """Return the width with buttons of a style."""
+        widths = 0
+        for button in self._buttons:
+            before = button.toolButtonStyle()
+            button.setToolButtonStyle(style)
+            widths += button.sizeHint().width()
+            button.setToolButtonStyle(before)
+        return widths + self._row.spacing() * len(self._buttons)
+
+
+@dataclass(frozen=True)
+class CheckpointAction:
+    """A command that appears as a button on the tab, in the context menu and in the VM menu."""
+
+    id: str
+    title: str
+    icon: str
+    explanation: str
+    key: Qt.Key | None = None
+    key_name: str = ""
+
+
+DOINGS = (
+    CheckpointAction(
+        "take", "Take...", "file-plus", "Saves the state of the virtual machine so that you can return to it."
+    ),
+    CheckpointAction(
+        "apply",
+        "Apply...",
+        "player-track-prev",
+        "Returns the virtual machine to the selected snapshot.",
+        Qt.Key.Key_Return,
+        "Enter",
+    ),
+    CheckpointAction(
+        "revert", "Revert...", "undo", "Returns the virtual machine to the snapshot that its current state is based on."
+    ),
+    CheckpointAction("rename", "Rename...", "tag", "Renames the selected snapshot.", Qt.Key.Key_F2, "F2"),
+    CheckpointAction("settings", "Settings...", "info-circle", "Shows the settings in the selected snapshot."),
+    CheckpointAction(
+        "export", "Export...", "download", "Exports the virtual machine with the state of the selected snapshot."
+    ),
+    CheckpointAction(
+        "delete", "Delete...", "trash", "Deletes the selected snapshot and merges its files.", Qt.Key.Key_Delete, "Del"
+    ),
+    CheckpointAction(
+        "subtree",
+        "Delete snapshot subtree...",
+        "branches",
+        "Deletes the selected snapshot and all snapshots that depend on it.",
+    ),
+)
+OF_ONE = tuple(one for one in DOINGS if one.id not in ("take", "revert"))
+"""Commands for the selected checkpoint."""
+
+
+def reason(cluster: Cluster, vm: VirtualMachine, what: str, chosen: int) -> str:
+    """Return why the command is unavailable, or an empty string."""
+    one = by_id(vm.snapshots).get(chosen)
+    if what not in ("take", "revert"):
+        if chosen == NOW or one is None:
+            return tr("Select a snapshot on the Snapshots tab of {vm} first.", vm=vm.name)
+        if one.is_deleted:
+            return tr("'{name}' has been deleted. Its files are waiting to be merged.", name=one.name)
+        if what in ("settings", "export"):
+            return ""
+    found = blockers(_request(vm, what, chosen).check(cluster))
+    return str(found[0]) if found else ""
+
+
+def _request(vm: VirtualMachine, what: str, chosen: int) -> Request:
+    match what:
+        case "take":
+            return TakeSnapshot(vm.id)
+        case "revert":
+            return RevertVm(vm.id)
+        case "apply":
+            return ApplySnapshot(vm.id, chosen)
+        case "rename":
+            return RenameSnapshot(vm.id, chosen, by_id(vm.snapshots)[chosen].name)
+        case _:
+            return DeleteSnapshot(vm.id, chosen, subtree=what == "subtree")

@@ -1,0 +1,212 @@
+"""The tree of a VM's checkpoints with "Now", and the texts that describe a checkpoint."""
+
+from __future__ import annotations
+
+from PySide6.QtCore import QModelIndex, QPersistentModelIndex, QRect, Qt
+from PySide6.QtGui import QBrush, QColor, QFont, QPainter, QPen
+from PySide6.QtWidgets import QHeaderView, QTreeWidget, QTreeWidgetItem, QWidget
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.snapshots import HeldSettings, Snapshot, TakenOf, file_bytes
+from hvgui.cluster.records.vm_settings import NetworkAdapter
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.values.units import format_bytes, format_clock
+from hvgui.gui.features.vms.checkpoints.disk_chain import NOW
+from hvgui.gui.model.labels.network import connection_text
+from hvgui.gui.style.icons import icon
+from hvgui.gui.style.theme import colors
+from hvgui.gui.style.translate import tr
+
+ID_ROLE = Qt.ItemDataRole.UserRole
+_INDENTATION = 18
+_DEEPEST = 180
+"""Maximum width of the branches. Long chains are drawn with less indentation."""
+_KIND_ICONS = {
+    TakenOf.RUNNING: ("filled-player-play", "good"),
+    TakenOf.SAVED: ("device-floppy", "accent"),
+    TakenOf.OFF: ("player-stop", "muted"),
+}
+_RIGHT = Qt.AlignmentFlag.AlignRight | Qt.AlignmentFlag.AlignVCenter
+
+_KINDS = {TakenOf.RUNNING: "Running", TakenOf.SAVED: "Saved", TakenOf.OFF: "Off"}
+
+
+class SnapshotTree(QTreeWidget):
+    """Rebuilds its rows when the tree changes and keeps the selection."""
+
+    def __init__(self, parent: QWidget | None = None) -> None:
+        super().__init__(parent)
+        self.setObjectName("snapshot tree")
+        self.setAccessibleName(tr("Snapshot tree"))
+        self.setHeaderLabels([tr("Snapshot"), tr("Taken"), tr("Size"), tr("State")])
+        self.setContextMenuPolicy(Qt.ContextMenuPolicy.CustomContextMenu)
+        self.setUniformRowHeights(True)
+        self.setItemsExpandable(False)
+        self.setRootIsDecorated(False)
+        self.setExpandsOnDoubleClick(False)
+        self.setMinimumHeight(88)
+        header = self.header()
+        header.setStretchLastSection(False)
+        header.setSectionResizeMode(0, QHeaderView.ResizeMode.Stretch)
+
+    @property
+    def chosen(self) -> int:
+        """The number of the selected checkpoint, or NOW if none is selected."""
+        item = self.currentItem()
+        return int(item.data(0, ID_ROLE)) if item is not None else NOW
+
+    def show_vm(self, vm: VirtualMachine) -> None:
+        """Show another VM or its new tree."""
+        chosen = self.chosen
+        self.blockSignals(True)
+        self.clear()
+        rows: dict[int, QTreeWidgetItem] = {}
+        for one in vm.snapshots:
+            rows[one.id] = _row(one)
+            self._hang(rows.get(one.parent), rows[one.id])
+        if vm.snapshots:
+            rows[NOW] = _now(vm)
+            self._hang(rows.get(vm.current_snapshot), rows[NOW])
+        self.setIndentation(max(6, min(_INDENTATION, _DEEPEST // max(1, _depth(vm)))))
+        self.expandAll()
+        for column in range(1, 4):
+            self.resizeColumnToContents(column)
+        item = rows.get(chosen) or rows.get(NOW)
+        if item is not None:
+            self.setCurrentItem(item)
+        self.blockSignals(False)
+
+    def show_now(self, vm: VirtualMachine) -> None:
+        """Update the size of "Now"."""
+        for item in self.findItems(tr("Now"), Qt.MatchFlag.MatchExactly | Qt.MatchFlag.MatchRecursive):
+            if item.data(0, ID_ROLE) == NOW:
+                item.setText(2, format_bytes(sum(disk.file_bytes for disk in vm.disks)))
+
+    def choose(self, snapshot: int) -> None:
+        """Select the row of a checkpoint or "Now"."""
+        for item in self.findItems("", Qt.MatchFlag.MatchContains | Qt.MatchFlag.MatchRecursive):
+            if item.data(0, ID_ROLE) == snapshot:
+                self.setCurrentItem(item)
+
+    def _hang(self, parent: QTreeWidgetItem | None, row: QTreeWidgetItem) -> None:
+        if parent is None:
+            self.addTopLevelItem(row)
+        else:
+            parent.addChild(row)
+
+    def drawBranches(self, painter: QPainter, rect: QRect, index: QModelIndex | QPersistentModelIndex) -> None:
+        """Draw lines between checkpoints in a color that is visible in every scheme."""
+        painter.save()
+        painter.setRenderHint(QPainter.RenderHint.Antialiasing, False)
+        painter.setPen(QPen(QColor(colors().muted), 1))
+        step, middle = self.indentation(), rect.center().y()
+        level, place = self._level(index), index.sibling(index.row(), 0)
+        x = rect.left() + level * step - step // 2
+        if level:
+            painter.drawLine(x, rect.top(), x, middle)
+            painter.drawLine(x, middle, x + step // 2 + 2, middle)
+        while level > 0:
+            if place.sibling(place.row() + 1, 0).isValid():
+                painter.drawLine(x, rect.top(), x, rect.bottom())
+            place, level, x = place.parent(), level - 1, x - step
+        painter.restore()
+
+    def _level(self, index: QModelIndex | QPersistentModelIndex) -> int:
+        level, place = 0, index.parent()
+        while place.isValid():
+            level, place = level + 1, place.parent()
+        return level
+
+
+def _row(one: Snapshot) -> QTreeWidgetItem:
+    size = "" if one.is_deleted and not file_bytes(one) else format_bytes(file_bytes(one))
+    name = tr("{name} (deleted, merge pending)", name=one.name) if one.is_deleted else one.name
+    row = QTreeWidgetItem([name, format_clock(one.taken_ns), size, "" if one.is_deleted else kind_text(one)])
+    row.setData(0, ID_ROLE, one.id)
+    row.setTextAlignment(2, _RIGHT)
+    if one.is_deleted:
+        row.setIcon(0, icon("hourglass", "muted"))
+        for column in range(4):
+            row.setForeground(column, QBrush(QColor(colors().muted)))
+        why = tr(
+            "This snapshot has been deleted. Its files are waiting to be merged, or several snapshots depend on them."
+        )
+        row.setToolTip(0, why)
+    else:
+        row.setIcon(0, icon(*_KIND_ICONS[one.state_of]))
+        row.setToolTip(0, one.name)
+    return row
+
+
+def _now(vm: VirtualMachine) -> QTreeWidgetItem:
+    row = QTreeWidgetItem([tr("Now"), "", format_bytes(sum(disk.file_bytes for disk in vm.disks)), ""])
+    row.setIcon(0, icon("present", "accent"))
+    font = QFont(row.font(0))
+    font.setBold(True)
+    row.setFont(0, font)
+    row.setForeground(0, QBrush(QColor(colors().accent)))
+    row.setData(0, ID_ROLE, NOW)
+    row.setTextAlignment(2, _RIGHT)
+    return row
+
+
+def _depth(vm: VirtualMachine) -> int:
+    depths = {0: 0}
+    for one in vm.snapshots:
+        depths[one.id] = depths.get(one.parent, 0) + 1
+    return max(depths.values()) + 1
+
+
+def kind_text(one: Snapshot) -> str:
+    """Return the VM's state and saved memory: `Running, 2 GB`."""
+    kind = tr(_KINDS[one.state_of])
+    return f"{kind}, {format_bytes(one.memory_bytes)}" if one.memory_bytes else kind
+
+
+def settings_lines(cluster: Cluster, one: Snapshot) -> tuple[tuple[str, str], ...]:
+    """Return the settings that a checkpoint contains."""
+    settings = one.memory.settings
+    dynamic = tr("{least} to {most}", least=format_bytes(settings.least_bytes), most=format_bytes(settings.most_bytes))
+    return (
+        (tr("Taken"), format_clock(one.taken_ns)),
+        (tr("State"), kind_text(one)),
+        (tr("Size"), format_bytes(file_bytes(one))),
+        (tr("Virtual processors"), str(one.vcpus)),
+        (tr("Startup memory"), format_bytes(settings.startup_bytes)),
+        (tr("Dynamic memory"), dynamic if settings.dynamic else tr("No")),
+        (tr("Processor compatibility"), tr("Yes") if one.processor_compatibility else tr("No")),
+        *(_held_lines(cluster, one.held) if one.held is not None else _not_held()),
+        *((tr("Disk {name}", name=disk.name), disk.path) for disk in one.disks),
+    )
+
+
+def _not_held() -> tuple[tuple[str, str], ...]:
+    return (
+        (tr("Other settings"), tr("Not included, because this snapshot was taken with an older version of hvgui.")),
+    )
+
+
+def _held_lines(cluster: Cluster, held: HeldSettings) -> tuple[tuple[str, str], ...]:
+    claims = held.scheduling
+    drivers = tr("integration services installed") if held.guest.integration_components else tr("emulated devices")
+    return (
+        (
+            tr("Resource control"),
+            tr(
+                "{weight}, {reserve} %, {limit} %",
+                weight=claims.weight,
+                reserve=claims.reserve_percent,
+                limit=claims.limit_percent,
+            ),
+        ),
+        (tr("Guest"), f"{held.guest.system}, {drivers}"),
+        *((adapter.name, _adapter_text(cluster, adapter)) for adapter in held.adapters),
+        (tr("SCSI controllers"), str(held.scsi_controllers)),
+        (tr("Notes"), held.notes or tr("None")),
+    )
+
+
+def _adapter_text(cluster: Cluster, adapter: NetworkAdapter) -> str:
+    if adapter.network is not None and adapter.network not in cluster.networks:
+        return tr("a network that no longer exists")
+    return connection_text(cluster, adapter)

@@ -1,0 +1,443 @@
+"""Determines and paints what the console shows: the guest's screen and desktop, or the client's video."""
+
+from __future__ import annotations
+
+import enum
+import math
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+
+from PySide6.QtCore import QPointF, QRectF, QSizeF, Qt
+from PySide6.QtGui import QColor, QFont, QLinearGradient, QPainter, QPainterPath, QPen, QPolygonF
+
+from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
+from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of
+from hvgui.cluster.rules.guests import guest_disks
+from hvgui.cluster.values.units import format_bytes, format_clock, format_seconds
+from hvgui.gui.graphs.history import history_of
+from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.labels.states import metric_value
+from hvgui.gui.model.labels.vms import node_name
+from hvgui.gui.style.translate import counted, tr
+
+_MESSAGES = {
+    VmState.OFF: ("{name} is off", "Start it to see its screen."),
+    VmState.SAVED: ("{name} is saved", "Start it to continue where it was."),
+    VmState.RESTORING: ("{name} is starting", "The saved state is being read."),
+    VmState.CRITICAL: (
+        "Connection lost",
+        "The virtual machine isn't running because its node or its storage has failed.",
+    ),
+}
+_BOOT = {VmState.STARTING: "Starting", VmState.STOPPING: "Shutting down"}
+_FROZEN = {
+    VmState.PAUSED: "Paused",
+    VmState.SAVING: "Paused while its state is being saved",
+    VmState.PAUSED_CRITICAL: "Paused because its disks can't be written",
+}
+
+_SECONDS = 60.0
+
+SIZE = QSizeF(960, 540)
+_CENTER = int(Qt.AlignmentFlag.AlignCenter | Qt.TextFlag.TextWordWrap)
+_LEFT = int(Qt.AlignmentFlag.AlignLeft | Qt.AlignmentFlag.AlignVCenter)
+_RIGHT = int(Qt.AlignmentFlag.AlignRight | Qt.AlignmentFlag.AlignVCenter)
+_WHITE, _BLACK, _PALE = QColor("#ffffff"), QColor("#000000"), QColor("#c8d3df")
+_TASK_BAR = 34.0
+# The guest has its own colors, independent of the window's scheme.
+_SKY, _DEPTH = QColor("#2b6ca3"), QColor("#0f3557")
+_PANE, _PANE_TITLE, _INK = QColor("#f0f4f9"), QColor("#cfdceb"), QColor("#1c2230")
+_GREEN, _GRID, _BAR = QColor("#27e04a"), QColor("#0b5a1c"), QColor("#2a80c8")
+
+_LENGTH_SECONDS = 1_800
+"""Length of the video before it repeats."""
+_RAIL = 440.0
+_CONTROLS = 40.0
+_CAR, _PITCH, _CARS = 110.0, 118.0, 5
+_SPEED = 46.0
+"""Speed in pixels per second."""
+_HILLS = (
+    (270.0, 46.0, 0.0062, 2.0, "#8f7f95"),
+    (320.0, 40.0, 0.0094, 5.0, "#5f6b88"),
+    (375.0, 34.0, 0.0133, 11.0, "#3a566b"),
+)
+"""Height, variation, frequency, speed in pixels per second, and color. Near hills move faster."""
+
+_CENTER_ONE_LINE = int(Qt.AlignmentFlag.AlignCenter)
+
+
+class ScreenKind(enum.Enum):
+    """Kinds of pictures."""
+
+    MESSAGE = enum.auto()
+    """A message that explains why there is no picture."""
+    BOOT = enum.auto()
+    """The guest is starting or shutting down."""
+    GUEST = enum.auto()
+    """The guest is running: the sign-in screen or the desktop."""
+
+
+@dataclass(frozen=True)
+class GuestScreen:
+    """The screen at one moment."""
+
+    kind: ScreenKind
+    title: str = ""
+    text: str = ""
+    is_frozen: bool = False
+    """Whether the last picture is kept. `title` explains why."""
+
+
+def guest_screen(cluster_view: ClusterView, vm: VirtualMachine) -> GuestScreen:
+    """Return what the console of a VM shows now."""
+    cluster = cluster_view.cluster
+    task = cluster.tasks.get(vm.task) if vm.task is not None else None
+    if task is not None and task.state is TaskState.RUNNING and task.kind.is_migration:
+        moving = _in_migration(task, node_name(cluster, task.target))
+        if moving is not None:
+            return moving
+    if vm.state in _MESSAGES:
+        title, text = _MESSAGES[vm.state]
+        return GuestScreen(ScreenKind.MESSAGE, tr(title, name=vm.name), tr(text))
+    if vm.state in _BOOT:
+        return GuestScreen(ScreenKind.BOOT, tr(_BOOT[vm.state]))
+    if vm.state in _FROZEN:
+        return GuestScreen(ScreenKind.GUEST, tr(_FROZEN[vm.state]), is_frozen=True)
+    return GuestScreen(ScreenKind.GUEST)
+
+
+def _in_migration(task: Task, target: str) -> GuestScreen | None:
+    """Return the screen during a migration, or None if the guest keeps running."""
+    if task.kind is TaskKind.LIVE_MIGRATION:
+        if task.phase in (Phase.BLACKOUT, Phase.STARTING):
+            title = tr("Paused briefly. It continues on {node}.", node=target)
+            return GuestScreen(ScreenKind.GUEST, title, is_frozen=True)
+        return None
+    if task.phase not in (Phase.SAVING, Phase.MOVING_OWNERSHIP, Phase.READING):
+        return None
+    text = tr("The virtual machine is moving to {node}. The console reconnects when it is running there.", node=target)
+    return GuestScreen(ScreenKind.MESSAGE, tr("Connection lost"), text)
+
+
+@dataclass(frozen=True)
+class GuestDrive:
+    """One volume."""
+
+    name: str
+    size_bytes: int
+    used_bytes: int
+
+
+@dataclass(frozen=True)
+class Desktop:
+    """The desktop at one moment."""
+
+    computer: str
+    system: str
+    clock: str = ""
+    cpu_share: float = 0.0
+    memory_used_bytes: float = 0.0
+    memory_bytes: int = 0
+    drives: tuple[GuestDrive, ...] = ()
+    cpu_course: Sequence[float] = field(default=(), compare=False)
+    """Values of `cpu_share` over the last minute."""
+
+    @property
+    def is_windows(self) -> bool:
+        """Whether the guest has a desktop. Others have a text console."""
+        return self.system.startswith("Windows")
+
+
+def desktop_of(cluster_view: ClusterView, vm: VirtualMachine) -> Desktop:
+    """Return what the guest of a VM shows now."""
+    sample = cluster_view.sample
+    history = history_of(cluster_view.bridge)
+    cpu = history.vm_series(vm.id, history.now_seconds - _SECONDS)[1]
+    drives = tuple(
+        GuestDrive(f"{part.label or 'Local Disk'} ({part.letter}:)", part.size_bytes, part.used_bytes)
+        for disk in guest_disks(vm)
+        if disk.contents.online
+        for part in disk.contents.partitions
+        if part.letter
+    )
+    return Desktop(
+        computer_name_of(vm),
+        vm.guest.system,
+        format_clock(cluster_view.time_ns).rpartition(".")[0],
+        max(0.0, metric_value(sample.vm_cpu_share, vm.id)) if sample is not None else 0.0,
+        max(0.0, metric_value(sample.vm_memory_demand_bytes, vm.id)) if sample is not None else 0.0,
+        vm.assigned_bytes,
+        drives,
+        [float(share) for share in cpu[-int(_SECONDS) :]],
+    )
+
+
+def paint_screen(painter: QPainter, screen: GuestScreen, desktop: Desktop, *, is_signed_in: bool) -> None:
+    """Paint the picture. A frozen one gets a band with the reason."""
+    if screen.kind is ScreenKind.MESSAGE:
+        _paint_message(painter, screen.title, screen.text)
+        return
+    if screen.kind is ScreenKind.BOOT:
+        _paint_boot(painter, desktop, screen.title)
+    elif not desktop.is_windows:
+        _paint_terminal(painter, desktop, is_signed_in=is_signed_in)
+    elif is_signed_in:
+        _paint_desktop(painter, desktop)
+    else:
+        _paint_sign_in(painter, desktop)
+    if screen.is_frozen:
+        _paint_frozen(painter, screen.title)
+
+
+def _font(points: float, *, bold: bool = False, is_fixed: bool = False) -> QFont:
+    font = QFont("monospace") if is_fixed else QFont()
+    if is_fixed:
+        font.setStyleHint(QFont.StyleHint.TypeWriter)
+    font.setPixelSize(round(points * 4 / 3))
+    font.setWeight(QFont.Weight.DemiBold if bold else QFont.Weight.Normal)
+    return font
+
+
+def _write(painter: QPainter, area: QRectF, text: str, color: QColor, flags: int = _LEFT) -> None:
+    painter.setPen(color)
+    painter.drawText(area, flags, text)
+
+
+def _paint_message(painter: QPainter, title: str, text: str) -> None:
+    painter.fillRect(QRectF(QPointF(), SIZE), _BLACK)
+    painter.setFont(_font(16, bold=True))
+    _write(painter, QRectF(60, 200, 840, 50), title, _WHITE, _CENTER)
+    painter.setFont(_font(11))
+    _write(painter, QRectF(160, 255, 640, 60), text, _PALE, _CENTER)
+
+
+def _paint_boot(painter: QPainter, desktop: Desktop, words: str) -> None:
+    painter.fillRect(QRectF(QPointF(), SIZE), _BLACK)
+    painter.setFont(_font(14))
+    _write(painter, QRectF(60, 230, 840, 40), tr("{what} {system}", what=words, system=desktop.system), _WHITE, _CENTER)
+    # The animation follows the lab's clock, so it stops while the simulation is paused.
+    phase = sum(int(part) for part in desktop.clock.split(":") if part.isdecimal()) % 5
+    painter.setPen(Qt.PenStyle.NoPen)
+    for dot in range(5):
+        painter.setBrush(_WHITE if dot == phase else QColor("#4a5563"))
+        painter.drawEllipse(QPointF(440 + 20 * dot, 300), 4, 4)
+
+
+def _ground(painter: QPainter) -> None:
+    gradient = QLinearGradient(0, 0, SIZE.width(), SIZE.height())
+    gradient.setColorAt(0, _SKY)
+    gradient.setColorAt(1, _DEPTH)
+    painter.fillRect(QRectF(QPointF(), SIZE), gradient)
+
+
+def _paint_sign_in(painter: QPainter, desktop: Desktop) -> None:
+    _ground(painter)
+    painter.setFont(_font(16))
+    _write(painter, QRectF(60, 225, 840, 40), tr("Press CTRL + ALT + DELETE to log on"), _WHITE, _CENTER)
+    painter.setFont(_font(11))
+    _write(painter, QRectF(60, 270, 840, 30), desktop.computer, _PALE, _CENTER)
+    painter.setFont(_font(12, bold=True))
+    _write(painter, QRectF(60, 480, 840, 30), desktop.system, _WHITE, _CENTER)
+
+
+def _paint_desktop(painter: QPainter, desktop: Desktop) -> None:
+    _ground(painter)
+    load = _pane(painter, QRectF(40, 40, 420, 420), tr("Windows Task Manager"))
+    _paint_load(painter, load, desktop)
+    drives = _pane(painter, QRectF(500, 40, 420, 420), tr("Computer"))
+    for place, drive in enumerate(desktop.drives[:6]):
+        _paint_drive(painter, QRectF(drives.left(), drives.top() + 62 * place, drives.width(), 54), drive)
+    bar = QRectF(0, SIZE.height() - _TASK_BAR, SIZE.width(), _TASK_BAR)
+    painter.fillRect(bar, QColor(12, 28, 46, 225))
+    painter.setFont(_font(10))
+    _write(painter, bar.adjusted(14, 0, -14, 0), desktop.computer, _WHITE)
+    _write(painter, bar.adjusted(14, 0, -14, 0), desktop.clock, _WHITE, _RIGHT)
+
+
+def _pane(painter: QPainter, area: QRectF, title: str) -> QRectF:
+    """Paint a window of the guest, and return the area inside."""
+    painter.setPen(QPen(_DEPTH, 1))
+    painter.setBrush(_PANE)
+    painter.drawRoundedRect(area, 5, 5)
+    painter.fillRect(QRectF(area.left() + 1, area.top() + 4, area.width() - 2, 24), _PANE_TITLE)
+    painter.setFont(_font(10, bold=True))
+    _write(painter, QRectF(area.left() + 12, area.top() + 4, area.width() - 24, 24), title, _INK)
+    return area.adjusted(16, 42, -16, -14)
+
+
+def _paint_load(painter: QPainter, room: QRectF, desktop: Desktop) -> None:
+    painter.setFont(_font(10))
+    percent = f"{desktop.cpu_share * 100:.0f} %"
+    _write(painter, QRectF(room.left(), room.top(), room.width(), 22), tr("CPU usage"), _INK)
+    _write(painter, QRectF(room.left(), room.top(), room.width(), 22), percent, _INK, _RIGHT)
+    graph = QRectF(room.left(), room.top() + 26, room.width(), 190)
+    painter.fillRect(graph, _BLACK)
+    painter.setPen(QPen(_GRID, 1))
+    for part in range(1, 10):
+        x, y = graph.left() + graph.width() * part / 10, graph.top() + graph.height() * part / 10
+        painter.drawLine(QPointF(x, graph.top()), QPointF(x, graph.bottom()))
+        painter.drawLine(QPointF(graph.left(), y), QPointF(graph.right(), y))
+    course = desktop.cpu_course
+    if len(course) > 1:
+        step = graph.width() / 59
+        first = graph.right() - step * (len(course) - 1)
+        line = [
+            QPointF(first + step * place, graph.bottom() - graph.height() * min(1.0, float(share)))
+            for place, share in enumerate(course)
+        ]
+        painter.setPen(QPen(_GREEN, 1.5))
+        painter.drawPolyline(QPolygonF(line))
+    below = QRectF(room.left(), graph.bottom() + 18, room.width(), 22)
+    used, whole = format_bytes(round(desktop.memory_used_bytes)), format_bytes(desktop.memory_bytes)
+    _write(painter, below, tr("Physical memory"), _INK)
+    _write(painter, below, tr("{used} of {whole}", used=used, whole=whole), _INK, _RIGHT)
+    share = desktop.memory_used_bytes / desktop.memory_bytes if desktop.memory_bytes else 0.0
+    _level(painter, QRectF(room.left(), below.bottom() + 4, room.width(), 14), share)
+
+
+def _paint_drive(painter: QPainter, area: QRectF, drive: GuestDrive) -> None:
+    painter.setFont(_font(10))
+    _write(painter, QRectF(area.left(), area.top(), area.width(), 18), drive.name, _INK)
+    _level(painter, QRectF(area.left(), area.top() + 20, area.width(), 12), drive.used_bytes / max(1, drive.size_bytes))
+    painter.setFont(_font(9))
+    free = tr(
+        "{free} free of {whole}",
+        free=format_bytes(max(0, drive.size_bytes - drive.used_bytes)),
+        whole=format_bytes(drive.size_bytes),
+    )
+    _write(painter, QRectF(area.left(), area.top() + 34, area.width(), 16), free, QColor("#5f6a7d"))
+
+
+def _level(painter: QPainter, area: QRectF, share: float) -> None:
+    painter.setPen(QPen(QColor("#9fb0c3"), 1))
+    painter.setBrush(_WHITE)
+    painter.drawRect(area)
+    filled = QRectF(area.left() + 1, area.top() + 1, (area.width() - 1) * min(1.0, share), area.height() - 1)
+    painter.fillRect(filled, _BAR)
+
+
+def _paint_terminal(painter: QPainter, desktop: Desktop, *, is_signed_in: bool) -> None:
+    """Paint a text console with the output of `top` and `df`."""
+    painter.fillRect(QRectF(QPointF(), SIZE), _BLACK)
+    painter.setFont(_font(11, is_fixed=True))
+    lines = [f"{desktop.system} {desktop.computer} tty1", "", f"{desktop.computer} login: "]
+    if is_signed_in:
+        used, whole = format_bytes(round(desktop.memory_used_bytes)), format_bytes(desktop.memory_bytes)
+        lines[-1] += "root"
+        lines += ["", f"top - {desktop.clock}", f"%Cpu(s): {desktop.cpu_share * 100:5.1f} us"]
+        lines += [f"Mem: {whole} total, {used} used", "", "Filesystem            Size       Used"]
+        lines += [
+            f"/dev/sd{chr(97 + place)}1       {format_bytes(drive.size_bytes):>10} {format_bytes(drive.used_bytes):>10}"
+            for place, drive in enumerate(desktop.drives)
+        ]
+        lines += ["", f"root@{desktop.computer}:~# _"]
+    else:
+        lines[-1] += "_"
+    for place, line in enumerate(lines):
+        _write(painter, QRectF(24, 20 + 21 * place, 900, 21), line, _PALE)
+
+
+def _paint_frozen(painter: QPainter, why: str) -> None:
+    painter.fillRect(QRectF(QPointF(), SIZE), QColor(20, 26, 36, 120))
+    painter.setFont(_font(12, bold=True))
+    width = painter.fontMetrics().horizontalAdvance(why) + 48
+    band = QRectF((SIZE.width() - width) / 2, 24, width, 40)
+    painter.setPen(Qt.PenStyle.NoPen)
+    painter.setBrush(QColor(15, 20, 28, 235))
+    painter.drawRoundedRect(band, 6, 6)
+    _write(painter, band, why, _WHITE, _CENTER)
+
+
+@dataclass(frozen=True)
+class PlayedVideo:
+    """The state of the player."""
+
+    played_seconds: float
+    buffer_seconds: float
+    stalls: int = 0
+    stall_seconds: float = 0.0
+
+    @property
+    def is_stalled(self) -> bool:
+        """Whether the buffer is empty."""
+        return self.buffer_seconds <= 0.0
+
+    @property
+    def words(self) -> str:
+        """Describe the interruptions that a viewer would have noticed."""
+        if not self.stalls:
+            return tr("No interruption")
+        stalls = counted(self.stalls, "{count} interruption", "{count} interruptions")
+        return tr("{stalls}, {length} in total", stalls=stalls, length=format_seconds(self.stall_seconds))
+
+
+def paint_video(painter: QPainter, video: PlayedVideo) -> None:
+    """Paint the picture with the player's controls."""
+    at = video.played_seconds
+    sky = QLinearGradient(0, 0, 0, _RAIL)
+    for place, color in ((0.0, "#2d4d7a"), (0.55, "#c99a86"), (0.75, "#f2b27a"), (1.0, "#f6d79a")):
+        sky.setColorAt(place, QColor(color))
+    painter.fillRect(QRectF(QPointF(), SIZE), sky)
+    painter.setPen(Qt.PenStyle.NoPen)
+    painter.setBrush(QColor("#fdeec4"))
+    painter.drawEllipse(QPointF(650, 250), 44, 44)
+    for height, swing, frequency, speed, color in _HILLS:
+        painter.setBrush(QColor(color))
+        painter.drawPath(_hill(height, swing, frequency, at * speed))
+    painter.fillRect(QRectF(0, _RAIL, SIZE.width(), SIZE.height() - _RAIL), QColor("#1f3542"))
+    painter.fillRect(QRectF(0, _RAIL, SIZE.width(), 4), QColor("#d9dfe2"))
+    _paint_train(painter, at)
+    _paint_controls(painter, video)
+    if video.is_stalled:
+        painter.fillRect(QRectF(QPointF(), SIZE), QColor(10, 14, 20, 150))
+        painter.setFont(_video_font(20, bold=True))
+        painter.setPen(QColor("#ffffff"))
+        painter.drawText(QRectF(0, 200, SIZE.width(), 60), _CENTER_ONE_LINE, tr("Buffering..."))
+
+
+def _hill(height: float, swing: float, frequency: float, moved: float) -> QPainterPath:
+    path = QPainterPath(QPointF(0, SIZE.height()))
+    for x in range(0, int(SIZE.width()) + 21, 20):
+        angle = (x + moved) * frequency
+        path.lineTo(x, height - swing * (math.sin(angle) + 0.4 * math.sin(2.3 * angle + 1)))
+    path.lineTo(SIZE.width(), SIZE.height())
+    return path
+
+
+def _paint_train(painter: QPainter, at: float) -> None:
+    span = SIZE.width() + _PITCH * _CARS
+    front = (at * _SPEED + 700) % span
+    for car in range(_CARS):
+        left = front - _PITCH * (car + 1)
+        painter.setPen(Qt.PenStyle.NoPen)
+        painter.setBrush(QColor("#c8443a" if car == 0 else "#eceef2"))
+        painter.drawRoundedRect(QRectF(left, _RAIL - 44, _CAR, 36), 7, 7)
+        painter.setBrush(QColor("#2d4258"))
+        for window in range(5):
+            painter.drawRoundedRect(QRectF(left + 10 + 19 * window, _RAIL - 37, 13, 12), 2, 2)
+        for wheel in (22, _CAR - 22):
+            painter.drawEllipse(QPointF(left + wheel, _RAIL - 5), 5, 5)
+
+
+def _paint_controls(painter: QPainter, video: PlayedVideo) -> None:
+    bar = QRectF(0, SIZE.height() - _CONTROLS, SIZE.width(), _CONTROLS)
+    painter.fillRect(bar, QColor(10, 14, 20, 235))
+    white = QColor("#ffffff")
+    for left in (20, 28):
+        painter.fillRect(QRectF(left, bar.top() + 13, 4, 14), white)
+    painter.setFont(_video_font(12))
+    painter.setPen(white)
+    at = int(video.played_seconds) % _LENGTH_SECONDS
+    painter.drawText(QRectF(46, bar.top(), 60, _CONTROLS), _LEFT, f"{at // 60:02}:{at % 60:02}")
+    track = QRectF(106, bar.center().y() - 2, 480, 4)
+    painter.fillRect(track, QColor("#5b6470"))
+    track.setWidth(track.width() * at / _LENGTH_SECONDS)
+    painter.fillRect(track, white)
+    painter.drawText(bar.adjusted(600, 0, -18, 0), _RIGHT, video.words)
+
+
+def _video_font(points: float, *, bold: bool = False) -> QFont:
+    font = QFont()
+    font.setPixelSize(round(points * 4 / 3))
+    font.setWeight(QFont.Weight.DemiBold if bold else QFont.Weight.Normal)
+    return font

@@ -1,0 +1,145 @@
+"""Commands for folders, saved searches and tags."""
+
+from __future__ import annotations
+
+from functools import partial
+
+from hvgui.gui.commands.command import VIEW_MENU, VM, VM_MENU, Command, MenuEntry
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.commands.opens import opens, the_vms
+from hvgui.gui.commands.request_commands import no_lab
+from hvgui.gui.model.objects import Kind, Ref
+from hvgui.gui.style.translate import tr
+
+_FOLDER, _SEARCH = frozenset({Kind.FOLDER}), frozenset({Kind.SEARCH})
+_AMONG_VMS = frozenset({Kind.SERVICES, Kind.FOLDER, Kind.SEARCH})
+
+
+def selected_folder_or_search(context: CommandContext) -> Ref | None:
+    """Return the selected folder or saved search, or None unless exactly one is selected."""
+    refs = context.chosen(_FOLDER | _SEARCH)
+    return refs[0] if len(refs) == 1 else None
+
+
+def _not_one_folder(context: CommandContext) -> str:
+    return "" if len(context.chosen(_FOLDER)) == 1 else tr("Select one folder.")
+
+
+def _not_one_search(context: CommandContext) -> str:
+    return "" if len(context.chosen(_SEARCH)) == 1 else tr("Select one saved search.")
+
+
+def _folder_choices(context: CommandContext) -> tuple[MenuEntry, ...]:
+    """Return all folders, and one entry for a new one. The folder that contains all selected VMs is checked."""
+    view = context.cluster_view
+    if view is None:
+        return ()
+    folders, vms = view.folders, [context.cluster.vms[vm] for vm in context.vms() if vm in context.cluster.vms]
+    now = {folders.folder_of(vm) for vm in vms}
+    paths = sorted((folders.path_of(number).casefold(), number) for number in folders.folders)
+    return (
+        MenuEntry(tr("New folder..."), opens("features.vms.folder_dialogs:new_folder_for_vms")),
+        *(
+            MenuEntry(folders.path_of(number), partial(_put, number=number), checked=now == {number})
+            for _, number in paths
+        ),
+        MenuEntry(tr("No folder"), partial(_put, number=0), checked=now == {0}),
+    )
+
+
+def _put(context: CommandContext, number: int) -> None:
+    if context.cluster_view is not None:
+        vms = context.cluster.vms
+        context.cluster_view.folders.put([vms[vm] for vm in context.vms() if vm in vms], number)
+
+
+def _delete_search(context: CommandContext) -> None:
+    ref, view = selected_folder_or_search(context), context.cluster_view
+    if ref is not None and view is not None:
+        context.window.reveal(Ref(Kind.SERVICES))
+        view.folders.remove(ref)
+
+
+VM_COMMANDS = (
+    Command(
+        "vm.tags",
+        "Tags...",
+        VM_MENU,
+        VM,
+        "tag",
+        run=opens("features.vms.folder_dialogs:vm_tags", the_vms),
+        explanation="Changes the tags by which you can find the virtual machines.",
+    ),
+    Command(
+        "vm.folder",
+        "Move to folder",
+        VM_MENU,
+        VM,
+        "folder",
+        choices=_folder_choices,
+        changes=False,
+        explanation="Moves the virtual machines to a folder in the tree. Nothing changes in the cluster.",
+    ),
+)
+
+COMMANDS = (
+    Command(
+        "folder.new",
+        "New folder...",
+        VIEW_MENU,
+        icon="folder",
+        run=opens("features.vms.folder_dialogs:new_folder"),
+        reason=no_lab,
+        explanation="Creates a folder below Services and applications. Drag virtual machines onto it.",
+    ),
+    Command(
+        "folder.change",
+        "Rename or move folder...",
+        VIEW_MENU,
+        _FOLDER,
+        "tag",
+        run=opens("features.vms.folder_dialogs:change_folder", selected_folder_or_search),
+        reason=_not_one_folder,
+        changes=False,
+    ),
+    Command(
+        "folder.delete",
+        "Delete folder...",
+        VIEW_MENU,
+        _FOLDER,
+        "trash",
+        run=opens("features.vms.folder_dialogs:delete_folder", selected_folder_or_search),
+        reason=_not_one_folder,
+        changes=False,
+        explanation="Deletes the folder. Its virtual machines move to the folder above.",
+    ),
+    Command(
+        "search.save",
+        "Save search...",
+        VIEW_MENU,
+        icon="search",
+        run=opens("features.vms.folder_dialogs:save_search"),
+        reason=no_lab,
+        explanation="Saves a filter in the tree. The search always shows the virtual machines that currently match.",
+    ),
+    Command(
+        "search.change",
+        "Change saved search...",
+        VIEW_MENU,
+        _SEARCH,
+        "adjustments",
+        run=opens("features.vms.folder_dialogs:change_search", selected_folder_or_search),
+        reason=_not_one_search,
+        changes=False,
+    ),
+    Command(
+        "search.delete",
+        "Delete saved search",
+        VIEW_MENU,
+        _SEARCH,
+        "trash",
+        run=_delete_search,
+        reason=_not_one_search,
+        changes=False,
+    ),
+)

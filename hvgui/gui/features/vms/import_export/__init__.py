@@ -1,0 +1,1 @@
+"""Import, export, clones, templates and new virtual machines."""

@@ -1,0 +1,167 @@
+"""Commands that create, import, export and clone virtual machines."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from functools import partial
+from operator import attrgetter
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.tasks import TaskKind
+from hvgui.gui.commands.command import FILE_MENU, VM, VM_MENU, VM_OR_TASK, Command
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.commands.opens import OpenMode, calls, opens, the_vm, the_vms
+from hvgui.gui.model.objects import Kind, Ref
+from hvgui.gui.style.translate import tr
+from hvgui.requests.core.problems import busy_problem
+from hvgui.requests.core.request import Request
+from hvgui.requests.vms.import_and_clone import CancelImport, Generalise, SetTemplate, copy_problem, export_problem
+
+
+def _template(is_template: bool, cluster: Cluster, ref: Ref) -> Request:
+    del cluster
+    return SetTemplate(vm=ref.vm, is_template=is_template)
+
+
+def _generalise(cluster: Cluster, ref: Ref) -> Request:
+    del cluster
+    return Generalise(vm=ref.vm)
+
+
+def _cancel(cluster: Cluster, ref: Ref) -> Request | None:
+    if ref.kind is Kind.TASK:
+        return CancelImport(task=ref.task)
+    held_by = cluster.vms[ref.vm].task
+    task = cluster.tasks.get(held_by) if held_by is not None else None
+    makes_it = task is not None and task.kind in (TaskKind.IMPORT, TaskKind.CLONE)
+    return CancelImport(task=task.id) if task is not None and makes_it else None
+
+
+def _not_to_clone(context: CommandContext) -> str:
+    if context.one_vm is None:
+        return tr("Select one virtual machine.")
+    vm = context.cluster.vms[context.one_vm]
+    found = copy_problem(context.cluster, vm) if vm.task is None else busy_problem(context.cluster, vm, vm.task)
+    # The dialog offers to shut down a running VM where the platform can't copy it.
+    return "" if found is None or (found.code == "wrong-state" and vm.is_running) else str(found)
+
+
+def _no_template(context: CommandContext) -> str:
+    if not context.has_lab:
+        return tr("No lab is open.")
+    if True not in map(attrgetter("is_template"), context.cluster.vms.values()):  # There are thousands of them.
+        return tr("There are no templates. Make a VM a template first.")
+    return ""
+
+
+def _no_lab(context: CommandContext) -> str:
+    return "" if context.has_lab else tr("No lab is open. Open a lab to import into.")
+
+
+def _not_to_export(cluster: Cluster, ref: Ref) -> Iterator[str]:
+    """Yield why a VM can't be exported. The dialog shows the reason for each VM."""
+    vm = cluster.vms[ref.vm]
+    found = export_problem(cluster, vm) if vm.task is None else busy_problem(cluster, vm, vm.task)
+    yield "" if found is None else str(found)
+
+
+FILE_COMMANDS = (
+    Command(
+        "file.import-vm",
+        "Import with new ID...",
+        FILE_MENU,
+        icon="file-import",
+        shortcut="Ctrl+Shift+I",
+        run=lambda context: context.window.import_vm("", context.one_node),
+        reason=_no_lab,
+        changes=True,
+        explanation=(
+            "Imports from an export, an OVF or OVA file, or another hypervisor's list. You can also drop them on the "
+            "window."
+        ),
+    ),
+)
+
+EXPORT_COMMANDS = (
+    Command(
+        "vm.export",
+        "Export...",
+        VM_MENU,
+        VM,
+        "download",
+        run=opens("features.vms.import_export.export_dialog:export_vms", the_vms, place=OpenMode.BESIDE),
+        objections=_not_to_export,
+        explanation="Exports the configuration, virtual hard disks, snapshots and saved memory to a folder.",
+    ),
+)
+
+COMMANDS = (
+    Command(
+        "vm.clone",
+        "Copy with new ID...",
+        VM_MENU,
+        VM,
+        "copy-plus",
+        "Ctrl+Shift+L",
+        run=opens("features.vms.import_export.import_dialog:copy_vm", the_vm, place=OpenMode.BESIDE),
+        reason=_not_to_clone,
+        explanation="Exports and imports in one step. Each clone gets its own unique ID, disks, name and addresses.",
+    ),
+    Command(
+        "new-vm.create",
+        "New virtual machine...",
+        VM_MENU,
+        icon="circle-plus",
+        shortcut="Ctrl+Alt+V",
+        run=calls("features.vms.import_export.new_vm_dialog:open_new_vm"),
+        reason=lambda context: "" if context.has_lab else tr("Open a lab first."),
+        changes=True,
+        explanation="Creates a virtual machine with a disk and a network adapter, and starts it.",
+    ),
+    Command(
+        "new-vm.from-template",
+        "New virtual machine from template...",
+        VM_MENU,
+        icon="template",
+        run=calls("features.vms.import_export.import_dialog:open_from_template"),
+        reason=_no_template,
+        changes=True,
+        explanation="Creates one or more virtual machines from a template.",
+    ),
+    Command(
+        "vm.template",
+        "Convert to template",
+        VM_MENU,
+        VM,
+        "template",
+        request=partial(_template, True),
+        explanation="Makes the virtual machine a template, which can be cloned but not started.",
+    ),
+    Command(
+        "vm.no-template",
+        "Convert to virtual machine",
+        VM_MENU,
+        VM,
+        "device-desktop",
+        request=partial(_template, False),
+    ),
+    Command(
+        "vm.generalise",
+        "Generalize guest (Sysprep)...",
+        VM_MENU,
+        VM,
+        "tag",
+        request=_generalise,
+        asks=True,
+        explanation="Shuts down the guest, and gives it a new computer name and SID at its next start.",
+    ),
+    Command(
+        "vm.cancel-import",
+        "Cancel import or copy",
+        VM_MENU,
+        VM_OR_TASK,
+        "x",
+        request=_cancel,
+        explanation="Cancels the operation and deletes the files that were copied.",
+    ),
+)

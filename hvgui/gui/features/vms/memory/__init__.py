@@ -1,0 +1,1 @@
+"""Dynamic Memory and the memory of nodes: graphs, forecasts and simulated demand."""

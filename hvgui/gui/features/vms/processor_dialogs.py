@@ -1,0 +1,332 @@
+"""Dialogs that replace a node's processors, and compare performance with and without SLAT or VMBus drivers."""
+
+from __future__ import annotations
+
+from concurrent.futures import Future
+from dataclasses import dataclass
+
+from PySide6.QtCore import QRectF, QSize
+from PySide6.QtGui import QAccessible, QColor, QFont, QPainter, QPaintEvent
+from PySide6.QtWidgets import QWidget
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.releases.processors import PROCESSOR_MODELS, ProcessorModel
+from hvgui.cluster.results.what_if import SideBySide, SideFigures, SideQuestion, SideSubject
+from hvgui.cluster.rules.guests import system_of
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import format_bytes, format_rate
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.graphs.colors import ColorRole
+from hvgui.gui.graphs.painted_chart import LEFT, paint_labelled_bar
+from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.style.accessibility import set_accessible_role
+from hvgui.gui.style.application_style import fit_on_screen
+from hvgui.gui.style.theme import colors
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.background_work import LabQuestions
+from hvgui.gui.widgets.controls import Explanation, WrappedLabel, vbox
+from hvgui.gui.widgets.dialogs import BottomRow, SecondaryWindow
+from hvgui.gui.widgets.forms.fields import check_box, number
+from hvgui.gui.widgets.forms.lists import ListedRow, row_choice
+from hvgui.gui.widgets.forms.request_page import RequestPage
+from hvgui.requests.nodes.servers import MAX_SOCKETS, ReplaceProcessors
+
+_ROW, _BAR, _NAMES, _VALUES = 66, 14, 170, 110
+
+
+def node_processors(node: NodeId, context: CommandContext) -> RequestPage:
+    """Return the dialog for one node."""
+    record = context.cluster.nodes[node]
+    now = record.processor
+    present = next((key for key, one in PROCESSOR_MODELS.items() if one.name == now.model), None)
+    models = row_choice(
+        "processor models",
+        tr("Processor models"),
+        (tr("Model"), tr("Generation"), tr("Year"), tr("Cores"), tr("SLAT")),
+        {key: _row(model) for key, model in PROCESSOR_MODELS.items()},
+        present,
+    )
+    sockets = number("sockets", tr("&Sockets"), now.sockets, (1, MAX_SOCKETS))
+    proposed = [now.sockets]
+
+    def model() -> ProcessorModel:
+        if models.value is None:
+            raise ValueError(tr("Select a model"))
+        return PROCESSOR_MODELS[models.value]
+
+    def propose() -> None:
+        """Suggest the usual number of sockets for the model, unless the user has entered one."""
+        if sockets.value == proposed[0]:
+            sockets.value = proposed[0] = model().sockets
+
+    def no_slat() -> str:
+        return "" if model().slat else tr("The {model} doesn't support it.", model=model().name)
+
+    slat = check_box("uses slat", tr("&Use Second Level Address Translation"), now.slat, disabled_reason=no_slat)
+    models.changed.connect(propose)
+    about = tr(
+        "{node} has {sockets} × {model}. Replacing processors requires an empty node, so migrate its virtual "
+        "machines first.",
+        node=record.name,
+        sockets=now.sockets,
+        model=now.model,
+    )
+    return RequestPage(
+        context,
+        tr("Replace the processors of {node}", node=record.name),
+        (models, sockets, slat, Explanation(lambda: _cost(model(), sockets.value, uses_slat=slat.value), name="cost")),
+        lambda: (ReplaceProcessors(node, model().key, sockets.value, slat.value),),
+        name="node processors",
+        verb=tr("Replace"),
+        about=about,
+    )
+
+
+def _row(model: ProcessorModel) -> ListedRow:
+    cores = str(model.cores_per_socket) + (" × 2" if model.threads_per_core == 2 else "")
+    slat = tr("No") if not model.slat else "EPT" if model.vendor == "Intel" else "NPT (RVI)"
+    reason = "" if model.virtualises else tr("This model has no hardware virtualization, which Hyper-V requires.")
+    return ListedRow((model.name, model.generation, str(model.year), cores, slat), reason)
+
+
+def _cost(model: ProcessorModel, sockets: int, *, uses_slat: bool) -> str:
+    """Describe the cost of address translation."""
+    logical = sockets * model.cores_per_socket * model.threads_per_core
+    price = (
+        tr("about 2 % of processor time")
+        if model.slat and uses_slat
+        else tr("about 10 % of processor time and 1 MB per VM")
+    )
+    return tr("{logical} logical processors. Address translation uses {price}.", logical=logical, price=price)
+
+
+class SideBySideDialog(SecondaryWindow):
+    """Requests both forecasts again whenever a different load is selected."""
+
+    def __init__(self, parent: QWidget | None, bridge: Bridge, question: SideQuestion) -> None:
+        super().__init__(parent, "side by side dialog")
+        self._bridge, self.question = bridge, question
+        names, title, about = _words(bridge.cluster, question)
+        self.setWindowTitle(title)
+        self.busy = check_box("busy guests", _load_text(question.subject), question.is_busy)
+        self.bars = PairBars(names, self)
+        self.verdict = WrappedLabel(tr("Computing..."), self, name="side by side verdict")
+        self.asker: LabQuestions[SideQuestion] = LabQuestions(bridge, self, self._ask, "side by side")
+        self.asker.answered.connect(self._answered)
+        self.asker.failed.connect(self.verdict.setText)
+        self.busy.changed.connect(self.ask)
+        bridge.destroyed.connect(self.reject)
+        explanation = WrappedLabel(about, self, role="muted")
+        body = vbox(explanation, self.busy, (self.bars, 1), self.verdict, margins=(24, 16, 24, 12), spacing=12)
+        self.setLayout(vbox((body, 1), BottomRow(self, only_close=True), margins=0, spacing=0))
+        self.resize(720, 460)
+        fit_on_screen(self)
+        self.ask()
+
+    def ask(self) -> None:
+        """Request both forecasts again."""
+        question = self.question
+        self.question = SideQuestion(question.subject, question.node, question.vm, self.busy.value)
+        self.asker.put(self.question)
+
+    def _ask(self, question: SideQuestion) -> Future[SideBySide]:
+        return self._bridge.session.side_by_side(question)
+
+    def _answered(self, question: SideQuestion, answer: SideBySide) -> None:
+        is_slat = question.subject is SideSubject.SLAT
+        self.bars.show_pairs(_of_host(answer) if is_slat else _of_guest(answer))
+        self.verdict.setText(
+            _slat_verdict(answer) if is_slat else _driver_verdict(self._bridge.cluster, question, answer)
+        )
+
+    def done(self, result: int) -> None:
+        """Cancel pending forecasts when the dialog closes."""
+        self.asker.drop()
+        super().done(result)
+
+
+def _words(cluster: Cluster, question: SideQuestion) -> tuple[tuple[str, str], str, str]:
+    """Return the names of both sides, the title, and what is compared."""
+    node = cluster.nodes[question.node]
+    if question.subject is SideSubject.SLAT:
+        about = tr(
+            "SLAT lets the processor translate the guests' addresses itself. Intel calls it Extended Page Tables (EPT),"
+            " AMD calls it Nested Page Tables (NPT). Without it, the hypervisor does the work and keeps shadow page"
+            " tables."
+        )
+        has = tr("{node} supports SLAT.") if node.processor.slat else tr("{node} doesn't support SLAT.")
+        about = f"{about} {has.format(node=node.name)}"
+        return (tr("With SLAT"), tr("Without SLAT")), tr("{node} with and without SLAT", node=node.name), about
+    name = "" if question.vm is None else cluster.vms[question.vm].name
+    about = tr(
+        "The drivers of an enlightened guest (integration services) use the VMBus. For other guests, the host "
+        "emulates a disk controller and a network adapter, which is slower and uses more processor time."
+    )
+    title = tr("{vm} with and without enlightenment", vm=name)
+    return (tr("Enlightened (VMBus)"), tr("Emulated devices")), title, about
+
+
+def _load_text(subject: SideSubject) -> str:
+    if subject is SideSubject.SLAT:
+        return tr("&Run all VMs of the node at full processor load")
+    return tr("&Run the disks and the network of the VM at full load")
+
+
+def _pair(title: str, has: float, lacks: float, words: tuple[str, str]) -> Pair:
+    return Pair(title, has, lacks, *words)
+
+
+def _percent(has: float, lacks: float) -> tuple[str, str]:
+    return f"{100 * has:.1f} %", f"{100 * lacks:.1f} %"
+
+
+def _of_host(answer: SideBySide) -> tuple[Pair, ...]:
+    has, lacks = answer.has, answer.lacks
+    return (
+        _shares(tr("Processor time for address translation"), has.overhead_share, lacks.overhead_share),
+        _shares(tr("Requested processor time that guests receive"), has.guest_share, lacks.guest_share),
+        _shares(tr("Processor usage of the host"), has.host_share, lacks.host_share),
+        _pair(
+            tr("Memory for shadow page tables"),
+            has.shadow_bytes,
+            lacks.shadow_bytes,
+            (format_bytes(has.shadow_bytes), format_bytes(lacks.shadow_bytes)),
+        ),
+    )
+
+
+def _shares(title: str, has: float, lacks: float) -> Pair:
+    return _pair(title, has, lacks, _percent(has, lacks))
+
+
+def _of_guest(answer: SideBySide) -> tuple[Pair, ...]:
+    has, lacks = answer.has, answer.lacks
+    rates = format_rate(has.vm_network_bytes_per_second), format_rate(lacks.vm_network_bytes_per_second)
+    return (
+        _pair(
+            tr("Disk operations per second"),
+            has.vm_iops,
+            lacks.vm_iops,
+            (f"{has.vm_iops:,.0f}", f"{lacks.vm_iops:,.0f}"),
+        ),
+        _pair(tr("Network"), has.vm_network_bytes_per_second, lacks.vm_network_bytes_per_second, rates),
+        _shares(tr("Processor usage of the host"), has.host_share, lacks.host_share),
+        _shares(tr("For translation and emulation"), has.overhead_share, lacks.overhead_share),
+    )
+
+
+def _slat_verdict(answer: SideBySide) -> str:
+    spared = 100 * (answer.lacks.overhead_share - answer.has.overhead_share)
+    memory = answer.lacks.shadow_bytes - answer.has.shadow_bytes
+    return tr(
+        "SLAT saves {share} of the host's processor time and {memory} of its memory.",
+        share=f"{spared:.1f} %",
+        memory=format_bytes(memory),
+    )
+
+
+def _driver_verdict(cluster: Cluster, question: SideQuestion, answer: SideBySide) -> str:
+    vm = cluster.vms.get(question.vm) if question.vm is not None else None
+    if vm is None:
+        return ""
+    if vm.guest.integration_components:
+        return tr("{vm} is enlightened and uses the VMBus.", vm=vm.name)
+    faster = _factor(answer.has, answer.lacks)
+    gain = (
+        tr("With integration services, it would be up to {factor} times as fast.", factor=f"{faster:.1f}")
+        if faster > 1.05
+        else ""
+    )
+    remedy = (
+        tr("Integration services aren't available for its operating system.")
+        if system_of(vm.guest).components == "none"
+        else tr("Install integration services, and restart the VM.")
+    )
+    return " ".join(one for one in (tr("{vm} uses emulated devices.", vm=vm.name), gain, remedy) if one)
+
+
+def _factor(has: SideFigures, lacks: SideFigures) -> float:
+    pairs = (
+        (has.vm_iops, lacks.vm_iops),
+        (has.vm_network_bytes_per_second, lacks.vm_network_bytes_per_second),
+    )
+    return max((one / other for one, other in pairs if other > 0.0), default=1.0)
+
+
+def _open(context: CommandContext, subject: SideSubject, node: NodeId, vm: VmId | None = None) -> None:
+    if context.bridge is not None:
+        SideBySideDialog(context.parent, context.bridge, SideQuestion(subject, node, vm)).show()
+
+
+def compare_slat_of_selected(context: CommandContext) -> None:
+    """Compare the selected node with and without SLAT."""
+    if context.one_node is not None:
+        _open(context, SideSubject.SLAT, context.one_node)
+
+
+def compare_drivers_of_selected(context: CommandContext) -> None:
+    """Compare the selected VM with and without VMBus drivers."""
+    if context.one_vm is not None:
+        _open(context, SideSubject.DRIVERS, context.cluster.vms[context.one_vm].owner, context.one_vm)
+
+
+@dataclass(frozen=True)
+class Pair:
+    """One value for both sides."""
+
+    title: str
+    has: float
+    lacks: float
+    has_words: str
+    lacks_words: str
+
+
+class PairBars(QWidget):
+    """Draws pairs of bars, one pair below the other."""
+
+    def __init__(self, names: tuple[str, str], parent: QWidget) -> None:
+        super().__init__(parent)
+        self.setObjectName("pairs")
+        set_accessible_role(self, QAccessible.Role.Chart)
+        self.setAccessibleName(tr("Side by side"))
+        self._names = names
+        self.pairs: tuple[Pair, ...] = ()
+
+    def show_pairs(self, pairs: tuple[Pair, ...]) -> None:
+        """Show these values."""
+        self.pairs = pairs
+        first, second = self._names
+        words = (f"{one.title}: {first} {one.has_words}, {second} {one.lacks_words}" for one in pairs)
+        self.setAccessibleDescription("; ".join(words))
+        self.updateGeometry()
+        self.update()
+
+    def sizeHint(self) -> QSize:
+        """Return the size for one row per pair."""
+        return QSize(680, _ROW * max(3, len(self.pairs)))
+
+    def minimumSizeHint(self) -> QSize:
+        """Return a narrower size."""
+        return QSize(460, self.sizeHint().height())
+
+    def paintEvent(self, event: QPaintEvent) -> None:
+        del event
+        painter, scheme = QPainter(self), colors()
+        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+        bold = QFont(self.font())
+        bold.setWeight(QFont.Weight.DemiBold)
+        for row, pair in enumerate(self.pairs):
+            top = row * _ROW
+            painter.setFont(bold)
+            painter.setPen(QColor(scheme.text))
+            painter.drawText(QRectF(0, top, self.width(), 20), LEFT, pair.title)
+            painter.setFont(self.font())
+            most = max(pair.has, pair.lacks) or 1.0
+            sides = ((pair.has, pair.has_words, ColorRole.MAIN), (pair.lacks, pair.lacks_words, ColorRole.SECOND))
+            for place, (value, words, role) in enumerate(sides):
+                line = QRectF(0, top + 21 + place * 19, self.width(), 18)
+                painter.setPen(QColor(scheme.muted))
+                painter.drawText(line, LEFT, self._names[place])
+                length = (self.width() - _NAMES - _VALUES) * value / most
+                paint_labelled_bar(painter, line.adjusted(_NAMES, 0, 0, 0), length, _BAR, words, role)
+        painter.end()

@@ -1,0 +1,120 @@
+"""Describes processors and drivers on the pages of VMs and nodes."""
+
+from __future__ import annotations
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.releases.processors import Processor
+from hvgui.cluster.rules.guests import (
+    MAX_EMULATED_IOPS,
+    MAX_EMULATED_NETWORK_BYTES_PER_SECOND,
+    TAKEN_AWAY,
+    emulation_processors,
+    system_of,
+)
+from hvgui.cluster.rules.versions import compatible_features
+from hvgui.cluster.values.units import format_rate
+from hvgui.gui.style.translate import tr
+from hvgui.requests.checks.start_checks import max_vcpus
+
+_SOURCES = {
+    "built in": "Emulated, because the guest's built-in integration services aren't running",
+    "to install": "Emulated, because the integration services aren't installed",
+    "none": "Emulated, because there are no integration services for this guest",
+}
+
+
+def slat_text(processor: Processor) -> str:
+    """Describe whether the processor has SLAT, using the vendor's name for it, and the effect."""
+    if not processor.slat:
+        return tr("Not supported: shadow page tables use about 10 % of processor time and 1 MB per VM")
+    name = tr("Nested Page Tables") if processor.vendor == "AMD" else tr("Extended Page Tables")
+    return tr("{name}: uses about 2 % of processor time", name=name)
+
+
+def logical_text(cluster: Cluster, node: Node) -> str:
+    """Describe what a node's logical processors consist of, and how many of them Hyper-V uses."""
+    processor, limits = node.processor, cluster.profile.limits
+    shape = tr(
+        "{all} ({sockets} × {cores} × {threads})",
+        all=processor.logical,
+        sockets=processor.sockets,
+        cores=processor.cores_per_socket,
+        threads=processor.threads_per_core,
+    )
+    if not limits.windows_logical_processors:
+        most = limits.logical_processors
+        return tr(
+            "{shape}. Windows Server {profile} supports up to {most}",
+            shape=shape,
+            profile=cluster.profile.title,
+            most=most,
+        )
+    return tr(
+        "{shape}. Hyper-V uses up to {most} of the {windows} that Windows supports (version 1.0: 16 of 128)",
+        shape=shape,
+        most=limits.logical_processors,
+        windows=limits.windows_logical_processors,
+    )
+
+
+def vcpu_text(cluster: Cluster, node: Node) -> str:
+    """Describe how many virtual processors run on the logical ones, with the maximum."""
+    guests = [cluster.vms[vm] for vm in cluster.vms_on(node.id) if cluster.vms[vm].state.holds_memory]
+    vcpus = sum(vm.vcpus for vm in guests)
+    return tr(
+        "{vcpus} running, {ratio} per logical processor, maximum {most}",
+        vcpus=vcpus,
+        ratio=f"{vcpus / max(1, node.processor.logical):.1f}",
+        most=f"{max_vcpus(cluster, node, guests):,}",
+    )
+
+
+def integration_rows(vm: VirtualMachine) -> tuple[tuple[str, str], ...]:
+    """Describe how the guest accesses its devices, with the cost and the limits."""
+    guest = vm.guest
+    if guest.integration_components:
+        return ((tr("Devices"), tr("VMBus, through the integration services")),)
+    rows = [
+        (tr("Devices"), tr(_SOURCES[system_of(guest).components])),
+        (
+            tr("Performance"),
+            tr(
+                "Emulation uses {share} of a logical processor at normal load. Maximum {iops} IOPS and {rate}.",
+                share=f"{100 * emulation_processors(guest, vm.load):.1f} %",
+                iops=f"{MAX_EMULATED_IOPS:,.0f}",
+                rate=format_rate(MAX_EMULATED_NETWORK_BYTES_PER_SECOND),
+            ),
+        ),
+        (tr("Unavailable features"), ", ".join(tr(one) for one in TAKEN_AWAY)),
+    ]
+    if guest.components_at_restart:
+        rows.append((tr("After the next restart"), tr("VMBus, because the integration services are installed")))
+    return tuple(rows)
+
+
+def hidden_features(cluster: Cluster, vm: VirtualMachine, *, is_hiding: bool) -> str:
+    """Describe which features of the processor are hidden from the guest."""
+    if not is_hiding:
+        return tr("The guest can use all features of the processor on which it starts.")
+    node = cluster.nodes[vm.owner]
+    seen = compatible_features(cluster, vm, vm.owner)
+    names = ", ".join(one for one in node.processor.features if one not in seen) or tr("none")
+    return tr("Features of {node}'s processor that are hidden from the guest: {names}.", node=node.name, names=names)
+
+
+def processor_ratio(cluster: Cluster, vm: VirtualMachine, vcpus: int) -> str:
+    """Describe how many virtual processors the VM's node runs, including this VM."""
+    node = cluster.nodes[vm.owner]
+    guests = [cluster.vms[one] for one in cluster.vms_on(node.id) if cluster.vms[one].state.holds_memory]
+    whole = sum(one.vcpus for one in guests if one.id != vm.id) + vcpus
+    return tr(
+        "With this VM, {node} runs {vcpus} virtual processors on {logical} logical processors: {ratio} per "
+        "logical processor, maximum {most}.",
+        node=node.name,
+        vcpus=whole,
+        logical=node.processor.logical,
+        ratio=f"{whole / max(1, node.processor.logical):.1f}",
+        most=max_vcpus(cluster, node, [*guests, vm]),
+    )

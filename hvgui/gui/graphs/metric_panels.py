@@ -1,0 +1,293 @@
+"""The graph panels of nodes, VMs, LUNs, Cluster Shared Volumes and SANs."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import TYPE_CHECKING
+
+import numpy as np
+from PySide6.QtWidgets import QBoxLayout, QWidget
+
+from hvgui.cluster.records.storage import Lun, San
+from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId, VolumeId
+from hvgui.gui.graphs.axes import Quantity
+from hvgui.gui.graphs.chart import Chart
+from hvgui.gui.graphs.colors import ColorRole
+from hvgui.gui.graphs.graph_panel import GraphPanel
+from hvgui.gui.graphs.history import GraphHistory, StoredMetrics
+from hvgui.gui.graphs.live_migration_panel import blackout_bands, draw_stream, series_of, stream_style
+from hvgui.gui.graphs.plot import EMPTY_LINE, ChartStyle, Drawing, LineStyle
+from hvgui.gui.graphs.ring_buffers import Series
+from hvgui.gui.style.translate import tr
+
+if TYPE_CHECKING:
+    from hvgui.gui.model.bridge import Bridge
+
+_ROLES = (ColorRole.MAIN, ColorRole.SECOND, ColorRole.THIRD, ColorRole.LIMIT)
+
+
+def usual_lines(*names: str) -> tuple[LineStyle, ...]:
+    """Return line styles. The first line is the most important one, filled and in the strongest color."""
+    return tuple(LineStyle(tr(name), _ROLES[place], filled=not place) for place, name in enumerate(names))
+
+
+class MetricsPanel(GraphPanel):
+    """A panel whose time axis follows the lab's clock."""
+
+    def __init__(self, bridge: Bridge, title: str, parent: QWidget | None = None) -> None:
+        super().__init__(bridge, title, parent)
+        self.offer_spans()
+
+    def span_shown(self) -> tuple[float, float]:
+        """Return the visible time span: the last seconds, or the first ones at the beginning."""
+        end = max(self.history.now_seconds, self.span_seconds)
+        return end - self.span_seconds, end
+
+    def draw(self, chart: Chart, times: Series, *lines: Series) -> None:
+        """Draw lines with common times, in the order of the chart's styles."""
+        chart.draw(Drawing(tuple((times, line) for line in lines), *self.span_shown()))
+
+    def say_when_empty(self, times: Series) -> None:
+        """Explain why there is no line yet. A lab that was never started has a single value."""
+        if len(times) > 1:
+            self.status.show_message("")
+        elif self.history.is_looking:
+            self.status.show_message(tr("No data was recorded for this moment."))
+        else:
+            self.status.show_message(tr("No data yet. Press Play to start the simulation."))
+
+
+class NodePanel(MetricsPanel):
+    """Processor, memory and network of a node."""
+
+    def __init__(self, bridge: Bridge, node: NodeId, parent: QWidget | None = None) -> None:
+        record = bridge.cluster.nodes.get(node)
+        name = record.name if record is not None else tr("a node that was removed")
+        super().__init__(bridge, tr("Graphs of {name}", name=name), parent)
+        self.node = node
+        self.cpu = self.add_chart(
+            ChartStyle(tr("Processor"), Quantity.SHARE, usual_lines("Used", "Hypervisor"), least_top=1.0),
+            shows_time=False,
+        )
+        capacity = float(record.memory_bytes) if record is not None else 0.0
+        self.memory = self.add_chart(
+            ChartStyle(
+                tr("Memory"),
+                Quantity.BYTES,
+                (
+                    LineStyle(tr("Used"), ColorRole.MAIN, filled=True),
+                    LineStyle(tr("Available"), ColorRole.THIRD),
+                    LineStyle(tr("Reserved for host"), ColorRole.LIMIT, dashed=True),
+                ),
+                least_top=capacity,
+            ),
+            shows_time=False,
+        )
+        self.network = self.add_chart(
+            ChartStyle(
+                tr("Network"),
+                Quantity.RATE,
+                (LineStyle(tr("Sent"), ColorRole.SECOND), LineStyle(tr("Received"), ColorRole.MAIN)),
+                least_top=1e6,
+            )
+        )
+
+    def refresh(self) -> None:
+        """Update the graphs of the node."""
+        record = self.bridge.cluster.nodes.get(self.node)
+        if record is None:
+            self.status.show_message(tr("This node is no longer in the cluster."))
+            return
+        start, end = self.span_shown()
+        times, cpu, memory, sent, received = self.history.node_series(self.node, start)
+        self.say_when_empty(times)
+        seen, own, _shadow = self.history.overhead_series(self.node, start)
+        figures: dict[int, str | None] = {1: f"{100 * own[-1]:.1f} %" if len(own) else None}
+        self.cpu.draw(Drawing(((times, cpu), (seen, own)), start, end, figures=figures))
+        # A node that is down uses no memory, and has none available either.
+        free = np.where(memory > 0.0, np.maximum(0.0, record.memory_bytes - memory), 0.0)
+        reserve = np.array([start, end]), np.full(2, float(record.root_reserve_bytes))
+        whole = Quantity.BYTES.words(record.memory_bytes)
+        used = (
+            tr("{used} of {whole}", used=Quantity.BYTES.words(float(memory[-1])), whole=whole) if len(memory) else None
+        )
+        self.memory.draw(Drawing(((times, memory), (times, free), reserve), start, end, figures={0: used}))
+        self.draw(self.network, times, sent, received)
+
+
+class VmPanel(MetricsPanel):
+    """Processor, memory, disks and video buffer of a VM."""
+
+    def __init__(self, bridge: Bridge, vm: VmId, parent: QWidget | None = None) -> None:
+        record = bridge.cluster.vms.get(vm)
+        name = record.name if record is not None else tr("a virtual machine that was deleted")
+        super().__init__(bridge, tr("Graphs of {name}", name=name), parent)
+        self.vm = vm
+        self.cpu = self.add_chart(
+            ChartStyle(tr("Processor"), Quantity.SHARE, usual_lines("Used", "Demand"), least_top=1.0),
+            shows_time=False,
+        )
+        self.memory = self.add_chart(
+            ChartStyle(
+                tr("Memory"),
+                Quantity.BYTES,
+                usual_lines("Assigned", "Demand", "Target", "Balloon"),
+                least_top=float(record.memory.settings.startup_bytes) if record is not None else 0.0,
+            ),
+            shows_time=False,
+        )
+        self.disks = self.add_chart(ChartStyle(tr("Disks"), Quantity.OPERATIONS, usual_lines("Used", "Demand")))
+        self.stream = self.add_chart(stream_style())
+
+    def refresh(self) -> None:
+        """Update the graphs of the VM."""
+        record = self.bridge.cluster.vms.get(self.vm)
+        if record is None:
+            self.status.show_message(tr("This VM is no longer in the cluster."))
+            return
+        start, end = self.span_shown()
+        times, cpu, wanted, memory, demand = self.history.vm_series(self.vm, start)
+        self.say_when_empty(times)
+        self.draw(self.cpu, times, cpu, wanted)
+        seen, target, balloon = self.history.seen(StoredMetrics.VM_MEMORY, self.vm, start)
+        if not record.memory.settings.dynamic:
+            seen = target = balloon = EMPTY_LINE[0]
+        lines = ((times, memory), (times, demand), (seen, target), (seen, balloon))
+        self.memory.draw(Drawing(lines, start, end))
+        self.draw(self.disks, *self.history.seen(StoredMetrics.VM_DISKS, self.vm, start))
+        track = self.history.streams.track(self.vm)
+        self.stream.setVisible(track is not None or record.clients.video is not None)
+        if track is not None:
+            self.stream.draw(draw_stream(track, start, end))
+        else:
+            self.stream.draw(Drawing((EMPTY_LINE,), start, end, words=tr("nothing streamed yet")))
+
+
+class SummaryGraphs(MetricsPanel):
+    """Processor and memory of a VM or node side by side, for the Summary tab in a large window."""
+
+    def __init__(self, bridge: Bridge, series: Callable[[GraphHistory, float], tuple[Series, ...]]) -> None:
+        """`series`: returns times, processor shares and memory in bytes since a moment."""
+        super().__init__(bridge, tr("Processor and memory"))
+        self._series = series
+        for control in (self.status, self.choice, self.export_button):
+            control.hide()
+        self._column.setDirection(QBoxLayout.Direction.LeftToRight)
+        self._column.setSpacing(12)
+        busy, used = usual_lines("Used"), usual_lines("Used")
+        self.cpu = self.add_chart(ChartStyle(tr("Processor"), Quantity.SHARE, busy, least_top=1.0))
+        self.memory = self.add_chart(ChartStyle(tr("Memory"), Quantity.BYTES, used, least_top=1e9))
+
+    def refresh(self) -> None:
+        """Update both graphs."""
+        times, cpu, memory = self._series(self.history, self.span_shown()[0])
+        self.draw(self.cpu, times, cpu)
+        self.draw(self.memory, times, memory)
+
+
+class StreamPanel(MetricsPanel):
+    """The length of video in a client's buffer, with the pauses of its VM."""
+
+    def __init__(self, bridge: Bridge, vm: VmId, parent: QWidget | None = None) -> None:
+        super().__init__(bridge, tr("Client's video buffer"), parent)
+        self.vm = vm
+        for control in (self.status, self.choice, self.export_button):
+            control.hide()
+        self.stream = self.add_chart(stream_style())
+
+    def refresh(self) -> None:
+        """Update the graph."""
+        start, end = self.span_shown()
+        track = self.history.streams.track(self.vm)
+        if track is not None:
+            pauses = (
+                blackout_bands(series_of(self.bridge, task)) for task in self.history.migrations.ended_of(self.vm)
+            )
+            bands = tuple(band for one in pauses for band in one if band.end_seconds > start)
+            self.stream.draw(draw_stream(track, start, end, bands))
+
+
+class StoragePanel(MetricsPanel):
+    """Operations, throughput and latency. Subclasses define the objects."""
+
+    ends_with_latency = True
+
+    def __init__(self, bridge: Bridge, name: str, rates: tuple[str, ...], parent: QWidget | None) -> None:
+        super().__init__(bridge, tr("Graphs of {name}", name=name), parent)
+        operations = ChartStyle(tr("Operations"), Quantity.OPERATIONS, usual_lines("IOPS"))
+        self.operations = self.add_chart(operations, shows_time=False)
+        self.rate = self.add_chart(ChartStyle(tr("Throughput"), Quantity.RATE, usual_lines(*rates)), shows_time=False)
+        takes = (LineStyle(tr("Latency per operation"), ColorRole.MAIN),)
+        latency = ChartStyle(tr("Latency"), Quantity.LATENCY, takes)
+        self.latency = self.add_chart(latency, shows_time=self.ends_with_latency)
+
+
+class LunsPanel(StoragePanel):
+    """Several LUNs together. The latency is that of the busiest one."""
+
+    def __init__(self, bridge: Bridge, record: Lun | San | None, parent: QWidget | None) -> None:
+        super().__init__(bridge, record.name if record is not None else "–", ("Read and written",), parent)
+
+    def luns(self) -> list[LunId]:
+        """The LUNs that are shown."""
+        raise NotImplementedError
+
+    def refresh(self) -> None:
+        """Update the graphs."""
+        start, _ = self.span_shown()
+        found = [self.history.seen(StoredMetrics.LUNS, lun, start) for lun in self.luns()]
+        # A new LUN may not have a row yet.
+        found = [one for one in found if len(one[0])]
+        times = found[0][0] if found else np.empty(0)
+        same = [one for one in found if len(one[0]) == len(times)]
+        iops, rate = (np.sum([one[row] for one in same], axis=0) if same else times for row in (1, 2))
+        latency = np.max([one[3] for one in same], axis=0) if same else times
+        self.say_when_empty(times)
+        self.draw(self.operations, times, iops)
+        self.draw(self.rate, times, rate)
+        self.draw(self.latency, times, latency)
+
+
+class LunPanel(LunsPanel):
+    """One LUN."""
+
+    def __init__(self, bridge: Bridge, lun: LunId, parent: QWidget | None = None) -> None:
+        super().__init__(bridge, bridge.cluster.luns.get(lun), parent)
+        self.lun = lun
+
+    def luns(self) -> list[LunId]:
+        return [self.lun]
+
+
+class SanPanel(LunsPanel):
+    """All LUNs of a SAN."""
+
+    def __init__(self, bridge: Bridge, san: SanId, parent: QWidget | None = None) -> None:
+        super().__init__(bridge, bridge.cluster.sans.get(san), parent)
+        self.san = san
+
+    def luns(self) -> list[LunId]:
+        return [lun.id for lun in self.bridge.cluster.luns.values() if lun.san == self.san]
+
+
+class VolumePanel(StoragePanel):
+    """One Cluster Shared Volume: direct and redirected access, and free space."""
+
+    ends_with_latency = False
+
+    def __init__(self, bridge: Bridge, volume: VolumeId, parent: QWidget | None = None) -> None:
+        record = bridge.cluster.volumes.get(volume)
+        super().__init__(bridge, record.name if record is not None else "–", ("Direct", "Redirected"), parent)
+        self.volume = volume
+        free = (LineStyle(tr("Free"), ColorRole.THIRD, filled=True),)
+        self.free = self.add_chart(ChartStyle(tr("Free space"), Quantity.BYTES, free))
+
+    def refresh(self) -> None:
+        """Update the graphs of the volume."""
+        start, _ = self.span_shown()
+        times, iops, direct, redirected, latency, free = self.history.seen(StoredMetrics.VOLUMES, self.volume, start)
+        self.say_when_empty(times)
+        self.draw(self.operations, times, iops)
+        self.draw(self.rate, times, direct, redirected)
+        self.draw(self.latency, times, latency)
+        self.draw(self.free, times, free)

@@ -1,1 +1,0 @@
-"""How everything looks, and how text is written: theme, icons, keys, settings, translation."""

@@ -1,1 +1,0 @@
-"""Memory of VMs and nodes: graphs, forecasts and simulated demand."""

@@ -1,0 +1,139 @@
+"""Describes networks, links, virtual switches and the connections of network adapters."""
+
+from __future__ import annotations
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.network import Link, Network, NetworkRole, SwitchKind, VirtualSwitch
+from hvgui.cluster.records.vm_settings import NetworkAdapter
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.switches import switch_name
+from hvgui.cluster.values.ids import NetworkId
+from hvgui.gui.model.objects import Ref, record_of
+from hvgui.gui.style.translate import counted, tr
+
+ROLE_WORDS = {
+    NetworkRole.NONE: "Not used by the cluster",
+    NetworkRole.CLUSTER_ONLY: "Cluster only",
+    NetworkRole.CLUSTER_AND_CLIENT: "Cluster and client",
+}
+"""The roles of a network as in Failover Cluster Manager."""
+
+KIND_WORDS = {
+    SwitchKind.EXTERNAL: "External",
+    SwitchKind.INTERNAL: "Internal",
+    SwitchKind.PRIVATE: "Private",
+}
+"""As in Hyper-V's Virtual Switch Manager."""
+
+
+def role_of(network: Network) -> str:
+    """Return a network's role as text."""
+    return tr(ROLE_WORDS[network.role])
+
+
+def link_state(link: Link) -> str:
+    """Return whether a link is up or down, or its share of lost heartbeats."""
+    if not link.up:
+        return tr("Down")
+    if link.heartbeat_loss:
+        return tr("Loses {share} of heartbeats", share=f"{link.heartbeat_loss:.0%}")
+    return tr("Up")
+
+
+def link_look(link: Link) -> tuple[str, str]:
+    """Return the name and tint of a link's icon."""
+    if not link.up:
+        return ("plug-off", "bad")
+    return ("heartbeat", "warning") if link.heartbeat_loss else ("plug-connected", "good")
+
+
+def network_state(cluster: Cluster, network: NetworkId) -> str:
+    """Return a network's most serious problem, or an empty string."""
+    record = cluster.networks[network]
+    if record.partition:
+        return tr("Partitioned into {count} sides", count=len(partition_sides(cluster, record)))
+    cut = sum(not link.up for link in cluster.links.values() if link.network == network)
+    if cut:
+        return counted(cut, "{count} link down", "{count} links down")
+    if record.heartbeat_loss:
+        return tr("Loses {share} of heartbeats", share=f"{record.heartbeat_loss:.0%}")
+    return ""
+
+
+def network_tint(cluster: Cluster, network: NetworkId) -> str:
+    """Return the tint of a network's icon."""
+    if cluster.networks[network].partition:
+        return "bad"
+    return "warning" if network_state(cluster, network) else "text"
+
+
+def partition_sides(cluster: Cluster, network: Network) -> tuple[tuple[str, ...], ...]:
+    """Return the names of the nodes on each side of a partition. Nodes that are in no group form the last side."""
+    grouped = {node for group in network.partition for node in group}
+    rest = tuple(node for node in cluster.nodes if node not in grouped)
+    groups = (*network.partition, *((rest,) if rest else ()))
+    return tuple(tuple(cluster.nodes[node].name for node in group if node in cluster.nodes) for group in groups)
+
+
+def partition_text(cluster: Cluster, network: Network) -> str:
+    """Return the sides of a partition as `NODE1, NODE2 | NODE3`, or an empty string."""
+    if not network.partition:
+        return ""
+    return "  |  ".join(", ".join(side) for side in partition_sides(cluster, network))
+
+
+def switch_of(cluster: Cluster, ref: Ref) -> VirtualSwitch:
+    """Return the switch that is selected in the tree. Raises LookupError if it was deleted."""
+    found = record_of(cluster, ref)
+    if not isinstance(found, VirtualSwitch):
+        raise LookupError(f"no virtual switch {ref.number}")
+    return found
+
+
+def lacking_nodes(cluster: Cluster, switch: VirtualSwitch) -> tuple[str, ...]:
+    """Return the names of the nodes without this switch."""
+    return tuple(node.name for node in cluster.nodes.values() if not switch.is_on(node.id))
+
+
+def switch_state(cluster: Cluster, ref: Ref) -> str:
+    """Return the switch's type, or on how many nodes it exists if some don't have it."""
+    switch = switch_of(cluster, ref)
+    lacking, every = len(lacking_nodes(cluster, switch)), len(cluster.nodes)
+    if lacking:
+        return tr("On {count} of {every} nodes", count=every - lacking, every=every)
+    return tr(KIND_WORDS[switch.kind])
+
+
+def switch_tint(cluster: Cluster, ref: Ref) -> str:
+    """Return the tint of the switch's icon."""
+    return "warning" if lacking_nodes(cluster, switch_of(cluster, ref)) else "text"
+
+
+def connection_text(cluster: Cluster, adapter: NetworkAdapter) -> str:
+    """Return an adapter's connection: `Clients, VLAN 20`, or that it isn't connected."""
+    name = switch_name(cluster, adapter)
+    if not name:
+        return tr("not connected")
+    return tr("{switch}, VLAN {vlan}", switch=name, vlan=adapter.vlan) if adapter.vlan else name
+
+
+def connections_of(cluster: Cluster, vm: VirtualMachine) -> str:
+    """Return the connections of a VM's adapters without duplicates."""
+    return "; ".join(dict.fromkeys(connection_text(cluster, adapter) for adapter in vm.adapters))
+
+
+def switch_rows(cluster: Cluster, switch: VirtualSwitch) -> tuple[tuple[str, str], ...]:
+    """Return the switch's settings with captions."""
+    rows = [(tr("Connection type"), tr(KIND_WORDS[switch.kind]))]
+    if switch.network is not None:
+        rows += [
+            (tr("Network"), cluster.networks[switch.network].name),
+            (tr("Physical adapters"), ", ".join(switch.team) or tr("The adapter of each node on this network")),
+            (tr("Shared with the host"), tr("Yes") if switch.host_shares else tr("No")),
+        ]
+    if switch.kind is not SwitchKind.PRIVATE:
+        rows.append((tr("VLAN of the host"), str(switch.host_vlan) if switch.host_vlan else tr("Untagged")))
+    lacking = lacking_nodes(cluster, switch)
+    if lacking:
+        rows.append((tr("Missing on"), ", ".join(lacking)))
+    return tuple(rows)

@@ -1,0 +1,141 @@
+"""Describes nodes: membership, Cluster service, drain status and misconfigurations."""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Iterator
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.nodes import DrainState, Node, NodeState, ServiceState
+from hvgui.cluster.rules.misconfigurations import Misconfiguration, is_misconfigured
+from hvgui.cluster.rules.quorum import FaultDomain
+from hvgui.gui.model.labels.states import NODE_ICONS, NODE_STATES
+from hvgui.gui.model.objects import place_ref
+from hvgui.gui.style.translate import tr
+
+
+class _Condition(enum.Enum):
+    """A state beyond `NodeState`: its text, and the name and tint of its icon."""
+
+    OUTSIDE = ("Not in the cluster", "server", "muted")
+    OUTSIDE_OFF = ("Not in the cluster, powered off", "server-off", "muted")
+    UNNOTICED = ("Down, not detected yet", "bolt", "bad")
+    HUNG = ("Up, Cluster service not responding", "hand-stop", "bad")
+    DRAINING = ("Draining", "stairs-down", "warning")
+    DRAINED = ("Paused, drained", "server-2", "warning")
+    STUCK = ("Paused, some VMs couldn't be moved", "stairs-down", "bad")
+    SAVING = ("Turned off by power optimization", "leaf", "good")
+    STOPPED = ("Down, Cluster service stopped", "power", "warning")
+    FIREWALL = ("Up, firewall blocks cluster traffic", "lock", "bad")
+    FIREWALL_ISOLATED = ("Isolated by its firewall", "lock", "bad")
+    SET_UP_WRONGLY = ("Up, misconfigured", "adjustments", "warning")
+    ISOLATED = ("Down, waiting for quorum", "server-off", "warning")
+    WITH_ITS_VMS = ("Isolated, keeps its VMs", "server-off", "warning")
+    OFF_ISOLATED = ("Down, still treated as isolated", "bolt", "bad")
+    SERVICE_CRASHED = ("Isolated, Cluster service restarting", "refresh", "warning")
+    SERVICE_RESTARTS = ("Down, Cluster service restarting", "refresh", "bad")
+    QUARANTINED = ("Quarantined", "lock", "bad")
+
+
+_DRAINS = {
+    DrainState.IN_PROGRESS: _Condition.DRAINING,
+    DrainState.COMPLETED: _Condition.DRAINED,
+    DrainState.FAILED: _Condition.STUCK,
+}
+
+
+def _condition(node: Node) -> _Condition | None:
+    cases = (
+        (not node.is_member and node.has_power, _Condition.OUTSIDE),
+        (not node.is_member, _Condition.OUTSIDE_OFF),
+        (node.saves_power, _Condition.SAVING),
+        (node.quarantined_until_ns is not None and not node.is_up, _Condition.QUARANTINED),
+        (node.service is ServiceState.CRASHED and node.isolated_since_ns is not None, _Condition.SERVICE_CRASHED),
+        (node.service is ServiceState.CRASHED, _Condition.SERVICE_RESTARTS),
+        (node.isolated_since_ns is not None and node.state is NodeState.DOWN, _Condition.OFF_ISOLATED),
+        (node.isolated_since_ns is not None and node.state is NodeState.ISOLATED, _Condition.WITH_ITS_VMS),
+        (node.is_unnoticed and node.state is NodeState.DOWN, _Condition.UNNOTICED),
+        (node.is_up and node.service is ServiceState.HUNG, _Condition.HUNG),
+        (node.state is NodeState.PAUSED, _DRAINS.get(node.drain)),
+        (node.state is NodeState.DOWN and node.has_power, _Condition.STOPPED),
+        (node.state is NodeState.ISOLATED and node.blocks_cluster_traffic, _Condition.FIREWALL_ISOLATED),
+        (node.state is NodeState.ISOLATED, _Condition.ISOLATED),
+        (node.is_up and node.blocks_cluster_traffic, _Condition.FIREWALL),
+        (node.state is NodeState.UP and bool(node.set_up_wrongly), _Condition.SET_UP_WRONGLY),
+    )
+    return next((condition for applies, condition in cases if applies), None)
+
+
+def node_state(node: Node) -> str:
+    """Return a node's state in a few words: `Up`, `Up, Cluster service not responding`."""
+    condition = _condition(node)
+    return tr(NODE_STATES[node.state] if condition is None else condition.value[0])
+
+
+_SHORT = {
+    _Condition.UNNOTICED: "Down",
+    _Condition.OUTSIDE_OFF: "Not in the cluster",
+    _Condition.HUNG: "Not responding",
+    _Condition.DRAINED: "Drained",
+    _Condition.STUCK: "Drain failed",
+    _Condition.SAVING: "Power saving",
+    _Condition.STOPPED: "Service stopped",
+    _Condition.FIREWALL: "Firewall blocked",
+    _Condition.FIREWALL_ISOLATED: "Isolated",
+    _Condition.SET_UP_WRONGLY: "Misconfigured",
+    _Condition.ISOLATED: "Waiting for quorum",
+    _Condition.WITH_ITS_VMS: "Isolated",
+    _Condition.OFF_ISOLATED: "Down (isolated)",
+    _Condition.SERVICE_CRASHED: "Isolated",
+    _Condition.SERVICE_RESTARTS: "Service restarting",
+}
+"""Shorter texts for the tree."""
+
+
+def short_node_state(node: Node) -> str:
+    """Return a node's state in one to three words."""
+    condition = _condition(node)
+    return tr(_SHORT[condition]) if condition in _SHORT else node_state(node)
+
+
+def node_look(node: Node) -> tuple[str, str]:
+    """Return the name and tint of a node's icon. Every problem has its own icon."""
+    condition = _condition(node)
+    return NODE_ICONS[node.state] if condition is None else condition.value[1:]
+
+
+def node_tone(node: Node) -> str:
+    """Return `good` for a healthy node, otherwise the tint of its icon."""
+    tint = node_look(node)[1]
+    return "" if tint == "muted" else tint
+
+
+def grouped_nodes(nodes: list[Node]) -> Iterator[tuple[str, int, list[Node]]]:
+    """Yield the nodes of each site with its title and the number of its Ref. With only one site, racks are groups."""
+    by_site = len({node.site for node in nodes}) > 1
+    if not by_site and len({node.rack for node in nodes}) <= 1:
+        yield "", 0, nodes
+        return
+    groups: dict[FaultDomain, list[Node]] = {}
+    for node in sorted(nodes, key=lambda one: (one.rack, one.id)):
+        groups.setdefault(FaultDomain(node.site, "" if by_site else node.rack), []).append(node)
+    for place, members in sorted(groups.items()):
+        name = place.site if by_site else place.rack
+        kind, none = ("Site", "No site") if by_site else ("Rack", "No rack")
+        title = name if name.casefold().startswith(kind.casefold()) else f"{tr(kind)} {name}"
+        yield (title, place_ref(place).number, members) if name else (tr(none), 0, members)
+
+
+def misconfiguration_text(cluster: Cluster, node: Node) -> str:
+    """List how a node is misconfigured or differs from the others: `firewall, driver`."""
+    wrong = [tr(what.value) for what in Misconfiguration if is_misconfigured(cluster, node, what)]
+    return ", ".join(wrong) or tr("none")
+
+
+def virtualization_text(node: Node) -> str:
+    """Describe whether hardware virtualization is on, and what the next restart will change."""
+    now = tr("on") if node.hardware_virtualisation else tr("off")
+    if node.virtualisation_at_start is None:
+        return now
+    then = tr("on") if node.virtualisation_at_start else tr("off")
+    return tr("{now} ({then} after the next start)", now=now, then=then)

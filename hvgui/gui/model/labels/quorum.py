@@ -1,0 +1,183 @@
+"""Describes what requests would cost the cluster: quorum, nodes, and VMs that no other node can host."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.changes import Record
+from hvgui.cluster.records.failover import isolation_seconds
+from hvgui.cluster.records.nodes import Node, NodeState
+from hvgui.cluster.records.quorum import Tally
+from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
+from hvgui.cluster.rules.connectivity import is_alive
+from hvgui.cluster.rules.quorum import QuorumStatus, assigned_votes, quorum_status
+from hvgui.cluster.rules.storage_access import keeps_storage
+from hvgui.cluster.values.ids import NodeId
+from hvgui.cluster.values.units import format_seconds
+from hvgui.gui.style.translate import counted, tr
+from hvgui.requests.checks.drain_checks import still_there
+from hvgui.requests.checks.failover_placement import Rooms, place
+from hvgui.requests.core.problems import vm_names
+from hvgui.requests.core.request import Request, node_names
+from hvgui.requests.failover.fault_domains import FailPlace
+from hvgui.requests.failover.quorum import FailWitnessShare
+from hvgui.requests.network.cluster_networks import CutLink
+from hvgui.requests.nodes.failures import CrashClusterService, CrashNode, MisconfigureNode
+from hvgui.requests.nodes.membership import EvictNode, StopClusterService
+from hvgui.requests.nodes.shutdown import ShutDownNode
+from hvgui.requests.storage.sans import FailLun, FailSan
+
+_MAX_PLACED = 1_000
+"""With more VMs than this, placement isn't computed in advance."""
+
+
+def consequences(cluster: Cluster, requests: Sequence[Request]) -> tuple[str, ...]:
+    """Return sentences about what would be lost, or nothing."""
+    requests = _single(cluster, requests)
+    changed = _changed(cluster, requests)
+    if changed is None:
+        return ()
+    before, after = quorum_status(cluster), quorum_status(changed)
+    return (*_of_quorum(cluster, changed, before, after), *_of_vms(cluster, changed, requests, after))
+
+
+def stops_nodes(cluster: Cluster, requests: Sequence[Request]) -> bool:
+    """Return whether nodes other than the requested ones would leave the cluster."""
+    changed = _changed(cluster, _single(cluster, requests))
+    return changed is not None and bool(_cut_off(changed, quorum_status(cluster), quorum_status(changed)))
+
+
+def _single(cluster: Cluster, requests: Sequence[Request]) -> list[Request]:
+    """Return the requests, with each site or rack failure expanded into failures of everything in it."""
+    return [part for one in requests for part in (one.parts(cluster) if isinstance(one, FailPlace) else (one,))]
+
+
+def _changed(cluster: Cluster, requests: Sequence[Request]) -> Cluster | None:
+    """Return the cluster after the requests, or None if they don't affect membership."""
+    changed: Cluster | None = None
+    for request in requests:
+        for record in _records(cluster if changed is None else changed, request):
+            changed = cluster.fork() if changed is None else changed
+            changed.put(record)
+    return changed
+
+
+def _records(cluster: Cluster, request: Request) -> Iterator[Record]:
+    match request:
+        case CrashNode():
+            yield replace(cluster.nodes[request.node], state=NodeState.DOWN)
+        case CrashClusterService():
+            yield replace(cluster.nodes[request.node], state=NodeState.ISOLATED)
+        case StopClusterService() | ShutDownNode():
+            yield from _goodbye(cluster, replace(cluster.nodes[request.node], state=NodeState.DOWN))
+        case MisconfigureNode():
+            yield request.changed(cluster)
+        case EvictNode():
+            gone = replace(cluster.nodes[request.node], state=NodeState.DOWN, is_member=False)
+            yield from _goodbye(cluster, gone)
+        case CutLink():
+            yield replace(cluster.links[(request.node, request.network)], up=False)
+        case FailLun():
+            yield replace(cluster.luns[request.lun], up=False)
+        case FailSan():
+            yield replace(cluster.sans[request.san], up=False)
+        case FailWitnessShare():
+            yield replace(cluster.quorum, share_up=False)
+
+
+def _goodbye(cluster: Cluster, gone: Node) -> Iterator[Record]:
+    """With dynamic quorum, a node that leaves gracefully gives up its vote."""
+    active = quorum_status(cluster).active
+    stay = [node for node in active if node != gone.id] if gone.id in active else ()
+    for record in assigned_votes(cluster, stay):
+        if isinstance(record, Node) and record.id == gone.id:
+            gone = replace(gone, has_vote=record.has_vote)
+        else:
+            yield record
+    yield gone
+
+
+def _cut_off(changed: Cluster, before: QuorumStatus, after: QuorumStatus) -> tuple[NodeId, ...]:
+    """Return nodes that are up but would no longer belong to the cluster."""
+    return tuple(node for node in before.active if is_alive(changed, node) and node not in after.active)
+
+
+def _of_quorum(cluster: Cluster, changed: Cluster, before: QuorumStatus, after: QuorumStatus) -> Iterator[str]:
+    if not before.active:
+        return
+    if not after.active:
+        yield tr(
+            "The cluster will stop because it loses quorum ({tally}). All clustered virtual machines of "
+            "{cluster} will stop.",
+            tally=after.tally,
+            cluster=cluster.name,
+        )
+        return
+    cut_off = _cut_off(changed, before, after)
+    if cut_off:
+        names = node_names(cluster, cut_off)
+        vms = [vm for node in cut_off for vm in still_there(cluster, node)]
+        seconds = isolation_seconds(cluster.profile, cluster.resiliency) if vms else 0.0
+        words = (
+            "{names} will lose communication with the other nodes. The Cluster service will stop there, together "
+            "with {vms}."
+        )
+        if seconds:
+            words = (
+                "{names} will lose communication with the other nodes. If that lasts longer than {time}, {vms} will "
+                "start on other nodes."
+            )
+        elif not vms:
+            words = "{names} will lose communication with the other nodes. The Cluster service will stop there."
+        yield tr(words, names=names, vms=counted(len(vms), "{count} VM", "{count} VMs"), time=format_seconds(seconds))
+        paused = sum(not keeps_storage(cluster, vm) for vm in vms) if seconds else 0
+        if paused:
+            yield counted(
+                paused,
+                "{count} VM will be paused until then, because isolated nodes can't access Cluster Shared Volumes.",
+                "{count} VMs will be paused until then, because isolated nodes can't access Cluster Shared Volumes.",
+            )
+    tally = _counted_again(changed, after)
+    if tally.spare == 0 and before.tally.spare > 0:
+        yield tr("The cluster will keep running with {tally}.", tally=tally)
+
+
+def _counted_again(changed: Cluster, after: QuorumStatus) -> Tally:
+    """Return the votes once dynamic quorum has distributed them among the remaining nodes, moments later."""
+    then = changed.fork()
+    for record in assigned_votes(then, after.active):
+        then.put(record)
+    return quorum_status(then).tally
+
+
+def _of_vms(cluster: Cluster, changed: Cluster, requests: Sequence[Request], after: QuorumStatus) -> Iterator[str]:
+    """List the VMs on crashed nodes that no other node could host."""
+    crashed = [request.node for request in requests if isinstance(request, CrashNode)]
+    if not crashed or not after.active:
+        return
+    lost = [cluster.vms[vm] for node in crashed for vm in cluster.vms_on(node)]
+    lost = [vm for vm in lost if vm.highly_available and vm.state.holds_memory]
+    if len(lost) <= _MAX_PLACED:
+        homeless = [vm.id for vm in _homeless(changed, lost)]
+        if homeless:
+            yield tr("Will stay offline until another node can host them: {vms}.", vms=vm_names(cluster, homeless))
+
+
+def _homeless(changed: Cluster, lost: Sequence[VirtualMachine]) -> Iterator[VirtualMachine]:
+    """Return VMs without a host when they are placed one after the other, as the cluster would."""
+    for vm in lost:
+        changed.put(replace(vm, state=VmState.CRITICAL, assigned_bytes=0))
+    rooms = Rooms(changed)
+    for vm in sorted(lost, key=lambda one: (-one.priority, one.id)):
+        if vm.priority is Priority.NO_AUTO_START:
+            continue
+        found = place(changed, (changed.vms[vm.id],), rooms=rooms).node
+        if found is None:
+            yield vm
+        else:
+            needed = vm.memory.settings.startup_bytes
+            changed.put(replace(vm, owner=found, state=VmState.STARTING, assigned_bytes=needed))
+            rooms.placed(found)

@@ -1,0 +1,71 @@
+"""Describes what depends on the release: VM generation, configuration version, devices and rolling upgrades."""
+
+from __future__ import annotations
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.vm_settings import CheckpointType, DeviceKind
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.releases.profiles import capabilities
+from hvgui.cluster.rules.quorum import members
+from hvgui.cluster.rules.versions import has_next, next_release, version_of
+from hvgui.gui.style.translate import counted, tr
+from hvgui.requests.vms.settings import checkpoint_type
+
+CHECKPOINT_TYPES = {
+    CheckpointType.PRODUCTION: "Production or standard",
+    CheckpointType.PRODUCTION_ONLY: "Production only",
+    CheckpointType.STANDARD: "Standard, with memory",
+    CheckpointType.DISABLED: "Disabled",
+}
+"""Short versions of the choices in Hyper-V Manager."""
+
+
+def version_text(cluster: Cluster, vm: VirtualMachine) -> str:
+    """Return a VM's configuration version, or an empty string if its platform has none."""
+    version = version_of(cluster, vm)
+    return f"{version:.1f}" if version else ""
+
+
+def device_text(vm: VirtualMachine) -> str:
+    """List the host devices that a VM uses."""
+    names = [
+        tr("{device} (partition)", device=one.name) if one.kind is DeviceKind.PARTITION else one.name
+        for one in vm.devices
+    ]
+    return ", ".join(names) or tr("None")
+
+
+def release_rows(cluster: Cluster, vm: VirtualMachine) -> tuple[tuple[str, str], ...]:
+    """Return captions and values for the properties of a VM."""
+    rows = [(tr("Generation"), str(vm.generation))]
+    if version_text(cluster, vm):
+        rows.append((tr("Configuration version"), version_text(cluster, vm)))
+    if cluster.profile.features.production_checkpoints:
+        rows.append((tr("Checkpoint type"), tr(CHECKPOINT_TYPES[checkpoint_type(cluster, vm)])))
+    if vm.devices:
+        rows.append((tr("Devices of the node"), device_text(vm)))
+    return tuple(rows)
+
+
+def upgrade_text(cluster: Cluster) -> str:
+    """Describe the progress of a rolling upgrade. Empty if none is in progress."""
+    release, nodes = next_release(capabilities(cluster.profile)), members(cluster)
+    done = sum(has_next(cluster, node) for node in nodes)
+    if release is None or not done:
+        return ""
+    if done < len(nodes):
+        words = tr("{done} of {all} nodes run Windows Server {release}.")
+        return words.format(done=done, all=len(nodes), release=release.name)
+    return tr("All nodes run Windows Server {release}. Update the functional level.", release=release.name)
+
+
+def gpu_text(node: Node) -> str:
+    """Describe the graphics processors that a node has for VMs."""
+    if not node.gpu_count:
+        return tr("None")
+    name = f"{node.gpu_count} x {node.gpu_name}"
+    if not node.gpu_partitions:
+        return name
+    parts = counted(node.gpu_partitions, "{count} partition each", "{count} partitions each")
+    return f"{name}, {parts}"

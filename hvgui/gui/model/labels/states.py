@@ -1,0 +1,152 @@
+"""The names and icons of states, phases and tasks, and the formatting of single values."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
+
+from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
+from hvgui.cluster.records.vm_settings import CurveKind
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.rules.dynamic_memory import MemoryStatus
+from hvgui.cluster.values.units import format_bytes, format_rate
+
+if TYPE_CHECKING:
+    from hvgui.cluster.results.metrics import Column
+
+VM_STATES = {
+    VmState.OFF: "Off",
+    VmState.STARTING: "Starting",
+    VmState.RUNNING: "Running",
+    VmState.PAUSED: "Paused",
+    VmState.SAVING: "Saving",
+    VmState.SAVED: "Saved",
+    VmState.RESTORING: "Restoring",
+    VmState.STOPPING: "Stopping",
+    VmState.PAUSED_CRITICAL: "Paused-Critical",
+    VmState.CRITICAL: "Critical",
+}
+NODE_STATES = {
+    NodeState.UP: "Up",
+    NodeState.DOWN: "Down",
+    NodeState.PAUSED: "Paused",
+    NodeState.JOINING: "Joining",
+    NodeState.ISOLATED: "Isolated",
+}
+TASK_KINDS = {
+    TaskKind.LIVE_MIGRATION: "Live migration",
+    TaskKind.QUICK_MIGRATION: "Quick migration",
+    TaskKind.MOVE: "Move",
+    TaskKind.START: "Start",
+    TaskKind.SHUT_DOWN: "Shut down",
+    TaskKind.SAVE: "Save",
+    TaskKind.ADD_DISKS: "Add disks",
+    TaskKind.SNAPSHOT: "Take snapshot",
+    TaskKind.MERGE: "Merge snapshots",
+    TaskKind.IMPORT: "Import",
+    TaskKind.CLONE: "Copy with new ID",
+    TaskKind.STORAGE_MIGRATION: "Move storage",
+    TaskKind.CREATE: "New virtual machine",
+    TaskKind.FAILOVER: "Failover",
+    TaskKind.APPLY_SNAPSHOT: "Take and apply snapshot",
+}
+PHASES = {
+    Phase.QUEUED: "Queued",
+    Phase.SETUP: "Setting up",
+    Phase.COPYING: "Copying memory",
+    Phase.BLACKOUT: "Blackout",
+    Phase.ARP: "Updating network switches",
+    Phase.SAVING: "Saving state",
+    Phase.MOVING_OWNERSHIP: "Changing the owner",
+    Phase.READING: "Reading saved state",
+    Phase.SHUTTING_DOWN: "Shutting down",
+    Phase.STARTING: "Starting",
+    Phase.CREATING_DISKS: "Creating disks",
+    Phase.FORMATTING: "Formatting disks",
+    Phase.WAITING_FOR_LUN: "Waiting for other VMs on its LUN",
+    Phase.WAITING_FOR_MEMORY: "Waiting for memory from other VMs",
+    Phase.WAITING_TO_START: "Waiting for other VMs to start",
+    Phase.MERGING: "Merging snapshots",
+    Phase.COPYING_FILES: "Copying files",
+    Phase.ENDED: "Finished",
+}
+TASK_STATES = {
+    TaskState.QUEUED: "Queued",
+    TaskState.RUNNING: "Running",
+    TaskState.SUCCEEDED: "Succeeded",
+    TaskState.FAILED: "Failed",
+    TaskState.CANCELLED: "Canceled",
+}
+VM_ICONS = {
+    VmState.OFF: ("player-stop", "muted"),
+    VmState.STARTING: ("player-play", "accent"),
+    VmState.RUNNING: ("filled-player-play", "good"),
+    VmState.PAUSED: ("filled-player-pause", "muted"),
+    VmState.SAVING: ("download", "accent"),
+    VmState.SAVED: ("device-floppy", "muted"),
+    VmState.RESTORING: ("history", "accent"),
+    VmState.STOPPING: ("player-stop", "warning"),
+    VmState.PAUSED_CRITICAL: ("filled-player-pause", "bad"),
+    VmState.CRITICAL: ("circle-x", "bad"),
+}
+"""Name and tint of the icon of each state. The state is always shown as text as well."""
+MIGRATING_ICON = ("transfer", "accent")
+TEMPLATE, TEMPLATE_ICON = "Template", ("template", "muted")
+"""The state of a template, and its icon."""
+UNMONITORED, UNMONITORED_ICON = "Unmonitored", ("filled-player-play", "warning")
+"""The state of a VM that runs on an isolated node, and its icon."""
+CONFLICT_ICON = ("alert-triangle", "warning")
+"""For a running VM that has the same computer name and SID as another running VM in its network."""
+PENDING_ICON = ("hourglass", "warning")
+"""For a VM that the cluster starts as soon as possible."""
+NODE_ICONS = {
+    NodeState.UP: ("server-2", "good"),
+    NodeState.DOWN: ("server-off", "bad"),
+    NodeState.PAUSED: ("server-2", "warning"),
+    NodeState.JOINING: ("server-bolt", "accent"),
+    NodeState.ISOLATED: ("server-off", "warning"),
+}
+
+MEMORY_STATES = {MemoryStatus.OK: "OK", MemoryStatus.LOW: "Low", MemoryStatus.WARNING: "Warning"}
+"""Names for how much of its memory buffer a VM has, as in Hyper-V Manager."""
+LOAD_CURVES = {
+    CurveKind.CONSTANT: "constant",
+    CurveKind.DAILY: "daily pattern",
+    CurveKind.BURSTY: "bursts",
+    CurveKind.RAMP: "rising",
+    CurveKind.RECORDED: "recorded",
+}
+"""Names of the patterns of a guest's load."""
+
+_MAX_NAMED = 3
+
+
+def metric_value(column: Column | None, row: int) -> float:
+    """Return one measurement of a sample, or -1 if there is none yet (before the clock first runs, or for a new VM)."""
+    return float(column[row]) if column is not None and row < len(column) else -1.0
+
+
+def count_or_dash(count: float) -> str:
+    """Format a number of operations per second, or a dash if unknown."""
+    return "–" if count < 0 else f"{count:,.0f}"
+
+
+def percent(share: float) -> str:
+    """Format a share 0..1 as `12 %`, or a dash if unknown."""
+    return "–" if share < 0 else f"{share * 100:.0f} %"
+
+
+def size_or_dash(size_bytes: float) -> str:
+    """Format a size, or a dash if unknown."""
+    return "–" if size_bytes < 0 else format_bytes(size_bytes)
+
+
+def rate_or_dash(bytes_per_second: float) -> str:
+    """Format a rate, or a dash if unknown."""
+    return "–" if bytes_per_second < 0 else format_rate(bytes_per_second)
+
+
+def first_names(names: Sequence[str]) -> str:
+    """Return the first few names, followed by an ellipsis if there are more."""
+    return ", ".join(names[:_MAX_NAMED]) + ("…" if len(names) > _MAX_NAMED else "")

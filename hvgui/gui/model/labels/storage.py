@@ -1,0 +1,133 @@
+"""Describes the state of volumes and LUNs, and how nodes access them."""
+
+from __future__ import annotations
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.storage import Lun, LunUse, San, VirtualDisk, Volume, VolumeState
+from hvgui.cluster.rules.storage_access import (
+    Access,
+    disk_access,
+    is_working,
+    lun_is_online,
+    path_bytes_per_second,
+    path_is_up,
+    volume_state,
+)
+from hvgui.cluster.values.ids import NodeId, VolumeId
+from hvgui.cluster.values.units import format_link_speed
+from hvgui.gui.model.labels.vms import node_name
+from hvgui.gui.style.translate import tr
+from hvgui.requests.checks.disk_plan import lun_root
+
+VOLUME_STATES = {
+    VolumeState.DIRECT: ("Direct", "good"),
+    VolumeState.REDIRECTED: ("Redirected", "warning"),
+    VolumeState.MAINTENANCE: ("Maintenance", "warning"),
+    VolumeState.OFFLINE: ("Offline", "bad"),
+}
+"""Text and tone of each state."""
+ACCESS_WORDS = {
+    Access.DIRECT: ("Direct", "good"),
+    Access.REDIRECTED: ("Redirected", "warning"),
+    Access.WAITING: ("Waiting", "warning"),
+    Access.NONE: ("None", "bad"),
+}
+
+
+def volume_text(cluster: Cluster, volume: Volume) -> tuple[str, str]:
+    """Return a volume's state with its tone, or the state that it is changing to."""
+    if volume.going is VolumeState.MAINTENANCE:
+        return tr("Turning on maintenance mode"), "warning"
+    if volume.going is not None:
+        return tr("Taking offline"), "warning"
+    if volume.moving_to is not None:
+        return tr("Moving to {node}", node=node_name(cluster, volume.moving_to)), "warning"
+    word, tone = VOLUME_STATES[volume_state(cluster, volume)]
+    return tr(word), tone
+
+
+def volumes_text(cluster: Cluster) -> dict[VolumeId, tuple[str, str]]:
+    """Return the state of each volume with its tone, for `ClusterView.of_hardware`."""
+    return {volume.id: volume_text(cluster, volume) for volume in cluster.volumes.values()}
+
+
+def coordinator_text(cluster: Cluster, volume: Volume) -> str:
+    """Return the coordinator of a volume in words, or the server of a file share."""
+    return volume.share[2:].partition("\\")[0] if volume.share else node_name(cluster, volume.coordinator)
+
+
+def lun_text(cluster: Cluster, lun: Lun) -> tuple[str, str]:
+    """Return whether a LUN is online, with its tone."""
+    if not lun.up or not cluster.sans[lun.san].up:
+        return tr("Failed"), "bad"
+    if lun.moving_to is not None:
+        return tr("Moving to {node}", node=node_name(cluster, lun.moving_to)), "warning"
+    return (tr("Online"), "good") if lun_is_online(cluster, lun.id) else (tr("Offline"), "bad")
+
+
+def access_text(access: Access) -> tuple[str, str]:
+    """Return a kind of access as text, with its tone."""
+    word, tone = ACCESS_WORDS[access]
+    return tr(word), tone
+
+
+def path_text(cluster: Cluster, node: NodeId, san: San) -> str:
+    """Describe a node's path to a SAN: its speed, or why it is down."""
+    if not is_working(cluster, node):
+        return tr("Node is down")
+    if not san.up:
+        return tr("SAN has failed")
+    if not path_is_up(cluster, node, san.id):
+        return tr("Path has failed")
+    return format_link_speed(path_bytes_per_second(cluster, node, san.id))
+
+
+def lun_path(cluster: Cluster, lun: Lun) -> str:
+    """Return a LUN's path: a drive on its owner (a folder once drive letters run out), or a shared volume."""
+    carried = next((volume for volume in cluster.volumes.values() if volume.lun == lun.id), None)
+    if carried is not None:
+        return carried.path
+    paths = (disk.path for vm in cluster.vms_on_lun(lun.id) for disk in cluster.vms[vm].disks if disk.lun == lun.id)
+    path = next((path for path in paths if path), "")
+    if not path:
+        return "" if lun.use is LunUse.WITNESS else lun_root(lun.id)
+    drive, *folders = path.split("\\")
+    return drive if drive != "C:" else "\\".join((drive, *folders[:2]))
+
+
+def san_network_text(cluster: Cluster, san: San) -> str:
+    """The network that iSCSI uses."""
+    if san.network is None:
+        return tr("A dedicated network")
+    return tr("{network}, shared with the cluster", network=cluster.networks[san.network].name)
+
+
+def place_text(cluster: Cluster, disk: VirtualDisk) -> str:
+    """Return where a disk's file is stored: the volume, the LUN, or the node."""
+    if disk.volume is not None and disk.volume in cluster.volumes:
+        return cluster.volumes[disk.volume].name
+    if disk.lun is not None and disk.lun in cluster.luns:
+        return cluster.luns[disk.lun].name
+    if disk.local_node is not None:
+        return tr("{node}, local disk", node=node_name(cluster, disk.local_node))
+    return tr("Local disk")
+
+
+def disk_text(cluster: Cluster, owner: NodeId, disk: VirtualDisk) -> tuple[str, str]:
+    """Return how a VM on this node accesses the disk, with its tone."""
+    if disk.away:
+        return tr("Detached"), "bad"
+    return access_text(disk_access(cluster, owner, disk))
+
+
+def use_text(lun: Lun) -> str:
+    """Return what a LUN is used for, as in Failover Cluster Manager."""
+    return tr(_USES[lun.use])
+
+
+_USES = {
+    LunUse.AVAILABLE: "Available storage",
+    LunUse.VM: "Virtual machine storage",
+    LunUse.SHARED_VOLUME: "Cluster shared volume",
+    LunUse.WITNESS: "Disk witness in quorum",
+}

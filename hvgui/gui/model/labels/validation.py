@@ -1,0 +1,43 @@
+"""Names and icons of validation results, and a function that opens a report in the browser."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+from pathlib import Path
+
+from PySide6.QtCore import QUrl
+from PySide6.QtGui import QDesktopServices
+
+from hvgui.cluster.results.validation import COUNTED_VERDICTS, Verdict
+from hvgui.gui.style.translate import counted, tr
+
+VERDICTS = {
+    Verdict.SUCCESS: "Success",
+    Verdict.WARNING: "Warning",
+    Verdict.FAILED: "Failed",
+    Verdict.NOT_APPLICABLE: "Not applicable",
+    Verdict.CANCELLED: "Canceled",
+}
+ICONS = {
+    Verdict.SUCCESS: ("circle-check", "good"),
+    Verdict.WARNING: ("alert-triangle", "warning"),
+    Verdict.FAILED: ("circle-x", "bad"),
+    Verdict.NOT_APPLICABLE: ("circle", "muted"),
+    Verdict.CANCELLED: ("player-stop", "muted"),
+}
+"""Name and tint of each icon. The result is always shown as text as well."""
+TONES = {Verdict.SUCCESS: "good", Verdict.WARNING: "warning", Verdict.FAILED: "bad"}
+
+
+def counted_verdicts(counts: Mapping[Verdict, int]) -> str:
+    """Return how many tests had each result: `37 succeeded, 2 have warnings`."""
+    return ", ".join(counted(counts[one], *COUNTED_VERDICTS[one]) for one in Verdict if counts.get(one))
+
+
+def view_report(path: Path) -> str:
+    """Open a report in the browser. Return why that failed, or an empty string."""
+    if not path.is_file():
+        return tr("The report {path} no longer exists.", path=path)
+    if QDesktopServices.openUrl(QUrl.fromLocalFile(str(path))):
+        return ""
+    return tr("No program is registered to open HTML files. The report was saved as {path}.", path=path)

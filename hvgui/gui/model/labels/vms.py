@@ -1,0 +1,254 @@
+"""Describes VMs and their tasks: state, current activity, remaining time and duplicate identities."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.changes import Record, Settings
+from hvgui.cluster.records.network import Link
+from hvgui.cluster.records.storage import DetachedDisk, StoragePath
+from hvgui.cluster.records.tasks import Phase, Task, TaskState
+from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of, has_sid, sid_of
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import format_seconds, in_seconds
+from hvgui.gui.model.labels.states import (
+    CONFLICT_ICON,
+    MIGRATING_ICON,
+    PENDING_ICON,
+    PHASES,
+    TASK_KINDS,
+    TEMPLATE,
+    TEMPLATE_ICON,
+    UNMONITORED,
+    UNMONITORED_ICON,
+    VM_ICONS,
+    VM_STATES,
+)
+from hvgui.gui.model.objects import Kind, Ref, place_at, record_of
+from hvgui.gui.style.translate import tr
+from hvgui.requests.checks.new_vm_checks import copies_of, duplicate_guests, is_in_conflict
+
+if TYPE_CHECKING:
+    from hvgui.cluster.results.metrics import MigrationProgress
+    from hvgui.gui.model.cluster_view import ClusterView
+
+BRANCHES = {
+    Kind.NODES: ("Nodes", "server-2"),
+    Kind.SERVICES: ("Services and applications", "device-desktop"),
+    Kind.VOLUMES: ("Cluster Shared Volumes", "stack-2"),
+    Kind.STORAGE: ("Storage", "database"),
+    Kind.NETWORKS: ("Networks", "network"),
+    Kind.SWITCHES: ("Virtual switches", "switch"),
+    Kind.EVENTS: ("Cluster Events", "calendar-event"),
+}
+"""The groups in the tree from the top, named as in Failover Cluster Manager, with their icons."""
+
+_STEP_SECONDS = 5
+
+_MAX_NAMED = 5
+
+
+def vm_state(vm: VirtualMachine) -> str:
+    """Return a VM's state in a word: its own state, `Template`, `Replica`, `Failed` or `Pending` (waiting to start)."""
+    if vm.is_template or vm.is_failed:
+        return tr(TEMPLATE if vm.is_template else "Failed")
+    if vm.is_replica:
+        return tr("Replica")
+    return tr("Pending") if is_pending(vm) else tr(VM_STATES[vm.state])
+
+
+def vm_status(cluster: Cluster, vm: VirtualMachine) -> str:
+    """Return a VM's state as the cluster sees it: `Unmonitored` while it remains on an isolated node."""
+    return tr(UNMONITORED) if shows_unmonitored(cluster, vm) else vm_state(vm)
+
+
+def shows_unmonitored(cluster: Cluster, vm: VirtualMachine) -> bool:
+    """Return whether a VM remains on an isolated node.
+
+    The cluster can't tell whether it is running, paused or failed.
+    """
+    if cluster.nodes[vm.owner].isolated_since_ns is None or not vm.highly_available or vm.is_failed:
+        return False
+    if vm.state is VmState.CRITICAL:
+        return vm.task is None and not vm.pending
+    return vm.state is VmState.RUNNING or vm.state is VmState.PAUSED_CRITICAL
+
+
+def is_pending(vm: VirtualMachine) -> bool:
+    """Return whether the cluster will start the failed VM as soon as possible."""
+    return bool(vm.pending) and not vm.is_failed and vm.task is None
+
+
+def node_name(cluster: Cluster, node: NodeId) -> str:
+    """Return a node's name, or a dash if it no longer exists."""
+    record = cluster.nodes.get(node)
+    return record.name if record is not None else "–"
+
+
+def vm_icon(cluster: Cluster, vm: VirtualMachine) -> tuple[str, str]:
+    """Return the name and tint of a VM's icon: migrating, in conflict with a copy, or its state."""
+    task = cluster.tasks.get(vm.task) if vm.task is not None else None
+    if task is not None and task.kind.is_migration and task.state is TaskState.RUNNING:
+        return MIGRATING_ICON
+    if vm.is_template or is_pending(vm):
+        return TEMPLATE_ICON if vm.is_template else PENDING_ICON
+    if shows_unmonitored(cluster, vm):
+        return UNMONITORED_ICON if vm.is_running else (VM_ICONS[vm.state][0], "warning")
+    return CONFLICT_ICON if is_in_conflict(cluster, vm) else VM_ICONS[vm.state]
+
+
+def vm_activity(cluster_view: ClusterView, vm: VirtualMachine) -> str:
+    """Return what a VM is doing: `To NODE2: pass 3, 45 %`. For a waiting VM, return the reason; otherwise an empty
+    text."""
+    task = cluster_view.cluster.tasks.get(vm.task) if vm.task is not None else None
+    if task is None:
+        return vm.pending
+    if not task.kind.is_migration:
+        return tr(PHASES[task.phase])
+    return tr(
+        "To {node}: {step}", node=node_name(cluster_view.cluster, task.target), step=task_step(cluster_view, task)
+    )
+
+
+def task_step(cluster_view: ClusterView, task: Task) -> str:
+    """Return a task's phase. While memory is copied, add the pass and its progress."""
+    progress = cluster_view.progress.get(task.id)
+    if task.phase is not Phase.COPYING:
+        return tr(PHASES[task.phase])
+    number = max(1, task.pass_number, progress.pass_number if progress else 0)
+    if progress is None:
+        return tr("pass {number}", number=number)
+    return tr("pass {number}, {percent} %", number=number, percent=pass_per_mille(progress) // 10)
+
+
+def pass_per_mille(progress: MigrationProgress) -> int:
+    """Return how much of this pass has been sent, 0..1000."""
+    whole = progress.pass_sent_bytes + progress.rest_bytes
+    return 1000 if whole <= 0 else min(1000, progress.pass_sent_bytes * 1000 // whole)
+
+
+def time_left(progress: MigrationProgress | None) -> str:
+    """Return the remaining time as a range, `12 s – 20 s`, or a dash if unknown."""
+    if progress is None or progress.seconds_left_low is None:
+        return "–"
+    low = format_seconds(progress.seconds_left_low)
+    if progress.seconds_left_high is None:
+        return tr("{low} or longer", low=low)
+    high = format_seconds(progress.seconds_left_high)
+    return low if low == high else f"{low} – {high}"
+
+
+def rough_time_left(progress: MigrationProgress | None) -> str:
+    """Return the remaining time as text that rarely changes: `About 10 s left`. Empty if unknown."""
+    if progress is None or progress.seconds_left_low is None:
+        return ""
+    low = _whole(progress.seconds_left_low)
+    if progress.seconds_left_high is None:
+        return tr("{low} left, or longer", low=low)
+    high = _whole(progress.seconds_left_high)
+    if progress.seconds_left_high - progress.seconds_left_low <= max(_STEP_SECONDS, progress.seconds_left_high / 5):
+        return tr("About {span} left", span=high)
+    return tr("{low} to {high} left", low=low, high=high)
+
+
+def _whole(seconds: float) -> str:
+    """Round to whole seconds, or to steps of five from a minute up."""
+    step = 1 if seconds < 60 else _STEP_SECONDS
+    whole = max(1, round(seconds / step) * step)
+    return tr("{count} s", count=whole) if whole < 60 else format_seconds(whole)
+
+
+def elapsed(cluster_view: ClusterView, task: Task) -> str:
+    """Return how long a task has been running or took, or a dash while it is queued."""
+    if task.started_ns is None:
+        return "–"
+    end = task.ended_ns if task.ended_ns is not None else cluster_view.time_ns
+    return format_seconds(max(0.0, in_seconds(end - task.started_ns)))
+
+
+def uptime(cluster_view: ClusterView, vm: VirtualMachine) -> str:
+    """Return how long a VM has been running. If it was running when the lab was opened, return the known minimum."""
+    if not vm.state.holds_memory:
+        return ""
+    since = cluster_view.running_since_ns.get(vm.id)
+    if since is None and cluster_view.time_ns == 0:
+        return "–"
+    span = format_seconds(max(0.0, in_seconds(cluster_view.time_ns - (since or 0))))
+    return span if since is not None else tr("more than {span}", span=span)
+
+
+def ref_name(cluster: Cluster, ref: Ref) -> str:
+    """Return an object's name, or an empty string if it no longer exists."""
+    if ref.kind is Kind.CLUSTER:
+        return cluster.name
+    if ref.kind in BRANCHES:
+        return tr(BRANCHES[ref.kind][0])
+    if ref.kind is Kind.PLACE:
+        place = place_at(cluster, ref)
+        return "" if place is None else place.name
+    record = record_of(cluster, ref)
+    if ref.kind is Kind.DISK and isinstance(record, VirtualMachine):
+        return next(disk.name for disk in record.disks if disk.slot == ref.disk[1])
+    return "" if record is None else _record_name(cluster, record)
+
+
+def _record_name(cluster: Cluster, record: Record) -> str:
+    match record:
+        case Link():
+            return f"{node_name(cluster, record.node)} – {cluster.networks[record.network].name}"
+        case StoragePath():
+            return f"{node_name(cluster, record.node)} – {cluster.sans[record.san].name}"
+        case Task():
+            return tr(TASK_KINDS[record.kind])
+        case DetachedDisk():
+            return record.disk.name
+    return cluster.name if isinstance(record, Settings) else record.name
+
+
+def conflict_text(cluster: Cluster, vm: VirtualMachine) -> str:
+    """Describe the conflict of a running VM with its copies and how to solve it. Empty if there is none."""
+    if not is_in_conflict(cluster, vm):
+        return ""
+    return tr(
+        "The computer name {name} and the SID are also used by {others} in the same network. Generalize the "
+        "guest with Sysprep, or shut it down.",
+        name=computer_name_of(vm),
+        others=_named(cluster, duplicate_guests(cluster, vm)),
+    )
+
+
+def conflict_in_short(cluster: Cluster, vm: VirtualMachine) -> str:
+    """Describe the conflict briefly. Empty if there is none."""
+    if not is_in_conflict(cluster, vm):
+        return ""
+    return tr("same computer name and SID as {others}", others=_named(cluster, duplicate_guests(cluster, vm)))
+
+
+def copy_text(cluster: Cluster, vm: VirtualMachine) -> str:
+    """List the VMs with the same installation, whatever their state. Empty if there are none."""
+    others = copies_of(cluster, vm)
+    if not others:
+        return ""
+    named = _named(cluster, others)
+    if is_in_conflict(cluster, vm):
+        return tr("{others} (conflict with those that are running in the same network)", others=named)
+    return tr("{others} (run Sysprep before both run in the same network)", others=named)
+
+
+def identity_rows(cluster: Cluster, vm: VirtualMachine) -> tuple[tuple[str, str], ...]:
+    """Return the guest's computer name and SID with captions."""
+    copies = copy_text(cluster, vm)
+    return (
+        (tr("Computer name"), computer_name_of(vm)),
+        *(((tr("SID"), sid_of(vm)),) if has_sid(vm) else ()),
+        *(((tr("Same installation as"), copies),) if copies else ()),
+    )
+
+
+def _named(cluster: Cluster, vms: tuple[VmId, ...]) -> str:
+    names = [cluster.vms[one].name for one in vms[:_MAX_NAMED]]
+    more = len(vms) - len(names)
+    if more:
+        return tr("{names} and {count} more", names=", ".join(names), count=more)
+    return tr("{names} and {last}", names=", ".join(names[:-1]), last=names[-1]) if len(names) > 1 else names[0]

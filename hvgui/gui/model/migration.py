@@ -1,0 +1,326 @@
+"""Live and quick migration without widgets: the planned moves, the steps of a task, and slow motion."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+import msgspec
+from PySide6.QtCore import QObject, Signal
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.tasks import Phase, Task, TaskKind
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.results.metrics import MetricsSample, MigrationProgress
+from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
+from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.labels.vms import pass_per_mille
+from hvgui.gui.style.translate import tr
+from hvgui.requests.balancing.host_rating import HostRatings, Target
+from hvgui.requests.checks.migration_checks import VM_PROBLEM_CODES
+from hvgui.requests.core.problems import Problem, Severity, blockers
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
+
+if TYPE_CHECKING:
+    from hvgui.gui.model.bridge import Bridge
+    from hvgui.lab.messages.frames import Frame
+
+Migration = LiveMigrate | QuickMigrate | MoveVm
+
+KINDS: dict[TaskKind, type[Migration]] = {
+    TaskKind.LIVE_MIGRATION: LiveMigrate,
+    TaskKind.QUICK_MIGRATION: QuickMigrate,
+    TaskKind.MOVE: MoveVm,
+}
+
+Plan = tuple[tuple[Phase | None, str, str, float], ...]
+"""Phase, number, title and weight. Copying occurs twice, the second time for changed memory."""
+
+_LIVE_STEPS: Plan = (
+    (Phase.SETUP, "", "Set up", 1.0),
+    (Phase.COPYING, "1", "Copy memory", 3.0),
+    (None, "2", "Copy changes", 2.5),
+    (Phase.BLACKOUT, "3", "Pause", 0.8),
+    (Phase.STARTING, "4", "Start on target", 1.0),
+    (Phase.ARP, "", "Update network", 1.2),
+)
+_QUICK_STEPS: Plan = (
+    (Phase.SAVING, "1", "Save state", 1.2),
+    (Phase.READING, "2", "Copy state", 1.2),
+    (Phase.STARTING, "3", "Start on target", 0.8),
+)
+_MOVE_STEPS: Plan = (
+    (Phase.SHUTTING_DOWN, "1", "Shut down", 1.0),
+    (Phase.MOVING_OWNERSHIP, "2", "Move", 0.2),
+    (Phase.STARTING, "3", "Start on target", 2.0),
+)
+_PART_OF = {Phase.WAITING_FOR_LUN: Phase.READING, Phase.MOVING_OWNERSHIP: Phase.READING}
+"""Quick migration phases that have no step of their own.
+
+The state is on the shared disk, and the target node takes over the disk before reading it.
+"""
+_PLANS = {TaskKind.LIVE_MIGRATION: _LIVE_STEPS, TaskKind.QUICK_MIGRATION: _QUICK_STEPS, TaskKind.MOVE: _MOVE_STEPS}
+
+SLOW = 0.1
+"""Simulated seconds per second while the VM is paused, and during the second before."""
+_LAST_SECONDS = 1.0
+_NEVER_FASTER_THAN = 4.0
+"""Maximum speed as a multiple of the seconds left, so that the clock slows down in time at any speed."""
+_ENDING = (Phase.BLACKOUT, Phase.STARTING, Phase.ARP)
+
+
+@dataclass(frozen=True)
+class MigrationDraft:
+    """The values in the dialog."""
+
+    kind: TaskKind
+    vms: tuple[VmId, ...]
+    target: NodeId | None = None
+    """The target node, or None for the best node for each VM."""
+    network: NetworkId | None = None
+    """The network, or None for the first one that connects both nodes. Only for live migration."""
+    queue: bool = False
+    ignores_rules: bool = False
+    """Whether affinity rules can be broken."""
+
+
+@dataclass(frozen=True)
+class PlannedMigration:
+    """The plan for one VM: the request (None if no node can host it) and its problems."""
+
+    vm: VmId
+    request: Migration | None
+    problems: tuple[Problem, ...]
+
+    @property
+    def is_blocked(self) -> bool:
+        """Whether the request would be refused."""
+        return self.request is None or bool(blockers(self.problems))
+
+    @property
+    def warnings(self) -> tuple[Problem, ...]:
+        """Return the warnings."""
+        return tuple(problem for problem in self.problems if problem.severity is Severity.WARNING)
+
+
+def cpu_shares(sample: MetricsSample | None) -> dict[NodeId, float]:
+    """Return each node's processor load from the latest measurements."""
+    if sample is None:
+        return {}
+    return {NodeId(row): float(share) for row, share in enumerate(sample.node_cpu_share)}
+
+
+def request_for(draft: MigrationDraft, vm: VmId, to: NodeId) -> Migration:
+    """Return the request that migrates a VM to a node with these values."""
+    if draft.kind is TaskKind.LIVE_MIGRATION:
+        return LiveMigrate(vm, to, draft.network, draft.queue, ignore_affinity_rules=draft.ignores_rules)
+    return KINDS[draft.kind](vm=vm, to=to, ignore_affinity_rules=draft.ignores_rules)
+
+
+def plan(draft: MigrationDraft, cluster: Cluster, shares: dict[NodeId, float]) -> tuple[PlannedMigration, ...]:
+    """Return the plan for each VM. Each one takes the previous ones into account."""
+    return tuple(one for one in planning(draft, cluster, shares) if one is not None)
+
+
+def planning(draft: MigrationDraft, cluster: Cluster, shares: dict[NodeId, float]) -> Iterator[PlannedMigration | None]:
+    """Plan with one check per step. Yields a VM's plan, or None after a node that can't host it. The cluster of the
+    first step is used throughout."""
+    several = len(draft.vms) > 1
+    world = cluster.fork() if several else cluster
+    for vm in draft.vms:
+        for one in _planned(draft, world, vm, shares):
+            if several and one is not None and one.request is not None and not one.is_blocked:
+                world.put(msgspec.structs.replace(world.vms[vm], owner=one.request.to))
+            yield one
+
+
+def _planned(
+    draft: MigrationDraft, world: Cluster, vm: VmId, shares: dict[NodeId, float]
+) -> Iterator[PlannedMigration | None]:
+    if vm not in world.vms:
+        gone = Problem("no-such-vm", tr("This virtual machine is no longer in the cluster."), tr("Close the dialog."))
+        yield PlannedMigration(vm, None, (gone,))
+    elif draft.target is not None:
+        request = request_for(draft, vm, draft.target)
+        yield PlannedMigration(vm, request, request.check(world))
+    else:
+        yield from _planned_to_best(draft, world, vm, shares)
+
+
+def _planned_to_best(
+    draft: MigrationDraft, world: Cluster, vm: VmId, shares: dict[NodeId, float]
+) -> Iterator[PlannedMigration | None]:
+    """Return the best-rated node without errors. Others aren't checked."""
+    first: Problem | None = None
+    for node in _ranked(world, vm, shares):
+        request = request_for(draft, vm, node)
+        problems = request.check(world)
+        hindered = blockers(problems)
+        if not hindered:
+            yield PlannedMigration(vm, request, problems)
+            return
+        first = first or hindered[0]
+        if hindered[0].code in VM_PROBLEM_CODES:
+            break
+        yield None
+    if first is None:
+        yield PlannedMigration(vm, None, (Problem("no-node", tr("There is no other node."), tr("Add a node.")),))
+        return
+    message = tr("No node can host {vm}: {why}", vm=world.vms[vm].name, why=str(first))
+    yield PlannedMigration(vm, None, (Problem("no-node", message),))
+
+
+def _ranked(world: Cluster, vm: VmId, shares: dict[NodeId, float]) -> list[NodeId]:
+    """Return the other nodes, sorted by the scarcer of memory and processor that would be left."""
+    return HostRatings(world, shares).ranked(world.vms[vm])
+
+
+def targets_of(draft: MigrationDraft, cluster: Cluster, vm: VmId, shares: dict[NodeId, float]) -> tuple[Target, ...]:
+    """Return all other nodes with their rating for a VM. A busy node isn't an error if the migration can be queued."""
+    return HostRatings(cluster, shares).for_migration(cluster.vms[vm], lambda node: request_for(draft, vm, node))
+
+
+def suits(draft: MigrationDraft, cluster: Cluster, node: NodeId) -> Iterator[bool]:
+    """Return for each VM whether it could migrate to the node on its own."""
+    for vm in draft.vms:
+        if vm in cluster.vms and cluster.vms[vm].owner != node:
+            yield not blockers(request_for(draft, vm, node).check(cluster))
+
+
+def possible_kind(cluster: Cluster, vms: tuple[VmId, ...], wanted: TaskKind) -> TaskKind:
+    """Return the requested kind, or Move if no VM is running: only running VMs can be live migrated."""
+    runs = any(cluster.vms[vm].state is VmState.RUNNING for vm in vms if vm in cluster.vms)
+    return wanted if runs or wanted is TaskKind.MOVE else TaskKind.MOVE
+
+
+@dataclass(frozen=True)
+class ProgressStep:
+    """One step of a task."""
+
+    title: str
+    weight: float
+    """Its share of the progress bar."""
+    done: float
+    """0..1."""
+    is_present: bool = False
+    number: str = ""
+    """The step's number in Microsoft's description of live migration, or empty."""
+
+
+def steps_of(cluster_view: ClusterView, task: Task) -> tuple[ProgressStep, ...]:
+    """Return the steps of a task in their order. If a task has no defined steps, return the current one, if known."""
+    return steps_in(task, cluster_view.progress.get(task.id))
+
+
+def steps_in(task: Task, progress: MigrationProgress | None) -> tuple[ProgressStep, ...]:
+    """Return the steps of a task with this progress."""
+    plan = _PLANS.get(task.kind)
+    if plan is None:
+        return _one_step(progress)
+    here = _place(plan, task)
+    done = pass_per_mille(progress) / 1000 if progress is not None and task.phase is Phase.COPYING else 0.0
+    if task.kind is TaskKind.LIVE_MIGRATION and task.phase is Phase.COPYING and task.pass_number > 1:
+        # The number of passes isn't known. Each fills half of the rest of their step, so the bar never restarts.
+        done = 1.0 - (1.0 - done / 2) * 0.5 ** (task.pass_number - 2)
+    return tuple(
+        ProgressStep(
+            tr(title), weight, 1.0 if place < here else done if place == here else 0.0, place == here, number=number
+        )
+        for place, (_, number, title, weight) in enumerate(plan)
+    )
+
+
+def share_done(cluster_view: ClusterView, task: Task) -> float:
+    """Return the total progress of a task, 0..1."""
+    steps = steps_of(cluster_view, task)
+    whole = sum(step.weight for step in steps)
+    return sum(step.weight * step.done for step in steps) / whole if whole else 0.0
+
+
+def _place(plan: Plan, task: Task) -> int:
+    """Return the index of the current step, or -1 before the first one."""
+    phases = [phase for phase, *_ in plan]
+    if task.phase is Phase.COPYING and task.pass_number > 1 and None in phases:
+        return phases.index(None)
+    if task.kind is TaskKind.MOVE and task.phase is Phase.WAITING_FOR_LUN:
+        return phases.index(Phase.MOVING_OWNERSHIP)
+    phase = task.phase if task.phase in phases else _PART_OF.get(task.phase)
+    return phases.index(phase) if phase in phases else -1
+
+
+def _one_step(progress: MigrationProgress | None) -> tuple[ProgressStep, ...]:
+    return () if progress is None else (ProgressStep("", 1.0, pass_per_mille(progress) / 1000, is_present=True),)
+
+
+class SlowMotion(QObject):
+    """When on, slows the clock from just before a live migration pauses its VM until the pause ends."""
+
+    changed = Signal(bool)
+    """Emits whether it is on."""
+
+    def __init__(self, bridge: Bridge, vm: VmId, parent: QObject) -> None:
+        super().__init__(parent)
+        self._bridge, self._vm = bridge, vm
+        self._before: float | None = None
+        """The requested speed before the clock was slowed down."""
+        self.is_on = False
+        self._progress: MigrationProgress | None = None
+        bridge.frame_arrived.connect(self._take)
+
+    def turn(self, is_on: bool) -> None:
+        """Turn slow motion on or off."""
+        if is_on != self.is_on:
+            self.is_on = is_on
+            self._follow()
+            self.changed.emit(is_on)
+
+    def watch(self, vm: VmId) -> None:
+        """Follow another VM."""
+        self._vm = vm
+
+    def rest(self) -> None:
+        """Stop following VMs, and reset the speed of the clock."""
+        self.turn(False)
+
+    def _take(self, frame: Frame) -> None:
+        if self.is_on:
+            task = self._task()
+            found = (one for one in frame.migrations if task is not None and one.task == task.id)
+            self._progress = next(found, self._progress)
+            self._follow()
+
+    def _follow(self) -> None:
+        task = self._task() if self.is_on else None
+        pace = self._bridge.pace
+        if task is None:
+            if self._before is not None:
+                self._bridge.session.set_speed(self._before)
+                self._before = None
+            return
+        normal = self._before if self._before is not None else pace.wanted_speed
+        wanted = min(normal, self._speed(task))
+        if wanted != pace.wanted_speed:
+            self._before = normal
+            self._bridge.session.set_speed(wanted)
+
+    def _task(self) -> Task | None:
+        vm = self._bridge.cluster.vms.get(self._vm)
+        task = self._bridge.cluster.tasks.get(vm.task) if vm is not None and vm.task is not None else None
+        return task if task is not None and task.kind is TaskKind.LIVE_MIGRATION else None
+
+    def _speed(self, task: Task) -> float:
+        if task.phase in _ENDING:
+            return SLOW
+        progress = self._progress
+        if (
+            progress is None
+            or progress.task != task.id
+            or progress.seconds_left_low is None
+            or task.phase is not Phase.COPYING
+        ):
+            return float("inf")
+        left = progress.seconds_left_low - _LAST_SECONDS
+        # Use only a few steps, because each speed change is a message to the engine.
+        return next((speed for speed in (60.0, 10.0, 2.0, 1.0) if speed <= left * _NEVER_FASTER_THAN), SLOW)

@@ -1,0 +1,159 @@
+"""Schedules work on the main thread in short slices, so that the window stays responsive."""
+
+from __future__ import annotations
+
+import contextlib
+import threading
+import time
+from collections.abc import Callable, Iterator
+
+from PySide6.QtCore import QObject, Qt, QTimer, Signal
+
+STEPS = 200
+"""Number of steps in a slice if each takes microseconds."""
+_MAX_SECONDS = 0.025
+"""Processor time after which a slice of slow steps ends early."""
+_GIVE_WAY_MS = 5
+_LOOK_EVERY = 8
+"""Number of steps between checks of the elapsed time."""
+
+
+class Slices(QObject):
+    """Runs one job at a time."""
+
+    def __init__(self, name: str, parent: QObject, *, steps: int = STEPS, rest_ms: int = 0) -> None:
+        """`steps`: steps per slice; `rest_ms`: time left to the event loop between slices."""
+        super().__init__(parent)
+        self._steps: Iterator[object] | None = None
+        self._in_a_slice = steps
+        self._timer = QTimer(self)
+        self._timer.setObjectName(name)
+        self._timer.setSingleShot(True)
+        self._timer.setInterval(rest_ms)
+        self._timer.timeout.connect(self._go_on)
+
+    @property
+    def is_busy(self) -> bool:
+        """Whether there is work left."""
+        return self._steps is not None
+
+    def begin(self, steps: Iterator[object], *, at_once: bool = True) -> None:
+        """Start a job in place of the previous one. The first slice runs immediately, so that short jobs are done when
+        this returns, or later if requested."""
+        self._steps = steps
+        if at_once:
+            self._go_on()
+        else:
+            self._timer.start()
+
+    def rest_for(self, milliseconds: int) -> None:
+        """Set the time for the event loop between two slices."""
+        self._timer.setInterval(milliseconds)
+
+    def finish(self) -> None:
+        """Do all remaining work now, however long it takes."""
+        while self.is_busy:
+            self._go_on()
+
+    def stop(self) -> None:
+        """Discard the remaining work."""
+        self._timer.stop()
+        self._steps = None
+
+    def _go_on(self) -> None:
+        self._timer.stop()
+        steps = self._steps
+        if steps is None:
+            return
+        end = time.thread_time() + _MAX_SECONDS
+        for number in range(1, self._in_a_slice + 1):
+            try:
+                next(steps)
+            except StopIteration:
+                if self._steps is steps:  # The last step may have started another job.
+                    self._steps = None
+                return
+            if self._steps is not steps:
+                return
+            if number % _LOOK_EVERY == 0 and time.thread_time() > end:
+                break
+        self._timer.start()
+
+
+class SleepingTimer(QObject):
+    """Calls `work` in the main thread after `wake`, at most once per interval. Otherwise it sleeps."""
+
+    _woken = Signal()
+    _due = Signal()
+
+    def __init__(self, name: str, interval_ms: int, parent: QObject, work: Callable[[], object]) -> None:
+        super().__init__(parent)
+        # Reentrant, because Python may run a signal handler or a finalizer anywhere, and their errors wake a timer.
+        self._lock = threading.RLock()
+        self._is_started = self._is_awake = self._is_wanted = False
+        self._timer = QTimer(self)
+        self._timer.setObjectName(name)
+        self._timer.setInterval(interval_ms)
+        self._timer.timeout.connect(self._sleep_unless_wanted)
+        self._timer.timeout.connect(self._call_or_give_way)
+        self._later = QTimer(self)
+        self._later.setObjectName(f"{name}, later")
+        self._later.setSingleShot(True)
+        self._later.setInterval(_GIVE_WAY_MS)
+        self._later.timeout.connect(self._due)
+        self._fired_at = 0.0
+        self._due.connect(work)
+        self._woken.connect(self._get_up, Qt.ConnectionType.QueuedConnection)
+
+    def start(self) -> None:
+        """Call `work` once, and from now on after each `wake`."""
+        self._is_started = True
+        self.wake()
+
+    def stop(self) -> None:
+        """Ignore `wake` from now on."""
+        with self._lock:
+            self._is_started = self._is_awake = False
+        self._timer.stop()
+        self._later.stop()
+
+    def wake(self, _cause: object = None) -> None:
+        """Request a call. Any thread may call this, also as the callback of a future."""
+        with self._lock:
+            self._is_wanted = True
+            if self._is_started and not self._is_awake:
+                self._is_awake = True
+                with contextlib.suppress(RuntimeError):  # It was deleted with its parent.
+                    self._woken.emit()
+
+    def _get_up(self) -> None:
+        if self._is_awake:
+            self._fired_at = time.monotonic()
+            self._timer.start()
+
+    def _call_or_give_way(self) -> None:
+        """Let input and painting go first if other work has just held the main thread, so that the two don't add up."""
+        before, self._fired_at = self._fired_at, time.monotonic()
+        if self._later.isActive():
+            return
+        if self._fired_at - before - self._timer.interval() / 1000 > _MAX_SECONDS:
+            self._later.start()
+        else:
+            self._due.emit()
+
+    def _sleep_unless_wanted(self) -> None:
+        """Stay awake for one more interval after a request, so that a stream of them is served at an even pace."""
+        with self._lock:
+            self._is_awake, self._is_wanted = self._is_wanted, False
+            if not self._is_awake:
+                self._timer.stop()
+
+
+def soon(name: str, parent: QObject, work: Callable[[], object]) -> QTimer:
+    """Return a timer for a deferred call: `start` schedules it and `stop` cancels it."""
+    timer = QTimer(parent)
+    timer.setObjectName(name)
+    timer.setSingleShot(True)
+    timer.setInterval(0)
+    timer.timeout.connect(work)
+    return timer

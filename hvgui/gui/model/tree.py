@@ -1,0 +1,321 @@
+"""The structure of the tree: which object is below which, sorted by name and filtered."""
+
+from __future__ import annotations
+
+import re
+from bisect import bisect_left
+from collections.abc import Iterator
+from functools import lru_cache
+
+from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.storage import San
+from hvgui.cluster.rules.quorum import FaultDomain, places
+from hvgui.cluster.rules.switches import every_switch
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.gui.model.cluster_view import ClusterView, Refresh
+from hvgui.gui.model.folders import SearchFilter
+from hvgui.gui.model.labels.nodes import node_state
+from hvgui.gui.model.labels.vms import BRANCHES, node_name
+from hvgui.gui.model.objects import (
+    Kind,
+    Ref,
+    key_in_search,
+    link_ref,
+    node_ref,
+    place_ref,
+    ref_of,
+    switch_ref,
+    tree_key,
+    vm_ref,
+)
+
+NameKey = tuple[tuple[int, int | str], ...]
+_PARTS = re.compile(r"(\d+)")
+
+
+@lru_cache(maxsize=65_536)
+def name_key(name: str) -> NameKey:
+    """Return a key that sorts names naturally: NODE2 before NODE10, ignoring case."""
+    return tuple((0, int(part)) if part.isdecimal() else (1, part) for part in _PARTS.split(name.casefold()) if part)
+
+
+def _places_around(node: Node | San) -> Iterator[FaultDomain]:
+    """Yield the site, rack and chassis of a node or SAN, where defined."""
+    if node.site:
+        yield FaultDomain(node.site)
+    if node.rack:
+        yield FaultDomain(node.site, node.rack)
+    if isinstance(node, Node) and node.chassis:
+        yield FaultDomain(node.site, node.rack, node.chassis)
+
+
+class Branches:
+    """Children by parent. Rows are computed when they are first needed."""
+
+    def __init__(self, children: dict[int, list[int]]) -> None:
+        self._children = children
+        self._parents = {child: parent for parent, ones in children.items() for child in ones}
+        self._rows: dict[int, dict[int, int]] = {}
+        self._root = tree_key(Ref(Kind.CLUSTER))
+
+    def __eq__(self, other: object) -> bool:
+        return isinstance(other, Branches) and self._children == other._children
+
+    __hash__ = None  # type: ignore[assignment]  # changes, so it can't be a key
+
+    def children(self, key: int) -> list[int]:
+        """Return the children of a tree key."""
+        return self._children.get(key, [])
+
+    def parents(self) -> tuple[int, ...]:
+        """Return all keys that may have children."""
+        return tuple(self._children)
+
+    def parent_of(self, key: int) -> int | None:
+        """Return the parent of a key, or None for the cluster and hidden objects."""
+        return self._parents.get(key)
+
+    def row_of(self, key: int) -> int | None:
+        """Return the row of a key under its parent, or None for hidden objects."""
+        if key == self._root:
+            return 0
+        parent = self._parents.get(key)
+        if parent is None:
+            return None
+        rows = self._rows.get(parent)
+        if rows is None:
+            rows = self._rows[parent] = {child: row for row, child in enumerate(self._children[parent])}
+        return rows[key]
+
+    def move(self, key: int, source: int, target: int, place: int) -> None:
+        """Move a child to another parent."""
+        self._children[source].remove(key)
+        self._children.setdefault(target, []).insert(place, key)
+        self._parents[key] = target
+        self._rows.pop(source, None)
+        self._rows.pop(target, None)
+
+
+class Inventory:
+    """Builds the tree's structure from the cluster, sorted and filtered."""
+
+    def __init__(self, cluster_view: ClusterView) -> None:
+        self._cluster_view = cluster_view
+        self.filter_text = ""
+        self._wanted = SearchFilter()
+        self._order: list[VmId] | None = None
+        self._name_keys: dict[VmId, NameKey] = {}
+        self._names: dict[VmId, str] = {}
+        self._owners: dict[VmId, NodeId] = {}
+        self._passing: dict[VmId, bool] = {}
+        self._things: tuple[object, ...] = ()
+        self.vms_shown = 0
+        """Number of VMs that match the filter."""
+        self._found_by: dict[Ref, frozenset[VmId]] = {}
+        """The VMs found by each saved search."""
+
+    def set_filter(self, text: str) -> bool:
+        """Set the filter. Return whether it has changed."""
+        self.filter_text, before, self._wanted = text.strip(), self._wanted, SearchFilter.read(text)
+        return self._wanted != before
+
+    def moved(self, refresh: Refresh) -> list[VmId] | None:
+        """Return VMs whose owner has changed, or None if VMs were added or renamed."""
+        vms = self._cluster_view.cluster.vms
+        for vm in refresh.vms:
+            if self._names.get(vm) != vms[vm].name:
+                return None
+        return [vm for vm in refresh.vms if self._owners[vm] != vms[vm].owner]
+
+    def note_owner(self, vm: VmId) -> None:
+        """Remember that a VM is shown below its present owner."""
+        self._owners[vm] = self._cluster_view.cluster.vms[vm].owner
+
+    def forget_order(self) -> None:
+        """Forget the order after VMs were added, removed or renamed."""
+        self._order = None
+
+    @property
+    def names_hold(self) -> bool:
+        """Return whether the VMs and their names are unchanged since they were sorted."""
+        vms = self._cluster_view.cluster.vms
+        names = self._names
+        return len(vms) == len(names) and all(names.get(vm) == record.name for vm, record in vms.items())
+
+    def place_on(self, siblings: list[int], vm: VmId) -> int:
+        """Return the row that keeps a node's VMs in order."""
+        keys = [(self._name_keys[ref_of(key).vm], ref_of(key).number) for key in siblings]
+        return bisect_left(keys, (self._name_keys[vm], int(vm)))
+
+    def filter_differs(self, refresh: Refresh) -> bool:
+        """Return whether a changed state or owner affects which VMs match the filter."""
+        return bool(refresh.nodes) or any(self._passes(vm) != self._passing.get(vm) for vm in refresh.vms)
+
+    def searches_differ(self) -> bool:
+        """Return whether the results of a saved search differ from those shown."""
+        both = ((self._cluster_view.vms_in(ref), found) for ref, found in self._found_by.items())
+        return any(now is not before and now != before for now, before in both)
+
+    def things_differ(self) -> bool:
+        """Return whether LUNs, volumes, servers or links were added, removed or renamed since the tree was built."""
+        return self._named_things() != self._things
+
+    def _named_things(self) -> tuple[object, ...]:
+        cluster = self._cluster_view.cluster
+        luns = tuple((lun.id, lun.name) for lun in cluster.luns.values())
+        sans = tuple((san.id, san.place) for san in cluster.sans.values())
+        volumes = tuple((volume.id, volume.name) for volume in cluster.volumes.values())
+        nodes = tuple((node.id, node.name, node.place, node.is_member) for node in cluster.nodes.values())
+        switches = tuple(switch.name for switch in every_switch(cluster))
+        folders = self._cluster_view.folders
+        arranged = (tuple(folders.folders.values()), tuple(folders.searches.values()))
+        return (cluster.has_shared_volumes, sans, luns, volumes, nodes, tuple(cluster.links), switches, arranged)
+
+    def branches(self) -> Branches:
+        """Return the current structure of the tree."""
+        self._things = self._named_things()
+        children: dict[int, list[int]] = {
+            tree_key(Ref(Kind.CLUSTER)): [
+                tree_key(Ref(kind))
+                for kind in BRANCHES
+                # As in Failover Cluster Manager, the group exists only after the feature was enabled.
+                if kind is not Kind.VOLUMES or self._cluster_view.cluster.has_shared_volumes
+            ]
+        }
+        self._add_vms(children)
+        self._add_storage(children)
+        self._add_networks(children)
+        self._add_switches(children)
+        return Branches(children)
+
+    def _ordered(self) -> list[VmId]:
+        if self._order is None:
+            vms = self._cluster_view.cluster.vms
+            self._names = {vm.id: vm.name for vm in vms.values()}
+            self._name_keys = {vm.id: name_key(vm.name) for vm in vms.values()}
+            self._order = sorted(vms, key=lambda vm: (self._name_keys[vm], vm))
+        return self._order
+
+    def _add_vms(self, children: dict[int, list[int]]) -> None:
+        cluster = self._cluster_view.cluster
+        order = self._ordered()
+        self._owners = {vm.id: vm.owner for vm in cluster.vms.values()}
+        self._passing = {vm: self._passes(vm) for vm in order} if self._wanted else {}
+        shown = [vm for vm in order if self._passing[vm]] if self._wanted else order
+        below: dict[NodeId, list[int]] = {node: [] for node in cluster.nodes}
+        for vm in shown:
+            below[self._owners[vm]].append(tree_key(vm_ref(vm), on_node=True))
+        nodes = sorted(cluster.nodes.values(), key=lambda node: (name_key(node.name), node.id))
+        if self._wanted:
+            nodes = [node for node in nodes if below[node.id] or self._node_passes(node.id)]
+        self.vms_shown = len(shown)
+        self._add_services(children, shown)
+        for node in nodes:
+            children[tree_key(node_ref(node.id))] = below[node.id]
+        self._add_nodes(children, nodes)
+
+    def _add_nodes(self, children: dict[int, list[int]], nodes: list[Node]) -> None:
+        """Add the sites with their racks, chassis and nodes, then the nodes that have none."""
+        top = tree_key(Ref(Kind.NODES))
+        groups: dict[int, dict[int, str]] = {top: {}}
+        inside: dict[int, list[int]] = {top: []}
+        # A site that contains only an evicted server isn't part of the cluster.
+        known = set(places(self._cluster_view.cluster))
+        # Storage may be in a site or rack without nodes.
+        sans = () if self._wanted else self._cluster_view.cluster.sans.values()
+        for record in (*nodes, *sans):
+            parent = top
+            for place in filter(known.__contains__, _places_around(record)):
+                key = tree_key(place_ref(place))
+                groups[parent][key] = place.name
+                groups.setdefault(key, {})
+                inside.setdefault(key, [])
+                parent = key
+            if isinstance(record, Node):
+                inside[parent].append(tree_key(node_ref(record.id)))
+        for key, below in groups.items():
+            children[key] = [*sorted(below, key=lambda one: name_key(below[one])), *inside[key]]
+
+    def _add_services(self, children: dict[int, list[int]], shown: list[VmId]) -> None:
+        """Add folders, then saved searches, then VMs that are in no folder."""
+        services, folders = tree_key(Ref(Kind.SERVICES)), self._cluster_view.folders
+        self._found_by = {}
+        if not folders:
+            children[services] = [tree_key(vm_ref(vm)) for vm in shown]
+            return
+        vms = self._cluster_view.cluster.vms
+        inside: dict[int, list[int]] = {0: [], **{number: [] for number in folders.folders}}
+        for vm in shown:
+            inside[folders.folder_of(vms[vm])].append(tree_key(vm_ref(vm)))
+        self._add_folders(children, inside, 0)
+        first = len(children[services]) - len(inside[0])
+        for search in sorted(folders.searches.values(), key=lambda one: name_key(one.name)):
+            if self._named(search.name):
+                ref = Ref(Kind.SEARCH, search.number)
+                key, found = tree_key(ref), self._cluster_view.vms_in(ref)
+                self._found_by[ref] = found
+                children[key] = [key_in_search(vm, search.number) for vm in self._ordered() if vm in found]
+                children[services].insert(first, key)
+                first += 1
+
+    def _add_folders(self, children: dict[int, list[int]], inside: dict[int, list[int]], above: int) -> bool:
+        """Add the contents of a folder. With a filter, only folders that match or have matching contents are shown."""
+        folders = sorted(self._cluster_view.folders.below(above), key=lambda one: name_key(one.name))
+        shown = [
+            tree_key(Ref(Kind.FOLDER, folder.number))
+            for folder in folders
+            if self._add_folders(children, inside, folder.number) or self._named(folder.name)
+        ]
+        place = Ref(Kind.FOLDER, above) if above else Ref(Kind.SERVICES)
+        children[tree_key(place)] = shown + inside[above]
+        return bool(children[tree_key(place)])
+
+    def _passes(self, vm: VmId) -> bool:
+        """Return whether a VM or the name of an enclosing folder matches the filter."""
+        if self._wanted.fits_vm(self._cluster_view.haystack(vm)):
+            return True
+        folders = self._cluster_view.folders
+        number = folders.folder_of(self._cluster_view.cluster.vms[vm]) if folders.folders else 0
+        return bool(number) and any(self._named(name) for name in folders.names_around(number))
+
+    def _node_passes(self, node: NodeId) -> bool:
+        record = self._cluster_view.cluster.nodes[node]
+        return self._wanted.fits_node(record.name, node_state(record), record.place)
+
+    def _add_storage(self, children: dict[int, list[int]]) -> None:
+        cluster = self._cluster_view.cluster
+        sans: list[int] = []
+        for san in sorted(cluster.sans.values(), key=lambda one: name_key(one.name)):
+            luns = sorted((lun for lun in cluster.luns.values() if lun.san == san.id), key=lambda o: name_key(o.name))
+            keys = [tree_key(Ref(Kind.LUN, lun.id)) for lun in luns if self._named(lun.name)]
+            if keys or self._named(san.name):
+                sans.append(tree_key(Ref(Kind.SAN, san.id)))
+                children[sans[-1]] = keys
+        volumes = sorted(cluster.volumes.values(), key=lambda one: name_key(one.name))
+        children[tree_key(Ref(Kind.STORAGE))] = sans
+        if cluster.has_shared_volumes:
+            children[tree_key(Ref(Kind.VOLUMES))] = [
+                tree_key(Ref(Kind.VOLUME, one.id)) for one in volumes if self._named(one.name)
+            ]
+
+    def _add_networks(self, children: dict[int, list[int]]) -> None:
+        cluster = self._cluster_view.cluster
+        networks: list[int] = []
+        by_network: dict[int, list[tuple[NameKey, Ref]]] = {}
+        for link in cluster.links.values():
+            name = node_name(cluster, link.node)
+            if self._named(name) or self._named(cluster.networks[link.network].name):
+                by_network.setdefault(link.network, []).append((name_key(name), link_ref(link.node, link.network)))
+        for network in sorted(cluster.networks.values(), key=lambda one: name_key(one.name)):
+            links = sorted(by_network.get(network.id, ()))
+            if links or self._named(network.name):
+                networks.append(tree_key(Ref(Kind.NETWORK, network.id)))
+                children[networks[-1]] = [tree_key(ref) for _, ref in links]
+        children[tree_key(Ref(Kind.NETWORKS))] = networks
+
+    def _add_switches(self, children: dict[int, list[int]]) -> None:
+        names = sorted((one.name for one in every_switch(self._cluster_view.cluster)), key=name_key)
+        children[tree_key(Ref(Kind.SWITCHES))] = [tree_key(switch_ref(name)) for name in names if self._named(name)]
+
+    def _named(self, name: str) -> bool:
+        return self._wanted.fits_name(name)

@@ -1,0 +1,255 @@
+"""The text, icon and tooltip of each row of the tree, including the summaries of groups."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from hvgui.cluster.records.tasks import TaskState
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.values.ids import LunId, SanId, VmId, VolumeId
+from hvgui.cluster.values.units import format_bytes, format_link_speed
+from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.labels.balancing import OVERLOADED_ICON, badge_text, is_overloaded, node_text, short_node_text
+from hvgui.gui.model.labels.failover import place_contents, place_state, place_tint, place_title
+from hvgui.gui.model.labels.network import link_look, link_state, network_state, network_tint, switch_state, switch_tint
+from hvgui.gui.model.labels.nodes import node_look
+from hvgui.gui.model.labels.states import percent
+from hvgui.gui.model.labels.storage import coordinator_text, lun_text, use_text, volume_text, volumes_text
+from hvgui.gui.model.labels.vms import (
+    BRANCHES,
+    conflict_text,
+    is_pending,
+    node_name,
+    ref_name,
+    shows_unmonitored,
+    task_step,
+    vm_activity,
+    vm_icon,
+    vm_status,
+)
+from hvgui.gui.model.objects import OF_PEOPLE, Kind, Ref, place_at
+from hvgui.gui.style.translate import counted, tr
+from hvgui.requests.checks.assessment import fullness
+
+_EVERY_VM = Ref(Kind.SERVICES)
+_LOST = (VmState.CRITICAL, VmState.PAUSED_CRITICAL)
+
+
+def cell_text(cluster_view: ClusterView, ref: Ref, column: int) -> str:
+    """Return a row's name or state."""
+    if ref.kind in OF_PEOPLE:
+        return cluster_view.folders.name_of(ref) if column == 0 else f"{len(cluster_view.vms_in(ref)):,}"
+    return ref_name(cluster_view.cluster, ref) if column == 0 else state_text(cluster_view, ref)
+
+
+def state_text(cluster_view: ClusterView, ref: Ref) -> str:
+    """Return a row's state, or the number of objects in a group."""
+    cluster = cluster_view.cluster
+    match ref.kind:
+        case Kind.VM:
+            return _vm_text(cluster_view, ref.vm)
+        case Kind.NODE:
+            return short_node_text(cluster, ref.node)
+        case Kind.LINK:
+            link = cluster.links[ref.link]
+            return link_state(link) if not link.up or link.heartbeat_loss else format_link_speed(link.bytes_per_second)
+        case Kind.CLUSTER:
+            return badge_text(cluster) if cluster_view.standing.active else tr("Stopped")
+        case _:
+            return _thing_text(cluster_view, ref)
+
+
+def _vm_text(cluster_view: ClusterView, vm: VmId) -> str:
+    record = cluster_view.cluster.vms[vm]
+    task = cluster_view.cluster.tasks.get(record.task) if record.task is not None else None
+    if task is not None and task.kind.is_migration:
+        return task_step(cluster_view, task)
+    return vm_status(cluster_view.cluster, record)
+
+
+def _thing_text(cluster_view: ClusterView, ref: Ref) -> str:
+    cluster = cluster_view.cluster
+    if ref.kind in BRANCHES:
+        return branch_text(cluster_view, ref.kind)
+    if ref.kind is Kind.VOLUME:
+        return cluster_view.of_hardware(volumes_text)[VolumeId(ref.number)][0]
+    if ref.kind is Kind.LUN:
+        lun = cluster.luns[LunId(ref.number)]
+        words, tone = lun_text(cluster, lun)
+        return format_bytes(lun.size_bytes) if tone == "good" else words
+    if ref.kind in (Kind.NETWORK, Kind.SWITCH):
+        return network_state(cluster, ref.network) if ref.kind is Kind.NETWORK else switch_state(cluster, ref)
+    if ref.kind is Kind.SAN:
+        return "" if cluster.sans[SanId(ref.number)].up else tr("Failed")
+    place = place_at(cluster, ref) if ref.kind is Kind.PLACE else None
+    return "" if place is None else place_state(cluster, place)
+
+
+def cell_icon(cluster_view: ClusterView, ref: Ref) -> tuple[str, str]:
+    """Return the name and tint of a row's icon."""
+    cluster = cluster_view.cluster
+    match ref.kind:
+        case Kind.VM:
+            return vm_icon(cluster, cluster.vms[ref.vm])
+        case Kind.NODE:
+            is_hot = is_overloaded(cluster, ref.node)
+            return OVERLOADED_ICON if is_hot else node_look(cluster.nodes[ref.node])
+        case Kind.LINK:
+            return link_look(cluster.links[ref.link])
+        case Kind.FOLDER | Kind.SEARCH:
+            drawing = "folder" if ref.kind is Kind.FOLDER else "search"
+            return (drawing, vms_tint(cluster_view, ref))
+        case Kind.CLUSTER:
+            return ("sitemap", "accent" if cluster_view.standing.active else "bad")
+        case _:
+            return _thing_icon(cluster_view, ref)
+
+
+def _thing_icon(cluster_view: ClusterView, ref: Ref) -> tuple[str, str]:
+    cluster = cluster_view.cluster
+    if ref.kind is Kind.NETWORK:
+        return ("network", network_tint(cluster, ref.network))
+    if ref.kind is Kind.SWITCH:
+        return ("switch", switch_tint(cluster, ref))
+    if ref.kind in (Kind.VOLUME, Kind.LUN, Kind.SAN):
+        return _storage_icon(cluster_view, ref)
+    if ref.kind is Kind.PLACE:
+        place = place_at(cluster, ref)
+        return ("columns-3", "muted" if place is None else place_tint(cluster, place))
+    return (BRANCHES[ref.kind][1], branch_tint(cluster_view, ref.kind))
+
+
+def _storage_icon(cluster_view: ClusterView, ref: Ref) -> tuple[str, str]:
+    cluster = cluster_view.cluster
+    if ref.kind is Kind.VOLUME:
+        tone = cluster_view.of_hardware(volumes_text)[VolumeId(ref.number)][1]
+        return ("stack-2", "text" if tone == "good" else tone)
+    if ref.kind is Kind.LUN:
+        tone = lun_text(cluster, cluster.luns[LunId(ref.number)])[1]
+        return ("device-sd-card", "text" if tone == "good" else tone)
+    return ("database", "text" if cluster.sans[SanId(ref.number)].up else "bad")
+
+
+def in_place_of_state(cluster_view: ClusterView, ref: Ref) -> tuple[str, str] | None:
+    """Return the text and tint that a healthy row shows instead of its state, or None to show the state.
+
+    A node shows its number of VMs, a volume its usage, and a VM nothing. If every row showed its state, those with a
+    problem would be hard to find.
+    """
+    cluster = cluster_view.cluster
+    if ref.kind is Kind.VM:
+        vm = cluster.vms[ref.vm]
+        is_fine = vm.task is None and not is_pending(vm) and not shows_unmonitored(cluster_view.cluster, vm)
+        return ("", "") if vm.state is VmState.RUNNING and is_fine else None
+    if ref.kind is Kind.NODE and short_node_text(cluster, ref.node) == tr("Up"):
+        return f"{len(cluster.vms_on(ref.node)):,}", "muted"
+    if ref.kind is Kind.VOLUME and cluster_view.of_hardware(volumes_text)[VolumeId(ref.number)][1] == "good":
+        volume = cluster.volumes[VolumeId(ref.number)]
+        rating = fullness(volume)
+        return percent(volume.used_bytes / max(1, volume.size_bytes)), rating.value if rating.is_trouble else "muted"
+    return None
+
+
+def tool_tip(cluster_view: ClusterView, ref: Ref) -> str:
+    """Return details that don't fit in the row."""
+    cluster = cluster_view.cluster
+    if ref.kind is Kind.VM:
+        vm = cluster.vms[ref.vm]
+        lines = [
+            tr(
+                "{name} – {state} on {node}",
+                name=vm.name,
+                state=vm_status(cluster, vm),
+                node=node_name(cluster, vm.owner),
+            ),
+            vm_activity(cluster_view, vm),
+            conflict_text(cluster, vm),
+            tr("The cluster starts it as soon as a node can host it.") if is_pending(vm) else "",
+            vm.notes,
+        ]
+        return "\n".join(line for line in lines if line)
+    if ref.kind is Kind.NODE:
+        node = cluster.nodes[ref.node]
+        running = sum(task.state is TaskState.RUNNING for task in cluster.tasks_on(ref.node))
+        vms = counted(len(cluster.vms_on(ref.node)), "{count} VM", "{count} VMs")
+        return tr("{name} – {state}, {vms}", name=node.name, state=node_text(cluster, ref.node), vms=vms) + (
+            "\n" + counted(running, "{count} task in progress", "{count} tasks in progress") if running else ""
+        )
+    if ref.kind is Kind.VOLUME:
+        volume = cluster.volumes[VolumeId(ref.number)]
+        coordinator = coordinator_text(cluster, volume)
+        state = volume_text(cluster, volume)[0]
+        return tr("{path} – {state}, coordinated by {node}", path=volume.path, state=state, node=coordinator)
+    if ref.kind is Kind.LUN:
+        lun = cluster.luns[LunId(ref.number)]
+        words = "{name} – {use}" if lun.owner is None else "{name} – {use}, owned by {node}"
+        owner = "" if lun.owner is None else node_name(cluster, lun.owner)
+        return tr(words, name=lun.name, use=use_text(lun), node=owner)
+    return _group_tip(cluster_view, ref) or cell_text(cluster_view, ref, 0)
+
+
+def _group_tip(cluster_view: ClusterView, ref: Ref) -> str:
+    """Return what a saved search looks for, or what is in a site or rack."""
+    cluster = cluster_view.cluster
+    place = place_at(cluster, ref) if ref.kind is Kind.PLACE else None
+    if place is not None:
+        return f"{place.name} – {place_title(place)}\n{place_contents(cluster, place)}"
+    search = cluster_view.folders.searches.get(ref.number) if ref.kind is Kind.SEARCH else None
+    return "" if search is None else tr("Virtual machines that currently match: {words}", words=search.text)
+
+
+def worst_tint(tints: Iterable[str]) -> str:
+    """Return `bad`, `warning`, or `muted` if everything is healthy."""
+    found = "muted"
+    for tint in tints:
+        if tint == "bad":
+            return tint
+        found = tint if tint == "warning" else found
+    return found
+
+
+def branch_text(cluster_view: ClusterView, kind: Kind) -> str:
+    """Return how many VMs there are, how many nodes are up, or how many volumes are offline. Empty if the number of
+    rows says enough."""
+    cluster = cluster_view.cluster
+    if kind is Kind.NODES:
+        up, every = sum(node.is_up for node in cluster.nodes.values()), len(cluster.nodes)
+        return tr("{count} up", count=up) if up == every else tr("{up} of {count} up", up=up, count=every)
+    if kind is Kind.VOLUMES:
+        offline = sum(tone == "bad" for _, tone in cluster_view.of_hardware(volumes_text).values())
+        if offline:
+            return tr("{count} offline", count=offline)
+    return f"{len(cluster.vms):,}" if kind is Kind.SERVICES else ""
+
+
+def branch_tint(cluster_view: ClusterView, kind: Kind) -> str:
+    """Return the worst state in a group as the tint of its icon."""
+    cluster = cluster_view.cluster
+    match kind:
+        case Kind.SERVICES:
+            return vms_tint(cluster_view)
+        case Kind.NODES:
+            return worst_tint(
+                (OVERLOADED_ICON if is_overloaded(cluster, node.id) else node_look(node))[1]
+                for node in cluster.nodes.values()
+            )
+        case Kind.STORAGE:
+            return worst_tint(lun_text(cluster, lun)[1] for lun in cluster.luns.values())
+        case Kind.VOLUMES:
+            return worst_tint(tone for _, tone in cluster_view.of_hardware(volumes_text).values())
+        case Kind.NETWORKS:
+            return worst_tint(network_tint(cluster, network) for network in cluster.networks)
+        case _:
+            return "muted"
+
+
+def vms_tint(cluster_view: ClusterView, ref: Ref = _EVERY_VM) -> str:
+    """Return the worst state of the VMs in a folder, a saved search, or all of them.
+
+    This is called at each repaint, so VMs are only searched while some of them have failed.
+    """
+    if not any(cluster_view.states[state] for state in _LOST):
+        return "muted"
+    vms = cluster_view.cluster.vms
+    among = vms.values() if ref is _EVERY_VM else [vms[vm] for vm in cluster_view.vms_in(ref) if vm in vms]
+    return worst_tint("warning" if is_pending(vm) else "bad" for vm in among if vm.state in _LOST)

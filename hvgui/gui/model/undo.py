@@ -1,0 +1,302 @@
+"""Undo and redo, views of the past, and branches: sends these commands to the session and reports errors."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from concurrent.futures import Future
+from dataclasses import dataclass
+from functools import partial
+from typing import TYPE_CHECKING, Any
+
+from PySide6.QtCore import QObject, QTimer, Signal
+
+from hvgui.cluster.values.units import format_clock
+from hvgui.gui.style.translate import tr
+from hvgui.lab.messages.errors import RestoreCanceledError
+from hvgui.requests.core.problems import blockers
+
+if TYPE_CHECKING:
+    from hvgui.gui.model.bridge import Bridge
+    from hvgui.lab.messages.frames import BranchMark, Receipt, Timeline
+
+BUSY_AFTER_MS = 300
+"""Operations that take longer than this are shown as in progress."""
+
+
+@dataclass(frozen=True)
+class _AskedMoment:
+    future: Future[Any]
+    what: str
+    done: str = ""
+    """The message to show on success."""
+
+
+def reason_of(timeline: Timeline | None) -> str:
+    """Return why nothing can be changed now, or an empty string while the present is shown."""
+    if timeline is None or timeline.looking_at_ns is None:
+        return ""
+    return tr(
+        "You are looking at {moment}, and the past can't be changed. Return to the present (Esc), or create a "
+        "branch from here.",
+        moment=format_clock(timeline.looking_at_ns),
+    )
+
+
+class UndoController(QObject):
+    """Belongs to a bridge."""
+
+    changed = Signal()
+    """Emitted when the timeline has changed, or when a longer operation starts or ends."""
+    failed = Signal(str)
+    """Emitted with a sentence if a command failed."""
+    told = Signal(str)
+    """Emitted with a sentence when a command was completed."""
+
+    def __init__(self, bridge: Bridge, parent: QObject | None = None) -> None:
+        super().__init__(parent)
+        self.bridge = bridge
+        self._asked: list[_AskedMoment] = []
+        self._look: Future[None] | None = None
+        self._wanted: tuple[int, int | None] | None = None
+        self._aim_ns: int | None = None
+        self._busy = ""
+        self._busy_soon = QTimer(self)
+        self._busy_soon.setObjectName("past is busy")
+        self._busy_soon.setSingleShot(True)
+        self._busy_soon.setInterval(BUSY_AFTER_MS)
+        self._busy_soon.timeout.connect(self._say_busy)
+        bridge.timeline_changed.connect(self._take_timeline)
+
+    # Current state
+
+    @property
+    def timeline(self) -> Timeline | None:
+        """The lab's past, or None until the session has sent it."""
+        return self.bridge.timeline
+
+    @property
+    def is_looking(self) -> bool:
+        """Whether a moment of the past is shown."""
+        return self.timeline is not None and self.timeline.looking_at_ns is not None
+
+    @property
+    def reason(self) -> str:
+        """Why nothing can be changed now, or an empty string while the present is shown."""
+        return reason_of(self.timeline)
+
+    @property
+    def present_ns(self) -> int:
+        """The present time in ns."""
+        if self.timeline is not None and self.is_looking:
+            return self.timeline.present_ns
+        return self.bridge.time_ns
+
+    @property
+    def shown_ns(self) -> int:
+        """The moment that is shown or being loaded."""
+        return self.bridge.time_ns if self._aim_ns is None else self._aim_ns
+
+    @property
+    def busy(self) -> str:
+        """The longer operation in progress as text, or empty."""
+        return self._busy
+
+    @property
+    def fraction(self) -> float | None:
+        """Its progress, 0..1, or None if unknown."""
+        return self.bridge.session.journey_fraction if self._busy else None
+
+    # Commands
+
+    def cancel(self) -> None:
+        """Cancel the operation in progress. Nothing changes."""
+        self._wanted = None
+        self.bridge.session.cancel_journey()
+
+    def undo(self) -> None:
+        """Undo the last command."""
+        title = self.timeline.undo_title if self.timeline is not None else None
+        done = tr("Undone: {what}.", what=title) if title else ""
+        marks = self.timeline.commands if self.timeline is not None else ()
+        last = next((mark for mark in reversed(marks) if mark.on_line and not mark.undone), None)
+        if done and last is not None and last.time_ns < self.bridge.time_ns:
+            moment = format_clock(last.time_ns).rpartition(".")[0]
+            done = tr(
+                "Undone: {what}, and all that followed. The clock is back at {moment}.", what=title, moment=moment
+            )
+        self._ask(self.bridge.session.undo, tr("Undo {what}", what=title or "").strip(), done)
+
+    def redo(self) -> None:
+        """Redo what was undone."""
+        title = self.timeline.redo_title if self.timeline is not None else None
+        done = tr("Redone: {what}.", what=title) if title else ""
+        self._ask(self.bridge.session.redo, tr("Redo {what}", what=title or "").strip(), done)
+
+    def look_at(self, time_ns: int, branch: int | None = None) -> None:
+        """Show a moment. If another one is still loading, it is replaced."""
+        self._wanted = (max(0, time_ns), branch)
+        self._aim_ns = max(0, time_ns)
+        if self._busy:
+            # The previous request is obsolete.
+            self.bridge.session.cancel_journey()
+        self._look_on()
+        self.changed.emit()
+
+    def return_to_present(self) -> None:
+        """Return to the present."""
+        self._wanted = self._aim_ns = None
+        if self.is_looking or self._look is not None:
+            self._ask(self.bridge.session.return_to_present, tr("Return to the present"))
+
+    def go_on(self, name: str) -> None:
+        """Create a branch with this name from the moment that is shown, and continue there."""
+        self._ask(partial(self.bridge.session.go_on_from_here, name), tr("Create branch from here"))
+
+    def switch_to(self, branch: int) -> None:
+        """Switch to another branch."""
+        self._wanted = self._aim_ns = None
+        self._ask(partial(self.bridge.session.switch_to, branch), tr("Switch to branch"))
+
+    def rename(self, branch: int, name: str) -> None:
+        """Rename a branch."""
+        self._ask(partial(self.bridge.session.rename_branch, branch, name), tr("Rename branch"))
+
+    def delete(self, branch: int) -> None:
+        """Delete a branch permanently."""
+        self._ask(partial(self.bridge.session.delete_branch, branch), tr("Delete branch"))
+
+    # Answers
+
+    def _ask(self, call: Callable[[], Future[Any]], what: str, done: str = "") -> None:
+        future = call()
+        self._asked.append(_AskedMoment(future, what, done))
+        self.bridge.follow(future, self._answered)
+        self._begin_busy()
+
+    def _answered(self, future: Future[Any]) -> None:
+        asked = next((one for one in self._asked if one.future is future), None)
+        if asked is None:
+            return
+        self._asked.remove(asked)
+        sentence = _why_not(future)
+        self._end_busy()
+        if sentence:
+            (self.told if _is_cancelled(future) else self.failed).emit(f"{asked.what}: {sentence}")
+        elif asked.done and not future.cancelled():
+            self.told.emit(asked.done)
+
+    def _look_on(self) -> None:
+        if self._look is not None or self._wanted is None:
+            return
+        (time_ns, branch), self._wanted = self._wanted, None
+        self._look = self.bridge.session.look_at(time_ns, branch)
+        self.bridge.follow(self._look, self._looked)
+        self._begin_busy()
+
+    def _looked(self, future: Future[None]) -> None:
+        if future is not self._look:
+            return
+        self._look = None
+        error = None if future.cancelled() else future.exception()
+        if self._wanted is not None:
+            self._look_on()
+            return
+        self._aim_ns = None
+        self._end_busy()
+        if error is not None:
+            told = self.told if isinstance(error, RestoreCanceledError) else self.failed
+            told.emit(str(error) or type(error).__name__)
+
+    def _take_timeline(self, _timeline: Timeline) -> None:
+        self.changed.emit()
+
+    # Longer operations
+
+    def _begin_busy(self) -> None:
+        if not self._busy and not self._busy_soon.isActive():
+            self._busy_soon.start()
+
+    def _say_busy(self) -> None:
+        if self._aim_ns is not None:
+            self._busy = tr("Loading {moment}...", moment=format_clock(self._aim_ns))
+        elif self._asked:
+            self._busy = tr("{what}...", what=self._asked[-1].what)
+        self.changed.emit()
+
+    def _end_busy(self) -> None:
+        if self._asked or self._look is not None:
+            return
+        self._busy_soon.stop()
+        self._busy = ""
+        self.changed.emit()
+
+
+def _is_cancelled(future: Future[Receipt | None]) -> bool:
+    """Return whether the user canceled the operation."""
+    if future.cancelled() or future.exception() is not None:
+        return False
+    receipt = future.result()
+    return receipt is not None and any(problem.code == "cancelled" for problem in receipt.problems)
+
+
+def _why_not(future: Future[Receipt | None]) -> str:
+    """Return why a command failed, or an empty string if it succeeded."""
+    if future.cancelled():
+        return ""
+    error = future.exception()
+    if error is not None:
+        return str(error) or type(error).__name__
+    receipt = future.result()
+    if receipt is None or receipt.accepted:
+        return ""
+    return " ".join(str(problem) for problem in blockers(receipt.problems)) or tr("The lab refused the request.")
+
+
+def branch_of(timeline: Timeline, branch: int | None) -> BranchMark | None:
+    """Return the branch with this ID, or None if it doesn't exist."""
+    return next((one for one in timeline.branches if one.id == branch), None)
+
+
+def shown_branch(timeline: Timeline) -> int:
+    """Return the branch of the moment that is shown: the current branch unless another one is being viewed."""
+    looked_at = timeline.looking_at_branch if timeline.looking_at_ns is not None else None
+    return timeline.branch if looked_at is None else looked_at
+
+
+def line_of(timeline: Timeline, branch: int) -> dict[int, int | None]:
+    """Return the branch and its ancestors, each with the moment in ns at which the next branch was created from it
+    (None for the branch itself)."""
+    line: dict[int, int | None] = {}
+    leaves: int | None = None
+    mark = branch_of(timeline, branch)
+    while mark is not None and mark.id not in line:
+        line[mark.id] = leaves
+        # A branch can't begin before its parent did.
+        leaves = mark.parted_ns if leaves is None else min(leaves, mark.parted_ns)
+        mark = branch_of(timeline, mark.parent)
+    return line
+
+
+def shared_until(timeline: Timeline, first: int, second: int) -> int | None:
+    """Return the moment in ns up to which two branches have the same past, or None if they are the same branch. 0 if
+    unknown."""
+    if first == second:
+        return None
+    one, other = line_of(timeline, first), line_of(timeline, second)
+    common = next((branch for branch in one if branch in other), None)
+    if common is None:
+        return 0
+    moments = [moment for moment in (one[common], other[common]) if moment is not None]
+    return min(moments) if moments else None
+
+
+def holds_until(before: Timeline | None, after: Timeline | None, time_ns: int) -> tuple[int, bool]:
+    """Return the time in ns up to which known data stays valid when another moment is shown, and whether later data is
+    still ahead (it returns with the present) or was undone.
+    """
+    if after is None:
+        return time_ns, False
+    # Before the first timeline arrives, only the current branch has been shown.
+    parted = shared_until(after, after.branch if before is None else shown_branch(before), shown_branch(after))
+    until = time_ns if parted is None else min(time_ns, parted)
+    return until, after.looking_at_ns is not None and (before is None or after.branch == before.branch)

@@ -1,1 +1,0 @@
-"""The networks as a picture: nodes, switches, links, what runs over them and what is cut."""

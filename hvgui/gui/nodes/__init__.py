@@ -1,1 +1,0 @@
-"""What is done with nodes, and what it would take: drains and maintenance, with their forecasts."""

@@ -1,1 +1,0 @@
-"""Processor settings: resource control of VMs, and the processors in a node."""

@@ -1,1 +1,0 @@
-"""Creates a report about the whole cluster and opens it in the browser."""

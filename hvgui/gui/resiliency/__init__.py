@@ -1,1 +1,0 @@
-"""Compute resiliency, sites and racks in the window: their dialogs and commands."""

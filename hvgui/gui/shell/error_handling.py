@@ -1,0 +1,203 @@
+"""The log file, reporting of unexpected errors, and garbage collection on the main thread."""
+
+from __future__ import annotations
+
+import gc
+import logging
+import sys
+import threading
+import traceback
+from collections import deque
+from logging import handlers
+from pathlib import Path
+from types import TracebackType
+
+import platformdirs
+from PySide6.QtCore import QAbstractEventDispatcher, QObject, QTimer, Signal
+
+from hvgui import __version__
+from hvgui.gui.model.scheduling import SleepingTimer
+from hvgui.gui.style.translate import tr
+
+_log = logging.getLogger(__name__)
+_COLLECT_MS = 1000
+_MIDDLE_EVERY = 10
+_FULL_EVERY = 120
+_FEW_OBJECTS = 700
+"""Fewer new objects than this aren't worth a collection. Python's own collector waits for at least as many."""
+_TELL_MS = 250
+_TRACES = 8
+
+FILE_BYTES = 1_000_000
+"""Maximum size of a log file before a new one is started."""
+OLD_FILES = 3
+_LATELY = 40
+_FORM = "%(asctime)s %(levelname)s %(name)s: %(message)s"
+_root_log = logging.getLogger("hvgui")
+
+
+class GarbageCollector(QObject):
+    """Replaces Python's garbage collector, which might delete widgets on a worker thread, with a timer. The timer
+    only runs while objects are created."""
+
+    def __init__(self, parent: QObject | None = None) -> None:
+        super().__init__(parent)
+        self._was_enabled = gc.isenabled()
+        self._turns = 0
+        gc.disable()
+        self._timer = QTimer(self)
+        self._timer.setObjectName("garbage")
+        self._timer.setInterval(_COLLECT_MS)
+        self._timer.timeout.connect(self._collect_or_sleep)
+        self._timer.start()
+        self._is_asleep = False
+
+    def _collect_or_sleep(self) -> None:
+        if gc.get_count()[0] >= _FEW_OBJECTS:
+            self.collect()
+        else:
+            self._timer.stop()
+            self._set_asleep(True)
+
+    def _wake_if_needed(self) -> None:
+        if gc.get_count()[0] >= _FEW_OBJECTS:
+            self._set_asleep(False)
+            self._timer.start()
+
+    def _set_asleep(self, is_asleep: bool) -> None:
+        """Asleep, it counts the objects whenever something else has woken the main thread."""
+        if is_asleep != self._is_asleep:
+            self._is_asleep = is_asleep
+            turn_ended = QAbstractEventDispatcher.instance().aboutToBlock
+            (turn_ended.connect if is_asleep else turn_ended.disconnect)(self._wake_if_needed)
+
+    def collect(self) -> None:
+        """Collect young objects every second, and old ones less often, because they are many and rarely garbage."""
+        self._turns += 1
+        generation = 2 if self._turns % _FULL_EVERY == 0 else 1 if self._turns % _MIDDLE_EVERY == 0 else 0
+        gc.collect(generation)
+
+    def settle(self) -> None:
+        """Exclude the objects of a newly opened lab from collection."""
+        gc.unfreeze()
+        gc.collect()
+        gc.freeze()
+
+    def stop(self) -> None:
+        """Return to Python's own garbage collection."""
+        self._timer.stop()
+        self._set_asleep(False)
+        gc.unfreeze()
+        if self._was_enabled:
+            gc.enable()
+
+
+class ErrorReporter(QObject):
+    """Writes uncaught errors of all threads to the log and reports them in the window."""
+
+    told = Signal(str)
+    """Emitted with a sentence."""
+
+    def __init__(self, parent: QObject | None = None) -> None:
+        super().__init__(parent)
+        self._heard: deque[str] = deque()
+        self.traces: deque[str] = deque(maxlen=_TRACES)
+        """The traces, the newest last."""
+        self._timer = SleepingTimer("faults", _TELL_MS, self, self.tell)
+        self._timer.start()
+        self._hooks = (sys.excepthook, threading.excepthook)
+        sys.excepthook = self._hear
+        threading.excepthook = self._hear_thread
+
+    def tell(self) -> None:
+        """Report the collected errors."""
+        while self._heard:
+            self.told.emit(self._heard.popleft())
+
+    def stop(self) -> None:
+        """Restore the previous hooks."""
+        self._timer.stop()
+        sys.excepthook, threading.excepthook = self._hooks
+
+    def _hear(self, kind: type[BaseException], error: BaseException, trace: TracebackType | None) -> None:
+        text = "".join(traceback.format_exception(kind, error, trace))
+        self.traces.append(text)
+        _log.error("Uncaught error:\n%s", text)
+        self._heard.append(
+            tr(
+                "An unexpected error occurred in hvgui ({error}). Your lab hasn't been changed. For details, see "
+                "Help > Problem report.",
+                error=f"{kind.__name__}: {error}" if str(error) else kind.__name__,
+            )
+        )
+        self._timer.wake()
+
+    def _hear_thread(self, heard: threading.ExceptHookArgs) -> None:
+        if heard.exc_value is not None and heard.exc_type is not SystemExit:
+            self._hear(heard.exc_type, heard.exc_value, heard.exc_traceback)
+
+
+def log_folder() -> Path:
+    """Return the folder of the log, whether or not it can be written."""
+    return platformdirs.user_log_path("hvgui")
+
+
+class Log:
+    """Open from the start of the program to its end."""
+
+    def __init__(self, folder: Path | None = None) -> None:
+        self.path = (folder or log_folder()) / "hvgui.log"
+        self._lately = _Lately()
+        self._handlers: list[logging.Handler] = [self._lately]
+        file = _opened(self.path)
+        if file is not None:
+            self._handlers.append(file)
+        self._level = _root_log.level
+        _root_log.setLevel(logging.INFO)
+        for handler in self._handlers:
+            handler.setFormatter(logging.Formatter(_FORM))
+            _root_log.addHandler(handler)
+        _root_log.info("hvgui %s started", __version__)
+
+    @property
+    def is_written(self) -> bool:
+        """Whether the log is written to a file. The last lines are also kept in memory."""
+        return len(self._handlers) > 1
+
+    @property
+    def lately(self) -> tuple[str, ...]:
+        """Return the last lines, the newest last."""
+        return tuple(self._lately.lines)
+
+    def close(self) -> None:
+        """Stop writing."""
+        _root_log.setLevel(self._level)
+        for handler in self._handlers:
+            _root_log.removeHandler(handler)
+            handler.close()
+
+
+class _Lately(logging.Handler):
+    """Keeps the last lines in memory."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.lines: deque[str] = deque(maxlen=_LATELY)
+
+    def emit(self, record: logging.LogRecord) -> None:
+        self.lines.append(self.format(record))
+
+
+class _File(handlers.RotatingFileHandler):
+    """A log file that is replaced when it is too large. A full disk must not cause another error."""
+
+    def handleError(self, record: logging.LogRecord) -> None:
+        """Ignore the error. The line is in the report anyway."""
+
+
+def _opened(path: Path) -> _File | None:
+    try:
+        path.parent.mkdir(parents=True, exist_ok=True)
+        return _File(path, maxBytes=FILE_BYTES, backupCount=OLD_FILES, encoding="utf-8")
+    except OSError:
+        return None

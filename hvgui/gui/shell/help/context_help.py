@@ -1,0 +1,166 @@
+"""Finds the page of the guide for what is on screen, and gives every dialog the key F1."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from functools import partial
+
+from PySide6.QtCore import QObject, Qt, Signal
+from PySide6.QtGui import QKeySequence, QShortcut
+from PySide6.QtWidgets import QApplication, QDialog, QWidget
+
+from hvgui.gui.model.objects import Kind
+from hvgui.gui.widgets.dialogs import Page
+
+_WINDOW, _LAB, _MIGRATION, _STORAGE = "02-window-and-keys", "03-create-a-lab", "05-migration", "06-storage"
+_MEMORY, _VMS, _FAILURES = "07-memory-and-processors", "09-import-export-clone", "10-failures"
+_QUORUM, _NODES, _BALANCE = "11-quorum-and-failover", "12-nodes-and-maintenance", "13-load-balancing"
+_NETWORKS, _TIMELINE = "21-networks", "20-timeline-and-labs"
+
+TOPIC_OF_CODE = {
+    "features.analysis": "19-validation",
+    "features.analysis.report_dialog": f"{_WINDOW}#Lists",
+    "features.analysis.runbook_dialog": "16-runbook",
+    "features.analysis.what_if": "18-what-if",
+    "features.analysis.what_if.release_comparison": "15-releases",
+    "features.balancing": _BALANCE,
+    "features.failover": f"{_QUORUM}#Failover of a virtual machine",
+    "features.failover.quorum": _QUORUM,
+    "features.failover.resiliency_dialogs": "24-isolated-nodes",
+    "features.history": _TIMELINE,
+    "features.history.event_log": _WINDOW,
+    "features.history.task_details": _WINDOW,
+    "features.history.task_list": _WINDOW,
+    "features.migration": _MIGRATION,
+    "features.migration.storage_migration": f"{_MIGRATION}#Move the files of a running VM",
+    "features.network": _NETWORKS,
+    "features.network.switch_dialogs": f"{_NETWORKS}#Virtual switches",
+    "features.new_lab": f"{_LAB}#Create your own",
+    "features.new_lab.import_cluster": "04-import-your-cluster",
+    "features.new_lab.import_table": "17-files",
+    "features.new_lab.import_table_columns": "17-files",
+    "features.nodes": _NODES,
+    "features.nodes.add_node_pages": f"{_NODES}#Add and remove nodes",
+    "features.nodes.add_node_wizard": f"{_NODES}#Add and remove nodes",
+    "features.nodes.gpu_dialog": "23-gpus",
+    "features.nodes.random_failure_dialog": f"{_FAILURES}#Random failures",
+    "features.overview": f"{_WINDOW}#The overview",
+    "features.storage": f"{_STORAGE}#Cluster Shared Volumes",
+    "features.storage.disks": _STORAGE,
+    "features.storage.vhd_dialogs": f"{_STORAGE}#Virtual hard disk files",
+    "features.vms": _VMS,
+    "features.vms.checkpoints": "08-checkpoints",
+    "features.vms.console": f"{_VMS}#Use and delete a virtual machine",
+    "features.vms.console_screen": f"{_VMS}#Use and delete a virtual machine",
+    "features.vms.folder_dialogs": f"{_WINDOW}#Find things",
+    "features.vms.import_export": f"{_VMS}#Import with a new ID",
+    "features.vms.import_export.export_dialog": f"{_VMS}#Export",
+    "features.vms.import_export.new_vm_dialog": _VMS,
+    "features.vms.memory": _MEMORY,
+    "features.vms.processor_dialogs": f"{_MEMORY}#Processors",
+    "shell.help.about_dialog": "01-install",
+    "shell.help.problem_report": "35-troubleshooting",
+    "shell.start_page": "00-first-five-minutes",
+    "vm_settings": _VMS,
+    "vm_settings.checkpoints_page": "08-checkpoints",
+    "vm_settings.disks_page": _STORAGE,
+    "vm_settings.failover_page": f"{_QUORUM}#Failover of a virtual machine",
+    "vm_settings.memory_page": _MEMORY,
+    "vm_settings.network_page": f"{_NETWORKS}#Virtual switches",
+    "vm_settings.processor_page": f"{_MEMORY}#Processors",
+}
+"""`page#heading` for the widgets of a feature, or of one of its files."""
+TOPIC_OF_FORM = {
+    "fault domain": "22-sites",
+    "san fault domain": "22-sites",
+    "preferred site": "22-sites#Where virtual machines start",
+}
+"""Topics by form name, for forms whose topic differs from that of their file."""
+TOPIC_OF_COMMAND = {
+    "node.crash": _FAILURES,
+    "node.hang": _FAILURES,
+    "node.crash-service": _FAILURES,
+    "node.force-quorum": _QUORUM,
+    "lun.fail": _FAILURES,
+    "san.fail": _FAILURES,
+    "place": "22-sites",
+    "node": _NODES,
+    "vm": f"{_VMS}#Use and delete a virtual machine",
+    **dict.fromkeys(("link", "network", "switch"), _NETWORKS),
+    **dict.fromkeys(("volume", "lun", "san", "file"), _STORAGE),
+}
+"""Topics for confirmation dialogs, by command ID or its first word."""
+TOPIC_OF_KIND = {
+    Kind.PLACE: "22-sites",
+    Kind.TASK: _MIGRATION,
+    **dict.fromkeys((Kind.VM, Kind.SERVICES), _VMS),
+    **dict.fromkeys((Kind.NODE, Kind.NODES), _NODES),
+    **dict.fromkeys((Kind.STORAGE, Kind.VOLUMES, Kind.VOLUME, Kind.SAN, Kind.LUN, Kind.DISK, Kind.FILE), _STORAGE),
+    **dict.fromkeys((Kind.NETWORKS, Kind.NETWORK, Kind.LINK, Kind.SWITCHES, Kind.SWITCH), _NETWORKS),
+}
+"""Topics for tabs that belong to no feature, by the kind of object shown."""
+
+
+def topic_of_page(tab: QWidget | None, kind: Kind | None) -> str:
+    """Return the topic for a page of the main window, or for a tab of an object."""
+    own = "" if tab is None or kind is Kind.NODE else _topic_of(type(tab).__module__)
+    return own or (_WINDOW if kind is None else TOPIC_OF_KIND.get(kind, _WINDOW))
+
+
+def topic_of_dialog(dialog: QWidget) -> str:
+    """Return a dialog's topic. The module of a visible part takes precedence over the dialog's feature."""
+    command = str(dialog.property("command") or "")
+    if command:
+        return TOPIC_OF_COMMAND.get(command) or TOPIC_OF_COMMAND.get(command.partition(".")[0], _WINDOW)
+    for page in dialog.findChildren(Page):
+        if page.objectName() in TOPIC_OF_FORM and page.isVisibleTo(dialog):
+            return TOPIC_OF_FORM[page.objectName()]
+    modules = list(dict.fromkeys(_modules_in(dialog)))
+    feature = next((_feature(one) for one in modules if _topic_of(one)), None)
+    topics = [_topic_of(one) for one in modules if _feature(one) == feature and _topic_of(one)]
+    general = _topic_of(feature or "") or _WINDOW
+    return next((one for one in topics if one != general), general)
+
+
+def _modules_in(dialog: QWidget) -> Iterator[str]:
+    """Yield the modules of a dialog and its visible parts. A declared form is known by its `requests` function."""
+    for part in (dialog, *dialog.findChildren(QWidget)):
+        if part.window() is dialog and (part is dialog or part.isVisibleTo(dialog)):
+            yield type(part).__module__
+            requests = getattr(part, "requests", None)
+            if callable(requests):
+                yield (requests.func if isinstance(requests, partial) else requests).__module__
+
+
+def _feature(module: str) -> str:
+    return module.rpartition(".")[0]
+
+
+def _topic_of(module: str) -> str:
+    """Return the topic of a module, or of the nearest folder above it that has one."""
+    return TOPIC_OF_CODE.get(module.removeprefix("hvgui.gui.")) or (module and _topic_of(_feature(module)))
+
+
+class DialogHelp(QObject):
+    """The main window's shortcuts don't reach dialogs, so each gets its own when it first has the focus."""
+
+    wanted = Signal(object)
+    """Emitted with the dialog in which F1 was pressed."""
+
+    def __init__(self, window: QWidget) -> None:
+        super().__init__(window)
+        self._window = window
+        application = QApplication.instance()
+        if isinstance(application, QApplication):
+            application.focusChanged.connect(self._equip)
+
+    def _equip(self) -> None:
+        dialog = QApplication.activeWindow()
+        if not isinstance(dialog, QDialog) or dialog.objectName() == "guide" or dialog.property("has help"):
+            return
+        if dialog in self._window.findChildren(QDialog):
+            dialog.setProperty("has help", True)
+            QShortcut(QKeySequence(Qt.Key.Key_F1), dialog).activated.connect(self._tell)
+
+    def _tell(self) -> None:
+        self.wanted.emit(self.sender().parent())

@@ -1,0 +1,98 @@
+"""The list of all commands."""
+
+from __future__ import annotations
+
+from hvgui.gui.commands.command import Command
+from hvgui.gui.features.analysis import commands as runbook_commands
+from hvgui.gui.features.analysis.what_if import commands as what_if_commands
+from hvgui.gui.features.balancing import commands as tip_commands
+from hvgui.gui.features.balancing.optimize import commands as plan_commands
+from hvgui.gui.features.failover import commands as failover_commands
+from hvgui.gui.features.failover import resiliency_commands
+from hvgui.gui.features.failover.quorum import commands as quorum_commands
+from hvgui.gui.features.history import task_commands, undo_commands
+from hvgui.gui.features.migration import commands as migrate_commands
+from hvgui.gui.features.network import commands as network_commands
+from hvgui.gui.features.network import switch_commands
+from hvgui.gui.features.nodes import commands as add_node_commands
+from hvgui.gui.features.nodes import random_failure_commands
+from hvgui.gui.features.storage import commands as storage_commands
+from hvgui.gui.features.storage import vhd_commands
+from hvgui.gui.features.storage.disks import commands as disk_commands
+from hvgui.gui.features.vms import commands as console_commands
+from hvgui.gui.features.vms import folder_commands, processor_commands
+from hvgui.gui.features.vms.checkpoints import commands as snapshot_commands
+from hvgui.gui.features.vms.import_export import commands as machine_commands
+from hvgui.gui.shell.menus import time_commands, window_commands
+from hvgui.gui.vm_settings import commands as settings_commands
+
+COMMANDS: tuple[Command, ...] = (
+    *window_commands.FILE_COMMANDS,
+    *machine_commands.FILE_COMMANDS,
+    *vhd_commands.COMMANDS,
+    *runbook_commands.RUNBOOK_COMMANDS,
+    *window_commands.QUIT_COMMANDS,
+    *undo_commands.UNDO_COMMANDS,
+    *window_commands.EDIT_COMMANDS,
+    *console_commands.CONSOLE_COMMANDS,
+    *migrate_commands.COMMANDS,
+    *console_commands.COMMANDS,
+    *snapshot_commands.COMMANDS,
+    *machine_commands.EXPORT_COMMANDS,
+    *settings_commands.COMMANDS,
+    *processor_commands.VM_COMMANDS,
+    *console_commands.GUEST_COMMANDS,
+    *disk_commands.COMMANDS,
+    *console_commands.DYNAMIC_MEMORY_COMMANDS,
+    *migrate_commands.STORAGE_COMMANDS,
+    *disk_commands.DISK_COMMANDS,
+    *machine_commands.COMMANDS,
+    *console_commands.NAME_COMMANDS,
+    *folder_commands.VM_COMMANDS,
+    *console_commands.RELEASE_COMMANDS,
+    *console_commands.DELETE_COMMANDS,
+    *what_if_commands.VM_COMMANDS,
+    *resiliency_commands.VM_COMMANDS,
+    *failover_commands.COMMANDS,
+    *runbook_commands.VALIDATION_COMMANDS,
+    *window_commands.SETTINGS_COMMANDS,
+    *quorum_commands.COMMANDS,
+    *resiliency_commands.COMMANDS,
+    *failover_commands.CLUSTER_COMMANDS,
+    *migrate_commands.CLUSTER_COMMANDS,
+    *add_node_commands.ADD_NODE_COMMANDS,
+    *add_node_commands.MAINTENANCE_COMMANDS,
+    *quorum_commands.SHARE_COMMANDS,
+    *random_failure_commands.COMMANDS,
+    *tip_commands.COMMANDS,
+    *plan_commands.COMMANDS,
+    *what_if_commands.COMMANDS,
+    *add_node_commands.CLUSTER_COMMANDS,
+    *add_node_commands.SERVICE_COMMANDS,
+    *quorum_commands.NODE_COMMANDS,
+    *resiliency_commands.NODE_COMMANDS,
+    *add_node_commands.SERVER_COMMANDS,
+    *add_node_commands.MISCONFIGURATION_COMMANDS,
+    *processor_commands.NODE_COMMANDS,
+    *tip_commands.NODE_COMMANDS,
+    *what_if_commands.NODE_COMMANDS,
+    *resiliency_commands.PLACE_COMMANDS,
+    *what_if_commands.PLACE_COMMANDS,
+    *network_commands.LINK_COMMANDS,
+    *network_commands.COMMANDS,
+    *storage_commands.COMMANDS,
+    *network_commands.SETUP_COMMANDS,
+    *switch_commands.COMMANDS,
+    *storage_commands.SETUP_COMMANDS,
+    *resiliency_commands.SAN_COMMANDS,
+    *time_commands.COMMANDS,
+    *undo_commands.PAST_COMMANDS,
+    *task_commands.COMMANDS,
+    *window_commands.VIEW_COMMANDS,
+    *folder_commands.COMMANDS,
+    *window_commands.HELP_COMMANDS,
+)
+"""All commands in the order of the command palette. `menu_layout` places them in menus."""
+
+BY_ID: dict[str, Command] = {command.id: command for command in COMMANDS}
+"""All commands by ID."""

@@ -1,0 +1,550 @@
+"""The command palette: finds commands, submenu entries and objects from a few typed letters.
+
+If nothing is selected that the command acts on, the palette then asks for the object.
+"""
+
+from __future__ import annotations
+
+import enum
+import re
+from dataclasses import dataclass, replace
+from functools import partial
+from operator import itemgetter
+from typing import TYPE_CHECKING
+
+from PySide6.QtCore import QAbstractListModel, QEvent, QModelIndex, QObject, QPersistentModelIndex, QSize, Qt
+from PySide6.QtGui import QColor, QIcon, QKeyEvent
+from PySide6.QtWidgets import QFrame, QLabel, QLineEdit, QListView, QMessageBox, QVBoxLayout, QWidget
+
+from hvgui.cluster.rules.quorum import places
+from hvgui.cluster.rules.switches import every_switch
+from hvgui.gui.commands.command import Command, MenuEntry, chosen, missing_feature_reason, verdict
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.objects import Kind, Ref, exists, node_ref, place_ref, switch_ref, vm_ref
+from hvgui.gui.model.tree_text import cell_icon
+from hvgui.gui.shell.menus.all_commands import COMMANDS
+from hvgui.gui.shell.menus.command_registry import CommandRegistry
+from hvgui.gui.style.icons import icon
+from hvgui.gui.style.plain_text import without_mnemonic
+from hvgui.gui.style.theme import colors
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import WrappedLabel
+
+if TYPE_CHECKING:
+    from hvgui.cluster.cluster import Cluster
+    from hvgui.gui.model.folders import Folders
+
+Index = QModelIndex | QPersistentModelIndex
+_WIDTH = 620
+_HEIGHT = 420
+_MIN_LETTERS = 2
+_OPENS_A_LAB = frozenset({"file.sample", "file.recent"})
+"""Commands whose entries open another lab immediately."""
+_MOVES = {
+    int(Qt.Key.Key_Down): 1,
+    int(Qt.Key.Key_Up): -1,
+    int(Qt.Key.Key_PageDown): 10,
+    int(Qt.Key.Key_PageUp): -10,
+}
+
+_WORD = re.compile(r"\w+")
+
+_RUN = 4
+_WORD_START = 6
+_TEXT_START = 8
+_FEW_LETTERS = 2
+
+SEARCH_WORDS = {
+    "vm.live-migrate-ask": ("vMotion", "live migration", "ARP", "pre-copy", "dirty pages", "blackout"),
+    "vm.quick-migrate": ("quick migration", "ARP"),
+    "vm.move": ("cold migration",),
+    "vm.add-disk": ("hot add", "hot plug", "new disk", "VHDX", "pass-through"),
+    "disk.remove": ("hot remove",),
+    "vm.memory": ("dynamic memory", "balloon", "ballooning", "RAM", "overcommit"),
+    "vm.clone": ("clone", "new ID", "duplicate"),
+    "file.import-vm": ("new ID", "import virtual machine", "OVF", "OVA"),
+    "vm.move-storage": ("Storage vMotion", "storage migration"),
+    "vm.snapshot": ("checkpoint", "snapshot"),
+    "vm.revert": ("roll back", "rollback"),
+    "vm.connect": ("console", "video"),
+    "vm.turn-off": ("power off",),
+    "vm.reset": ("reboot", "restart"),
+    "vm.processors": ("vCPU", "CPU", "processor compatibility", "EVC"),
+    "vm.compare-enlightenment": ("enlightenment", "enlightened", "VMBus", "paravirtualization"),
+    "vm.install-components": ("integration components", "VMware Tools"),
+    "node.compare-slat": ("SLAT", "second level address translation", "EPT", "NPT", "shadow page tables"),
+    "node.processors": ("CPU", "Intel", "AMD"),
+    "node.crash": ("crash", "failover", "power failure", "blue screen"),
+    "node.hang": ("hang", "freeze"),
+    "node.drain": ("maintenance mode", "evacuate"),
+    "cluster.balance": ("load balancing", "DRS", "PRO tips"),
+    "cluster.maintenance": (
+        "rolling maintenance",
+        "patch",
+        "patching",
+        "Windows Update",
+        "Cluster-Aware Updating",
+        "CAU",
+    ),
+    "cluster.optimize": ("rebalance",),
+    "cluster.quorum": ("witness",),
+    "cluster.chaos": ("chaos",),
+    "cluster.what-if": ("N-1", "capacity"),
+    "network.partition": ("split brain",),
+    "network.speed": ("bandwidth",),
+    "link.cut": ("cable", "unplug"),
+    "time.skip": ("fast forward",),
+    "csv.enable": ("CSV",),
+}
+"""Synonyms for searching, by command ID."""
+
+MAX_FOUND = 20
+_MAX_LISTED = 200
+
+
+@dataclass(frozen=True)
+class Entry:
+    """One entry of the palette."""
+
+    title: str
+    command: Command
+    choice: MenuEntry | None
+    reason: str
+    shortcut: str
+    name: str = ""
+    """The title without its menu, for exact matches."""
+    lacks_object: bool = False
+    """Whether no object is selected that the command acts on."""
+    found_as: str = ""
+    """The synonym that matched the search."""
+
+
+@dataclass(frozen=True)
+class ObjectEntry:
+    """An object of the cluster. Enter selects it."""
+
+    title: str
+    ref: Ref
+    drawing: tuple[str, str]
+    reason: str = ""
+    shortcut: str = ""
+
+
+class PaletteModel(QAbstractListModel):
+    """The entries that match the search, the best first, unavailable ones last."""
+
+    def __init__(self, entries: tuple[Entry, ...], view: ClusterView | None, parent: QObject | None = None) -> None:
+        super().__init__(parent)
+        self._view = view
+        self._finder = ObjectFinder(view.cluster, view.folders) if view is not None else None
+        kinds = self._finder.kinds if self._finder is not None else frozenset()
+        self._all = tuple(
+            replace(one, reason="") if one.lacks_object and one.command.on & kinds else one for one in entries
+        )
+        self.asks_for: Entry | None = None
+        """The command whose object is being searched for."""
+        self._shown: list[Entry | ObjectEntry] = []
+        self.search("")
+
+    def search(self, wanted: str) -> None:
+        """Search for a text."""
+        if self.asks_for is not None and self._view is not None and self._finder is not None:
+            view, objects = self._view, self._finder.of_kinds(self.asks_for.command.on, wanted)
+            self._show(
+                [ObjectEntry(name, ref, cell_icon(view, ref)) for name, ref in objects if exists(view.cluster, ref)]
+            )
+            return
+        found = self._objects(wanted)
+        found += filter(None, (_matched(wanted, entry) for entry in self._all))
+        self._show([entry for _, entry in sorted(found, key=itemgetter(0))])
+
+    def offer(self, entries: tuple[Entry, ...]) -> None:
+        """Search only these entries from now on."""
+        self._all = entries
+
+    def _show(self, shown: list[Entry | ObjectEntry]) -> None:
+        self.beginResetModel()
+        self._shown = shown
+        self.endResetModel()
+
+    def _objects(self, wanted: str) -> list[tuple[tuple[float, ...], Entry | ObjectEntry]]:
+        """Find objects if there are at least two letters. They come before commands that match equally well."""
+        if self._view is None or self._finder is None or len(wanted.strip()) < _MIN_LETTERS:
+            return []
+        view = self._view
+        return [
+            (
+                (closeness(wanted, name) - 0.5, False, place),
+                ObjectEntry(tr("Go to {name}", name=name), ref, cell_icon(view, ref)),
+            )
+            for place, (name, ref) in enumerate(self._finder.find(wanted))
+            if exists(view.cluster, ref)
+        ]
+
+    def entry(self, row: int) -> Entry | ObjectEntry | None:
+        """Return the entry in a row."""
+        return self._shown[row] if 0 <= row < len(self._shown) else None
+
+    def rowCount(self, parent: Index = QModelIndex()) -> int:  # noqa: B008  Qt's signature
+        return 0 if parent.isValid() else len(self._shown)
+
+    def data(self, index: Index, role: int = int(Qt.ItemDataRole.DisplayRole)) -> object:
+        entry = self.entry(index.row())
+        if entry is None:
+            return None
+        if role == Qt.ItemDataRole.DisplayRole:
+            further = entry.reason or entry.shortcut
+            title = entry.title
+            if isinstance(entry, Entry) and entry.found_as:
+                title = f"{title} ({entry.found_as})"
+            return f"{title}    –  {further}" if further else title
+        if role == Qt.ItemDataRole.DecorationRole:
+            return _icon_of(entry)
+        if role == Qt.ItemDataRole.ForegroundRole:
+            return QColor(colors().muted) if entry.reason else None
+        return (entry.reason or entry.title) if role == Qt.ItemDataRole.ToolTipRole else None
+
+
+def _icon_of(entry: Entry | ObjectEntry) -> QIcon:
+    if isinstance(entry, ObjectEntry):
+        return icon(*entry.drawing)
+    name = entry.command.icon
+    if entry.choice is not None and entry.choice.checked is not None:
+        name = "circle-check" if entry.choice.checked else "circle"
+    return icon(name, "muted" if entry.reason else "text") if name else QIcon()
+
+
+def _matched(wanted: str, entry: Entry) -> tuple[tuple[float, ...], Entry] | None:
+    """Return a command with its sort key, or None if it doesn't match.
+
+    An exact match comes first, even before an object of that name. Of equal matches, those for the selection come
+    first.
+    """
+    readiness = 2 if entry.reason else int(entry.lacks_object)
+    if not wanted.strip():
+        return (0, readiness, 0), entry
+    close, rating = closeness(wanted, entry.name, entry.title), score(wanted, entry.title)
+    other = matching_synonym(wanted, entry.command.id) if len(wanted.strip()) >= _MIN_LETTERS else None
+    if other is not None and other[0] < close:
+        # Rank it after titles that match equally well.
+        found_as = other[1] if close > Closeness.WORDS else ""
+        return (other[0] + 0.25, readiness, 0), replace(entry, found_as=found_as)
+    if close > Closeness.WORDS and (
+        rating is None or (close is Closeness.LETTERS and not is_plausible(wanted, rating))
+    ):
+        return None
+    return (-1 if close is Closeness.SAME else close, readiness, -(rating or 0.0)), entry
+
+
+class CommandPalette(QFrame):
+    """A pop-up over the window. It closes after a command, on Escape, or when the user clicks elsewhere."""
+
+    def __init__(self, registry: CommandRegistry, parent: QWidget, only: tuple[Command, ...] = ()) -> None:
+        """`only`: the commands to list for a menu, in place of all commands and objects."""
+        super().__init__(parent, Qt.WindowType.Popup)
+        self._registry = registry
+        self.setObjectName("palette")
+        self.setProperty("role", "card")
+        self.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
+        self.setAccessibleName(tr("Command palette"))
+        self._is_list = bool(only)
+        if only:
+            self._model = PaletteModel(_listed(only, registry), None, self)
+        else:
+            self._model = PaletteModel(entries(registry), registry.context.cluster_view, self)
+        self._question = tr(only[0].title) if len(only) == 1 else tr("Find a command")
+        self._line = QLineEdit(self)
+        self._line.setObjectName("palette line")
+        self._line.setAccessibleName(tr("Command"))
+        self._list = QListView(self)
+        self._list.setObjectName("palette list")
+        self._list.setAccessibleName(tr("Commands"))
+        self._list.setUniformItemSizes(True)
+        self._list.setIconSize(QSize(16, 16))
+        self._list.setSpacing(1)
+        self._list.setModel(self._model)
+        self._list.setFocusPolicy(Qt.FocusPolicy.NoFocus)
+        self._list.setFrameShape(QFrame.Shape.NoFrame)
+        self._list.setTextElideMode(Qt.TextElideMode.ElideRight)
+        self._list.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
+        self._words = WrappedLabel(parent=self, name="palette words")
+        self._about = WrappedLabel(parent=self, name="palette about")
+        hint = QLabel(tr("↑ ↓ to select, Enter to run, Esc to close"), self)
+        hint.setProperty("role", "muted")
+        column = QVBoxLayout(self)
+        column.setContentsMargins(10, 10, 10, 8)
+        column.setSpacing(8)
+        for widget in (self._line, self._words, self._list, self._about, hint):
+            column.addWidget(widget, int(widget is self._list))
+        self._line.textChanged.connect(self._search)
+        self._list.clicked.connect(self._clicked)
+        self._list.selectionModel().currentChanged.connect(self._explain)
+        self._line.installEventFilter(self)
+        self._ask_for(None)
+
+    def open_over(self, window: QWidget) -> None:
+        """Open at the top of the window."""
+        width = min(_WIDTH, window.width() - 40)
+        self.resize(width, min(_HEIGHT, window.height() - 80))
+        self.move(window.mapToGlobal(window.rect().topLeft()))
+        left = (window.width() - width) // 2
+        self.move(window.mapToGlobal(window.rect().topLeft()).x() + left, self.y() + 60)
+        self.show()
+        self._line.setFocus()
+
+    def eventFilter(self, watched: QObject, event: QEvent) -> bool:
+        """Move through the list with the arrow keys while the focus is in the search box."""
+        if event.type() is QEvent.Type.KeyPress and isinstance(event, QKeyEvent):
+            if event.key() in _MOVES:
+                self._select(self._list.currentIndex().row() + _MOVES[event.key()])
+                return True
+            if event.key() in (Qt.Key.Key_Return, Qt.Key.Key_Enter):
+                self._run()
+                return True
+            if event.key() == Qt.Key.Key_Backspace and not self._line.text():
+                self._ask_for(None)
+        return super().eventFilter(watched, event)
+
+    def _search(self, wanted: str) -> None:
+        self._model.search(wanted)
+        self._select(0)
+        self._explain()
+        command, words = self._model.asks_for, ""
+        if not self._model.rowCount():
+            words = tr("Nothing matches '{typed}'. Try fewer letters or another word.", typed=wanted.strip())
+        elif command is not None:
+            words = tr("{command}: select the object. Backspace goes back.", command=command.name)
+        self._say(words)
+
+    def _explain(self, *_: object) -> None:
+        """Show the selected entry's full reason or explanation, which doesn't fit in its row."""
+        entry = self._model.entry(self._list.currentIndex().row())
+        words = ""
+        if isinstance(entry, Entry):
+            of_choice = entry.choice.explanation if entry.choice is not None else ""
+            words = entry.reason or of_choice or tr(entry.command.explanation)
+        self._about.setText(words)
+
+    def _say(self, words: str) -> None:
+        self._words.setText(words)
+        self._words.setVisible(bool(words))
+
+    def _ask_for(self, command: Entry | None) -> None:
+        """List the objects that a command acts on, or everything again."""
+        self._model.asks_for = command
+        question = self._question if self._is_list else tr("Find a command or an object")
+        self._line.setPlaceholderText(question if command is None else tr("Find by name"))
+        self._line.clear()
+        self._search("")
+
+    def _select(self, row: int) -> None:
+        row = max(0, min(row, self._model.rowCount() - 1))
+        self._list.setCurrentIndex(self._model.index(row, 0))
+
+    def _clicked(self, _index: QModelIndex) -> None:
+        self._run()
+
+    def _run(self) -> None:
+        entry = self._model.entry(self._list.currentIndex().row())
+        if entry is None or entry.reason:
+            return
+        if isinstance(entry, Entry) and entry.lacks_object:
+            self._ask_for(entry)
+        elif isinstance(entry, ObjectEntry) and self._model.asks_for is not None:
+            self._run_on(self._model.asks_for.command, entry.ref)
+        else:
+            self._carry_out(entry)
+
+    def _run_on(self, command: Command, ref: Ref) -> None:
+        """Select an object, and run the command, list its submenu, or say why the object doesn't allow it."""
+        registry = self._registry
+        registry.context.window.reveal(ref)
+        # The tree reports its selection only in the next turn of the event loop.
+        registry.context.refs = (ref,)
+        registry.refresh()
+        said = verdict(command, registry.context)
+        if not said.enabled:
+            self._say(said.reason)
+        elif command.choices is None:
+            self.close()
+            registry.give(command)
+        else:
+            self._model.offer(_entries(command, registry))
+            self._ask_for(None)
+
+    def _carry_out(self, entry: Entry | ObjectEntry) -> None:
+        registry = self._registry
+        self.close()
+        if isinstance(entry, ObjectEntry):
+            registry.context.window.reveal(entry.ref)
+        elif entry.choice is not None and entry.command.id in _OPENS_A_LAB and registry.context.has_lab:
+            self._ask(entry.choice)
+        elif entry.choice is not None:
+            entry.choice.run(registry.context)
+            registry.refresh()
+        else:
+            registry.give(entry.command)
+
+    def _ask(self, choice: MenuEntry) -> None:
+        """Ask before a palette entry replaces the open lab."""
+        context = self._registry.context
+        box = QMessageBox(context.parent)
+        box.setObjectName("replace lab")
+        box.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
+        box.setIcon(QMessageBox.Icon.Question)
+        box.setWindowTitle(tr("Open another lab"))
+        box.setTextFormat(Qt.TextFormat.PlainText)
+        now = context.bridge.name if context.bridge is not None else ""
+        box.setText(tr("Do you want to open {lab} instead of {now}?", lab=choice.title, now=now))
+        box.setInformativeText(tr("{now} will be closed. All changes are saved in its file.", now=now))
+        box.addButton(tr("Cancel"), QMessageBox.ButtonRole.RejectRole)
+        go = box.addButton(tr("Open"), QMessageBox.ButtonRole.AcceptRole)
+        go.setObjectName("open the other lab")
+        box.setDefaultButton(go)
+        go.clicked.connect(partial(_run_choice, choice, context))
+        box.open()
+
+
+def _run_choice(choice: MenuEntry, context: CommandContext, _is_checked: bool = False) -> None:
+    choice.run(context)
+
+
+def entries(registry: CommandRegistry) -> tuple[Entry, ...]:
+    """Return all commands with the reason if unavailable, and the submenu entries of the available ones."""
+    registry.judge.renew()
+    return tuple(entry for command in COMMANDS for entry in _entries(command, registry))
+
+
+def _listed(commands: tuple[Command, ...], registry: CommandRegistry) -> tuple[Entry, ...]:
+    """Return the entries of some commands without the name of their menu, which the user has just opened."""
+    found = (entry for command in commands for entry in _entries(command, registry))
+    return tuple(replace(one, title=one.name if len(commands) == 1 else one.title.partition(": ")[2]) for one in found)
+
+
+def _entries(command: Command, registry: CommandRegistry) -> tuple[Entry, ...]:
+    said = registry.judge.verdict(command)
+    name = command.named(registry.context).rstrip(".")
+    title = f"{without_mnemonic(tr(command.menu))}: {name}"
+    if command.choices is None or not said.enabled:
+        context = registry.context
+        is_barred = (
+            said.enabled or missing_feature_reason(command, context) or (command.changes_lab and context.past_reason)
+        )
+        lacks_object = not (is_barred or command.is_global or chosen(command, context))
+        return (Entry(title, command, None, said.reason, command.shortcut.partition(";")[0], name, lacks_object),)
+    return tuple(
+        Entry(f"{title}: {choice.title.rstrip('.')}", command, choice, choice.reason, "", choice.title.rstrip("."))
+        for choice in command.choices(registry.context)
+    )
+
+
+class Closeness(enum.IntEnum):
+    """Kinds of matches. Better ones come first, whatever their score."""
+
+    SAME = 0
+    BEGINS = 1
+    """The name begins with the text."""
+    WORDS = 2
+    """Every word of the text begins a word of the title."""
+    WITHIN = 3
+    LETTERS = 4
+    """The letters only occur in this order: `lm` for Live migrate."""
+
+
+def closeness(wanted: str, name: str, title: str = "") -> Closeness:
+    """Return how closely a name matches the text. `title` is the name with its menu."""
+    wanted, name, title = (" ".join(text.casefold().split()) for text in (wanted, name, title or name))
+    if wanted == name:
+        return Closeness.SAME
+    if name.startswith(wanted):
+        return Closeness.BEGINS
+    words = _WORD.findall(title)
+    if all(any(word.startswith(one) for word in words) for one in wanted.split()):
+        return Closeness.WORDS
+    return Closeness.WITHIN if wanted in title else Closeness.LETTERS
+
+
+def score(wanted: str, text: str) -> float | None:
+    """Return a score, higher for better matches, or None if not all letters occur in this order.
+
+    Spaces only separate words. Matching is tried from every occurrence of the first letter, and the best result counts.
+    """
+    letters = "".join(wanted.casefold().split())
+    hay = text.casefold()
+    if not letters:
+        return 0.0
+    starts = [place for place, letter in enumerate(hay) if letter == letters[0]]
+    found = [one for one in (_from(start, letters, hay) for start in starts) if one is not None]
+    return max(found) - len(hay) / 100 if found else None
+
+
+def is_plausible(wanted: str, rating: float) -> bool:
+    """Return whether a scattered match is likely to be intended: only a few letters, or the initials of words.
+
+    Long titles contain the letters of almost any word somewhere.
+    """
+    letters = len("".join(wanted.split()))
+    return letters <= _FEW_LETTERS or rating >= (1 + _RUN) * letters
+
+
+def _from(start: int, letters: str, hay: str) -> float | None:
+    total, before, place = 0.0, -2, start
+    for letter in letters:
+        place = hay.find(letter, max(place, before + 1))
+        if place < 0:
+            return None
+        total += 1
+        if place == before + 1:
+            total += _RUN
+        if place == 0:
+            total += _TEXT_START
+        elif not hay[place - 1].isalnum():
+            total += _WORD_START
+        before = place
+    return total
+
+
+def matching_synonym(wanted: str, command_id: str) -> tuple[Closeness, str] | None:
+    """Return the command's synonym that best matches the text, or None if none starts with it."""
+    wanted = wanted.replace("-", " ")
+    found = ((closeness(wanted, word.replace("-", " ")), word) for word in map(tr, SEARCH_WORDS.get(command_id, ())))
+    return min((one for one in found if one[0] <= Closeness.WORDS), default=None)
+
+
+class ObjectFinder:
+    """Stores all names, so that thousands of them can be searched on every keystroke."""
+
+    def __init__(self, cluster: Cluster, folders: Folders) -> None:
+        tables = (
+            (cluster.vms, vm_ref),
+            (cluster.nodes, node_ref),
+            (cluster.volumes, lambda number: Ref(Kind.VOLUME, number)),
+            (cluster.luns, lambda number: Ref(Kind.LUN, number)),
+            (cluster.sans, lambda number: Ref(Kind.SAN, number)),
+            (cluster.networks, lambda number: Ref(Kind.NETWORK, number)),
+        )
+        arranged = [
+            (Ref(kind, one.number), one.name)
+            for kind, table in ((Kind.FOLDER, folders.folders), (Kind.SEARCH, folders.searches))
+            for one in table.values()
+        ]
+        self._names = [
+            (one.name.casefold(), one.name, make(one.id)) for table, make in tables for one in table.values()
+        ]
+        self._names += [(one.name.casefold(), one.name, switch_ref(one.name)) for one in every_switch(cluster)]
+        self._names += [(name.casefold(), name, ref) for ref, name in arranged]
+        self._names += [(place.name.casefold(), place.name, place_ref(place)) for place in places(cluster)]
+        self.kinds = frozenset(ref.kind for _, _, ref in self._names)
+        """The kinds that have at least one object."""
+
+    def find(self, wanted: str) -> list[tuple[str, Ref]]:
+        """Return objects whose name contains the text: exact matches first, then those that begin with it."""
+        return self.of_kinds(self.kinds, wanted)[:MAX_FOUND] if wanted.strip() else []
+
+    def of_kinds(self, kinds: frozenset[Kind], wanted: str = "") -> list[tuple[str, Ref]]:
+        """Return the first objects of these kinds whose name contains the text, in the order of `find`."""
+        wanted = wanted.strip().casefold()
+        found = [one for one in self._names if one[2].kind in kinds and wanted in one[0]]
+        found.sort(key=lambda one: (one[0] != wanted, not one[0].startswith(wanted), one[0]))
+        return [(name, ref) for _, name, ref in found[:_MAX_LISTED]]

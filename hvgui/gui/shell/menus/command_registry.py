@@ -1,0 +1,229 @@
+"""Creates one QAction per command and keeps it up to date, and the tools at the right end of the menu bar."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from PySide6.QtCore import QEvent, QObject, QSize, Qt, Signal
+from PySide6.QtGui import QAction, QKeySequence, QShowEvent
+from PySide6.QtWidgets import QHBoxLayout, QLabel, QMenu, QMenuBar, QPushButton, QToolButton, QWidget
+
+from hvgui.gui.commands.availability import AvailabilityChecker
+from hvgui.gui.commands.command import Command, CommandPlan, Planning, chosen
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.model.labels.quorum import stops_nodes
+from hvgui.gui.model.scheduling import Slices
+from hvgui.gui.shell.menus.all_commands import COMMANDS
+from hvgui.gui.shell.menus.command_menus import LaidOutMenu
+from hvgui.gui.shell.menus.menu_layout import CONTEXT_MENUS, MENU_BAR
+from hvgui.gui.style.accessibility import keep_space
+from hvgui.gui.style.icons import icon
+from hvgui.gui.style.plain_text import escape_mnemonic
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.dialogs import ConfirmDialog
+
+_FIND_WIDTH = 280
+_AROUND = 32
+"""Margins, and the space between text and shortcut."""
+
+
+class CommandAction(QAction):
+    """A command as a QAction."""
+
+    def __init__(self, command: Command, registry: CommandRegistry) -> None:
+        super().__init__(registry)
+        self._title = ""
+        self.command = command
+        self._registry = registry
+        self.setObjectName(command.id)
+        self._name(tr(command.title))
+        if command.shortcut:
+            self.setShortcuts(QKeySequence.listFromString(command.shortcut))
+        self.triggered.connect(self._give)
+
+    def dress(self) -> None:
+        """Draw the icon in the colors of the scheme."""
+        if self.command.icon:
+            self.setIcon(icon(self.command.icon))
+
+    def rename(self) -> None:
+        """Use the terms of the open lab's platform in the title."""
+        if self.command.naming is None:
+            self._name(tr(self.command.title))
+
+    def judge(self) -> None:
+        """Update whether it is available, with the reason as a tooltip."""
+        said = self._registry.judge.verdict(self.command)
+        self.setEnabled(said.enabled)
+        if self.command.naming is not None:
+            self._name(self.command.named(self._registry.context))
+        words = tr(self.command.explanation) if self.command.explanation else self._title
+        keys = self.shortcut().toString(QKeySequence.SequenceFormat.NativeText)
+        tip = f"{words} ({keys})" if keys and said.enabled else words
+        self.setToolTip(tip if said.enabled else f"{self._title}: {said.reason}")
+        self.setStatusTip(words if said.enabled else said.reason)
+
+    def _name(self, title: str) -> None:
+        """Set the title. It may contain names of objects, so ampersands are escaped."""
+        if title != self._title:
+            self._title = title
+            self.setText(escape_mnemonic(title))
+            # Qt would remove the ellipsis from a button's text. The space separates it from the icon.
+            self.setIconText(f" {escape_mnemonic(title)}")
+
+    def _give(self) -> None:
+        self._registry.give(self.command)
+
+
+class CommandRegistry(QObject):
+    """Owns the actions and runs the commands."""
+
+    def __init__(self, context: CommandContext, parent: QObject) -> None:
+        super().__init__(parent)
+        self.context = context
+        self.judge = AvailabilityChecker(context, self)
+        self._planning = Slices("plan a command", self)
+        self.actions = {one.id: CommandAction(one, self) for one in COMMANDS if one.choices is None}
+        self.judge.changed.connect(self.show_verdicts)
+
+    def dress(self) -> None:
+        """Draw all icons in the colors of the scheme."""
+        for action in self.actions.values():
+            action.dress()
+
+    def rename(self) -> None:
+        """Use the terms of the open lab's platform in all titles."""
+        for action in self.actions.values():
+            action.rename()
+
+    def refresh(self) -> None:
+        """Check the availability of all commands again."""
+        self.judge.renew()
+        self.show_verdicts()
+
+    def show_verdicts(self) -> None:
+        """Apply the latest availability to all actions."""
+        for action in self.actions.values():
+            action.judge()
+
+    def build_menu_bar(self, bar: QMenuBar) -> None:
+        """Create the menus of the menu bar, which are filled when they open. Shortcuts belong to the window, so that
+        they also work for commands that no menu shows."""
+        bar.window().addActions([action for action in self.actions.values() if action.command.shortcut])
+        for title, layout in MENU_BAR.items():
+            menu = LaidOutMenu(tr(title), layout, self, bar)
+            # macOS hides an empty menu.
+            menu.addAction(tr(title)).setEnabled(False)
+            menu.aboutToShow.connect(menu.fill)
+            bar.addMenu(menu)
+
+    def context_menu(self, parent: QWidget) -> QMenu | None:
+        """Return the menu for the first selected object that has one, or None. It deletes itself when closed."""
+        layout = next((CONTEXT_MENUS[ref.kind] for ref in self.context.refs if ref.kind in CONTEXT_MENUS), None)
+        if layout is None:
+            return None
+        menu = LaidOutMenu("", layout, self, parent)
+        menu.setObjectName("context menu")
+        menu.fill()
+        menu.aboutToHide.connect(menu.deleteLater)
+        return menu
+
+    def give(self, command: Command) -> None:
+        """Run a command on the selection. Ask first if something will be lost, or if some objects can't be changed."""
+        self.judge.renew()
+        if not self.judge.verdict(command).enabled:
+            return
+        if command.request is None:
+            if command.run is not None:
+                command.run(self.context)
+            self.refresh()
+            return
+        self._planning.begin(self._plan(command))
+
+    def _plan(self, command: Command) -> Iterator[None]:
+        """Check all selected objects, however long that takes, and then ask or send the requests."""
+        planning = Planning()
+        if command.request is not None:
+            yield from planning.steps(command.request, self.context.cluster, chosen(command, self.context))
+        self._carry_out(command, planning.plan)
+
+    def _carry_out(self, command: Command, made: CommandPlan) -> None:
+        requests = tuple(request for request, _ in made.going)
+        if command.asks or made.staying or stops_nodes(self.context.cluster, requests):
+            dialog = ConfirmDialog(command, made, self.context, self.context.parent)
+            dialog.open()
+        else:
+            self.context.submit(requests)
+
+
+class FindBox(QPushButton):
+    """Looks like a text field and opens the command palette."""
+
+    def __init__(self, parent: QWidget) -> None:
+        super().__init__(tr("Find a command or an object"), parent)
+        self.setObjectName("find")
+        self.setProperty("role", "find")
+        self.setAccessibleName(tr("Find a command or an object"))
+        self._keys = keys = QLabel(QKeySequence("Ctrl+K").toString(QKeySequence.SequenceFormat.NativeText), self)
+        keys.setProperty("role", "muted")
+        row = QHBoxLayout(self)
+        row.setContentsMargins(10, 0, 10, 0)
+        row.addStretch(1)
+        row.addWidget(keys)
+        self.setMinimumWidth(_FIND_WIDTH)
+        keep_space(self)
+
+    def showEvent(self, event: QShowEvent) -> None:
+        """Compute the width when the font is known."""
+        super().showEvent(event)
+        self._choose_words()
+
+    def changeEvent(self, event: QEvent) -> None:
+        super().changeEvent(event)
+        if event.type() in (QEvent.Type.FontChange, QEvent.Type.StyleChange):
+            self._choose_words()
+
+    def _choose_words(self) -> None:
+        """Use a shorter text if the font is large, because the menus need the space."""
+        whole = tr("Find a command or an object")
+        needed = self.fontMetrics().horizontalAdvance(whole) + self._keys.sizeHint().width() + _AROUND
+        words = whole if needed <= _FIND_WIDTH else tr("Find")
+        if words != self.text():
+            self.setText(words)
+
+
+class MenuTools(QWidget):
+    """A corner of the menu bar, or a row at the top of the window if the system has a global menu bar."""
+
+    find_wanted = Signal()
+    """Emitted when the search is opened."""
+
+    def __init__(self, registry: CommandRegistry, parent: QWidget) -> None:
+        super().__init__(parent)
+        self.setObjectName("menu tools")
+        self._row = row = QHBoxLayout(self)
+        row.setContentsMargins(0, 2, 8, 2)
+        row.setSpacing(2)
+        for command in ("edit.undo", "edit.redo"):
+            button = QToolButton(self)
+            button.setObjectName(f"tool {command}")
+            button.setDefaultAction(registry.actions[command])
+            button.setToolButtonStyle(Qt.ToolButtonStyle.ToolButtonIconOnly)
+            button.setIconSize(QSize(16, 16))
+            keep_space(button)
+            row.addWidget(button)
+        row.addSpacing(6)
+        self.find_box = FindBox(self)
+        self.find_box.clicked.connect(self.find_wanted)
+        row.addWidget(self.find_box)
+
+    def event(self, event: QEvent) -> bool:
+        """Update the width, which a menu bar doesn't do by itself."""
+        bar = self.parentWidget()
+        if event.type() is QEvent.Type.LayoutRequest and isinstance(bar, QMenuBar):
+            bar.setCornerWidget(self)
+        return super().event(event)
+
+    def hold(self, badge: QWidget) -> None:
+        """Add a widget of the open lab at the left."""
+        self._row.insertWidget(0, badge)

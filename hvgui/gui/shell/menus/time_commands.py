@@ -1,0 +1,142 @@
+"""Commands that control the simulation: play, pause, step and speed."""
+
+from __future__ import annotations
+
+import math
+from functools import partial
+
+from hvgui.gui.commands.command import TIME_MENU, Command, MenuEntry
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.commands.request_commands import no_lab
+from hvgui.gui.style.translate import tr
+
+SPEEDS = (1.0, 2.0, 10.0, 60.0, 600.0, math.inf)
+"""Simulated seconds per second. Infinite means as fast as possible."""
+
+
+def speed_text(speed: float) -> str:
+    """Return a speed as text."""
+    return tr("As fast as possible") if math.isinf(speed) else tr("{speed}×", speed=f"{speed:g}")
+
+
+def short_speed_text(speed: float) -> str:
+    """Return a speed as short text."""
+    return tr("Max") if math.isinf(speed) else speed_text(speed)
+
+
+def _toggle(context: CommandContext) -> None:
+    if context.bridge is None:
+        return
+    if context.bridge.pace.playing:
+        context.bridge.session.pause()
+    else:
+        context.bridge.session.play()
+
+
+def _step(context: CommandContext) -> None:
+    if context.bridge is not None:
+        context.bridge.session.step()
+
+
+def _no_wait(context: CommandContext) -> str:
+    if not context.has_lab or context.window.can_skip_ahead():
+        return no_lab(context)
+    return tr("This page shows no outage or maintenance to wait for.")
+
+
+def _wanted(context: CommandContext) -> float:
+    return context.bridge.pace.wanted_speed if context.bridge is not None else 1.0
+
+
+def _next_speed(context: CommandContext, steps: int) -> float | None:
+    """Return the next higher or lower speed, or None at the end."""
+    now = _wanted(context)
+    further = [speed for speed in SPEEDS if (speed > now if steps > 0 else speed < now)]
+    if not further:
+        return None
+    return min(further) if steps > 0 else max(further)
+
+
+def _change(steps: int, context: CommandContext) -> None:
+    speed = _next_speed(context, steps)
+    if speed is not None:
+        set_speed(context, speed)
+
+
+def _no_change(steps: int, context: CommandContext) -> str:
+    if not context.has_lab or _next_speed(context, steps) is not None:
+        return no_lab(context)
+    return (
+        tr("The simulation is running at the highest speed.")
+        if steps > 0
+        else tr("The simulation is running at the lowest speed.")
+    )
+
+
+def set_speed(context: CommandContext, speed: float) -> None:
+    """Set the speed of the simulation."""
+    if context.bridge is not None:
+        context.bridge.session.set_speed(speed)
+
+
+def _speeds(context: CommandContext) -> tuple[MenuEntry, ...]:
+    now = _wanted(context)
+    return tuple(MenuEntry(speed_text(one), partial(set_speed, speed=one), checked=one == now) for one in SPEEDS)
+
+
+COMMANDS = (
+    Command(
+        "time.play",
+        "Play or pause",
+        TIME_MENU,
+        icon="player-play",
+        shortcut="Space",
+        run=_toggle,
+        reason=no_lab,
+        explanation="Starts or pauses the simulation.",
+        changes=True,
+    ),
+    Command(
+        "time.step",
+        "Step to the next event",
+        TIME_MENU,
+        icon="player-track-next",
+        shortcut="Ctrl+.",
+        run=_step,
+        reason=no_lab,
+        explanation="Runs the simulation until the next event and then pauses it.",
+        changes=True,
+    ),
+    Command(
+        "time.skip",
+        "Skip ahead",
+        TIME_MENU,
+        icon="player-track-next",
+        run=lambda context: context.window.skip_ahead(),
+        reason=_no_wait,
+        explanation="Runs the simulation as fast as possible until the wait is over.",
+        changes=True,
+    ),
+    Command(
+        "time.faster",
+        "Faster",
+        TIME_MENU,
+        icon="player-skip-forward",
+        shortcut="Ctrl++",
+        run=partial(_change, 1),
+        reason=partial(_no_change, 1),
+        changes=True,
+    ),
+    Command(
+        "time.slower",
+        "Slower",
+        TIME_MENU,
+        icon="player-track-prev",
+        shortcut="Ctrl+-",
+        run=partial(_change, -1),
+        reason=partial(_no_change, -1),
+        changes=True,
+    ),
+    Command("time.speed", "Speed", TIME_MENU, icon="gauge", choices=_speeds, reason=no_lab, changes=True),
+)
+"""Time commands in the order of their menu."""

@@ -1,0 +1,348 @@
+"""Commands for files, the window and help."""
+
+from __future__ import annotations
+
+from functools import partial
+
+from hvgui.exchange.building.samples import sample_infos
+from hvgui.gui.commands.command import (
+    CLUSTER_MENU,
+    EDIT_MENU,
+    FILE_MENU,
+    HELP_MENU,
+    NODE,
+    NODE_MENU,
+    VIEW_MENU,
+    Command,
+    MenuEntry,
+)
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.commands.opens import calls, opens
+from hvgui.gui.commands.request_commands import no_lab, no_node
+from hvgui.gui.shell.opening import recent_labs
+from hvgui.gui.style.settings import recent_files
+from hvgui.gui.style.translate import tr
+
+_THEMES = (("system", "Use system setting"), ("light", "Light"), ("dark", "Dark"), ("contrast", "High contrast"))
+
+
+def _open_path(path: str, context: CommandContext) -> None:
+    context.window.open_path(path)
+
+
+def _open_sample(name: str, context: CommandContext) -> None:
+    context.window.open_sample(name)
+
+
+def _samples(context: CommandContext) -> tuple[MenuEntry, ...]:
+    return tuple(
+        MenuEntry(one.title, partial(_open_sample, one.name), explanation=one.description) for one in sample_infos()
+    )
+
+
+def _recent(context: CommandContext) -> tuple[MenuEntry, ...]:
+    return tuple(
+        MenuEntry(
+            tr("{name}, {when}", name=lab.name, when=lab.when or tr("not found")),
+            partial(_open_path, lab.path),
+            explanation=lab.path,
+        )
+        for lab in recent_labs()
+    )
+
+
+def _no_recent(context: CommandContext) -> str:
+    return "" if recent_files() else tr("There are no recent files.")
+
+
+def _nothing_sent(context: CommandContext) -> str:
+    return "" if context.sent_powershell else tr("No changes have been made to the cluster yet.")
+
+
+def _copy_last(context: CommandContext) -> None:
+    context.window.copy_text(context.sent_powershell[-1], tr("The PowerShell command for the last action was copied."))
+
+
+def _copy_all(context: CommandContext) -> None:
+    said = tr("The PowerShell commands for {count} actions were copied.", count=len(context.sent_powershell))
+    context.window.copy_text("\n".join(context.sent_powershell), said)
+
+
+def _themes(context: CommandContext) -> tuple[MenuEntry, ...]:
+    now = context.window.theme.choice
+    return tuple(MenuEntry(tr(title), partial(_theme, name), checked=name == now) for name, title in _THEMES)
+
+
+def _theme(name: str, context: CommandContext) -> None:
+    context.window.theme.choose(name)
+
+
+def _panes(context: CommandContext) -> tuple[MenuEntry, ...]:
+    return tuple(MenuEntry(title, partial(_pane, pane), checked=shown) for pane, title, shown in context.window.panes())
+
+
+def _pane(pane: str, context: CommandContext) -> None:
+    context.window.toggle_pane(pane)
+
+
+def _sorts(context: CommandContext) -> tuple[MenuEntry, ...]:
+    return tuple(MenuEntry(title, partial(_sort, number), checked=now) for number, title, now in context.window.sorts())
+
+
+def _sort(number: int, context: CommandContext) -> None:
+    context.window.sort_by(number)
+
+
+def _no_sort(context: CommandContext) -> str:
+    return "" if context.window.sorts() else tr("Open a list that can be sorted first.")
+
+
+def _no_list(context: CommandContext) -> str:
+    return "" if context.window.has_list() else tr("Open a list first.")
+
+
+FILE_COMMANDS = (
+    Command(
+        "file.open",
+        "Open lab or inventory...",
+        FILE_MENU,
+        icon="folder-open",
+        shortcut="Ctrl+O",
+        run=lambda context: context.window.open_dialog(),
+        explanation="Opens a saved lab, an inventory of a real cluster, or a table of VMs such as an RVTools export.",
+    ),
+    Command(
+        "file.read-cluster",
+        "Read a cluster...",
+        FILE_MENU,
+        icon="download",
+        run=calls("features.new_lab.import_cluster:open_read_cluster"),
+        explanation="Creates a lab from a real cluster, which is read with PowerShell or from the collector's file.",
+    ),
+    Command(
+        "file.read-again",
+        "Read again...",
+        FILE_MENU,
+        icon="refresh",
+        run=calls("features.new_lab.import_cluster:open_read_again"),
+        reason=no_lab,
+        explanation="Compares the real cluster with this lab, and creates a new lab that keeps policies and notes.",
+    ),
+    Command(
+        "file.create-lab",
+        "Create a test lab...",
+        FILE_MENU,
+        icon="sitemap",
+        shortcut="Ctrl+N",
+        run=lambda context: context.window.create_lab(),
+        explanation="Creates the two-node test lab, or a cluster of any size with the hardware that you select.",
+    ),
+    Command(
+        "file.table",
+        "Plan a cluster from RVTools...",
+        FILE_MENU,
+        icon="columns-3",
+        run=lambda context: context.window.table_dialog(),
+        explanation="Reads the VMs of an RVTools export or of any other table, and tells whether they fit.",
+    ),
+    Command("file.sample", "New lab from sample", FILE_MENU, icon="file-plus", choices=_samples),
+    Command("file.recent", "Open recent", FILE_MENU, icon="history", choices=_recent, reason=_no_recent),
+    Command(
+        "file.save-as",
+        "Save lab as...",
+        FILE_MENU,
+        icon="device-floppy",
+        shortcut="Ctrl+Shift+S",
+        run=lambda context: context.window.save_as_dialog(),
+        reason=no_lab,
+        explanation="Saves the lab under a new name. Labs are also saved automatically.",
+    ),
+    Command(
+        "file.recover",
+        "Recover damaged lab...",
+        FILE_MENU,
+        icon="lifebuoy",
+        run=lambda context: context.window.recover_dialog(),
+        explanation="Copies the readable part of a damaged lab to a new one. The damaged file isn't changed.",
+    ),
+)
+"""The File menu, up to the commands for disk files."""
+
+QUIT_COMMANDS = (
+    Command(
+        "file.quit",
+        "Quit",
+        FILE_MENU,
+        icon="logout",
+        shortcut="Ctrl+Q",
+        run=lambda context: context.window.close_window(),
+    ),
+)
+"""The last command of the File menu."""
+
+EDIT_COMMANDS = (
+    Command(
+        "edit.find",
+        "Find in the tree",
+        EDIT_MENU,
+        icon="search",
+        shortcut="Ctrl+F",
+        run=lambda context: context.window.focus_filter(),
+    ),
+    Command(
+        "edit.palette",
+        "Command palette...",
+        EDIT_MENU,
+        icon="command",
+        shortcut="Ctrl+K",
+        run=lambda context: context.window.show_palette(),
+    ),
+    Command(
+        "edit.copy-powershell",
+        "Copy PowerShell for last action",
+        EDIT_MENU,
+        icon="terminal-2",
+        shortcut="Ctrl+Shift+C",
+        run=_copy_last,
+        reason=_nothing_sent,
+        explanation="Copies the PowerShell command that does the same on a real cluster.",
+    ),
+    Command(
+        "edit.copy-all-powershell",
+        "Copy PowerShell for all actions",
+        EDIT_MENU,
+        icon="terminal-2",
+        run=_copy_all,
+        reason=_nothing_sent,
+    ),
+)
+"""The Edit menu."""
+
+VIEW_COMMANDS = (
+    Command("view.theme", "Theme", VIEW_MENU, icon="contrast", choices=_themes),
+    Command("view.panes", "Panes", VIEW_MENU, icon="layout-sidebar", choices=_panes, reason=no_lab),
+    Command(
+        "view.tasks",
+        "Tasks",
+        VIEW_MENU,
+        icon="list-check",
+        shortcut="Ctrl+J",
+        run=lambda context: context.window.show_tasks(),
+        reason=no_lab,
+        explanation="Opens the list of tasks.",
+    ),
+    Command(
+        "view.next-pane",
+        "Next pane",
+        VIEW_MENU,
+        shortcut="F6",
+        run=lambda context: context.window.next_pane(),
+        explanation="Moves the focus to the next pane.",
+    ),
+    Command(
+        "view.previous-pane",
+        "Previous pane",
+        VIEW_MENU,
+        shortcut="Shift+F6",
+        run=lambda context: context.window.next_pane(-1),
+    ),
+    Command(
+        "view.menu",
+        "Open context menu",
+        VIEW_MENU,
+        shortcut="Shift+F10",
+        run=lambda context: context.window.open_menu(),
+        explanation="Same as the menu key.",
+    ),
+    Command(
+        "view.sort",
+        "Sort by",
+        VIEW_MENU,
+        choices=_sorts,
+        reason=_no_sort,
+        explanation="Sorts the visible list. Select the same column again to reverse the order.",
+    ),
+    Command(
+        "view.export-list",
+        "Export list...",
+        VIEW_MENU,
+        icon="download",
+        run=lambda context: context.window.export_list(),
+        reason=_no_list,
+        explanation="Saves the visible list as a file for spreadsheets.",
+    ),
+    Command("view.reset", "Reset layout", VIEW_MENU, run=lambda context: context.window.reset_layout()),
+    Command(
+        "view.expand",
+        "Expand all",
+        VIEW_MENU,
+        shortcut="Ctrl+Shift+E",
+        run=lambda context: context.window.expand_tree(True),
+    ),
+    Command(
+        "view.collapse",
+        "Collapse all",
+        VIEW_MENU,
+        shortcut="Ctrl+Shift+W",
+        run=lambda context: context.window.expand_tree(False),
+    ),
+)
+"""The View menu."""
+
+HELP_COMMANDS = (
+    Command(
+        "help.guide",
+        "User guide",
+        HELP_MENU,
+        icon="help",
+        shortcut="F1",
+        run=lambda context: context.window.show_guide(),
+    ),
+    Command(
+        "help.shortcuts",
+        "Keyboard shortcuts",
+        HELP_MENU,
+        icon="keyboard",
+        shortcut="Ctrl+F1",
+        run=lambda context: context.window.show_shortcuts(),
+    ),
+    Command("help.news", "What's new", HELP_MENU, icon="tag", run=lambda context: context.window.show_news()),
+    Command(
+        "help.report",
+        "Problem report...",
+        HELP_MENU,
+        icon="lifebuoy",
+        run=lambda context: context.window.show_report(),
+        explanation=(
+            "Shows problems that occurred in hvgui, with versions and recent events. Nothing is sent automatically."
+        ),
+    ),
+    Command(
+        "help.about", "About hvgui", HELP_MENU, icon="info-circle", run=lambda context: context.window.show_about()
+    ),
+)
+"""The Help menu."""
+
+SETTINGS_COMMANDS = (
+    Command(
+        "cluster.settings",
+        "Settings...",
+        CLUSTER_MENU,
+        icon="adjustments",
+        run=opens("shell.cluster_settings:cluster_settings"),
+        reason=no_lab,
+        changes=True,
+        explanation="Configures quorum, heartbeats, live migration and what else applies to the whole cluster.",
+    ),
+    Command(
+        "node.settings",
+        "Settings...",
+        NODE_MENU,
+        NODE,
+        "adjustments",
+        run=opens("shell.cluster_settings:node_settings"),
+        reason=lambda context: no_node(context) or ("" if context.one_node is not None else tr("Select one node.")),
+        explanation="Configures the hardware and the location of the node.",
+    ),
+)
+"""Commands whose dialogs combine the forms of several features."""

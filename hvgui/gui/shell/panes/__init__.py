@@ -1,0 +1,1 @@
+"""The panes of an open lab: the tree, the selected object, and tasks and events."""

@@ -1,0 +1,247 @@
+"""Tasks and events below the details, with a count of the warnings and errors that weren't seen yet."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from PySide6.QtCore import QEvent, QObject, QSize, Qt, Signal
+from PySide6.QtGui import QResizeEvent
+from PySide6.QtWidgets import QHBoxLayout, QSizePolicy, QSplitter, QTabBar, QToolButton, QVBoxLayout, QWidget
+
+from hvgui.cluster.records.events import Event, Level
+from hvgui.gui.features.history.event_model import KEPT
+from hvgui.gui.style.accessibility import keep_space
+from hvgui.gui.style.icons import icon
+from hvgui.gui.style.settings import remember, remembered_text
+from hvgui.gui.style.translate import counted, tr
+
+if TYPE_CHECKING:
+    from hvgui.gui.features.history.event_log import EventArea
+    from hvgui.gui.features.history.task_list import TaskView
+    from hvgui.gui.model.bridge import Bridge
+    from hvgui.lab.messages.frames import Opening
+
+_SIDE_BY_SIDE = 1_100
+"""Minimum width of the pane to show both, in a window of about 1600 pixels."""
+_SHARE_OF_TASKS = 0.6
+"""The task list's share of the width. It leaves the event log room for more columns."""
+
+
+class ActivityColumn(QWidget):
+    """One of the two lists, below its tabs."""
+
+    def __init__(self, name: str, view: QWidget, tools: QWidget, parent: QWidget) -> None:
+        super().__init__(parent)
+        self.name = name
+        self.view, self.tools = view, tools
+        self.tabs = QTabBar(self)
+        self.tabs.setObjectName(f"{name} tabs")
+        self.tabs.setDrawBase(False)
+        self.tabs.setExpanding(False)
+        self.row = QHBoxLayout()
+        self.row.setContentsMargins(8, 0, 8, 0)
+        self.row.setSpacing(8)
+        self.row.addWidget(self.tabs)
+        self.row.addStretch(1)
+        self.row.addWidget(tools)
+        column = QVBoxLayout(self)
+        column.setContentsMargins(0, 0, 0, 0)
+        column.setSpacing(0)
+        column.addLayout(self.row)
+        column.addWidget(view, 1)
+
+
+class ActivityPane(QWidget):
+    """Remembers which list is shown. It is collapsed to its tabs until the lab has a task."""
+
+    closed = Signal(bool)
+    """Whether the pane is collapsed to its tabs."""
+
+    def __init__(self, tasks: TaskView, events: EventArea, parent: QWidget) -> None:
+        super().__init__(parent)
+        self.setObjectName("activity")
+        self._titles = [tr("Tasks"), tr("Events")]
+        self._split = QSplitter(Qt.Orientation.Horizontal, self)
+        self._split.setObjectName("tasks and events")
+        self._split.setChildrenCollapsible(False)
+        self._columns = (
+            ActivityColumn("tasks", tasks, tasks.tools, self._split),
+            ActivityColumn("events", events, events.pane.tools, self._split),
+        )
+        self._fold = QToolButton(self)
+        self._fold.setObjectName("fold activity")
+        self._fold.setAutoRaise(True)
+        self._fold.setIconSize(QSize(16, 16))
+        self._fold.clicked.connect(self.toggle)
+        keep_space(self._fold)
+        for column in self._columns:
+            self._split.addWidget(column)
+            column.tabs.tabBarClicked.connect(self._clicked)
+            column.tabs.currentChanged.connect(self._turned)
+        around = QVBoxLayout(self)
+        around.setContentsMargins(0, 0, 0, 0)
+        around.addWidget(self._split)
+        self._shown = 1 if remembered_text("activity/shown") == "events" else 0
+        self._is_wide = False
+        self._is_folded = True
+        self._has_had_task = False
+        self._arrange()
+
+    @property
+    def is_folded(self) -> bool:
+        """Whether the pane is collapsed to its tabs."""
+        return self._is_folded
+
+    def show_titles(self, tasks: str, events: str) -> None:
+        """Set the titles with their counts."""
+        if [tasks, events] != self._titles:
+            self._titles = [tasks, events]
+            for place, column in enumerate(self._columns):
+                for tab in range(column.tabs.count()):
+                    column.tabs.setTabText(tab, self._titles[place if self._is_wide else tab])
+
+    def open_at(self, name: str) -> None:
+        """Show and focus `tasks` or `events`."""
+        self._shown = [column.name for column in self._columns].index(name)
+        self._is_folded = False
+        self._arrange()
+        self.closed.emit(False)
+        self._columns[self._shown].view.setFocus()
+
+    def note_task(self) -> None:
+        """Expand the pane for the lab's first task, without taking the focus. Later tasks don't expand it."""
+        is_first, self._has_had_task = not self._has_had_task, True
+        if is_first and self._is_folded:
+            self._shown = 0
+            self.toggle()
+
+    def toggle(self) -> None:
+        """Collapse or expand the pane."""
+        self._is_folded = not self._is_folded
+        self._arrange()
+        self.closed.emit(self._is_folded)
+
+    def present(self) -> tuple[QWidget, ...]:
+        """Return the visible lists."""
+        return () if self._is_folded else tuple(one.view for one in self._columns if not one.isHidden())
+
+    def redraw(self) -> None:
+        """Redraw in the colors of the new scheme."""
+        self._fold.setIcon(icon("chevron-up" if self._is_folded else "chevron-down"))
+
+    def resizeEvent(self, event: QResizeEvent) -> None:
+        """Show both lists or one of them."""
+        super().resizeEvent(event)
+        is_wide = self.width() >= _SIDE_BY_SIDE
+        if is_wide is not self._is_wide:
+            self._is_wide = is_wide
+            self._arrange()
+            if is_wide:
+                self._split.setSizes(
+                    [round(_SHARE_OF_TASKS * self.width()), round((1 - _SHARE_OF_TASKS) * self.width())]
+                )
+
+    def _clicked(self, tab: int) -> None:
+        """Expand the pane when a tab is clicked."""
+        if self._is_folded and tab >= 0:
+            self.toggle()
+
+    def _turned(self, tab: int) -> None:
+        if not self._is_wide and tab >= 0 and tab != self._shown:
+            self._shown = tab
+            remember("activity/shown", self._columns[tab].name)
+            self._arrange()
+
+    def _arrange(self) -> None:
+        for place, column in enumerate(self._columns):
+            tabs = column.tabs
+            tabs.blockSignals(True)
+            while tabs.count():
+                tabs.removeTab(0)
+            for title in [self._titles[place]] if self._is_wide else self._titles:
+                tabs.addTab(title)
+            tabs.setCurrentIndex(0 if self._is_wide else place)
+            tabs.blockSignals(False)
+            # A hidden tab bar doesn't tell its layout about new tabs.
+            tabs.ensurePolished()
+            tabs.updateGeometry()
+            column.view.setVisible(not self._is_folded)
+            column.tools.setVisible(not self._is_folded)
+            column.setVisible(self._is_wide or place == self._shown)
+        last = self._columns[1 if self._is_wide else self._shown]
+        last.row.addWidget(self._fold)
+        words = tr("Expand") if self._is_folded else tr("Collapse")
+        self._fold.setToolTip(words)
+        self._fold.setAccessibleName(words)
+        policy = QSizePolicy.Policy.Fixed if self._is_folded else QSizePolicy.Policy.Preferred
+        self.setSizePolicy(QSizePolicy.Policy.Preferred, policy)
+        self.setMaximumHeight(self._columns[0].tabs.sizeHint().height() if self._is_folded else 16_777_215)
+        self.redraw()
+
+
+class UnseenEvents(QObject):
+    """Starts at zero, and again when the log is opened. Events that were undone don't count, nor do those after
+    the moment that is shown."""
+
+    changed = Signal()
+    """Emitted when the title has changed."""
+
+    def __init__(self, bridge: Bridge, view: QWidget) -> None:
+        super().__init__(view)
+        self._view = view
+        self._warnings = self._errors = 0
+        self._unseen: list[Event] = []
+        self._ahead: list[Event] = []
+        """Unseen events after the moment that is shown. Redo or returning to the present brings them back."""
+        bridge.events_arrived.connect(self._take)
+        bridge.world_replaced.connect(self._take_world)
+        view.installEventFilter(self)
+
+    @property
+    def gravest(self) -> tuple[str, str]:
+        """Return `2 errors` with its color, or empty strings if there is nothing new."""
+        if self._errors:
+            return counted(self._errors, "{count} error", "{count} errors"), "bad"
+        if self._warnings:
+            return counted(self._warnings, "{count} warning", "{count} warnings"), "warning"
+        return "", ""
+
+    @property
+    def title(self) -> str:
+        """Return `Events (2 errors)`. Only the most serious level is counted."""
+        what, _ = self.gravest
+        return tr("Events ({what})", what=what) if what else tr("Events")
+
+    def eventFilter(self, watched: QObject, event: QEvent) -> bool:
+        """Reset the count when the log becomes visible."""
+        if event.type() is QEvent.Type.Show and (self._warnings or self._errors):
+            self._warnings = self._errors = 0
+            self._unseen = []
+            self.changed.emit()
+        return super().eventFilter(watched, event)
+
+    def _take(self, events: tuple[Event, ...]) -> None:
+        if any(one.serial > 0 for one in events):
+            self._ahead = []
+        if not self._view.isVisible():
+            self._count([one for one in events if one.level is not Level.INFORMATION])
+
+    def _take_world(self, opening: Opening) -> None:
+        """Recount, because another branch has different events with the same serial numbers."""
+        known = {one.serial: one for one in opening.events}
+        oldest, events = min(known, default=0), (*self._unseen, *self._ahead)
+        has_happened = [0 < one.serial < oldest or known.get(one.serial) == one for one in events]
+        self._ahead = [one for one, happened in zip(events, has_happened, strict=True) if not happened]
+        self._unseen, self._warnings, self._errors = [], 0, 0
+        if not self._view.isVisible():
+            self._count([one for one, happened in zip(events, has_happened, strict=True) if happened])
+        self.changed.emit()
+
+    def _count(self, events: list[Event]) -> None:
+        if events:
+            errors = sum(one.level is Level.ERROR for one in events)
+            self._errors += errors
+            self._warnings += len(events) - errors
+            self._unseen += events
+            del self._unseen[:-KEPT]
+            self.changed.emit()

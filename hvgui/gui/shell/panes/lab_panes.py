@@ -1,0 +1,380 @@
+"""Arranges the panes of a lab and connects them, so that all act on the same selection."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING
+
+from PySide6.QtCore import QByteArray, QEvent, QObject, QPoint, QSize, Qt, Signal
+from PySide6.QtGui import QShowEvent
+from PySide6.QtWidgets import QSplitter, QVBoxLayout, QWidget
+
+from hvgui.cluster.records.tasks import Task
+from hvgui.gui.details.pane import PAGES
+from hvgui.gui.features.balancing.tips_tab import TipsBadge
+from hvgui.gui.features.history.event_log import EventArea
+from hvgui.gui.features.history.task_details import open_task_details
+from hvgui.gui.features.history.task_list import TaskModel, TaskView
+from hvgui.gui.model.cluster_view import ClusterView, Refresh
+from hvgui.gui.model.objects import Kind, Ref, existing_refs, exists, vm_ref
+from hvgui.gui.shell.menus.all_commands import BY_ID
+from hvgui.gui.shell.panes.activity_pane import ActivityPane, UnseenEvents
+from hvgui.gui.shell.panes.object_pane import ObjectPage
+from hvgui.gui.shell.panes.tree_pane import TreePane
+from hvgui.gui.style.settings import remember, remembered_bytes, remembered_flag, remembered_number, written_together
+from hvgui.gui.style.translate import tr
+from hvgui.gui.tables.table_view import TableView
+from hvgui.gui.tables.tree_model import TreeModel
+
+if TYPE_CHECKING:
+    from hvgui.gui.commands.command import Command
+    from hvgui.gui.commands.context import CommandContext
+
+_MAX_ENDED = 100
+"""If more tasks end at once, their VMs aren't looked up."""
+
+_MIN_TREE, _MAX_TREE = 240, 480
+_BELOW = 122
+"""Height of three tasks and the heading."""
+_ACROSS, _DOWN, _TREE = "layout/across", "layout/below", "layout/tree"
+
+
+class LabPanes(QObject):
+    """Created when a lab is opened, and deleted when another one replaces it."""
+
+    chosen = Signal(object)
+    """Emitted with the objects that commands act on."""
+    menu_wanted = Signal(object)
+    """Emitted with the position on the screen."""
+    snapshot_wanted = Signal(object)
+    """See SnapshotsTab.wanted."""
+    tip_asked = Signal(str, int)
+    """See TipsTab.asked."""
+    command_wanted = Signal(object)
+    """Emitted with a command to run on the selection."""
+    way_chosen = Signal(object)
+    """See ObjectBand.way_chosen."""
+    dropped = Signal(object, object)
+    """Emitted with the VMs and the node that they were dropped on."""
+    said = Signal(str, str)
+    """Emitted with a message for the window and its tone."""
+    cancel_wanted = Signal(object)
+    """Emitted with the Ref of a task."""
+    time_wanted = Signal(object)
+    """Emitted with a moment to show, in ns."""
+
+    def __init__(self, context: CommandContext, cluster_view: ClusterView, home: QWidget, parent: QObject) -> None:
+        """`home` is the widget in which the window shows them."""
+        super().__init__(parent)
+        bridge = cluster_view.bridge
+        self.cluster_view, self._context = cluster_view, context
+        self.model = TreeModel(cluster_view, self)
+        self.area = WorkArea(home)
+        self.inventory = TreePane(self.model, self.area.across)
+        self.page = ObjectPage(context, cluster_view, self.area.down)
+        self.details = self.page.details
+        self.task_model = TaskModel(cluster_view, self)
+        self.tasks = TaskView(self.task_model)
+        self.event_area = EventArea(bridge)
+        self.events = self.event_area.pane
+        self._unseen = UnseenEvents(bridge, self.event_area)
+        self.activity = ActivityPane(self.tasks, self.event_area, self.area.down)
+        self.badge = TipsBadge(cluster_view)
+        """Shown in the corner of the menu bar."""
+        self.area.hold(self.inventory, self.page, self.activity)
+        self.refs: tuple[Ref, ...] = ()
+        self._operations = cluster_view.cluster.operations
+        self._connect()
+
+    def start(self) -> None:
+        """Restore the last selection, and start following the lab."""
+        self.inventory.restore()
+        self.cluster_view.start()
+        self.badge.follow(Refresh(things=True))
+        self._count()
+
+    def keep_settings(self) -> None:
+        """Save columns, expanded rows and the selection."""
+        with written_together():
+            self.inventory.keep_settings()
+            self.details.keep_settings()
+            self.tasks.keep_settings()
+            self.area.keep_settings()
+
+    def redraw(self) -> None:
+        """Redraw in the colors of the new scheme."""
+        self.inventory.redraw()
+        self.page.redraw()
+        self.details.redraw()
+        self.badge.redraw()
+        self.activity.redraw()
+        self.event_area.dress()
+        self.details.event_area.dress()
+
+    def stops(self) -> list[tuple[QWidget, QWidget | None]]:
+        """Return the panes in the order of F6, with the widget that gets the focus."""
+        header, band, tabs = self.page.header, self.page.band, self.details.tabs
+        commands = next((button for button in header.commands.buttons if button.isEnabled()), header.commands.more)
+        return [
+            (self.inventory.line, self.inventory.line),
+            (self.inventory.tree, self.inventory.tree),
+            (header, commands),
+            (band, next(iter(band.buttons), None)),
+            (tabs.tabBar(), tabs.tabBar()),
+            (self.details, tabs.currentWidget()),
+            *((view, view) for view in self.activity.present()),
+        ]
+
+    def list_in_sight(self, focus: QWidget | None) -> TableView | None:
+        """Return the focused list, or the one on the object's page."""
+        if isinstance(focus, TableView):
+            return focus
+        tab = self.details.tabs.currentWidget()
+        if tab is self.details.disks:
+            return self.details.disks.table
+        return tab.pane.view if isinstance(tab, EventArea) else tab if isinstance(tab, TableView) else None
+
+    def dispose(self) -> None:
+        """Stop following the lab and delete the widgets."""
+        self.cluster_view.stop()
+        for widget in (self.area, self.badge):
+            widget.hide()
+            widget.deleteLater()
+        self.cluster_view.deleteLater()
+        self.deleteLater()
+
+    def reveal(self, ref: Ref) -> None:
+        """Select an object in the tree, or a task's VM."""
+        if ref.kind is Kind.TASK:
+            task = self.cluster_view.cluster.tasks.get(ref.task)
+            if task is None:
+                return
+            ref = vm_ref(task.vm)
+        if exists(self.cluster_view.cluster, ref):
+            if not self.model.index_of_ref(ref).isValid():
+                self.inventory.line.clear()
+            self.inventory.tree.choose(ref)
+
+    def show_tab(self, ref: Ref, tab: str) -> None:
+        """Select an object in the tree and open one of its tabs."""
+        self.reveal(ref)
+        if self.details.ref == ref:
+            self.details.open_tab(tab)
+
+    def _connect(self) -> None:
+        self.inventory.tree.chosen.connect(self._chosen_in_tree)
+        self.details.chosen.connect(self._chosen_in_table)
+        self.details.opened.connect(self.reveal)
+        self.details.tab_wanted.connect(self.show_tab)
+        self.details.what_if_wanted.connect(self._open_what_if)
+        self.inventory.line.textChanged.connect(self.details.overview.show_filter)
+        self.details.snapshot_wanted.connect(self.snapshot_wanted)
+        self.details.tip_asked.connect(self.tip_asked)
+        self.badge.clicked.connect(self._show_tips)
+        self.tasks.chosen.connect(self._chosen_in_tasks)
+        self.tasks.opened.connect(self._open_task)
+        self.tasks.cancel_wanted.connect(self.cancel_wanted)
+        self.events.opened.connect(self.reveal)
+        for area in (self.event_area, self.details.event_area):
+            self.chosen.connect(area.pane.show_chosen)
+            area.pane.said.connect(self.said)
+            area.time_wanted.connect(self.time_wanted)
+            area.task_wanted.connect(self._open_task)
+        self.model.vms_dropped.connect(self.dropped)
+        for view in (self.inventory.tree, self.details, self.tasks):
+            view.menu_wanted.connect(self.menu_wanted)
+        self.page.command_wanted.connect(self._give_on_page)
+        self.page.more_wanted.connect(self._open_menu_of_page)
+        self.page.band.way_chosen.connect(self.way_chosen)
+        self.cluster_view.refreshed.connect(self._count_tasks)
+        self._unseen.changed.connect(self._count)
+        self.inventory.tree.page_wanted.connect(self._go_to_page)
+
+    def _go_to_page(self) -> None:
+        page = self.details.tabs.currentWidget()
+        if page is not None:
+            page.setFocus(Qt.FocusReason.TabFocusReason)
+
+    def _count_tasks(self, refresh: Refresh) -> None:
+        # Operations such as rolling maintenance aren't cluster tasks, and may be the last to finish.
+        operations = self.cluster_view.cluster.operations
+        if refresh.tasks or refresh.ended_tasks or refresh.replaced or operations is not self._operations:
+            self._operations = operations
+            self._count()
+
+    def _show_tips(self) -> None:
+        self.show_tab(Ref(Kind.CLUSTER), "tips")
+
+    def _open_what_if(self) -> None:
+        self._give_on_page(BY_ID["cluster.what-if"])
+
+    def _give_on_page(self, command: Command) -> None:
+        self._take_page()
+        self.command_wanted.emit(command)
+
+    def _open_menu_of_page(self, place: QPoint) -> None:
+        self._take_page()
+        self.menu_wanted.emit(place)
+
+    def _take_page(self) -> None:
+        """Select the object in the header instead of table rows, so that commands act on it."""
+        self._leave_tables()
+        self._take(self._there(self.page.refs))
+
+    def _leave_tables(self) -> None:
+        for view in (*self.details.tables.values(), self.tasks):
+            view.clearSelection()
+        self.details.overview.cards.clear_selection()
+
+    def _count(self) -> None:
+        """Show the number of running tasks and the most serious unseen events in the tabs."""
+        number = self.task_model.under_way
+        if self.task_model.rowCount():
+            self.activity.note_task()
+        tasks = tr("Tasks ({count})", count=f"{number:,}") if number else tr("Tasks")
+        self.activity.show_titles(tasks, self._unseen.title)
+        self.model.show_unseen(*self._unseen.gravest)
+
+    def _open_task(self, ref: Ref) -> None:
+        """Show a task's details, even if its object was deleted."""
+        row = self.task_model.record(ref)
+        if row is not None:
+            open_task_details(self.cluster_view, row, self.events.model.known.values(), self._context)
+
+    def _there(self, refs: tuple[Ref, ...]) -> tuple[Ref, ...]:
+        """Return the objects that still exist. Views refresh a few times a second, so they may show deleted ones."""
+        return existing_refs(self.cluster_view.cluster, refs)
+
+    def _chosen_in_tree(self, chosen: tuple[Ref, ...]) -> None:
+        refs = self._there(chosen)
+        if (refs and refs[0] != self.details.ref and refs[0].kind in PAGES) or (not self.refs and refs):
+            self.details.show_ref(refs[0])
+        if refs and refs != self.refs:
+            self._leave_tables()
+        # If a filter hides the selected object, the page keeps showing it.
+        self.page.show_refs(refs or self._there((self.details.ref,)))
+        self._take(refs)
+
+    def _chosen_in_table(self, refs: tuple[Ref, ...]) -> None:
+        self._take(self._there(refs) or self._there(self.inventory.tree.refs()))
+
+    def _chosen_in_tasks(self, refs: tuple[Ref, ...]) -> None:
+        """Select the VM of a finished task, so that the context menu belongs to it."""
+        gone = [ref for ref in refs if not exists(self.cluster_view.cluster, ref)]
+        ended = map(self.task_model.task_of, gone[:_MAX_ENDED])
+        vms = tuple(vm_ref(task.vm) for task in ended if isinstance(task, Task))
+        self._chosen_in_table((*refs, *dict.fromkeys(vms)))
+
+    def _take(self, refs: tuple[Ref, ...]) -> None:
+        self.refs = refs
+        self.chosen.emit(refs)
+
+
+class WorkArea(QWidget):
+    """Created for one lab. Sizes are remembered. At first, the tree is as wide as its longest name.
+
+    The panes are created inside `across` and `down`, and then passed to `hold`, because reparenting a widget makes Qt
+    reapply the style sheet to all its children.
+    """
+
+    _inventory: TreePane
+    _activity: ActivityPane
+
+    def __init__(self, parent: QWidget) -> None:
+        super().__init__(parent)
+        self.setObjectName("work area")
+        self.across = self._across = QSplitter(Qt.Orientation.Horizontal, self)
+        self._across.setObjectName("tree and page")
+        self.down = self._down = QSplitter(Qt.Orientation.Vertical, self._across)
+        self._down.setObjectName("page and activity")
+
+    def hold(self, inventory: TreePane, page: ObjectPage, activity: ActivityPane) -> None:
+        """Arrange the panes."""
+        self._inventory, self._activity = inventory, activity
+        for splitter, first, second in ((self._down, page, activity), (self._across, inventory, self._down)):
+            splitter.setChildrenCollapsible(False)
+            splitter.setHandleWidth(1)
+            splitter.insertWidget(0, first)
+            splitter.insertWidget(1, second)
+        self._down.setStretchFactor(0, 1)
+        self._down.setStretchFactor(1, 0)
+        self._across.setStretchFactor(0, 0)
+        self._across.setStretchFactor(1, 1)
+        column = QVBoxLayout(self)
+        column.setContentsMargins(0, 0, 0, 0)
+        column.addWidget(self._across)
+        self._is_laid_out = False
+        self._is_fitted = True
+        """Whether the user hasn't changed the width of the tree."""
+        self._across.splitterMoved.connect(self._note_width)
+        self._open_height = round(remembered_number(_DOWN, _BELOW))
+        activity.closed.connect(self._share_height)
+        inventory.setVisible(remembered_flag(_TREE, True))
+        # Double-clicking the edge of the tree fits it to its names again.
+        self._across.handle(1).installEventFilter(self)
+
+    def keep_settings(self) -> None:
+        """Save the sizes."""
+        if self._is_laid_out:
+            remember(_ACROSS, QByteArray() if self._is_fitted else self._across.saveState())
+            remember(_DOWN, self._open_height if self._activity.is_folded else self._down.sizes()[1])
+
+    def reset(self) -> None:
+        """Restore the default layout."""
+        self.show_tree()
+        if self._activity.is_folded:
+            self._activity.toggle()
+        self._open_height = _BELOW
+        self._first_sizes()
+
+    def toggle_tree(self) -> None:
+        """Show or hide the tree."""
+        self.show_tree(self._inventory.isHidden())
+
+    def show_tree(self, shown: bool = True) -> None:
+        """Show or hide the tree."""
+        self._inventory.setVisible(shown)
+        remember(_TREE, shown)
+
+    def fit_tree(self) -> None:
+        """Fit the tree to its longest name, within limits."""
+        width = min(_MAX_TREE, max(_MIN_TREE, self._inventory.wanted_width()))
+        self._across.setSizes([width, max(1, self._across.width() - width)])
+        self._is_fitted = True
+
+    def showEvent(self, event: QShowEvent) -> None:
+        """Apply the sizes when the window is first shown."""
+        super().showEvent(event)
+        if self._is_laid_out:
+            return
+        self._is_laid_out = True
+        self._first_sizes()
+        self._is_fitted = not self._across.restoreState(remembered_bytes(_ACROSS))
+
+    def minimumSizeHint(self) -> QSize:
+        """Return the size that the panes need."""
+        return self._across.minimumSizeHint()
+
+    def eventFilter(self, watched: QObject, event: QEvent) -> bool:
+        if event.type() is QEvent.Type.MouseButtonDblClick:
+            self.fit_tree()
+            return True
+        return super().eventFilter(watched, event)
+
+    def _share_height(self, is_folded: bool) -> None:
+        """Give the page the space that collapsing the task pane frees, or take it back.
+
+        The splitter would leave it empty.
+        """
+        below = self._down.sizes()[1]
+        if is_folded:
+            self._open_height = max(below, self._activity.minimumSizeHint().height())
+        below = self._activity.maximumHeight() if is_folded else max(below, self._open_height)
+        self._down.setSizes([max(1, self._down.height() - below), below])
+
+    def _note_width(self) -> None:
+        self._is_fitted = False
+
+    def _first_sizes(self) -> None:
+        self.fit_tree()
+        below = self._activity.maximumHeight() if self._activity.is_folded else self._open_height
+        self._down.setSizes([max(1, self._down.height() - below), below])

@@ -1,0 +1,484 @@
+"""The right side of the window: the selected object's header with its buttons, the status band, and the tabs."""
+
+from __future__ import annotations
+
+from typing import TYPE_CHECKING, NamedTuple
+
+from PySide6.QtCore import QPoint, QSize, Qt, QTimer, Signal
+from PySide6.QtGui import QResizeEvent
+from PySide6.QtWidgets import QHBoxLayout, QLabel, QSizePolicy, QToolButton, QVBoxLayout, QWidget
+
+from hvgui.gui.commands.availability import AvailabilityChecker
+from hvgui.gui.details.pane import DetailsPane
+from hvgui.gui.details.state_line import StateLine, state_line
+from hvgui.gui.details.status_band import StatusBand
+from hvgui.gui.model.objects import Kind, Ref, existing_refs
+from hvgui.gui.model.tree_text import cell_icon, cell_text
+from hvgui.gui.shell.menus.all_commands import BY_ID
+from hvgui.gui.shell.menus.command_menus import is_relevant
+from hvgui.gui.style.accessibility import SingleTabStop, keep_space
+from hvgui.gui.style.icons import icon, pixmap
+from hvgui.gui.style.plain_text import escape_mnemonic
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.controls import ElidedLabel
+
+if TYPE_CHECKING:
+    from hvgui.gui.commands.context import CommandContext
+    from hvgui.gui.model.cluster_view import ClusterView, Refresh
+
+_GAP = 8
+_HEIGHT, _ICON, _MARGIN, _APART = 48, 32, 16, 12
+
+
+class ObjectPage(QWidget):
+    """Shows the object that is selected in the tree. The commands in the header always act on it."""
+
+    command_wanted = Signal(object)
+    """Emitted with a command for the object in the header."""
+    more_wanted = Signal(object)
+    """Emitted with the position for the menu of the object in the header."""
+
+    def __init__(self, context: CommandContext, cluster_view: ClusterView, parent: QWidget) -> None:
+        super().__init__(parent)
+        self.setObjectName("object page")
+        self._cluster_view = cluster_view
+        self._context = context.about((Ref(Kind.CLUSTER),))
+        self._judge = AvailabilityChecker(self._context, self)
+        self.details = DetailsPane(cluster_view.bridge, cluster_view, self)
+        self.header = ObjectHeader(self._context, self._judge, self)
+        self.band = StatusBand(cluster_view, self)
+        self._soon = QTimer(self)
+        self._soon.setObjectName("judge header")
+        self._soon.setSingleShot(True)
+        self._soon.setInterval(0)
+        self._soon.timeout.connect(self._renew)
+        around = QVBoxLayout()
+        around.setContentsMargins(16, 0, 16, 0)
+        around.addWidget(self.band)
+        column = QVBoxLayout(self)
+        column.setContentsMargins(0, 0, 0, 0)
+        column.setSpacing(0)
+        column.addWidget(self.header)
+        column.addLayout(around)
+        column.addWidget(self.details, 1)
+        self._judge.changed.connect(self.header.commands.judge)
+        self.header.commands.given.connect(self.command_wanted)
+        self.header.commands.more_wanted.connect(self.more_wanted)
+        cluster_view.refreshed.connect(self.follow)
+
+    @property
+    def refs(self) -> tuple[Ref, ...]:
+        """The objects in the header."""
+        return self._context.refs
+
+    def show_refs(self, refs: tuple[Ref, ...]) -> None:
+        """Show another selection of the tree."""
+        self._context.refs = refs or (Ref(Kind.CLUSTER),)
+        self._refresh()
+
+    def judge_soon(self, context: CommandContext) -> None:
+        """Check the commands again soon, because the lab has changed or the past is shown."""
+        self._context.past = context.past
+        self._soon.start()
+
+    def follow(self, refresh: Refresh) -> None:
+        """See ClusterView.refreshed."""
+        self._context.refs = self._those_there()
+        self._judge.look_at(refresh.vms)
+        self._refresh()
+
+    def _those_there(self) -> tuple[Ref, ...]:
+        """Return the objects that still exist. The same tuple is returned if all do, so that commands aren't checked
+        again."""
+        there = existing_refs(self._cluster_view.cluster, self.refs)
+        return self.refs if len(there) == len(self.refs) else there or (Ref(Kind.CLUSTER),)
+
+    def redraw(self) -> None:
+        """Redraw in the colors of the new scheme."""
+        self.header.redraw()
+        self.band.redraw()
+
+    def _refresh(self) -> None:
+        refs = self.refs
+        if len(refs) == 1:
+            self.header.show_ref(self._cluster_view, refs[0])
+        else:
+            self.header.show_many(self._cluster_view, refs)
+        self.band.show_ref(refs[0] if len(refs) == 1 else Ref(Kind.EVENTS))
+        self._soon.start()
+
+    def _renew(self) -> None:
+        # A VM may have been deleted since the last refresh. Commands aren't checked for it.
+        self._context.refs = self._those_there()
+        self._judge.renew()
+        self.header.commands.judge()
+
+
+class CommandButton(QToolButton):
+    """A button for one command, or for the available one of two opposites."""
+
+    def __init__(
+        self, data: HeaderButton, context: CommandContext, judge: AvailabilityChecker, parent: QWidget
+    ) -> None:
+        super().__init__(parent)
+        self.data = data
+        self._context, self._judge = context, judge
+        self._shown = 0
+        self._drawn = ""
+        self.setObjectName(f"header {data.commands[0]}")
+        self.setProperty("role", "command")
+        self.setToolButtonStyle(Qt.ToolButtonStyle.ToolButtonTextBesideIcon)
+        self.setIconSize(QSize(16, 16))
+        keep_space(self)
+        # Without its style sheet, the button would compute its size for another style.
+        self.ensurePolished()
+        # The first title is measured last and stays: it applies to an object in its usual state.
+        self.setMinimumWidth(max(self._width_of(title) for title in reversed(data.titles)))
+        self.dress()
+
+    @property
+    def command(self) -> str:
+        """The ID of the command that the button runs."""
+        return self.data.commands[self._shown]
+
+    def judge(self) -> None:
+        """Update whether the button is available, with the reason as a tooltip."""
+        first, *other = self.data.commands
+        # If several objects need different commands, the first one is shown. A paused node can still be drained.
+        is_clear = len(self._context.refs) == 1 or not self._judge.verdict(BY_ID[first]).enabled
+        self._shown = int(bool(other) and is_clear and is_relevant(other[0], first, self._context, self._judge))
+        command = BY_ID[self.command]
+        said = self._judge.verdict(command)
+        title = tr(self.data.titles[self._shown])
+        if title != self.accessibleName():
+            self.setText(_beside_icon(title))
+            self.setAccessibleName(title)
+        if self._drawn != command.icon:
+            self._drawn = command.icon
+            self.setIcon(icon(command.icon))
+        if said.enabled != self.isEnabled():
+            self.setEnabled(said.enabled)
+        explanation = tr(command.explanation) if command.explanation else title
+        self.setToolTip(explanation if said.enabled else said.reason)
+
+    def dress(self) -> None:
+        """Draw the icon in the colors of the scheme."""
+        self.setIcon(icon(BY_ID[self.command].icon))
+
+    def _width_of(self, title: str) -> int:
+        self.setText(_beside_icon(tr(title)))
+        self.setIcon(icon("circle"))
+        return self.sizeHint().width()
+
+
+class CommandRow(QWidget):
+    """The buttons side by side, followed by More. Buttons that don't fit are only in More."""
+
+    given = Signal(object)
+    """Emitted with a command."""
+    more_wanted = Signal(object)
+    """Emitted with the position for the object's menu."""
+
+    def __init__(self, context: CommandContext, judge: AvailabilityChecker, parent: QWidget) -> None:
+        super().__init__(parent)
+        self._context, self._judge = context, judge
+        self._wanted: tuple[HeaderButton, ...] = ()
+        self.buttons: tuple[CommandButton, ...] = ()
+        self.more = QToolButton(self)
+        self.more.setObjectName("header more")
+        self.more.setProperty("role", "command")
+        self.more.setProperty("opens", True)
+        self.more.setText(tr("More"))
+        self.more.setToolTip(tr("All commands of this object"))
+        self.more.setToolButtonStyle(Qt.ToolButtonStyle.ToolButtonTextBesideIcon)
+        self.more.setLayoutDirection(Qt.LayoutDirection.RightToLeft)
+        self.more.setIconSize(QSize(12, 12))
+        self.more.clicked.connect(self.ask_for_more)
+        keep_space(self.more)
+        self._row = QHBoxLayout(self)
+        self._row.setContentsMargins(0, 0, 0, 0)
+        self._row.setSpacing(_GAP)
+        self._row.addWidget(self.more)
+        self.setSizePolicy(QSizePolicy.Policy.Fixed, QSizePolicy.Policy.Fixed)
+        self._one_stop = SingleTabStop(self)
+        self._one_stop.hold((self.more,))
+        self.dress()
+
+    def show_buttons(self, wanted: tuple[HeaderButton, ...]) -> None:
+        """Show the buttons for another kind of object."""
+        if wanted == self._wanted:
+            return
+        self._wanted = wanted
+        for button in self.buttons:
+            button.hide()
+            button.deleteLater()
+        self.buttons = tuple(self._made(one) for one in wanted)
+        for place, button in enumerate(self.buttons):
+            self._row.insertWidget(place, button)
+        self._one_stop.hold((*self.buttons, self.more))
+
+    def _made(self, data: HeaderButton) -> CommandButton:
+        button = CommandButton(data, self._context, self._judge, self)
+        button.clicked.connect(self._give)
+        return button
+
+    def _give(self) -> None:
+        button = self.sender()
+        if isinstance(button, CommandButton):
+            self.given.emit(BY_ID[button.command])
+
+    def judge(self) -> None:
+        """Update all buttons."""
+        for button in self.buttons:
+            button.judge()
+        self._one_stop.refresh()
+
+    def dress(self) -> None:
+        """Draw icons in the colors of the scheme."""
+        self.more.setIcon(icon("chevron-down"))
+        for button in self.buttons:
+            button.dress()
+
+    def ask_for_more(self) -> None:
+        """Open the object's menu."""
+        self.more_wanted.emit(self.more.mapToGlobal(QPoint(0, self.more.height() + 2)))
+
+    def fit(self, room: int) -> None:
+        """Show the buttons that fit beside More.
+
+        Those with `goes_last` have priority, then the rest from left to right.
+        """
+        room -= self.more.sizeHint().width()
+        order = sorted(range(len(self.buttons)), key=lambda one: (not self.buttons[one].data.goes_last, one))
+        shown = set()
+        for place in order:
+            room -= self.buttons[place].minimumWidth() + _GAP
+            if room < 0:
+                break
+            shown.add(place)
+        for place, button in enumerate(self.buttons):
+            button.setVisible(place in shown)
+        self._one_stop.refresh()
+
+
+class ObjectHeader(QWidget):
+    """Shows one object, or how many are selected, in one row. Buttons give way to the name and the state."""
+
+    def __init__(self, context: CommandContext, judge: AvailabilityChecker, parent: QWidget | None = None) -> None:
+        super().__init__(parent)
+        self.setObjectName("header")
+        self._icon = QLabel(self)
+        self._icon.setFixedSize(_ICON, _ICON)
+        self._name = ElidedLabel(self)
+        self._name.setObjectName("header name")
+        self._name.setProperty("role", "title")
+        self._state = QLabel(self)
+        self._state.setObjectName("header state")
+        self._state.setProperty("role", "strong")
+        self._line = ElidedLabel(self)
+        self._line.setObjectName("header line")
+        self._state.setTextFormat(Qt.TextFormat.PlainText)
+        self.commands = CommandRow(context, judge, self)
+        self._drawn: tuple[str, str] | None = None
+        self._said: StateLine | None = None
+        self._refs: tuple[Ref, ...] = ()
+        self._words_width = 0
+        """The greatest width that this object's text has needed, so that buttons don't come and go with its state."""
+        self._lay_out()
+
+    def show_ref(self, cluster_view: ClusterView, ref: Ref) -> None:
+        """Update the header for an object."""
+        self._draw(cell_icon(cluster_view, ref))
+        self._name.show_message(cell_text(cluster_view, ref, 0))
+        self._tell(state_line(cluster_view, ref))
+        self.commands.show_buttons(BUTTONS.get(ref.kind, ()))
+        self._make_room((ref,))
+
+    def show_many(self, cluster_view: ClusterView, refs: tuple[Ref, ...]) -> None:
+        """Show several selected objects."""
+        are_vms = all(ref.kind is Kind.VM for ref in refs)
+        one, many = (
+            ("{count} virtual machine", "{count} virtual machines")
+            if are_vms
+            else ("{count} object", "{count} objects")
+        )
+        self._draw(("device-desktop" if are_vms else "list-check", "accent"))
+        self._name.show_message(counted(len(refs), one, many))
+        name = cell_text(cluster_view, refs[0], 0)
+        self._tell(StateLine(tr("The details below are for {name}.", name=name)))
+        self.commands.show_buttons(SEVERAL_VMS if are_vms else BUTTONS.get(refs[0].kind, ()))
+        self._make_room(refs)
+
+    def redraw(self) -> None:
+        """Redraw in the colors of the new scheme."""
+        drawn, self._drawn = self._drawn, None
+        if drawn is not None:
+            self._draw(drawn)
+        self.commands.dress()
+
+    def resizeEvent(self, event: QResizeEvent) -> None:
+        """Show as many buttons as fit."""
+        super().resizeEvent(event)
+        self._fit()
+
+    def _make_room(self, refs: tuple[Ref, ...]) -> None:
+        name, line = (
+            label.fontMetrics().horizontalAdvance(label.whole_text()) + _GAP for label in (self._name, self._line)
+        )
+        state = 0 if self._state.isHidden() else self._state.sizeHint().width()
+        is_other = refs != self._refs
+        width = max(name, state + line, 0 if is_other else self._words_width)
+        if is_other or width != self._words_width:
+            self._refs, self._words_width = refs, width
+            self._fit()
+
+    def _fit(self) -> None:
+        self.commands.fit(self.width() - 2 * (_MARGIN + _APART) - _ICON - self._words_width)
+        self._row.activate()
+
+    def _draw(self, drawn: tuple[str, str]) -> None:
+        if drawn != self._drawn:
+            self._icon.setPixmap(pixmap(*drawn, _ICON))
+            self._drawn = drawn
+
+    def _tell(self, said: StateLine) -> None:
+        if said == self._said:
+            return
+        if self._said is None or said.tone != self._said.tone:
+            self._state.setProperty("tone", said.tone)
+            self._state.style().unpolish(self._state)
+            self._state.style().polish(self._state)
+        self._said = said
+        self._state.setText(said.state)
+        self._state.setVisible(bool(said.state))
+        self._line.show_message(said.rest)
+
+    def _lay_out(self) -> None:
+        line = QHBoxLayout()
+        line.setSpacing(4)
+        line.addWidget(self._state)
+        line.addWidget(self._line, 1)
+        words = QVBoxLayout()
+        words.setSpacing(0)
+        words.addWidget(self._name)
+        words.addLayout(line)
+        self._row = row = QHBoxLayout(self)
+        row.setContentsMargins(_MARGIN, 6, _MARGIN, 4)
+        row.setSpacing(_APART)
+        row.addWidget(self._icon)
+        row.addLayout(words, 1)
+        row.addWidget(self.commands)
+        # A larger font makes it taller. The buttons must not keep the window wide.
+        self.setMinimumHeight(_HEIGHT)
+        self.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Fixed)
+
+
+def _beside_icon(title: str) -> str:
+    """Add space between icon and text, because Qt's 4 pixels are too few."""
+    return f" {escape_mnemonic(title)}"
+
+
+class HeaderButton(NamedTuple):
+    """A button for one command, or for two opposite commands of which it shows the available one."""
+
+    commands: tuple[str, ...]
+    titles: tuple[str, ...]
+    """Short titles, since the object's name is shown next to them."""
+    goes_last: bool = False
+    """Whether it is hidden last in a narrow window."""
+
+
+def _button(command: str, title: str, *, goes_last: bool = False) -> HeaderButton:
+    return HeaderButton((command,), (title,), goes_last)
+
+
+def _either(first: tuple[str, str], second: tuple[str, str]) -> HeaderButton:
+    return HeaderButton((first[0], second[0]), (first[1], second[1]))
+
+
+BUTTONS: dict[Kind, tuple[HeaderButton, ...]] = {
+    Kind.VM: (
+        _button("vm.connect", "Connect", goes_last=True),
+        _button("vm.live-migrate-ask", "Live migrate"),
+        _either(("vm.shut-down", "Shut down"), ("vm.start", "Start")),
+        _button("vm.snapshot", "Snapshot"),
+        _button("vm.settings", "Settings", goes_last=True),
+    ),
+    Kind.CLUSTER: (
+        _button("new-vm.create", "New VM"),
+        _button("cluster.what-if", "What if"),
+        _button("cluster.maintenance", "Plan maintenance"),
+    ),
+    Kind.NODE: (
+        _either(("node.drain", "Drain"), ("node.resume", "Resume")),
+        _button("node.what-if", "What if it fails"),
+        _button("new-vm.create", "New VM"),
+        _button("node.settings", "Settings", goes_last=True),
+    ),
+    Kind.SERVICES: (
+        _button("new-vm.create", "New VM"),
+        _button("file.import-vm", "Import"),
+        _button("view.export-list", "Export list"),
+    ),
+    Kind.FOLDER: (
+        _button("folder.new", "New folder"),
+        _button("folder.change", "Rename"),
+        _button("folder.delete", "Delete"),
+        _button("view.export-list", "Export list"),
+    ),
+    Kind.SEARCH: (
+        _button("search.change", "Change"),
+        _button("search.delete", "Delete"),
+        _button("view.export-list", "Export list"),
+    ),
+    Kind.NODES: (
+        _button("cluster.add-node", "Add node"),
+        _button("cluster.maintenance", "Plan maintenance"),
+        _button("view.export-list", "Export list"),
+    ),
+    Kind.PLACE: (
+        _either(("place.fail", "Simulate failure"), ("place.restore", "Restore")),
+        _button("place.what-if", "What if it fails"),
+        _button("view.export-list", "Export list"),
+    ),
+    Kind.EVENTS: (_button("view.export-list", "Export list"),),
+    Kind.STORAGE: (_button("csv.add", "Add storage"), _button("lun.create", "New LUN")),
+    Kind.VOLUMES: (_button("csv.add", "Add storage"),),
+    Kind.SAN: (_button("lun.create", "New LUN"), _either(("san.fail", "Simulate failure"), ("san.restore", "Restore"))),
+    Kind.LUN: (
+        _button("lun.add-csv", "Add to Cluster Shared Volumes"),
+        _either(("lun.fail", "Simulate failure"), ("lun.restore", "Restore")),
+    ),
+    Kind.VOLUME: (
+        _either(("volume.maintenance-on", "Maintenance"), ("volume.maintenance-off", "End maintenance")),
+        _button("volume.settings", "Settings", goes_last=True),
+    ),
+    Kind.NETWORKS: (
+        _button("network.partition", "Partition"),
+        _button("network.heal-all", "End partitions"),
+    ),
+    Kind.NETWORK: (
+        _either(("network.partition", "Partition"), ("network.heal", "End partition")),
+        _button("network.lose-heartbeats", "Lose heartbeats"),
+    ),
+    Kind.SWITCHES: (_button("switch.new", "New virtual switch"),),
+    Kind.SWITCH: (
+        _button("switch.connect", "Connect VMs"),
+        _button("switch.settings", "Settings"),
+        _button("switch.delete", "Delete"),
+    ),
+    Kind.LINK: (
+        _either(("link.cut", "Simulate failure"), ("link.restore", "Restore")),
+        _button("link.address", "Set address"),
+    ),
+}
+"""The buttons from left to right. The More menu has all of the object's commands."""
+
+SEVERAL_VMS = (
+    _button("vm.live-migrate-ask", "Live migrate"),
+    _button("vm.shut-down", "Shut down"),
+    _button("vm.start", "Start"),
+    _button("vm.snapshot", "Snapshot"),
+    _button("view.export-list", "Export list"),
+)
+"""Buttons for several selected VMs."""

@@ -1,0 +1,364 @@
+"""The tree at the left: paints its rows, and lets VMs be dragged onto nodes and folders.
+
+A row is a single cell, so that long names can use the space that the state doesn't need.
+"""
+
+from __future__ import annotations
+
+from functools import partial
+from itertools import takewhile
+from operator import itemgetter
+
+from PySide6.QtCore import (
+    QEvent,
+    QItemSelection,
+    QItemSelectionModel,
+    QModelIndex,
+    QPersistentModelIndex,
+    QRect,
+    QSize,
+    Qt,
+    Signal,
+)
+from PySide6.QtGui import (
+    QColor,
+    QContextMenuEvent,
+    QDragLeaveEvent,
+    QDragMoveEvent,
+    QFont,
+    QKeyEvent,
+    QMouseEvent,
+    QPainter,
+    QPaintEvent,
+    QPen,
+)
+from PySide6.QtWidgets import (
+    QAbstractItemView,
+    QHeaderView,
+    QStyle,
+    QStyledItemDelegate,
+    QStyleOptionViewItem,
+    QTreeView,
+    QWidget,
+)
+
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.migration import cpu_shares, share_done
+from hvgui.gui.model.objects import Kind, Ref, ref_of, tree_key
+from hvgui.gui.model.tree_text import cell_text
+from hvgui.gui.style.accessibility import paint_focus_line
+from hvgui.gui.style.rich_tooltip import RichTip
+from hvgui.gui.style.theme import colors
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.tables.cells import Index, drag_many, selected_spans
+from hvgui.gui.tables.tree_model import TreeModel, refs_as_mime
+from hvgui.gui.widgets.host_rating import why_html
+from hvgui.requests.balancing.host_rating import HostRatings
+from hvgui.requests.core.request import Request
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.migration.quick_migration import MoveVm
+
+_NOBODY: tuple[tuple[VmId, ...], NodeId | None] = ((), None)
+_INSET = 3
+"""Space in pixels before the first arrow."""
+_MODIFIERS = Qt.KeyboardModifier.AltModifier | Qt.KeyboardModifier.ControlModifier
+
+_LEFT = int(Qt.AlignmentFlag.AlignLeft | Qt.AlignmentFlag.AlignVCenter | Qt.TextFlag.TextSingleLine)
+_RIGHT = int(Qt.AlignmentFlag.AlignRight | Qt.AlignmentFlag.AlignVCenter | Qt.TextFlag.TextSingleLine)
+_SELECTED = QStyle.StateFlag.State_Selected
+_FOCUSED = QStyle.StateFlag.State_HasFocus
+_ICON, _MARGIN, _GAP, _BETWEEN, _EDGE = 16, 8, 6, 12, 8
+_MIN_HEIGHT = 20
+_MIN_STATE = 48
+"""Minimum width for showing the state. Below that there is only the icon."""
+_MAX_KEPT = 16_384
+
+
+class Tree(QTreeView):
+    """The view. Expanded and selected rows are remembered by key."""
+
+    chosen = Signal(object)
+    """Emitted with the selected objects, the current one first."""
+    menu_wanted = Signal(object)
+    """Emitted with the position on the screen."""
+    page_wanted = Signal()
+    """Emitted after Enter, to focus the object's details."""
+
+    def __init__(self, model: TreeModel, parent: QWidget | None = None) -> None:
+        super().__init__(parent)
+        self._model = model
+        self.setObjectName("tree")
+        self.setAccessibleName(tr("Inventory"))
+        self.setModel(model)
+        self.setUniformRowHeights(True)
+        self.setHeaderHidden(True)
+        self.setIndentation(12)
+        self.setIconSize(QSize(16, 16))
+        self.setSelectionMode(QAbstractItemView.SelectionMode.ExtendedSelection)
+        self.setDragEnabled(True)
+        self.setAcceptDrops(True)
+        self.setDropIndicatorShown(True)
+        # Rows are always sorted, so objects can be dropped on a row but not between two.
+        self.setDragDropOverwriteMode(True)
+        self.setDragDropMode(QAbstractItemView.DragDropMode.DragDrop)
+        self.setDefaultDropAction(Qt.DropAction.MoveAction)
+        self.setAutoExpandDelay(700)
+        self.setFrameShape(QTreeView.Shape.NoFrame)
+        header = self.header()
+        header.setStretchLastSection(False)
+        header.setSectionResizeMode(0, QHeaderView.ResizeMode.Stretch)
+        self.setColumnHidden(1, True)
+        self.setItemDelegate(TreeDelegate(model, self))
+        self._dragged_over = _NOBODY
+        self.drop_tip = RichTip(self)
+        self._told: tuple[Ref, ...] = ()
+        self.selectionModel().selectionChanged.connect(self._tell_chosen)
+        # Qt keeps rows selected that a filter hides, without a signal. Commands must not act on hidden objects.
+        model.layoutChanged.connect(self._tell_chosen)
+
+    def refs(self) -> tuple[Ref, ...]:
+        """Return the selected objects without duplicates, the current one first."""
+        spans = selected_spans(self.selectionModel())
+        rows = [row for parent, first, last in spans for row in self._model.rows_below(parent, first, last)]
+        current = self.currentIndex()
+        rows.sort(key=itemgetter(0))
+        found = [ref_of(key) for _, key in rows]
+        if current.isValid() and self.selectionModel().isSelected(current):
+            found.insert(0, ref_of(current.internalId()))
+        return tuple(dict.fromkeys(found))
+
+    def choose(self, ref: Ref) -> None:
+        """Select one object, expand its parents, and scroll to it."""
+        index = self._model.index_of_ref(ref)
+        if index.isValid():
+            self.setCurrentIndex(index)
+            self.scrollTo(index)
+
+    def selectionCommand(
+        self, index: QModelIndex | QPersistentModelIndex, event: QEvent | None = None
+    ) -> QItemSelectionModel.SelectionFlag:
+        """Keep the selection on a click outside the rows, so that the page doesn't change."""
+        if not index.isValid():
+            return QItemSelectionModel.SelectionFlag.NoUpdate
+        return super().selectionCommand(index, event)
+
+    def selectAll(self) -> None:
+        """Select all visible rows as contiguous ranges."""
+        every, model = QItemSelection(), self._model
+        for above in (QModelIndex(), *map(model.index_of, self.open_keys())):
+            rows = model.rowCount(above)
+            if rows:
+                every.select(model.index(0, 0, above), model.index(rows - 1, 1, above))
+        self.selectionModel().select(every, QItemSelectionModel.SelectionFlag.ClearAndSelect)
+
+    def open_keys(self) -> list[int]:
+        """Return the keys of expanded rows."""
+        keys = [tree_key(Ref(Kind.CLUSTER))]
+        found: list[int] = []
+        while keys:
+            key = keys.pop()
+            index = self._model.index_of(key)
+            if index.isValid() and self.isExpanded(index):
+                found.append(key)
+                keys += self._below(key, index)
+        return found
+
+    def _below(self, key: int, index: QModelIndex) -> list[int]:
+        """Return the keys that can be expanded. VMs never can, and they come last."""
+        rows = [one for _, one in self._model.rows_below(index, 0, self._model.rowCount(index) - 1)]
+        return (
+            [] if ref_of(key).kind is Kind.NODE else list(takewhile(lambda one: ref_of(one).kind is not Kind.VM, rows))
+        )
+
+    def open_at(self, keys: list[int]) -> None:
+        """Expand the rows with these keys, if they exist."""
+        for key in keys:
+            index = self._model.index_of(key)
+            if index.isValid():
+                self.setExpanded(index, True)
+
+    def startDrag(self, _actions: Qt.DropAction) -> None:
+        """Start dragging VMs or folders. Only a label is shown, because pictures of the rows would hide the target."""
+        refs = [ref for ref in self.refs() if ref.kind in (Kind.VM, Kind.FOLDER)]
+        if not refs:
+            return
+        words = cell_text(self._model.cluster_view, refs[0], 0)
+        if len(refs) > 1:
+            are_vms = all(ref.kind is Kind.VM for ref in refs)
+            words = (
+                counted(len(refs), "{count} virtual machine", "{count} virtual machines")
+                if are_vms
+                else counted(len(refs), "{count} object", "{count} objects")
+            )
+        drag_many(self, refs_as_mime(refs), words)
+
+    def keyPressEvent(self, event: QKeyEvent) -> None:
+        """Handle Enter, and leave other keys to the tree."""
+        if event.key() in (Qt.Key.Key_Return, Qt.Key.Key_Enter) and not event.modifiers() & _MODIFIERS:
+            self.page_wanted.emit()
+        else:
+            super().keyPressEvent(event)
+
+    def paintEvent(self, event: QPaintEvent) -> None:
+        super().paintEvent(event)
+        paint_focus_line(self)
+
+    def contextMenuEvent(self, event: QContextMenuEvent) -> None:
+        """Open the context menu for the row at this position, or for the selection if it was opened by keyboard."""
+        place = event.globalPos()
+        if event.reason() is QContextMenuEvent.Reason.Keyboard:
+            place = self.viewport().mapToGlobal(self.visualRect(self.currentIndex()).bottomLeft())
+        else:
+            # Qt selects nothing beside a row's arrow or below the last row.
+            index = self.indexAt(event.pos())
+            index = index if index.isValid() else self._model.index(0, 0)
+            if not self.selectionModel().isSelected(index):
+                self.setCurrentIndex(index)
+        self.tell_again()
+        self.menu_wanted.emit(place)
+
+    def mousePressEvent(self, event: QMouseEvent) -> None:
+        """Emit the selection again when a selected row is clicked, because a table row may have been selected
+        meanwhile."""
+        super().mousePressEvent(event)
+        if event.button() is Qt.MouseButton.LeftButton:
+            self.tell_again()
+
+    def drawBranches(self, painter: QPainter, rect: QRect, index: Index) -> None:
+        """Paint the selection across the full width."""
+        if self.selectionModel().isSelected(index):
+            painter.fillRect(rect, QColor(colors().selected))
+            painter.fillRect(QRect(0, rect.top(), 3, rect.height()), QColor(colors().accent))
+        painter.translate(_INSET, 0)
+        super().drawBranches(painter, rect, index)
+        painter.translate(-_INSET, 0)
+
+    def dragMoveEvent(self, event: QDragMoveEvent) -> None:
+        """Show how suitable the node under the pointer is for the dragged VM."""
+        super().dragMoveEvent(event)
+        place = event.position().toPoint()
+        over = self._model.dragged_over(event.mimeData(), self.indexAt(place))
+        if over != self._dragged_over:
+            self._dragged_over = over
+            self.drop_tip.show_at(self.viewport().mapToGlobal(place), drop_hint(self._model.cluster_view, *over))
+
+    def dragLeaveEvent(self, event: QDragLeaveEvent) -> None:
+        """Hide the hint."""
+        super().dragLeaveEvent(event)
+        self._dragged_over = _NOBODY
+        self.drop_tip.hide()
+
+    def tell_again(self) -> None:
+        """Emit the selection again although it hasn't changed."""
+        if self._told:
+            self.chosen.emit(self._told)
+
+    def _tell_chosen(self) -> None:
+        refs = self.refs()
+        if refs != self._told:
+            self._told = refs
+            self.chosen.emit(refs)
+
+
+class TreeDelegate(QStyledItemDelegate):
+    """Paints the first column. The second one is hidden and only for screen readers."""
+
+    def __init__(self, model: TreeModel, parent: QWidget) -> None:
+        super().__init__(parent)
+        self._model = model
+        self._font = QFont()
+        self._cut: dict[tuple[str, int], str] = {}
+        self._widths: dict[str, int] = {}
+
+    def sizeHint(self, option: QStyleOptionViewItem, index: Index) -> QSize:
+        """All rows have the height of the first."""
+        return QSize(_MIN_HEIGHT, max(_MIN_HEIGHT, option.fontMetrics.height() + 4))
+
+    def paint(self, painter: QPainter, option: QStyleOptionViewItem, index: Index) -> None:
+        """Paint the row, starting at its icon."""
+        cells = self._model.row_cells(index)
+        if cells is None:
+            return
+        name, state = cells
+        self._forget_other_font(option)
+        scheme, area = colors(), option.rect
+        chosen = bool(option.state & _SELECTED)
+        if chosen:
+            painter.fillRect(area, QColor(scheme.selected))
+        if option.state & _FOCUSED and not chosen:
+            painter.setPen(QPen(QColor(scheme.accent), 2))
+            painter.drawRect(area.adjusted(1, 1, -1, -1))
+        first = left = area.left() + _MARGIN
+        if name.icon is not None:
+            name.icon.paint(painter, left, area.top() + (area.height() - _ICON) // 2, _ICON, _ICON)
+        left += _ICON + _GAP
+        room = area.right() - _EDGE - left
+        if room <= 0:
+            return
+        width = self._width(name.text, option)
+        beside = room - width - _BETWEEN
+        if state.text and beside >= min(_MIN_STATE, self._width(state.text, option)):
+            painter.setPen(QColor(scheme.on_selected if chosen else getattr(scheme, state.tint or "text")))
+            words = self._elided(state.text, beside, option, Qt.TextElideMode.ElideRight)
+            painter.drawText(QRect(left, area.top(), room, area.height()), _RIGHT, words)
+        painter.setPen(QColor(scheme.on_selected if chosen else getattr(scheme, name.tint or "text")))
+        # Names are shortened in the middle, because they often differ only at the end.
+        words = self._elided(name.text, room, option, Qt.TextElideMode.ElideMiddle)
+        painter.drawText(QRect(left, area.top(), room, area.height()), _LEFT, words)
+        done = self._done(index)
+        if done is not None:
+            line = QRect(first, area.bottom() - 1, area.right() - _EDGE - first, 2)
+            painter.fillRect(line, QColor(scheme.border))
+            line.setWidth(max(2, round(line.width() * done)))
+            painter.fillRect(line, QColor(scheme.accent))
+
+    def _done(self, index: Index) -> float | None:
+        """Return the progress of a VM's task, or None if there is none or it is unknown."""
+        view, ref = self._model.cluster_view, self._model.ref_at(index)
+        if ref is None or ref.kind is not Kind.VM:
+            return None
+        vm = view.cluster.vms.get(ref.vm)
+        task = view.cluster.tasks.get(vm.task) if vm is not None and vm.task is not None else None
+        if task is None or not (task.kind.is_migration or task.id in view.progress):
+            return None
+        return share_done(view, task)
+
+    # Measuring text takes as long as drawing it, so the results are cached.
+
+    def _forget_other_font(self, option: QStyleOptionViewItem) -> None:
+        if len(self._cut) + len(self._widths) > _MAX_KEPT or option.font != self._font:
+            self._cut.clear()
+            self._widths.clear()
+            self._font = QFont(option.font)
+
+    def _width(self, text: str, option: QStyleOptionViewItem) -> int:
+        kept = self._widths.get(text)
+        if kept is None:
+            kept = self._widths[text] = option.fontMetrics.horizontalAdvance(text)
+        return kept
+
+    def _elided(self, text: str, width: int, option: QStyleOptionViewItem, mode: Qt.TextElideMode) -> str:
+        if self._width(text, option) <= width:
+            return text
+        kept = self._cut.get((text, width))
+        if kept is None:
+            kept = self._cut[text, width] = option.fontMetrics.elidedText(text, mode, width)
+        return kept
+
+
+def drop_hint(cluster_view: ClusterView, vms: tuple[VmId, ...], node: NodeId | None) -> str:
+    """Return the text of the tooltip. Empty if several VMs are dragged, or if the VM is already on the node."""
+    cluster = cluster_view.cluster
+    vm = cluster.vms.get(vms[0]) if len(vms) == 1 else None
+    if vm is None or node is None or node not in cluster.nodes or node == vm.owner:
+        return ""
+    asked = partial(_request, vm.id, runs=vm.state is VmState.RUNNING)
+    shares = cpu_shares(cluster_view.sample) if cluster_view.sample is not None else None
+    target = next(one for one in HostRatings(cluster, shares).for_migration(vm, asked) if one.node == node)
+    return why_html(cluster, target)
+
+
+def _request(vm: VmId, node: NodeId, *, runs: bool) -> Request:
+    return LiveMigrate(vm, node, queue=True) if runs else MoveVm(vm, node)

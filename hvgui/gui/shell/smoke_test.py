@@ -1,0 +1,191 @@
+"""A smoke test: runs a short scenario to check that the installation is complete.
+
+It paints the window, opens a sample, gets a forecast from a worker process, migrates a VM, and exits. Settings and lab
+are stored in a temporary folder.
+"""
+
+from __future__ import annotations
+
+import sys
+import tempfile
+import time
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+from PySide6.QtCore import QEvent, QMessageLogContext, QObject, QSettings, QTimer, QtMsgType, qInstallMessageHandler
+from PySide6.QtWidgets import QApplication
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.tasks import TaskKind, TaskState
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.units import format_seconds
+from hvgui.gui.shell.application import Application, prepare
+from hvgui.gui.shell.opening import LAB_SUFFIX
+
+if TYPE_CHECKING:
+    from hvgui.gui.features.migration.results import MigrationRun
+
+_LOOK_MS = 20
+_PATIENCE_SECONDS = 90.0
+"""Time limit for one step on a busy machine."""
+_OFFSCREEN_HAS_NOT = "This plugin does not support"
+
+Step = tuple[str, Callable[[], bool]]
+"""What the test waits for, as a noun phrase, and whether it has happened."""
+
+
+class SmokeError(Exception):
+    """A step failed. The text says why."""
+
+
+def run_smoke(tell: Callable[[str], None]) -> str:
+    """Run the test and report each step. Return an empty string, or a sentence about the failure."""
+    before = qInstallMessageHandler(_pass_on)
+    try:
+        with tempfile.TemporaryDirectory(prefix="hvgui-smoke-", ignore_cleanup_errors=True) as folder:
+            return _played(Path(folder), tell)
+    finally:
+        qInstallMessageHandler(before)
+
+
+def _played(folder: Path, tell: Callable[[str], None]) -> str:
+    QSettings.setPath(QSettings.Format.IniFormat, QSettings.Scope.UserScope, str(folder))
+    application = QApplication.instance()
+    if not isinstance(application, QApplication):
+        application = QApplication(sys.argv[:1])
+    prepare(application)
+    app = Application(application)
+    tale = SmokeScenario(app, folder / f"smoke{LAB_SUFFIX}", tell)
+    tale.begin()
+    application.exec()
+    app.window.close()
+    app.close()
+    return tale.trouble
+
+
+class SmokeScenario(QObject):
+    """Goes from step to step on a timer while the window handles its events."""
+
+    def __init__(self, app: Application, lab: Path, tell: Callable[[str], None]) -> None:
+        super().__init__()
+        self.trouble = ""
+        self._app = app
+        self._lab = lab
+        self._tell = tell
+        self._is_painted = False
+        self._steps = self._story()
+        self._waited_for: Step = ("", lambda: True)
+        self._deadline = 0.0
+        self._timer = QTimer(self)
+        self._timer.setObjectName("smoke run")
+        self._timer.setInterval(_LOOK_MS)
+        self._timer.timeout.connect(self._look)
+
+    def begin(self) -> None:
+        """Start with the first step."""
+        self._app.faults.told.connect(self._fail)
+        self._app.window.installEventFilter(self)
+        # The first step runs in the event loop too, because `exit` has no effect before that has begun.
+        self._timer.start()
+
+    def eventFilter(self, watched: QObject, event: QEvent) -> bool:
+        """Notice the first paint of the window."""
+        if event.type() == QEvent.Type.Paint:
+            self._is_painted = True
+        return super().eventFilter(watched, event)
+
+    def _story(self) -> Iterator[Step]:
+        from hvgui.exchange.building.samples import DEFAULT_SAMPLE, sample  # noqa: PLC0415  not before the first paint
+        from hvgui.lab.running.session import Session  # noqa: PLC0415
+
+        window = self._app.window
+        window.show()
+        yield "the window to appear", lambda: self._is_painted
+        self._tell("The window was painted.")
+        Session.new(sample(DEFAULT_SAMPLE), path=self._lab, name=DEFAULT_SAMPLE).close()
+        self._app.open_first(str(self._lab))
+        yield f"the sample {DEFAULT_SAMPLE} to open", lambda: window.panes is not None
+        self._tell(f"The sample {DEFAULT_SAMPLE} was opened.")
+        yield from self._migration()
+
+    def _migration(self) -> Iterator[Step]:
+        from hvgui.gui.features.migration.live_migration_dialog import MigrateDialog  # noqa: PLC0415  brings graphs along
+        from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE  # noqa: PLC0415
+
+        bridge, window = self._app.bridge, self._app.window
+        if bridge is None:
+            raise SmokeError("The sample was opened without a lab.")
+        vm = _a_clustered(bridge.cluster)
+        window.services.ask_migration((vm,), TaskKind.LIVE_MIGRATION, None)
+        dialog = window.findChild(MigrateDialog)
+        if dialog is None:
+            raise SmokeError("The migration dialog didn't open.")
+        name = bridge.cluster.vms[vm].name
+        page = dialog.page
+        yield f"a forecast for {name}", lambda: bool(page.startable()) and page.startable()[0].forecast is not None
+        if not bridge.session.forecasts_in_processes:
+            raise SmokeError("Forecasts don't run in a separate process, because none can be started on this computer.")
+        self._tell(f"The forecast for {name} came from a separate process.")
+        dialog.migrate_button.click()
+        bridge.session.set_speed(AS_FAST_AS_POSSIBLE)
+        bridge.session.play()
+        yield f"{name} to arrive", lambda: dialog.runs is not None and dialog.runs.are_over
+        for run in dialog.runs.runs if dialog.runs is not None else ():
+            self._tell(self._arrived(run))
+        yield "its graph", lambda: dialog.graphs.memory.is_open
+        dialog.close()
+
+    def _arrived(self, run: MigrationRun) -> str:
+        """Return the result of the migration. Raises SmokeError unless the VM is running on its target."""
+        bridge, task = self._app.bridge, run.last
+        if bridge is None or task is None or task.state is not TaskState.SUCCEEDED:
+            why = run.refused or (task.message if task is not None else "")
+            raise SmokeError(f"The live migration of {run.name} failed: {why or 'no reason was given.'}")
+        vm, target = bridge.cluster.vms[run.vm], bridge.cluster.nodes[task.target]
+        if vm.owner != target.id or vm.state is not VmState.RUNNING:
+            raise SmokeError(
+                f"The live migration of {run.name} succeeded, but the virtual machine isn't running on {target.name}."
+            )
+        took = format_seconds(task.result.duration_seconds) if task.result is not None else "no time"
+        return f"{run.name} was migrated to {target.name} in {took} of simulated time."
+
+    def _next(self) -> None:
+        try:
+            self._waited_for = next(self._steps)
+        except StopIteration:
+            self._end()
+        except Exception as error:  # noqa: BLE001  whatever it is, it is what the smoke run is for
+            self._fail(str(error) if isinstance(error, SmokeError) else f"{type(error).__name__}: {error}")
+        self._deadline = time.monotonic() + _PATIENCE_SECONDS
+
+    def _look(self) -> None:
+        what, has_come = self._waited_for
+        if has_come():
+            self._next()
+        elif time.monotonic() > self._deadline:
+            said = self._app.window.notice.text
+            self._fail(f"Waited {format_seconds(_PATIENCE_SECONDS)} for {what} without success. {said}".strip())
+
+    def _fail(self, sentence: str) -> None:
+        self.trouble = self.trouble or sentence
+        self._end()
+
+    def _end(self) -> None:
+        self._timer.stop()
+        QApplication.exit()
+
+
+def _a_clustered(cluster: Cluster) -> VmId:
+    """Return the first running VM that can be migrated. Raises SmokeError if the sample has none."""
+    for vm in cluster.vms.values():
+        if vm.highly_available and vm.state is VmState.RUNNING:
+            return vm.id
+    raise SmokeError("The sample has no running virtual machine that can be migrated.")
+
+
+def _pass_on(kind: QtMsgType, _context: QMessageLogContext, message: str) -> None:
+    """Pass on Qt's messages, except for those that every window without a screen causes."""
+    if _OFFSCREEN_HAS_NOT not in message and kind is not QtMsgType.QtDebugMsg:
+        sys.stderr.write(f"Qt: {message}\n")

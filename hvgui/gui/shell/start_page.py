@@ -1,0 +1,477 @@
+"""The start page with samples, imports and recent labs, and the progress of opening a lab."""
+
+from __future__ import annotations
+
+import time
+from functools import partial
+
+from PySide6.QtCore import (
+    QEvent,
+    QModelIndex,
+    QObject,
+    QPersistentModelIndex,
+    QPoint,
+    QPointF,
+    QRectF,
+    QSize,
+    Qt,
+    QTimer,
+    Signal,
+    SignalInstance,
+)
+from PySide6.QtGui import QColor, QPainter, QPaintEvent, QPixmap, QShowEvent
+from PySide6.QtWidgets import (
+    QCheckBox,
+    QFrame,
+    QGridLayout,
+    QHBoxLayout,
+    QLabel,
+    QListWidget,
+    QListWidgetItem,
+    QProgressBar,
+    QPushButton,
+    QScrollArea,
+    QSizePolicy,
+    QStyle,
+    QStyledItemDelegate,
+    QStyleOptionViewItem,
+    QVBoxLayout,
+    QWidget,
+)
+
+from hvgui import __version__
+from hvgui.cluster.values.units import format_seconds
+from hvgui.exchange.building.samples import SampleInfo, sample, sample_infos
+from hvgui.gui.cards.packing import miniature_of, paint_miniature
+from hvgui.gui.cards.picture import LEFT, CardStyle, NodeCard, box, write
+from hvgui.gui.model.scheduling import soon
+from hvgui.gui.shell.banners import SHOWN_IN_SAMPLES
+from hvgui.gui.shell.opening import RecentLab, recent_labs, size_text
+from hvgui.gui.style.icons import pixmap, program_picture
+from hvgui.gui.style.settings import remember, remembered_flag
+from hvgui.gui.style.theme import colors
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import Button, Label, WrappedLabel, hbox, push_button, spring, vbox, with_name
+
+SHOWN_AT_START = "welcome/at start"
+"""The setting for whether hvgui starts with this page or with the last lab."""
+_TO_TRY = {
+    "todays-business": "Migrate a VM, fail a node, undo it.",
+    "article-lab": "A video plays on while its server moves.",
+    "small-business": "See why a busy database is hard to move.",
+    "todays-maximum": "Drain one node of 64.",
+    "r2-maximum": "Ask what happens if any two nodes fail.",
+}
+"""The samples in the order of their cards."""
+_COLUMNS, _GAP, _LOGO = 3, 16, 52
+_WIDTH_IN_LINES = 70
+
+_PADDING, _PICTURE_HEIGHT, _ICON = 12, 118, 24
+
+_TICK_MS = 500
+_WIDTH = 420
+_MARGIN = 24
+
+
+class StartPage(QScrollArea):
+    """Samples come first. Their pictures are drawn after the page has been painted."""
+
+    open_wanted = Signal()
+    """Emitted to select a file."""
+    create_wanted = Signal()
+    """Emitted to create a lab."""
+    cluster_wanted = Signal()
+    """Emitted to read a real cluster."""
+    table_wanted = Signal()
+    """Emitted to plan a cluster for the VMs of a table."""
+    sample_wanted = Signal(str)
+    """Emitted with the name of the sample to open."""
+    recent_wanted = Signal(str)
+    """Emitted with the path of a recent file."""
+    guide_wanted = Signal()
+    news_wanted = Signal()
+
+    def __init__(self, parent: QWidget | None = None) -> None:
+        super().__init__(parent)
+        self.setObjectName("welcome page")
+        self.setWidgetResizable(True)
+        self.setFrameShape(QFrame.Shape.NoFrame)
+        self._fill = soon("welcome page", self, self._load_sample)
+        self._column = QWidget(self)
+        self._column.setMaximumWidth(_WIDTH_IN_LINES * self.fontMetrics().height())
+        parts = (self._heading(), self._samples(), self._own_and_recent(), self._foot())
+        self._column.setLayout(vbox(*parts, margins=0, spacing=24))
+        inside = QWidget(self)
+        middle = hbox(spring(), (self._column, 1000), spring())
+        inside.setLayout(vbox(spring(2), middle, spring(3), margins=(20, 12, 20, 12)))
+        self.setWidget(inside)
+        self._column.installEventFilter(self)
+
+    def showEvent(self, event: QShowEvent) -> None:
+        """List the recent labs. Enter opens the first sample."""
+        super().showEvent(event)
+        self._list_recent()
+        self._suggests.setChecked(remembered_flag(SHOWN_IN_SAMPLES, True))
+        self.cards[0].setFocus()
+
+    def eventFilter(self, watched: QObject, event: QEvent) -> bool:
+        """Load samples only when their cards have been painted."""
+        if event.type() is QEvent.Type.Paint and watched is self._column and self._unloaded() is not None:
+            self._fill.start()
+        return super().eventFilter(watched, event)
+
+    def rest(self) -> None:
+        """Stop work while hidden."""
+        self._fill.stop()
+
+    def redraw(self) -> None:
+        """Redraw in the colors of the new scheme."""
+        self._column.update()
+
+    # Layout
+
+    def _heading(self) -> QHBoxLayout:
+        logo = QLabel(self)
+        logo.setPixmap(program_picture(_LOGO))
+        title = Label("hvgui", self, role="program")
+        about = Label(tr("Rehearse on a simulated Hyper-V cluster. Your servers aren't affected."), self, role="muted")
+        return hbox(logo, vbox(title, about, spacing=2), spring(), spacing=12)
+
+    def _samples(self) -> QGridLayout:
+        grid = _grid()
+        grid.addWidget(Label(tr("Try a sample"), self, role="section"), 0, 0)
+        order = {name: number for number, name in enumerate(_TO_TRY)}
+        infos = sorted(sample_infos(), key=lambda one: order.get(one.name, len(order)))
+        self.cards = tuple(SampleCard(one, tr(_TO_TRY.get(one.name, one.description)), self) for one in infos)
+        for number, card in enumerate(self.cards):
+            grid.addWidget(card, 1 + number // _COLUMNS, number % _COLUMNS)
+            card.setHidden(number >= _COLUMNS)
+            card.clicked.connect(self._begin_sample)
+        self._more = self._link(tr("More samples"), "welcome more")
+        self._more.clicked.connect(self._toggle_more)
+        grid.addWidget(self._more, grid.rowCount(), 0, Qt.AlignmentFlag.AlignLeft)
+        return grid
+
+    def _own_and_recent(self) -> QGridLayout:
+        grid = _grid()
+        grid.addWidget(Label(tr("Bring your own"), self, role="section"), 0, 0)
+        offers: tuple[tuple[str, str, str, str, SignalInstance], ...] = (
+            (tr("Read a cluster"), tr("With PowerShell. Nothing is changed."), "read", "download", self.cluster_wanted),
+            (tr("Size a cluster"), tr("From RVTools or a list of VMs"), "table", "columns-3", self.table_wanted),
+            (tr("Build a lab"), tr("Select nodes, storage and release"), "create", "sitemap", self.create_wanted),
+            (tr("Open a file"), tr("A lab, an inventory or a table"), "open", "folder-open", self.open_wanted),
+        )
+        for number, (title, about, name, drawing, signal) in enumerate(offers):
+            card = OfferCard(title, about, f"welcome {name}", drawing, self)
+            card.clicked.connect(signal)
+            grid.addWidget(card, 1 + number // 2, number % 2)
+        grid.addWidget(Label(tr("Continue"), self, role="section"), 0, 2)
+        grid.addWidget(self._recent(), 1, 2, 2, 1)
+        return grid
+
+    def _recent(self) -> QFrame:
+        card = QFrame(self)
+        card.setProperty("role", "card")
+        card.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Ignored)
+        self._list = with_name(QListWidget(card), "welcome recent", tr("Recent labs and inventories"))
+        self._list.setStyleSheet("QListWidget { border: none; background: transparent; }")
+        self._list.setItemDelegate(RecentRow(self._list))
+        self._list.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
+        self._list.itemActivated.connect(self._open_recent)
+        self._list.itemClicked.connect(self._open_recent)
+        self._none = WrappedLabel(tr("Labs are saved automatically, and will be listed here."), card, role="muted")
+        self._none.setAlignment(Qt.AlignmentFlag.AlignCenter)
+        self._none.setMargin(20)
+        card.setLayout(vbox(self._none, self._list, margins=4))
+        return card
+
+    def _foot(self) -> QHBoxLayout:
+        guide = self._link(tr("User guide"), "welcome guide")
+        guide.clicked.connect(self.guide_wanted)
+        news = self._link(tr("What's new in {version}", version=__version__), "welcome news")
+        news.clicked.connect(self.news_wanted)
+        self._suggests = self._option(tr("Suggest things to try in samples"), "welcome suggests", SHOWN_IN_SAMPLES)
+        at_start = self._option(tr("Show this page at startup"), "welcome at start", SHOWN_AT_START)
+        at_start.setToolTip(tr("Otherwise, hvgui opens the last lab."))
+        return hbox(guide, news, spring(), self._suggests, at_start, spacing=20)
+
+    def _link(self, words: str, name: str) -> QPushButton:
+        button = push_button(words, name, parent=self)
+        button.setProperty("role", "link")
+        button.setCursor(Qt.CursorShape.PointingHandCursor)
+        return button
+
+    def _option(self, words: str, name: str, setting: str) -> QCheckBox:
+        option = with_name(QCheckBox(words, self), name)
+        option.setChecked(remembered_flag(setting, True))
+        option.toggled.connect(partial(remember, setting))
+        return option
+
+    # Contents
+
+    def _unloaded(self) -> SampleCard | None:
+        return next((card for card in self.cards if card.isVisible() and not card.nodes), None)
+
+    def _load_sample(self) -> None:
+        """Load one sample per turn of the event loop."""
+        card = self._unloaded()
+        if card is not None:
+            card.load()
+            self._fill.start()
+
+    def _toggle_more(self) -> None:
+        shows = self.cards[-1].isHidden()
+        for card in self.cards[_COLUMNS:]:
+            card.setVisible(shows)
+        self._more.setText(tr("Fewer samples") if shows else tr("More samples"))
+
+    def _list_recent(self) -> None:
+        self._list.clear()
+        for lab in recent_labs():
+            self._list.addItem(_row(lab))
+        self._none.setHidden(bool(self._list.count()))
+        self._list.setHidden(not self._list.count())
+
+    def _begin_sample(self) -> None:
+        card = self.sender()
+        if isinstance(card, SampleCard):
+            self.sample_wanted.emit(card.sample)
+
+    def _open_recent(self, item: QListWidgetItem) -> None:
+        if item.flags() & Qt.ItemFlag.ItemIsEnabled:
+            self.recent_wanted.emit(item.data(Qt.ItemDataRole.UserRole))
+
+
+def _grid() -> QGridLayout:
+    grid = QGridLayout()
+    grid.setHorizontalSpacing(_GAP)
+    grid.setVerticalSpacing(10)
+    for column in range(_COLUMNS):
+        grid.setColumnStretch(column, 1)
+    return grid
+
+
+def _row(lab: RecentLab) -> QListWidgetItem:
+    """Return the row of a file with its name, size and time. Files that no longer exist are gray."""
+    about = f"{lab.size}, {lab.when}" if lab.size else lab.when
+    item = QListWidgetItem(f"{lab.name}\n{about if lab.when else tr('No longer exists')}")
+    item.setData(Qt.ItemDataRole.UserRole, lab.path)
+    item.setToolTip(lab.path)
+    if not lab.when:
+        item.setFlags(item.flags() & ~Qt.ItemFlag.ItemIsEnabled)
+        item.setToolTip(tr("{path} no longer exists.", path=lab.path))
+    return item
+
+
+class StartCard(Button):
+    """A button that is drawn as a card."""
+
+    def __init__(self, title: str, name: str, parent: QWidget) -> None:
+        super().__init__(title, parent)
+        self.setObjectName(name)
+        self.setAttribute(Qt.WidgetAttribute.WA_Hover)
+        self.setCursor(Qt.CursorShape.PointingHandCursor)
+        self.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Fixed)
+
+    def hitButton(self, place: QPoint) -> bool:
+        """Make the whole card clickable."""
+        return self.rect().contains(place)
+
+    def paintEvent(self, event: QPaintEvent) -> None:
+        inks, painter = CardStyle(colors(), self.font()), QPainter(self)
+        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+        ground = QColor(inks.scheme.blue_band if self.isDown() else inks.scheme.base)
+        edge = inks.accent if self.hasFocus() or self.underMouse() else inks.border
+        box(painter, QRectF(self.rect()), 7, ground, edge, 2 if self.hasFocus() else 1)
+        self.paint_contents(painter, inks)
+        painter.end()
+
+    def paint_contents(self, painter: QPainter, inks: CardStyle) -> None:
+        """Paint what is on the card. For subclasses."""
+
+    @property
+    def line(self) -> int:
+        """The distance between lines of text."""
+        return self.fontMetrics().height() + 6
+
+
+class OfferCard(StartCard):
+    """An icon, a title and a few words."""
+
+    def __init__(self, title: str, about: str, name: str, drawing: str, parent: QWidget) -> None:
+        super().__init__(title, name, parent)
+        self._drawing = drawing
+        self.setAccessibleDescription(about)
+
+    def sizeHint(self) -> QSize:
+        return QSize(0, 2 * self.line + 2 * _PADDING)
+
+    def paint_contents(self, painter: QPainter, inks: CardStyle) -> None:
+        painter.drawPixmap(QPointF(16, (self.height() - _ICON) // 2), pixmap(self._drawing, "accent", _ICON))
+        row = QRectF(30 + _ICON, _PADDING, self.width() - 38 - _ICON, self.line)
+        write(painter, row, self.text(), inks.bold, inks.text, LEFT)
+        write(painter, row.translated(0, self.line), self.accessibleDescription(), inks.body, inks.muted, LEFT)
+
+
+class SampleCard(StartCard):
+    """A sample's picture, title, release and size, and one thing to try. `load` adds the sample's own data."""
+
+    def __init__(self, info: SampleInfo, to_try: str, parent: QWidget) -> None:
+        super().__init__(tr(info.title), f"welcome {info.name}", parent)
+        self.sample, self._to_try = info.name, to_try
+        self.nodes: tuple[NodeCard, ...] = ()
+        self.facts = ""
+        self._picture: tuple[object, QPixmap] | None = None
+        self.setToolTip(tr(info.description))
+
+    def load(self) -> None:
+        """Build the sample, for its picture and its size."""
+        record = sample(self.sample)
+        release = record.profile.title.partition(" (")[0].removesuffix(" SP1")
+        size = size_text(len(record.nodes), len(record.vms))
+        self.nodes, self.facts = (
+            miniature_of(record),
+            tr("Windows Server {release}, {size}", release=release, size=size),
+        )
+        self.setAccessibleDescription(f"{self.facts}. {self._to_try}")
+        self.update()
+
+    def sizeHint(self) -> QSize:
+        return QSize(0, _PICTURE_HEIGHT + 3 * (self.line + 3) + 2 * _PADDING + 8)
+
+    def paint_contents(self, painter: QPainter, inks: CardStyle) -> None:
+        if self.nodes:
+            painter.drawPixmap(_PADDING, _PADDING, self._drawn(inks))
+        step = self.line + 3
+        row = QRectF(_PADDING + 2, _PADDING + _PICTURE_HEIGHT + 8, self.width() - 2 * _PADDING - 2, step)
+        write(painter, row, self.text(), inks.title, inks.text, LEFT)
+        write(painter, row.translated(0, step), self.facts, inks.body, inks.muted, LEFT)
+        write(painter, row.translated(0, 2 * step), self._to_try, inks.body, inks.text, LEFT)
+
+    def _drawn(self, inks: CardStyle) -> QPixmap:
+        """Return the picture. It is cached, because it may have 8,000 tiles."""
+        size, ratio = QSize(self.width() - 2 * _PADDING, _PICTURE_HEIGHT), self.devicePixelRatioF()
+        key = (size, ratio, inks.scheme)
+        if self._picture is None or self._picture[0] != key:
+            picture = QPixmap(size * ratio)
+            picture.setDevicePixelRatio(ratio)
+            picture.fill(Qt.GlobalColor.transparent)
+            painter = QPainter(picture)
+            painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+            inks.page = QColor(inks.scheme.window)
+            paint_miniature(painter, self.nodes, QRectF(0, 0, size.width(), size.height()), inks)
+            painter.end()
+            self._picture = key, picture
+        return self._picture[1]
+
+
+class RecentRow(QStyledItemDelegate):
+    """Draws the first line of a row in bold, and the second one muted."""
+
+    def sizeHint(self, option: QStyleOptionViewItem, index: QModelIndex | QPersistentModelIndex) -> QSize:
+        return QSize(0, 2 * option.fontMetrics.height() + 14)
+
+    def paint(
+        self, painter: QPainter, option: QStyleOptionViewItem, index: QModelIndex | QPersistentModelIndex
+    ) -> None:
+        inks, rect = CardStyle(colors(), option.font), QRectF(option.rect)
+        is_there = bool(option.state & QStyle.StateFlag.State_Enabled)
+        has_focus = bool(option.state & QStyle.StateFlag.State_HasFocus)
+        painter.save()
+        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+        if is_there and (has_focus or option.state & QStyle.StateFlag.State_MouseOver):
+            box(painter, rect, 5, QColor(inks.scheme.blue_band), inks.accent if has_focus else None)
+        name, _, about = str(index.data()).partition("\n")
+        row = QRectF(rect.left() + 10, rect.top() + 4, rect.width() - 16, rect.height() / 2 - 4)
+        write(painter, row, name, inks.bold, inks.text if is_there else inks.muted, LEFT)
+        write(painter, row.translated(0, row.height()), about, inks.body, inks.muted, LEFT)
+        painter.restore()
+
+
+class OpeningPage(QWidget):
+    """Shows the message in the middle of the window."""
+
+    cancelled = Signal()
+    """Emitted when the user cancels."""
+
+    def __init__(self, parent: QWidget | None = None) -> None:
+        super().__init__(parent)
+        self.setObjectName("opening page")
+        self._began, self._part = 0.0, ""
+        card = QFrame(self)
+        card.setProperty("role", "card")
+        card.setFixedWidth(_WIDTH)
+        self._title = QLabel(card)
+        self._title.setProperty("role", "title")
+        self._title.setWordWrap(True)
+        self._words = QLabel(card)
+        self._words.setProperty("role", "muted")
+        self._words.setWordWrap(True)
+        self._bar = QProgressBar(card)
+        self._bar.setRange(0, 0)
+        self._bar.setTextVisible(False)
+        self._bar.setAccessibleName(tr("Opening"))
+        self._cancel = QPushButton(tr("Cancel"), card)
+        self._cancel.setObjectName("cancel opening")
+        self._cancel.clicked.connect(self.cancelled)
+        inner = QVBoxLayout(card)
+        inner.setContentsMargins(_MARGIN, 20, _MARGIN, 20)
+        inner.setSpacing(12)
+        for widget in (self._title, self._words, self._bar):
+            inner.addWidget(widget)
+        inner.addWidget(self._cancel, 0, Qt.AlignmentFlag.AlignRight)
+        self.first = StartPage(self)
+        self._waiting = QWidget(self)
+        middle = QVBoxLayout(self._waiting)
+        middle.addStretch()
+        middle.addWidget(card, 0, Qt.AlignmentFlag.AlignHCenter)
+        middle.addStretch()
+        column = QVBoxLayout(self)
+        column.setContentsMargins(0, 0, 0, 0)
+        column.addWidget(self.first)
+        column.addWidget(self._waiting)
+        self._timer = QTimer(self)
+        self._timer.setObjectName("opening page")
+        self._timer.setInterval(_TICK_MS)
+        self._timer.timeout.connect(self._tick)
+        self.welcome()
+
+    def begin(self, what: str) -> None:
+        """Show that something is being opened."""
+        self._began, self._part = time.monotonic(), ""
+        self._title.setText(tr("Opening {what}", what=what))
+        self.first.rest()
+        self.first.hide()
+        self._waiting.show()
+        # The busy bar is repainted many times a second, so it runs only while needed.
+        self._bar.setRange(0, 0)
+        self._tick()
+        self._timer.start()
+
+    def show_part(self, part: str) -> None:
+        """Show which part of a long file is being read, such as a sheet of a workbook."""
+        self._part = part
+        self._tick()
+
+    def welcome(self) -> None:
+        """Show the start page."""
+        self._timer.stop()
+        self._bar.setRange(0, 1)
+        self._waiting.hide()
+        self.first.show()
+
+    def rest(self) -> None:
+        """Stop the animation while hidden."""
+        self._timer.stop()
+        self.first.rest()
+        self._bar.setRange(0, 1)
+
+    def _tick(self) -> None:
+        spent = time.monotonic() - self._began
+        words = tr("Reading {part}...", part=self._part) if self._part else tr("Loading the cluster...")
+        self._say(f"{words} {format_seconds(round(spent))}" if spent >= 1 else words)
+
+    def _say(self, text: str) -> None:
+        """Set the text, and the height that a wrapped label needs in a card of fixed width."""
+        self._words.setText(text)
+        self._words.setFixedHeight(self._words.heightForWidth(_WIDTH - 2 * _MARGIN))

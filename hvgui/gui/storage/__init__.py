@@ -1,1 +1,0 @@
-"""Commands, dialogs and properties of SANs, LUNs, Cluster Shared Volumes and storage paths."""

@@ -1,0 +1,1 @@
+"""How everything looks and reads: theme, icons, accessibility, saved settings and translation."""

@@ -1,0 +1,148 @@
+"""Accessibility: keyboard navigation, the focus line, and the roles that screen readers announce.
+
+Space plays and pauses, unless a button, check box or list has the focus. A row of buttons is a single tab stop, and the
+arrow keys move within it.
+"""
+
+from __future__ import annotations
+
+import ctypes
+
+from PySide6.QtCore import QEvent, QObject, QRect, Qt
+from PySide6.QtGui import QAccessible, QAccessibleInterface, QAction, QColor, QKeyEvent, QPainter, QPen
+from PySide6.QtWidgets import QAbstractButton, QAbstractItemView, QAccessibleWidget, QMenu, QWidget
+
+from hvgui.gui.style.plain_text import without_mnemonic
+from hvgui.gui.style.theme import colors
+
+_STEPS = {int(Qt.Key.Key_Left): -1, int(Qt.Key.Key_Right): 1}
+
+_WIDTH = 2
+
+_ROLE = "spoken role"
+_installed: list[object] = []
+
+
+class _SpaceKeeper(QObject):
+    def eventFilter(self, watched: QObject, event: QEvent) -> bool:
+        """Claim Space before it becomes the window's shortcut."""
+        if not isinstance(event, QKeyEvent) or event.type() is not QEvent.Type.ShortcutOverride:
+            return False
+        if event.key() != Qt.Key.Key_Space or event.modifiers() != Qt.KeyboardModifier.NoModifier:
+            return False
+        event.accept()
+        return True
+
+
+def keep_space(*widgets: QWidget) -> None:
+    """Let Space press these widgets while they have the focus."""
+    for widget in widgets:
+        widget.installEventFilter(_SpaceKeeper(widget))
+
+
+class SingleTabStop(QObject):
+    """Makes a row of buttons a single tab stop. The arrow keys move between them."""
+
+    def __init__(self, parent: QObject) -> None:
+        super().__init__(parent)
+        self._buttons: tuple[QAbstractButton, ...] = ()
+        self._stop: QObject | None = None
+
+    def hold(self, buttons: tuple[QAbstractButton, ...]) -> None:
+        """Set the buttons, from left to right."""
+        for button in set(buttons) - set(self._buttons):
+            button.installEventFilter(self)
+        self._buttons = buttons
+        self.refresh()
+
+    def refresh(self) -> None:
+        """Update the tab stop after buttons were hidden, shown, enabled or disabled."""
+        there = self._there()
+        if self._stop not in there:
+            self._stop = next(iter(there), None)
+        for button in self._buttons:
+            wanted = Qt.FocusPolicy.StrongFocus if button is self._stop else Qt.FocusPolicy.ClickFocus
+            if button.focusPolicy() is not wanted:
+                button.setFocusPolicy(wanted)
+
+    def eventFilter(self, watched: QObject, event: QEvent) -> bool:
+        """Move the focus with Left and Right."""
+        if event.type() is QEvent.Type.FocusIn:
+            self._stop = watched
+            self.refresh()
+        elif isinstance(event, QKeyEvent) and event.type() is QEvent.Type.KeyPress:
+            step = _STEPS.get(event.key())
+            there = self._there()
+            here = next((place for place, button in enumerate(there) if button is watched), None)
+            if step is not None and here is not None:
+                there[(here + step) % len(there)].setFocus(Qt.FocusReason.TabFocusReason)
+                return True
+        return False
+
+    def _there(self) -> list[QAbstractButton]:
+        return [button for button in self._buttons if button.isEnabled() and not button.isHidden()]
+
+
+class CommandMenu(QMenu):
+    """Typing a letter selects an entry, and Enter runs it.
+
+    Qt only supports underlined letters, which titles that contain names can't have.
+    """
+
+    def __init__(self, title: str, parent: QWidget | None) -> None:
+        super().__init__(title, parent)
+        self.setToolTipsVisible(True)
+
+    def keyPressEvent(self, event: QKeyEvent) -> None:
+        found = self._next_entry(event.text().casefold()) if event.text().isalnum() else None
+        if found is None:
+            super().keyPressEvent(event)
+        else:
+            self.setActiveAction(found)
+
+    def _next_entry(self, letter: str) -> QAction | None:
+        """Return the next available entry that starts with a letter, wrapping around at the end."""
+        entries, present = self.actions(), self.activeAction()
+        after = entries.index(present) + 1 if present in entries else 0
+        fitting = (
+            one
+            for one in (*entries[after:], *entries[:after])
+            if one.isEnabled() and without_mnemonic(one.text()).casefold().startswith(letter)
+        )
+        return next(fitting, None)
+
+
+def paint_focus_line(view: QAbstractItemView) -> None:
+    """Call this after the rows have been painted.
+
+    The view must not draw its own focus frame (`setAllColumnsShowFocus`).
+    """
+    index = view.currentIndex()
+    if not index.isValid() or not view.hasFocus():
+        return
+    row = view.visualRect(index)
+    painter = QPainter(view.viewport())
+    painter.setPen(QPen(QColor(colors().accent), _WIDTH))
+    painter.drawRect(QRect(1, row.top() + 1, view.viewport().width() - _WIDTH, row.height() - _WIDTH))
+    painter.end()
+
+
+def set_accessible_role(widget: QWidget, role: QAccessible.Role) -> None:
+    """Set a widget's accessible role.
+
+    Call this before setting its accessible name and description, because Qt creates the accessible interface when they
+    are set.
+    """
+    widget.setProperty(_ROLE, role.value)
+    if not _installed:
+        _installed.append(_interface)
+        QAccessible.installFactory(_interface)
+
+
+def _interface(_kind: str, what: QObject) -> QAccessibleInterface | None:
+    if not isinstance(what, QWidget) or what.property(_ROLE) is None:
+        return None
+    made: QAccessibleInterface = QAccessibleWidget(what, QAccessible.Role(what.property(_ROLE)))
+    # Qt deletes it with the widget, so Python must keep its reference forever to avoid a double delete.
+    ctypes.pythonapi.Py_IncRef(ctypes.py_object(made))
+    return made

@@ -1,0 +1,175 @@
+"""Rules for all widgets: plain text, tooltips for cut-off cells, number entry, and windows that fit the screen.
+
+Qt asks the style to polish each widget before it is first drawn, including widgets that Qt creates itself.
+
+A number is complete after Enter, a change of focus, an arrow key, the wheel, or a pause in typing. Any other action,
+such as a click or a shortcut, also completes it first. The application's style applies this to every number field, so a
+form connects `valueChanged` as usual.
+"""
+
+from __future__ import annotations
+
+from PySide6.QtCore import QCoreApplication, QEvent, QModelIndex, QObject, QPersistentModelIndex, QSize, Qt, QTimer
+from PySide6.QtGui import QHelpEvent, QPalette
+from PySide6.QtWidgets import (
+    QAbstractItemView,
+    QAbstractSpinBox,
+    QApplication,
+    QDoubleSpinBox,
+    QLabel,
+    QLineEdit,
+    QListWidget,
+    QProxyStyle,
+    QSpinBox,
+    QStyledItemDelegate,
+    QStyleOptionViewItem,
+    QToolTip,
+    QTreeWidget,
+    QWidget,
+)
+
+from hvgui.gui.style.plain_text import draw_as_text
+from hvgui.gui.style.translate import tr
+
+_NUMBER_MARGIN = 6
+
+_PAUSE_MS = 600
+_COMPLETE_FIRST = frozenset({QEvent.Type.MouseButtonPress, QEvent.Type.Shortcut, QEvent.Type.WindowDeactivate})
+
+_FRAME = QSize(8, 40)
+"""Approximate size of a window's title bar and borders."""
+
+
+class ApplicationStyle(QProxyStyle):
+    """Makes labels show plain text, applies numbers only once they are complete, and gives clipped cells a tooltip."""
+
+    def __init__(self) -> None:
+        super().__init__("fusion")
+
+    def polish(self, what: QWidget | QApplication | QPalette) -> None:  # type: ignore[override]  # three overloads
+        if isinstance(what, QLabel):
+            draw_as_text(what)
+        elif isinstance(what, QAbstractSpinBox):
+            count_when_complete(what)
+            _indent(what)
+        elif isinstance(what, QTreeWidget | QListWidget):
+            show_cut_cells_in_tooltips(what)
+        super().polish(what)
+
+
+def _indent(field: QAbstractSpinBox) -> None:
+    """Align the number with the text in other fields. A style sheet can't do that for number fields."""
+    line = field.findChild(QLineEdit)
+    if line is not None:
+        line.setTextMargins(_NUMBER_MARGIN, 0, 0, 0)
+
+
+class _CutCells(QStyledItemDelegate):
+    """Qt's own delegate, except for the tooltip."""
+
+    def helpEvent(
+        self,
+        event: QHelpEvent,
+        view: QAbstractItemView,
+        option: QStyleOptionViewItem,
+        index: QModelIndex | QPersistentModelIndex,
+    ) -> bool:
+        text = index.data(Qt.ItemDataRole.DisplayRole)
+        is_tip = event.type() is QEvent.Type.ToolTip and not index.data(Qt.ItemDataRole.ToolTipRole)
+        if is_tip and isinstance(text, str) and self.sizeHint(option, index).width() > option.rect.width():
+            QToolTip.showText(event.globalPos(), text, view)
+            return True
+        return super().helpEvent(event, view, option, index)
+
+
+def show_cut_cells_in_tooltips(view: QTreeWidget | QListWidget) -> None:
+    """Give a list tooltips for clipped cells, unless it draws its cells itself."""
+    if type(view.itemDelegate()) is QStyledItemDelegate:
+        view.setItemDelegate(_CutCells(view))
+
+
+class TypedNumber(QObject):
+    """The number that is being typed into one field. Lives as long as the field."""
+
+    def __init__(self, field: QAbstractSpinBox, line: QLineEdit) -> None:
+        super().__init__(field)
+        self._field, self._line = field, line
+        self._pause = QTimer(self)
+        self._pause.setObjectName("typed number")
+        self._pause.setSingleShot(True)
+        self._pause.setInterval(_PAUSE_MS)
+        self._pause.timeout.connect(self._complete)
+        field.setKeyboardTracking(False)
+        line.textEdited.connect(self._typed)
+        field.editingFinished.connect(self._end)
+        _application().aboutToQuit.connect(self._end)
+        line.inputRejected.connect(self._say_range)
+
+    def eventFilter(self, watched: QObject, event: QEvent) -> bool:
+        """Complete the number before any other action of the user."""
+        if event.type() in _COMPLETE_FIRST or (event.type() is QEvent.Type.Hide and watched is self._field):
+            self._complete()
+        return super().eventFilter(watched, event)
+
+    def _typed(self) -> None:
+        if not self._pause.isActive():
+            _application().installEventFilter(self)
+        self._pause.start()
+
+    def _end(self) -> None:
+        self._pause.stop()
+        _application().removeEventFilter(self)
+
+    def _complete(self) -> None:
+        """Report the text in the field if it is a valid number."""
+        self._end()
+        if self._line.hasAcceptableInput():
+            # This is how Qt can read a number without changing the text: `interpretText` would insert separators, and
+            # the next digit would be added in the wrong place.
+            self._field.setKeyboardTracking(True)
+            self._line.textChanged.emit(self._line.text())
+            self._field.setKeyboardTracking(False)
+        elif self._field.hasFocus():
+            self._say_range()
+
+    def _say_range(self) -> None:
+        """Show the valid range below the field if the number is too small or can't get another digit."""
+        field = self._field
+        if isinstance(field, QSpinBox | QDoubleSpinBox):
+            ends = (field.minimum(), field.maximum())
+            # The two field types take different number types.
+            numbers = (field.textFromValue(end) for end in ends)  # type: ignore[arg-type]
+            least, most = (f"{field.prefix()}{number}{field.suffix()}" for number in numbers)
+            words = tr("Enter a number from {least} to {most}.", least=least, most=most)
+            QToolTip.showText(field.mapToGlobal(field.rect().bottomLeft()), words, field)
+
+
+def count_when_complete(field: QAbstractSpinBox) -> None:
+    """Apply this to a field. Further calls have no effect."""
+    line = field.findChild(QLineEdit)
+    if line is not None and field.keyboardTracking():
+        TypedNumber(field, line)
+
+
+def _application() -> QCoreApplication:
+    application = QCoreApplication.instance()
+    if application is None:
+        raise RuntimeError("there is no application")
+    return application
+
+
+def fit_on_screen(window: QWidget) -> None:
+    """Shrink a window that is about to be shown so that it fits on its screen."""
+    room = window.screen().availableSize() - _FRAME
+    if not window.isMaximized() and not window.isFullScreen():
+        window.resize(window.size().boundedTo(room))
+
+
+def grow_on_screen(window: QWidget, least: QSize) -> None:
+    """Make an open window at least this large, and move it so that it stays fully on its screen."""
+    window.resize(window.size().expandedTo(least))
+    fit_on_screen(window)
+    room, frame = window.screen().availableGeometry(), window.frameGeometry()
+    left = max(room.left(), min(frame.left(), room.right() + 1 - frame.width()))
+    top = max(room.top(), min(frame.top(), room.bottom() + 1 - frame.height()))
+    window.move(left, top)

@@ -1,0 +1,97 @@
+"""Icons, tinted by the theme and sharp at every screen scale, and the program's own icon."""
+
+from __future__ import annotations
+
+from functools import cache
+
+from PySide6.QtCore import QByteArray, QRectF, Qt
+from PySide6.QtGui import QGuiApplication, QIcon, QPainter, QPixmap
+from PySide6.QtSvg import QSvgRenderer
+
+from hvgui.gui.style.theme import colors
+from hvgui.shipped import shipped_file
+
+_SIZES = (16, 20, 24, 32)
+"""Logical sizes that widgets ask for: rows, menus, tool bars, headers."""
+
+_PROGRAM_ICON_SIZES = (16, 24, 32, 48, 64, 128)
+
+
+def icon(name: str, tint: str = "text") -> QIcon:
+    """Return an icon in a tint of the current scheme: `text`, `muted`, `accent`, `good`, `warning`, `bad`.
+
+    Raises FileNotFoundError for a name that has no file.
+    """
+    scheme = colors()
+    return _icon(name, str(getattr(scheme, tint)), scheme.muted)
+
+
+def pixmap(name: str, tint: str, size: int) -> QPixmap:
+    """Return an icon as a pixmap of this logical size, for labels."""
+    return icon(name, tint).pixmap(size, size)
+
+
+def forget_icons(_screen: object = None) -> None:
+    """Clear the icon cache, after the screens have changed and before the application exits."""
+    _icon.cache_clear()
+    _ratios.cache_clear()
+
+
+@cache
+def _ratios() -> tuple[float, ...]:
+    return tuple(sorted({screen.devicePixelRatio() for screen in QGuiApplication.screens()} or {1.0}))
+
+
+@cache
+def _icon(name: str, colour: str, disabled: str) -> QIcon:
+    drawing = shipped_file(f"icons/{name}.svg").read_text(encoding="utf-8")
+    made = QIcon()
+    # Keep the icon unchanged in selected rows, because Qt's own tint would dull the state's color.
+    for modes, tint in (((QIcon.Mode.Normal, QIcon.Mode.Selected), colour), ((QIcon.Mode.Disabled,), disabled)):
+        renderer = QSvgRenderer(QByteArray(drawing.replace("currentColor", tint).encode()))
+        for size in _SIZES:
+            for ratio in _ratios():
+                picture = _drawn(renderer, size, ratio)
+                for mode in modes:
+                    made.addPixmap(picture, mode)
+    return made
+
+
+def _drawn(renderer: QSvgRenderer, size: int, ratio: float) -> QPixmap:
+    pixels = round(size * ratio)
+    picture = QPixmap(pixels, pixels)
+    picture.fill(Qt.GlobalColor.transparent)
+    painter = QPainter(picture)
+    renderer.render(painter, QRectF(0, 0, pixels, pixels))
+    painter.end()
+    picture.setDevicePixelRatio(ratio)
+    return picture
+
+
+def program_icon() -> QIcon:
+    """Return the icon in the sizes that title bars and taskbars use."""
+    made = QIcon()
+    for size in _PROGRAM_ICON_SIZES:
+        made.addPixmap(_draw_program_icon(size, 1.0))
+    return made
+
+
+def program_picture(size: int) -> QPixmap:
+    """Return the icon as a picture with the resolution of the sharpest screen."""
+    return _draw_program_icon(
+        size, max((screen.devicePixelRatio() for screen in QGuiApplication.screens()), default=1.0)
+    )
+
+
+def _draw_program_icon(size: int, ratio: float) -> QPixmap:
+    # The file is read first, so that an incomplete installation is reported instead of failing while painting.
+    renderer = QSvgRenderer(str(shipped_file("desktop/hvgui.svg")))
+    pixels = round(size * ratio)
+    picture = QPixmap(pixels, pixels)
+    picture.fill(Qt.GlobalColor.transparent)
+    painter = QPainter(picture)
+    painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+    renderer.render(painter, QRectF(0, 0, pixels, pixels))
+    painter.end()
+    picture.setDevicePixelRatio(ratio)
+    return picture

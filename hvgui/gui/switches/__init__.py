@@ -1,1 +1,0 @@
-"""Virtual switches: create them, change their settings, and connect VMs to them."""

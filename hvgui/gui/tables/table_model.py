@@ -1,0 +1,375 @@
+"""The model of every table: columns defined as data, sorting, filtering and check boxes.
+
+Subclasses provide the rows. Views are only notified about the range of rows that has changed.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Hashable, Iterable
+from dataclasses import dataclass
+from functools import partial
+from itertools import count
+from typing import Any
+
+from PySide6.QtCore import QAbstractTableModel, QMimeData, QModelIndex, QObject, QPersistentModelIndex, Qt, Signal
+from PySide6.QtGui import QColor
+
+from hvgui.gui.style.icons import icon
+from hvgui.gui.style.theme import colors
+from hvgui.gui.style.translate import tr
+from hvgui.gui.tables.cells import Cell
+
+Index = QModelIndex | QPersistentModelIndex
+
+_DISPLAY = int(Qt.ItemDataRole.DisplayRole)
+_DECORATION = int(Qt.ItemDataRole.DecorationRole)
+_ALIGNMENT = int(Qt.ItemDataRole.TextAlignmentRole)
+_FOREGROUND = int(Qt.ItemDataRole.ForegroundRole)
+_TOOL_TIP = int(Qt.ItemDataRole.ToolTipRole)
+_ANSWERED = frozenset((_DISPLAY, _DECORATION, _ALIGNMENT, _FOREGROUND, _TOOL_TIP))
+_RIGHT = int(Qt.AlignmentFlag.AlignRight | Qt.AlignmentFlag.AlignVCenter)
+
+Drawing = tuple[str, str]
+"""Name and tint of an icon."""
+
+_TICK, _TOOL_TIP_ROLE = int(Qt.ItemDataRole.CheckStateRole), int(Qt.ItemDataRole.ToolTipRole)
+
+
+class TableModel(QAbstractTableModel):
+    """Shows rows that were added (`show_rows`, `put`, `append`), or those that a subclass provides (`source`)."""
+
+    can_drag = False
+
+    def __init__(self, kind: TableKind, world: Any = None, parent: QObject | None = None) -> None:
+        super().__init__(parent)
+        self.kind, self.columns, self.world = kind, kind.columns, world
+        self.empty = tr(kind.empty)
+        self.known: dict[Hashable, Any] = {}
+        """The added rows by key."""
+        self._rows: list[Any] = []
+        self._numbers: dict[Hashable, int] | None = None
+        self._places: dict[Hashable, Any] = {}
+        """The sort key of each row."""
+        self._filter = ""
+        self._sorted_by = kind.sorted_by
+        self._descending = False
+
+    # Data
+
+    def source(self) -> Iterable[Any]:
+        """Return the rows in their original order."""
+        return self.known.values()
+
+    def record(self, row: Any) -> Any:
+        """Return the record for the columns, or None if it no longer exists."""
+        return row
+
+    def passes(self, row: Any) -> bool:
+        """Return whether a row matches the filter."""
+        record = self.record(row)
+        columns = (column for column in self.columns if not column.live and not column.numeric)
+        return any(self._filter in column.written(self.world, record).casefold() for column in columns)
+
+    # Contents
+
+    @property
+    def name(self) -> str:
+        """The object name of its view."""
+        return self.kind.id
+
+    @property
+    def rows(self) -> tuple[Any, ...]:
+        """The rows in their current order."""
+        return tuple(self._rows)
+
+    @property
+    def all_rows(self) -> tuple[Any, ...]:
+        """All rows in their original order, ignoring the filter."""
+        return tuple(self.source())
+
+    @property
+    def is_filtered(self) -> bool:
+        """Whether the filter may hide rows."""
+        return bool(self._filter)
+
+    @property
+    def nothing(self) -> str:
+        """The text to show if there are no rows."""
+        return tr(self.kind.unmatched) if self.is_filtered else self.empty
+
+    def show_rows(self, rows: Iterable[Any]) -> None:
+        """Show other rows."""
+        self.known = self._by_key(rows)
+        self.reset()
+
+    def reset(self) -> None:
+        """Show entirely different rows and clear the selection."""
+        self.beginResetModel()
+        self._rows, self._numbers = self._ordered(), None
+        self.endResetModel()
+
+    def put(self, rows: Iterable[Any]) -> None:
+        """Add rows or replace those with the same key."""
+        changed = self._by_key(rows)
+        self.known.update(changed)
+        numbers = {number: row for key, row in changed.items() if (number := self.row_of(key)) is not None}
+        for number, row in numbers.items():
+            self._rows[number] = row
+        self.tell(numbers)
+        if self._sorted_by is not None:
+            self.rearrange()
+
+    def set_filter(self, text: str) -> None:
+        """Show only rows that contain the text."""
+        text = text.strip().casefold()
+        if text != self._filter:
+            self._filter = text
+            self.rearrange()
+
+    def tell(self, numbers: Iterable[int], first: int = 0, last: int = -1) -> None:
+        """Notify the views about changed rows and columns."""
+        ones = list(numbers)
+        if ones:
+            end = self.index(max(ones), last % len(self.columns))
+            self.dataChanged.emit(self.index(min(ones), first), end)
+
+    def tell_all(self, first: int = 0, last: int = -1) -> None:
+        """Notify the views that all rows have changed."""
+        self.tell((0, len(self._rows) - 1) if self._rows else (), first, last)
+
+    # Searching
+
+    def row_at(self, index: Index) -> Any:
+        """Return a row, or None if the index is invalid."""
+        return self._rows[index.row()] if 0 <= index.row() < len(self._rows) else None
+
+    def row_of(self, key: Hashable) -> int | None:
+        """Return the position of the row with this key, or None if it is hidden."""
+        if self._numbers is None:
+            self._numbers = dict(zip(self.keys_of(self._rows), count()))
+        return self._numbers.get(key)
+
+    def index_of(self, key: Hashable) -> QModelIndex:
+        """Return the first cell of a row, which is invalid if the row is hidden."""
+        number = self.row_of(key)
+        return QModelIndex() if number is None else self.index(number, 0)
+
+    def keys_of(self, rows: Iterable[Any]) -> Iterable[Hashable]:
+        """Return the keys of rows."""
+        return rows if self.kind.key is None else map(self.kind.key, rows)
+
+    def _by_key(self, rows: Iterable[Any]) -> dict[Hashable, Any]:
+        ones = tuple(rows)
+        return dict(zip(self.keys_of(ones), ones, strict=True))
+
+    # Sorting
+
+    def sort(self, column: int, order: Qt.SortOrder = Qt.SortOrder.AscendingOrder) -> None:
+        """Sort by a column, or restore the original order with -1. The selection is kept."""
+        wanted = (column if 0 <= column < len(self.columns) else None, order is Qt.SortOrder.DescendingOrder)
+        if wanted != (self._sorted_by, self._descending):  # Qt calls this twice.
+            self._sorted_by, self._descending = wanted
+            self.rearrange()
+
+    def places(self, rows: list[Any]) -> list[Any]:
+        """Return the sort keys. Rows with None come first."""
+        column, world, record = self.columns[self._sorted_by or 0], self.world, self.record
+        value, order = column.value, column.order
+        values = [value(world, record(row)) for row in rows]
+        return values if order is None else [None if one is None else order(one) for one in values]
+
+    def rearrange(self) -> None:
+        """Apply the current source, filter and order. The selection is kept."""
+        rows = self._ordered()
+        if rows == self._rows:
+            return
+        self.layoutAboutToBeChanged.emit()
+        before = self.persistentIndexList()
+        keys = list(self.keys_of(self._rows))
+        kept = [(keys[index.row()], index.column()) for index in before]
+        self._rows, self._numbers = rows, None
+        numbers = [(self.row_of(key), column) for key, column in kept]
+        after = [QModelIndex() if row is None else self.createIndex(row, column) for row, column in numbers]
+        self.changePersistentIndexList(before, after)
+        self.layoutChanged.emit()
+
+    def _ordered(self) -> list[Any]:
+        rows = list(filter(self.passes, self.source()) if self.is_filtered else self.source())
+        if self._sorted_by is None:
+            return rows
+        places = self.places(rows)
+        self._places = dict(zip(self.keys_of(rows), places, strict=True))
+        said = [number for number, place in enumerate(places) if place is not None]
+        said.sort(key=places.__getitem__, reverse=self._descending)
+        silent = [row for row, place in zip(rows, places, strict=True) if place is None]
+        told = [rows[number] for number in said]
+        return told + silent if self._descending else silent + told
+
+    # QAbstractTableModel
+
+    def index(self, row: int, column: int, parent: Index = QModelIndex()) -> QModelIndex:  # noqa: B008  Qt's signature
+        if parent.isValid() or not (0 <= row < len(self._rows) and 0 <= column < len(self.columns)):
+            return QModelIndex()
+        return self.createIndex(row, column)
+
+    def rowCount(self, parent: Index = QModelIndex()) -> int:  # noqa: B008  Qt's signature
+        return 0 if parent.isValid() else len(self._rows)
+
+    def columnCount(self, parent: Index = QModelIndex()) -> int:  # noqa: B008  Qt's signature
+        return 0 if parent.isValid() else len(self.columns)
+
+    def headerData(self, section: int, orientation: Qt.Orientation, role: int = _DISPLAY) -> object:
+        """Return the titles and tooltips of the columns."""
+        if orientation is not Qt.Orientation.Horizontal or not 0 <= section < len(self.columns):
+            return None
+        column = self.columns[section]
+        if role == _DISPLAY:
+            return tr(column.title) if column.title else ""
+        if role == _TOOL_TIP:
+            return tr(column.explanation) if column.explanation else None
+        return _RIGHT if role == _ALIGNMENT and column.numeric else None
+
+    def data(self, index: Index, role: int = _DISPLAY) -> object:
+        """Return a cell's data for a role. Painting uses `cell` instead."""
+        cell = self.cell(index) if role in _ANSWERED else None
+        if cell is None:
+            return None
+        if role == _ALIGNMENT:
+            return _RIGHT if cell.is_number else None
+        if role == _DECORATION:
+            return cell.icon
+        if role == _FOREGROUND:
+            return QColor(getattr(colors(), cell.tint)) if cell.tint else None
+        tip = self.columns[index.column()].tip if role == _TOOL_TIP else None
+        return cell.text if tip is None else tip(self.world, self.record(self.row_at(index)))
+
+    def cell(self, index: Index) -> Cell | None:
+        """See CellModel."""
+        row = self.row_at(index)
+        record = None if row is None else self.record(row)
+        if record is None:
+            return None
+        world, column = self.world, self.columns[index.column()]
+        drawn = column.icon(world, record) if column.icon is not None else None
+        return Cell(
+            column.written(world, record),
+            icon(*drawn) if drawn is not None else None,
+            column.numeric,
+            column.tint(world, record) if column.tint is not None else "",
+            column.per_mille(world, record) if column.per_mille is not None else None,
+            column.is_link,
+            column.is_name,
+        )
+
+    # There is no `flags` here: a layout needs those of every row, and Qt's own answer is faster.
+
+    def dragged(self, rows: tuple[Any, ...]) -> tuple[QMimeData, str] | None:
+        """Return rows as data for dragging with a description, or None if they can't be dragged (see `can_drag`)."""
+        del rows
+        return None
+
+
+@dataclass(frozen=True)
+class Column:
+    """One column. Its functions get the table's `world` (usually the `ClusterView`) and the row's record."""
+
+    id: str
+    """Its name in the settings."""
+    title: str
+    value: Callable[[Any, Any], Any]
+    """Returns the value, or None for an empty cell, which sorts before all others."""
+    width: int = 12
+    """Initial width in average characters."""
+    text: Callable[[Any], str] = str
+    """Formats the value."""
+    order: Callable[[Any], Any] | None = None
+    """Returns the sort key for the value. None uses the value itself."""
+    numeric: bool = False
+    """Whether it is a number, which is right-aligned and ignored by the filter."""
+    live: bool = False
+    """Whether it changes with every measurement."""
+    shown: bool = True
+    """Whether it is visible at first."""
+    icon: Callable[[Any, Any], Drawing | None] | None = None
+    tint: Callable[[Any, Any], str] | None = None
+    """Returns the text color as a name in the scheme, or an empty string for the normal one."""
+    per_mille: Callable[[Any, Any], int | None] | None = None
+    """Returns the progress for a bar behind the text, or None."""
+    tip: Callable[[Any, Any], str] | None = None
+    """Tooltip of a cell if it differs from the text. With `has_tick`, shown while check boxes can be cleared."""
+    is_link: bool = False
+    """Whether the text is a link (see `TableView.pressed_link`)."""
+    has_tick: bool = False
+    """Whether there is a check box before the text (see `CheckableTable`)."""
+    is_name: bool = False
+    """Whether the text is shortened in the middle, because names often differ at their ends."""
+    takes_rest: bool = False
+    """Whether it takes the remaining width."""
+    explanation: str = ""
+    """Tooltip of the header."""
+
+    def written(self, world: Any, record: Any) -> str:
+        """Return the text of a cell."""
+        value = self.value(world, record)
+        return "" if value is None else self.text(value)
+
+
+Number = partial(Column, numeric=True)
+"""Return a column of numbers."""
+LiveNumber = partial(Column, numeric=True, live=True)
+"""Return a column of numbers that change with every measurement."""
+
+
+@dataclass(frozen=True)
+class TableKind:
+    """A table: its name in the settings, its title, its columns, and its initial sort order."""
+
+    id: str
+    rows: str
+    columns: tuple[Column, ...]
+    sorted_by: int | None = 0
+    """None keeps the original order, which a third click on a header restores."""
+    can_sort: bool = True
+    empty: str = "No items."
+    """Text for an empty table."""
+    unmatched: str = "No items match the filter above the tree."
+    """Text if the filter hides all rows."""
+    key: Callable[[Any], Hashable] | None = None
+    """Returns what identifies a row after it has changed. None uses the row itself."""
+    one_at_a_time: bool = False
+    """Whether only one row can be selected."""
+    is_filled: bool = False
+    """Whether the last column takes the remaining width."""
+
+
+class CheckableTable(TableModel):
+    """See `Column.has_tick`."""
+
+    unticked = Signal(object)
+    """Emitted with the row whose check box was clicked. The check mark stays until the rows are updated."""
+
+    def __init__(self, kind: TableKind, world: Any = None, parent: QObject | None = None) -> None:
+        super().__init__(kind, world, parent)
+        self.may_tick = True
+
+    def data(self, index: Index, role: int = int(Qt.ItemDataRole.DisplayRole)) -> object:
+        has_tick = self.may_tick and index.isValid() and self.columns[index.column()].has_tick
+        if role == _TICK:
+            return Qt.CheckState.Checked if has_tick else None
+        if role == _TOOL_TIP_ROLE and not has_tick:
+            return super().data(index)
+        return super().data(index, role)
+
+    def setData(self, index: Index, value: object, role: int = int(Qt.ItemDataRole.EditRole)) -> bool:
+        """Report that a check box was cleared."""
+        row = self.row_at(index)
+        if row is None or role != _TICK or not self.columns[index.column()].has_tick or not self.may_tick:
+            return False
+        if Qt.CheckState(value) is Qt.CheckState.Unchecked:
+            self.unticked.emit(row)
+        return True
+
+    def flags(self, index: Index) -> Qt.ItemFlag:
+        flags = super().flags(index)
+        has_tick = self.may_tick and index.isValid() and self.columns[index.column()].has_tick
+        return flags | Qt.ItemFlag.ItemIsUserCheckable if has_tick else flags

@@ -1,0 +1,415 @@
+"""The model of the tree, with two columns (name and state), sorting and filtering.
+
+Every row in the tree has an integer key (`objects.tree_key`) as its internal ID. A VM with a new owner moves as a row;
+if there are many, the whole layout changes once.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterable
+
+from PySide6.QtCore import (
+    QAbstractItemModel,
+    QByteArray,
+    QMimeData,
+    QModelIndex,
+    QObject,
+    QPersistentModelIndex,
+    Qt,
+    Signal,
+)
+from PySide6.QtGui import QColor
+
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.quorum import places
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.gui.model.cluster_view import ClusterView, Refresh
+from hvgui.gui.model.labels.vms import BRANCHES
+from hvgui.gui.model.objects import (
+    Kind,
+    Ref,
+    exists,
+    is_on_node,
+    key_in_search,
+    node_ref,
+    place_ref,
+    ref_of,
+    tree_key,
+    vm_ref,
+)
+from hvgui.gui.model.tree import Branches, Inventory
+from hvgui.gui.model.tree_text import cell_icon, cell_text, in_place_of_state, tool_tip
+from hvgui.gui.style.icons import icon
+from hvgui.gui.style.theme import colors
+from hvgui.gui.style.translate import tr
+from hvgui.gui.tables.cells import Cell
+
+Index = QModelIndex | QPersistentModelIndex
+FOLDERS_MIME = "application/x-hvgui-folders"
+"""Numbers of dragged folders, separated by commas."""
+VMS_MIME = "application/x-hvgui-vms"
+"""IDs of dragged VMs, separated by commas."""
+REF_ROLE = int(Qt.ItemDataRole.UserRole)
+"""Returns the Ref of a row."""
+MAX_MOVES = 8
+"""If more VMs have moved, the layout changes once instead of row by row."""
+
+_DISPLAY = int(Qt.ItemDataRole.DisplayRole)
+_DECORATION = int(Qt.ItemDataRole.DecorationRole)
+_TOOL_TIP = int(Qt.ItemDataRole.ToolTipRole)
+_FOREGROUND = int(Qt.ItemDataRole.ForegroundRole)
+_ACCESSIBLE = int(Qt.ItemDataRole.AccessibleTextRole)
+# Combining flags takes a microsecond, and a layout needs those of every row.
+_NO_FLAGS = Qt.ItemFlag.NoItemFlags
+_FLAGS = Qt.ItemFlag.ItemIsEnabled | Qt.ItemFlag.ItemIsSelectable
+_FLAGS_BY_KIND = {
+    Kind.VM: _FLAGS | Qt.ItemFlag.ItemIsDragEnabled | Qt.ItemFlag.ItemNeverHasChildren,
+    Kind.NODE: _FLAGS | Qt.ItemFlag.ItemIsDropEnabled,
+    Kind.SERVICES: _FLAGS | Qt.ItemFlag.ItemIsDropEnabled,
+    Kind.FOLDER: _FLAGS | Qt.ItemFlag.ItemIsDropEnabled | Qt.ItemFlag.ItemIsDragEnabled,
+}
+_MAX_SINGLE_VMS = 500
+"""If more VMs have changed, repainting all rows is quicker than finding theirs."""
+_ROOT = tree_key(Ref(Kind.CLUSTER))
+
+
+class TreeModel(QAbstractItemModel):
+    """The cluster as a tree that follows `ClusterView`."""
+
+    vms_dropped = Signal(object, object)
+    """Emitted with VMs and the node that they were dropped on."""
+
+    def __init__(self, cluster_view: ClusterView, parent: QObject | None = None) -> None:
+        super().__init__(parent)
+        self._cluster_view = cluster_view
+        self._inventory = Inventory(cluster_view)
+        self._branches: Branches = self._inventory.branches()
+        self._unseen = ("", "")
+        cluster_view.refreshed.connect(self.follow)
+
+    # Searching
+
+    def index_of(self, key: int, column: int = 0) -> QModelIndex:
+        """Return the index for a key. It is invalid if the row is hidden by the filter or no longer exists."""
+        row = self._branches.row_of(key)
+        return QModelIndex() if row is None else self.createIndex(row, column, key)
+
+    def index_of_ref(self, ref: Ref) -> QModelIndex:
+        """Return the index of an object. For VMs, this is the one below Services and applications."""
+        return self.index_of(tree_key(ref))
+
+    def ref_at(self, index: Index) -> Ref | None:
+        """Return the object of a row."""
+        return ref_of(index.internalId()) if index.isValid() else None
+
+    def key_at(self, index: Index) -> int:
+        """Return the key of a row."""
+        return index.internalId()
+
+    def rows_below(self, parent: Index, first: int, last: int) -> list[tuple[int, int]]:
+        """Return a range of child rows with their keys."""
+        if not parent.isValid():
+            return [(0, _ROOT)]
+        return list(enumerate(self._branches.children(parent.internalId())[first : last + 1], first))
+
+    @property
+    def filter_text(self) -> str:
+        """The text of the filter."""
+        return self._inventory.filter_text
+
+    def set_filter(self, text: str) -> None:
+        """Show only objects whose name, owner, state or tags match, with their parents."""
+        if self._inventory.set_filter(text):
+            self._rearrange()
+
+    def show_unseen(self, words: str, tint: str) -> None:
+        """Show the number of unseen events beside Cluster Events."""
+        if (words, tint) != self._unseen:
+            self._unseen = (words, tint)
+            events = self.index_of_ref(Ref(Kind.EVENTS))
+            self.dataChanged.emit(events, events.siblingAtColumn(1))
+
+    @property
+    def vms_shown(self) -> int:
+        """Number of VMs that match the filter."""
+        return self._inventory.vms_shown
+
+    @property
+    def finds_anything(self) -> bool:
+        """Whether any object other than groups matches the filter."""
+        return any(self._branches.children(group) for group in self._branches.children(_ROOT))
+
+    # QAbstractItemModel
+
+    def index(self, row: int, column: int, parent: Index = QModelIndex()) -> QModelIndex:  # noqa: B008  Qt's signature
+        if column not in (0, 1) or row < 0:
+            return QModelIndex()
+        if not parent.isValid():
+            return self.createIndex(0, column, _ROOT) if row == 0 else QModelIndex()
+        children = self._branches.children(parent.internalId())
+        return self.createIndex(row, column, children[row]) if row < len(children) else QModelIndex()
+
+    def parent(self, index: Index = QModelIndex()) -> QModelIndex:  # type: ignore[override]  # noqa: B008  two of Qt's overloads
+        if not index.isValid():
+            return QModelIndex()
+        key = self._branches.parent_of(index.internalId())
+        return QModelIndex() if key is None else self.index_of(key)
+
+    def rowCount(self, parent: Index = QModelIndex()) -> int:  # noqa: B008  Qt's signature
+        if not parent.isValid():
+            return 1
+        return len(self._branches.children(parent.internalId())) if parent.column() == 0 else 0
+
+    def hasChildren(self, parent: Index = QModelIndex()) -> bool:  # noqa: B008  Qt's signature
+        return self.rowCount(parent) > 0
+
+    def columnCount(self, parent: Index = QModelIndex()) -> int:  # noqa: B008  Qt's signature
+        """Name and state."""
+        return 2
+
+    def headerData(self, section: int, orientation: Qt.Orientation, role: int = _DISPLAY) -> object:
+        if orientation is Qt.Orientation.Horizontal and role == _DISPLAY:
+            return (tr("Name"), tr("State"))[section] if section in (0, 1) else None
+        return None
+
+    def data(self, index: Index, role: int = _DISPLAY) -> object:
+        if role not in (_DISPLAY, _DECORATION, _FOREGROUND, _TOOL_TIP, _ACCESSIBLE, REF_ROLE) or not index.isValid():
+            return None
+        ref = ref_of(index.internalId())
+        if not exists(self._cluster_view.cluster, ref):
+            return None
+        return self._cell(ref, index.column(), role)
+
+    def row_cells(self, index: Index) -> tuple[Cell, Cell] | None:
+        """Return name and state of a row, or None if the index is no longer valid."""
+        if not index.isValid():
+            return None
+        cluster_view, ref = self._cluster_view, ref_of(index.internalId())
+        if not exists(cluster_view.cluster, ref):
+            return None
+        drawing, tint = cell_icon(cluster_view, ref)
+        name = Cell(cell_text(cluster_view, ref, 0), icon(drawing, tint))
+        if ref.kind is Kind.EVENTS:
+            return name, Cell(self._unseen[0], tint=self._unseen[1])
+        if healthy := in_place_of_state(cluster_view, ref):
+            return name, Cell(healthy[0], tint=healthy[1])
+        return name, Cell(self._text(ref, 1), tint=tint if tint in ("warning", "bad") else "muted")
+
+    def _text(self, ref: Ref, column: int) -> str:
+        """Return name or state. With a filter, groups show the number of matches."""
+        if column == 1 and ref.kind is Kind.EVENTS:
+            return self._unseen[0]
+        if column == 1 and ref.kind is Kind.SERVICES and self.filter_text:
+            return f"{self.vms_shown:,}"
+        words = cell_text(self._cluster_view, ref, column)
+        if column == 1 and not words and ref.kind in BRANCHES:
+            return f"{len(self._branches.children(tree_key(ref))):,}"
+        return words
+
+    def _cell(self, ref: Ref, column: int, role: int) -> object:
+        if role == _DISPLAY or (role == _ACCESSIBLE and column == 1):
+            return self._text(ref, column)
+        if role == _ACCESSIBLE:
+            # The tree paints both in one cell.
+            return ", ".join(filter(None, (self._text(ref, one) for one in (0, 1))))
+        if role == _DECORATION:
+            return icon(*cell_icon(self._cluster_view, ref)) if column == 0 else None
+        if role == _FOREGROUND:
+            return QColor(colors().muted) if column == 1 else None
+        return tool_tip(self._cluster_view, ref) if role == _TOOL_TIP else ref
+
+    def flags(self, index: Index) -> Qt.ItemFlag:
+        """VMs and folders can be dragged to nodes and folders."""
+        if not index.isValid():
+            return _NO_FLAGS
+        return _FLAGS_BY_KIND.get(ref_of(index.internalId()).kind, _FLAGS)
+
+    # Drag and drop
+
+    def mimeTypes(self) -> list[str]:
+        return [VMS_MIME, FOLDERS_MIME]
+
+    def mimeData(self, indexes: list[QModelIndex]) -> QMimeData:  # type: ignore[override]  # Qt's stub says Sequence
+        """Return the IDs of the VMs and the numbers of the folders in these rows."""
+        return refs_as_mime(ref_of(index.internalId()) for index in indexes if index.column() == 0)
+
+    def supportedDragActions(self) -> Qt.DropAction:
+        return Qt.DropAction.MoveAction | Qt.DropAction.CopyAction
+
+    def supportedDropActions(self) -> Qt.DropAction:
+        return Qt.DropAction.MoveAction | Qt.DropAction.CopyAction
+
+    def canDropMimeData(self, data: QMimeData, action: Qt.DropAction, row: int, column: int, parent: Index) -> bool:
+        """Allow VMs on nodes and in other folders, and folders in other folders."""
+        if self._node_at(parent) is not None:
+            return bool(vms_of_mime(data))
+        folder = self._folder_at(parent)
+        return folder is not None and bool(self._to_file(data, folder) or _folders_of_mime(data) - {folder})
+
+    def dropMimeData(self, data: QMimeData, action: Qt.DropAction, row: int, column: int, parent: Index) -> bool:
+        """Report that VMs were dropped on a node. A dialog then asks how to migrate them."""
+        node = self._node_at(parent)
+        vms = vms_of_mime(data)
+        if node is not None and vms:
+            self.vms_dropped.emit(vms, node)
+        folder = self._folder_at(parent)
+        if folder is not None:
+            folders = self._cluster_view.folders
+            if vms:
+                folders.put(self._to_file(data, folder), folder)
+            for number in _folders_of_mime(data):
+                folders.put_folder(number, folder)
+        return False
+
+    def _folder_at(self, index: Index) -> int | None:
+        """Return the folder of a row, or 0 for Services and applications, which contains VMs without a folder."""
+        ref = self.ref_at(index)
+        if ref is None or ref.kind not in (Kind.FOLDER, Kind.SERVICES):
+            return None
+        return ref.number
+
+    def _to_file(self, data: QMimeData, folder: int) -> list[VirtualMachine]:
+        """Return the dragged VMs that aren't in this folder yet."""
+        vms, folder_of = self._cluster_view.cluster.vms, self._cluster_view.folders.folder_of
+        return [vms[vm] for vm in vms_of_mime(data) if vm in vms and folder_of(vms[vm]) != folder]
+
+    def dragged_over(self, data: QMimeData, index: Index) -> tuple[tuple[VmId, ...], NodeId | None]:
+        """Return the dragged VMs and the node under the pointer, or None."""
+        return vms_of_mime(data), self._node_at(index)
+
+    @property
+    def cluster_view(self) -> ClusterView:
+        """The view of the cluster that the tree shows."""
+        return self._cluster_view
+
+    def _node_at(self, index: Index) -> NodeId | None:
+        ref = self.ref_at(index)
+        if ref is None:
+            return None
+        if ref.kind is Kind.VM and is_on_node(index.internalId()):
+            vm = self._cluster_view.cluster.vms.get(ref.vm)
+            return vm.owner if vm is not None else None
+        return ref.node if ref.kind is Kind.NODE else None
+
+    # Updates
+
+    def follow(self, refresh: Refresh) -> None:
+        """Apply a refresh: a few moves row by row, many as one change of layout, other changes as ranges."""
+        moved = None if refresh.replaced else self._inventory.moved(refresh)
+        if refresh.replaced and self._inventory.names_hold:
+            self._rearrange()
+        elif refresh.removed_vms or moved is None or len(moved) > MAX_MOVES:
+            self._inventory.forget_order()
+            self._rearrange()
+        elif moved:
+            for vm in moved:
+                self._move(vm)
+        if refresh.things and self._inventory.things_differ():
+            self._rearrange()
+        if self._inventory.searches_differ():
+            self._rearrange()
+        if self.filter_text and (refresh.vms or refresh.nodes) and self._inventory.filter_differs(refresh):
+            self._rearrange()
+        self._tell_changed(refresh)
+
+    def _move(self, vm: VmId) -> None:
+        """Move a VM from its previous owner's row to the new one."""
+        key = tree_key(vm_ref(vm), on_node=True)
+        source = self._branches.parent_of(key)
+        owner = self._cluster_view.cluster.vms[vm].owner
+        target = tree_key(node_ref(owner))
+        self._inventory.note_owner(vm)
+        if source is None or source == target:
+            return
+        before, after = self.index_of(source), self.index_of(target)
+        row = self._branches.row_of(key)
+        if row is None or not (before.isValid() and after.isValid()):
+            self._rearrange()
+            return
+        place = self._inventory.place_on(self._branches.children(target), vm)
+        self.beginMoveRows(before, row, row, after, place)
+        self._branches.move(key, source, target, place)
+        self.endMoveRows()
+
+    def _rearrange(self) -> None:
+        """Rebuild the tree, and keep the selection and the expanded rows."""
+        branches = self._inventory.branches()
+        if branches == self._branches:
+            return
+        self.layoutAboutToBeChanged.emit()
+        before = self.persistentIndexList()
+        self._branches = branches
+        after = [self.index_of(index.internalId(), index.column()) for index in before]
+        self.changePersistentIndexList(before, after)
+        self.layoutChanged.emit()
+
+    def _tell_changed(self, refresh: Refresh) -> None:
+        if refresh.replaced or len(refresh.vms) > _MAX_SINGLE_VMS:
+            self._tell_all()
+            return
+        keys = [tree_key(vm_ref(vm)) for vm in refresh.vms]
+        keys += [tree_key(vm_ref(vm), on_node=True) for vm in refresh.vms]
+        keys += [tree_key(node_ref(node)) for node in refresh.nodes]
+        if refresh.nodes or refresh.things:
+            keys += [tree_key(place_ref(place)) for place in places(self._cluster_view.cluster)]
+        keys += [key_in_search(vm, one) for one in self._cluster_view.folders.searches for vm in refresh.vms]
+        spans: dict[int, tuple[int, int]] = {}
+        for key in keys:
+            row, parent = self._branches.row_of(key), self._branches.parent_of(key)
+            if row is None or parent is None:
+                continue
+            low, high = spans.get(parent, (row, row))
+            spans[parent] = (min(low, row), max(high, row))
+        if refresh.things:
+            spans.update(self._spans_of_things())
+        if spans:
+            spans[_ROOT] = (0, len(self._branches.children(_ROOT)) - 1)
+        if refresh.things:
+            # Recommendations are counted in the cluster's row.
+            root = self.index_of(_ROOT)
+            self.dataChanged.emit(root, root.siblingAtColumn(1))
+        for parent, (low, high) in spans.items():
+            above = self.index_of(parent)
+            if above.isValid():
+                self.dataChanged.emit(self.index(low, 0, above), self.index(high, 1, above))
+
+    def _tell_all(self) -> None:
+        root = self.index_of(_ROOT)
+        self.dataChanged.emit(root, root.siblingAtColumn(1))
+        for parent in self._branches.parents():
+            above, rows = self.index_of(parent), len(self._branches.children(parent))
+            if above.isValid() and rows:
+                self.dataChanged.emit(self.index(0, 0, above), self.index(rows - 1, 1, above))
+
+    def _spans_of_things(self) -> dict[int, tuple[int, int]]:
+        kinds = (Kind.STORAGE, Kind.SAN, Kind.VOLUMES, Kind.NETWORKS, Kind.NETWORK, Kind.SWITCHES)
+        places = {key: self._branches.children(key) for key in self._branches.parents() if ref_of(key).kind in kinds}
+        return {key: (0, len(children) - 1) for key, children in places.items() if children}
+
+
+def vms_as_mime(vms: tuple[VmId, ...]) -> QMimeData:
+    """Return VMs as data for dragging."""
+    data = QMimeData()
+    data.setData(VMS_MIME, QByteArray(",".join(str(vm) for vm in vms).encode()))
+    return data
+
+
+def refs_as_mime(refs: Iterable[Ref]) -> QMimeData:
+    """Return VMs and folders as data for dragging."""
+    ones = dict.fromkeys(refs)
+    data = vms_as_mime(tuple(ref.vm for ref in ones if ref.kind is Kind.VM))
+    folders = ",".join(str(ref.number) for ref in ones if ref.kind is Kind.FOLDER)
+    if folders:
+        data.setData(FOLDERS_MIME, QByteArray(folders.encode()))
+    return data
+
+
+def _folders_of_mime(data: QMimeData) -> set[int]:
+    text = bytes(data.data(FOLDERS_MIME).data()).decode("ascii", "replace")
+    return {int(one) for one in text.split(",") if one.isdecimal()}
+
+
+def vms_of_mime(data: QMimeData) -> tuple[VmId, ...]:
+    """Return the dragged VMs, or none if the data isn't valid."""
+    text = bytes(data.data(VMS_MIME).data()).decode("ascii", "replace")
+    return tuple(VmId(int(one)) for one in text.split(",") if one.isdecimal())

@@ -1,1 +1,0 @@
-"""The list of running and finished tasks below the details."""

@@ -1,1 +1,0 @@
-"""The lab's past: undo, the timeline, branches, and recovering damaged labs."""

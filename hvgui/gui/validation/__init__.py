@@ -1,1 +1,0 @@
-"""The validation wizard: select tests and disks, follow the progress, and review the results."""

@@ -1,0 +1,147 @@
+"""Boot order and DVD drive pages: the devices that a VM starts from, and the image in its drive."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from PySide6.QtCore import QSize, Qt, Signal
+from PySide6.QtWidgets import QListWidget, QListWidgetItem, QWidget
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.vm_settings import StartDevice, start_order_of
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.gui.style.translate import tr
+from hvgui.gui.vm_settings.page import SettingsPage
+from hvgui.gui.vm_settings.setting import SelectedVms, Setting
+from hvgui.gui.widgets.controls import Explanation, hbox, push_button, spring, vbox, with_name
+from hvgui.gui.widgets.forms.fields import Field, text
+from hvgui.requests.vms.settings import LONGEST_PATH, SetDvdDrive, SetStartOrder, home_of
+
+_DEVICES = {
+    StartDevice.DVD: "DVD drive",
+    StartDevice.HARD_DISK: "Hard disk",
+    StartDevice.NETWORK: "Network adapter",
+    StartDevice.FLOPPY: "Floppy disk",
+}
+_SECOND = {device: words if device is StartDevice.DVD else words.lower() for device, words in _DEVICES.items()}
+_DEVICE = int(Qt.ItemDataRole.UserRole)
+_HEIGHT = 116
+
+_PATH_WIDTH = 320
+
+
+def boot_order_line(cluster: Cluster, vm: VirtualMachine) -> str:
+    """Describe the first two devices."""
+    del cluster
+    first, second, *_ = start_order_of(vm.generation, vm.start_order)
+    return tr("{first}, then {second}", first=tr(_DEVICES[first]), second=tr(_SECOND[second]))
+
+
+class DeviceOrder(QWidget):
+    """A list whose rows can be moved with buttons, or with Alt+Up and Alt+Down."""
+
+    changed = Signal()
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.list = with_name(QListWidget(), "start devices", tr("Start order"))
+        self.list.setFixedHeight(_HEIGHT)
+        self.up = push_button(tr("Up"), "start earlier", lambda: self._move(-1))
+        self.down = push_button(tr("Down"), "start later", lambda: self._move(+1))
+        for button, keys in ((self.up, "Alt+Up"), (self.down, "Alt+Down")):
+            button.setShortcut(keys)
+            button.setToolTip(f"{button.text()} ({keys})")
+        self.setLayout(hbox((self.list, 1), vbox(self.up, self.down, spring(), margins=0), margins=0))
+        self.setFocusProxy(self.list)
+        self.list.currentRowChanged.connect(self._judge)
+
+    @property
+    def order(self) -> tuple[StartDevice, ...]:
+        """Return the devices in their order."""
+        return tuple(StartDevice(self.list.item(row).data(_DEVICE)) for row in range(self.list.count()))
+
+    def show_order(self, order: tuple[StartDevice, ...]) -> None:
+        """Show another order."""
+        self.list.clear()
+        for device in order:
+            item = QListWidgetItem(tr(_DEVICES[device]), self.list)
+            item.setData(_DEVICE, device.value)
+            item.setSizeHint(QSize(0, self.fontMetrics().height() + 10))
+        self.list.setCurrentRow(0)
+
+    def _judge(self, row: int) -> None:
+        self.up.setEnabled(row > 0)
+        self.down.setEnabled(0 <= row < self.list.count() - 1)
+
+    def _move(self, step: int) -> None:
+        row = self.list.currentRow()
+        self.list.insertItem(row + step, self.list.takeItem(row))
+        self.list.setCurrentRow(row + step)
+        self.changed.emit()
+
+
+class BootOrderPage(SettingsPage):
+    """The start order of one VM."""
+
+    def __init__(self, subject: SelectedVms) -> None:
+        super().__init__(subject, tr("Start order"), "vm start order")
+        devices = DeviceOrder()
+        self.order: Setting[tuple[StartDevice, ...]] = Setting(
+            Field(
+                "start order",
+                "",
+                devices,
+                (lambda: devices.order, devices.show_order),
+                (devices.changed,),
+                disabled_reason=subject.fixed,
+            ),
+            tr("start order"),
+            lambda vm: start_order_of(vm.generation, vm.start_order),
+        )
+        self.off(self.order)
+
+    def asks(self, vm: VirtualMachine) -> Iterator[SetStartOrder]:
+        yield SetStartOrder(vm.id, self.order.field.value)
+
+
+def dvd_line(cluster: Cluster, vm: VirtualMachine) -> str:
+    """Describe the disc in the drive."""
+    del cluster
+    return vm.dvd.file_name if vm.dvd is not None else tr("Empty")
+
+
+class DvdPage(SettingsPage):
+    """An empty path ejects the disc."""
+
+    def __init__(self, subject: SelectedVms) -> None:
+        super().__init__(subject, tr("DVD drive"), "vm dvd drive")
+        example = "C:\\ClusterStorage\\Volume1\\setup.iso"
+        self.path = Setting(
+            text("dvd image", tr("&Image file"), "", example=example, most=LONGEST_PATH, codes=("path",)),
+            tr("DVD drive"),
+            lambda vm: vm.dvd.path if vm.dvd is not None else "",
+            note=tr("Clear this field to eject the disc."),
+        )
+        self.path.field.control.setMinimumWidth(_PATH_WIDTH)
+        self.now(self.path)
+        if subject.is_one:
+            self.card(tr("Effect on migration"), Explanation(self._reach, name="dvd reach", role=""))
+
+    def _reach(self) -> str:
+        vm, path = self.subject.first, self.path.of(self.subject.first)
+        if not path:
+            return tr("The drive is empty. {vm} can run on any node.", vm=vm.name)
+        home = (
+            vm.dvd.node if vm.dvd is not None and not self.path.is_changed else home_of(self.subject.cluster, vm, path)
+        )
+        if home is None:
+            return tr("All nodes can access the file. {vm} can run on any of them.", vm=vm.name)
+        node = self.subject.cluster.nodes.get(home)
+        words = "The file is on a local disk of {node}. {vm} can't live migrate or fail over to another node."
+        return tr(words, node="?" if node is None else node.name, vm=vm.name)
+
+    def asks(self, vm: VirtualMachine) -> Iterator[SetDvdDrive]:
+        """Return the requests. VMs that already have this disc are skipped."""
+        path = self.path.field.value
+        if path != self.path.read(vm):
+            yield SetDvdDrive(vm.id, path)

@@ -1,1 +1,0 @@
-"""Commands for virtual machines: power, simulated load and deletion."""

@@ -1,0 +1,255 @@
+"""Background work with progress and cancellation: threads, file operations and slow questions to the lab."""
+
+from __future__ import annotations
+
+import threading
+from collections import deque
+from collections.abc import Callable
+from concurrent.futures import Future
+from typing import TYPE_CHECKING, Any, Generic, TypeVar
+
+from PySide6.QtCore import QObject, QTimer, Signal
+
+from hvgui.exchange.vhd.errors import StoppedError, VhdError
+from hvgui.exchange.vhd.writing import Watch
+from hvgui.gui.style.translate import tr
+
+if TYPE_CHECKING:
+    from hvgui.gui.model.bridge import Bridge
+
+_POLL_MS = 60
+
+FileJob = Callable[[Watch], str]
+"""A function that reports progress and returns a sentence about the result."""
+
+Q = TypeVar("Q")
+_MAX_CANCELLED = 3
+REST_MS = 150
+
+
+class Channel:
+    """Connects the worker thread to the window for one job."""
+
+    def __init__(self, most_news: int | None) -> None:
+        self.news: deque[Any] = deque(maxlen=most_news)
+        self.is_stopped = False
+        self.answer: Future[Any] = Future()
+
+    def tell(self, news: object) -> None:
+        """Report progress from the thread. Raises StoppedError if the work was canceled."""
+        self.news.append(news)
+        if self.is_stopped:
+            raise StoppedError
+
+
+Work = Callable[[Channel], object]
+
+
+class BackgroundWork(QObject):
+    """Runs one background job at a time."""
+
+    heard = Signal(object)
+    """Emitted with progress from the thread."""
+    succeeded = Signal(object)
+    """Emitted with the result."""
+    raised = Signal(object)
+    """Emitted with the error that ended the work."""
+
+    def __init__(self, parent: QObject, name: str, most_news: int | None = None) -> None:
+        """`most_news`: how many of the newest progress messages to keep for the window; None keeps all."""
+        super().__init__(parent)
+        self._name, self._most_news = name, most_news
+        self._channel: Channel | None = None
+        self._thread: threading.Thread | None = None
+        self._timer = QTimer(self)
+        self._timer.setObjectName(name)
+        self._timer.setInterval(_POLL_MS)
+        self._timer.timeout.connect(self._look)
+
+    @property
+    def is_busy(self) -> bool:
+        """Whether work is in progress."""
+        return self._channel is not None
+
+    def begin_work(self, work: Work) -> None:
+        """Run a function on a thread, and cancel previous work first."""
+        self.close()
+        channel = self._channel = Channel(self._most_news)
+
+        def run() -> None:
+            try:
+                channel.answer.set_result(work(channel))
+            except BaseException as error:  # noqa: BLE001  handed over to the window, which says it
+                channel.answer.set_exception(error)
+
+        self._thread = threading.Thread(target=run, name=f"hvgui-{self._name}", daemon=True)
+        self._thread.start()
+        self._timer.start()
+
+    def stop(self) -> None:
+        """Cancel the work. Its completion is still reported."""
+        if self._channel is not None:
+            self._channel.is_stopped = True
+
+    def close(self) -> None:
+        """Cancel the work, wait for it to finish, and emit no more signals."""
+        self.stop()
+        if self._thread is not None:
+            self._thread.join()
+        self._timer.stop()
+        self._channel = self._thread = None
+
+    def _look(self) -> None:
+        channel = self._channel
+        if channel is None:
+            return
+        is_over = channel.answer.done()
+        while channel.news:
+            self.heard.emit(channel.news.popleft())
+        if not is_over or channel is not self._channel:
+            return
+        self.close()
+        error = channel.answer.exception()
+        if error is None:
+            self.succeeded.emit(channel.answer.result())
+        else:
+            self.raised.emit(error)
+
+
+class FileWork(BackgroundWork):
+    """If canceled, the unfinished file is deleted."""
+
+    progressed = Signal(float)
+    """0..1."""
+    ended = Signal(str, bool)
+    """Emitted with the result as a sentence, and whether it succeeded."""
+
+    def __init__(self, parent: QObject) -> None:
+        super().__init__(parent, "disk-work", most_news=1)
+        self.heard.connect(self._tell)
+        self.succeeded.connect(self._succeeded)
+        self.raised.connect(self._raised)
+
+    def begin(self, work: FileJob) -> None:
+        """Run `work` on a thread and report its result."""
+        self.begin_work(lambda channel: work(lambda done, whole: channel.tell(done / whole if whole else 0.0)))
+
+    def _tell(self, share: float) -> None:
+        self.progressed.emit(share)
+
+    def _succeeded(self, sentence: str) -> None:
+        self.ended.emit(sentence, True)
+
+    def _raised(self, error: BaseException) -> None:
+        self.ended.emit(error_sentence(error), False)
+
+
+def error_sentence(error: BaseException) -> str:
+    """Return an error as a sentence."""
+    if isinstance(error, StoppedError):
+        return tr("Canceled. Nothing was changed.")
+    if isinstance(error, OSError):
+        return tr("Can't process the file: {why}.", why=(error.strerror or str(error)).lower())
+    text = str(error)
+    if isinstance(error, VhdError | ValueError):
+        return f"{text[:1].upper()}{text[1:]}."
+    return tr("Unexpected error: {why}.", why=text or type(error).__name__)
+
+
+class LabQuestions(QObject, Generic[Q]):
+    """Sends questions to the lab in the background. `ask` sends one question to the lab's session."""
+
+    began = Signal()
+    answered = Signal(object, object)
+    """Emitted with the question and its answer."""
+    failed = Signal(str)
+    """Emitted with the reason if the last question has no answer. Waiting questions are still sent."""
+
+    def __init__(
+        self,
+        bridge: Bridge,
+        parent: QObject,
+        ask: Callable[[Q], Future[Any]],
+        name: str = "ask the lab",
+        rest_ms: int = REST_MS,
+    ) -> None:
+        super().__init__(parent)
+        self._ask = ask
+        self._bridge = bridge
+        self._waiting: deque[Q] = deque()
+        self._future: Future[Any] | None = None
+        self._cancelled = 0
+        self.asked_ns = 0
+        """The simulated time of the last question."""
+        self._timer = QTimer(self)
+        self._timer.setObjectName(name)
+        self._timer.setSingleShot(True)
+        self._timer.setInterval(rest_ms)
+        self._timer.timeout.connect(self._put_next)
+
+    @property
+    def is_busy(self) -> bool:
+        """Whether an answer is pending."""
+        return self._timer.isActive() or self._future is not None
+
+    def put(self, *questions: Q) -> None:
+        """Send these questions in order after a short delay. They replace previous ones."""
+        self._waiting, self._cancelled = deque(questions), 0
+        if self._timer.interval():
+            self._timer.start()
+        else:
+            self._put_next()
+
+    def drop(self) -> None:
+        """Ignore all pending answers."""
+        self._timer.stop()
+        self._waiting.clear()
+        self._future = None
+
+    def _put_next(self) -> None:
+        if not self._waiting:
+            return
+        self.asked_ns = self._bridge.time_ns
+        try:
+            self._future = self._ask(self._waiting[0])
+        except RuntimeError as error:  # The pool is shut down because the lab is being closed.
+            self._future = None
+            self._fail(str(error))
+            return
+        self.began.emit()
+        self._bridge.follow(self._future, self._take)
+
+    def _take(self, future: Future[Any]) -> None:
+        if future is not self._future:
+            return
+        self._future = None
+        if future.cancelled():
+            # A question from another window has replaced this one.
+            self._cancelled += 1
+            if self._cancelled < _MAX_CANCELLED:
+                self._timer.start()
+            else:
+                self._fail(tr("the lab is busy or was closed"))
+            return
+        error = future.exception()
+        if error is not None:
+            self._fail(str(error) or type(error).__name__)
+            return
+        waiting = self._waiting
+        self.answered.emit(waiting.popleft(), future.result())
+        self._go_on(waiting)
+
+    def _fail(self, why: str) -> None:
+        waiting = self._waiting
+        waiting.popleft()
+        self.failed.emit(self._no_answer(why))
+        self._go_on(waiting)
+
+    def _go_on(self, waiting: deque[Q]) -> None:
+        """Send the next question, unless a new one was asked while the answer was being handled."""
+        self._cancelled = 0
+        if self._waiting is waiting and waiting and self._future is None and not self._timer.isActive():
+            self._put_next()
+
+    def _no_answer(self, why: str) -> str:
+        return tr("No answer: {why}.", why=why.rstrip("."))

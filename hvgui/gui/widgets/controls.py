@@ -1,0 +1,225 @@
+"""Basic controls: row and column layouts, buttons, and labels that wrap or shorten their text."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import TypeVar
+
+from PySide6.QtCore import QSize, Qt
+from PySide6.QtGui import QFont, QFontMetrics, QKeyEvent, QResizeEvent
+from PySide6.QtWidgets import (
+    QBoxLayout,
+    QHBoxLayout,
+    QLabel,
+    QLayout,
+    QPushButton,
+    QSizePolicy,
+    QToolButton,
+    QVBoxLayout,
+    QWidget,
+)
+
+from hvgui.gui.style.icons import icon
+from hvgui.gui.style.theme import set_tone
+
+W = TypeVar("W", bound=QWidget)
+
+Margins = int | tuple[int, int, int, int]
+
+B = TypeVar("B", bound=QBoxLayout)
+
+Said = str | tuple[str, str]
+"""A text, or a text with its tone."""
+
+
+@dataclass(frozen=True)
+class Spring:
+    """Takes the remaining space. Its factor is relative to those of other parts."""
+
+    factor: int
+
+
+def spring(factor: int = 1) -> Spring:
+    """Return empty space between, before or after other parts."""
+    return Spring(factor)
+
+
+Part = QWidget | QLayout | Spring | tuple[QWidget | QLayout, int]
+"""A part of a box. With a factor, it grows."""
+
+
+def hbox(*parts: Part, spacing: int | None = None, margins: Margins | None = None) -> QHBoxLayout:
+    """Arrange parts in a row."""
+    return _filled(QHBoxLayout(), parts, spacing, margins)
+
+
+def vbox(*parts: Part, spacing: int | None = None, margins: Margins | None = None) -> QVBoxLayout:
+    """Arrange parts in a column."""
+    return _filled(QVBoxLayout(), parts, spacing, margins)
+
+
+def _filled(box: B, parts: tuple[Part, ...], spacing: int | None, margins: Margins | None) -> B:
+    if spacing is not None:
+        box.setSpacing(spacing)
+    if margins is not None:
+        box.setContentsMargins(*((margins,) * 4 if isinstance(margins, int) else margins))
+    for part in parts:
+        one, factor = part if isinstance(part, tuple) else (part, 0)
+        if isinstance(one, Spring):
+            box.addStretch(one.factor)
+        elif isinstance(one, QLayout):
+            box.addLayout(one, factor)
+        else:
+            box.addWidget(one, factor)
+    return box
+
+
+def with_name(widget: W, name: str, spoken: str = "") -> W:
+    """Set a widget's object name, and the name for screen readers if it has no caption."""
+    widget.setObjectName(name)
+    if spoken:
+        widget.setAccessibleName(spoken)
+    return widget
+
+
+class Button(QPushButton):
+    """Leaves room for bold text in case it becomes the main button. Qt measures only the normal font."""
+
+    def sizeHint(self) -> QSize:
+        size = super().sizeHint()
+        if not self.isDefault():
+            return size
+        bold = QFont(self.font())
+        bold.setWeight(QFont.Weight.DemiBold)
+        words, flag = self.text(), Qt.TextFlag.TextShowMnemonic
+        more = QFontMetrics(bold).size(flag, words).width() - self.fontMetrics().size(flag, words).width()
+        return QSize(size.width() + max(0, more), size.height())
+
+    def keyPressEvent(self, event: QKeyEvent) -> None:
+        """Let Enter press the focused button. Qt only does this for the highlighted default button."""
+        if event.key() in (Qt.Key.Key_Return, Qt.Key.Key_Enter):
+            self.click()
+        else:
+            super().keyPressEvent(event)
+
+    def minimumSizeHint(self) -> QSize:
+        return self.sizeHint()
+
+
+def push_button(
+    words: str, name: str, run: Callable[[], object] | None = None, parent: QWidget | None = None
+) -> QPushButton:
+    """Return a button that calls `run` when clicked."""
+    button = Button(words, parent)
+    button.setObjectName(name)
+    button.setAutoDefault(False)
+    if run is not None:
+        button.clicked.connect(lambda *_: run())
+    return button
+
+
+def tool_button(drawing: str, words: str, name: str, run: Callable[[], object]) -> QToolButton:
+    """Return an icon button. `words` is its tooltip and the text for screen readers."""
+    button = QToolButton()
+    button.setObjectName(name)
+    button.setIcon(icon(drawing))
+    button.setToolTip(words)
+    button.setAccessibleName(words)
+    button.clicked.connect(lambda *_: run())
+    return button
+
+
+class Label(QLabel):
+    """A label with a role (`muted`, `section`, `title`) and a tone (`good`, `warning`, `bad`)."""
+
+    def __init__(
+        self, text: str = "", parent: QWidget | None = None, *, role: str = "", tone: str = "", name: str = ""
+    ) -> None:
+        super().__init__(text, parent)
+        self.setProperty("role", role)
+        self.setProperty("tone", tone)
+        self.setObjectName(name)
+
+
+class WrappedLabel(Label):
+    """Reports its height again after its width is known, which a layout needs for wrapped text."""
+
+    def __init__(
+        self, text: str = "", parent: QWidget | None = None, *, role: str = "", tone: str = "", name: str = ""
+    ) -> None:
+        super().__init__(text, parent, role=role, tone=tone, name=name)
+        self.setWordWrap(True)
+
+    def setText(self, text: str) -> None:
+        if text != self.text():
+            super().setText(text)
+            self._fit()
+
+    def resizeEvent(self, event: QResizeEvent) -> None:
+        super().resizeEvent(event)
+        if event.oldSize().width() != event.size().width():
+            self._fit()
+
+    def _fit(self) -> None:
+        # QLabel never asks for less than its minimum height, so a wider label would stay too tall.
+        self.setMinimumHeight(0)
+        self.setFixedHeight(max(0, self.heightForWidth(self.width())) if self.text() else 0)
+
+
+class Explanation(WrappedLabel):
+    """An explanation in a form: constant, or computed again after every change."""
+
+    def __init__(self, said: str | Callable[[], Said], *, name: str = "", role: str = "muted") -> None:
+        super().__init__(said if isinstance(said, str) else "", role=role, name=name)
+        self._say = None if isinstance(said, str) else said
+
+    def refresh(self) -> None:
+        """Update the text. It is empty while a field can't be read or its object no longer exists."""
+        if self._say is None:
+            return
+        try:
+            said = self._say()
+        except (ValueError, LookupError):
+            said = ""
+        text, tone = (said, "") if isinstance(said, str) else said
+        self.setText(text)
+        set_tone(self, tone)
+        self.setVisible(bool(text))
+
+
+class ElidedLabel(QLabel):
+    """A line of muted text that never widens its window."""
+
+    def __init__(self, parent: QWidget | None = None) -> None:
+        super().__init__(parent)
+        self._whole = ""
+        self.setProperty("role", "muted")
+        self.setTextFormat(Qt.TextFormat.PlainText)
+        self.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
+
+    def show_message(self, text: str) -> None:
+        """Set the text."""
+        if text == self._whole:
+            return
+        self._whole = text
+        self.setAccessibleName(text)
+        self._fit()
+
+    def whole_text(self) -> str:
+        """The full text."""
+        return self._whole
+
+    def minimumSizeHint(self) -> QSize:
+        """Allow any width."""
+        return QSize(20, super().minimumSizeHint().height())
+
+    def resizeEvent(self, event: QResizeEvent) -> None:
+        """Shorten the text to fit."""
+        super().resizeEvent(event)
+        self._fit()
+
+    def _fit(self) -> None:
+        shown = self.fontMetrics().elidedText(self._whole, Qt.TextElideMode.ElideRight, max(10, self.width()))
+        self.setText(shown)
+        self.setToolTip("" if shown == self._whole else self._whole)

@@ -1,0 +1,320 @@
+"""The base classes of dialogs and their pages, the row of buttons, and the confirmation dialog."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import TYPE_CHECKING
+
+import shiboken6
+from PySide6.QtCore import QSize, Qt, Signal
+from PySide6.QtGui import QPalette
+from PySide6.QtWidgets import QDialog, QFrame, QHBoxLayout, QLabel, QPushButton, QVBoxLayout, QWidget
+
+from hvgui.gui.commands.command import Command, CommandPlan
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.model.labels.quorum import consequences
+from hvgui.gui.style.application_style import fit_on_screen
+from hvgui.gui.style.icons import pixmap
+from hvgui.gui.style.theme import set_tone
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.controls import WrappedLabel, hbox, push_button, vbox
+from hvgui.requests.core.request import Request
+from hvgui.requests.failover.fault_domains import FailPlace
+from hvgui.requests.nodes.failures import CrashClusterService, CrashNode, HangClusterService
+from hvgui.requests.nodes.membership import StopClusterService
+from hvgui.requests.nodes.shutdown import ShutDownNode
+
+if TYPE_CHECKING:
+    from hvgui.gui.widgets.forecast_panel import ForecastPanel
+
+_WIDTH, _HEIGHT = 80, 32
+
+_NARROWEST, _NARROWEST_WITH_ASIDE = 480, 760
+
+_FORETOLD = (CrashNode, FailPlace, CrashClusterService, HangClusterService, StopClusterService, ShutDownNode)
+"""Maximum number of requests for which the effect on VMs is forecast."""
+_BESIDE_MAIN_BUTTON = 160
+"""Pixels for Cancel and the margins."""
+MAX_NAMED = 8
+"""Further sentences are summarized."""
+
+
+class SecondaryWindow(QDialog):
+    """Deletes itself when closed."""
+
+    is_final = False
+    """Whether the action can't be undone. If so, the dialog opens with the focus on Cancel."""
+
+    def __init__(self, parent: QWidget | None, name: str, *, can_maximize: bool = False) -> None:
+        super().__init__(parent)
+        self.setObjectName(name)
+        self.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
+        self.setWindowFlag(Qt.WindowType.WindowMaximizeButtonHint, can_maximize)
+
+    def setVisible(self, visible: bool) -> None:
+        """Don't focus a button if there is nothing to fill in.
+
+        Enter still presses the main button, but Space, which may be meant for the clock, does nothing.
+        """
+        super().setVisible(visible)
+        focus, cancel = self.focusWidget(), self.findChild(QPushButton, "cancel")
+        has_main = cancel is not None and not cancel.isDefault()
+        if visible and has_main and isinstance(focus, QPushButton) and (focus.isDefault() or focus is cancel):
+            (cancel if self.is_final and cancel is not None else self).setFocus()
+
+
+class BottomRow(QFrame):
+    """Enter presses the focused button, or else the main one. Read-only dialogs have only Close."""
+
+    def __init__(self, dialog: QDialog, *, only_close: bool = False) -> None:
+        super().__init__(dialog)
+        self._row = QHBoxLayout(self)
+        self._row.setContentsMargins(16, 12, 16, 12)
+        self._row.setSpacing(8)
+        self.reason = WrappedLabel(name="problems")
+        self._row.addWidget(self.reason, 1)
+        self.cancel = self.add(tr("Close") if only_close else tr("Cancel"), "cancel", dialog.reject)
+        self.main = self.cancel if only_close else self.add("", "apply")
+        self.main.setDefault(True)
+
+    def add(self, words: str, name: str, run: Callable[[], object] | None = None, *, left: bool = False) -> QPushButton:
+        """Add a button at the right end, or a command at the left."""
+        button = push_button(words, name, run, self)
+        if left:
+            self.put_left(button)
+        else:
+            button.setMinimumSize(_WIDTH, _HEIGHT)
+            self._row.addWidget(button)
+        return button
+
+    def put_left(self, widget: QWidget) -> None:
+        """Add a widget of the page at the left, such as an option to start the VM afterwards."""
+        if isinstance(widget, QPushButton):
+            widget.setMinimumSize(_WIDTH, _HEIGHT)
+        self._row.insertWidget(self._row.indexOf(self.reason), widget)
+
+    def judge(self, words: str, reason: str, *, is_waiting: bool = False) -> None:
+        """Set the main button's text and the reason why it is disabled. An empty reason enables it."""
+        self.main.setText(words)
+        self.main.setEnabled(not reason)
+        self.main.setToolTip(reason)
+        self.reason.setText(reason)
+        # Not red: an incomplete form isn't an error. Invalid values are marked at their fields.
+        set_tone(self.reason, "muted" if is_waiting else "")
+
+    def hint(self, sentence: str) -> None:
+        """Show a hint instead of the reason while the main button is enabled."""
+        self.reason.setText(sentence)
+        set_tone(self.reason, "muted")
+
+
+class Page(QWidget):
+    """Subclasses add widgets to `column`, emit `changed` when the user changes something, and report errors."""
+
+    changed = Signal()
+    """Emitted when the values or the availability of the main button have changed."""
+    advanced = Signal()
+    """Emitted when the page has completed its work, so that a wizard continues."""
+
+    def __init__(self, title: str, about: str, name: str) -> None:
+        super().__init__()
+        self.setObjectName(name)
+        self.title, self.about = title, about
+        self.next_text = tr("&Next")
+        """The text of the main button, or empty if there is none."""
+        self.cancel_text = tr("Cancel")
+        """The text of the button that closes the dialog."""
+        self.may_go_back = True
+        """Whether previous pages can still be changed."""
+        self.least_width = _NARROWEST
+        """The minimum initial width of a dialog that shows this page."""
+        self.column = QVBoxLayout()
+        self.column.setSpacing(10)
+        self._sides = QHBoxLayout(self)
+        self._sides.setContentsMargins(0, 0, 0, 0)
+        self._sides.setSpacing(0)
+        self._sides.addLayout(self.column, 1)
+
+    def put_aside(self, widget: QWidget, percent: int = 50) -> None:
+        """Place a widget, such as a forecast, in a column at the right with this share of the width."""
+        aside = QFrame(self)
+        aside.setAutoFillBackground(True)
+        aside.setBackgroundRole(QPalette.ColorRole.Base)
+        aside.setLayout(vbox(widget, margins=(20, 16, 20, 16)))
+        self._sides.setStretchFactor(self.column, 100 - percent)
+        self._sides.addWidget(aside, percent)
+        self.least_width = _NARROWEST_WITH_ASIDE
+
+    def why_not(self) -> str:
+        """Return why the main button is unavailable, or an empty string."""
+        return ""
+
+    @property
+    def is_waiting(self) -> bool:
+        """Whether the main button is disabled because the page is busy, not because of invalid input."""
+        return False
+
+    def is_wanted(self) -> bool:
+        """Whether a wizard shows this page, given the previous choices."""
+        return True
+
+    def entered(self) -> None:
+        """Called when the page is opened. Updates what depends on previous pages."""
+
+    def pressed(self) -> bool:
+        """Called when a dialog's main button was pressed. Return False to keep the dialog open."""
+        return True
+
+    def left(self) -> bool:
+        """Called when the user closes the frame. Return False to complete something first."""
+        return True
+
+    def rest(self) -> None:
+        """Called when the frame was closed. Stop all work."""
+
+    def first_field(self) -> QWidget | None:
+        """Return the field to focus, or None for the main button."""
+        return None
+
+
+class PageDialog(SecondaryWindow):
+    """The page defines what the main button does, and whether the dialog closes."""
+
+    def __init__(self, page: Page, parent: QWidget | None) -> None:
+        super().__init__(parent, f"{page.objectName()} dialog")
+        self.setWindowTitle(page.title)
+        self.page = page
+        self.buttons = BottomRow(self, only_close=not page.next_text)
+        line = QFrame(self)
+        line.setFrameShape(QFrame.Shape.HLine)
+        line.setFrameShadow(QFrame.Shadow.Plain)
+        line.setForegroundRole(QPalette.ColorRole.Mid)
+        page.column.setContentsMargins(24, 16, 24, 16)
+        self.setLayout(vbox((page, 1), line, self.buttons, margins=0, spacing=0))
+        if page.next_text:
+            self.buttons.main.clicked.connect(self.accept)
+        page.changed.connect(self.recheck)
+        page.entered()
+        self.recheck()
+        self.resize(self.sizeHint().expandedTo(QSize(page.least_width, 0)))
+        fit_on_screen(self)
+        (page.first_field() or self.buttons.cancel).setFocus(Qt.FocusReason.TabFocusReason)
+
+    def recheck(self) -> None:
+        """Update whether the main button is available, and why not."""
+        if self.page.next_text:
+            self.buttons.judge(self.page.next_text, self.page.why_not(), is_waiting=self.page.is_waiting)
+        self.buttons.cancel.setText(self.page.cancel_text)
+
+    def accept(self) -> None:
+        """Let the page perform its action."""
+        if self.page.pressed():
+            super().accept()
+
+    def reject(self) -> None:
+        """Close the dialog, unless the page has to complete something first."""
+        # When the program ends, the page may be deleted before its dialog is closed.
+        if not shiboken6.isValid(self.page) or self.page.left():
+            super().reject()
+
+    def done(self, result: int) -> None:
+        """Stop all background work when the dialog closes."""
+        if shiboken6.isValid(self.page):
+            self.page.rest()
+        super().done(result)
+
+
+class ConfirmDialog(SecondaryWindow):
+    """Modal but not blocking. It sends the requests itself when confirmed."""
+
+    def __init__(self, command: Command, plan: CommandPlan, context: CommandContext, parent: QWidget) -> None:
+        super().__init__(parent, "confirm")
+        self.setProperty("command", command.id)
+        self.setWindowTitle(_words(command))
+        self._requests = tuple(request for request, _ in plan.going)
+        self._context = context
+        self.forecast: ForecastPanel | None = None
+        self._lay_out(command, plan)
+        self.accepted.connect(self._send)
+        # See OwnWindow.setVisible: with a label before the buttons, Qt would focus Cancel later.
+        self.setFocus()
+
+    def _lay_out(self, command: Command, plan: CommandPlan) -> None:
+        sign = QLabel(self)
+        sign.setPixmap(pixmap("alert-triangle", "warning", 32))
+        sign.setAlignment(Qt.AlignmentFlag.AlignTop)
+        heading = WrappedLabel(self._question(command, plan), self, role="section")
+        heading.setStyleSheet("font-size: 12pt;")
+        words = vbox(heading, spacing=10)
+        staying = tr("This isn't possible for the following objects:")
+        lost = consequences(self._context.cluster, self._requests)
+        for heading_words, sentences in (
+            ("", "\n".join(lost)),
+            ("", _summed_up([str(problem) for problem in plan.warnings])),
+            (staying, _summed_up([str(problem) for _, problem in plan.staying])),
+        ):
+            if sentences:
+                label = WrappedLabel(f"{heading_words}\n{sentences}".strip(), self)
+                if sentences == "\n".join(lost):
+                    label.setObjectName("consequences")
+                    label.setProperty("tone", "bad")
+                label.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
+                words.addWidget(label)
+        if len(self._requests) == 1 and isinstance(self._requests[0], _FORETOLD):
+            words.addWidget(self._foretell(self._requests[0]))
+        top = hbox(sign, (words, 1), margins=(20, 18, 20, 14), spacing=14)
+        buttons = self._buttons(command, plan)
+        self.setLayout(vbox((top, 1), buttons, margins=0, spacing=0))
+        self.setMinimumWidth(max(440, buttons.main.sizeHint().width() + _BESIDE_MAIN_BUTTON))
+
+    def _foretell(self, request: Request) -> ForecastPanel:
+        from hvgui.gui.widgets.forecast_panel import ForecastPanel  # noqa: PLC0415  brings numpy along
+
+        self.forecast = ForecastPanel(self._context, self)
+        self.forecast.ask(("", request))
+        return self.forecast
+
+    def done(self, result: int) -> None:
+        """Stop waiting for forecasts."""
+        if self.forecast is not None:
+            self.forecast.drop()
+        super().done(result)
+
+    def _question(self, command: Command, plan: CommandPlan) -> str:
+        if len(plan.going) == 1 and not plan.staying:
+            return tr("{title}?", title=plan.going[0][0].title(self._context.cluster))
+        objects = counted(len(plan.going), "{count} of the selected objects", "{count} of the selected objects")
+        if not plan.staying:
+            objects = counted(len(plan.going), "{count} object", "{count} objects")
+        return tr("{title}: {objects}?", title=_words(command), objects=objects)
+
+    def _buttons(self, command: Command, plan: CommandPlan) -> BottomRow:
+        row = BottomRow(self)
+        row.main.setObjectName("confirm go")
+        row.main.setText(_words(command))
+        row.main.setEnabled(bool(plan.going))
+        row.main.clicked.connect(self.accept)
+        return row
+
+    def _send(self) -> None:
+        self._context.submit(self._requests, starts_clock=True)
+
+
+def _summed_up(sentences: list[str]) -> str:
+    lines = [f"• {sentence}" for sentence in dict.fromkeys(sentences)]
+    more = len(lines) - MAX_NAMED
+    if more > 0:
+        lines = [*lines[:MAX_NAMED], tr("• and {count} more", count=f"{more:,}")]
+    return "\n".join(lines)
+
+
+def _words(command: Command) -> str:
+    """Return the main button's text: the command's label without its trailing ellipsis."""
+    return tr(command.title).removesuffix("...")
+
+
+def forecast_buttons(dialog: QDialog, ask: Callable[[], object]) -> BottomRow:
+    """Return the row with both buttons. Close is the default button."""
+    row = BottomRow(dialog, only_close=True)
+    row.add(tr("&Refresh forecast"), "forecast again", ask, left=True)
+    return row

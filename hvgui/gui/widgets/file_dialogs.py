@@ -1,0 +1,142 @@
+"""File and folder dialogs, and saving files for other programs."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+from PySide6.QtCore import Qt
+from PySide6.QtWidgets import QFileDialog, QMessageBox, QWidget
+
+from hvgui.exchange.files import atomic_write
+from hvgui.exchange.files.csv_files import write_csv
+from hvgui.gui.style.settings import remember, remembered_text
+from hvgui.gui.style.translate import tr
+
+Use = Callable[[str], object]
+"""Called with the path."""
+_FOLDER = "folder"
+
+Write = Callable[[Path], None]
+"""Writes the file. Raises OSError."""
+Say = Callable[[str, str], object]
+"""Called with a sentence and its tone."""
+Fields = Mapping[str, Callable[[Any, Any], str]]
+"""Columns of a CSV file by heading. Each returns a text for a record."""
+
+
+def ask_new_file(
+    parent: QWidget, title: str, kinds: Sequence[str], use: Use, *, name: str = "save file", proposed: str = ""
+) -> None:
+    """Ask for a file to write. `kinds` is like `Table (*.csv)`. A name without an extension gets that of the selected
+    kind."""
+    dialog = _dialog(parent, title, name)
+    dialog.setAcceptMode(QFileDialog.AcceptMode.AcceptSave)
+    dialog.setNameFilters(list(kinds))
+    dialog.setDefaultSuffix(re.findall(r"\*\.(\w+)", kinds[0])[0])
+    if proposed:
+        dialog.selectFile(proposed)
+    on_name_accepted(dialog, lambda path: _take(path, use))
+    dialog.open()
+
+
+def ask_file(
+    parent: QWidget, title: str, kinds: Sequence[str], use: Use, *, name: str = "open file", start: str = ""
+) -> None:
+    """Ask for an existing file."""
+    dialog = _dialog(parent, title, name, start)
+    dialog.setFileMode(QFileDialog.FileMode.ExistingFile)
+    dialog.setNameFilters([*kinds, tr("All files (*)")])
+    dialog.fileSelected.connect(lambda path: _take(path, use))
+    dialog.open()
+
+
+def ask_folder(parent: QWidget, title: str, use: Use, *, start: str = "") -> None:
+    """Ask for a folder."""
+    dialog = _dialog(parent, title, "choose folder", start)
+    dialog.setFileMode(QFileDialog.FileMode.Directory)
+    dialog.fileSelected.connect(use)
+    dialog.open()
+
+
+def _dialog(parent: QWidget, title: str, name: str, start: str = "") -> QFileDialog:
+    dialog = QFileDialog(parent, title, start or remembered_text(_FOLDER))
+    dialog.setObjectName(name)
+    dialog.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
+    return dialog
+
+
+def _take(path: str, use: Use) -> None:
+    remember(_FOLDER, str(Path(path).parent))
+    use(path)
+
+
+def on_name_accepted(dialog: QFileDialog, use: Callable[[str], object]) -> None:
+    """Call `use` with the path that the user enters in a save dialog.
+
+    Qt adds the default extension only to names without a dot, and checks only the name as typed. This function adds the
+    extension to `report 1.5` as well, and asks if that file exists.
+    """
+    dialog.fileSelected.connect(partial(_accept_name, dialog, use))
+
+
+def with_extension(dialog: QFileDialog, typed: str) -> str:
+    """Return the name with the extension of the selected file type, unless it has one of the dialog's."""
+    chosen = _endings([dialog.selectedNameFilter()])
+    offered = _endings(dialog.nameFilters())
+    endings = [*chosen, *offered]
+    return str(atomic_write.with_extension(Path(typed), *endings)) if endings else typed
+
+
+def _accept_name(dialog: QFileDialog, use: Callable[[str], object], typed: str) -> None:
+    path = with_extension(dialog, typed)
+    if path == typed or not Path(path).exists():
+        use(path)
+        return
+    parent = dialog.parent()
+    question = QMessageBox(parent if isinstance(parent, QWidget) else None)
+    question.setObjectName("replace file")
+    question.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
+    question.setIcon(QMessageBox.Icon.Warning)
+    question.setWindowTitle(dialog.windowTitle())
+    question.setTextFormat(Qt.TextFormat.PlainText)
+    question.setText(tr("{file} already exists. Do you want to replace it?", file=Path(path).name))
+    replace = question.addButton(tr("Replace"), QMessageBox.ButtonRole.AcceptRole)
+    replace.setObjectName("replace")
+    question.setDefaultButton(question.addButton(tr("Cancel"), QMessageBox.ButtonRole.RejectRole))
+    replace.clicked.connect(partial(_use, use, path))
+    question.open()
+
+
+def _use(use: Callable[[str], object], path: str, _is_checked: bool = False) -> None:
+    use(path)
+
+
+def _endings(filters: list[str]) -> list[str]:
+    return [ending for one in filters for ending in re.findall(r"\*(\.\w+)", one)]
+
+
+def save_at(path: Path | str, write: Write, say: Say) -> None:
+    """Write a file and report the path or the error."""
+    place = Path(path)
+    try:
+        write(place)
+    except OSError as error:
+        why = error.strerror or type(error).__name__
+        say(tr("Can't write {path}: {why}.", path=place, why=why[:1].lower() + why[1:]), "bad")
+    else:
+        say(tr("The file was saved as {path}.", path=place), "info")
+
+
+def write_records(fields: Fields, world: Any, records: Iterable[Any], path: Path) -> None:
+    """Write a CSV file with one row per record. Raises OSError."""
+    rows = ([field(world, one) for field in fields.values()] for one in records)
+    write_csv(path, [tuple(fields), *rows])
+
+
+def writing(fields: Fields, world: Any, records: Iterable[Any]) -> Write:
+    """Return a function that writes the records to a path."""
+    return partial(write_records, fields, world, records)

@@ -1,0 +1,189 @@
+"""Controls to select one of several values: a drop-down list, or buttons with explanations."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Hashable, Iterable, Mapping
+from dataclasses import dataclass
+from typing import Generic, TypeVar
+
+from PySide6.QtCore import QEvent, QSignalBlocker, Qt, Signal
+from PySide6.QtGui import QHelpEvent, QPaintEvent, QStandardItemModel
+from PySide6.QtWidgets import (
+    QButtonGroup,
+    QComboBox,
+    QGridLayout,
+    QRadioButton,
+    QStyle,
+    QStyleOptionComboBox,
+    QStylePainter,
+    QToolTip,
+    QWidget,
+)
+
+from hvgui.gui.widgets.controls import WrappedLabel
+
+T = TypeVar("T", bound=Hashable | None)
+_LETTERS = 18
+_LIST_FRAME = 24
+"""Space for the frame and the scroll bar of an open list."""
+_BESIDE = 48
+"""Longer explanations are placed below their button instead of beside it."""
+
+_ENDING_SIZE = re.compile(r"[,:] [\d.,]+ [kMGTP]?B( \w+)?$")
+
+
+@dataclass(frozen=True)
+class Choice(Generic[T]):
+    """A value with its name and explanation. If it has a reason, it can't be selected now."""
+
+    value: T
+    title: str
+    explanation: str = ""
+    reason: str = ""
+
+
+def choices_of(titles: Mapping[T, str] | Iterable[Choice[T]]) -> tuple[Choice[T], ...]:
+    """Return choices, which may be given as a dictionary of titles by value."""
+    if isinstance(titles, Mapping):
+        return tuple(Choice(value, title) for value, title in titles.items())
+    return tuple(titles)
+
+
+class ChoiceBox(QComboBox, Generic[T]):
+    """A drop-down list."""
+
+    def __init__(self, choices: tuple[Choice[T], ...], value: T) -> None:
+        super().__init__()
+        self.setMinimumContentsLength(_LETTERS)
+        self.setSizeAdjustPolicy(QComboBox.SizeAdjustPolicy.AdjustToMinimumContentsLengthWithIcon)
+        self.choices: tuple[Choice[T], ...] = ()
+        self.offer(choices)
+        self.choose(value)
+
+    @property
+    def chosen(self) -> T:
+        """Return the selected value. Raises ValueError if the list is empty."""
+        if self.currentIndex() < 0:
+            raise ValueError("there is nothing to select")
+        return self.choices[self.currentIndex()].value
+
+    def choose(self, value: T) -> None:
+        """Select a value, or the first one if it isn't in the list."""
+        row = next((row for row, one in enumerate(self.choices) if one.value == value), 0)
+        self.setCurrentIndex(row if self.choices else -1)
+
+    def offer(self, choices: tuple[Choice[T], ...]) -> None:
+        """Replace the choices and keep the selection, without a signal."""
+        if choices == self.choices:
+            return
+        before = self.choices[self.currentIndex()].value if self.currentIndex() >= 0 else None
+        blocker = QSignalBlocker(self)
+        self.clear()
+        self.choices = choices
+        for row, one in enumerate(choices):
+            self.addItem(one.title)
+            model = self.model()
+            if one.reason and isinstance(model, QStandardItemModel):
+                model.item(row).setEnabled(False)
+                self.setItemData(row, one.reason, Qt.ItemDataRole.ToolTipRole)
+        row = next((row for row, one in enumerate(choices) if one.value == before), 0)
+        self.setCurrentIndex(row if choices else -1)
+        blocker.unblock()
+
+    def _shortened(self, option: QStyleOptionComboBox) -> str:
+        """Return the selected text, elided if too long. Sizes are never cut in half, as in "...0 GB free"."""
+        part = QStyle.SubControl.SC_ComboBoxEditField
+        room = self.style().subControlRect(QStyle.ComplexControl.CC_ComboBox, option, part, self).width() - 2
+        metrics, text = self.fontMetrics(), self.currentText()
+        if metrics.horizontalAdvance(text) > room and (size := _ENDING_SIZE.search(text)):
+            name_room = room - metrics.horizontalAdvance(size[0])
+            if name := metrics.elidedText(text[: size.start()], Qt.TextElideMode.ElideMiddle, name_room):
+                return name + size[0]
+        return metrics.elidedText(text, Qt.TextElideMode.ElideMiddle, room)
+
+    def paintEvent(self, _event: QPaintEvent) -> None:
+        """Elide long text, which Qt would just clip."""
+        painter, option = QStylePainter(self), QStyleOptionComboBox()
+        self.initStyleOption(option)
+        option.currentText = self._shortened(option)
+        painter.drawComplexControl(QStyle.ComplexControl.CC_ComboBox, option)
+        painter.drawControl(QStyle.ControlElement.CE_ComboBoxLabel, option)
+        painter.end()
+
+    def event(self, event: QEvent) -> bool:
+        """Show a text that was cut off as the tooltip."""
+        if isinstance(event, QHelpEvent) and event.type() is QEvent.Type.ToolTip:
+            option = QStyleOptionComboBox()
+            self.initStyleOption(option)
+            if self._shortened(option) != self.currentText():
+                QToolTip.showText(event.globalPos(), self.currentText(), self)
+                return True
+        return super().event(event)
+
+    def showPopup(self) -> None:
+        """Open the list as wide as its longest text."""
+        self.view().setMinimumWidth(self.view().sizeHintForColumn(0) + _LIST_FRAME)
+        super().showPopup()
+
+
+class ChoiceButtons(QWidget, Generic[T]):
+    """A button for each value."""
+
+    toggled = Signal()
+
+    def __init__(self, name: str, choices: tuple[Choice[T], ...], value: T) -> None:
+        super().__init__()
+        self.buttons: dict[T, QRadioButton] = {}
+        self._group = QButtonGroup(self)
+        grid = QGridLayout(self)
+        grid.setContentsMargins(0, 0, 0, 0)
+        grid.setHorizontalSpacing(16)
+        grid.setVerticalSpacing(6)
+        grid.setColumnStretch(1, 1)
+        is_beside = all(len(one.explanation) <= _BESIDE for one in choices)
+        for one in choices:
+            button = self.buttons[one.value] = QRadioButton(one.title, self)
+            button.setObjectName(f"{name} {getattr(one.value, 'value', one.value)}".lower())
+            button.setAccessibleDescription(one.explanation)
+            button.setChecked(one.value == value)
+            button.setEnabled(not one.reason)
+            button.setToolTip(one.reason)
+            self._group.addButton(button)
+            row = grid.rowCount()
+            grid.addWidget(button, row, 0, 1, 1 if is_beside and one.explanation else 2)
+            if one.explanation:
+                explained = WrappedLabel(one.explanation, self, role="muted")
+                explained.setIndent(0 if is_beside else 24)
+                if is_beside:
+                    grid.addWidget(explained, row, 1)
+                else:
+                    grid.addWidget(explained, row + 1, 0, 1, 2)
+        self.setFocusProxy(self.buttons[value])
+        self._group.buttonToggled.connect(self._tell)
+
+    @property
+    def chosen(self) -> T:
+        """Return the selected value."""
+        return next(value for value, button in self.buttons.items() if button.isChecked())
+
+    def choose(self, value: T) -> None:
+        """Select a value."""
+        self.buttons[value].setChecked(True)
+
+    def leave_open(self) -> None:
+        """Clear the selection until the user makes one."""
+        self._group.setExclusive(False)
+        for button in self.buttons.values():
+            button.setChecked(False)
+        self._group.setExclusive(True)
+
+    @property
+    def is_left_open(self) -> bool:
+        """Return whether nothing is selected."""
+        return self._group.checkedButton() is None
+
+    def _tell(self, _button: object, is_checked: bool) -> None:
+        if is_checked:
+            self.setFocusProxy(self.buttons[self.chosen])
+            self.toggled.emit()

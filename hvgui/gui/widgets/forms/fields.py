@@ -1,0 +1,327 @@
+"""Defines form fields as data: caption, value, unit, and when they are disabled or hidden.
+
+`number("vcpus", tr("&Virtual processors"), 4, (1, 64))` is a field for whole numbers, and `.value` is its current
+value. `FormPage` arranges the fields, enables and hides them, and shows errors below them.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from typing import Generic, TypedDict, TypeVar, Unpack
+
+from PySide6.QtCore import Qt, QTime, Signal, SignalInstance
+from PySide6.QtWidgets import (
+    QCheckBox,
+    QDoubleSpinBox,
+    QFormLayout,
+    QLineEdit,
+    QSizePolicy,
+    QSlider,
+    QSpinBox,
+    QTimeEdit,
+    QWidget,
+)
+
+from hvgui.gui.style.plain_text import without_mnemonic
+from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, vbox
+from hvgui.gui.widgets.forms.choices import Choice, ChoiceBox, ChoiceButtons, choices_of
+from hvgui.gui.widgets.forms.quantity_field import MEMORY, SIZE, Measure, QuantityField
+
+T = TypeVar("T")
+_NUMBER_LETTERS, _MEMORY_LETTERS = 11, 17
+
+
+class FieldOptions(TypedDict, total=False):
+    """Optional properties of a field."""
+
+    unit: str
+    """The unit, shown after the field."""
+    spoken: str
+    """The name for screen readers if the caption isn't enough."""
+    hint: str
+    """A short explanation after the field."""
+    tip: str
+    """The tooltip."""
+    disabled_reason: Callable[[], str]
+    """Returns why the value can't be changed now, or an empty string."""
+    shown: Callable[[], bool]
+    """Returns whether the field is visible."""
+    sets: str
+    """The attribute of the page's record that the field shows and changes."""
+    codes: tuple[str, ...]
+    """Codes of problems that are shown at this field."""
+
+
+class Field(QWidget, Generic[T]):
+    """One value that the user can change, created by one of the functions below."""
+
+    changed = Signal()
+
+    def __init__(
+        self,
+        name: str,
+        caption: str,
+        control: QWidget,
+        access: tuple[Callable[[], T], Callable[[T], None]],
+        signals: Sequence[SignalInstance],
+        **details: Unpack[FieldOptions],
+    ) -> None:
+        """`access`: getter and setter of the control's value; `signals`: the control's change signals."""
+        super().__init__()
+        self.caption, self.control, self.details = caption, control, details
+        self.form: QFormLayout | None = None
+        """The widget for the field's row in the form."""
+        self._read, self._show = access
+        self._was_changed = False
+        control.setObjectName(name)
+        spoken = details.get("spoken", "") or without_mnemonic(caption)
+        if spoken:
+            control.setAccessibleName(spoken)
+        self.setFocusProxy(control)
+        self._wrong = WrappedLabel(name=f"{name} problem")
+        self._wrong.setProperty("tone", "bad")
+        self._wrong.hide()
+        row = self._row = hbox(control, spacing=8)
+        for words in (details.get("unit", ""), details.get("hint", "")):
+            if words:
+                label = Label(words, self, role="muted")
+                row.addWidget(label)
+        if control.sizePolicy().horizontalPolicy() is QSizePolicy.Policy.Fixed:
+            row.addStretch(1)
+        self._column = vbox(row, self._wrong, margins=0, spacing=3)
+        self.setLayout(self._column)
+        for signal in signals:
+            signal.connect(self._tell)
+
+    @property
+    def value(self) -> T:
+        """The current value. Raises ValueError with a message for the user if it can't be parsed."""
+        return self._read()
+
+    @value.setter
+    def value(self, value: T) -> None:
+        self._show(value)
+
+    def put_above(self, widget: QWidget) -> None:
+        """Place a widget above the control, such as the filter of a long list."""
+        self._column.insertWidget(0, widget)
+        # The control is added again, so that it follows in the tab order.
+        self.control.setParent(None)
+        self._row.insertWidget(0, self.control)
+
+    def or_own(self, own: T) -> T:
+        """Return the value for one of several objects, which keeps its own value until the field is edited."""
+        return self.value if self._was_changed else own
+
+    def _tell(self, *_: object) -> None:
+        self._was_changed = True
+        self.changed.emit()
+
+    def refresh(self) -> None:
+        """Update whether the field is visible and available, and the reason."""
+        if "shown" in self.details:
+            is_shown = self.details["shown"]()
+            if self.form is not None:
+                self.form.setRowVisible(self, is_shown)
+            else:
+                self.setVisible(is_shown)
+        reason = self.details["disabled_reason"]() if "disabled_reason" in self.details else ""
+        self.setEnabled(not reason)
+        self.setToolTip(reason or self.details.get("tip", ""))
+
+    def show_message(self, sentence: str) -> None:
+        """Show an error for the value, or clear it."""
+        self._wrong.setText(sentence)
+        self._wrong.setVisible(bool(sentence))
+
+    def offer(self, choices: Mapping[T, str] | Iterable[Choice[T]]) -> None:
+        """Replace the values to choose from, without a signal, and keep the selection if possible."""
+        if isinstance(self.control, ChoiceBox):
+            self.control.offer(choices_of(choices))
+
+    def take_keyboard(self) -> None:
+        """Focus the field and select its text."""
+        if isinstance(self.control, QLineEdit):
+            self.control.selectAll()
+        self.control.setFocus()
+
+    def why_unread(self) -> str:
+        """Return why the value can't be parsed, or an empty string if it is valid or not needed."""
+        if self.isHidden() or not self.isEnabled():
+            return ""
+        try:
+            self._read()
+        except ValueError as error:
+            return sentence(error)
+        return ""
+
+
+def sentence(error: Exception) -> str:
+    """Return an error's text as a sentence: capitalized, with a period."""
+    text = str(error).rstrip(".")
+    return f"{text[:1].upper()}{text[1:]}."
+
+
+def _short(control: QWidget) -> QWidget:
+    """Limit the width of a number field."""
+    control.setFixedWidth(_NUMBER_LETTERS * control.fontMetrics().averageCharWidth() + 36)
+    control.setSizePolicy(QSizePolicy.Policy.Fixed, QSizePolicy.Policy.Fixed)
+    return control
+
+
+def slider(
+    name: str, caption: str, value: int, span: tuple[int, int], *, step: int = 1, **details: Unpack[FieldOptions]
+) -> Field[int]:
+    """Create a slider for a value whose exact number doesn't matter. A line below describes it."""
+    control = QSlider(Qt.Orientation.Horizontal)
+    control.setRange(*span)
+    control.setPageStep(step)
+    control.setValue(value)
+    return Field(name, caption, control, (control.value, control.setValue), (control.valueChanged,), **details)
+
+
+def hour_of_day(name: str, caption: str, value: float, **details: Unpack[FieldOptions]) -> Field[float]:
+    """Create a field for an hour of the lab's day, 0 to 24, with minutes."""
+    control = QTimeEdit(QTime(0, 0).addSecs(round(value * 3600) % 86_400))
+    control.setDisplayFormat("HH:mm")
+    control.setWrapping(True)
+    shown = control.time()
+
+    def read() -> float:
+        return value if control.time() == shown else control.time().msecsSinceStartOfDay() / 3_600_000.0
+
+    def show(hour: float) -> None:
+        control.setTime(QTime(0, 0).addSecs(round(hour * 3600) % 86_400))
+
+    return Field(name, caption, _short(control), (read, show), (control.timeChanged,), **details)
+
+
+def number(
+    name: str,
+    caption: str,
+    value: int,
+    span: tuple[int, int],
+    *,
+    step: int = 1,
+    least: str = "",
+    **details: Unpack[FieldOptions],
+) -> Field[int]:
+    """Create a field for a whole number. `least` is the text for its minimum."""
+    spin = QSpinBox()
+    spin.setRange(*span)
+    spin.setSingleStep(step)
+    spin.setGroupSeparatorShown(True)
+    spin.setSpecialValueText(least)
+    spin.setValue(value)
+    return Field(name, caption, _short(spin), (spin.value, spin.setValue), (spin.valueChanged,), **details)
+
+
+def decimal(
+    name: str,
+    caption: str,
+    value: float,
+    span: tuple[float, float],
+    *,
+    decimals: int = 1,
+    factor: float = 1.0,
+    **details: Unpack[FieldOptions],
+) -> Field[float]:
+    """Create a field for a decimal number. `factor` converts the displayed unit."""
+    spin = ExactNumber(value, span=span, decimals=decimals, factor=factor)
+    return Field(name, caption, _short(spin), (lambda: spin.number, spin.show_number), (spin.valueChanged,), **details)
+
+
+def quantity(
+    name: str, caption: str, value: float | None, measure: Measure, *, empty: str = "", **details: Unpack[FieldOptions]
+) -> Field[float]:
+    """Create a field for a size, rate or duration with its unit. `empty` explains an empty field, which means 0."""
+    line = QuantityField(measure, None, value or None if empty else value)
+    if empty:
+        line.setPlaceholderText(empty)
+
+    def read() -> float:
+        if empty and not line.text().strip():
+            return 0
+        return int(line.amount) if measure is SIZE else line.amount
+
+    def show(amount: float) -> None:
+        if amount or not empty:
+            line.show_amount(amount)
+        else:
+            line.clear()
+
+    return Field(name, caption, line, (read, show), (line.textChanged,), **details)
+
+
+def memory_size(name: str, caption: str, value: int, **details: Unpack[FieldOptions]) -> Field[int]:
+    """Create a field for the memory of a VM, in bytes. It shows MB and takes any unit."""
+    line = QuantityField(MEMORY, None, value)
+    line.setMinimumWidth(_MEMORY_LETTERS * line.fontMetrics().averageCharWidth() + 36)
+    return Field(name, caption, line, (lambda: int(line.amount), line.show_amount), (line.textChanged,), **details)
+
+
+def text(
+    name: str, caption: str, value: str, *, example: str = "", most: int = 32_767, **details: Unpack[FieldOptions]
+) -> Field[str]:
+    """Create a text field. Spaces at both ends are ignored."""
+    line = QLineEdit(value)
+    line.setPlaceholderText(example)
+    line.setMaxLength(most)
+    return Field(name, caption, line, (lambda: line.text().strip(), line.setText), (line.textChanged,), **details)
+
+
+def check_box(name: str, caption: str, value: bool, **details: Unpack[FieldOptions]) -> Field[bool]:
+    """Create a check box."""
+    box = QCheckBox(caption)
+    box.setChecked(value)
+    return Field(name, caption, box, (box.isChecked, box.setChecked), (box.toggled,), **details)
+
+
+def choice(
+    name: str, caption: str, value: T, choices: Mapping[T, str] | Iterable[Choice[T]], **details: Unpack[FieldOptions]
+) -> Field[T]:
+    """Create a drop-down list."""
+    box = ChoiceBox(choices_of(choices), value)
+    return Field(name, caption, box, (lambda: box.chosen, box.choose), (box.currentIndexChanged,), **details)
+
+
+def options(
+    name: str, caption: str, value: T, choices: Iterable[Choice[T]], **details: Unpack[FieldOptions]
+) -> Field[T]:
+    """Create option buttons with explanations."""
+    buttons = ChoiceButtons(name, tuple(choices), value)
+    return Field(name, caption, buttons, (lambda: buttons.chosen, buttons.choose), (buttons.toggled,), **details)
+
+
+class ExactNumber(QDoubleSpinBox):
+    """Shows a number in its own unit. `factor` converts the unit to the number."""
+
+    def __init__(
+        self,
+        number: float,
+        parent: QWidget | None = None,
+        *,
+        span: tuple[float, float],
+        decimals: int = 1,
+        suffix: str = "",
+        factor: float = 1.0,
+    ) -> None:
+        """`span`: minimum and maximum in the unit that is shown."""
+        super().__init__(parent)
+        self._factor = factor
+        self.setDecimals(decimals)
+        self.setRange(*span)
+        self.setSuffix(suffix)
+        self.setGroupSeparatorShown(True)
+        self.show_number(number)
+
+    def show_number(self, number: float) -> None:
+        """Show another number."""
+        self.setValue(number / self._factor)
+        self._exact, self._shown = number, self.value()
+
+    @property
+    def number(self) -> float:
+        """The exact number that was last shown, until the user enters another one."""
+        # Rounded, because 57 hundredths would be 0.5700000000000001.
+        return self._exact if self.value() == self._shown else round(self.value() * self._factor, 12)

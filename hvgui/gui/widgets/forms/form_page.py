@@ -1,0 +1,241 @@
+"""A page that is a form, and the layout of its rows and tabs."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from typing import Any, TypeVar
+
+from msgspec.structs import replace
+from PySide6.QtCore import Qt
+from PySide6.QtWidgets import QCheckBox, QFormLayout, QGridLayout, QLabel, QLineEdit, QScrollArea, QTabWidget, QWidget
+
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import Explanation, hbox, spring, vbox, with_name
+from hvgui.gui.widgets.dialogs import Page
+from hvgui.gui.widgets.forms.choices import ChoiceButtons
+from hvgui.gui.widgets.forms.fields import Field
+
+W = TypeVar("W", bound=QWidget)
+
+_NARROWEST, _WIDEST = 96, 136
+_ONE_LINE = 32
+"""The height of a single-line field. Captions are centered beside such fields, and top-aligned for taller ones."""
+
+
+class FormPage(Page):
+    """The rows are fields, several fields as `Together` or `on_tabs`, `Words`, or any widget.
+
+    `changed` is emitted when the user changes a value, not when the form is filled. Fields with `sets` can be filled
+    from a record and written back to it.
+    """
+
+    def __init__(self, title: str, about: str, name: str, rows: Sequence[QWidget] = ()) -> None:
+        super().__init__(title, about, name)
+        self._is_filling = False
+        self.fields: tuple[Field[Any], ...] = ()
+        self._words: tuple[Explanation, ...] = ()
+        self.form = rows_layout()
+        self.column.addLayout(self.form)
+        self.add_rows(rows)
+
+    def add_rows(self, rows: Sequence[QWidget]) -> None:
+        """Add rows at the end."""
+        for row in rows:
+            add_row(self.form, row)
+            for field in _of_kind(row, Field):
+                self.fields += (field,)
+                field.changed.connect(self._take_change)
+            self._words += _of_kind(row, Explanation)
+        self.refresh()
+
+    def replace_rows(self, rows: Sequence[QWidget]) -> None:
+        """Replace all rows."""
+        self.fields, self._words = (), ()
+        while self.form.rowCount():
+            self.form.removeRow(0)
+        self.add_rows(rows)
+
+    def __getitem__(self, name: str) -> Field[Any]:
+        """Return a field by name. Raises KeyError if it doesn't exist."""
+        for field in self.fields:
+            if field.control.objectName() == name:
+                return field
+        raise KeyError(name)
+
+    @contextmanager
+    def filling(self) -> Iterator[None]:
+        """Suppress `changed` while fields are being filled."""
+        was_filling, self._is_filling = self._is_filling, True
+        try:
+            yield
+        finally:
+            self._is_filling = was_filling
+
+    def _take_change(self) -> None:
+        if not self._is_filling:
+            self.recheck()
+
+    def tell(self, *_: object) -> None:
+        """Emit `changed` for something other than a field."""
+        self._take_change()
+
+    def recheck(self) -> None:
+        """Update everything that depends on the fields."""
+        self.refresh()
+        self.changed.emit()
+
+    def refresh(self) -> None:
+        """Update which fields are visible and available, and the texts between them."""
+        for field in self.fields:
+            field.refresh()
+        for words in self._words:
+            words.refresh()
+
+    def show_record(self, record: Any) -> None:
+        """Fill the fields from a record without emitting `changed`."""
+        with self.filling():
+            for field in self.fields:
+                if "sets" in field.details:
+                    field.value = getattr(record, field.details["sets"])
+        self.refresh()
+
+    def applied_to(self, record: Any) -> Any:
+        """Return the record updated with the fields' values. Raises ValueError if a value can't be parsed."""
+        values = {field.details["sets"]: field.value for field in self.fields if "sets" in field.details}
+        return replace(record, **values)
+
+    def first_field(self) -> QWidget | None:
+        """Return the first field and select its text, so that typing replaces it. Fields on closed tabs don't count."""
+        for field in self.fields:
+            if field.isEnabled() and field.isVisibleTo(self):
+                if isinstance(field.control, QLineEdit):
+                    field.control.selectAll()
+                return field.control
+        return None
+
+
+def _of_kind(row: QWidget, kind: type[W]) -> tuple[W, ...]:
+    """Return the row itself, or the fields in it."""
+    return (row,) if isinstance(row, kind) else tuple(row.findChildren(kind))
+
+
+class ReadingPage(FormPage):
+    """A read-only page. Its dialog has only a Close button."""
+
+    def __init__(self, title: str, about: str, name: str, rows: Sequence[QWidget] = ()) -> None:
+        super().__init__(title, about, name, rows)
+        self.next_text, self.cancel_text = "", tr("Close")
+
+
+class FieldRow(QWidget):
+    """Several fields in one row, as in "60 GB on Volume3". Their captions are the words between them."""
+
+    def __init__(self, first: Field, *others: QWidget) -> None:  # type: ignore[type-arg]  # of any value
+        """The first field's caption labels the whole row."""
+        super().__init__()
+        self.first = first
+        row = hbox(first, margins=0, spacing=8)
+        self.setLayout(row)
+        for one in others:
+            for widget in (*_caption(one), one):
+                row.addWidget(widget)
+        row.addStretch(1)
+        self.setFocusProxy(first)
+
+
+def rows_layout() -> QFormLayout:
+    """Return an empty form layout."""
+    form = QFormLayout()
+    form.setContentsMargins(0, 0, 0, 0)
+    form.setHorizontalSpacing(12)
+    form.setVerticalSpacing(8)
+    form.setFieldGrowthPolicy(QFormLayout.FieldGrowthPolicy.AllNonFixedFieldsGrow)
+    return form
+
+
+def add_row(form: QFormLayout, row: QWidget) -> None:
+    """Add a field with its caption. Check boxes, buttons and widgets without caption take the full width."""
+    first = row.first if isinstance(row, FieldRow) else row
+    if isinstance(row, Field):
+        row.form = form
+    captions = _caption(first)
+    if not captions:
+        form.addRow(row)
+    for label in captions:
+        width = label.sizeHint().width()
+        label.setWordWrap(width > _WIDEST)
+        label.setMinimumWidth(min(_WIDEST, max(_NARROWEST, width)))
+        label.setMinimumHeight(min(first.sizeHint().height(), _ONE_LINE))
+        if not label.wordWrap():
+            # Otherwise the caption slides down when an error appears below the field.
+            label.setMaximumHeight(max(label.minimumHeight(), label.sizeHint().height()))
+        form.addRow(label, row)
+
+
+def in_columns(rows: Iterable[Sequence[QWidget]]) -> QWidget:
+    """Arrange several rows of fields so that their columns are aligned."""
+    holder = QWidget()
+    grid = QGridLayout(holder)
+    grid.setContentsMargins(0, 0, 0, 0)
+    grid.setHorizontalSpacing(8)
+    grid.setVerticalSpacing(8)
+    for row, parts in enumerate(rows):
+        cells: list[QWidget] = []
+        for one in parts:
+            cells += (*_caption(one), one)
+        for column, cell in enumerate(cells):
+            grid.addWidget(cell, row, column)
+    grid.setColumnStretch(grid.columnCount(), 1)
+    grid.setRowStretch(grid.rowCount(), 1)
+    return holder
+
+
+def _caption(part: QWidget) -> tuple[QLabel, ...]:
+    if not isinstance(part, Field) or not part.caption or isinstance(part.control, QCheckBox | ChoiceButtons):
+        return ()
+    label = QLabel(part.caption)
+    label.setBuddy(part.control)
+    return (label,)
+
+
+def form_of(rows: Iterable[QWidget]) -> QWidget:
+    """Return a widget with its own rows."""
+    holder, form = QWidget(), rows_layout()
+    for row in rows:
+        add_row(form, row)
+    holder.setLayout(vbox(form, spring(), margins=0))
+    return holder
+
+
+def scrolled(widget: QWidget) -> QScrollArea:
+    """Return a scroll area for contents that may be taller than the page."""
+    area = QScrollArea()
+    area.setWidget(widget)
+    area.setWidgetResizable(True)
+    area.setFrameShape(QScrollArea.Shape.NoFrame)
+    area.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
+    area.setFocusPolicy(Qt.FocusPolicy.NoFocus)
+    area.setMinimumWidth(widget.minimumSizeHint().width() + area.verticalScrollBar().sizeHint().width())
+    return area
+
+
+def on_tabs(name: str, pages: Mapping[str, Iterable[QWidget]]) -> QTabWidget:
+    """Return tabs with groups of rows."""
+    tabs = with_name(QTabWidget(), name)
+    tabs.setDocumentMode(True)
+    tabs.tabBar().setDrawBase(False)
+    for title, rows in pages.items():
+        page = form_of(rows)
+        page.setContentsMargins(0, 12, 0, 0)
+        tabs.addTab(page, title)
+    return tabs
+
+
+def multiple_objects_note(chosen: Sequence[int]) -> tuple[Explanation, ...]:
+    """Explain that the fields show the first object's values when several are selected.
+
+    The requests then use `Field.or_own`.
+    """
+    words = tr("The fields show the values of the first one. Values that you don't change stay as they are.")
+    return (Explanation(words),) if len(chosen) > 1 else ()

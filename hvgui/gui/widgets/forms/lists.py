@@ -1,0 +1,304 @@
+"""Lists for forms: with columns, check boxes, a filter, or an order that can be changed."""
+
+from __future__ import annotations
+
+from collections.abc import Hashable, Iterable, Mapping, Sequence
+from dataclasses import dataclass
+from typing import TypeVar
+
+from PySide6.QtCore import QModelIndex, Qt, Signal
+from PySide6.QtGui import QIcon, QKeyEvent
+from PySide6.QtWidgets import (
+    QHeaderView,
+    QLineEdit,
+    QListWidget,
+    QListWidgetItem,
+    QPushButton,
+    QTreeWidget,
+    QTreeWidgetItem,
+    QVBoxLayout,
+    QWidget,
+)
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.network import Network
+from hvgui.cluster.values.ids import NetworkId, NodeId
+from hvgui.gui.model.labels.nodes import node_look, node_state
+from hvgui.gui.model.tree import name_key
+from hvgui.gui.style.icons import icon
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import hbox, with_name
+from hvgui.gui.widgets.forms.fields import Field
+
+K = TypeVar("K", bound=Hashable)
+_CHECKED, _UNCHECKED = Qt.CheckState.Checked, Qt.CheckState.Unchecked
+_MIN_HEIGHT, _MAX_WIDTH = 220, 640
+_FRAME = 64
+"""Space for the frame, a scroll bar and row margins."""
+_FILTERED_FROM = 16
+"""Lists with this many rows have a filter."""
+
+_TO_THE_LIST = (Qt.Key.Key_Return, Qt.Key.Key_Enter, Qt.Key.Key_Down)
+
+_FEW_ROWS = 120
+_KEY = int(Qt.ItemDataRole.UserRole)
+
+
+@dataclass(frozen=True)
+class ListedRow:
+    """The texts of the columns. If there is a reason, the row can't be selected."""
+
+    texts: tuple[str, ...]
+    reason: str = ""
+    drawing: str = ""
+
+
+def listing(
+    name: str, spoken: str, titles: Sequence[str], parent: QWidget | None = None, *, widths: Sequence[int] = ()
+) -> QTreeWidget:
+    """Return an empty list. Columns without a width fit their contents."""
+    tree = with_name(QTreeWidget(parent), name, spoken)
+    tree.setHeaderLabels(list(titles))
+    tree.setRootIsDecorated(False)
+    tree.setUniformRowHeights(True)
+    tree.setProperty("role", "ticks")  # where rows have check boxes
+    if not widths:
+        tree.header().setSectionResizeMode(QHeaderView.ResizeMode.ResizeToContents)
+    for column, width in enumerate(widths):
+        tree.header().resizeSection(column, width)
+    if widths:
+        tree.setMinimumWidth(min(_MAX_WIDTH, tree.header().length() + _FRAME))
+    return tree
+
+
+def row_choice(
+    name: str, spoken: str, titles: Sequence[str], rows: Mapping[K, ListedRow], value: K | None
+) -> Field[K | None]:
+    """Create a field for selecting one row."""
+    tree, items = _filled(name, spoken, titles, rows)
+
+    def read() -> K | None:
+        return next((key for key, item in items.items() if item is tree.currentItem()), None)
+
+    def show(key: K | None) -> None:
+        if key in items:
+            tree.setCurrentItem(items[key])
+        else:
+            tree.clearSelection()
+
+    show(value)
+    return Field(name, "", tree, (read, show), (tree.currentItemChanged,))
+
+
+def row_checks(
+    name: str, spoken: str, titles: Sequence[str], rows: Mapping[K, ListedRow], value: tuple[K, ...] = ()
+) -> Field[tuple[K, ...]]:
+    """Create a field with a check box in each row. A long list has a filter."""
+    tree, items = _filled(name, spoken, titles, rows)
+
+    def read() -> tuple[K, ...]:
+        return tuple(key for key, item in items.items() if item.checkState(0) is _CHECKED)
+
+    def show(keys: tuple[K, ...]) -> None:
+        ticked = frozenset(keys)
+        for key, item in items.items():
+            if not rows[key].reason:
+                item.setCheckState(0, _CHECKED if key in ticked else _UNCHECKED)
+
+    show(value)
+    if items:
+        tree.setCurrentItem(next(iter(items.values())))
+    field = Field(name, "", tree, (read, show), (tree.itemChanged,))
+    if len(items) >= _FILTERED_FROM:
+        field.put_above(RowFilter(tree, spoken))
+    return field
+
+
+def _filled(
+    name: str, spoken: str, titles: Sequence[str], rows: Mapping[K, ListedRow]
+) -> tuple[QTreeWidget, dict[K, QTreeWidgetItem]]:
+    tree = listing(name, spoken, titles)
+    tree.setMinimumHeight(_MIN_HEIGHT)
+    items: dict[K, QTreeWidgetItem] = {}
+    for key, row in rows.items():
+        item = items[key] = QTreeWidgetItem(list(row.texts))
+        if row.drawing:
+            item.setIcon(0, icon(row.drawing, "muted" if row.reason else "text"))
+        if row.reason:
+            item.setFlags(Qt.ItemFlag.NoItemFlags)
+        for column in range(len(titles)):
+            item.setToolTip(column, row.reason or row.texts[column])
+    tree.addTopLevelItems(list(items.values()))
+    header = tree.header()
+    width = sum(max(tree.sizeHintForColumn(one), header.sectionSizeHint(one)) for one in range(len(titles)))
+    tree.setMinimumWidth(min(_MAX_WIDTH, width + _FRAME))
+    return tree, items
+
+
+class RowFilter(QLineEdit):
+    """Hides the rows that don't contain all the words. Hidden rows keep their check marks."""
+
+    def __init__(self, tree: QTreeWidget, spoken: str) -> None:
+        """`spoken`: what the list contains, for screen readers."""
+        super().__init__()
+        self._tree = tree
+        self._texts: list[str] = []
+        self.setObjectName(f"{tree.objectName()} filter")
+        self.setPlaceholderText(tr("Filter"))
+        self.setAccessibleName(tr("Filter: {what}", what=spoken))
+        self.setClearButtonEnabled(True)
+        self.textChanged.connect(self._filter)
+
+    def _rows(self) -> list[QTreeWidgetItem]:
+        items = (self._tree.topLevelItem(row) for row in range(self._tree.topLevelItemCount()))
+        return [item for item in items if item is not None]
+
+    def _filter(self, text: str) -> None:
+        rows, words = self._rows(), text.casefold().split()
+        if not self._texts:
+            columns = range(self._tree.columnCount())
+            self._texts = [" ".join(item.text(column) for column in columns).casefold() for item in rows]
+        for item, has in zip(rows, self._texts, strict=True):
+            is_out = any(word not in has for word in words)
+            if item.isHidden() is not is_out:
+                item.setHidden(is_out)
+        current = self._tree.currentItem()
+        if current is not None and current.isHidden():
+            # Otherwise Space would toggle the check box of a hidden row.
+            self._tree.setCurrentIndex(QModelIndex())
+
+    def keyPressEvent(self, event: QKeyEvent) -> None:
+        """Go to the first row that was found. Enter would press the dialog's main button otherwise."""
+        if event.key() not in _TO_THE_LIST:
+            super().keyPressEvent(event)
+            return
+        found = next((item for item in self._rows() if not item.isHidden()), None)
+        if found is not None:
+            self._tree.setCurrentItem(found)
+            self._tree.setFocus(Qt.FocusReason.ShortcutFocusReason)
+
+
+def node_check_list(
+    name: str, spoken: str, cluster: Cluster, ticked: tuple[NodeId, ...], *, ordered: bool = False
+) -> Field[tuple[NodeId, ...]]:
+    """Create a field for selecting nodes."""
+    owners = OwnerList(cluster, ticked, f"{name} list", None, ordered=ordered)
+    owners.list.setAccessibleName(spoken)
+    return Field(name, "", owners, (owners.nodes, owners.show_ticks), (owners.changed,))
+
+
+def network_check_list(
+    name: str, spoken: str, networks: Iterable[Network], ticked: tuple[NetworkId, ...]
+) -> Field[tuple[NetworkId, ...]]:
+    """Create a field for selecting and ordering networks. They are listed in the given order."""
+    rows = [(one.id, icon("network"), one.name) for one in networks]
+    found = CheckList(rows, ticked, f"{name} list", None, ordered=True)
+    found.list.setAccessibleName(spoken)
+    found.list.setToolTip(tr("If no network is selected, all are used in the usual order."))
+    found.list.setFixedHeight(_FEW_ROWS)
+
+    def chosen() -> tuple[NetworkId, ...]:
+        return tuple(map(NetworkId, found.chosen()))
+
+    return Field(name, "", found, (chosen, found.show_ticks), (found.changed,))
+
+
+class CheckList(QWidget):
+    """A list with check boxes. If `ordered`, rows can be moved with buttons, or with Alt+Up and Alt+Down."""
+
+    changed = Signal()
+
+    def __init__(
+        self,
+        rows: Iterable[tuple[int, QIcon, str]],
+        ticked: tuple[int, ...],
+        name: str,
+        parent: QWidget | None,
+        *,
+        ordered: bool,
+    ) -> None:
+        super().__init__(parent)
+        self.list = with_name(QListWidget(self), name)
+        self.list.setProperty("role", "ticks")
+        self.list.setMinimumHeight(_FEW_ROWS)
+        for key, look, title in rows:
+            item = QListWidgetItem(look, title)
+            item.setData(_KEY, int(key))
+            item.setFlags(item.flags() | Qt.ItemFlag.ItemIsUserCheckable)
+            item.setCheckState(Qt.CheckState.Checked if key in ticked else Qt.CheckState.Unchecked)
+            self.list.addItem(item)
+        self.list.setCurrentRow(0)
+        row = hbox((self.list, 1), margins=0)
+        self.setLayout(row)
+        self.up, self.down = QPushButton(tr("Up"), self), QPushButton(tr("Down"), self)
+        if ordered:
+            row.addLayout(self._buttons(name))
+        else:
+            self.up.hide()
+            self.down.hide()
+        self.list.itemChanged.connect(self.changed)
+
+    def chosen(self) -> tuple[int, ...]:
+        """The selected rows in their order."""
+        items = (self.list.item(row) for row in range(self.list.count()))
+        return tuple(int(one.data(_KEY)) for one in items if one.checkState() is Qt.CheckState.Checked)
+
+    def tick(self, key: int, ticked: bool = True) -> None:
+        """Select or clear a row."""
+        for row in range(self.list.count()):
+            if self.list.item(row).data(_KEY) == int(key):
+                self.list.item(row).setCheckState(Qt.CheckState.Checked if ticked else Qt.CheckState.Unchecked)
+
+    def show_ticks(self, keys: tuple[int, ...]) -> None:
+        """Select only these rows."""
+        for row in range(self.list.count()):
+            item = self.list.item(row)
+            item.setCheckState(Qt.CheckState.Checked if item.data(_KEY) in keys else Qt.CheckState.Unchecked)
+
+    def _buttons(self, name: str) -> QVBoxLayout:
+        column = QVBoxLayout()
+        for button, keys, slot in ((self.up, "Alt+Up", self._go_up), (self.down, "Alt+Down", self._go_down)):
+            button.setObjectName(f"{name} {button.text().lower()}")
+            button.setShortcut(keys)
+            button.setToolTip(f"{button.text()} ({keys})")
+            button.setAutoDefault(False)
+            button.clicked.connect(slot)
+            column.addWidget(button)
+        column.addStretch()
+        self.list.currentRowChanged.connect(self._judge)
+        self._judge(self.list.currentRow())
+        return column
+
+    def _judge(self, row: int) -> None:
+        self.up.setEnabled(row > 0)
+        self.down.setEnabled(0 <= row < self.list.count() - 1)
+
+    def _go_up(self) -> None:
+        self._move(-1)
+
+    def _go_down(self) -> None:
+        self._move(+1)
+
+    def _move(self, step: int) -> None:
+        row = self.list.currentRow()
+        item = self.list.takeItem(row)
+        self.list.insertItem(row + step, item)
+        self.list.setCurrentRow(row + step)
+        self.changed.emit()
+
+
+class OwnerList(CheckList):
+    """Lists nodes with their status. If `ordered`, the selected ones come first."""
+
+    def __init__(
+        self, cluster: Cluster, ticked: tuple[NodeId, ...], name: str, parent: QWidget | None, *, ordered: bool
+    ) -> None:
+        rest = [node.id for node in sorted(cluster.nodes.values(), key=lambda one: name_key(one.name))]
+        order = [*(node for node in ticked if node in cluster.nodes), *(node for node in rest if node not in ticked)]
+        nodes = (cluster.nodes[node] for node in (order if ordered else rest))
+        rows = [(node.id, icon(*node_look(node)), f"{node.name}  ({node_state(node)})") for node in nodes]
+        super().__init__(rows, ticked, name, parent, ordered=ordered)
+
+    def nodes(self) -> tuple[NodeId, ...]:
+        """The selected nodes in their order."""
+        return tuple(map(NodeId, self.chosen()))

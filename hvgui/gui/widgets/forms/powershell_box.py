@@ -1,0 +1,86 @@
+"""Shows the equivalent PowerShell commands and copies them."""
+
+from __future__ import annotations
+
+from PySide6.QtGui import QFontDatabase, QGuiApplication
+from PySide6.QtWidgets import QGridLayout, QPlainTextEdit, QPushButton, QWidget
+
+from hvgui.gui.style.plain_text import without_mnemonic
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import Label, tool_button
+
+_MAX_LINES = 3
+_NOTHING = "There are no commands yet."
+
+
+class CopyPowerShellButton(QPushButton):
+    """A button for dialogs without room for a `PowerShellBox`. Its tooltip shows the commands."""
+
+    def __init__(self, parent: QWidget) -> None:
+        super().__init__(tr("Copy &PowerShell"), parent)
+        self.setObjectName("copy command")
+        self.setAutoDefault(False)
+        self.commands = ""
+        """The commands that it copies."""
+        self.clicked.connect(self.copy)
+        self.show_commands(())
+
+    def show_commands(self, commands: tuple[str, ...]) -> None:
+        """Set the commands, one per line."""
+        self.commands = "\n".join(commands)
+        self.setEnabled(bool(commands))
+        more = len(commands) - _MAX_LINES
+        lines = [*commands[:_MAX_LINES], *([tr("and {count} more", count=more)] if more > 0 else [])]
+        self.setToolTip("\n".join(lines) or tr(_NOTHING))
+
+    def copy(self) -> None:
+        """Copy the commands to the clipboard."""
+        QGuiApplication.clipboard().setText(self.commands)
+
+
+class PowerShellBox(QWidget):
+    """Shows one line for one VM, and up to three for several."""
+
+    def __init__(self, parent: QWidget | None, caption: str = "") -> None:
+        """`caption`: for commands other than PowerShell."""
+        super().__init__(parent)
+        caption = caption or tr("E&quivalent PowerShell")
+        label = Label(caption, self, role="section")
+        self._text = QPlainTextEdit(self)
+        self._text.setReadOnly(True)
+        self._text.setPlaceholderText(tr(_NOTHING))
+        self._text.setTabChangesFocus(True)
+        self._text.setLineWrapMode(QPlainTextEdit.LineWrapMode.NoWrap)
+        self._text.setFont(QFontDatabase.systemFont(QFontDatabase.SystemFont.FixedFont))
+        self._text.setAccessibleName(without_mnemonic(caption))
+        label.setBuddy(self._text)
+        self._copy = tool_button("copy", tr("Copy command"), "copy command", self.copy)
+        layout = QGridLayout(self)
+        layout.setContentsMargins(0, 0, 0, 0)
+        layout.setVerticalSpacing(3)
+        layout.addWidget(label, 0, 0)
+        layout.addWidget(self._copy, 0, 1)
+        layout.addWidget(self._text, 1, 0, 1, 2)
+        layout.setColumnStretch(0, 1)
+        self._shown = ""
+        self.show_commands(())
+
+    @property
+    def text(self) -> str:
+        """The commands as text."""
+        return self._text.toPlainText()
+
+    def show_commands(self, commands: tuple[str, ...]) -> None:
+        """Set the commands, one per line."""
+        text = "\n".join(commands)
+        if text != self._shown or not commands:
+            self._shown = text
+            self._text.setPlainText(text)
+        self._copy.setEnabled(bool(commands))
+        lines = min(_MAX_LINES, max(1, len(commands)))
+        space = self._text.fontMetrics().lineSpacing()
+        self._text.setFixedHeight(lines * space + 30)
+
+    def copy(self) -> None:
+        """Copy the commands to the clipboard."""
+        QGuiApplication.clipboard().setText(self.text)

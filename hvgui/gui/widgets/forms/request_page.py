@@ -1,0 +1,237 @@
+"""A form that sends requests to the cluster: it checks them after every change and shows a forecast."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator, Sequence
+
+from PySide6.QtCore import QObject, Qt
+from PySide6.QtWidgets import QDialog, QVBoxLayout, QWidget
+
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.changes import Changes
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.values.ids import VmId
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.model.cluster_view import Refresh
+from hvgui.gui.model.scheduling import Slices
+from hvgui.gui.style.plain_text import without_mnemonic
+from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.controls import Explanation, WrappedLabel
+from hvgui.gui.widgets.dialogs import PageDialog
+from hvgui.gui.widgets.forecast_panel import ForecastPanel
+from hvgui.gui.widgets.forms.fields import sentence
+from hvgui.gui.widgets.forms.form_page import FormPage
+from hvgui.gui.widgets.forms.powershell_box import PowerShellBox
+from hvgui.lab.messages.frames import Opening
+from hvgui.requests.core.problems import Problem, Severity, blockers
+from hvgui.requests.core.request import Request
+
+_MAX_WARNINGS, _MAX_COMMANDS = 4, 20
+Requests = Callable[[], tuple[Request, ...]]
+
+
+class UnchangedError(ValueError):
+    """Raised if nothing has been changed yet. The main button is then disabled without a reason."""
+
+
+class RequestPage(FormPage):
+    """Defined by its rows and by `requests`, which returns the requests for the current values and may raise
+    ValueError with the reason. `open` shows it in its own dialog."""
+
+    def __init__(
+        self,
+        context: CommandContext,
+        title: str,
+        rows: Sequence[QWidget],
+        requests: Requests,
+        *,
+        name: str,
+        verb: str,
+        about: str = "",
+        vms: tuple[VmId, ...] = (),
+        foretells: bool = False,
+        shows_commands: bool = False,
+        rest_ms: int = 0,
+    ) -> None:
+        """`verb`: text of the main button; `vms`: the page closes if these VMs are deleted; `foretells`: whether to
+        forecast the requests; `shows_commands`: whether to show PowerShell commands; `rest_ms`: delay after typing
+        before a slow check.
+        """
+        self.context, self.requests, self._vms = context, requests, vms
+        self._reason, self._rest_ms = "", rest_ms
+        self.ready: tuple[Request, ...] = ()
+        """The requests of the last check, or none if something blocks them."""
+        super().__init__(title, "", name, (*((Explanation(about),) if about else ()), *rows))
+        self.next_text = verb
+        self._checking = Slices("check a draft", self, rest_ms=rest_ms)
+        self.advice = WrappedLabel(name="advice")
+        self.advice.setProperty("tone", "warning")
+        self.column.addWidget(self.advice)
+        self.commands = PowerShellBox(self) if shows_commands else None
+        if self.commands is not None:
+            self.column.addWidget(self.commands)
+        # A list or a scroll area takes the remaining height. Otherwise the rows stay together at the top.
+        has_growing = bool(self.form.expandingDirections() & Qt.Orientation.Vertical)
+        self.column.setStretchFactor(self.form, int(has_growing))
+        self.column.addStretch(int(not has_growing))
+        self.forecast = ForecastPanel(context, self) if foretells else None
+        if self.forecast is not None:
+            self.put_aside(self.forecast, 40)
+        if context.cluster_view is not None:
+            context.cluster_view.refreshed.connect(self._follow)
+        self.recheck()
+
+    def put_below_forecast(self, widget: QWidget) -> None:
+        """Place a widget below the forecast. It takes the remaining height."""
+        aside = self.forecast.parentWidget() if self.forecast is not None else None
+        column = aside.layout() if aside is not None else None
+        if not isinstance(column, QVBoxLayout):
+            raise TypeError("the page has no forecast")
+        column.addSpacing(8)
+        column.addWidget(widget, 1)
+
+    def in_dialog(self, parent: QWidget | None = None) -> PageDialog:
+        """Return a dialog that sends the requests and closes with its lab."""
+        dialog = PageDialog(self, parent or self.context.parent)
+        if self.context.bridge is not None:
+            self.context.bridge.destroyed.connect(dialog.reject)
+        if self._vms:
+            VmWatch(dialog, self.context, self._vms)
+        return dialog
+
+    def open(self, parent: QWidget | None = None) -> PageDialog:
+        """Open the page in a dialog over the window."""
+        dialog = self.in_dialog(parent)
+        dialog.open()
+        return dialog
+
+    def pressed(self) -> bool:
+        """Send the requests."""
+        self.context.submit(self.requests(), starts_clock=True)
+        return True
+
+    # Errors
+
+    def recheck(self) -> None:
+        """Check the requests, and show errors at the fields or below."""
+        self.refresh()
+        unread = {field: field.why_unread() for field in self.fields}
+        for field, why in unread.items():
+            field.show_message(why)
+        wrong = [without_mnemonic(field.caption) for field, why in unread.items() if why]
+        if wrong:
+            self._end(tr("Correct these fields first: {fields}.", fields=", ".join(wrong)))
+            return
+        if self._rest_ms:
+            self._reason = " "
+            self.changed.emit()
+        self._checking.begin(self._check(), at_once=not self._rest_ms)
+
+    def _check(self) -> Iterator[None]:
+        """Check one request per step."""
+        try:
+            requests = self.requests()
+        except UnchangedError:
+            self._end(" ")
+            return
+        except ValueError as error:
+            self._end(sentence(error))
+            return
+        problems: list[Problem] = []
+        for request in requests:
+            problems += request.check(self.context.cluster)
+            yield
+        found = blockers(tuple(dict.fromkeys(problems)))
+        for field in self.fields:
+            field.show_message(" ".join(str(one) for one in found if one.code in field.details.get("codes", ())))
+        more = tr(" ({more} more)", more=len(found) - 1) if len(found) > 1 else ""
+        self._end(f"{found[0]}{more}" if found else "", problems, requests)
+
+    def _end(self, reason: str, problems: Sequence[Problem] = (), requests: tuple[Request, ...] = ()) -> None:
+        self._reason = reason or self.context.past_reason
+        self.ready = () if reason else requests
+        if not requests:
+            self._checking.stop()
+        self.advise([str(one) for one in problems if one.severity is Severity.WARNING])
+        if self.commands is not None:
+            ready = self.ready[:_MAX_COMMANDS]
+            self.commands.show_commands(tuple(one.powershell(self.context.cluster) for one in ready))
+        if self.forecast is not None:
+            if reason or not requests:
+                self.forecast.drop()
+            else:
+                self.forecast.ask(("", requests if len(requests) > 1 else requests[0]))
+        self.changed.emit()
+
+    def advise(self, warnings: Sequence[str]) -> None:
+        """Show warnings."""
+        lines = list(dict.fromkeys(warnings))
+        more = len(lines) - _MAX_WARNINGS
+        if more > 0:
+            lines = [*lines[:_MAX_WARNINGS], counted(more, "and {count} more", "and {count} more")]
+        self.advice.setText("\n".join(lines))
+        self.advice.setVisible(bool(lines))
+
+    def _follow(self, refresh: Refresh) -> None:
+        if self.isVisible() and (refresh.vms or refresh.nodes or refresh.things or refresh.replaced):
+            self.recheck()
+
+    # Page overrides
+
+    def why_not(self) -> str:
+        return self._reason
+
+    def rest(self) -> None:
+        self._checking.stop()
+        if self.forecast is not None:
+            self.forecast.drop()
+
+
+class VmWatch(QObject):
+    """Belongs to a dialog. It checks whenever the cluster has changed, so that the dialog's VMs always exist when a
+    button is pressed."""
+
+    def __init__(self, dialog: QDialog, context: CommandContext, vms: tuple[VmId, ...]) -> None:
+        super().__init__(dialog)
+        self._dialog, self._context = dialog, context
+        self._names = {vm: context.cluster.vms[vm].name for vm in vms}
+        self._is_over = False
+        if context.bridge is not None:
+            context.bridge.cluster_changed.connect(self._take_changes)
+            context.bridge.world_replaced.connect(self._take_world)
+
+    def _take_changes(self, changes: Changes) -> None:
+        if changes.removed_vms:
+            self._look()
+
+    def _take_world(self, _opening: Opening) -> None:
+        self._look()
+
+    def _look(self) -> None:
+        gone = [name for vm, name in self._names.items() if vm not in self._context.cluster.vms]
+        if not gone or self._is_over:
+            return
+        self._is_over = True
+        self._context.window.show_message(
+            tr(
+                "'{dialog}' was closed because {vm} is no longer in the cluster.",
+                vm=gone[0],
+                dialog=_title(self._dialog),
+            )
+        )
+        # Not `reject`, because all work for a deleted VM is canceled.
+        self._dialog.done(QDialog.DialogCode.Rejected)
+
+
+def why_fixed(context: CommandContext, vm: VmId) -> str:
+    """Return why a VM's hardware can't be changed now, or an empty string if it can."""
+    record = context.cluster.vms[vm]
+    if record.state in (VmState.OFF, VmState.CRITICAL):
+        return ""
+    return tr(
+        "This can't be changed while {vm} is {state}. Shut it down first.", vm=record.name, state=label(record.state)
+    )
+
+
+def _title(dialog: QDialog) -> str:
+    return dialog.windowTitle().rstrip("?.")

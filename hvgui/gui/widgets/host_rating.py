@@ -1,0 +1,517 @@
+"""Host rating: lists and menus of target nodes with their stars, and the reasons for each rating.
+
+Available as a table for the tooltip, and as sentences for keyboard users and screen readers.
+"""
+
+from __future__ import annotations
+
+import math
+from dataclasses import dataclass
+from functools import partial
+from html import escape
+
+from PySide6.QtCore import QEvent, QModelIndex, QPersistentModelIndex, QPoint, QPointF, QRect, QRectF, QSize, Qt, Signal
+from PySide6.QtGui import (
+    QColor,
+    QFont,
+    QFontMetrics,
+    QHelpEvent,
+    QKeyEvent,
+    QPainter,
+    QPainterPath,
+    QPaintEvent,
+    QPen,
+    QResizeEvent,
+)
+from PySide6.QtWidgets import (
+    QAbstractItemView,
+    QStyle,
+    QStyledItemDelegate,
+    QStyleOptionViewItem,
+    QTreeWidget,
+    QTreeWidgetItem,
+    QWidget,
+)
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.balancing import Policy
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import format_bytes
+from hvgui.gui.commands.command import MenuEntry
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.model.labels.states import metric_value
+from hvgui.gui.model.labels.vms import node_name
+from hvgui.gui.style.accessibility import paint_focus_line
+from hvgui.gui.style.rich_tooltip import RichTip
+from hvgui.gui.style.theme import colors
+from hvgui.gui.style.translate import counted, tr
+from hvgui.requests.balancing.host_rating import HostRatings, Left, Resource, Target, rate_targets
+from hvgui.requests.core.problems import Problem, Severity, blockers
+from hvgui.requests.core.request import Request
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.migration.quick_migration import start_request
+
+_NODE_ROLE = Qt.ItemDataRole.UserRole
+_BEST = -1
+_WHY_ROLE = Qt.ItemDataRole.UserRole + 100
+"""Returns the explanation of a node's rating as HTML."""
+
+Index = QModelIndex | QPersistentModelIndex
+
+NAME, RATING, FREE, NOTES = range(4)
+IS_BLOCKED_ROLE = Qt.ItemDataRole.UserRole + 101
+_LEFT, _AIR, _TEXT_GAP = 34, 7, 3
+_STARS_AT, _STARS, _BESIDE_NAME = 74, 80, 14
+_ONE_LINE = int(Qt.AlignmentFlag.AlignVCenter | Qt.TextFlag.TextSingleLine)
+_WRAPPED = int(Qt.AlignmentFlag.AlignTop | Qt.TextFlag.TextWordWrap)
+
+STARS_ROLE = Qt.ItemDataRole.UserRole + 1
+_SIZE = 13.0
+_STAR_GAP = 3.0
+
+_RESOURCES = {
+    Resource.MEMORY: "Memory",
+    Resource.PROCESSORS: "Processors",
+    Resource.VIRTUAL_PROCESSORS: "Virtual processors",
+    Resource.NETWORK: "Network",
+    Resource.DISK: "Disk",
+}
+POLICIES = {Policy.SPREAD: "for load balancing", Policy.PACK: "for resource maximization"}
+_BAR = 70
+"""The width of a full bar."""
+_SCARCE, _LOW = 0.1, 0.25
+
+_MAX_CHECKED = 500
+"""Up to this number of VMs times nodes, the number of possible migrations is shown for each node."""
+_MAX_ASKED = 25
+"""Maximum number of VMs that are checked as a sample of all."""
+
+
+@dataclass(frozen=True)
+class TargetRow:
+    """A node in the list. `node` is None in the row for the best node."""
+
+    node: NodeId | None
+    name: str
+    stars: float
+    free: str
+    note: str
+    tone: str = ""
+    """Empty, `warning`, or `bad` for an error."""
+    why: str = ""
+    """The explanation of the rating as a tooltip."""
+    spoken: str = ""
+    """The same explanation with one sentence per line."""
+
+
+def target_row(cluster: Cluster, target: Target) -> TargetRow:
+    """Return the row for a rated node, with its first problem or what would be left."""
+    first = next(iter(blockers(target.problems) or target.problems), None)
+    tone = "" if first is None and not target.uncovered else "warning" if target.is_suitable else "bad"
+    note = target.explanation if first is None else str(first)
+    free = tr("{size} free", size=format_bytes(max(0, cluster.free_bytes_on(target.node))))
+    why, spoken = why_html(cluster, target), why_text(cluster, target)
+    return TargetRow(target.node, node_name(cluster, target.node), target.stars, free, note, tone, why, spoken)
+
+
+class TargetList(QTreeWidget):
+    """Rows may change while the list is open. The selection is kept."""
+
+    target_chosen = Signal(object)
+    """Emitted with a node's ID or None."""
+
+    def __init__(self, parent: QWidget | None = None) -> None:
+        super().__init__(parent)
+        self.setRootIsDecorated(False)
+        self.setSelectionMode(QAbstractItemView.SelectionMode.SingleSelection)
+        self.setHeaderLabels([tr("Node"), tr("Rating"), tr("Free memory"), tr("Notes")])
+        self.setItemDelegate(TargetDelegate(self))
+        self.setObjectName("targets")
+        self.setProperty("role", "choices")
+        self.setAccessibleName(tr("Target node"))
+        self.setMinimumHeight(110)
+        self.setHeaderHidden(True)
+        for column in (RATING, FREE, NOTES):
+            self.setColumnHidden(column, True)
+        self.setAccessibleDescription(tr("Press Shift+F1 for an explanation of the selected node's rating."))
+        self._rows: list[TargetRow] = []
+        self.tip = RichTip(self)
+        self.currentItemChanged.connect(self._chosen)
+
+    @property
+    def rows(self) -> list[TargetRow]:
+        """The rows in the list."""
+        return self._rows
+
+    def show_rows(self, rows: list[TargetRow], chosen: NodeId | None) -> None:
+        """Show these rows and select one of them, without a signal."""
+        self.blockSignals(True)
+        if [row.node for row in rows] != [row.node for row in self._rows]:
+            self.clear()
+            self.addTopLevelItems([QTreeWidgetItem() for _ in rows])
+        for number, row in enumerate(rows):
+            item = self.topLevelItem(number)
+            if item is not None and (number >= len(self._rows) or row != self._rows[number] or not item.text(NAME)):
+                _fill(item, row)
+            if item is not None and row.node == chosen and item is not self.currentItem():
+                self.setCurrentItem(item)
+        self._rows = rows
+        self.blockSignals(False)
+
+    def event(self, event: QEvent) -> bool:
+        """Claim Shift+F1 before other widgets."""
+        if isinstance(event, QKeyEvent) and event.type() is QEvent.Type.ShortcutOverride and _asks_why(event):
+            event.accept()
+            return True
+        return super().event(event)
+
+    def keyPressEvent(self, event: QKeyEvent) -> None:
+        """Explain the rating on Shift+F1, like the tooltip."""
+        if not _asks_why(event):
+            super().keyPressEvent(event)
+            return
+        item = self.currentItem()
+        if item is not None:
+            place = self.visualItemRect(item).bottomLeft()
+            self.tip.show_at(self.viewport().mapToGlobal(place), str(item.data(NAME, _WHY_ROLE)))
+
+    def viewportEvent(self, event: QEvent) -> bool:
+        """Show the explanation as a table. The row for the best node has an ordinary tooltip."""
+        if isinstance(event, QHelpEvent) and event.type() is QEvent.Type.ToolTip:
+            item = self.itemAt(event.pos())
+            why = "" if item is None else str(item.data(NAME, _WHY_ROLE))
+            if item is not None and why:
+                row = self.visualItemRect(item)
+                self.tip.show_at(event.globalPos(), why, row.translated(self.viewport().mapToGlobal(QPoint())))
+                return True
+        return super().viewportEvent(event)
+
+    def resizeEvent(self, event: QResizeEvent) -> None:
+        """Update the row heights, because sentences wrap differently."""
+        super().resizeEvent(event)
+        self.scheduleDelayedItemsLayout()
+
+    def paintEvent(self, event: QPaintEvent) -> None:
+        super().paintEvent(event)
+        paint_focus_line(self)
+
+    def dress(self) -> None:
+        """Use the colors of the current scheme."""
+        self.viewport().update()
+
+    def _chosen(self, item: QTreeWidgetItem | None, _before: QTreeWidgetItem | None) -> None:
+        if item is None:
+            return
+        node = item.data(NAME, _NODE_ROLE)
+        self.target_chosen.emit(None if node == _BEST else NodeId(int(node)))
+
+
+def _asks_why(event: QKeyEvent) -> bool:
+    return event.key() == Qt.Key.Key_F1 and event.modifiers() == Qt.KeyboardModifier.ShiftModifier
+
+
+def _fill(item: QTreeWidgetItem, row: TargetRow) -> None:
+    rating = stars_text(row.stars) if row.node is not None else ""
+    item.setData(NAME, _NODE_ROLE, _BEST if row.node is None else int(row.node))
+    item.setData(NAME, _WHY_ROLE, row.why)
+    item.setData(NAME, STARS_ROLE, float(row.stars))
+    item.setData(NAME, IS_BLOCKED_ROLE, row.tone == "bad")
+    for column, words in ((NAME, row.name), (RATING, rating), (FREE, row.free), (NOTES, row.note)):
+        item.setText(column, words)
+        item.setToolTip(column, row.spoken or row.note)
+    item.setData(NAME, Qt.ItemDataRole.AccessibleTextRole, ", ".join(filter(None, (row.name, rating, row.free))))
+    item.setData(NAME, Qt.ItemDataRole.AccessibleDescriptionRole, row.spoken or row.note)
+
+
+class TargetDelegate(QStyledItemDelegate):
+    """Paints the whole row. The other columns contain the texts for screen readers."""
+
+    def __init__(self, parent: QTreeWidget) -> None:
+        super().__init__(parent)
+        self._view = parent
+
+    def sizeHint(self, option: QStyleOptionViewItem, index: Index) -> QSize:
+        """Return the height that the sentence needs."""
+        note = _text(index, NOTES)
+        width = max(80, self._view.viewport().width() - _LEFT - _AIR)
+        height = option.fontMetrics.boundingRect(QRect(0, 0, width, 1000), _WRAPPED, note).height() if note else 0
+        return QSize(width, 2 * _AIR + option.fontMetrics.height() + (_TEXT_GAP + height if note else 0))
+
+    def paint(self, painter: QPainter, option: QStyleOptionViewItem, index: Index) -> None:
+        scheme, area = colors(), QRect(option.rect)
+        area.setRight(self._view.viewport().width() - 1)
+        is_chosen = bool(option.state & QStyle.StateFlag.State_Selected)
+        is_blocked = bool(index.data(IS_BLOCKED_ROLE))
+        painter.save()
+        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+        if is_chosen:
+            painter.fillRect(area, QColor(scheme.selected))
+        elif index.row():
+            painter.setPen(QColor(scheme.border))
+            painter.drawLine(_LEFT, area.top(), area.right() - _AIR, area.top())
+        _paint_choice(painter, QPointF(18, area.center().y() + 0.5), is_chosen=is_chosen, is_blocked=is_blocked)
+        line = QRect(_LEFT, area.top() + _AIR, area.right() - _AIR - _LEFT, option.fontMetrics.height())
+        text = QColor(scheme.on_selected if is_chosen else scheme.muted if is_blocked else scheme.text)
+        quiet = QColor(scheme.on_selected if is_chosen else scheme.muted)
+        bold = QFont(option.font)
+        bold.setWeight(QFont.Weight.DemiBold)
+        self._paint_first_line(painter, line, index, (bold, text), quiet)
+        painter.setFont(option.font)
+        painter.setPen(quiet)
+        painter.drawText(
+            QRect(_LEFT, line.bottom() + _TEXT_GAP, line.width(), area.height()), _WRAPPED, _text(index, NOTES)
+        )
+        painter.restore()
+
+    def _paint_first_line(
+        self, painter: QPainter, line: QRect, index: Index, name_look: tuple[QFont, QColor], quiet: QColor
+    ) -> None:
+        free, plain = _text(index, FREE), QFont(name_look[0])
+        plain.setWeight(QFont.Weight.Normal)
+        stars = index.data(STARS_ROLE)
+        has_stars = isinstance(stars, float) and stars > 0
+        stars_width = _STARS + _BESIDE_NAME if has_stars else 0
+        metrics, name = QFontMetrics(name_look[0]), _text(index, NAME)
+        room = line.width() - stars_width
+        beside = QFontMetrics(plain).horizontalAdvance(free) + _BESIDE_NAME
+        if metrics.horizontalAdvance(name) + beside <= room:
+            # In a narrow list, the sentence below says enough about the node's memory.
+            room -= beside
+            painter.setFont(plain)
+            painter.setPen(quiet)
+            painter.drawText(line, _ONE_LINE | int(Qt.AlignmentFlag.AlignRight), free)
+        name = metrics.elidedText(name, Qt.TextElideMode.ElideMiddle, room)
+        painter.setFont(name_look[0])
+        painter.setPen(name_look[1])
+        painter.drawText(line, _ONE_LINE | int(Qt.AlignmentFlag.AlignLeft), name)
+        if has_stars:
+            left = min(max(_STARS_AT, metrics.horizontalAdvance(name) + _BESIDE_NAME), room + _BESIDE_NAME)
+            draw_stars(painter, QPointF(_LEFT + left, line.center().y()), stars, QColor(colors().accent))
+
+
+def _text(index: Index, column: int) -> str:
+    return str(index.sibling(index.row(), column).data(Qt.ItemDataRole.DisplayRole) or "")
+
+
+def _paint_choice(painter: QPainter, center: QPointF, *, is_chosen: bool, is_blocked: bool) -> None:
+    """Paint an option button."""
+    scheme = colors()
+    painter.setPen(
+        QPen(QColor(scheme.accent if is_chosen else scheme.border if is_blocked else scheme.field_edge), 1.3)
+    )
+    painter.setBrush(QColor(scheme.base))
+    painter.drawEllipse(QRectF(center.x() - 6, center.y() - 6, 12, 12))
+    if is_chosen:
+        painter.setPen(Qt.PenStyle.NoPen)
+        painter.setBrush(QColor(scheme.accent))
+        painter.drawEllipse(QRectF(center.x() - 3, center.y() - 3, 6, 6))
+
+
+def stars_text(stars: float) -> str:
+    """Return the rating as text."""
+    return tr("{stars} of 5 stars", stars=f"{stars:g}") if stars > 0 else tr("not suitable")
+
+
+def draw_stars(painter: QPainter, at: QPointF, stars: float, colour: QColor) -> None:
+    """Draw five stars from this position, vertically centered."""
+    painter.save()
+    painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+    for number in range(5):
+        place = QPointF(at.x() + number * (_SIZE + _STAR_GAP), at.y() - _SIZE / 2)
+        _draw(painter, place, max(0.0, min(1.0, stars - number)), colour)
+    painter.restore()
+
+
+def _draw(painter: QPainter, at: QPointF, share: float, colour: QColor) -> None:
+    """Draw a star's outline, and fill it up to a share."""
+    star = _star().translated(at)
+    painter.setBrush(Qt.BrushStyle.NoBrush)
+    painter.setPen(QPen(colour, 1.0))
+    painter.drawPath(star)
+    if share > 0:
+        painter.save()
+        painter.setClipRect(QRectF(at.x(), at.y(), _SIZE * share, _SIZE))
+        painter.fillPath(star, colour)
+        painter.restore()
+
+
+def _star() -> QPainterPath:
+    middle, outer = _SIZE / 2, _SIZE / 2
+    path = QPainterPath()
+    for corner in range(10):
+        radius = outer if corner % 2 == 0 else 0.42 * outer
+        angle = math.pi * (corner / 5 - 0.5)
+        point = QPointF(middle + radius * math.cos(angle), middle + radius * math.sin(angle))
+        if corner:
+            path.lineTo(point)
+        else:
+            path.moveTo(point)
+    path.closeSubpath()
+    return path
+
+
+def why_text(cluster: Cluster, target: Target) -> str:
+    """Return the explanation with one sentence per line."""
+    name = node_name(cluster, target.node)
+    if not target.is_suitable:
+        refusals = blockers(target.problems)
+        return "\n".join((tr("{node}: not suitable", node=name), *(str(one) for one in refusals)))
+    head = tr("{node}: {stars}, {policy}", node=name, stars=stars_text(target.stars), policy=_policy(target))
+    lines = [_sentence(left, decides=number == 0) for number, left in enumerate(target.lefts)]
+    return "\n".join((head, *lines, _cover(cluster, target), *(str(one) for one in target.problems)))
+
+
+def why_html(cluster: Cluster, target: Target) -> str:
+    """Return the explanation as HTML: a table with bars, and the rules below."""
+    scheme, name = colors(), escape(node_name(cluster, target.node))
+    if not target.is_suitable:
+        head = tr("not suitable")
+        rules = "".join(_rule(one) for one in blockers(target.problems))
+        return f"<p><b>{name}</b> &nbsp; <span style='color:{scheme.bad}'>{escape(head)}</span></p>{rules}"
+    head = f"{escape(stars_text(target.stars))}, {escape(_policy(target))}"
+    rows = "".join(_row(left, decides=number == 0) for number, left in enumerate(target.lefts))
+    is_good = target.is_cover_known and not target.uncovered
+    tint, sign = (scheme.good, "&#10003;") if is_good else (scheme.warning, "&#9888;")
+    cover = f"<p><span style='color:{tint}'>{sign}</span> {escape(_cover(cluster, target))}</p>"
+    rules = "".join(_rule(one) for one in target.problems)
+    return f"<p><b>{name}</b> &nbsp; {head}</p><table cellspacing='0' cellpadding='2'>{rows}</table>{cover}{rules}"
+
+
+def _policy(target: Target) -> str:
+    return tr(POLICIES[target.policy])
+
+
+def _sentence(left: Left, *, decides: bool) -> str:
+    free, whole = left.amounts
+    what = tr(_RESOURCES[left.resource])
+    text = tr(
+        "{what}: {free} of {whole} would be available ({share})", what=what, free=free, whole=whole, share=_share(left)
+    )
+    return f"{text}, {tr('which decides')}" if decides else text
+
+
+def _share(left: Left) -> str:
+    return f"{max(0.0, left.share):.0%}"
+
+
+def _row(left: Left, *, decides: bool) -> str:
+    scheme = colors()
+    free, whole = left.amounts
+    what = escape(tr(_RESOURCES[left.resource]))
+    full = round(_BAR * min(1.0, max(0.0, left.share)))
+    tint = scheme.bad if left.share < _SCARCE else scheme.warning if left.share < _LOW else scheme.good
+    bar = f"<td width='{full}' bgcolor='{tint}'></td>" if full else ""
+    rest = f"<td width='{_BAR - full}' bgcolor='{scheme.border}'></td>" if full < _BAR else ""
+    figures = escape(tr("{free} of {whole} available", free=free, whole=whole))
+    cells = (
+        f"<b>{what}</b>" if decides else what,
+        f"<table cellspacing='0' cellpadding='0' style='margin-top:5px'><tr>{bar}{rest}</tr></table>",
+        f"<b>{_share(left)}</b>" if decides else _share(left),
+        figures,
+        f"<i>{escape(tr('decides'))}</i>" if decides else "",
+    )
+    return (
+        "<tr>"
+        + "".join(f"<td valign='middle' style='white-space:nowrap'>{cell} &nbsp;</td>" for cell in cells)
+        + "</tr>"
+    )
+
+
+def _cover(cluster: Cluster, target: Target) -> str:
+    if not target.uncovered and not target.is_cover_known:
+        return tr("It isn't known whether the cluster keeps its N-1 capacity. What if simulates it.")
+    if not target.uncovered:
+        return tr("The cluster can sustain the same node failures as before.")
+    names = ", ".join(node_name(cluster, node) for node in target.uncovered[:3])
+    return tr(
+        "If {nodes} failed, the other nodes couldn't host all of its virtual machines. The rating is one star lower.",
+        nodes=names,
+    )
+
+
+def _rule(problem: Problem) -> str:
+    scheme = colors()
+    blocks = problem.severity is Severity.BLOCKER
+    tint, sign = (scheme.bad, "&#10007;") if blocks else (scheme.warning, "&#9888;")
+    return f"<p><span style='color:{tint}'>{sign}</span> {escape(str(problem))}</p>"
+
+
+def stars(number: float) -> str:
+    """Return a rating as five stars. A half star is `½`."""
+    whole = int(number)
+    half = "½" if number - whole >= 0.5 else ""
+    return "★" * whole + half + "☆" * (5 - whole - len(half))
+
+
+def migrate_choices(context: CommandContext) -> tuple[MenuEntry, ...]:
+    """Return the possible target nodes for the selected VMs, the best for the first VM first."""
+    vms = context.vms()
+    if not vms or not context.has_lab or vms[0] not in context.cluster.vms:
+        return ()
+    targets = rate_targets(context.cluster, vms[0], LiveMigrate, _node_loads(context))
+    return tuple(_target_choice(context, vms, target) for target in targets)
+
+
+def _target_choice(context: CommandContext, vms: tuple[VmId, ...], target: Target) -> MenuEntry:
+    """Return the entry for a node, which is available if any of the VMs can migrate there."""
+    node = context.cluster.nodes[target.node]
+    are_counted = len(vms) * len(context.cluster.nodes) <= _MAX_CHECKED
+    able, reason = 0, ""
+    for vm in vms[:_MAX_ASKED]:
+        blocking = blockers(LiveMigrate(vm=vm, to=target.node, queue=True).check(context.cluster))
+        able += not blocking
+        reason = reason or (str(blocking[0]) if blocking else "")
+        if able and not are_counted:
+            break
+    title = tr("{node}    {stars}", node=node.name, stars=stars(target.stars)) if len(vms) == 1 else node.name
+    explanation = why_text(context.cluster, target)
+    run = partial(_migrate_now, vms=vms, node=target.node)
+    if able:
+        several = _able(able, len(vms)) if are_counted else ""
+        return MenuEntry(title, run, explanation=explanation if len(vms) == 1 else several)
+    return MenuEntry(title, run, reason=reason)
+
+
+def start_choices(context: CommandContext) -> tuple[MenuEntry, ...]:
+    """Return the nodes where a VM can start, the best first."""
+    vms = context.vms()
+    if not context.has_lab or len(vms) != 1 or vms[0] not in context.cluster.vms:
+        return ()
+    vm = context.cluster.vms[vms[0]]
+    return tuple(
+        _start_choice(context, vm, target)
+        for target in HostRatings(context.cluster, _node_loads(context)).for_start(vm)
+    )
+
+
+def _start_choice(context: CommandContext, vm: VirtualMachine, target: Target) -> MenuEntry:
+    node = context.cluster.nodes[target.node].name
+    here = tr("{node} (current node)", node=node) if target.node == vm.owner else node
+    title = tr("{node}    {stars}", node=here, stars=stars(target.stars))
+    run = partial(_submit, request=start_request(vm, target.node))
+    reason = "" if target.is_suitable else target.explanation
+    return MenuEntry(title, run, reason=reason, explanation=why_text(context.cluster, target))
+
+
+def _submit(context: CommandContext, request: Request) -> None:
+    context.submit((request,))
+
+
+def _able(able: int, number: int) -> str:
+    return tr(
+        "{able} of {vms} can be migrated to this node.", able=able, vms=counted(number, "{count} VM", "{count} VMs")
+    )
+
+
+def _migrate_now(context: CommandContext, vms: tuple[VmId, ...], node: NodeId) -> None:
+    """Migrate immediately, or as soon as the node has capacity."""
+    here = [vm for vm in vms if vm in context.cluster.vms and context.cluster.vms[vm].owner != node]
+    context.submit(tuple(LiveMigrate(vm=vm, to=node, queue=True) for vm in here))
+
+
+def _node_loads(context: CommandContext) -> dict[NodeId, float] | None:
+    sample = context.cluster_view.sample if context.cluster_view is not None else None
+    if sample is None:
+        return None
+    return {node: max(0.0, metric_value(sample.node_cpu_share, node)) for node in context.cluster.nodes}

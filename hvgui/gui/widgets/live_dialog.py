@@ -1,0 +1,350 @@
+"""The frame of the four main dialogs: the form at the left, the verdict and real-time graphs at the right.
+
+The dialog stays open after its main button is pressed, and the graphs follow the actual operation. A subclass passes
+its form (usually a `RequestPage`), adds its graphs to `pictures`, and updates them and the verdict in `redraw`.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from concurrent.futures import Future
+from typing import TYPE_CHECKING
+
+import numpy as np
+from PySide6.QtCore import QEvent, QObject, QSize, Qt, QTimer, Signal
+from PySide6.QtGui import QShowEvent
+from PySide6.QtWidgets import QApplication, QFrame, QScrollArea, QToolButton, QWidget
+
+from hvgui.cluster.results.metrics import Column
+from hvgui.cluster.values.units import NANOSECONDS, format_seconds, in_seconds
+from hvgui.gui.model.undo import reason_of
+from hvgui.gui.style.application_style import fit_on_screen
+from hvgui.gui.style.icons import icon
+from hvgui.gui.style.plain_text import without_mnemonic
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.background_work import LabQuestions
+from hvgui.gui.widgets.controls import hbox, vbox, with_name
+from hvgui.gui.widgets.dialogs import BottomRow, Page, SecondaryWindow
+from hvgui.gui.widgets.forms.form_page import form_of, scrolled
+from hvgui.gui.widgets.forms.powershell_box import CopyPowerShellButton
+from hvgui.gui.widgets.forms.request_page import RequestPage
+from hvgui.gui.widgets.message_banner import MessageBanner
+
+if TYPE_CHECKING:
+    from hvgui.gui.model.bridge import Bridge
+    from hvgui.lab.forecasts.preview import Metric, Preview, PreviewQuestion
+    from hvgui.requests.core.request import Request
+
+SIZE = QSize(960, 648)
+FORM_WIDTH = 340
+_FORM_MARGIN = 24
+_REDRAW_MS = 100
+_RENEW_MS = 2_000
+
+
+class LiveDialog(SecondaryWindow):
+    """Opens beside the window, so that the clock can be paused or sped up. Closing it doesn't cancel anything."""
+
+    def __init__(self, parent: QWidget | None, bridge: Bridge, page: Page, *, form_width: int = FORM_WIDTH) -> None:
+        """The page supplies the title, the main button's text and the reason why it is disabled.
+
+        Its `pressed` sends the requests and returns whether it did.
+        """
+        super().__init__(parent, f"{page.objectName()} dialog", can_maximize=True)
+        self.setWindowTitle(page.title)
+        self.bridge, self.page = bridge, page
+        self.began_seconds: float | None = None
+        """The simulated time when the main button was last pressed."""
+        self.verdict = MessageBanner(self, "object band", "verdict")
+        # Room for two lines, so that the graphs don't jump with the length of the verdict.
+        self.verdict.setMinimumHeight(2 * self.fontMetrics().lineSpacing() + 16)
+        self.pictures = vbox(self.verdict, margins=(20, 16, 20, 12), spacing=10)
+        """The right side. Graphs are added with a stretch factor."""
+        self.buttons = BottomRow(self)
+        self.buttons.cancel.setText(tr("Close"))
+        self.buttons.main.clicked.connect(self.accept)
+        self.command = CopyPowerShellButton(self)
+        """Automatically shows the commands of a `RequestPage`."""
+        self._copied: tuple[Request, ...] = ()
+        self.buttons.put_left(self.command)
+        self.forecast = LiveForecast(bridge, self)
+        self._redraw_timer = _timer("redraw live dialog", _REDRAW_MS, self)
+        self._redraw_timer.timeout.connect(self._redraw_if_seen)
+        self._lay_out(form_width)
+        page.changed.connect(self.recheck)
+        self.forecast.changed.connect(self.redraw_soon)
+        bridge.frame_arrived.connect(self.redraw_soon)
+        bridge.pace_changed.connect(self.recheck)
+        bridge.timeline_changed.connect(self.recheck)
+        bridge.world_replaced.connect(self._take_world)
+        bridge.destroyed.connect(self._close_with_lab)
+
+    def _lay_out(self, form_width: int) -> None:
+        self.form_area = scrolled(self.page)
+        """Scrolls only when opened sections need more room."""
+        self.form_area.verticalScrollBar().rangeChanged.connect(self._keep_form_width)
+        self._keep_form_width()
+        self.form_area.setFixedWidth(round(form_width * max(1.0, self.font().pointSizeF() / 9)))
+        aside = QFrame(self)
+        aside.setProperty("role", "aside")
+        aside.setLayout(self.pictures)
+        self.buttons.setProperty("role", "bottom row")
+        sides = hbox(self.form_area, (aside, 1), margins=0, spacing=0)
+        self.setLayout(vbox((sides, 1), self.buttons, margins=0, spacing=0))
+        self.resize(SIZE)
+        fit_on_screen(self)
+
+    def _keep_form_width(self, *_: object) -> None:
+        """A scroll bar takes its room from the margin, so that the fields keep their width."""
+        bar = self.form_area.verticalScrollBar()
+        right = max(0, _FORM_MARGIN - bar.sizeHint().width()) if bar.maximum() else _FORM_MARGIN
+        self.page.column.setContentsMargins(_FORM_MARGIN, 16, right, 16)
+
+    @property
+    def is_working(self) -> bool:
+        """Whether the operation started by the main button is still in progress."""
+        return False
+
+    @property
+    def now_seconds(self) -> float:
+        """The current simulated time."""
+        return in_seconds(self.bridge.time_ns)
+
+    def redraw(self) -> None:
+        """Update the verdict and the graphs. Called up to ten times a second while something changes."""
+        raise NotImplementedError
+
+    def redraw_soon(self, *_: object) -> None:
+        """Schedule a `redraw`. Repeated calls are combined into one."""
+        if self.isVisible() and not self._redraw_timer.isActive():
+            self._redraw_timer.start()
+
+    def _redraw_if_seen(self) -> None:
+        if self.isVisible():
+            self.redraw()
+
+    def recheck(self, *_: object) -> None:
+        """Update the main button and the reason why it is disabled. It is hidden while the operation runs."""
+        reason = reason_of(self.bridge.timeline) or self.page.why_not()
+        self.buttons.judge(self.page.next_text, reason, is_waiting=self.page.is_waiting)
+        is_working = self.is_working
+        self.buttons.main.setVisible(not is_working)
+        self.command.setVisible(not is_working)
+        self.buttons.cancel.setText(tr("Run in &background") if is_working else tr("Close"))
+        if is_working:
+            self.buttons.main.setEnabled(False)
+            paused = "" if self.bridge.pace.playing else tr("The clock is paused.")
+            self.buttons.hint(reason_of(self.bridge.timeline) or paused)
+        elif not reason and not self.bridge.pace.playing:
+            verb = without_mnemonic(self.page.next_text)
+            self.buttons.hint(tr("The clock is paused. '{verb}' starts it.", verb=verb))
+        if isinstance(self.page, RequestPage) and self.page.ready != self._copied:
+            self._copied = self.page.ready
+            self.command.show_commands(tuple(one.powershell(self.bridge.cluster) for one in self._copied))
+        self.redraw_soon()
+
+    def start_clock(self) -> None:
+        """Start the clock if it is paused."""
+        if not self.bridge.pace.playing and not reason_of(self.bridge.timeline):
+            self.bridge.session.play()
+
+    def accept(self) -> None:
+        """Send the requests, start the clock, and keep the dialog open."""
+        if self.page.pressed():
+            self.began_seconds = self.now_seconds
+            self.forecast.hold(self.now_seconds)
+            self.start_clock()
+            self.recheck()
+
+    def _take_world(self, _opening: object) -> None:
+        """An undo may have reverted the operation that was started here."""
+        if self.began_seconds is not None and self.now_seconds <= self.began_seconds + 1.0:
+            self.began_seconds = None
+            self.forecast.release()
+        self.recheck()
+
+    def _close_with_lab(self) -> None:
+        self.done(self.DialogCode.Rejected)
+
+    def showEvent(self, event: QShowEvent) -> None:
+        """Draw everything and focus the first field."""
+        super().showEvent(event)
+        if not event.spontaneous():
+            self.recheck()
+            (self.page.first_field() or self.buttons.cancel).setFocus(Qt.FocusReason.TabFocusReason)
+        self.redraw()
+
+    def reject(self) -> None:
+        """Close the dialog, unless the page has to complete something first."""
+        if self.page.left():
+            super().reject()
+
+    def done(self, result: int) -> None:
+        """Stop all background work when the dialog closes."""
+        self._redraw_timer.stop()
+        self.forecast.ask(None)
+        self.page.rest()
+        super().done(result)
+
+
+def solve_first() -> str:
+    """Return the reason for disabling the main button when the verdict already explains the problem."""
+    return tr("Solve the problem above first.")
+
+
+def format_time_left(seconds: float) -> str:
+    """Return a duration for a countdown: whole seconds, and at least one."""
+    whole = max(1, round(seconds))
+    return tr("{count} s", count=whole) if whole < 60 else format_seconds(whole)
+
+
+class LiveForecast(QObject):
+    """Keeps a preview up to date while time passes, until `hold` pins it to the moment of the request."""
+
+    changed = Signal()
+
+    def __init__(self, bridge: Bridge, parent: QObject) -> None:
+        super().__init__(parent)
+        self._bridge = bridge
+        self.preview: Preview | None = None
+        """The latest answer. It stays while a newer one is calculated, so that the graph doesn't flicker."""
+        self.failure = ""
+        """Why there is no answer."""
+        self._question: PreviewQuestion | None = None
+        self._answered: PreviewQuestion | None = None
+        self._held_seconds: float | None = None
+        self._future: Future[Preview] | None = None
+        self._questions = LabQuestions(bridge, self, self._send, "preview debounce")
+        self._questions.answered.connect(self._take)
+        self._questions.failed.connect(self._fail)
+        self._renew_timer = _timer("renew preview", _RENEW_MS, self)
+        self._renew_timer.timeout.connect(self._renew)
+        bridge.frame_arrived.connect(self._time_passed)
+        bridge.world_replaced.connect(self.renew)
+
+    @property
+    def is_current(self) -> bool:
+        """Whether `preview` answers the latest question. A verdict must never be based on an outdated preview."""
+        return self.preview is not None and self._answered == self._question
+
+    @property
+    def is_coming(self) -> bool:
+        """Whether the answer to the latest question is pending. Always False after a failure or `hold`."""
+        return self._question is not None and not self.is_current and not self.failure and self._held_seconds is None
+
+    def ask(self, question: PreviewQuestion | None) -> None:
+        """Preview other requests, or none. A different question releases `hold`."""
+        if question == self._question:
+            return
+        self._question, self._held_seconds, self.failure = question, None, ""
+        if question is None:
+            self._stop()
+            self.preview = None
+        self.renew()
+        self.changed.emit()
+
+    def hold(self, began_seconds: float) -> None:
+        """Freeze the forecast because its requests have been sent. A forecast for other requests is discarded."""
+        self._held_seconds = began_seconds
+        self._stop()
+        if not self.is_current:
+            self.preview = None
+
+    def release(self) -> None:
+        """End `hold`."""
+        self._held_seconds = None
+        self.renew()
+
+    def renew(self, *_: object) -> None:
+        """Ask the same question again, because the cluster has changed."""
+        if self._question is not None and self._held_seconds is None:
+            self._questions.put(self._question)
+
+    def line(self, metric: Metric) -> tuple[Column, Column]:
+        """Return simulated times and values, starting now or when the requests were sent."""
+        if self.preview is None or metric not in self.preview.values:
+            return np.zeros(0), np.zeros(0)
+        start_seconds = in_seconds(self._bridge.time_ns) if self._held_seconds is None else self._held_seconds
+        return self.preview.seconds + start_seconds, self.preview.values[metric]
+
+    def _send(self, question: PreviewQuestion) -> Future[Preview]:
+        if self._future is not None:
+            self._future.cancel()
+        self._future = self._bridge.session.preview(question)
+        return self._future
+
+    def _stop(self) -> None:
+        self._renew_timer.stop()
+        self._questions.drop()
+        if self._future is not None:
+            self._future.cancel()
+
+    def _take(self, question: PreviewQuestion, preview: Preview) -> None:
+        self._answered, self.preview, self.failure = question, preview, ""
+        self.changed.emit()
+
+    def _fail(self, sentence: str) -> None:
+        self.preview, self.failure = None, sentence
+        self.changed.emit()
+
+    def _time_passed(self, _frame: object) -> None:
+        if self._question is not None and self._held_seconds is None and not self._renew_timer.isActive():
+            self._renew_timer.start()
+
+    def _renew(self) -> None:
+        if not self._questions.is_busy and abs(self._bridge.time_ns - self._questions.asked_ns) >= NANOSECONDS:
+            self.renew()
+
+
+class Section(QWidget):
+    """A collapsible group of rarely needed form rows."""
+
+    def __init__(self, title: str, name: str, rows: Sequence[QWidget]) -> None:
+        super().__init__()
+        self.button = with_name(QToolButton(self), name)
+        self.button.setText(title)
+        self.button.setProperty("role", "section")
+        self.button.setToolButtonStyle(Qt.ToolButtonStyle.ToolButtonTextBesideIcon)
+        self.button.setCheckable(True)
+        self.button.toggled.connect(self.set_open)
+        self.button.clicked.connect(lambda: QTimer.singleShot(0, self, self._scroll_into_view))
+        self._rows = form_of(rows)
+        self.setLayout(vbox(self.button, self._rows, margins=0, spacing=8))
+        self.set_open(False)
+
+    @property
+    def is_open(self) -> bool:
+        """Whether the rows are shown."""
+        return self.button.isChecked()
+
+    def set_open(self, is_open: bool) -> None:
+        """Show or hide the rows, for example because one of them has a problem."""
+        self.button.setChecked(is_open)
+        self._draw_icon()
+        self._rows.setVisible(is_open)
+
+    def _draw_icon(self) -> None:
+        self.button.setIcon(icon("chevron-up" if self.is_open else "chevron-down", "accent"))
+
+    def _scroll_into_view(self) -> None:
+        """Rows expanded at the bottom of a full form would otherwise stay out of sight."""
+        for area in self.window().findChildren(QScrollArea):
+            if self.is_open and area.isAncestorOf(self):
+                # The layout change reaches the scroll area one parent at a time.
+                for _ in range(3):
+                    QApplication.sendPostedEvents(None, QEvent.Type.LayoutRequest)
+                area.ensureWidgetVisible(self, 0, 0)
+
+    def changeEvent(self, event: QEvent) -> None:
+        """Redraw the icon when the color scheme changes."""
+        super().changeEvent(event)
+        if event.type() is QEvent.Type.PaletteChange:
+            self._draw_icon()
+
+
+def _timer(name: str, interval_ms: int, parent: QObject) -> QTimer:
+    timer = QTimer(parent)
+    timer.setObjectName(name)
+    timer.setSingleShot(True)
+    timer.setInterval(interval_ms)
+    return timer

@@ -1,0 +1,263 @@
+"""Progress indicators: the steps of an operation as a bar or a list, a spinner, and a capacity bar."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+
+from PySide6.QtCore import QPointF, QRectF, QSize, Qt, QTimer
+from PySide6.QtGui import QAccessible, QColor, QFont, QHideEvent, QPainter, QPaintEvent, QPen, QShowEvent
+from PySide6.QtWidgets import QSizePolicy, QWidget
+
+from hvgui.cluster.values.units import format_bytes
+from hvgui.gui.model.migration import ProgressStep
+from hvgui.gui.style.accessibility import set_accessible_role
+from hvgui.gui.style.theme import colors
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import Label, WrappedLabel, vbox
+
+_GAP, _PADDING, _CORNER = 2.0, 8.0, 4.0
+
+_ROW, _WORDS = 24, 30
+_LEFT = int(Qt.AlignmentFlag.AlignLeft | Qt.AlignmentFlag.AlignVCenter)
+_RIGHT = int(Qt.AlignmentFlag.AlignRight | Qt.AlignmentFlag.AlignVCenter)
+_CENTER = int(Qt.AlignmentFlag.AlignCenter)
+
+_STEP_DEGREES = 30
+_TURN_MS = 80
+
+_HEIGHT = 12
+
+
+@dataclass(frozen=True)
+class BarStep:
+    """A step with its expected or actual duration."""
+
+    title: str
+    seconds: float
+    done_share: float = 0.0
+    details: str = ""
+    """Follows the title where there is room, and in the tooltip."""
+
+    @property
+    def text(self) -> str:
+        """The title with the details."""
+        return f"{self.title}, {self.details}" if self.details else self.title
+
+
+class StepBar(QWidget):
+    """Short steps keep room for their titles. The rest of the width is shared by duration."""
+
+    def __init__(self, parent: QWidget | None = None) -> None:
+        super().__init__(parent)
+        self.setObjectName("steps")
+        self.steps: tuple[BarStep, ...] = ()
+        self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Fixed)
+        self.setAccessibleName(tr("Steps"))
+        set_accessible_role(self, QAccessible.Role.ProgressBar)
+
+    def show_steps(self, steps: Sequence[BarStep]) -> None:
+        """Show other steps, or new progress of the same steps."""
+        if tuple(steps) == self.steps:
+            return
+        self.steps = tuple(steps)
+        self.setToolTip("\n".join(step.text for step in steps))
+        self.setAccessibleDescription("; ".join(f"{step.text}: {100 * step.done_share:.0f} %" for step in steps))
+        self.update()
+
+    def sizeHint(self) -> QSize:
+        """Return the height of one line with its padding."""
+        return QSize(200, self.fontMetrics().height() + 12)
+
+    def _widths(self) -> list[float]:
+        room = self.width() - _GAP * (len(self.steps) - 1)
+        least = [self.fontMetrics().horizontalAdvance(step.title) + 2 * _PADDING for step in self.steps]
+        seconds = sum(step.seconds for step in self.steps)
+        if sum(least) >= room or seconds <= 0.0:
+            return [room * width / sum(least) for width in least]
+        spare = room - sum(least)
+        return [width + spare * step.seconds / seconds for width, step in zip(least, self.steps, strict=True)]
+
+    def paintEvent(self, _event: QPaintEvent) -> None:
+        """Paint each step twice: pending, and on top of that its completed part."""
+        scheme, painter, left = colors(), QPainter(self), 0.0
+        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+        metrics = self.fontMetrics()
+        for step, width in zip(self.steps, self._widths(), strict=True):
+            area = QRectF(left, 0.0, width, self.height())
+            text = step.text if metrics.horizontalAdvance(step.text) + _PADDING <= width else step.title
+            text = metrics.elidedText(text, Qt.TextElideMode.ElideRight, int(width - 4))
+            for share, ground, ink in (
+                (1.0, scheme.selected, scheme.on_selected),
+                (step.done_share, scheme.accent, scheme.on_accent),
+            ):
+                painter.setClipRect(QRectF(left, 0.0, width * min(max(share, 0.0), 1.0), self.height()))
+                painter.setPen(Qt.PenStyle.NoPen)
+                painter.setBrush(QColor(ground))
+                painter.drawRoundedRect(area, _CORNER, _CORNER)
+                painter.setPen(QColor(ink))
+                painter.drawText(area, Qt.AlignmentFlag.AlignCenter, text)
+            left += width + _GAP
+        painter.end()
+
+
+class StepList(QWidget):
+    """A vertical list of completed, current and pending steps."""
+
+    def __init__(self, parent: QWidget) -> None:
+        super().__init__(parent)
+        self.setObjectName("migration steps")
+        self._steps: tuple[ProgressStep, ...] = ()
+        self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Fixed)
+
+    def show_steps(self, steps: tuple[ProgressStep, ...]) -> None:
+        """Show other steps, or new progress of the same steps."""
+        if steps == self._steps:
+            return
+        if len(steps) != len(self._steps):
+            self.updateGeometry()
+        self._steps = steps
+        present = next((step.title for step in steps if step.is_present), "")
+        self.setAccessibleName(tr("Step: {step}", step=present) if present else tr("Steps"))
+        self.update()
+
+    def finish(self) -> None:
+        """Mark all steps as completed."""
+        self.show_steps(tuple(replace(step, done=1.0, is_present=False) for step in self._steps))
+
+    def sizeHint(self) -> QSize:
+        """Return the height for one line per step."""
+        return QSize(200, max(_ROW, self.fontMetrics().height() + 8) * len(self._steps))
+
+    def paintEvent(self, event: QPaintEvent) -> None:
+        if not self._steps:
+            return
+        scheme, painter = colors(), QPainter(self)
+        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+        height = self.height() / len(self._steps)
+        bold = QFont(self.font())
+        bold.setWeight(QFont.Weight.DemiBold)
+        for place, step in enumerate(self._steps):
+            middle = height * (place + 0.5)
+            is_full = step.is_present or step.done >= 1.0
+            painter.setPen(QPen(QColor(scheme.accent), 1.3))
+            painter.setBrush(QColor(scheme.accent) if is_full else Qt.BrushStyle.NoBrush)
+            painter.drawEllipse(QPointF(10, middle), 8.5, 8.5)
+            painter.setPen(QColor(scheme.on_accent if is_full else scheme.accent))
+            painter.setFont(bold)
+            sign = step.number or ("✓" if step.done >= 1.0 else "·")
+            painter.drawText(QRectF(0, middle - 10, 20, 20), _CENTER, sign)
+            painter.setFont(bold if step.is_present else self.font())
+            painter.setPen(QColor(scheme.text))
+            line = QRectF(_WORDS, height * place, self.width() - _WORDS, height)
+            painter.drawText(line, _LEFT, step.title)
+            if step.is_present and step.done > 0:
+                painter.drawText(line, _RIGHT, f"{step.done * 100:.0f} %")
+        painter.end()
+
+
+class Spinner(QWidget):
+    """Keeps its place in the layout while hidden."""
+
+    def __init__(self, parent: QWidget) -> None:
+        super().__init__(parent)
+        self._angle = 0
+        self._busy = False
+        self._timer = QTimer(self)
+        self._timer.setObjectName("spinner")
+        self._timer.setInterval(_TURN_MS)
+        self._timer.timeout.connect(self._turn)
+        self.setSizePolicy(QSizePolicy.Policy.Fixed, QSizePolicy.Policy.Fixed)
+        self.setAccessibleName(tr("Calculating"))
+
+    @property
+    def is_turning(self) -> bool:
+        """Whether it is rotating."""
+        return self._busy
+
+    def turn(self, busy: bool) -> None:
+        """Start or stop rotating."""
+        self._busy = busy
+        if busy and self.isVisible():
+            self._timer.start()
+        elif not busy:
+            self._timer.stop()
+        self.update()
+
+    def sizeHint(self) -> QSize:
+        """Return the height of a line of text."""
+        side = self.fontMetrics().height()
+        return QSize(side, side)
+
+    def _turn(self) -> None:
+        self._angle = (self._angle + _STEP_DEGREES) % 360
+        self.update()
+
+    def paintEvent(self, _event: QPaintEvent) -> None:
+        """Draw three quarters of a circle."""
+        if not self._busy:
+            return
+        painter = QPainter(self)
+        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
+        pen = QPen(QColor(colors().accent), 2.0)
+        pen.setCapStyle(Qt.PenCapStyle.RoundCap)
+        painter.setPen(pen)
+        painter.drawArc(QRectF(self.rect()).adjusted(2, 2, -2, -2), -self._angle * 16, 270 * 16)
+        painter.end()
+
+    def showEvent(self, event: QShowEvent) -> None:
+        """Continue rotating if it did before."""
+        super().showEvent(event)
+        if self._busy:
+            self._timer.start()
+
+    def hideEvent(self, event: QHideEvent) -> None:
+        """Stop the timer while hidden."""
+        super().hideEvent(event)
+        self._timer.stop()
+
+
+class _Bar(QWidget):
+    def __init__(self) -> None:
+        super().__init__()
+        set_accessible_role(self, QAccessible.Role.ProgressBar)
+        self.shares = (0.0, 0.0)
+        """Shares for used and new, 0..1."""
+        self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Fixed)
+
+    def sizeHint(self) -> QSize:
+        return QSize(200, _HEIGHT)
+
+    def paintEvent(self, event: QPaintEvent) -> None:
+        scheme, painter, left = colors(), QPainter(self), 0.0
+        painter.fillRect(self.rect(), QColor(scheme.border))
+        for share, color in zip(self.shares, (scheme.muted, scheme.accent), strict=True):
+            width = share * self.width()
+            painter.fillRect(QRectF(left, 0, width, self.height()), QColor(color))
+            left += width
+        painter.end()
+
+
+class CapacityBar(QWidget):
+    """Shows the memory of a node or the space on a volume."""
+
+    def __init__(self, name: str) -> None:
+        super().__init__()
+        self.setObjectName(name)
+        self.title, self.bar = Label(role="section"), _Bar()
+        self.words = WrappedLabel(role="muted", name=f"{name} words")
+        self.setLayout(vbox(self.title, self.bar, self.words, margins=0, spacing=5))
+        self.hide()
+
+    def show_room(self, title: str, used_bytes: float, new_bytes: float, all_bytes: float) -> None:
+        """Set the total and what will be used."""
+        whole = max(1.0, all_bytes)
+        used = min(1.0, max(0.0, used_bytes) / whole)
+        self.bar.shares = (used, min(1.0 - used, max(0.0, new_bytes) / whole))
+        sizes = (used_bytes, new_bytes, max(0.0, all_bytes - used_bytes - new_bytes))
+        used_words, new_words, free_words = map(format_bytes, sizes)
+        self.title.setText(title)
+        self.words.setText(tr("Used {used}, new {new}, free {free}", used=used_words, new=new_words, free=free_words))
+        self.bar.setAccessibleName(f"{title}: {self.words.text()}")
+        self.bar.update()
+        self.show()

@@ -1,0 +1,58 @@
+"""Fields and texts for the hardware of a new server: processors, virtualization and connection speeds."""
+
+from __future__ import annotations
+
+from collections.abc import Mapping
+
+from hvgui.cluster.records.nodes import usual_root_reserve_bytes
+from hvgui.cluster.releases.processors import PROCESSOR_MODELS
+from hvgui.cluster.values.units import format_bytes, format_link_speed
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.forms.fields import Field, check_box
+
+_USUAL = tuple(megabits * 125_000.0 for megabits in (100, 1_000, 2_500, 10_000, 25_000, 40_000, 100_000))
+
+
+def virtualization_field(processor: Field[str]) -> Field[bool]:
+    """Create the field for hardware virtualization, which depends on the selected processor."""
+
+    def why_not() -> str:
+        model = PROCESSOR_MODELS.get(processor.value)
+        return "" if model is None or model.virtualises else tr("The {model} doesn't support it.", model=model.name)
+
+    words = tr("Enable hardware &virtualization in the firmware")
+    return check_box("hardware virtualisation", words, True, sets="hardware_virtualisation", disabled_reason=why_not)
+
+
+def processor_titles() -> Mapping[str, str]:
+    """Return the titles of all processor models."""
+    return {key: _title(key) for key in PROCESSOR_MODELS}
+
+
+def _title(key: str) -> str:
+    model = PROCESSOR_MODELS[key]
+    slat = "" if model.slat else tr(", no SLAT")
+    words = tr("{name} ({year}, {cores} cores{slat})")
+    return words.format(name=model.name, year=model.year, cores=model.cores_per_socket, slat=slat)
+
+
+def server_text(logical: int, memory_bytes: int, *, slat: bool, virtualises: bool = True) -> str:
+    """Describe processors, memory, and missing features."""
+    words = [tr("{logical} logical processors.", logical=logical)]
+    if not slat:
+        words.append(
+            tr(
+                "Without Second Level Address Translation, shadow page tables use about 10 % of processor"
+                " time and 1 MB "
+                "per virtual machine."
+            )
+        )
+    words.append(tr("The host reserves about {size}.", size=format_bytes(usual_root_reserve_bytes(memory_bytes))))
+    if not virtualises:
+        words.append(tr("Virtual machines can't run on this server because it has no hardware virtualization."))
+    return " ".join(words)
+
+
+def speed_titles(*others: float) -> dict[float, str]:
+    """Return the usual speeds and the existing ones, by bytes per second."""
+    return {one: format_link_speed(one) for one in sorted({*_USUAL, *others})}

@@ -1,0 +1,189 @@
+"""The frame of a wizard, and its confirmation page."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass
+
+from PySide6.QtCore import Qt
+from PySide6.QtWidgets import QFrame, QLabel, QListWidget, QPushButton, QStackedWidget, QWidget
+
+from hvgui.gui.style.application_style import fit_on_screen
+from hvgui.gui.style.theme import set_role
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, vbox, with_name
+from hvgui.gui.widgets.dialogs import BottomRow, Page, SecondaryWindow
+from hvgui.gui.widgets.forms.powershell_box import PowerShellBox
+
+_STEPS_WIDTH = 200
+
+
+class Wizard(SecondaryWindow):
+    """Goes through its pages and skips those that aren't needed. The last page's button completes it."""
+
+    def __init__(self, title: str, name: str, parent: QWidget | None) -> None:
+        super().__init__(parent, name)
+        self.setWindowTitle(title)
+        self._pages: tuple[Page, ...] = ()
+        self._steps: list[QLabel] = []
+        self._stack = QStackedWidget(self)
+        self.heading, self.about = Label(role="title"), WrappedLabel(role="muted")
+        self._buttons = BottomRow(self)
+        self.next, self.cancel, self.why = self._buttons.main, self._buttons.cancel, self._buttons.reason
+        self.back = self._buttons.add(tr("&Back"), "back", self.go_back, left=True)
+        self.next.clicked.connect(self.go_on)
+        side = QFrame(self)
+        side.setProperty("role", "card")
+        side.setFixedWidth(_STEPS_WIDTH)
+        self._step_column = vbox(margins=(14, 16, 10, 16), spacing=9)
+        side.setLayout(self._step_column)
+        right = vbox(self.heading, self.about, (self._stack, 1), spacing=10)
+        self._upper = hbox(side, (right, 1), margins=(18, 16, 18, 14), spacing=18)
+        self.setLayout(vbox((self._upper, 1), self._buttons, margins=0, spacing=0))
+
+    def begin(self, pages: Sequence[Page]) -> None:
+        """Add the pages and show the first one."""
+        self._pages = tuple(pages)
+        for page in self._pages:
+            self._stack.addWidget(page)
+            page.changed.connect(self.recheck)
+            page.advanced.connect(self.go_on)
+            step = WrappedLabel(page.title, self)
+            self._steps.append(step)
+            self._step_column.addWidget(step)
+        self._step_column.addStretch()
+        fit_on_screen(self)
+        self._show(self._pages[0])
+
+    def put_aside(self, widget: QWidget) -> None:
+        """Place a widget at the right of every page."""
+        self._upper.addWidget(widget)
+
+    @property
+    def has_begun(self) -> bool:
+        """Whether a page is visible."""
+        return bool(self._pages)
+
+    @property
+    def page(self) -> Page:
+        """The current page."""
+        return self._pages[self._stack.currentIndex()]
+
+    def go_on(self) -> None:
+        """Go to the next page, or complete the wizard on the last one."""
+        if self.page.why_not():
+            return
+        following = [page for page in self._pages[self._stack.currentIndex() + 1 :] if page.is_wanted()]
+        if following:
+            self._show(following[0])
+        else:
+            self.accept()
+
+    def add_button(self, words: str, name: str, run: Callable[[], object]) -> QPushButton:
+        """Add a button after Next."""
+        return self._buttons.add(words, name, run)
+
+    def skip_to(self, page: Page) -> None:
+        """Go to a later page. Those in between keep their values."""
+        self._show(page)
+
+    def go_back(self) -> None:
+        """Go to the previous page."""
+        before = [page for page in self._pages[: self._stack.currentIndex()] if page.is_wanted()]
+        if before and self.page.may_go_back:
+            self._show(before[-1])
+
+    def reject(self) -> None:
+        """Close the wizard, unless the page has to complete something first."""
+        if not self._pages or self.page.left():
+            super().reject()
+
+    def done(self, result: int) -> None:
+        """Stop all background work when the wizard closes."""
+        for page in self._pages:
+            page.rest()
+        super().done(result)
+
+    def recheck(self) -> None:
+        """Update whether Next and Back are available, and why not."""
+        page = self.page
+        reason = page.why_not()
+        self._buttons.judge(page.next_text, reason, is_waiting=page.is_waiting)
+        if not reason and self.cancel.hasFocus():
+            # The wizard skipped to this page because no other one was needed.
+            self.next.setFocus()
+        first = not any(one.is_wanted() for one in self._pages[: self._stack.currentIndex()])
+        self.back.setEnabled(page.may_go_back and not first)
+        self.back.setToolTip(tr("This is the first step.") if first else self._no_way_back())
+        self._mark()
+
+    def _no_way_back(self) -> str:
+        return "" if self.page.may_go_back else tr("The changes have been made and can't be edited here.")
+
+    def _show(self, page: Page) -> None:
+        self._stack.setCurrentWidget(page)
+        page.entered()
+        self.heading.setText(page.title)
+        self.about.setText(page.about)
+        self.about.setVisible(bool(page.about))
+        page.setAccessibleName(page.title)
+        self.recheck()
+        (page.first_field() or self.next).setFocus(Qt.FocusReason.TabFocusReason)
+
+    def _mark(self) -> None:
+        """Show the current step in bold and skipped steps in gray."""
+        here = self._stack.currentIndex()
+        for number, (page, step) in enumerate(zip(self._pages, self._steps, strict=True)):
+            step.setVisible(page.is_wanted() or number == here)
+            set_role(step, "" if number <= here else "muted")
+            # This must follow the style, which resets custom fonts.
+            font = step.font()
+            font.setBold(number == here)
+            step.setFont(font)
+
+
+@dataclass(frozen=True)
+class WizardSummary:
+    """The choices made on all previous pages."""
+
+    lines: tuple[str, ...] = ()
+    warnings: tuple[str, ...] = ()
+    commands: tuple[str, ...] = ()
+
+
+class ConfirmationPage(Page):
+    """Updates its contents whenever it is opened."""
+
+    def __init__(
+        self,
+        said: tuple[str, str, str],
+        decided: Callable[[], WizardSummary],
+        blocked: Callable[[], str] = str,
+        *,
+        caption: str = "",
+    ) -> None:
+        """`said`: title, subject and text of the main button; `caption`: for commands other than PowerShell."""
+        title, about, verb = said
+        super().__init__(title, about, "confirmation")
+        self.next_text = verb
+        self._decided, self._blocked = decided, blocked
+        self.list = with_name(QListWidget(self), "what will be done", about)
+        self.list.setWordWrap(True)
+        self.advice = WrappedLabel(parent=self, name="advice")
+        self.advice.setProperty("tone", "warning")
+        self.commands = PowerShellBox(self, caption)
+        self.column.addWidget(self.list, 1)
+        self.column.addWidget(self.advice)
+        self.column.addWidget(self.commands)
+
+    def entered(self) -> None:
+        decided = self._decided()
+        self.list.clear()
+        self.list.addItems(list(decided.lines))
+        self.advice.setText("\n".join(decided.warnings))
+        self.advice.setVisible(bool(decided.warnings))
+        self.commands.show_commands(decided.commands)
+        self.commands.setVisible(bool(decided.commands))
+
+    def why_not(self) -> str:
+        return self._blocked()

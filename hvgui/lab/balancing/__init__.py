@@ -1,1 +1,0 @@
-"""Load balancing plans for labs, inventories and samples."""

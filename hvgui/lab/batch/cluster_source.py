@@ -1,0 +1,38 @@
+"""Finds the cluster that a person names: a lab at its end, an inventory, or a sample."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+import msgspec
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.exchange.building.samples import sample, sample_names
+from hvgui.exchange.inventory.reading import read_inventory
+from hvgui.lab.file.opening import last_saved_world
+from hvgui.lab.messages.errors import LabError
+
+LAB_SUFFIX = ".hvlab"
+
+
+class LoadedCluster(msgspec.Struct, frozen=True):
+    """A cluster, and the time on its lab's clock."""
+
+    cluster: Cluster
+    time_ns: int = 0
+
+
+def load_cluster(named: str) -> LoadedCluster:
+    """Return the cluster with this name or from this file. A lab isn't changed.
+
+    Raises LabError or InventoryError.
+    """
+    path = Path(named)
+    if named in sample_names() and not path.is_file():
+        return LoadedCluster(Cluster(sample(named)))
+    if path.suffix.lower() == LAB_SUFFIX:
+        world = last_saved_world(path)
+        return LoadedCluster(world.cluster, world.now_ns)
+    if not path.is_file():
+        raise LabError(f"There is no file or sample named '{named}'. Available samples: {', '.join(sample_names())}.")
+    return LoadedCluster(Cluster(read_inventory(path).record))

@@ -1,0 +1,606 @@
+"""Reads measured live migrations from a CSV file, simulates them, and compares the results.
+
+Columns that a row needs (in any order, others are ignored):
+
+- `run_id`, any text; `memory_mib`; `downtime_limit_ms`, the blackout that the source aims at
+- `link_limit_MBps`, what the link carries, or `max_bandwidth_MBps`, what the source paces its passes at; a row has
+  one of them or both (0 or empty: none)
+- `working_set_mib` and `dirty_rate_target_MBps` (or `dirty_rate_target_pages_per_s`), what the guest writes
+
+Columns that may be missing or empty:
+
+- `pattern` `sequential` (or `cyclic`; the default) or `random`; `policy` `none` (the default) or `force<N>`, stopped
+  after N passes; `cap_s`, after how many seconds the run was abandoned
+- `duplicate_pages`, pages of zeros in the guest; `ram_total_bytes`, the guest's memory with its firmware's
+- what was measured: `status` (`completed`, or `cancelled` and other words for a run that did not come through; of a
+  word that says neither, the row is modelled and not judged), `total_time_ms`, `transferred_bytes`,
+  `downtime_events_ms` (else `downtime_reported_ms`), `dirty_sync_count` (passes + 1)
+
+Constants of the rig on which the runs were measured (a QEMU guest over loopback), the same for every row: set-up and
+each gathering of dirty pages 2 ms, stopping the guest 3 ms, no device state, hand-over or switch worth mentioning; a
+source that paces its passes gets 1.4 GB/s in the blackout, where it does not. The model knows nothing about a row
+except its experiment's settings.
+
+Tolerances: the verdict (completes or not) right in every row; total time and bytes sent within 5 % in 95 % of the rows
+that completed; the blackout of rows limited by their link within 15 % or 50 ms. Near its limit, a row's result depends
+on the position of the guest's writer, so the measured time only has to be in the range that the model forecasts.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator, Sequence
+from pathlib import Path
+
+import msgspec
+
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.network import GOODPUT_SHARE, Link, Network
+from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.tasks import Task, TaskState
+from hvgui.cluster.records.vm_settings import GuestMemory, Load, LoadCurve, MemoryRegion, MemorySettings, WritePattern
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.releases.profiles import DEFAULT_PROFILE, MigrationTimings, PassRule, Profile, StopRule
+from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
+from hvgui.cluster.values.units import MIB, PAGE_BYTES, format_bytes, nanoseconds, one_line
+from hvgui.engine import run
+from hvgui.engine.metrics import migration_progress
+from hvgui.engine.new_world import new_world
+from hvgui.engine.state.world import Recorder, Silent, World
+from hvgui.exchange.files.csv_files import CsvTable, NotCsvError, NumberStyle, find_heading_row, heading_key, read_csv
+from hvgui.exchange.files.text_encoding import DamagedTextError, as_utf8
+from hvgui.lab.messages.errors import LabError
+from hvgui.requests.migration.live_migration import LiveMigrate
+
+LARGEST_FILE_BYTES = 64 * MIB
+_NEEDED = ("run_id", "memory_mib", "downtime_limit_ms", "working_set_mib")
+_EITHER = (
+    ("link_limit_MBps", "max_bandwidth_MBps"),
+    ("dirty_rate_target_MBps", "dirty_rate_target_pages_per_s"),
+)
+_OPTIONAL = (
+    *("pattern", "policy", "cap_s", "duplicate_pages", "ram_total_bytes", "status", "total_time_ms"),
+    *("transferred_bytes", "downtime_events_ms", "downtime_reported_ms", "dirty_sync_count"),
+)
+_NAMES = {heading_key(name): name for name in (*_NEEDED, *(name for either in _EITHER for name in either), *_OPTIONAL)}
+_PATTERNS = {
+    "": WritePattern.CYCLIC,
+    "sequential": WritePattern.CYCLIC,
+    "cyclic": WritePattern.CYCLIC,
+    "random": WritePattern.RANDOM,
+}
+
+_THROUGH = {"completed", "complete", "converged", "succeeded", "success", "done", "ok"}
+_NOT_THROUGH = {
+    *("cancelled", "canceled", "cancelling", "aborted", "failed", "error", "stopped", "given up", "active"),
+    *("timeout", "timed out", "timed-out", "timed_out", "did not converge", "not converged", "not-converged"),
+    *("not_converged", "nonconverged", "non-converged", "diverged"),
+}
+"""Results of runs that didn't complete. `active` is QEMU's status for one that was still in progress."""
+
+PHASES = 64
+"""Positions of a cyclic writer in its working set when the migration begins."""
+SCATTER = 0.005
+"""How much the speed of the same link or pacing varies from run to run on the rig."""
+LOOPBACK_BYTES_PER_SECOND = 1.4e9
+_LONGEST_SECONDS = 3600.0
+"""How long a run is followed if its file doesn't say when it was abandoned."""
+_LONGEST_ROUND_SECONDS = 600.0
+_RIG = MigrationTimings(
+    setup_seconds=0.002,
+    sync_seconds=0.002,
+    stop_seconds=0.003,
+    device_state_bytes=0,
+    storage_handover_seconds=0.0,
+    resume_seconds=0.0,
+    arp_seconds=0.0,
+)
+
+TOLERANCE = 0.05
+SHARE_WITHIN = 0.95
+BLACKOUT_TOLERANCE = 0.15
+BLACKOUT_TOLERANCE_SECONDS = 0.05
+OWN_ERROR = 0.01
+"""How much wider a range is than the runs that were tried.
+
+It covers the model's own error in deterministic cases, and the phases between the ones that were tried.
+"""
+_QUANTILES = (("least", 0.0), ("p5", 0.05), ("median", 0.5), ("p95", 0.95), ("greatest", 1.0))
+
+
+class MeasuredError(LabError):
+    """The file can't be used. The message names the file, the line and the column."""
+
+
+class MeasuredValues(msgspec.Struct, frozen=True):
+    """The measured values of a migration. None: not in the file."""
+
+    completed: bool | None
+    total_seconds: float | None
+    sent_bytes: int | None
+    blackout_seconds: float | None
+    passes: int | None
+
+
+class MeasuredRun(msgspec.Struct, frozen=True):
+    """One row: the conditions and the measured values."""
+
+    run_id: str
+    memory_bytes: int
+    zero_pages: int | None
+    link_bytes_per_second: float
+    """0: only the pacing limited it."""
+    pace_bytes_per_second: float
+    """The rate at which the source sends its passes. 0: as fast as possible."""
+    blackout_target_seconds: float
+    working_set_bytes: int
+    write_bytes_per_second: float
+    pattern: WritePattern
+    max_passes: int
+    """The number of passes after which it was forced to stop. 0: no limit."""
+    given_up_seconds: float | None
+    measured: MeasuredValues
+
+
+def read_measured(path: Path) -> tuple[MeasuredRun, ...]:
+    """Return all rows of a file. Raises MeasuredError."""
+    return tuple(_runs(path, _read_text(path)))
+
+
+def _read_text(path: Path) -> str:
+    try:
+        if path.is_dir():
+            raise MeasuredError(f"{path} is a folder, not a file of measurements.")
+        if path.exists() and not path.is_file():
+            raise MeasuredError(f"{path} isn't a regular file.")
+        size = path.stat().st_size
+        if size > LARGEST_FILE_BYTES:
+            most = format_bytes(LARGEST_FILE_BYTES)
+            raise MeasuredError(f"{path} has {format_bytes(size)}. The maximum for measurements is {most}.")
+        content = path.read_bytes()
+    except (OSError, ValueError) as error:
+        reason = error.strerror if isinstance(error, OSError) and error.strerror else str(error)
+        raise MeasuredError(f"Can't read {path}: {reason[:1].lower()}{reason[1:].rstrip('.')}.") from None
+    try:
+        return as_utf8(content).text
+    except DamagedTextError as error:
+        raise MeasuredError(f"Can't read {path}: {error}. Save the file as UTF-8.") from None
+
+
+def _runs(path: Path, text: str) -> Iterator[MeasuredRun]:
+    try:
+        table = read_csv(text)
+    except NotCsvError as error:
+        raise MeasuredError(f"{path}, line {error.line}: this isn't CSV: {error}.") from None
+    if not table.rows:
+        raise MeasuredError(f"{path} is empty. Its first line must contain the column names.")
+    # Title rows may precede the headings. If no heading is recognized, the error says what the first row lacks.
+    first = find_heading_row([row.cells for row in table.rows], _NAMES) or 0
+    heads = _checked_heads(path, table.rows[first].line, table.rows[first].cells)
+    style = _style(table, heads, first)
+    if first + 1 == len(table.rows):
+        raise MeasuredError(f"{path} has column names but no measurements.")
+    for row in table.rows[first + 1 :]:
+        yield _Row(path, row.line, heads, row.cells, style).run()
+
+
+def _style(table: CsvTable, heads: list[str], first: int) -> NumberStyle:
+    """Detect the number format from the numeric columns."""
+    numbers = [place for place, head in enumerate(heads) if head in _NAMES.values() and head != "run_id"]
+    cells = (row.cells[place] for row in table.rows[first + 1 :] for place in numbers if place < len(row.cells))
+    return NumberStyle(cells, table.separator)
+
+
+def _checked_heads(path: Path, line: int, cells: list[str]) -> list[str]:
+    heads = [_NAMES.get(heading_key(cell), cell.strip()) for cell in cells]
+    for head in heads:
+        if head and heads.count(head) > 1:
+            raise MeasuredError(f"{path}, line {line}: the column '{head}' occurs twice.")
+    for needed in _NEEDED:
+        if needed not in heads:
+            raise MeasuredError(f"{path}, line {line}: the column '{needed}' is missing.")
+    for either in _EITHER:
+        if not any(head in heads for head in either):
+            names = " or ".join(f"'{head}'" for head in either)
+            raise MeasuredError(f"{path}, line {line}: the column {names} is missing.")
+    return heads
+
+
+class _Row:
+    """One row's cells by their columns."""
+
+    def __init__(self, path: Path, line: int, heads: list[str], cells: list[str], style: NumberStyle) -> None:
+        self._place, self._style = f"{path}, line {line}", style
+        if len(cells) < len(heads) or any(cell.strip() for cell in cells[len(heads) :]):
+            raise MeasuredError(f"{self._place}: there are {len(cells)} values for {len(heads)} columns.")
+        self._cells = {head: cell.strip() for head, cell in zip(heads, cells, strict=False)}
+
+    def run(self) -> MeasuredRun:
+        """The row as a run."""
+        memory = self._needed("memory_mib", least=1, most=2**30) * MIB
+        working_set = self._needed("working_set_mib", most=2**30) * MIB
+        if working_set > memory:
+            raise self._error("working_set_mib", "is larger than the guest's memory")
+        link, pace = self._rate("link_limit_MBps"), self._rate("max_bandwidth_MBps")
+        if not link and not pace:
+            raise MeasuredError(f"{self._place}: either 'link_limit_MBps' or 'max_bandwidth_MBps' is required.")
+        zero_pages = self._number("duplicate_pages")
+        return MeasuredRun(
+            run_id=one_line(self._cells["run_id"]),
+            memory_bytes=round(self._number("ram_total_bytes", least=1) or memory),
+            zero_pages=None if zero_pages is None else round(zero_pages),
+            link_bytes_per_second=link,
+            pace_bytes_per_second=pace,
+            blackout_target_seconds=self._needed("downtime_limit_ms", most=1e7) / 1000,
+            working_set_bytes=round(working_set) // PAGE_BYTES * PAGE_BYTES,
+            write_bytes_per_second=self._write_rate(),
+            pattern=self._pattern(),
+            max_passes=self._max_passes(),
+            given_up_seconds=self._number("cap_s", least=0.001, most=1e6),
+            measured=self._measured(),
+        )
+
+    def _measured(self) -> MeasuredValues:
+        total = self._number("total_time_ms")
+        sent = self._number("transferred_bytes")
+        blackout = self._number("downtime_events_ms")
+        if blackout is None:
+            blackout = self._number("downtime_reported_ms")
+        gatherings = self._number("dirty_sync_count", least=1)
+        return MeasuredValues(
+            completed=self._completed(),
+            total_seconds=None if total is None else total / 1000,
+            sent_bytes=None if sent is None else round(sent),
+            blackout_seconds=None if blackout is None else blackout / 1000,
+            passes=None if gatherings is None else round(gatherings) - 1,
+        )
+
+    def _completed(self) -> bool | None:
+        status = self._cells.get("status", "").lower()
+        return None if status not in _THROUGH | _NOT_THROUGH else status in _THROUGH
+
+    def _pattern(self) -> WritePattern:
+        pattern = _PATTERNS.get(self._cells.get("pattern", "").lower())
+        if pattern is None:
+            raise self._error("pattern", "must be 'sequential' or 'random'")
+        return pattern
+
+    def _max_passes(self) -> int:
+        policy = self._cells.get("policy", "").lower()
+        if policy in ("", "none"):
+            return 0
+        match = re.fullmatch(r"force([1-9][0-9]{0,5})", policy)
+        if match is None:
+            raise self._error("policy", "must be 'none' or 'force' with a number of passes")
+        return int(match[1])
+
+    def _write_rate(self) -> float:
+        rate = self._number("dirty_rate_target_MBps", most=1e9)
+        if rate is not None:
+            return rate * 1e6
+        return (self._number("dirty_rate_target_pages_per_s", most=1e12) or 0.0) * PAGE_BYTES
+
+    def _rate(self, column: str) -> float:
+        return (self._number(column, most=1e9) or 0.0) * 1e6
+
+    def _needed(self, column: str, least: float = 0.0, most: float = 1e15) -> float:
+        number = self._number(column, least, most)
+        if number is None:
+            raise MeasuredError(f"{self._place}: the column '{column}' is empty.")
+        return number
+
+    def _number(self, column: str, least: float = 0.0, most: float = 1e15) -> float | None:
+        cell = self._cells.get(column, "")
+        if not cell:
+            return None
+        try:
+            number = self._style.number(cell)
+        except ValueError as error:
+            raise self._error(column, str(error)) from None
+        if not least <= number <= most:
+            raise self._error(column, f"isn't between {least:g} and {most:g}")
+        return number
+
+    def _error(self, column: str, what: str) -> MeasuredError:
+        return MeasuredError(f"{self._place}, column '{column}': '{one_line(self._cells[column])[:60]}' {what}.")
+
+
+class ModelRun(msgspec.Struct, frozen=True):
+    """The result of one simulated migration."""
+
+    completed: bool
+    total_seconds: float
+    sent_bytes: int
+    blackout_seconds: float | None
+    passes: int
+    """Counted as in the file, where the data sent during the blackout is the last pass."""
+
+
+def model_runs(measured: MeasuredRun, phases: int = PHASES) -> tuple[ModelRun, ...]:
+    """Simulate the migration several times, with the guest at different positions in its memory. Once is enough if that
+    doesn't matter."""
+    world = new_world(_record(measured), seed=1)
+    return tuple(_migrated(fork, measured) for fork in _at_phases(world, measured, phases))
+
+
+def scattered_runs(measured: MeasuredRun, phases: int = PHASES // 4) -> tuple[ModelRun, ...]:
+    """Simulate the migration with slightly slower and faster links."""
+    return tuple(
+        one
+        for factor in (1.0 - SCATTER, 1.0 + SCATTER)
+        for one in model_runs(
+            msgspec.structs.replace(
+                measured,
+                link_bytes_per_second=measured.link_bytes_per_second * factor,
+                pace_bytes_per_second=measured.pace_bytes_per_second * factor,
+            ),
+            phases,
+        )
+    )
+
+
+def _at_phases(world: World, measured: MeasuredRun, phases: int) -> Iterator[World]:
+    """Return forks with the writer at other positions.
+
+    A cyclic writer gets there by running for a while. If a cycle takes too long for that, other seeds are used instead.
+    """
+    if measured.pattern is not WritePattern.CYCLIC or measured.write_bytes_per_second <= 0.0:
+        yield world.fork()
+        return
+    round_seconds = measured.working_set_bytes / measured.write_bytes_per_second
+    for phase in range(phases):
+        if round_seconds > _LONGEST_ROUND_SECONDS:
+            yield world.fork(seed=phase)
+            continue
+        later = world.fork()
+        run.advance_to(later, nanoseconds(round_seconds * phase / phases), Silent())
+        yield later
+
+
+def _migrated(fork: World, measured: MeasuredRun) -> ModelRun:
+    sink = Recorder()
+    outcome = run.apply(fork, LiveMigrate(vm=VmId(0), to=NodeId(1)), sink)
+    if not outcome.accepted:
+        raise ValueError(f"{measured.run_id}: {outcome.problems[0]}")
+    limit = measured.given_up_seconds or measured.measured.total_seconds or _LONGEST_SECONDS
+    run.advance_to(fork, fork.now_ns + nanoseconds(limit), sink, lambda: bool(sink.tasks))
+    return _ended(sink.tasks[0]) if sink.tasks else _given_up(fork, limit)
+
+
+def _ended(task: Task) -> ModelRun:
+    result = task.result
+    if task.state is not TaskState.SUCCEEDED or result is None:
+        raise AssertionError(f"a migration alone in its world ended as {task.state}: {task.message}")
+    return ModelRun(True, result.duration_seconds, result.sent_bytes, result.blackout_seconds, result.passes + 1)
+
+
+def _given_up(world: World, limit_seconds: float) -> ModelRun:
+    (progress,) = migration_progress(world)
+    return ModelRun(False, limit_seconds, progress.sent_bytes, None, max(0, progress.pass_number - 1))
+
+
+def _record(measured: MeasuredRun) -> ClusterRecord:
+    nodes = tuple(
+        Node(NodeId(number), name, memory_bytes=4 * measured.memory_bytes, root_reserve_bytes=0)
+        for number, name in enumerate(("SOURCE", "TARGET"))
+    )
+    payload = measured.link_bytes_per_second or LOOPBACK_BYTES_PER_SECOND
+    network = Network(NetworkId(0), "Rig")
+    return ClusterRecord(
+        name=measured.run_id,
+        profile=_profile(measured),
+        nodes=nodes,
+        vms=(_guest(measured),),
+        networks=(network,),
+        links=tuple(Link(node.id, network.id, payload / GOODPUT_SHARE, latency_seconds=0.0) for node in nodes),
+    )
+
+
+def _profile(measured: MeasuredRun) -> Profile:
+    return msgspec.structs.replace(
+        DEFAULT_PROFILE,
+        pass_rule=PassRule(StopRule.THRESHOLD, measured.max_passes, measured.blackout_target_seconds),
+        timings=msgspec.structs.replace(_RIG, bandwidth_cap_bytes_per_second=measured.pace_bytes_per_second),
+    )
+
+
+def _guest(measured: MeasuredRun) -> VirtualMachine:
+    memory = measured.memory_bytes // PAGE_BYTES * PAGE_BYTES
+    working_set = min(measured.working_set_bytes, memory)
+    region = MemoryRegion("working set", working_set, measured.write_bytes_per_second, measured.pattern)
+    cold_pages = (memory - working_set) // PAGE_BYTES
+    zero_share = min(1.0, (measured.zero_pages or 0) / cold_pages) if cold_pages else 0.0
+    return VirtualMachine(
+        id=VmId(0),
+        name="GUEST",
+        guid="00000000-0000-0000-0000-000000000000",
+        owner=NodeId(0),
+        state=VmState.RUNNING,
+        vcpus=1,
+        memory=GuestMemory(MemorySettings(memory), (region,) if working_set else (), zero_share),
+        assigned_bytes=memory,
+        load=Load(cpu=LoadCurve(level=0.0)),
+    )
+
+
+class ComparedRow(msgspec.Struct, frozen=True):
+    """One migration, measured and simulated. The fields are the keys of the JSON. None: unknown or not applicable."""
+
+    run_id: str
+    converged_measured: bool | None
+    converged_model: bool
+    total_seconds_measured: float | None
+    total_seconds_model: float
+    total_seconds_range: tuple[float, float] | None
+    """Minimum and maximum of the completed runs over the writer's phases and the link's scatter, widened by `OWN_ERROR`
+    on both sides.
+    """
+    sent_bytes_measured: int | None
+    sent_bytes_model: int
+    blackout_seconds_measured: float | None
+    blackout_seconds_model: float | None
+    passes_measured: int | None
+    passes_model: int
+    lottery: bool
+    """Whether the writer's phases lead to outcomes that differ by more than the tolerance."""
+    within_tolerance: bool | None
+
+
+class RelativeErrors(msgspec.Struct, frozen=True):
+    """The relative differences of one value (simulated / measured - 1)."""
+
+    rows: int
+    within: int
+    least: float | None
+    p5: float | None
+    median: float | None
+    p95: float | None
+    greatest: float | None
+
+
+class Summary(msgspec.Struct, frozen=True):
+    """The differences of all migrations together."""
+
+    rows: int
+    verdicts: int
+    """Rows whose file says whether they completed."""
+    verdicts_right: int
+    completed: int
+    """Rows that completed in both the measurement and the model."""
+    total_seconds: RelativeErrors
+    sent_bytes: RelativeErrors
+    blackout_seconds: RelativeErrors
+    """For completed rows that were limited by their link."""
+    lottery_rows: int
+    lottery_in_range: int
+    holds: bool
+
+
+class Comparison(msgspec.Struct, frozen=True):
+    """All migrations with their summary."""
+
+    rows: tuple[ComparedRow, ...]
+    summary: Summary
+
+
+def compare_row(measured: MeasuredRun) -> ComparedRow:
+    """Simulate one migration and compare it."""
+    runs = model_runs(measured)
+    completed = sorted((one for one in runs if one.completed), key=_total)
+    converges = 2 * len(completed) >= len(runs)
+    middle = completed[len(completed) // 2] if converges else next(one for one in runs if not one.completed)
+    totals = [one.total_seconds for one in (*runs, *scattered_runs(measured)) if one.completed]
+    found = measured.measured
+    row = ComparedRow(
+        run_id=measured.run_id,
+        converged_measured=found.completed,
+        converged_model=converges,
+        total_seconds_measured=found.total_seconds,
+        total_seconds_model=middle.total_seconds,
+        total_seconds_range=((1 - OWN_ERROR) * min(totals), (1 + OWN_ERROR) * max(totals)) if totals else None,
+        sent_bytes_measured=found.sent_bytes,
+        sent_bytes_model=middle.sent_bytes,
+        blackout_seconds_measured=found.blackout_seconds,
+        blackout_seconds_model=middle.blackout_seconds,
+        passes_measured=found.passes,
+        passes_model=middle.passes,
+        lottery=_is_lottery(runs),
+        within_tolerance=None,
+    )
+    return msgspec.structs.replace(row, within_tolerance=_within(row, limited_by_link(measured)))
+
+
+def limited_by_link(measured: MeasuredRun) -> bool:
+    """Return whether the network limited the speed, and not the source itself."""
+    pace, link = measured.pace_bytes_per_second, measured.link_bytes_per_second
+    return link > 0.0 and not 0.0 < pace < link
+
+
+def summarize_comparison(measured: Sequence[MeasuredRun], rows: Sequence[ComparedRow]) -> Comparison:
+    """Return the comparison with its summary."""
+    judged = [row for row in rows if row.converged_measured is not None]
+    completed = [row for row in rows if _both_completed(row)]
+    by_link = [row for run, row in zip(measured, rows, strict=True) if _both_completed(row) and limited_by_link(run)]
+    lottery = [row for row in completed if row.lottery and row.total_seconds_measured is not None]
+    in_range = sum(_in_range(row) for row in lottery)
+    right = sum(row.converged_measured == row.converged_model for row in judged)
+    total = _errors([(row.total_seconds_measured, row.total_seconds_model) for row in completed], TOLERANCE)
+    sent = _errors([(row.sent_bytes_measured, row.sent_bytes_model) for row in completed], TOLERANCE)
+    dark = _errors(
+        [(row.blackout_seconds_measured, row.blackout_seconds_model) for row in by_link],
+        BLACKOUT_TOLERANCE,
+        BLACKOUT_TOLERANCE_SECONDS,
+    )
+    holds = (
+        right == len(judged)
+        and total.within >= SHARE_WITHIN * total.rows
+        and sent.within >= SHARE_WITHIN * sent.rows
+        and dark.within == dark.rows
+        and in_range == len(lottery)
+    )
+    summary = Summary(len(rows), len(judged), right, len(completed), total, sent, dark, len(lottery), in_range, holds)
+    return Comparison(tuple(rows), summary)
+
+
+def _total(run: ModelRun) -> float:
+    return run.total_seconds
+
+
+def _is_lottery(runs: Sequence[ModelRun]) -> bool:
+    if len({run.completed for run in runs}) > 1:
+        return True
+    if not runs[0].completed:
+        return False
+    totals, sent = [run.total_seconds for run in runs], [float(run.sent_bytes) for run in runs]
+    return any(max(values) - min(values) > TOLERANCE * max(values) for values in (totals, sent))
+
+
+def _both_completed(row: ComparedRow) -> bool:
+    return bool(row.converged_measured) and row.converged_model
+
+
+def _in_range(row: ComparedRow) -> bool:
+    if row.total_seconds_range is None or row.total_seconds_measured is None:
+        return False
+    low, high = row.total_seconds_range
+    return low <= row.total_seconds_measured <= high
+
+
+def _within(row: ComparedRow, by_link: bool) -> bool | None:
+    """Return whether the row is within all its tolerances, or None if nothing was measured."""
+    if row.converged_measured is None:
+        return None
+    if row.converged_measured != row.converged_model:
+        return False
+    if not row.converged_model:
+        return True
+    close = _close(row.total_seconds_measured, row.total_seconds_model, TOLERANCE) and _close(
+        row.sent_bytes_measured, row.sent_bytes_model, TOLERANCE
+    )
+    if row.lottery:
+        close = close or _in_range(row)
+    dark = row.blackout_seconds_measured, row.blackout_seconds_model
+    return close and (not by_link or _close(*dark, BLACKOUT_TOLERANCE, BLACKOUT_TOLERANCE_SECONDS))
+
+
+def _close(measured: float | None, model: float | None, share: float, least: float = 0.0) -> bool:
+    if measured is None or model is None:
+        return True
+    return abs(model - measured) <= max(share * measured, least)
+
+
+def _errors(pairs: Sequence[tuple[float | None, float | None]], share: float, least: float = 0.0) -> RelativeErrors:
+    known = [(measured, model) for measured, model in pairs if measured and model is not None]
+    errors = sorted(model / measured - 1 for measured, model in known)
+    within = sum(_close(measured, model, share, least) for measured, model in known)
+    if not errors:
+        return RelativeErrors(0, 0, None, None, None, None, None)
+    return RelativeErrors(len(errors), within, **{name: _quantile(errors, at) for name, at in _QUANTILES})
+
+
+def _quantile(ordered: Sequence[float], at: float) -> float:
+    """Return a quantile, interpolating linearly between the two nearest values."""
+    place = at * (len(ordered) - 1)
+    low = int(place)
+    high = min(low + 1, len(ordered) - 1)
+    return ordered[low] + (place - low) * (ordered[high] - ordered[low])

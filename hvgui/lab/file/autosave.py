@@ -1,0 +1,443 @@
+"""Autosave: saves a running lab. If the file can't be written, the lab continues in memory.
+
+A request is committed before it is acknowledged. Data that results from passing time (events, performance data, the
+current time) is committed with the next request or once a second, whichever comes first. A checkpoint is made whenever
+replaying from the last one would take too much work, which limits the time to open a lab after a crash.
+"""
+
+from __future__ import annotations
+
+import logging
+import sqlite3
+import time
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass
+from functools import partial
+from pathlib import Path
+
+from hvgui.cluster.records.events import Event
+from hvgui.cluster.results.metrics import MetricsSample
+from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.engine.saving.saved_world import in_pieces, snapshot
+from hvgui.engine.state.world import World
+from hvgui.lab.file import metric_chunks
+from hvgui.lab.file.branches import NO_LIMIT
+from hvgui.lab.file.connection import log_paths
+from hvgui.lab.file.drafts import finish_draft, locked_draft, put_in_place, write_failure_reason
+from hvgui.lab.file.lab_file import LabFile
+from hvgui.lab.file.locking import LabLock, lock_failure_reason
+from hvgui.lab.file.metric_chunks import VmChunk
+from hvgui.lab.file.metric_history import THINNED_EVERY_NS
+from hvgui.lab.messages.errors import LabError
+from hvgui.requests.core.request import Request
+
+COMMIT_SECONDS = 1.0
+CHECKPOINT_WORK_SECONDS = 0.2
+"""Engine time between checkpoints, and so the most work that going back may have to repeat."""
+WORK_FOR_CHECKPOINT = 6.0
+"""Minimum engine time per second spent on making a checkpoint. With 8,000 VMs, one takes a tenth of a second."""
+CHECKPOINT_SECONDS = 60.0
+"""Wall time after which a checkpoint is made if anything has changed."""
+
+_FAILURES = (sqlite3.Error, OSError, LabError, ValueError, TypeError, OverflowError)
+"""Disk errors, and errors from invalid rows in an untrusted file. Neither may stop the engine."""
+_log = logging.getLogger(__name__)
+
+
+@dataclass(frozen=True)
+class _Making:
+    """A state that is being saved."""
+
+    pieces: Iterator[bytes]
+    time_ns: int
+    command: int
+    work_seconds: float
+
+
+class _Rows:
+    """Performance data that hasn't been saved yet."""
+
+    def __init__(self) -> None:
+        self.nodes = metric_chunks.NodeChunk()
+        self.vms = VmChunk()
+        self.end_ns = -1
+        """The time of the last row. Negative if there is none."""
+
+
+@dataclass(frozen=True)
+class _Asked:
+    """A request that hasn't been saved yet."""
+
+    time_ns: int
+    request: Request
+    title: str
+    joins: bool
+
+
+class Autosave:
+    """Collects what happens in a lab, and saves it from time to time. Without a file, it saves nothing."""
+
+    def __init__(
+        self,
+        file: LabFile | None,
+        lock: LabLock | None,
+        clock: Callable[[], float],
+        *,
+        kept_ns: int = -1,
+        goes_on_in_memory: bool = True,
+    ) -> None:
+        self._file = file
+        self._lock = lock
+        self.path = file.path if file is not None else Path()
+        """The lab's path, or its last path before its file failed."""
+        self._clock = clock
+        self._events: list[Event] = []
+        self._batch: list[_Asked] = []
+        self._fine, self._coarse = _Rows(), _Rows()
+        self._committed_at = self._checkpoint_at = clock()
+        self._kept_ns = self._checkpoint_ns = kept_ns
+        self._commands_behind = 0
+        self._work_behind = 0.0
+        self._making: _Making | None = None
+        self._thinning: Iterator[bool] | None = None
+        """The thinning of older graph history that is in progress."""
+        self._thinned_ns = 0
+        self._checkpoint_cost_seconds = 0.0
+        self.failure: str | None = None
+        """A sentence on why nothing is saved anymore. The session reports it once."""
+        self.goes_on_in_memory = goes_on_in_memory
+        """Whether the lab continues in memory if its file fails. False if the file is the only purpose of the run."""
+        self.why_lost = ""
+        """Why the file couldn't be written, as a clause to follow "because". Empty if it could."""
+
+    @property
+    def keeps(self) -> bool:
+        """Return whether the history is kept, in a file or in memory."""
+        return self._file is not None
+
+    @property
+    def lab(self) -> LabFile | None:
+        """Return the lab file for reading. `record` changes it."""
+        return self._file
+
+    @property
+    def is_lasting(self) -> bool:
+        """Return whether the lab is saved to a file."""
+        return self._file is not None and self._file.is_lasting
+
+    # Incoming data
+
+    def event(self, event: Event) -> None:
+        """Save an event with the next commit."""
+        if self._file is not None:
+            self._events.append(event)
+
+    def sample(self, sample: MetricsSample) -> None:
+        """Save performance data of the present moment."""
+        if self._file is None:
+            return
+        since_ns = sample.time_ns - self._fine.end_ns if self._fine.end_ns >= 0 else NO_LIMIT
+        if metric_chunks.is_due(sample.time_ns) or since_ns >= metric_chunks.FINEST_SECONDS * NANOSECONDS:
+            self._take_row(metric_chunks.FINE_SECONDS, self._fine, sample)
+        if metric_chunks.is_coarse(sample.time_ns):
+            self._take_row(metric_chunks.COARSE_SECONDS, self._coarse, sample)
+
+    def _take_row(self, step_seconds: int, rows: _Rows, sample: MetricsSample) -> None:
+        if sample.time_ns <= rows.end_ns:
+            return
+        rows.end_ns = sample.time_ns
+        rows.nodes.add(sample)
+        rows.vms.add(sample)
+        for chunk in (rows.nodes, rows.vms):
+            if chunk.is_full:
+                self._attempt(partial(_add_samples, step_seconds=step_seconds, chunk=chunk))
+                if step_seconds == metric_chunks.FINE_SECONDS:
+                    self._attempt(partial(_forget_samples, step_seconds=step_seconds, end_ns=chunk.end_ns))
+                else:
+                    self._begin_thinning(chunk.end_ns)
+        if rows.nodes.is_full:
+            rows.nodes = metric_chunks.NodeChunk()
+        if rows.vms.is_full:
+            rows.vms = VmChunk()
+
+    def flush_samples(self) -> None:
+        """Write all performance data, so that it can be read."""
+        for step_seconds, rows in (
+            (metric_chunks.FINE_SECONDS, self._fine),
+            (metric_chunks.COARSE_SECONDS, self._coarse),
+        ):
+            for chunk in (rows.nodes, rows.vms):
+                if chunk:
+                    self._attempt(partial(_add_samples, step_seconds=step_seconds, chunk=chunk))
+
+    def worked(self, seconds: float) -> None:
+        """Count how long the simulation has worked."""
+        self._work_behind += seconds
+
+    def command(self, time_ns: int, request: Request, title: str, *, joins: bool = False) -> int | None:
+        """Add an accepted request to the journal and return its number. `commit` makes it permanent. `joins`: it's
+        undone together with the one before."""
+        self._commands_behind += 1
+        self._batch.append(_Asked(time_ns, request, title, joins))
+        number: list[int] = []
+        if not self._attempt(lambda file: number.append(file.add_command(time_ns, request, title, joins=joins))):
+            # If the lab has moved to memory, the whole batch has already been added to the journal there.
+            return self._file.last_command if self._file is not None else None
+        return number[0]
+
+    def record(self, write: Callable[[LabFile], object]) -> bool:
+        """Change the branches, and commit everything.
+
+        Returns True if it was done, even if only in memory. Returns False if nothing is being saved, or if the write
+        failed.
+        """
+        if self._file is None or not self.commit(None):
+            return False
+
+        def written(file: LabFile) -> None:
+            write(file)
+            file.commit()
+
+        return self._attempt(written) or (self.keeps and self._attempt(written))
+
+    def keep_present(self, world: World) -> None:
+        """Save the present state before going to another moment."""
+        if self._has_moved(world):
+            self.checkpoint(world)
+        else:
+            self.commit(world.now_ns)
+
+    def begin_at(self, world: World) -> None:
+        """Continue with another state of the lab."""
+        self._making = self._thinning = None
+        self._thinned_ns = 0
+        self._fine, self._coarse = _Rows(), _Rows()
+        self._kept_ns = world.now_ns
+        self._begin_behind(world.now_ns)
+
+    # Deciding when to write
+
+    def commit(self, now_ns: int | None) -> bool:
+        """Write everything to the file. `now_ns`: the present time, or None to keep the one in the file.
+
+        Returns False if nothing is being saved.
+        """
+        self._committed_at = self._clock()
+        if self._file is None:
+            return False
+        if now_ns is not None:
+            self._kept_ns = now_ns
+        return self._attempt(lambda file: self._write(file, now_ns)) or self._file is not None
+
+    def keep_up(self, world: World, *, is_idle: bool) -> None:
+        """Write what is due. `is_idle`: nothing will happen for a while."""
+        if self._file is None:
+            return
+        if self._making is None and self._checkpoint_is_due(world):
+            self._making = self._made(in_pieces(world), world)
+        if self._making is not None:
+            self._go_on_making(self._making)
+        elif self._thinning is not None:
+            self._go_on_thinning(self._thinning)
+        if world.now_ns != self._kept_ns and (is_idle or self._clock() - self._committed_at >= COMMIT_SECONDS):
+            self.commit(world.now_ns)
+
+    def checkpoint(self, world: World) -> bool:
+        """Save the present state at once. Returns whether that was possible.
+
+        It isn't possible while requests are undone. The present is then on the way to a state that is already saved,
+        and may even be before the start of the branch.
+        """
+        self._making = None
+        if self._file is None:
+            return False
+        if self._file.undone:
+            return self.commit(None)
+        is_kept = self._go_on_making(self._made(iter((snapshot(world),)), world))
+        return self.commit(world.now_ns) and is_kept
+
+    def _made(self, pieces: Iterator[bytes], world: World) -> _Making:
+        command = self._file.last_command if self._file is not None else 0
+        making = _Making(pieces, world.now_ns, command, self._work_behind)
+        self._begin_behind(world.now_ns)
+        return making
+
+    def _begin_behind(self, now_ns: int) -> None:
+        """Restart counting the work since the last checkpoint from this moment."""
+        self._checkpoint_at = self._clock()
+        self._checkpoint_ns, self._commands_behind, self._work_behind = now_ns, 0, 0.0
+
+    def _go_on_making(self, making: _Making) -> bool:
+        """Encode the next piece, and write the checkpoint after the last one. Returns False if writing fails."""
+        began = time.thread_time()
+        data = next(making.pieces)
+        if not data:
+            return True
+        self._making = None
+        is_kept = self._attempt(lambda file: self._write_checkpoint(file, making, data))
+        self._checkpoint_cost_seconds = time.thread_time() - began
+        return is_kept
+
+    def _begin_thinning(self, now_ns: int) -> None:
+        if self._file is None or self._thinning is not None or now_ns - self._thinned_ns < THINNED_EVERY_NS:
+            return
+        self._thinning, self._thinned_ns = self._file.thin_samples(now_ns), now_ns
+
+    def _go_on_thinning(self, thinning: Iterator[bool]) -> None:
+        """Thin the next chunk."""
+        more: list[bool] = []
+        if not self._attempt(lambda _: more.append(next(thinning, False))) or not more[0]:
+            self._thinning = None
+
+    def forget_batch(self) -> None:
+        """Discard what hasn't been committed."""
+        self._events.clear()
+        self._batch.clear()
+        self._attempt(LabFile.roll_back)
+
+    def move_to(self, path: Path, world: World, *, name: str, seed: int) -> None:
+        """Continue in a copy of the file at another path, with the whole history.
+
+        Raises LabError, in which case nothing changes.
+        """
+        if self._file is not None and self._file.lies_at(path):
+            self.checkpoint(world)
+            return
+        lock = LabLock.taken(path)
+        if lock is None:
+            raise LabError(f"Can't save the lab as {path} because {lock_failure_reason(path)}.")
+        try:
+            file = self._copied(path, world) if self._file is not None else _fresh(path, world, name=name, seed=seed)
+        except LabError:
+            lock.release()
+            raise
+        self._leave()
+        self._file, self._lock, self.path, self.failure, self.why_lost = file, lock, path, None, ""
+
+    def close(self, world: World | None) -> None:
+        """Save the present state and close the file."""
+        if world is not None and self._file is not None and self._has_moved(world):
+            self.checkpoint(world)
+        self._leave()
+
+    def _copied(self, path: Path, world: World) -> LabFile:
+        # If the file fails during this, the lab is copied from memory.
+        if not (self.checkpoint(world) or self.checkpoint(world)) or self._file is None:
+            raise LabError(self.failure or "Can't save the lab.")
+        file = self._file
+        file.copy_to(path)
+        try:
+            return LabFile.attach(path, branch=file.branch)
+        except sqlite3.Error as error:
+            why = write_failure_reason(error, path.parent)
+            raise LabError(f"Can't save the lab as {path} because {why}.") from error
+
+    def _has_moved(self, world: World) -> bool:
+        return world.now_ns != self._checkpoint_ns or self._commands_behind > 0
+
+    def _checkpoint_is_due(self, world: World) -> bool:
+        if self._file is not None and self._file.undone:
+            return False
+        if self._work_behind >= max(CHECKPOINT_WORK_SECONDS, WORK_FOR_CHECKPOINT * self._checkpoint_cost_seconds):
+            return self._has_moved(world)
+        return self._clock() - self._checkpoint_at >= CHECKPOINT_SECONDS and self._has_moved(world)
+
+    def _write(self, file: LabFile, now_ns: int | None) -> None:
+        if self._events:
+            file.add_events(self._events)
+        if now_ns is not None and not file.undone:
+            file.reach(now_ns)
+        file.commit()
+        self._events.clear()
+        self._batch.clear()
+
+    def _write_checkpoint(self, file: LabFile, making: _Making, data: bytes) -> None:
+        self.flush_samples()
+        file.add_checkpoint(making.time_ns, data, command=making.command, work_seconds=making.work_seconds)
+
+    def _attempt(self, write: Callable[[LabFile], object]) -> bool:
+        """Try a write at the current location and return whether it succeeded. If not, the lab continues in memory."""
+        file = self._file
+        if file is None:
+            return False
+        try:
+            write(file)
+        except _FAILURES as error:
+            # A nested write may already have failed. The lab is then in memory already and has to stay there.
+            if self._file is file:
+                self._give_up(file, error)
+            return False
+        return True
+
+    def _give_up(self, file: LabFile, error: Exception) -> None:
+        self.why_lost = write_failure_reason(error, file.path.parent)
+        memory = None
+        if self.goes_on_in_memory:
+            _log.warning("the lab goes on in memory: %s", error)
+            memory = self._remembered(file) if file.is_lasting else None
+        kept = "The whole lab" if memory is not None else "Its present state, without its past,"
+        self.failure = (
+            f"Can't write the lab file {file.path} because {self.why_lost}. {kept} is still in memory, and the "
+            "simulation continues. Save the lab under another name before you close it, or the changes will be "
+            "lost."
+        )
+        self._leave()
+        self._file, self._kept_ns = memory, -1
+
+    def _remembered(self, file: LabFile) -> LabFile | None:
+        """Copy the failing file and its pending changes into memory. Returns None if that fails too."""
+        try:
+            file.roll_back()
+            memory = LabFile.in_memory(file.connection, file.path, branch=file.branch)
+            for asked in self._batch:
+                memory.add_command(asked.time_ns, asked.request, asked.title, joins=asked.joins)
+            memory.add_events(self._events)
+            memory.commit()
+        except _FAILURES as error:
+            _log.warning("nothing of the lab file could be taken over: %s", error)
+            memory = None
+        self._events.clear()
+        self._batch.clear()
+        return memory
+
+    def _leave(self) -> None:
+        if self._file is not None:
+            self._file.close()
+        if self._lock is not None:
+            self._lock.release()
+        self._file = self._lock = self._thinning = None
+
+
+def _add_samples(file: LabFile, step_seconds: int, chunk: metric_chunks.NodeChunk | VmChunk) -> None:
+    file.add_samples(step_seconds, chunk)
+
+
+def _forget_samples(file: LabFile, step_seconds: int, end_ns: int) -> None:
+    file.forget_samples(step_seconds, end_ns - metric_chunks.FINE_AGE_NS)
+
+
+def _fresh(path: Path, world: World, *, name: str, seed: int) -> LabFile:
+    """Create a file that starts with the current world. An existing file is replaced once the new one is complete."""
+    try:
+        with locked_draft(path) as draft:
+            create_lab_file(draft, world, name=name, seed=seed).close()
+            finish_draft(draft)
+            put_in_place(draft, path)
+        return LabFile.attach(path, branch=1)
+    except (OSError, sqlite3.Error) as error:
+        raise LabError(f"Can't save the lab as {path} because {write_failure_reason(error, path.parent)}.") from error
+
+
+def create_lab_file(path: Path, world: World, *, name: str, seed: int) -> LabFile:
+    """Create a lab file for a simulation. Raises LabError without leaving a file."""
+    file = LabFile.create(path, name=name, seed=seed, start_ns=world.now_ns)
+    try:
+        file.add_checkpoint(world.now_ns, snapshot(world))
+        # This keeps the start of the lab safe if the log is ever lost or damaged.
+        file.commit(into_file=True)
+    except (OSError, sqlite3.Error) as error:
+        file.close()
+        for leftover in (path, *log_paths(path)):
+            leftover.unlink(missing_ok=True)
+        raise LabError(f"Can't write {path} because {write_failure_reason(error, path.parent)}.") from error
+    return file

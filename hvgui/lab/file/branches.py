@@ -1,0 +1,331 @@
+"""Branches in a lab file: the path of branches that leads to a moment, and creating and deleting them.
+
+A branch shares its parent's history up to the point where it forks. A line is therefore a chain of stretches, the
+branch's own first. Command numbers increase along every line.
+"""
+
+from __future__ import annotations
+
+import logging
+import sqlite3
+from collections.abc import Callable
+from functools import partial
+
+import msgspec
+
+from hvgui.lab.file import metric_chunks
+from hvgui.lab.file.schema import checksum
+from hvgui.lab.messages.errors import LabError
+from hvgui.lab.workers.pacing import wall_time
+
+MAX_BRANCHES = 10_000
+MAX_ANCESTORS = 1_000
+"""Maximum nesting depth of branches."""
+NO_LIMIT = 2**63 - 1
+
+MAX_NAME = 100
+"""Maximum length of a branch's name, in characters."""
+_log = logging.getLogger(__name__)
+
+
+class BranchSegment(msgspec.Struct, frozen=True):
+    """A part of one branch, up to a request and a time."""
+
+    branch: int
+    behind_command: int
+    """It starts after this command of its parents."""
+    start_ns: int
+    last_command: int
+    until_ns: int
+
+
+Line = tuple[BranchSegment, ...]
+
+
+class PathMoment(msgspec.Struct, frozen=True):
+    """A moment on a line of history: the last request before it, and the time."""
+
+    branch: int
+    last_command: int
+    time_ns: int
+
+
+def branch_path(connection: sqlite3.Connection, branch: int) -> Line:
+    """Return the whole line of history of a branch. Raises LabError if branches are invalid."""
+    stretches: list[BranchSegment] = []
+    seen: set[int] = set()
+    number, last_command = branch, NO_LIMIT
+    until_ns: int | None = None
+    while len(seen) <= MAX_ANCESTORS:
+        row = connection.execute(
+            "SELECT parent, parent_command, start_ns, reached_ns FROM branch WHERE number = ?", (number,)
+        ).fetchone()
+        if row is None:
+            raise LabError(f"branch {number} is missing.")
+        parent, parent_command, start_ns, reached_ns = row
+        until_ns = int(reached_ns) if until_ns is None else until_ns
+        stretches.append(BranchSegment(number, int(parent_command), int(start_ns), last_command, until_ns))
+        seen.add(number)
+        if parent is None:
+            return tuple(stretches)
+        if parent in seen:
+            raise LabError(f"branch {number} is older than its parent.")
+        number, last_command, until_ns = int(parent), min(last_command, int(parent_command)), int(start_ns)
+    raise LabError(f"a branch has more than {MAX_ANCESTORS} ancestors.")
+
+
+def clip_path(line: Line, *, last_command: int = NO_LIMIT, until_ns: int = NO_LIMIT) -> Line:
+    """Return the line of history up to a request and a time."""
+    kept = [
+        msgspec.structs.replace(
+            stretch, last_command=min(stretch.last_command, last_command), until_ns=min(stretch.until_ns, until_ns)
+        )
+        for stretch in line[:-1]
+        if stretch.behind_command <= last_command and stretch.start_ns <= until_ns
+    ]
+    first = line[-1]
+    kept.append(
+        msgspec.structs.replace(
+            first, last_command=min(first.last_command, last_command), until_ns=min(first.until_ns, until_ns)
+        )
+    )
+    return tuple(kept)
+
+
+def undone_from(connection: sqlite3.Connection, branch: int) -> int:
+    """Return the number of the first undone request of a branch. 0: none."""
+    row = connection.execute("SELECT undone FROM branch WHERE number = ?", (branch,)).fetchone()
+    if row is None:
+        raise LabError(f"branch {branch} is missing.")
+    return int(row[0])
+
+
+def last_command_at(connection: sqlite3.Connection, line: Line, time_ns: int) -> int:
+    """Return the number of the last request up to a time, included. 0: none."""
+    for stretch in clip_path(line, until_ns=time_ns):
+        row = connection.execute(
+            "SELECT max(number) FROM command WHERE branch = ? AND number <= ? AND time_ns <= ?",
+            (stretch.branch, stretch.last_command, time_ns),
+        ).fetchone()
+        if row[0] is not None:
+            return int(row[0])
+    return 0
+
+
+def present_of(connection: sqlite3.Connection, branch: int) -> PathMoment:
+    """Return the present moment of a branch: before its undone requests, or at its end. Raises LabError."""
+    line = branch_path(connection, branch)
+    undone = undone_from(connection, branch)
+    if undone:
+        return before_command(connection, line, undone)
+    return PathMoment(branch, last_command_at(connection, line, NO_LIMIT), path_end_ns(connection, line))
+
+
+def path_end_ns(connection: sqlite3.Connection, line: Line) -> int:
+    """Return the last time of a line of history."""
+    row = connection.execute("SELECT max(time_ns) FROM command WHERE branch = ?", (line[0].branch,)).fetchone()
+    return max(line[0].until_ns, int(row[0]) if row[0] is not None else 0)
+
+
+def before_command(connection: sqlite3.Connection, line: Line, number: int) -> PathMoment:
+    """Return the moment just before a request. Raises LabError if it isn't on the line."""
+    for stretch in line:
+        row = connection.execute(
+            "SELECT time_ns FROM command WHERE branch = ? AND number = ? AND number <= ?",
+            (stretch.branch, number, stretch.last_command),
+        ).fetchone()
+        if row is not None:
+            return PathMoment(line[0].branch, number - 1, int(row[0]))
+    raise LabError(f"command {number} is missing.")
+
+
+def neighbor_commands(connection: sqlite3.Connection, line: Line, number: int) -> tuple[int | None, int | None]:
+    """Return the last request before a number, and the first one from that number on."""
+    below = _extreme(connection, line, "max", "number < ?", number)
+    above = _extreme(connection, line, "min", "number >= ?", number)
+    return below, above
+
+
+def first_of_step(connection: sqlite3.Connection, number: int) -> int:
+    """Return the first of the requests that are undone together with this one."""
+    row = connection.execute(
+        "SELECT first_command FROM undo_step JOIN command ON number = first_command"
+        " WHERE command = ? AND first_command < command",
+        (number,),
+    ).fetchone()
+    return number if row is None else int(row[0])
+
+
+def last_of_step(connection: sqlite3.Connection, line: Line, number: int) -> int:
+    """Return the last request on a line of those that are undone together with this one."""
+    row = connection.execute(
+        "SELECT max(command) FROM undo_step WHERE command > ? AND first_command = ?",
+        (number, first_of_step(connection, number)),
+    ).fetchone()
+    if row[0] is None:
+        return number
+    return _extreme(connection, line, "max", "number <= ?", int(row[0])) or number
+
+
+def _extreme(connection: sqlite3.Connection, line: Line, which: str, where: str, number: int) -> int | None:
+    found = [
+        row[0]
+        for stretch in line
+        for row in connection.execute(
+            f"SELECT {which}(number) FROM command WHERE branch = ? AND number <= ? AND {where}",  # noqa: S608 - ours
+            (stretch.branch, stretch.last_command, number),
+        )
+        if row[0] is not None
+    ]
+    if not found:
+        return None
+    return int(max(found) if which == "max" else min(found))
+
+
+def add_branch(connection: sqlite3.Connection, *, parent: int, parent_command: int, start_ns: int, name: str) -> int:
+    """Create a branch that begins after a request, and return its number."""
+    cursor = connection.execute(
+        "INSERT INTO branch (parent, parent_command, start_ns, reached_ns, undone, name, created)"
+        " VALUES (?, ?, ?, ?, 0, ?, ?)",
+        (parent, parent_command, start_ns, start_ns, unique_branch_name(connection, name), wall_time()),
+    )
+    return int(cursor.lastrowid or 0)
+
+
+def unique_branch_name(connection: sqlite3.Connection, name: str, *, but: int = 0) -> str:
+    """Return the name, with a number if another branch already has it."""
+    name = name.strip()[:MAX_NAME]
+    taken = {str(row[0]) for row in connection.execute("SELECT name FROM branch WHERE number <> ?", (but,))}
+    number, free = 2, name
+    while free in taken:
+        free, number = f"{name} ({number})", number + 1
+    return free
+
+
+def split_off_undone(connection: sqlite3.Connection, branch: int, last_event: int) -> int:
+    """Move undone requests to a new branch, and return the branch that continues from the present.
+
+    If the undone commands start on the branch itself, they are moved out of it. If they start on one of its parents,
+    other branches may fork from it after them. The branch then stays intact, and its name passes to the branch that
+    continues.
+    """
+    place = present_of(connection, branch)
+    own = clip_path(branch_path(connection, branch), last_command=place.last_command, until_ns=place.time_ns)[0]
+    first = undone_from(connection, branch)
+    title, name = _title(connection, first), _name(connection, branch)
+    if own.branch == branch:
+        _move_out(connection, place, last_event, f"before undoing {title}")
+        return branch
+    connection.execute("UPDATE branch SET undone = 0, name = ? WHERE number = ?", ("", branch))
+    going_on = add_branch(
+        connection, parent=own.branch, parent_command=place.last_command, start_ns=place.time_ns, name=name
+    )
+    before = unique_branch_name(connection, f"before undoing {title}", but=branch)
+    connection.execute("UPDATE branch SET name = ? WHERE number = ?", (before, branch))
+    return going_on
+
+
+def _move_out(connection: sqlite3.Connection, place: PathMoment, last_event: int, name: str) -> None:
+    """Move everything after a point of a branch to a new branch that forks there."""
+    branch, behind = place.branch, place.last_command
+    reached_ns = path_end_ns(connection, branch_path(connection, branch))
+    moved = add_branch(connection, parent=branch, parent_command=behind, start_ns=place.time_ns, name=name)
+    connection.execute("UPDATE branch SET reached_ns = ? WHERE number = ?", (reached_ns, moved))
+    connection.execute(
+        "UPDATE branch SET reached_ns = ?, undone = 0 WHERE number = ?",
+        (place.time_ns, branch),
+    )
+    connection.execute(
+        "UPDATE branch SET parent = ? WHERE parent = ? AND parent_command > ? AND number <> ?",
+        (moved, branch, behind, moved),
+    )
+    connection.execute(
+        "UPDATE checkpoint SET branch = ? WHERE branch = ? AND command > ?",
+        (moved, branch, behind),
+    )
+    _move_commands(connection, branch, moved, behind)
+    _move_events(connection, branch, moved, last_event)
+    _move_samples(connection, branch, moved, place.time_ns)
+
+
+def _move_commands(connection: sqlite3.Connection, branch: int, moved: int, behind: int) -> None:
+    rows = connection.execute(
+        "SELECT number, time_ns, wall, title, request FROM command WHERE branch = ? AND number > ?", (branch, behind)
+    ).fetchall()
+    connection.executemany(
+        "UPDATE command SET branch = ?, checksum = ? WHERE number = ?",
+        ((moved, checksum((row[0], moved, *row[1:])), row[0]) for row in rows),
+    )
+
+
+def _move_events(connection: sqlite3.Connection, branch: int, moved: int, last_event: int) -> None:
+    rows = connection.execute(
+        "SELECT serial, time_ns, level, code, message, vm, node, task FROM event WHERE branch = ? AND serial > ?",
+        (branch, last_event),
+    ).fetchall()
+    connection.execute("DELETE FROM event WHERE branch = ? AND serial > ?", (branch, last_event))
+    connection.executemany(
+        "INSERT INTO event VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+        ((moved, *row, checksum((moved, *row))) for row in rows),
+    )
+
+
+def _move_samples(connection: sqlite3.Connection, branch: int, moved: int, time_ns: int) -> None:
+    """Move the chunks after a time, and split the chunk that contains it."""
+    for table, part_of in (("sample", metric_chunks.node_chunk_between), ("vm_sample", metric_chunks.vm_chunk_between)):
+        rows = connection.execute(
+            f"SELECT step_seconds, start_ns, rows, columns FROM {table}"  # noqa: S608 - names of our own tables
+            " WHERE branch = ? AND start_ns <= ? AND end_ns > ?",
+            (branch, time_ns, time_ns),
+        ).fetchall()
+        question = f"UPDATE {table} SET branch = ? WHERE branch = ? AND start_ns > ?"  # noqa: S608 - names of our own tables
+        connection.execute(question, (moved, branch, time_ns))
+        for step_seconds, start_ns, count, columns in rows:
+            connection.execute(
+                f"DELETE FROM {table} WHERE branch = ? AND step_seconds = ? AND start_ns = ?",  # noqa: S608 - likewise
+                (branch, step_seconds, start_ns),
+            )
+            for of, low, high in ((branch, 0, time_ns), (moved, time_ns + 1, NO_LIMIT)):
+                _put_part(connection, of, step_seconds, partial(part_of, columns, count, low, high))
+
+
+def _put_part(
+    connection: sqlite3.Connection,
+    branch: int,
+    step_seconds: int,
+    part_of: Callable[[], metric_chunks.NodeChunk | metric_chunks.VmChunk],
+) -> None:
+    try:
+        chunk = part_of()
+    except ValueError as error:
+        _log.warning("a part of the measurements was lost: %s", error)
+        return
+    if chunk:
+        connection.execute(
+            f"INSERT OR REPLACE INTO {chunk.table} VALUES (?, ?, ?, ?, ?, ?)",  # noqa: S608 - one of two names of ours
+            (branch, step_seconds, chunk.start_ns, chunk.end_ns, len(chunk), chunk.packed()),
+        )
+
+
+def delete_branch(connection: sqlite3.Connection, branch: int) -> None:
+    """Delete a branch that has no child branches."""
+    for table in ("command", "event", "checkpoint", "sample", "vm_sample"):
+        connection.execute(f"DELETE FROM {table} WHERE branch = ?", (branch,))  # noqa: S608 - names of our own tables
+    connection.execute("DELETE FROM undo_step WHERE command NOT IN (SELECT number FROM command)")
+    connection.execute("DELETE FROM branch WHERE number = ?", (branch,))
+
+
+def has_child_branches(connection: sqlite3.Connection, branch: int) -> bool:
+    """Return whether a branch has child branches."""
+    return connection.execute("SELECT 1 FROM branch WHERE parent = ? LIMIT 1", (branch,)).fetchone() is not None
+
+
+def _title(connection: sqlite3.Connection, number: int) -> str:
+    row = connection.execute("SELECT title FROM command WHERE number = ?", (number,)).fetchone()
+    if row is None:
+        raise LabError(f"command {number} is missing.")
+    return str(row[0])
+
+
+def _name(connection: sqlite3.Connection, branch: int) -> str:
+    return str(connection.execute("SELECT name FROM branch WHERE number = ?", (branch,)).fetchone()[0])

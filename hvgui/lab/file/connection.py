@@ -1,0 +1,363 @@
+"""SQLite connections to a lab file, for reading and for durable writing, also on network drives.
+
+A log left by a killed session is read together with the file. That happens in place if SQLite can do it, and otherwise
+from a copy of both: in a read-only folder (a backup, a DVD) and on a network drive. A log from another lab is ignored.
+
+`PRAGMA synchronous = FULL`: in WAL mode each commit then waits until the log is on the disk, so that an acknowledged
+request survives a power failure and not only a crash. NORMAL would be quicker, but commits are rare here: one per
+request (or for all requests that came at once) and one per second for data that results from passing time.
+
+A mark is therefore stored in both the lab and its log. Each time the log restarts, its first transaction writes a new
+mark together with the previous one. The file without its log has one of these two. If it has another, the log belongs
+to a different file.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import os
+import re
+import shutil
+import sqlite3
+import subprocess
+import sys
+import tempfile
+import traceback
+import uuid
+from collections.abc import Iterator
+from pathlib import Path, PurePath, PurePosixPath, PureWindowsPath
+from urllib.parse import quote
+
+from hvgui.lab.file.schema import harden, is_in_wal_mode
+
+BUSY_SECONDS = 5.0
+
+MAX_LOG_BYTES = 4 * 1024 * 1024
+"""A longer log is merged into the file. This is the size to which SQLite lets it grow by default."""
+
+KEY = "log"
+"""The key in the table `lab`. Its value is the mark, a space, and the previous mark."""
+
+_EXTENDED = re.compile(r"^//\?/(UNC/)?", re.IGNORECASE)
+r"""Windows' prefix for long paths, `\\?\C:\labs` and `\\?\UNC\server\share`, which a URI can't contain."""
+LOGS = ("-wal", "-shm", "-journal")
+"""The suffixes of the extra files that SQLite keeps next to a database."""
+
+_REMOTE = re.compile(
+    r"nfs\d?|cifs|smb\w*|afpfs|webdav|ncpfs|afs|9p|ceph|glusterfs|lustre|fuse\.(sshfs|rclone|gvfsd-fuse|davfs\d?|s3fs)"
+)
+"""File system types whose files are on another computer."""
+_MOUNTS = Path("/proc/self/mountinfo")
+_DRIVE_REMOTE = 4
+"""What Windows' GetDriveTypeW calls a network drive."""
+
+
+@contextlib.contextmanager
+def connect_read_only(path: Path) -> Iterator[sqlite3.Connection]:
+    """Return a connection that can only read. Raises sqlite3.Error, UnicodeError and OSError."""
+    path = real_path(path)
+    alone = sqlite_uri(path, mode="ro", immutable="1")
+    with contextlib.ExitStack() as until_closed:
+        if _has_log(path):
+            address = until_closed.enter_context(_with_log(path))
+            if is_foreign_log(alone, address):
+                address = alone
+        else:
+            # Read the file as it is, without the extra files that SQLite would create (and leave) next to a lab in WAL
+            # mode.
+            address = alone if is_in_wal_mode(path) else sqlite_uri(path, mode="ro")
+        connection = until_closed.enter_context(contextlib.closing(_probed(address)))
+        try:
+            yield connection
+        except BaseException as error:
+            # An unfinished query keeps the file open, and the exception holds a reference to the query.
+            traceback.clear_frames(error.__traceback__)
+            raise
+
+
+def has_foreign_log(path: Path) -> bool:
+    """Return whether the log beside a lab file belongs to another file. Raises sqlite3.Error, UnicodeError and
+    OSError."""
+    path = real_path(path)
+    if not _has_log(path):
+        return False
+    with _with_log(path) as address:
+        return is_foreign_log(sqlite_uri(path, mode="ro", immutable="1"), address)
+
+
+def is_open(path: Path) -> bool:
+    """Return whether another program has opened a lab file, as far as that can be found out."""
+    try:
+        with contextlib.closing(sqlite3.connect(sqlite_uri(path, mode="rw"), uri=True, timeout=0.0)) as connection:
+            connection.isolation_level = None
+            connection.execute("PRAGMA locking_mode = EXCLUSIVE")
+            connection.execute("BEGIN EXCLUSIVE")
+    except sqlite3.OperationalError as error:
+        return is_busy(error)
+    except (sqlite3.Error, UnicodeError):
+        return False
+    return False
+
+
+def is_busy(error: sqlite3.Error) -> bool:
+    """Return whether an error means that another program uses the file."""
+    code = getattr(error, "sqlite_errorcode", 0) & 0xFF
+    return code in (sqlite3.SQLITE_BUSY, sqlite3.SQLITE_LOCKED)
+
+
+def _has_log(path: Path) -> bool:
+    if path.with_name(f"{path.name}-wal").exists():
+        return True
+    journal = path.with_name(f"{path.name}-journal")
+    return journal.exists() and journal.stat().st_size > 0
+
+
+@contextlib.contextmanager
+def _with_log(path: Path) -> Iterator[str]:
+    """Return the URI of a file with its log applied."""
+    # A program that is writing a lab has the log's index open. If there is no index, reading in place would create (and
+    # leave) one.
+    if path.with_name(f"{path.name}-shm").exists() and not is_on_network(path):
+        address = sqlite_uri(path, mode="ro")
+        try:
+            _probed(address).close()
+        except sqlite3.OperationalError as error:
+            if is_busy(error):
+                raise
+        else:
+            yield address
+            return
+    with tempfile.TemporaryDirectory(prefix="hvgui-") as folder:
+        copy = Path(folder) / "lab.hvlab"
+        for ending in ("", "-wal", "-journal"):
+            beside = path.with_name(path.name + ending)
+            if beside.exists():
+                shutil.copyfile(beside, copy.with_name(copy.name + ending))
+        yield sqlite_uri(copy, mode="rw")
+
+
+def _probed(address: str) -> sqlite3.Connection:
+    connection = sqlite3.connect(address, uri=True, timeout=BUSY_SECONDS, isolation_level=None)
+    try:
+        harden(connection)
+        connection.execute("PRAGMA query_only = ON")
+        connection.execute("SELECT count(*) FROM sqlite_schema").fetchone()
+    except BaseException:  # includes UnicodeDecodeError: SQLite's message may contain a damaged name
+        connection.close()
+        raise
+    return connection
+
+
+class LabWriter:
+    """Transactions on a lab file. Errors are `sqlite3.Error` and UnicodeError."""
+
+    def __init__(self, path: Path) -> None:
+        self.connection = sqlite3.connect(path, timeout=BUSY_SECONDS, isolation_level=None, check_same_thread=False)
+        self._log = path.with_name(f"{path.name}-wal")
+        self._is_log_over = True
+        try:
+            harden(self.connection)
+            self._has_log = not is_on_network(path) and self._ask("journal_mode = WAL") == "wal"
+            if not self._has_log:
+                self._do_without_log()
+            self._sync_fully()
+        except BaseException:
+            self.connection.close()
+            raise
+
+    def begin(self) -> None:
+        """Begin a transaction, unless there is one already."""
+        if not self.connection.in_transaction:
+            self.connection.execute("BEGIN IMMEDIATE")
+            if self._is_log_over:
+                write_log_mark(self.connection)
+
+    def commit(self, *, into_file: bool = False) -> None:
+        """End the transaction. Its changes are on the disk afterwards.
+
+        `into_file`: write them to the lab file itself, if that is possible without waiting, and not only to its log.
+        """
+        if not self.connection.in_transaction:
+            return
+        self.connection.execute("COMMIT")
+        self._is_log_over = False
+        if self._has_log and (into_file or self._log.stat().st_size > MAX_LOG_BYTES):
+            self._take_log_in()
+
+    def _take_log_in(self) -> None:
+        """Merge the log into the file. If that isn't possible now, it can wait, because the log has everything."""
+        with contextlib.suppress(sqlite3.OperationalError):
+            is_busy, pages, done = self.connection.execute("PRAGMA wal_checkpoint(PASSIVE)").fetchone()
+            self._is_log_over = not is_busy and pages == done
+
+    def _do_without_log(self) -> None:
+        """Use SQLite's rollback journal on a network drive. Without shared memory, only one process can read a WAL."""
+        self._ask("locking_mode = EXCLUSIVE")
+        if self._ask("journal_mode = DELETE") != "delete":
+            raise sqlite3.OperationalError("its log can't be taken into the file")
+        self._ask("locking_mode = NORMAL")
+        # With FULL, a deleted journal could reappear after a power failure and undo the last commit.
+        self._ask("synchronous = EXTRA")
+
+    def _sync_fully(self) -> None:
+        if self._has_log:
+            self._ask("synchronous = FULL")
+            # SQLite would merge the log automatically, and we wouldn't know that it restarts.
+            self._ask("wal_autocheckpoint = 0")
+            self._ask("journal_size_limit = 0")
+        # On macOS, a plain fsync leaves the last writes in the drive's cache.
+        self._ask("fullfsync = ON")
+        self._ask("checkpoint_fullfsync = ON")
+
+    def _ask(self, pragma: str) -> str:
+        row = self.connection.execute(f"PRAGMA {pragma}").fetchone()
+        return "" if row is None else str(row[0])
+
+
+def write_log_mark(connection: sqlite3.Connection) -> None:
+    """Mark a new log. The caller begins and commits the transaction. Raises sqlite3.Error."""
+    before = _mark_in(connection)[0]
+    connection.execute("INSERT OR REPLACE INTO lab VALUES (?, ?)", (KEY, f"{uuid.uuid4().hex} {before}"))
+
+
+def is_foreign_log(alone: str, with_log: str) -> bool:
+    """Return whether the log next to a file belongs to another file, given the URIs without and with the log."""
+    with contextlib.ExitStack() as open_ones:
+        try:
+            whole = open_ones.enter_context(contextlib.closing(_connected(with_log)))
+            file = open_ones.enter_context(contextlib.closing(_connected(alone)))
+            own = _mark_in(file)[0]
+        except (sqlite3.Error, UnicodeError):
+            return False  # the file alone can't be read: it is damaged, and the log may repair it
+        try:
+            marks = _mark_in(whole)
+            if own != marks[0]:
+                # Another program may have restarted the log between the two reads. Reading again then gives another
+                # result.
+                return own != marks[1] and _mark_in(whole) == marks
+        except (sqlite3.Error, UnicodeError):
+            return _is_sound(file)
+        # Logs of hvgui 0.1 have no mark, so they are judged by the file that results from applying them.
+        return not _is_sound(whole) and _is_sound(file)
+
+
+def _connected(address: str) -> sqlite3.Connection:
+    connection = sqlite3.connect(address, uri=True, timeout=5.0, isolation_level=None)
+    try:
+        harden(connection)
+    except sqlite3.Error:
+        connection.close()
+        raise
+    return connection
+
+
+def _mark_in(connection: sqlite3.Connection) -> tuple[str, str]:
+    row = connection.execute("SELECT value FROM lab WHERE key = ?", (KEY,)).fetchone()
+    mark, _, before = ("" if row is None else str(row[0])).partition(" ")
+    return mark, before
+
+
+def _is_sound(connection: sqlite3.Connection) -> bool:
+    """Return whether all pages are consistent and the first branch is as old as the lab."""
+    try:
+        checked = connection.execute("PRAGMA quick_check(1)").fetchone()
+        row = connection.execute(
+            "SELECT value = (SELECT created FROM branch WHERE number = 1) FROM lab WHERE key = 'created'"
+        ).fetchone()
+    except (sqlite3.Error, UnicodeError):
+        return False
+    return checked == ("ok",) and (row is None or row[0] in (1, None))
+
+
+def real_path(path: Path) -> Path:
+    """Return the path without symbolic links, because SQLite's log and the lock are stored beside the real file.
+
+    Folders stay as they were given: on Windows, resolving a mapped drive would give the server's name.
+    """
+    path = path.absolute()
+    try:
+        return path.resolve() if path.is_symlink() else path
+    except (OSError, RuntimeError):  # a symlink loop, which opening the file reports
+        return path
+
+
+def sqlite_uri(path: PurePath, **options: str) -> str:
+    """Return the URI with which SQLite opens a file.
+
+    SQLite only accepts an empty authority, so a server name goes into the path: `file:////server/share/lab`.
+    """
+    steps = _EXTENDED.sub(lambda found: "//" if found[1] else "", path.as_posix())
+    drive = "" if steps.startswith("/") else "/"
+    query = "&".join(f"{name}={value}" for name, value in options.items())
+    return f"file://{drive}{quote(os.fsencode(steps), safe='/:')}{'?' if query else ''}{query}"
+
+
+def log_paths(path: Path) -> list[Path]:
+    """Return the paths of SQLite's log files beside a lab file."""
+    return [path.with_name(path.name + ending) for ending in LOGS]
+
+
+def is_on_network(path: Path) -> bool:
+    """Return whether a file is on a network drive, as far as the system can tell."""
+    if sys.platform == "win32":
+        import ctypes  # noqa: PLC0415  of no use elsewhere
+
+        windows_path = PureWindowsPath(path)
+        if is_share(windows_path):
+            return True
+        drive_type: int = ctypes.windll.kernel32.GetDriveTypeW(ctypes.c_wchar_p(f"{windows_path.drive}\\"))
+        return drive_type == _DRIVE_REMOTE
+    else:  # noqa: RET505  mypy skips the other system's code only in a branch
+        return _is_on_mounted_share(path)
+
+
+def _is_on_mounted_share(path: Path) -> bool:
+    try:
+        folder = PurePosixPath(path.parent.resolve())
+        if sys.platform == "darwin":
+            kinds = _kinds_on_macos()
+        else:
+            kinds = kinds_in_mountinfo(_MOUNTS.read_text("utf-8", errors="surrogateescape"))
+        return is_remote(kinds, folder)
+    except (OSError, RuntimeError):  # a system without it, or a symlink loop
+        return False
+
+
+def is_share(path: PureWindowsPath) -> bool:
+    r"""Return whether a Windows path is on a server: `\\server\share\lab`, or `\\?\UNC\server\share\lab`."""
+    drive = path.drive.upper()
+    if drive.startswith(("\\\\?\\", "\\\\.\\")):
+        return drive[4:].startswith("UNC\\")
+    return drive.startswith("\\\\")
+
+
+def kinds_in_mountinfo(text: str) -> dict[PurePosixPath, str]:
+    """Return the type of file system for each mount folder, from Linux' `/proc/self/mountinfo`."""
+    found: dict[PurePosixPath, str] = {}
+    for line in text.splitlines():
+        before, _, after = line.partition(" - ")
+        cells, kind = before.split(" "), after.split(" ")[0]
+        if len(cells) > 4:
+            folder = re.sub(r"\\([0-7]{3})", lambda code: chr(int(code[1], 8)), cells[4])
+            found[PurePosixPath(folder)] = kind
+    return found
+
+
+def kinds_in_mount_list(text: str) -> dict[PurePosixPath, str]:
+    """Return the type of file system for each mount folder, from the output of `mount` on macOS."""
+    rows = re.findall(r"^.+? on (/.*) \((\w+)[,)]", text, re.MULTILINE)
+    return {PurePosixPath(folder): kind for folder, kind in rows}
+
+
+def is_remote(kinds: dict[PurePosixPath, str], folder: PurePosixPath) -> bool:
+    """Return whether a folder is on a network file system."""
+    mounted = next((one for one in (folder, *folder.parents) if one in kinds), None)
+    return mounted is not None and _REMOTE.fullmatch(kinds[mounted].lower()) is not None
+
+
+def _kinds_on_macos() -> dict[PurePosixPath, str]:
+    try:
+        printed = subprocess.run(["/sbin/mount"], capture_output=True, text=True, timeout=2.0, check=False).stdout
+    except (OSError, subprocess.SubprocessError):
+        return {}
+    return kinds_in_mount_list(printed)

@@ -1,0 +1,187 @@
+"""Writes a new lab file under a temporary name, and explains why a file can't be written.
+
+A draft is called `.<lab>.<eight hex digits>.part`. Its writer holds a lock next to it, which the system releases when
+the process ends. The next writer of a lab in that folder can therefore recognize drafts left by a killed process, and
+removes them.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import errno
+import re
+import secrets
+import shutil
+import sqlite3
+from collections.abc import Iterator
+from pathlib import Path
+
+from hvgui.exchange.files.atomic_write import sync_file, sync_folder
+from hvgui.exchange.files.file_lock import FileLock
+from hvgui.lab.file.connection import is_open, log_paths, real_path
+from hvgui.lab.file.locking import LabLock, lock_failure_reason, lock_path
+from hvgui.lab.file.reading import read_lab, restore_world
+from hvgui.lab.file.schema import check_header, harden
+from hvgui.lab.messages.errors import ForeignFileError, LabError, NewerLabError
+
+_DRAFT = re.compile(r"(\..+\.[0-9a-f]{8}\.part)(?:-wal|-shm|-journal|-lock|-alive)?")
+_LOCK_OF_LAB = ".hvlab-lock"
+_NAME_BYTES = 120
+"""How much of a lab's name goes into its draft's name. File systems limit names to 255 bytes."""
+
+DISK_IS_FULL = "the disk is full"
+_FULL = (errno.ENOSPC, errno.EDQUOT)
+_ROOM_BYTES = 256 * 1024
+"""With less free space than this, SQLite's "disk I/O error" means that the disk is full."""
+
+
+@contextlib.contextmanager
+def atomic_lab_write(path: Path) -> Iterator[Path]:
+    """Provide a temporary path to write a lab to.
+
+    It's checked and replaces the old file at the end. After an error, nothing is left of it.
+
+    Raises LabError immediately if another program has the lab open, and at the end if the new file is damaged.
+    """
+    target = real_path(path)
+    with _locked(target, path):
+        remove_abandoned_drafts(target.parent)
+        with locked_draft(target) as draft:
+            try:
+                yield draft
+                finish_draft(draft)
+                put_in_place(draft, target)
+            except (OSError, sqlite3.Error) as error:
+                raise LabError(f"Can't write {path} because {write_failure_reason(error, target.parent)}.") from error
+            except LabError as error:
+                raise type(error)(str(error).replace(str(draft), str(path))) from error
+
+
+@contextlib.contextmanager
+def _locked(target: Path, path: Path) -> Iterator[None]:
+    lock = LabLock.taken(target)
+    if lock is None:
+        raise LabError(f"Can't write {path} because {lock_failure_reason(target)}.")
+    try:
+        yield
+    finally:
+        lock.release()
+
+
+@contextlib.contextmanager
+def locked_draft(target: Path) -> Iterator[Path]:
+    """Provide an unused temporary name next to a lab. The file is deleted at the end."""
+    stem = target.name.encode("utf-8", errors="replace")[:_NAME_BYTES].decode("utf-8", errors="ignore")
+    draft = target.with_name(f".{stem}.{secrets.token_hex(4)}.part")
+    alive = FileLock.taken(_sign_of_life(draft))
+    try:
+        yield draft
+    finally:
+        _remove(draft)
+        if alive is not None:
+            alive.release()
+
+
+def finish_draft(draft: Path) -> None:
+    """Complete a lab file and check it.
+
+    Raises LabError, sqlite3.Error, OSError.
+    """
+    with contextlib.closing(sqlite3.connect(draft, isolation_level=None)) as connection:
+        harden(connection)
+        connection.execute("PRAGMA journal_mode = DELETE")
+        found = connection.execute("PRAGMA quick_check(1)").fetchone()
+    if found != ("ok",):
+        raise LabError(f"{draft} is damaged: {found[0]}.")
+    kept = read_lab(draft)
+    restore_world(kept.at_checkpoint(), draft)
+
+
+def put_in_place(draft: Path, target: Path) -> None:
+    """Move a finished lab to its place. Raises OSError."""
+    sync_file(draft)
+    draft.replace(target)
+    # Not earlier, because until now they belonged to the old file. If one remains, its mark shows that it is foreign.
+    for log in log_paths(target):
+        with contextlib.suppress(OSError):
+            log.unlink(missing_ok=True)
+    sync_folder(target.parent)
+
+
+def remove_abandoned_drafts(folder: Path) -> None:
+    """Delete the temporary files of processes that have crashed."""
+    try:
+        names = sorted(path.name for path in folder.iterdir())
+    except OSError:
+        return
+    for name in dict.fromkeys(found[1] for name in names if (found := _DRAFT.fullmatch(name))):
+        with contextlib.suppress(OSError):
+            _remove_if_dead(folder / name)
+    for name in names:
+        # The lock of a lab that was never created. If the lab exists, the next program to open it removes the lock.
+        lab = folder / name.removesuffix("-lock")
+        if name.endswith(_LOCK_OF_LAB) and not lab.exists() and (lock := LabLock.taken(lab)) is not None:
+            lock.release()
+
+
+def _remove_if_dead(draft: Path) -> None:
+    if draft.is_symlink() or draft.is_dir() or not _is_lab(draft):
+        return
+    alive = FileLock.taken(_sign_of_life(draft))
+    if alive is None:
+        return
+    try:
+        # hvgui 0.1 holds no lock, but has the file open.
+        if not (draft.exists() and is_open(draft)):
+            _remove(draft)
+    finally:
+        alive.release()
+
+
+def _is_lab(draft: Path) -> bool:
+    """Return whether a draft is a lab, including one of which only the logs are left."""
+    if not draft.exists():
+        return True
+    try:
+        check_header(draft)
+    except (ForeignFileError, NewerLabError):
+        return False
+    except LabError:
+        return True
+    return True
+
+
+def _sign_of_life(draft: Path) -> Path:
+    return draft.with_name(f"{draft.name}-alive")
+
+
+def _remove(draft: Path) -> None:
+    for path in (draft, *log_paths(draft)):
+        with contextlib.suppress(OSError):
+            path.unlink(missing_ok=True)
+    if lock_path(draft).exists() and (lock := LabLock.taken(draft)) is not None:
+        lock.release()
+
+
+def write_failure_reason(error: Exception, folder: Path) -> str:
+    """Return the reason for an error, as a clause to follow "because"."""
+    if isinstance(error, OSError):
+        if error.errno in _FULL:
+            return DISK_IS_FULL
+        return str(error) if error.strerror is None else f"the system reports: {error.strerror.lower()}"
+    if isinstance(error, sqlite3.Error):
+        code = getattr(error, "sqlite_errorcode", 0) & 0xFF
+        if code == sqlite3.SQLITE_FULL or (code == sqlite3.SQLITE_IOERR and _free_bytes(folder) < _ROOM_BYTES):
+            return DISK_IS_FULL
+        if code in (sqlite3.SQLITE_READONLY, sqlite3.SQLITE_CANTOPEN, sqlite3.SQLITE_PERM):
+            return "the file or its folder can't be written"
+        if code in (sqlite3.SQLITE_BUSY, sqlite3.SQLITE_LOCKED):
+            return "another program is using it"
+    return str(error).rstrip(".")
+
+
+def _free_bytes(folder: Path) -> int:
+    try:
+        return shutil.disk_usage(folder).free
+    except OSError:
+        return _ROOM_BYTES

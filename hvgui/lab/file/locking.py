@@ -1,0 +1,88 @@
+"""Locks a lab file, so that only one program writes to it."""
+
+from __future__ import annotations
+
+import logging
+import os
+import secrets
+import sqlite3
+from pathlib import Path
+from typing import Self
+
+from hvgui.exchange.files.file_lock import FileLock
+from hvgui.lab.file.connection import has_foreign_log, is_open, log_paths
+from hvgui.lab.file.schema import file_exists
+
+UNUSED = ".unused"
+"""The suffix for a log that belongs to another file. Such a log is kept but never applied."""
+_log = logging.getLogger(__name__)
+
+
+def lock_for_writing(path: Path) -> tuple[LabLock | None, str]:
+    """Return the lock of a lab file, or None if it can't be written, with an explanation."""
+    lock = LabLock.taken(path) if file_exists(path) else None
+    if lock is None:
+        return None, ""
+    try:
+        said = _without_foreign_log(path)
+        # Under another hard link, its lock and its log have different names. SQLite's own lock is on the file itself.
+        if path.stat().st_nlink > 1 and is_open(path):
+            lock.release()
+            return None, said
+    except OSError:
+        # Another file's log that can't be moved aside would be applied, so the lab is opened read-only without it.
+        lock.release()
+        return None, ""
+    except BaseException:
+        lock.release()
+        raise
+    return lock, said
+
+
+def _without_foreign_log(path: Path) -> str:
+    try:
+        if not has_foreign_log(path):
+            return ""
+    except (sqlite3.Error, UnicodeError):  # reading the file reports the reason
+        return ""
+    kept: list[str] = []
+    for log in log_paths(path):
+        if log.name.endswith("-shm"):
+            log.unlink(missing_ok=True)
+        elif log.exists():
+            aside = log.with_name(log.name + UNUSED)
+            log.replace(aside)
+            kept.append(aside.name)
+    _log.info("a log of another file lay beside %s", path)
+    return (
+        f"A log of unsaved changes beside {path.name} belongs to another file, or to this lab before it was "
+        f"replaced. It wasn't applied. It was saved as {' and '.join(kept)}, which you can delete if you don't "
+        "need it."
+    )
+
+
+class LabLock(FileLock):
+    """The right to write to one lab file."""
+
+    @classmethod
+    def taken(cls, path: Path) -> Self | None:
+        """Return the lock of a lab file, or None if it isn't available."""
+        return super().taken(lock_path(path))
+
+
+def lock_failure_reason(path: Path) -> str:
+    """Return why a lab file can't be locked, as a clause to follow "because", and what to do."""
+    if not os.access(path.parent, os.W_OK):
+        return "its folder can't be written. Use another folder"
+    other = FileLock.taken(path.with_name(f".{secrets.token_hex(8)}-lock"))
+    if other is None:
+        return "no file can be locked in its folder. Use another folder"
+    other.release()
+    if not os.path.lexists(lock_path(path)):
+        return "this file system doesn't allow its name. Use another name"
+    return "it's open in hvgui. Close it there, or use another name"
+
+
+def lock_path(lab_path: Path) -> Path:
+    """Return the path of the lock."""
+    return lab_path.with_name(f"{lab_path.name}-lock")

@@ -1,0 +1,483 @@
+"""Performance data of nodes and VMs, compressed in chunks for the lab file.
+
+There are two sets of rows. Fine rows are a few seconds apart and are discarded after an hour. Coarse rows are a minute
+apart, and are kept for a day and then thinned (see `figure_thinning`). Each row has its own time stamp.
+
+A chunk is two zlib streams: the nodes, and then `MORE_QUANTITIES`. Chunks of older versions have only the first.
+
+A value is stored as a whole number of steps (a thousandth of a share, a mebibyte), which is finer than any graph shows.
+Each VM's rows are stored consecutively as differences from row to row, with bytes of the same significance grouped
+together, so nearly constant values compress to almost nothing. VMs are packed in groups of `GROUP_VMS`.
+
+A chunk is: the header (below), the moments, and the groups with their sizes. A quantity that a chunk does not have,
+because it was written before that quantity existed, reads as unknown.
+"""
+
+from __future__ import annotations
+
+import struct
+import zlib
+from collections.abc import Iterable, Iterator, Sequence
+
+import msgspec
+import numpy as np
+from numpy.typing import NDArray
+
+from hvgui.cluster.results.metrics import MetricsSample
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import MIB, NANOSECONDS
+from hvgui.lab.messages.frames import FigureHistory, VmFigures
+
+FINE_SECONDS = 30
+"""Maximum interval between fine rows.
+
+A row costs up to 3 ms of engine time with 8,000 VMs. Rows are closer together when the data is displayed anyway.
+"""
+FINEST_SECONDS = 5
+COARSE_SECONDS = 60
+FINE_AGE_NS = 3_600 * NANOSECONDS
+"""Fine rows older than this are discarded."""
+CHUNK_ROWS = 120
+NODE_QUANTITIES = (
+    "node_cpu_share",
+    "node_memory_bytes",
+    "node_sent_bytes_per_second",
+    "node_received_bytes_per_second",
+)
+"""Columns of a sample that are saved per node, in their order within a chunk."""
+VM_QUANTITIES = ("vms_cpu_share", "vms_memory_bytes", "vms_memory_demand_bytes")
+"""Columns that are saved for all VMs together."""
+MORE_QUANTITIES = (
+    ("node_overhead_share", "node_shadow_bytes"),
+    ("lun_iops", "lun_bytes_per_second", "lun_latency_seconds"),
+    (
+        "volume_iops",
+        "volume_direct_bytes_per_second",
+        "volume_redirected_bytes_per_second",
+        "volume_latency_seconds",
+        "volume_free_bytes",
+    ),
+)
+"""Further columns, in blocks by their objects: the hypervisor of each node, LUNs, and volumes."""
+MAX_OBJECTS = 256
+"""Only the first objects of a block are saved, because these values compress poorly."""
+_OBJECTS = struct.Struct("<3H")
+MAX_CHUNK_BYTES = 64 * 1024 * 1024
+
+Rows = NDArray[np.float32]
+
+QUANTITIES: tuple[tuple[str, float], ...] = (
+    ("vm_cpu_share", 0.001),
+    ("vm_cpu_wanted_share", 0.001),
+    ("vm_memory_bytes", MIB),
+    ("vm_memory_demand_bytes", MIB),
+    ("vm_owner_node", 1),
+    ("vm_memory_target_bytes", MIB),
+    ("vm_memory_balloon_bytes", MIB),
+    ("vm_iops", 0.1),
+    ("vm_iops_wanted", 0.1),
+)
+"""Columns of a sample that are saved per VM, each with its step. Add new ones at the end, and never remove any."""
+_MEMORY, OWNER = 2, 4
+"""Indexes into `QUANTITIES`. The owner is kept as its ID plus 1, so that 0 means unknown."""
+GROUP_VMS = 64
+MAX_ROWS = 120
+_CELLS_A_CHUNK = 2**15
+"""VMs times rows. Packing one chunk takes about 10 ms on the engine's thread."""
+_MIN_ROWS = 6
+_HEADER = struct.Struct("<HHI")
+"""The numbers of quantities, of VMs per group, and of VMs."""
+_SIZE = struct.Struct("<I")
+_MAX_QUANTITIES = 64
+_MAX_CHUNK_BYTES = 64 * MIB
+
+Whole = NDArray[np.int32]
+
+
+class TimedRows:
+    """The row times that every kind of chunk has."""
+
+    def __init__(self) -> None:
+        self._moments: list[int] = []
+
+    def __len__(self) -> int:
+        return len(self._moments)
+
+    @property
+    def start_ns(self) -> int:
+        """The moment of the first row."""
+        return self._moments[0]
+
+    @property
+    def end_ns(self) -> int:
+        """The moment of the last row."""
+        return self._moments[-1]
+
+
+class NodeChunk(TimedRows):
+    """Consecutive values of all nodes. Servers that didn't exist at a time have NaN."""
+
+    table = "sample"
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._nodes: list[Rows] = []
+        self._vms: list[Rows] = []
+        self._more: list[Sequence[Rows]] = []
+
+    @property
+    def is_full(self) -> bool:
+        """Return whether to begin a new chunk."""
+        return len(self._moments) >= CHUNK_ROWS
+
+    def add(self, sample: MetricsSample) -> None:
+        """Add the next values."""
+        nodes = np.array([getattr(sample, quantity) for quantity in NODE_QUANTITIES], dtype="<f4")
+        shares = sample.vm_cpu_share
+        vms = (
+            float(shares.mean()) if len(shares) else 0.0,
+            float(sample.vm_memory_bytes.sum()),
+            float(sample.vm_memory_demand_bytes.sum()),
+        )
+        self.add_row(
+            sample.time_ns, nodes, np.array(vms, dtype="<f4"), [_block(sample, one) for one in MORE_QUANTITIES]
+        )
+
+    def add_row(self, time_ns: int, nodes: Rows, vms: Rows, more: Sequence[Rows] = ()) -> None:
+        """Add a row: (quantities, nodes), (quantities of all VMs,), and blocks of (quantities, objects)."""
+        self._more.append(more or [np.zeros((len(names), 0), dtype="<f4") for names in MORE_QUANTITIES])
+        self._moments.append(time_ns)
+        self._nodes.append(nodes)
+        self._vms.append(vms)
+
+    def packed(self) -> bytes:
+        """Return the chunk as bytes."""
+        parts = (np.array(self._moments, dtype="<i8"), _stacked(self._nodes), np.stack(self._vms, axis=1))
+        blocks = [_stacked(rows) for rows in zip(*self._more, strict=True)]
+        more = _OBJECTS.pack(*(block.shape[2] for block in blocks)) + b"".join(block.tobytes() for block in blocks)
+        return zlib.compress(b"".join(part.tobytes() for part in parts), 1) + zlib.compress(more, 1)
+
+
+def _block(sample: MetricsSample, names: tuple[str, ...]) -> Rows:
+    columns = [getattr(sample, name) for name in names]
+    objects = min(MAX_OBJECTS, *(len(column) for column in columns))
+    return np.array([column[:objects] for column in columns], dtype="<f4")
+
+
+def _stacked(rows: Sequence[Rows]) -> Rows:
+    """Return rows of (quantities, objects) as (quantities, rows, objects)."""
+    most = max(row.shape[1] for row in rows)
+    return np.stack([_widened(row, most) for row in rows], axis=1)
+
+
+class NodeChunkValues(msgspec.Struct, frozen=True, eq=False):
+    """The values of a chunk."""
+
+    time_ns: NDArray[np.int64]
+    nodes: Rows
+    """(quantities, rows, nodes)"""
+    vms: Rows
+    """(quantities, rows)"""
+    more: tuple[Rows, ...] = ()
+    """For each block of `MORE_QUANTITIES`: (quantities, rows, objects). Omitted blocks have no objects."""
+
+    def __post_init__(self) -> None:
+        if not self.more:
+            blocks = (np.zeros((len(names), len(self.time_ns), 0), dtype="<f4") for names in MORE_QUANTITIES)
+            msgspec.structs.force_setattr(self, "more", tuple(blocks))
+
+    def between(self, from_ns: int, to_ns: int) -> NodeChunkValues:
+        """Return the values between two times, both included."""
+        wanted = (self.time_ns >= from_ns) & (self.time_ns <= to_ns)
+        more = tuple(block[:, wanted] for block in self.more)
+        return NodeChunkValues(self.time_ns[wanted], self.nodes[:, wanted], self.vms[:, wanted], more)
+
+    def chunk(self) -> NodeChunk:
+        """Return the values as a chunk."""
+        chunk = NodeChunk()
+        for row, moment in enumerate(self.time_ns.tolist()):
+            nodes, vms, *more = (block[:, row].astype("<f4") for block in (self.nodes, self.vms, *self.more))
+            chunk.add_row(moment, nodes, vms, more)
+        return chunk
+
+
+def unpack_node_chunk(columns: bytes, rows: int) -> NodeChunkValues:
+    """Return the values of a chunk. Raises ValueError."""
+    raw, rest = _decompressed(columns)
+    if not 0 < rows <= MAX_CHUNK_BYTES:
+        raise ValueError("a part of the measurements has no rows")
+    fixed = 8 * rows + 4 * len(VM_QUANTITIES) * rows
+    cells = 4 * len(NODE_QUANTITIES) * rows
+    if len(raw) < fixed or (len(raw) - fixed) % cells:
+        raise ValueError("a part of the measurements has an unexpected size")
+    moments = np.frombuffer(raw, "<i8", rows)
+    if (np.diff(moments) <= 0).any():
+        raise ValueError("a part of the measurements isn't in order")
+    nodes = np.frombuffer(raw, "<f4", (len(raw) - fixed) // 4, 8 * rows)
+    vms = np.frombuffer(raw, "<f4", len(VM_QUANTITIES) * rows, len(raw) - 4 * len(VM_QUANTITIES) * rows)
+    return NodeChunkValues(
+        moments.astype(np.int64),
+        nodes.reshape(len(NODE_QUANTITIES), rows, -1),
+        vms.reshape(len(VM_QUANTITIES), rows),
+        _more_of(_decompressed(rest)[0] if rest else bytes(_OBJECTS.size), rows),
+    )
+
+
+def _more_of(raw: bytes, rows: int) -> tuple[Rows, ...]:
+    """Raises ValueError."""
+    if len(raw) < _OBJECTS.size:
+        raise ValueError("a part of the measurements is incomplete")
+    counts = _OBJECTS.unpack_from(raw)
+    shapes = [(len(names), rows, objects) for names, objects in zip(MORE_QUANTITIES, counts, strict=True)]
+    ends = np.cumsum([quantities * rows * objects for quantities, _, objects in shapes])
+    if len(raw) != _OBJECTS.size + 4 * ends[-1]:
+        raise ValueError("a part of the measurements has an unexpected size")
+    blocks = np.split(np.frombuffer(raw[_OBJECTS.size :], "<f4"), ends[:-1])
+    return tuple(block.reshape(shape) for block, shape in zip(blocks, shapes, strict=True))
+
+
+def node_chunk_between(columns: bytes, rows: int, from_ns: int, to_ns: int) -> NodeChunk:
+    """Return the part of a chunk between two times, both included. Raises ValueError."""
+    return unpack_node_chunk(columns, rows).between(from_ns, to_ns).chunk()
+
+
+def node_chunk_from_version_1(columns: bytes, rows: int, start_ns: int, step_seconds: int) -> NodeChunk:
+    """Return a chunk from a file of version 1, which only had values of nodes. Raises ValueError."""
+    raw, _ = _decompressed(columns)
+    cells = 4 * len(NODE_QUANTITIES) * rows
+    if rows <= 0 or not raw or len(raw) % cells:
+        raise ValueError("a part of the measurements has an unexpected size")
+    nodes = np.frombuffer(raw, "<f4").reshape(len(NODE_QUANTITIES), rows, -1)
+    chunk = NodeChunk()
+    for row in range(rows):
+        unknown = np.full(len(VM_QUANTITIES), np.nan, dtype="<f4")
+        chunk.add_row(start_ns + row * step_seconds * NANOSECONDS, nodes[:, row], unknown)
+    return chunk
+
+
+def _decompressed(columns: bytes) -> tuple[bytes, bytes]:
+    """Return what the first stream contains, and the bytes after it."""
+    unpacker = zlib.decompressobj()
+    try:
+        return unpacker.decompress(columns, MAX_CHUNK_BYTES), unpacker.unused_data
+    except (zlib.error, TypeError) as error:
+        raise ValueError(f"a part of the measurements is damaged: {error}") from error
+
+
+def join_node_chunks(chunks: Iterable[NodeChunkValues]) -> FigureHistory:
+    """Return the values of several chunks as one history."""
+    kept = [chunk for chunk in chunks if len(chunk.time_ns)]
+    if not kept:
+        return _nothing()
+    moments, order = np.unique(np.concatenate([chunk.time_ns for chunk in kept]), return_index=True)
+    by_node = _joined([chunk.nodes for chunk in kept])[:, order]
+    of_all = np.concatenate([chunk.vms for chunk in kept], axis=1)[:, order]
+    more: dict[str, Rows] = {}
+    for place, names in enumerate(MORE_QUANTITIES):
+        more.update(zip(names, _each(_joined([chunk.more[place] for chunk in kept])[:, order]), strict=True))
+    cpu, memory, sent, received = _each(by_node)
+    vms_cpu, vms_memory, vms_demand = _each(of_all)
+    return FigureHistory(moments, cpu, memory, sent, received, vms_cpu, vms_memory, vms_demand, more)
+
+
+def _joined(blocks: Sequence[Rows]) -> Rows:
+    most = max(block.shape[2] for block in blocks)
+    return np.concatenate([_widened(block, most) for block in blocks], axis=1)
+
+
+def _widened(rows: Rows, nodes: int) -> Rows:
+    """Widen the rows to `nodes` columns. Nodes that don't exist at the time get NaN."""
+    more = nodes - rows.shape[-1]
+    if not more:
+        return rows
+    absent = np.full((*rows.shape[:-1], more), np.nan, dtype="<f4")
+    return np.concatenate([rows, absent], axis=-1)
+
+
+def _each(quantities: Rows) -> Sequence[Rows]:
+    return [np.ascontiguousarray(quantity) for quantity in quantities]
+
+
+def _nothing() -> FigureHistory:
+    rows = np.zeros((0, 0), dtype=np.float32)
+    return FigureHistory(np.zeros(0, dtype=np.int64), rows, rows, rows, rows, *(np.zeros(0, dtype=np.float32),) * 3)
+
+
+def is_due(time_ns: int) -> bool:
+    """Return whether to save the values of this second."""
+    return time_ns // NANOSECONDS % FINE_SECONDS == 0
+
+
+def is_coarse(time_ns: int) -> bool:
+    """Return whether the values of this second are kept long-term."""
+    return time_ns // NANOSECONDS % COARSE_SECONDS == 0
+
+
+class VmChunk(TimedRows):
+    """Consecutive values of all VMs."""
+
+    table = "vm_sample"
+
+    def __init__(self) -> None:
+        super().__init__()
+        self._rows: list[Whole] = []
+
+    @property
+    def is_full(self) -> bool:
+        """Return whether to begin a new chunk."""
+        if not self._rows:
+            return False
+        vms = max(1, int(self._rows[-1].shape[1]))
+        return len(self) >= max(_MIN_ROWS, min(MAX_ROWS, _CELLS_A_CHUNK // vms))
+
+    def add(self, sample: MetricsSample) -> None:
+        """Add the next values."""
+        row = np.zeros((len(QUANTITIES), len(sample.vm_cpu_share)))
+        for place, (name, step) in enumerate(QUANTITIES):
+            column = getattr(sample, name)
+            row[place, : len(column)] = column / step + (place == OWNER)
+        self.add_row(sample.time_ns, np.rint(np.clip(row, 0.0, 2.0**31 - 1.0)).astype(np.int32))
+
+    def add_row(self, time_ns: int, steps: Whole) -> None:
+        """Add a row: (quantities, VMs), each a whole number of its quantity's step."""
+        self._moments.append(time_ns)
+        self._rows.append(steps)
+
+    def packed(self) -> bytes:
+        """Return the chunk as bytes."""
+        quantities, vms = len(self._rows[0]), max(row.shape[1] for row in self._rows)
+        cube = np.zeros((len(self._rows), quantities, vms), dtype=np.int32)
+        for number, row in enumerate(self._rows):
+            cube[number, :, : row.shape[1]] = row
+        cube[1:] = np.diff(cube, axis=0)
+        by_vm = np.ascontiguousarray(cube.transpose(2, 1, 0))
+        parts = [_HEADER.pack(quantities, GROUP_VMS, vms), np.array(self._moments, dtype="<i8").tobytes()]
+        for first in range(0, vms, GROUP_VMS):
+            group = _packed_group(by_vm[first : first + GROUP_VMS])
+            parts += [_SIZE.pack(len(group)), group]
+        return b"".join(parts)
+
+
+def _packed_group(steps: Whole) -> bytes:
+    weights = steps.astype("<i4").reshape(-1, 1).view(np.uint8)
+    return zlib.compress(np.ascontiguousarray(weights.T).tobytes(), 1)
+
+
+class _Chunk(msgspec.Struct, frozen=True, eq=False):
+    """A chunk's times, and the positions of its groups."""
+
+    moments: NDArray[np.int64]
+    quantities: int
+    group_vms: int
+    vms: int
+    groups: list[memoryview]
+
+    def steps_of_group(self, number: int) -> Whole:
+        """(VMs of the group, quantities, rows). Raises ValueError."""
+        vms = min(self.group_vms, self.vms - number * self.group_vms)
+        shape = (vms, self.quantities, len(self.moments))
+        size = 4 * vms * self.quantities * len(self.moments)
+        raw = _decompressed_vm_chunk(self.groups[number], size)
+        weights = np.frombuffer(raw, np.uint8).reshape(4, -1).T
+        differences = np.ascontiguousarray(weights).view("<i4").reshape(shape)
+        return np.cumsum(differences, axis=2, dtype=np.int32)
+
+
+def _decompressed_vm_chunk(data: memoryview, size: int) -> bytes:
+    unpacker = zlib.decompressobj()
+    try:
+        raw = unpacker.decompress(data, size + 1)
+    except zlib.error as error:
+        raise ValueError(f"a part of the VMs' measurements is damaged: {error}") from error
+    if len(raw) != size:
+        raise ValueError("a part of the VMs' measurements has an unexpected size")
+    return raw
+
+
+def _opened(columns: bytes, rows: int) -> _Chunk:
+    """Raises ValueError."""
+    if not 0 < rows <= MAX_ROWS or len(columns) < _HEADER.size + 8 * rows:
+        raise ValueError("a part of the VMs' measurements has no rows")
+    quantities, group_vms, vms = _HEADER.unpack_from(columns)
+    fits = 0 < quantities <= _MAX_QUANTITIES and group_vms > 0
+    if not fits or 4 * quantities * max(vms, group_vms) * rows > _MAX_CHUNK_BYTES:
+        raise ValueError("a part of the VMs' measurements has an unexpected size")
+    moments = np.frombuffer(columns, "<i8", rows, _HEADER.size).astype(np.int64)
+    if (np.diff(moments) <= 0).any():
+        raise ValueError("a part of the VMs' measurements isn't in order")
+    groups = list(_groups(memoryview(columns), _HEADER.size + 8 * rows))
+    if len(groups) != -(-vms // group_vms):
+        raise ValueError("a part of the VMs' measurements has an unexpected size")
+    return _Chunk(moments, quantities, group_vms, vms, groups)
+
+
+def _groups(columns: memoryview, place: int) -> Iterator[memoryview]:
+    while place < len(columns):
+        if place + _SIZE.size > len(columns):
+            raise ValueError("a part of the VMs' measurements is incomplete")
+        size = _SIZE.unpack_from(columns, place)[0]
+        place += _SIZE.size
+        if place + size > len(columns):
+            raise ValueError("a part of the VMs' measurements is incomplete")
+        yield columns[place : place + size]
+        place += size
+
+
+def check_vm_chunk(columns: bytes, rows: int) -> None:
+    """Check that a chunk can be read. Raises ValueError."""
+    chunk = _opened(columns, rows)
+    for number in range(len(chunk.groups)):
+        chunk.steps_of_group(number)
+
+
+def unpack_vm_chunk(columns: bytes, rows: int) -> tuple[NDArray[np.int64], Whole]:
+    """A chunk's moments, and (VMs, quantities, rows) as whole numbers of their steps. Raises ValueError."""
+    chunk = _opened(columns, rows)
+    steps = [chunk.steps_of_group(number) for number in range(len(chunk.groups))]
+    return chunk.moments, np.concatenate(steps) if steps else np.zeros((0, chunk.quantities, rows), dtype=np.int32)
+
+
+def vm_chunk_between(columns: bytes, rows: int, from_ns: int, to_ns: int) -> VmChunk:
+    """Return the part of a chunk between two times, both included. Raises ValueError."""
+    moments, by_vm = unpack_vm_chunk(columns, rows)
+    part = VmChunk()
+    for row, moment in enumerate(moments.tolist()):
+        if from_ns <= moment <= to_ns:
+            part.add_row(moment, np.ascontiguousarray(by_vm[:, :, row].T))
+    return part
+
+
+def values_of_vm(columns: bytes, rows: int, vm: VmId) -> tuple[NDArray[np.int64], NDArray[np.float64]]:
+    """Return the times and values of one VM. Unknown values are NaN. Raises ValueError."""
+    chunk = _opened(columns, rows)
+    figures = np.full((len(QUANTITIES), rows), np.nan)
+    if 0 <= vm < chunk.vms:
+        steps = chunk.steps_of_group(vm // chunk.group_vms)[vm % chunk.group_vms]
+        known = min(chunk.quantities, len(QUANTITIES))
+        sizes = np.array([step for _, step in QUANTITIES[:known]])
+        figures[:known] = steps[:known] * sizes[:, None]
+        figures[OWNER] = np.where(figures[OWNER] > 0, figures[OWNER] - 1, np.nan)
+    return chunk.moments, figures
+
+
+def vm_memory_on_node(
+    columns: bytes, rows: int, node: NodeId
+) -> tuple[NDArray[np.int64], dict[VmId, NDArray[np.float64]]]:
+    """Return the times at which the owners are known, and the bytes of each VM on a node then. Raises ValueError."""
+    moments, by_vm = unpack_vm_chunk(columns, rows)
+    if by_vm.shape[1] <= OWNER:
+        return moments[:0], {}
+    known = by_vm[:, OWNER].any(axis=0) | ~by_vm[:, _MEMORY].any(axis=0)
+    steps = np.where(by_vm[:, OWNER] == node + 1, by_vm[:, _MEMORY], 0)[:, known]
+    return moments[known], {VmId(vm): steps[vm] * float(MIB) for vm in np.flatnonzero(steps.any(axis=1)).tolist()}
+
+
+def join_vm_chunks(parts: Iterable[tuple[NDArray[np.int64], NDArray[np.float64]]]) -> VmFigures:
+    """Return the values of several chunks as one history."""
+    kept = [part for part in parts if len(part[0])]
+    if not kept:
+        nothing = np.zeros(0)
+        return VmFigures(np.zeros(0, dtype=np.int64), *(nothing for _ in QUANTITIES))
+    moments, order = np.unique(np.concatenate([moments for moments, _ in kept]), return_index=True)
+    figures = np.concatenate([columns for _, columns in kept], axis=1)[:, order]
+    return VmFigures(moments, *figures)

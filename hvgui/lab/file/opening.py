@@ -1,0 +1,85 @@
+"""Creates a lab file, or resumes one at its last saved moment, also if another version of hvgui made it."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.values.units import format_clock
+from hvgui.engine import run
+from hvgui.engine.new_world import new_world
+from hvgui.engine.state.world import Silent, World
+from hvgui.lab.file import branches
+from hvgui.lab.file.autosave import Autosave, create_lab_file
+from hvgui.lab.file.drafts import atomic_lab_write
+from hvgui.lab.file.lab_file import LabFile
+from hvgui.lab.file.reading import RestorePoint, read_lab, restore_world
+from hvgui.lab.messages.errors import DamagedLabError
+
+
+def resume_world(kept: RestorePoint, path: Path) -> tuple[World, RestorePoint]:
+    """Return the simulation at the last saved moment, or at the last saved state if this version can't replay the rest.
+    Raises LabError."""
+    try:
+        return restore_world(kept, path), kept
+    except DamagedLabError:
+        if kept.is_exact:
+            raise
+        state = kept.at_checkpoint()
+        return restore_world(state, path), state
+
+
+def last_saved_world(path: Path) -> World:
+    """Return the simulation at the last saved moment, for reading only. Raises LabError."""
+    return resume_world(read_lab(path), path)[0]
+
+
+def continue_with_this_version(keeper: Autosave, world: World, before: RestorePoint, kept: RestorePoint) -> str:
+    """Continue the lab with this version, and return a notice for the user.
+
+    What can't be replayed stays on its branch.
+    """
+    if not kept.is_older:
+        return ""
+    words = (
+        f"This lab was last used with another version of hvgui, up to {format_clock(world.now_ns)}. It continues "
+        "from there. Earlier moments can be shown if their state was saved, but earlier commands can't be undone."
+    )
+    if kept != before:
+        parted = keeper.record(lambda file: _part(file, kept))
+        number = len(before.commands)
+        asked = "The last command, which" if number == 1 else f"The last {number} commands, which"
+        words += f" {asked} this version can't repeat, "
+        words += f"{'was' if number == 1 else 'were'} moved to a separate branch."
+        if parted:
+            keeper.begin_at(world)
+    keeper.checkpoint(world)
+    return words
+
+
+def _part(file: LabFile, kept: RestorePoint) -> None:
+    """Create a branch that forks from the current one at the saved state."""
+    line = branches.clip_path(
+        branches.branch_path(file.connection, kept.branch),
+        last_command=kept.checkpoint_command,
+        until_ns=kept.checkpoint_ns,
+    )
+    name = f"from {format_clock(kept.checkpoint_ns)}"
+    file.set_undone(0)
+    file.add_branch(
+        parent=line[0].branch, parent_command=kept.checkpoint_command, start_ns=kept.checkpoint_ns, name=name
+    )
+
+
+def write_new_lab(record: ClusterRecord, path: Path, *, seed: int, name: str) -> None:
+    """Create a lab file for a cluster. An existing one is replaced. Raises LabError without leaving a file."""
+    write_lab_of(new_world(record, seed), path, name=name)
+
+
+def write_lab_of(world: World, path: Path, *, name: str) -> None:
+    """Create a lab file for a simulation. An existing one is replaced. Raises LabError without leaving a file."""
+    # A replay finishes the instant before it compares a state, so a request that was just made has to be processed.
+    world = world.fork()
+    run.advance_to(world, world.now_ns, Silent())
+    with atomic_lab_write(path) as draft:
+        create_lab_file(draft, world, name=name, seed=world.seed).close()

@@ -1,0 +1,396 @@
+"""Reads a lab file and replays its journal. Everything is checked, because the file may be damaged.
+
+States saved by hvgui 0.1.0 don't include finished tasks. Their events give each task's type, its start and end times,
+and its result as text. They don't give a migration's source node or any data for a graph.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import json
+import sqlite3
+import time
+import zlib
+from collections.abc import Callable, Iterable, Iterator, Sequence
+from pathlib import Path
+from typing import Any
+
+import msgspec
+
+from hvgui.cluster.records.events import Event
+from hvgui.cluster.records.tasks import EndedTask, Phase, Task, TaskKind, TaskState
+from hvgui.cluster.values.ids import NodeId, TaskId
+from hvgui.engine import run
+from hvgui.engine.saving import saved_world
+from hvgui.engine.state.operations import MAX_ENDED, ended_by_now
+from hvgui.engine.state.world import Silent, World
+from hvgui.lab.file import branches
+from hvgui.lab.file.branches import Line, PathMoment
+from hvgui.lab.file.connection import connect_read_only, is_busy
+from hvgui.lab.file.schema import (
+    VERSION,
+    check_header,
+    check_schema,
+    decompress_state,
+    has_valid_checksum,
+    older_checkpoints,
+    older_commands,
+    version_of,
+)
+from hvgui.lab.file.upgrade import upgrade_in_memory
+from hvgui.lab.messages.errors import DamagedLabError, LabError, RestoreCanceledError
+from hvgui.lab.messages.incidents import CAUSES, NEEDED_CODES
+from hvgui.requests.catalogue import AnyRequest
+from hvgui.requests.core.request import Request
+
+MAX_REQUEST_BYTES = 16 * 1024 * 1024
+OPENING_EVENTS = 1_000
+"""How many of the latest events a window starts with."""
+_SEARCHED_EVENTS = 60_000
+"""How far back to search for the start of an incident. An outage has up to five events per VM."""
+_MAX_CAUSES = 100
+"""Enough for the failure of a site with all nodes of a cluster."""
+
+MAX_SECONDS = 8.0
+"""Measured in processor time, so that a busy machine doesn't open a lab at an earlier moment than it was left at.
+
+Checkpoints are a quarter of a second of engine time apart, so a file that needs this much has been tampered with.
+Callers that show progress and can cancel don't need the limit.
+"""
+
+_ENDINGS = {f"{kind.value}-{state.value}": (kind, state) for kind in TaskKind for state in TaskState if state.has_ended}
+"""Codes of the events with which tasks end."""
+
+
+class LoggedRequest(msgspec.Struct, frozen=True):
+    """A request from the journal, with its time."""
+
+    number: int
+    time_ns: int
+    request: Request
+    branch: int = 1
+    title: str = ""
+
+
+class RestorePoint(msgspec.Struct, frozen=True):
+    """What is needed to restore a moment: a saved state, the requests after it, and the time."""
+
+    name: str
+    branch: int
+    world: bytes
+    checkpoint_ns: int
+    commands: tuple[LoggedRequest, ...]
+    reached_ns: int
+    events: tuple[Event, ...]
+    """The last events up to that moment.
+
+    Those at the moment itself may be from a later command: see `World.last_event`.
+    """
+    last_command: int = 0
+    """The last command of the line up to that moment."""
+    undone: int = 0
+    """The first command on the branch's line that is currently undone. 0: none is."""
+    checkpoint_command: int = 0
+    """The last command that the checkpoint contains."""
+    is_older: bool = False
+    """Whether another engine version made the checkpoint, so that replaying from it may give different results."""
+    earlier: tuple[Event, ...] = ()
+    """See `Opening.earlier`. Only read for the end of a lab."""
+
+    @property
+    def is_exact(self) -> bool:
+        """Return whether replaying gives exactly the same state."""
+        return not self.is_older or (not self.commands and self.reached_ns == self.checkpoint_ns)
+
+    def at_checkpoint(self) -> RestorePoint:
+        """Return what is needed to restore the saved state itself."""
+        last = self.checkpoint_command
+        return msgspec.structs.replace(self, commands=(), reached_ns=self.checkpoint_ns, last_command=last)
+
+
+def read_lab(path: Path) -> RestorePoint:
+    """Read a lab at its end, without changing the file. Raises LabError."""
+    with open_for_reading(path) as connection:
+        facts = read_description(connection)
+        place = branches.present_of(connection, facts.branch)
+        kept = restore_point_at(connection, place)
+        undone = branches.undone_from(connection, facts.branch)
+        line = branches.clip_path(branches.branch_path(connection, facts.branch), until_ns=place.time_ns)
+        earlier = earlier_events(connection, line, kept.events)
+        return msgspec.structs.replace(kept, name=facts.name, undone=undone, earlier=earlier)
+
+
+class LabDescription(msgspec.Struct, frozen=True):
+    """General information about a lab."""
+
+    id: str
+    name: str
+    seed: int
+    branch: int
+    """The current branch."""
+
+
+def read_description(connection: sqlite3.Connection) -> LabDescription:
+    """Return the general information. Raises ValueError if it is invalid."""
+    facts = dict(connection.execute("SELECT key, value FROM lab LIMIT 100"))
+    numbers = {key: int(facts.get(key, 0)) for key in ("seed", "branch")}
+    return LabDescription(str(facts.get("id", "")), str(facts.get("name", "")), numbers["seed"], numbers["branch"])
+
+
+@contextlib.contextmanager
+def open_for_reading(path: Path) -> Iterator[sqlite3.Connection]:
+    """Open a lab file for reading. An older one is updated in memory.
+
+    Raises LabError, also for any error in the block that the file's contents cause. The file isn't changed.
+    """
+    check_header(path)
+    with as_lab_errors(path), connect_read_only(path) as connection:
+        version = version_of(connection, path)
+        check_schema(connection, path, version)
+        if version == VERSION:
+            yield connection
+            return
+        with contextlib.closing(upgrade_in_memory(connection, version)) as migrated:
+            yield migrated
+
+
+@contextlib.contextmanager
+def as_lab_errors(path: Path) -> Iterator[None]:
+    """Convert any error in the block to a LabError with a sentence that names the file."""
+    try:
+        yield
+    except UnicodeError as error:  # includes SQLite's own messages that contain a damaged name
+        raise DamagedLabError(f"{path} is damaged: it contains names that can't be read.") from error
+    except sqlite3.Error as error:
+        if is_busy(error):
+            raise LabError(f"Can't read {path} because another program is using it. Try again later.") from error
+        raise DamagedLabError(f"{path} is damaged or can't be read: {error}.") from error
+    except OSError as error:
+        raise LabError(f"Can't read {path}: {error.strerror or error}.") from error
+    except (msgspec.MsgspecError, zlib.error, ValueError, TypeError, OverflowError) as error:
+        raise DamagedLabError(f"{path} is damaged: {error}.") from error
+    except RestoreCanceledError:
+        raise
+    except LabError as error:
+        if str(path) in str(error):
+            raise
+        raise DamagedLabError(f"{path} is damaged: {error}") from error
+
+
+def restore_point_at(connection: sqlite3.Connection, place: PathMoment) -> RestorePoint:
+    """Return what is needed to restore a moment. Raises LabError, or errors that `as_lab_errors` converts."""
+    line = branches.branch_path(connection, place.branch)
+    line = branches.clip_path(line, last_command=place.last_command, until_ns=place.time_ns)
+    kept = restore_point_on_path(connection, line, until_ns=place.time_ns)
+    return msgspec.structs.replace(kept, branch=place.branch, last_command=place.last_command)
+
+
+def restore_point_on_path(connection: sqlite3.Connection, line: Line, *, until_ns: int) -> RestorePoint:
+    """Return what is needed to restore the end of a line of history."""
+    number, checkpoint_ns, command, world = _newest_checkpoint(connection, line)
+    commands = tuple(commands_of(connection, line, command, checkpoint_ns))
+    last_ns = commands[-1].time_ns if commands else checkpoint_ns
+    return RestorePoint(
+        name="",
+        branch=line[0].branch,
+        world=world,
+        checkpoint_ns=checkpoint_ns,
+        commands=commands,
+        reached_ns=max(until_ns, last_ns),
+        events=last_events(connection, line),
+        checkpoint_command=command,
+        # Undone requests may be on a separate branch, after a state saved by this engine.
+        is_older=number <= older_checkpoints(connection)
+        or any(one.number <= older_commands(connection) for one in commands[:1]),
+    )
+
+
+def _newest_checkpoint(connection: sqlite3.Connection, line: Line) -> tuple[int, int, int, bytes]:
+    """Return the newest checkpoint's number, time, last included command, and world as bytes."""
+    for stretch in line:
+        row = connection.execute(
+            "SELECT number, time_ns, command, size_bytes, world FROM checkpoint"
+            " WHERE branch = ? AND command <= ? AND time_ns <= ? ORDER BY time_ns DESC, command DESC, number DESC"
+            " LIMIT 1",
+            (stretch.branch, stretch.last_command, stretch.until_ns),
+        ).fetchone()
+        if row is not None:
+            number, time_ns, command, size_bytes, packed = row
+            return int(number), int(time_ns), int(command), decompress_state(packed, int(size_bytes))
+    raise LabError("it doesn't contain a state of the cluster.")
+
+
+def commands_of(connection: sqlite3.Connection, line: Line, behind: int, from_ns: int) -> Iterator[LoggedRequest]:
+    """Return the requests after a given one. Raises LabError for damaged ones."""
+    time_ns = from_ns
+    for stretch in reversed(line):
+        rows = connection.execute(
+            "SELECT number, branch, time_ns, wall, title, request, checksum FROM command"
+            " WHERE branch = ? AND number > ? AND number <= ? ORDER BY number",
+            (stretch.branch, behind, stretch.last_command),
+        )
+        for row in rows:
+            command = command_of(row)
+            if command.time_ns < time_ns:
+                raise LabError(f"command {command.number} is earlier than the one before it.")
+            time_ns = command.time_ns
+            yield command
+
+
+def command_of(row: tuple[Any, ...]) -> LoggedRequest:
+    """Return a request from its row. Raises LabError, msgspec.MsgspecError."""
+    number, branch, time_ns, _, title, request, _ = row
+    if len(request) > MAX_REQUEST_BYTES:
+        raise LabError(f"command {number} has {len(request)} bytes, which is too many.")
+    if not has_valid_checksum(row):
+        raise LabError(f"command {number} doesn't match its checksum.")
+    return LoggedRequest(
+        int(number), int(time_ns), msgspec.msgpack.decode(request, type=AnyRequest), int(branch), str(title)
+    )
+
+
+def last_events(
+    connection: sqlite3.Connection, line: Line, most: int = OPENING_EVENTS, last_serial: int = 2**63 - 1
+) -> tuple[Event, ...]:
+    """Return the last events, oldest first. Raises LabError, msgspec.MsgspecError."""
+    events: list[Event] = []
+    for stretch in line:
+        rows = connection.execute(
+            "SELECT branch, serial, time_ns, level, code, message, vm, node, task, checksum FROM event"
+            " WHERE branch = ? AND time_ns <= ? AND serial <= ? ORDER BY serial DESC LIMIT ?",
+            (stretch.branch, stretch.until_ns, last_serial, most - len(events)),
+        )
+        events += [event_of(row) for row in rows]
+        if len(events) >= most:
+            break
+    return tuple(reversed(events))
+
+
+def earlier_events(connection: sqlite3.Connection, line: Line, last: tuple[Event, ...]) -> tuple[Event, ...]:
+    """Return the events before the last ones that the latest incidents need, oldest first.
+
+    One failure in a large cluster has more events than a window starts with. Raises LabError, msgspec.MsgspecError.
+    """
+    if len(last) < OPENING_EVENTS:
+        return ()
+    events: list[Event] = []
+    codes, causes = json.dumps(sorted(NEEDED_CODES)), 0
+    for stretch in line:
+        before = (events[-1] if events else last[0]).serial
+        rows = connection.execute(
+            "SELECT branch, serial, time_ns, level, code, message, vm, node, task, checksum FROM event"
+            " WHERE branch = ? AND time_ns <= ? AND serial < ? AND serial >= ?"
+            " AND instr(?, '\"' || code || '\"') ORDER BY serial DESC",
+            (stretch.branch, stretch.until_ns, before, last[0].serial - _SEARCHED_EVENTS, codes),
+        )
+        with contextlib.closing(rows):
+            for row in rows:
+                events.append(event_of(row))
+                causes += events[-1].code in CAUSES
+                if causes >= _MAX_CAUSES:
+                    return tuple(reversed(events))
+    return tuple(reversed(events))
+
+
+def event_of(row: tuple[Any, ...]) -> Event:
+    """Return an event from its row. Raises LabError, msgspec.MsgspecError."""
+    if not has_valid_checksum(row):
+        raise LabError(f"event {row[1]} doesn't match its checksum.")
+    return msgspec.convert(dict(zip(Event.__struct_fields__, row[1:-1], strict=True)), Event)
+
+
+def restore_world(
+    kept: RestorePoint,
+    path: Path,
+    clock: Callable[[], float] = time.thread_time,
+    *,
+    most_seconds: float = MAX_SECONDS,
+    tell: Callable[[float], None] | None = None,
+) -> World:
+    """Return the simulation at the last saved moment. `tell` receives the progress, 0..1.
+
+    Raises DamagedLabError if the file's parts are inconsistent, and any LabError that `clock` or `tell` raise.
+    """
+    try:
+        world = saved_world.restore(kept.world)
+        if world.now_ns != kept.checkpoint_ns:
+            raise LabError("a state doesn't match the recorded moment.")
+        replay(world, kept.commands, kept.reached_ns, deadline=clock() + most_seconds, clock=clock, tell=tell)
+    except RestoreCanceledError:
+        raise
+    except (LabError, ValueError) as error:
+        raise DamagedLabError(f"Can't open {path}: {error}") from error
+    except Exception as error:  # a well-typed state can still be nonsense, in more ways than can be named
+        raise DamagedLabError(f"Can't open {path}: its state contradicts itself ({error!r}).") from error
+    return world
+
+
+def replay(
+    world: World,
+    commands: Sequence[LoggedRequest],
+    until_ns: int,
+    *,
+    deadline: float = float("inf"),
+    clock: Callable[[], float] = time.thread_time,
+    tell: Callable[[float], None] | None = None,
+) -> None:
+    """Make the requests in their order, and continue to the end. Raises LabError.
+
+    The instant is settled before and after each command, as in the engine's loop, so that the order within one instant
+    is the same.
+    """
+    sink = Silent()
+
+    from_ns = world.now_ns
+
+    def is_late() -> bool:
+        if tell is not None:
+            tell((world.now_ns - from_ns) / max(1, until_ns - from_ns))
+        return clock() >= deadline
+
+    for command in commands:
+        if not run.advance_to(world, command.time_ns, sink, is_late):
+            raise LabError(f"replaying up to command {command.number} takes longer than {MAX_SECONDS:.0f} s.")
+        outcome = run.apply(world, command.request, sink)
+        if not outcome.accepted:
+            reasons = " ".join(str(problem) for problem in outcome.problems)
+            raise LabError(f"command {command.number} can't have been accepted at its position: {reasons}")
+        run.advance_to(world, world.now_ns, sink)
+    # Only the passing of time may be cut short, because that loses no request.
+    if not run.advance_to(world, until_ns, sink, is_late):
+        run.advance_to(world, world.now_ns, sink)
+
+
+def finished_tasks(world: World, events: Iterable[Event]) -> tuple[EndedTask, ...]:
+    """Return the last finished tasks, from the saved state and earlier events."""
+    remembered = ended_by_now(world)
+    if len(remembered) >= MAX_ENDED:
+        return remembered
+    first = min((one.task.id for one in remembered), default=world.last_task + 1)
+    told = tuple(EndedTask(task) for task in _told_by(events) if task.id < first)
+    return (*told, *remembered)[-MAX_ENDED:]
+
+
+def _told_by(events: Iterable[Event]) -> Iterable[Task]:
+    began: dict[int, int] = {}
+    for event in events:
+        if event.task is None or event.vm is None:
+            continue
+        since_ns = began.setdefault(event.task, event.time_ns)
+        if event.code not in _ENDINGS:
+            continue
+        kind, state = _ENDINGS[event.code]
+        node = NodeId(0 if event.node is None else event.node)
+        yield Task(
+            id=TaskId(event.task),
+            kind=kind,
+            vm=event.vm,
+            source=node,
+            target=node,
+            state=state,
+            phase=Phase.ENDED,
+            asked_ns=since_ns,
+            started_ns=since_ns,
+            ended_ns=event.time_ns,
+            message=event.message,
+        )

@@ -1,0 +1,232 @@
+"""Upgrades lab files of older versions of hvgui. The old file is kept as a backup.
+
+Before a lab is replaced, a backup is written next to it: `<lab>.before-v2` for a file of version 1.
+
+`lab_migration` updates a whole file and rejects invalid data. Here, each row is converted independently.
+"""
+
+from __future__ import annotations
+
+import contextlib
+import sqlite3
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import Any
+
+import msgspec
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.engine.saving import saved_world
+from hvgui.engine.state.world import World
+from hvgui.exchange.files.atomic_write import atomic_write, sync_file, sync_folder
+from hvgui.lab.file import metric_chunks
+from hvgui.lab.file.connection import connect_read_only
+from hvgui.lab.file.schema import (
+    LAYOUTS,
+    VERSION,
+    check_header,
+    check_schema,
+    checksum,
+    create_tables,
+    decompress_state,
+    harden,
+    table_names,
+    version_of,
+)
+from hvgui.lab.messages.errors import LabError
+from hvgui.requests.catalogue import AnyRequest
+
+FIRST_STEP_SECONDS = 30
+"""The interval between rows of the graph history in version 1."""
+Row = tuple[Any, ...]
+
+
+def upgrade_in_memory(connection: sqlite3.Connection, version: int) -> sqlite3.Connection:
+    """Return an updated copy of an older lab in memory. Raises sqlite3.Error, and ValueError for invalid data."""
+    target = sqlite3.connect(":memory:", isolation_level=None, check_same_thread=False)
+    try:
+        _migrate(connection, version, target)
+    except BaseException:
+        target.close()
+        raise
+    return target
+
+
+def upgrade_file(path: Path) -> Path | None:
+    """Update a lab file and return the path of its backup. None: it's up to date.
+
+    The file must have been checked and must not be open elsewhere. It is replaced atomically, once its backup and its
+    replacement are on disk. Raises LabError, in which case the file is unchanged.
+    """
+    version = check_header(path)
+    if version >= VERSION:
+        return None
+    backup = _free_backup(path, version)
+    try:
+        with atomic_write(path) as draft, contextlib.closing(sqlite3.connect(path, isolation_level=None)) as old:
+            harden(old)
+            check_schema(old, path, version_of(old, path))
+            _copied(old, backup)
+            with contextlib.closing(sqlite3.connect(draft, isolation_level=None)) as new:
+                _migrate(old, version, new)
+            sync_file(draft)
+            # Merge the log into the file. A leftover log would be applied to the file that replaces it.
+            old.execute("PRAGMA journal_mode = DELETE")
+        sync_folder(path.parent)
+    except (OSError, sqlite3.Error, msgspec.MsgspecError, ValueError, TypeError, OverflowError) as error:
+        raise LabError(f"Can't convert {path} from file version {version} to {VERSION}: {error}.") from error
+    return backup
+
+
+def back_up(path: Path) -> Path:
+    """Copy an older lab before it's updated. Raises LabError."""
+    backup = _free_backup(path, check_header(path))
+    with connect_read_only(path) as old:
+        _copied(old, backup)
+    return backup
+
+
+def _free_backup(path: Path, version: int) -> Path:
+    backup = path.with_name(f"{path.name}.before-v{version + 1}")
+    number = 2
+    while backup.exists():
+        backup = path.with_name(f"{path.name}.before-v{version + 1}-{number}")
+        number += 1
+    return backup
+
+
+def _copied(old: sqlite3.Connection, backup: Path) -> None:
+    with atomic_write(backup) as draft:
+        with contextlib.closing(sqlite3.connect(draft, isolation_level=None)) as copy:
+            old.backup(copy)
+            copy.execute("PRAGMA journal_mode = DELETE")
+        sync_file(draft)
+
+
+def _migrate(source: sqlite3.Connection, version: int, target: sqlite3.Connection) -> None:
+    """Migrate step by step through in-memory databases. The last step writes to the target."""
+    with contextlib.ExitStack() as between:
+        for step in range(version, VERSION):
+            is_last = step + 1 == VERSION
+            into = target if is_last else between.enter_context(contextlib.closing(sqlite3.connect(":memory:")))
+            into.execute("BEGIN")
+            if is_last:
+                create_tables(into)
+            else:
+                for table in LAYOUTS[step + 1]:
+                    into.execute(table)
+            STEPS[step](source, into)
+            into.execute("COMMIT")
+            source = into
+
+
+def _from_1_to_2(old: sqlite3.Connection, new: sqlite3.Connection) -> None:
+    """Version 2 adds the undo state, command titles, checksums, and time stamps in the graph history."""
+    _copy_rows(old, new, "SELECT key, value FROM lab LIMIT 100", "INSERT INTO lab VALUES (?, ?)")
+    _copy_rows(
+        old,
+        new,
+        "SELECT number, parent, parent_command, start_ns, reached_ns, 0, name, created FROM branch",
+        "INSERT INTO branch VALUES (?, ?, ?, ?, ?, ?, ?, ?)",
+    )
+    _copy_rows(
+        old,
+        new,
+        "SELECT number, branch, time_ns, command, wall, 0.0, size_bytes, world FROM checkpoint",
+        "INSERT INTO checkpoint VALUES (?, ?, ?, ?, ?, ?, ?, ?)",
+    )
+    events = old.execute("SELECT branch, serial, time_ns, level, code, message, vm, node, task FROM event")
+    new.executemany(
+        "INSERT INTO event VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?)", ((*row, checksum(row)) for row in events)
+    )
+    new.executemany("INSERT INTO command VALUES (?, ?, ?, ?, ?, ?, ?)", _titled(old))
+    new.executemany("INSERT INTO sample VALUES (?, ?, ?, ?, ?, ?)", _rechunked(old))
+
+
+def _copy_rows(old: sqlite3.Connection, new: sqlite3.Connection, question: str, insertion: str) -> None:
+    new.executemany(insertion, old.execute(question))
+
+
+def _titled(old: sqlite3.Connection) -> Iterator[tuple[Any, ...]]:
+    """Return the commands with titles, which use the names in the first saved state of the cluster."""
+    cluster = _first_world(old).cluster
+    for number, branch, time_ns, wall, request in old.execute(
+        "SELECT number, branch, time_ns, wall, request FROM command ORDER BY number"
+    ):
+        row = (number, branch, time_ns, wall, title_of(request, cluster), request)
+        yield (*row, checksum(row))
+
+
+def _first_world(old: sqlite3.Connection) -> World:
+    row = old.execute("SELECT world, size_bytes FROM checkpoint ORDER BY number LIMIT 1").fetchone()
+    if row is None:
+        raise LabError("it doesn't contain a state of the cluster.")
+    return saved_world.restore(decompress_state(row[0], int(row[1])))
+
+
+def _rechunked(old: sqlite3.Connection) -> Iterator[tuple[Any, ...]]:
+    """Convert the chunks of version 1, which only had node data. Invalid chunks are dropped."""
+    for branch, start_ns, rows, columns in old.execute("SELECT branch, start_ns, rows, columns FROM sample"):
+        with contextlib.suppress(ValueError):
+            chunk = metric_chunks.node_chunk_from_version_1(columns, rows, start_ns, FIRST_STEP_SECONDS)
+            yield (branch, metric_chunks.FINE_SECONDS, chunk.start_ns, chunk.end_ns, len(chunk), chunk.packed())
+
+
+def _from_2_to_3(old: sqlite3.Connection, new: sqlite3.Connection) -> None:
+    """Version 3 adds performance data per VM to the totals. There is none for the past."""
+    _copy_tables(old, new, 2)
+
+
+def _from_3_to_4(old: sqlite3.Connection, new: sqlite3.Connection) -> None:
+    """Version 4 has undo steps, and kinds of records that versions of hvgui up to 0.2 can't read."""
+    _copy_tables(old, new, 3)
+
+
+def _copy_tables(old: sqlite3.Connection, new: sqlite3.Connection, version: int) -> None:
+    for table in table_names(version):
+        rows = old.execute(f"SELECT * FROM {table}")  # noqa: S608 - our own names
+        places = ", ".join("?" * len(rows.description))
+        new.executemany(f"INSERT INTO {table} VALUES ({places})", rows)  # noqa: S608
+
+
+STEPS: dict[int, Callable[[sqlite3.Connection, sqlite3.Connection], None]] = {
+    1: _from_1_to_2,
+    2: _from_2_to_3,
+    3: _from_3_to_4,
+}
+"""The migration from each older version to the next."""
+
+
+def title_of(request: bytes, cluster: Cluster | None) -> str:
+    """Return a command's title, using the names in a state of the cluster. Raises msgspec.MsgspecError."""
+    asked = msgspec.msgpack.decode(request, type=AnyRequest)
+    if cluster is not None:
+        try:
+            return str(asked.title(cluster))
+        except (LookupError, AttributeError):
+            pass
+    return str(asked.__struct_config__.tag)
+
+
+def upgrades_of_1(cluster: Cluster | None) -> dict[str, Callable[[Row], Row]]:
+    """Return the functions that convert each table's rows to the current version.
+
+    `cluster` supplies the names. The functions raise an error for an invalid row.
+    """
+    return {
+        "branch": lambda row: (*row[:5], 0, *row[5:]),
+        "command": lambda row: _sealed((*row[:4], title_of(row[4], cluster), row[4])),
+        "event": _sealed,
+        "checkpoint": lambda row: (*row[:5], 0.0, *row[5:]),
+        "sample": _sample,
+    }
+
+
+def _sealed(row: Row) -> Row:
+    return (*row, checksum(row))
+
+
+def _sample(row: Row) -> Row:
+    branch, step_seconds, start_ns, rows, columns = row
+    chunk = metric_chunks.node_chunk_from_version_1(columns, rows, start_ns, step_seconds)
+    return (branch, metric_chunks.FINE_SECONDS, chunk.start_ns, chunk.end_ns, len(chunk), chunk.packed())

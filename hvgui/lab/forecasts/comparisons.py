@@ -1,0 +1,216 @@
+"""Compares the same events on every release of Windows Server, or with and without SLAT or integration services."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+import numpy as np
+from msgspec.structs import replace
+
+from hvgui.cluster.records.balancing import LoadWatch
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.settings import Chaos
+from hvgui.cluster.records.vm_settings import Load, LoadCurve
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.releases.profiles import PROFILES, TEST_LAB, Profile
+from hvgui.cluster.results.what_if import (
+    Mishap,
+    MishapQuestion,
+    ReleaseCourse,
+    SideBySide,
+    SideFigures,
+    SideQuestion,
+    SideSubject,
+)
+from hvgui.cluster.rules.versions import on_release
+from hvgui.cluster.values.units import NANOSECONDS, nanoseconds
+from hvgui.engine import run
+from hvgui.engine.metrics import metrics_sample
+from hvgui.engine.new_world import new_world
+from hvgui.engine.physics.guest_load import Use
+from hvgui.engine.saving import saved_world
+from hvgui.engine.state import register
+from hvgui.engine.state.world import Recorder, World
+from hvgui.lab.forecasts.consequences import InterruptionWatch
+from hvgui.lab.messages.errors import LabError
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.core.request import Request
+from hvgui.requests.network.cluster_networks import HealNetwork, PartitionNetwork
+from hvgui.requests.nodes.failures import CrashNode
+from hvgui.requests.nodes.pause_and_drain import DrainNode
+from hvgui.requests.storage.sans import FailSan, RestoreSan
+from hvgui.requests.vms.memory_and_processors import SetLoad
+
+CUT_OFF_SECONDS, WITHOUT_STORAGE_SECONDS = 60, 90
+MAX_SECONDS = 1_800
+"""How long to wait for VMs."""
+_MIN_SECONDS = 30
+
+SECONDS = 30
+BUSY_IOPS = 3_000.0
+BUSY_BYTES_PER_SECOND = 40e6
+"""The traffic of a guest whose drivers are compared. It exceeds what emulated devices can handle."""
+
+
+def compared_releases() -> tuple[Profile, ...]:
+    """Return the releases that are compared."""
+    return tuple(profile for profile in PROFILES.values() if profile.name != TEST_LAB)
+
+
+def releases_from(data: bytes, tell: Callable[[float], None], question: MishapQuestion) -> tuple[ReleaseCourse, ...]:
+    """Return the comparison for a saved state.
+
+    This runs in a separate process. Raises LabError if the failure can't happen to this cluster, because no release
+    would show an interruption then.
+    """
+    world = saved_world.restore(data)
+    why = _why_impossible(world, question)
+    if why:
+        raise LabError(why)
+    record, releases = world.cluster.record(), compared_releases()
+    found: list[ReleaseCourse] = []
+    for profile in releases:
+        tell(len(found) / len(releases))
+        found.append(simulate_on_release(record, profile, question, world.seed))
+    return tuple(found)
+
+
+def simulate_on_release(record: ClusterRecord, profile: Profile, question: MishapQuestion, seed: int) -> ReleaseCourse:
+    """Return what the failure does to the cluster if it runs this release."""
+    # Nothing else may move VMs during the comparison.
+    record = replace(on_release(record, profile), load_watch=LoadWatch(), chaos=Chaos())
+    world = new_world(record, seed)
+    watch = InterruptionWatch(world.cluster.record())
+    told = _Watched(watch)
+    begin, end, end_seconds = _requests(world, question)
+    _ask(world, begin, told)
+    run.advance_to(world, end_seconds * NANOSECONDS, told)
+    _ask(world, end, told)
+    least_ns = (end_seconds + _MIN_SECONDS) * NANOSECONDS
+    run.advance_to(
+        world,
+        MAX_SECONDS * NANOSECONDS,
+        told,
+        lambda: world.now_ns >= least_ns and watch.all_run and not world.cluster.tasks,
+    )
+    return ReleaseCourse(profile.title, watch.found(world))
+
+
+class _Watched(Recorder):
+    """Runs the interruption check every second."""
+
+    def __init__(self, watch: InterruptionWatch) -> None:
+        super().__init__()
+        self._watch = watch
+
+    def tick(self, world: World) -> None:
+        self._watch.look(world)
+
+
+def _why_impossible(world: World, question: MishapQuestion) -> str:
+    begin, _, _ = _requests(world, question)
+    refused = [found[0] for found in (blockers(one.check(world.cluster)) for one in begin) if found]
+    if not begin:
+        return "This cluster has no storage system that could fail."
+    return str(refused[0]) if len(refused) == len(begin) else ""
+
+
+def _requests(world: World, question: MishapQuestion) -> tuple[list[Request], list[Request], int]:
+    """Return the requests that start and end the failure, and the seconds between them."""
+    node, sans = question.node, world.cluster.sans
+    if question.mishap is Mishap.NODE_FAILS:
+        return [CrashNode(node)], [], 0
+    if question.mishap is Mishap.NODE_DRAINED:
+        return [DrainNode(node)], [], 0
+    if question.mishap is Mishap.NODE_CUT_OFF:
+        return [PartitionNetwork(((node,),))], [HealNetwork()], CUT_OFF_SECONDS
+    return [FailSan(san) for san in sans], [RestoreSan(san) for san in sans], WITHOUT_STORAGE_SECONDS
+
+
+def _ask(world: World, requests: list[Request], told: Recorder) -> None:
+    for request in requests:
+        if not blockers(request.check(world.cluster)):
+            run.apply(world, request, told)
+
+
+def side_by_side_from(data: bytes, tell: Callable[[float], None], question: SideQuestion) -> SideBySide:
+    """Return the comparison for a saved state. This runs in a separate process."""
+    world = saved_world.restore(data)
+    tell(0.0)
+    return side_by_side(world, question)
+
+
+def side_by_side(world: World, question: SideQuestion) -> SideBySide:
+    """Return the comparison, without changing the simulation."""
+    return SideBySide(_course(world.fork(), question, has=True), _course(world.fork(), question, has=False))
+
+
+class _Watcher(Recorder):
+    """Records the performance data of each second."""
+
+    def __init__(self, question: SideQuestion) -> None:
+        super().__init__()
+        self._question = question
+        self._rows: list[tuple[float, ...]] = []
+
+    def tick(self, world: World) -> None:
+        node, vm = int(self._question.node), self._question.vm
+        sample, guests = metrics_sample(world), world.guests
+        owner, active, vcpus, _ = guests.assignment()
+        here = (owner == node) * active * vcpus
+        wanted = float((sample.vm_cpu_wanted_share * here).sum())
+        given = float((sample.vm_cpu_share * here).sum())
+        talk = guests.wanted_now(Use.NETWORK, world.cluster, world.seed)
+        carried = np.minimum(talk, guests.most_network_bytes_per_second) * active
+        self._rows.append(
+            (
+                float(sample.node_cpu_share[node]),
+                float(sample.node_overhead_share[node]),
+                given / wanted if wanted > 0.0 else 1.0,
+                float(sample.node_shadow_bytes[node]),
+                float(sample.vm_iops[vm]) if vm is not None else 0.0,
+                float(carried[vm]) if vm is not None else 0.0,
+            )
+        )
+
+    def figures(self) -> SideFigures:
+        """Return the means of the recorded values."""
+        means = np.array(self._rows).mean(axis=0).tolist()
+        return SideFigures(*means)
+
+
+def _course(fork: World, question: SideQuestion, *, has: bool) -> SideFigures:
+    # No VM may leave the node during the comparison.
+    fork.cluster.put(LoadWatch())
+    told = _Watcher(question)
+    if question.is_busy:
+        for vm in _compared(fork, question):
+            run.apply(fork, SetLoad(vm.id, _busy(vm, question.subject)), told)
+    if question.subject is SideSubject.SLAT:
+        node = fork.cluster.nodes[question.node]
+        node = replace(node, processor=replace(node.processor, slat=has))
+        fork.cluster.put(node)
+        fork.guests.rebuild(node.id, node.processor, fork.cluster.profile.limits)
+    else:
+        for vm in _compared(fork, question):
+            register.keep_vm(fork, replace(vm, guest=replace(vm.guest, integration_components=has)))
+    run.advance_to(fork, fork.now_ns + nanoseconds(SECONDS), told)
+    return told.figures()
+
+
+def _compared(fork: World, question: SideQuestion) -> list[VirtualMachine]:
+    """Return the guests whose load and drivers are set: all on the node, or the selected one."""
+    vms = fork.cluster.vms
+    if question.vm is not None:
+        return [vms[question.vm]]
+    return [vms[vm] for vm in fork.cluster.vms_on(question.node) if vms[vm].is_running]
+
+
+def _busy(vm: VirtualMachine, subject: SideSubject) -> Load:
+    if subject is SideSubject.SLAT:
+        return replace(vm.load, cpu=LoadCurve(level=1.0))
+    return replace(
+        vm.load,
+        disk_iops=LoadCurve(level=BUSY_IOPS),
+        network_bytes_per_second=LoadCurve(level=BUSY_BYTES_PER_SECOND),
+    )

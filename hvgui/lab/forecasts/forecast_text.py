@@ -1,0 +1,110 @@
+"""Describes a forecast in the future tense: what will happen, how long it takes, and who notices."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.values.units import format_bytes, format_seconds
+from hvgui.lab.forecasts.nodes import affects_whole_cluster
+from hvgui.lab.forecasts.vms import snapshot_forecast_text
+from hvgui.lab.messages.frames import Forecast, Span
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.core.request import Request
+from hvgui.requests.nodes.membership import StopClusterService
+from hvgui.requests.nodes.pause_and_drain import DrainNode
+
+SAME_SHARE = 0.15
+"""A range narrower than this share of its midpoint is shown as a single value."""
+
+_AT_ONCE_SECONDS = 0.05
+_FAILED = re.compile(r" failed(?=:| because)")
+_CANNOT = re.compile(r"(\S+ )?can't ", re.IGNORECASE)
+
+
+def describe_forecast(cluster: Cluster, request: Request, forecast: Forecast) -> str:
+    """Return the forecast in words."""
+    match forecast.result:
+        case "refused":
+            return " ".join(str(problem) for problem in blockers(forecast.problems))
+        case "unfinished":
+            within = f"{format_seconds(forecast.looked_ahead_seconds)}, the end of the forecast"
+            return f"{request.title(cluster)} won't finish within {within}."
+        case "failed":
+            return will_fail(forecast.message)
+        case _:
+            return _good(cluster, request, forecast)
+
+
+def will_fail(message: str) -> str:
+    """Return the report of a failure in the simulated future as a forecast."""
+    text, found = _FAILED.subn(" will fail", message.rstrip("."), count=1)
+    if found:
+        return f"{text}."
+    # Any other report may be in the past tense, so it is quoted.
+    return f"Will fail: {text}." if _CANNOT.match(text) else f'Will fail. The forecast ends with "{text}."'
+
+
+def _good(cluster: Cluster, request: Request, forecast: Forecast) -> str:
+    if forecast.snapshots is not None:
+        course = "Will take effect immediately." if forecast.duration_seconds is None else _course(forecast)
+        return f"{course} {snapshot_forecast_text(forecast.snapshots)}".rstrip()
+    if affects_whole_cluster(request) or isinstance(request, DrainNode | StopClusterService):
+        return forecast.message
+    if forecast.duration_seconds is None:
+        return "Will take effect immediately."
+    return _course(forecast)
+
+
+def _course(forecast: Forecast) -> str:
+    duration, blackout = forecast.duration_seconds, forecast.blackout_seconds
+    if duration is None:
+        return forecast.message
+    if duration.high < _AT_ONCE_SECONDS:
+        return "Will take effect immediately."
+    if blackout is None or forecast.passes is None:
+        return f"Will take about {_seconds(duration)}."
+    if not forecast.converges:
+        return (
+            f"Won't converge: {_passes(forecast.passes)}, then a blackout of about {_seconds(blackout)}. Will take "
+            f"about {_seconds(duration)}.{_clients(forecast)}"
+        )
+    parts = [f"blackout of about {_seconds(blackout)}"]
+    if forecast.passes.high > 0:
+        parts.insert(0, _passes(forecast.passes))
+    if forecast.sent_bytes is not None and forecast.sent_bytes.high > 0:
+        parts.append(f"{_range(forecast.sent_bytes, format_bytes)} sent")
+    return f"Will take about {_seconds(duration)}: {', '.join(parts)}.{_clients(forecast)}"
+
+
+def _clients(forecast: Forecast) -> str:
+    told = ""
+    if forecast.streams_stalled:
+        told += f" The video stream will stall for about {format_seconds(forecast.stall_seconds)}."
+    if forecast.connections_lost:
+        connections = (
+            "1 connection will be lost"
+            if forecast.connections_lost == 1
+            else f"{forecast.connections_lost} connections will be lost"
+        )
+        told += f" {connections}."
+    return told
+
+
+def _passes(passes: Span) -> str:
+    low, high = round(passes.low), round(passes.high)
+    if low != high:
+        return f"{low} to {high} passes"
+    return "1 pass" if high == 1 else f"{high} passes"
+
+
+def _seconds(span: Span) -> str:
+    return _range(span, format_seconds)
+
+
+def _range(span: Span, words: Callable[[float], str]) -> str:
+    middle, low, high = words(span.middle), words(span.low), words(span.high)
+    if low == high or span.high - span.low <= SAME_SHARE * span.middle:
+        return middle
+    return f"{middle} ({low} to {high})"

@@ -1,0 +1,341 @@
+"""Forecasts drains, maintenance and node failures: where the VMs go, and when they run again."""
+
+from __future__ import annotations
+
+import re
+import time
+from collections.abc import Callable, Sequence
+
+import msgspec
+
+from hvgui.cluster.records.events import Event
+from hvgui.cluster.records.failover import isolation_end_ns, isolation_seconds
+from hvgui.cluster.records.nodes import DrainState, ServiceState
+from hvgui.cluster.records.settings import PlanState
+from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.quorum import sans_of
+from hvgui.cluster.values.ids import NodeId, TaskId, VmId
+from hvgui.cluster.values.units import NANOSECONDS, format_seconds, in_seconds, nanoseconds
+from hvgui.engine import run
+from hvgui.engine.saving import saved_world
+from hvgui.engine.state.world import Recorder, Silent, World
+from hvgui.lab.forecasts.consequences import consequences
+from hvgui.lab.messages.frames import Forecast, Milestones, Span
+from hvgui.requests.checks.drain_checks import stay_texts, still_there
+from hvgui.requests.core.problems import vm_names
+from hvgui.requests.core.request import Request
+from hvgui.requests.failover.fault_domains import FailPlace
+from hvgui.requests.network.cluster_networks import PartitionNetwork
+from hvgui.requests.nodes.failures import CrashClusterService, CrashNode, HangClusterService
+from hvgui.requests.nodes.maintenance import PatchNodes
+from hvgui.requests.nodes.membership import StopClusterService
+from hvgui.requests.nodes.pause_and_drain import DrainNode
+from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode
+
+HORIZON_SECONDS = 86_400.0
+"""Simulated time after which the forecast stops following a drain."""
+MAX_DRAIN_SECONDS = 8.0
+"""Processor time after which the forecast returns its partial result. 8,000 VMs take more than a second."""
+SHARE = 0.05
+"""Maximum relative error of the model's durations in 95 of 100 measured runs (see `forecast`)."""
+_SAVED = re.compile(r" (?:is|are) saved (?=because)")
+_STOPS = re.compile(r" stops? (?=together with)")
+"""Replacements that put the events of a stopping Cluster service into the future tense."""
+Drain = DrainNode | StopClusterService
+
+_ENDING = (CrashNode, FailPlace, PartitionNetwork, HangClusterService, CrashClusterService, PatchNodes)
+_SHUTDOWNS = (ShutDownNode, ShutDownCluster)
+_MAX_NAMED = 3
+
+MAX_DESTINATION_SECONDS = 8.0
+"""Processor time after which the forecast returns only the VMs that have arrived so far."""
+_QUIET_SECONDS = 30.0
+"""Simulated time without anything in progress, after which the remaining VMs are assumed to stay."""
+
+MAX_MILESTONE_SECONDS = 4.0
+"""Processor time after which the forecast returns what it has found so far."""
+_CODES = frozenset({"node-removed", "quorum-lost", "node-up", "node-waits", "node-on", "hang-recovery", "failed-back"})
+
+
+def drains_in(asked: Request | tuple[Request, ...]) -> tuple[Drain, ...]:
+    """Return the requests if all of them drain a node, and otherwise none."""
+    requests = asked if isinstance(asked, tuple) else (asked,)
+    drains = tuple(one for one in requests if isinstance(one, DrainNode | StopClusterService))
+    return drains if len(drains) == len(requests) else ()
+
+
+def forecast_drain(
+    world: World,
+    request: Drain | tuple[Drain, ...],
+    pause: Callable[[], None] | None,
+    clock: Callable[[], float],
+) -> Forecast:
+    """Return the forecast of one drain, or of several that are requested at once. The simulation isn't changed."""
+    began, told, fork, drains = clock(), Recorder(), world.fork(), drains_in(request)
+    outcomes = []
+    for drain in drains:
+        outcome = run.apply(fork, drain, told)
+        if not outcome.accepted:
+            return Forecast("refused", " ".join(str(one) for one in outcome.problems), outcome.problems)
+        outcomes.append(outcome)
+    deadline, nodes = began + MAX_DRAIN_SECONDS, {drain.node for drain in drains}
+
+    def should_stop() -> bool:
+        if pause is not None:
+            pause()
+        return nodes.isdisjoint(fork.drains) or clock() >= deadline
+
+    run.advance_to(fork, world.now_ns + nanoseconds(HORIZON_SECONDS), told, should_stop)
+    ended = tuple(task for task in told.tasks if task.source in nodes and task.source != task.target)
+    seconds = in_seconds(fork.now_ns - world.now_ns)
+    results = [_result(fork, outcome.operation) for outcome in outcomes]
+    result = next((one for one in results if one != "succeeded"), "succeeded")
+    worse = consequences(world.cluster, fork, ended)
+    left = (_left_behind(fork, drain, told.events) for drain in drains)
+    return Forecast(
+        result,
+        " ".join(filter(None, (_in_words(result, seconds, ended), *left, worse.warning))),
+        tuple(dict.fromkeys(problem for outcome in outcomes for problem in outcome.problems)),
+        duration_seconds=Span(seconds, seconds * (1.0 - SHARE), seconds * (1.0 + SHARE)),
+        tasks=ended,
+        seconds_of_work=clock() - began,
+        consequences=worse,
+        is_of_cluster=True,
+    )
+
+
+def _result(fork: World, begun: TaskId | None) -> str:
+    operation = fork.cluster.operations.found(begun) if begun is not None else None
+    return operation.state.value if operation is not None and operation.state.has_ended else "unfinished"
+
+
+def _left_behind(fork: World, request: Drain, events: Sequence[Event]) -> str:
+    """Return a text about the VMs that can't leave the node. Empty if all can."""
+    codes = ("saved-on-stop", "drain-failed")
+    told = [one for one in events if one.code in codes and one.node == request.node]
+    if not told or isinstance(request, StopClusterService):
+        text = " ".join(f"{one.message.rstrip('.')}." for one in told)
+        return _STOPS.sub(" will stop ", _SAVED.sub(" will be saved ", text))
+    return stay_texts(fork.cluster, still_there(fork.cluster, request.node), fork.missing)
+
+
+def _in_words(result: str, seconds: float, ended: Sequence[Task]) -> str:
+    moved = len({task.vm for task in ended if task.state is TaskState.SUCCEEDED})
+    vms = "1 virtual machine will move" if moved == 1 else f"{moved:,} virtual machines will move"
+    match result:
+        case "unfinished":
+            return f"Will take longer than {format_seconds(seconds)}, the end of the forecast. {vms} by then."
+        case "succeeded" if not ended and seconds < 1.0:
+            return "Will take effect immediately, because no virtual machines have to be moved."
+        case "succeeded" if not ended:
+            return f"Will take about {format_seconds(seconds)}."
+        case _:
+            return f"Will take about {format_seconds(seconds)}. {vms}."
+
+
+class ClusterForecast(msgspec.Struct, frozen=True):
+    """The result of such a request."""
+
+    result: str
+    """The same values as in a forecast: `succeeded`, `failed` or `unfinished`."""
+    message: str
+    seconds: float
+    stay_offline: int = 0
+    """VMs that don't run again."""
+
+
+def affects_whole_cluster(request: Request) -> bool:
+    """Return whether a request is of this type."""
+    return isinstance(request, (*_ENDING, *_SHUTDOWNS))
+
+
+def is_over(world: World, request: Request) -> bool:
+    """Return whether there is nothing more to wait for."""
+    if isinstance(request, PatchNodes):
+        return world.cluster.maintenance.present is None
+    if isinstance(request, _SHUTDOWNS):
+        return not world.shutdowns
+    return run.is_quiet(world) and not world.hung
+
+
+def cluster_forecast_text(world: World, request: Request, since_ns: int, ended: Sequence[Task]) -> ClusterForecast:
+    """Return the result in words."""
+    seconds = (world.now_ns - since_ns) / 1e9
+    if not is_over(world, request):
+        return ClusterForecast("unfinished", "", seconds)
+    if isinstance(request, PatchNodes):
+        # A VM may move with each of its nodes.
+        moved = {task.vm for task in ended if task.kind.is_migration and task.state is TaskState.SUCCEEDED}
+        return _plan(world, seconds, len(moved))
+    if isinstance(request, _SHUTDOWNS):
+        return _shutdown(world, seconds, ended)
+    text, stay_offline = _aftermath(world, request, ended, since_ns, seconds)
+    if isinstance(request, CrashClusterService) and world.cluster.nodes[request.node].is_up:
+        back = f"{world.cluster.nodes[request.node].name} will be back in the cluster after {format_seconds(seconds)}."
+        text = f"{back} {text}"
+    return ClusterForecast("succeeded", text, seconds, stay_offline)
+
+
+def _plan(world: World, seconds: float, moved: int) -> ClusterForecast:
+    plan = world.cluster.maintenance
+    if plan.state is not PlanState.COMPLETED:
+        return ClusterForecast("failed", plan.message, seconds)
+    nodes = "1 node" if len(plan.done) == 1 else f"{len(plan.done)} nodes"
+    return ClusterForecast(
+        "succeeded", f"{nodes} will take about {format_seconds(seconds)}. {_vms(moved)} will be moved.", seconds
+    )
+
+
+def _shutdown(world: World, seconds: float, ended: Sequence[Task]) -> ClusterForecast:
+    """Return how long it takes until the power can be turned off, and what becomes of the VMs."""
+    operation = next(one for one in reversed(world.cluster.operations.ended) if one.request.startswith("shut-down"))
+    if operation.state is not TaskState.SUCCEEDED:
+        return ClusterForecast("failed", operation.message, seconds)
+    moved = {task.vm for task in ended if task.kind.is_migration and task.state is TaskState.SUCCEEDED}
+    told = [f"Will take about {format_seconds(seconds)}."]
+    if moved:
+        told.append(f"{_vms(len(moved))} will be moved.")
+    if world.lost:
+        told.append(f"{_vms(len(world.lost))} will be offline.")
+    return ClusterForecast("succeeded", " ".join(told), seconds, len(world.lost))
+
+
+def _aftermath(world: World, request: Request, ended: Sequence[Task], since_ns: int, seconds: float) -> tuple[str, int]:
+    """Return what becomes of the VMs, and how many of them don't run again."""
+    back = [task for task in ended if task.kind is TaskKind.FAILOVER and task.state is TaskState.SUCCEEDED]
+    restarted = len(back)
+    if back:
+        seconds = max(in_seconds((task.ended_ns or since_ns) - since_ns) for task in back)
+    stored = [vm for vm in world.cluster.vms.values() if _is_storage_lost(world, vm)]
+    lost = f" {vm_names(world.cluster, [vm.id for vm in stored])} will lose access to storage." if stored else ""
+    away = {vm.id for vm in stored}
+    critical = (vm for vm in world.cluster.vms.values() if vm.state is VmState.CRITICAL or vm.starts_again)
+    waiting = [vm.name for vm in critical if vm.id not in away]
+    hangs = isinstance(request, HangClusterService)  # The kernel stops such a node before it falls silent.
+    parts = "" if hangs else _parts(world, back, since_ns)
+    text = f"{_vms(restarted)} will be restarted within {format_seconds(seconds)}{parts}"
+    if not back:
+        text = "No virtual machines will be restarted"
+    stay_offline = len(waiting) + len(stored)
+    if not waiting:
+        return f"{text}.{lost}", stay_offline
+    more = f" and {len(waiting) - _MAX_NAMED} more" if len(waiting) > _MAX_NAMED else ""
+    return f"{text}. {', '.join(waiting[:_MAX_NAMED])}{more} won't be able to start.{lost}", stay_offline
+
+
+def _is_storage_lost(world: World, vm: VirtualMachine) -> bool:
+    """Return whether the VM should be running and a SAN with its disks has failed."""
+    wants_to_run = vm.state.holds_memory or vm.is_awaited
+    return wants_to_run and any(not san.up for san in sans_of(world.cluster, vm))
+
+
+def _parts(world: World, back: Sequence[Task], since_ns: int) -> str:
+    """Return the phases that make up the time until the last VM is running again."""
+    rules = world.cluster.profile.failures
+    if not back or not rules.dynamic_witness:
+        return ""
+    waits = {task.id: _isolation_seconds(world, task) for task in back}
+    silence = min(in_seconds(task.asked_ns - since_ns) - waits[task.id] for task in back)
+    last = max(back, key=lambda task: task.ended_ns or 0)
+    isolation = waits[last.id]
+    if silence <= 0.0:
+        return ""
+    parts = [f"{format_seconds(silence)} until the heartbeats have run out"]
+    if isolation:
+        parts.append(f"{format_seconds(rules.regroup_seconds)} to regroup")
+        parts.append(f"{format_seconds(isolation - rules.regroup_seconds)} while the node is isolated")
+    starting = in_seconds((last.ended_ns or 0) - since_ns) - silence - isolation
+    parts.append(f"{format_seconds(starting)} to start")
+    return f" ({', '.join(parts)})"
+
+
+def _isolation_seconds(world: World, task: Task) -> float:
+    """Return how long a VM has waited for its isolated node, and for the others to regroup."""
+    own_seconds = world.cluster.vms[task.vm].resiliency_seconds
+    seconds = isolation_seconds(world.cluster.profile, world.cluster.resiliency, own_seconds)
+    return in_seconds(isolation_end_ns(world.cluster.profile, 0, seconds))
+
+
+def _vms(count: int) -> str:
+    return "1 virtual machine" if count == 1 else f"{count} virtual machines"
+
+
+def forecast_destinations(world: World, tell: Callable[[float], None] = lambda _: None) -> dict[VmId, NodeId]:
+    """Return the next node of each VM that will leave its node if no further request is made. The simulation isn't
+    changed."""
+    fork, sink, deadline = world.fork(), Silent(), time.process_time() + MAX_DESTINATION_SECONDS
+    nodes = [node.id for node in fork.cluster.nodes.values() if node.is_losing_vms]
+    waiting = {vm: node for node in nodes for vm in fork.cluster.vms_on(node)}
+    found: dict[VmId, NodeId] = {}
+    busy_ns, end_ns = fork.now_ns, fork.now_ns + nanoseconds(HORIZON_SECONDS)
+    while (
+        waiting and fork.now_ns < min(end_ns, busy_ns + nanoseconds(_QUIET_SECONDS)) and time.process_time() < deadline
+    ):
+        tell(len(found) / (len(found) + len(waiting)))
+        run.advance_to(fork, fork.now_ns + NANOSECONDS, sink)
+        cluster = fork.cluster
+        for vm, node in tuple(waiting.items()):
+            record = cluster.vms.get(vm)
+            if record is None or record.owner != node:
+                del waiting[vm]
+                found.update({} if record is None else {vm: record.owner})
+            elif record.task is not None or cluster.nodes[node].is_losing_vms:
+                busy_ns = fork.now_ns
+    return found
+
+
+def destinations_from_state(data: bytes, tell: Callable[[float], None]) -> dict[VmId, NodeId]:
+    """Return the landings for a saved state. This runs in a separate process."""
+    return forecast_destinations(saved_world.restore(data), tell)
+
+
+class _Notes(Silent):
+    """Keeps the events that end a wait."""
+
+    def __init__(self) -> None:
+        self.found = Milestones({}, {})
+        self.last_failover_ns: int | None = None
+
+    def event(self, event: Event) -> None:
+        if event.code in _CODES and event.node is not None:
+            self.found.nodes.setdefault((event.code, event.node), event.time_ns)
+        elif event.code == "failover-succeeded":
+            self.last_failover_ns = event.time_ns
+
+
+def milestones(world: World, tell: Callable[[float], None] = lambda _: None) -> Milestones:
+    """Return when what is in progress will end if no further request is made. The simulation isn't changed."""
+    fork, notes, began = world.fork(), _Notes(), time.process_time()
+    draining = {node.id for node in fork.cluster.nodes.values() if node.drain is DrainState.IN_PROGRESS}
+    restarts, recovered_ns = _restarts(fork), None
+    end_ns = fork.now_ns + nanoseconds(HORIZON_SECONDS)
+    while (draining or restarts or fork.returns or _nodes_wait(fork)) and fork.now_ns < end_ns:
+        used = time.process_time() - began
+        if used > MAX_MILESTONE_SECONDS:
+            break
+        tell(used / MAX_MILESTONE_SECONDS)
+        run.advance_to(fork, fork.now_ns + NANOSECONDS, notes)
+        for node in [one for one in draining if one not in fork.drains]:
+            draining.remove(node)
+            notes.found.drained_ns[node] = fork.now_ns
+        if restarts and not _restarts(fork):
+            restarts, recovered_ns = False, notes.last_failover_ns
+    return Milestones(notes.found.nodes, notes.found.drained_ns, recovered_ns)
+
+
+def _restarts(world: World) -> bool:
+    return any(task.kind is TaskKind.FAILOVER for task in world.cluster.tasks.values())
+
+
+def _nodes_wait(world: World) -> bool:
+    """Return whether a node is about to be removed, to restart or to join."""
+    plan, nodes = world.cluster.maintenance, world.cluster.nodes
+    is_patched = plan.present is not None and not nodes[plan.present].is_up
+    has_trouble = any(nodes[node].service in (ServiceState.HUNG, ServiceState.CRASHED) for node in world.hung)
+    return bool(world.missing or world.joining) or has_trouble or is_patched
+
+
+def milestones_from(data: bytes, tell: Callable[[float], None]) -> Milestones:
+    """Return the milestones for a saved state. This runs in a separate process."""
+    return milestones(saved_world.restore(data), tell)

@@ -1,0 +1,221 @@
+"""Forecasts how a request changes the memory of VMs, and what a request on snapshots writes and frees."""
+
+from __future__ import annotations
+
+import time
+from collections.abc import Callable
+
+import numpy as np
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.snapshots import by_id, deleted, file_bytes
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import format_bytes, format_seconds, in_seconds, nanoseconds
+from hvgui.engine import run
+from hvgui.engine.dynamic_memory import demand_of
+from hvgui.engine.procedures.vms.snapshots import MergeProcedure
+from hvgui.engine.state.world import Recorder, World
+from hvgui.lab.messages.frames import MemoryCourse, SnapshotOutlook
+from hvgui.requests.checks.storage_checks import place_of
+from hvgui.requests.core.request import Request
+from hvgui.requests.vms.lifecycle import DeleteSavedState, StartVm, TurnOffVm
+from hvgui.requests.vms.memory_and_processors import SetLoad, SetMemory
+from hvgui.requests.vms.snapshots import (
+    ApplySnapshot,
+    DeleteSnapshot,
+    RevertVm,
+    TakeSnapshot,
+    memory_to_keep,
+    merging_of,
+    rest_after,
+    why_pending,
+)
+
+FOLLOWED_SECONDS = 60.0
+"""How far ahead memory is forecast."""
+
+_HORIZON_SECONDS = 86_400.0
+_MAX_SECONDS = 1.0
+"""Processor time after which the forecast stops waiting for remaining work."""
+
+
+class MemoryRecorder(Recorder):
+    """Records the memory of one node's VMs for a minute."""
+
+    def __init__(self, world: World, node: NodeId | None, vm: VmId | None) -> None:
+        super().__init__()
+        self._node, self._vm = node, vm
+        self._vms = () if node is None else world.cluster.vms_on(node)
+        self._until_ns = world.now_ns + int(FOLLOWED_SECONDS * 1e9)
+        self._times: list[float] = []
+        self._rows: list[list[int]] = []
+        self._demands: list[float] = []
+
+    def tick(self, world: World) -> None:
+        if self._node is None or world.now_ns > self._until_ns:
+            return
+        self._times.append(in_seconds(world.now_ns))
+        vms = world.cluster.vms
+        self._rows.append([vms[vm].assigned_bytes if vm in vms else 0 for vm in self._vms])
+        self._demands.append(float(demand_of(world)[self._vm]) if self._vm is not None else 0.0)
+
+    def course(self) -> MemoryCourse | None:
+        """Return the recorded values. None: nothing was recorded."""
+        if self._node is None or not self._times:
+            return None
+        return MemoryCourse(
+            node=self._node,
+            times_seconds=np.array(self._times),
+            vms=self._vms,
+            assigned_bytes=np.array(self._rows, dtype=np.float64),
+            demand_bytes=np.array(self._demands),
+        )
+
+
+def recorder_for(world: World, request: Request) -> MemoryRecorder:
+    """Return a recorder that records memory if the request changes any."""
+    vm = world.cluster.vms.get(request.vm) if isinstance(request, SetMemory | SetLoad | StartVm) else None
+    return MemoryRecorder(world, None if vm is None else vm.owner, None if vm is None else vm.id)
+
+
+def memory_forecast_text(cluster: Cluster, course: MemoryCourse) -> tuple[tuple[VmId, int, float], ...]:
+    """Return which VMs get memory (above 0) or release it, how many bytes, and until when. The largest change comes
+    first."""
+    now = np.array([cluster.vms[vm].assigned_bytes if vm in cluster.vms else 0 for vm in course.vms], dtype=np.float64)
+    rows = np.vstack((now[np.newaxis, :], course.assigned_bytes))
+    found = []
+    for column, vm in enumerate(course.vms):
+        change = int(rows[-1, column] - rows[0, column])
+        if change:
+            moved = np.flatnonzero(np.diff(rows[:, column]))
+            found.append((vm, change, float(course.times_seconds[int(moved[-1])])))
+    return tuple(sorted(found, key=lambda one: (-abs(one[1]), one[0])))
+
+
+def forecast_snapshot_request(
+    world: World, request: Request, clock: Callable[[], float] = time.thread_time
+) -> SnapshotOutlook | None:
+    """Return the forecast, without changing the simulation. None: the request isn't on snapshots, or is refused."""
+    if not isinstance(request, TakeSnapshot | ApplySnapshot | RevertVm | DeleteSnapshot):
+        return None
+    fork = world.fork()
+    vm = fork.cluster.vms.get(request.vm)
+    if vm is None:
+        return None
+    before = _taken_bytes(vm)
+    told = Recorder()
+    if not run.apply(fork, request, told).accepted:
+        return None
+    if isinstance(request, DeleteSnapshot):
+        freed = before - _taken_bytes(fork.cluster.vms[vm.id])
+        return _merging(fork, vm.id, freed, told, clock() + _MAX_SECONDS, clock)
+    takes = isinstance(request, TakeSnapshot) or (isinstance(request, ApplySnapshot) and request.takes_first)
+    written = memory_to_keep(vm, world.cluster) if takes else 0
+    freed = 0 if takes else max(0, before - _taken_bytes(fork.cluster.vms[vm.id]))
+    place = place_of(world.cluster, vm.disks[0]) if vm.disks else None
+    return SnapshotOutlook(
+        written_bytes=written,
+        freed_bytes=freed,
+        place=place[0] if place is not None else "",
+        free_bytes=max(0, place[2] - written + freed) if place is not None else 0,
+        rests=_rests(vm, request),
+        interrupts="" if isinstance(request, TakeSnapshot) else _interrupts(vm),
+    )
+
+
+def _rests(vm: VirtualMachine, request: Request) -> str:
+    if not isinstance(request, ApplySnapshot | RevertVm):
+        return ""
+    snapshot = request.snapshot if isinstance(request, ApplySnapshot) else vm.current_snapshot
+    return f"{vm.name} {rest_after(by_id(vm.snapshots)[snapshot])}"
+
+
+def _interrupts(vm: VirtualMachine) -> str:
+    """Return what the clients of a VM notice when it returns to a snapshot, and so stops running."""
+    count, noticed = vm.clients.connections, []
+    if count:
+        noticed.append(
+            "1 client connection will be lost" if count == 1 else f"{count:,} client connections will be lost"
+        )
+    if vm.clients.video is not None:
+        noticed.append("its video stream will stop" if count else "Its video stream will stop")
+    return f"{', and '.join(noticed)}." if noticed and vm.state.holds_memory else ""
+
+
+def _taken_bytes(vm: VirtualMachine) -> int:
+    """Return the total size of a VM's files and those of its snapshots."""
+    return sum(disk.file_bytes for disk in vm.disks) + sum(file_bytes(one) for one in vm.snapshots)
+
+
+def _merging(
+    fork: World, vm_id: VmId, freed: int, told: Recorder, deadline: float, clock: Callable[[], float]
+) -> SnapshotOutlook:
+    """Simulate the merges that follow, stopping the VM if they are waiting for that."""
+    if not deleted(fork.cluster.vms[vm_id].snapshots):
+        return SnapshotOutlook(freed_bytes=freed)
+    waits = ""
+    if fork.cluster.vms[vm_id].task is None:
+        problem = why_pending(fork.cluster, fork.cluster.vms[vm_id])
+        waits = problem.message if problem is not None else ""
+        if problem is not None and problem.code == "not-off":
+            _bring_to_rest(fork, vm_id, told)
+    vm = fork.cluster.vms[vm_id]
+    if vm.task is None:
+        return SnapshotOutlook(freed_bytes=freed, merge_waits=waits)
+    began_ns = fork.now_ns
+    sizes: dict[int, tuple[int, int]] = {}
+    """By task: the bytes that it moves and frees."""
+
+    def is_over() -> bool:
+        task = fork.cluster.vms[vm_id].task
+        procedure = fork.procedures.get(task) if task is not None else None
+        if isinstance(procedure, MergeProcedure) and procedure.task not in sizes:
+            vm = fork.cluster.vms[vm_id]
+            merging = merging_of(vm, by_id(vm.snapshots)[procedure.snapshot])
+            sizes[procedure.task] = (merging.moved_bytes, merging.freed_bytes)
+        return procedure is None or clock() >= deadline
+
+    is_over()
+    run.advance_to(fork, fork.now_ns + nanoseconds(_HORIZON_SECONDS), told, is_over)
+    ended = fork.cluster.vms[vm_id].task is None
+    return SnapshotOutlook(
+        freed_bytes=freed,
+        merge_bytes=sum(moved for moved, _ in sizes.values()),
+        merge_freed_bytes=sum(freed for _, freed in sizes.values()),
+        merge_seconds=(fork.now_ns - began_ns) / 1e9 if ended else None,
+        merge_waits=waits,
+    )
+
+
+def _bring_to_rest(fork: World, vm_id: VmId, told: Recorder) -> None:
+    """Stop the VM, as a user would have to before its files can be merged."""
+    saved = fork.cluster.vms[vm_id].state is VmState.SAVED
+    run.apply(fork, DeleteSavedState(vm_id) if saved else TurnOffVm(vm_id), told)
+
+
+def snapshot_forecast_text(seen: SnapshotOutlook) -> str:
+    """Return the forecast as sentences."""
+    found = [one for one in (seen.rests, seen.interrupts) if one]
+    if seen.written_bytes:
+        found.append(f"{format_bytes(seen.written_bytes)} of memory will be saved.")
+    if seen.freed_bytes:
+        found.append(f"{format_bytes(seen.freed_bytes)} will be freed immediately.")
+    if seen.place:
+        found.append(f"{seen.place} will have {format_bytes(seen.free_bytes)} of free space.")
+    if seen.merge_bytes or seen.merge_waits:
+        found.append(_merge_text(seen))
+    return " ".join(found)
+
+
+def _merge_text(seen: SnapshotOutlook) -> str:
+    when = (
+        f"Its files will be merged later. {seen.merge_waits}"
+        if seen.merge_waits
+        else "Its files will be merged immediately."
+    )
+    if not seen.merge_bytes:
+        return when
+    length = f"about {format_seconds(seen.merge_seconds)}" if seen.merge_seconds is not None else "more than a day"
+    frees = f", which will free {format_bytes(seen.merge_freed_bytes)}" if seen.merge_freed_bytes else ""
+    return f"{when} Merging will copy {format_bytes(seen.merge_bytes)} and take {length}{frees}."

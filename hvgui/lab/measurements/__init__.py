@@ -1,1 +1,0 @@
-"""Compares measured live migrations with the simulation."""

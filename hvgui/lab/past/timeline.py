@@ -1,0 +1,191 @@
+"""The history of a lab for the timeline."""
+
+from __future__ import annotations
+
+import msgspec
+from msgspec.structs import replace
+
+from hvgui.lab.file.branches import (
+    MAX_BRANCHES,
+    NO_LIMIT,
+    Line,
+    PathMoment,
+    branch_path,
+    first_of_step,
+    last_of_step,
+    neighbor_commands,
+)
+from hvgui.lab.file.lab_file import LabFile
+from hvgui.lab.file.reading import MAX_REQUEST_BYTES
+from hvgui.lab.file.schema import older_checkpoints
+from hvgui.lab.messages.frames import MAX_COMMANDS, BranchMark, CommandMark, Timeline
+
+MAX_TITLE = 300
+"""Maximum length of a command's title, because the file may be untrusted."""
+
+
+class _Step(msgspec.Struct, frozen=True):
+    """What one undo takes back: the title of the first request, and how many follow it."""
+
+    title: str
+    more: int = 0
+
+    def __str__(self) -> str:
+        return f"{self.title} and {self.more:,} more" if self.more else self.title
+
+
+class TimelineRecorder:
+    """Keeps the history up to date while the lab is open."""
+
+    def __init__(self) -> None:
+        self._marks: list[CommandMark] = []
+        self._left_out = 0
+        self._branches: dict[int, BranchMark] = {}
+        self._branch = 1
+        self._undo: _Step | None = None
+        self._redo: _Step | None = None
+        self._older_until_ns = -1
+
+    def read(self, lab: LabFile | None, looking: PathMoment | None = None) -> None:
+        """Read the whole history again. `looking`: the moment in the past that is shown."""
+        if lab is None:
+            return
+        self._branch = lab.branch
+        self._branches = {mark.id: mark for mark in branch_marks(lab)}
+        lived = branch_path(lab.connection, lab.branch)
+        shown = lived if looking is None else branch_path(lab.connection, looking.branch)
+        self._marks = _marks(lab, lived, shown)
+        self._older_until_ns = _older_until_ns(lab, shown)
+        total = lab.connection.execute("SELECT count(*) FROM command").fetchone()[0]
+        self._left_out = int(total) - len(self._marks)
+        below, above = neighbor_commands(lab.connection, lived, lab.undone or NO_LIMIT)
+        self._undo = self._redo = None
+        if below is not None:
+            first = first_of_step(lab.connection, below)
+            self._undo = _Step(title_of(lab, first), below - first)
+        if lab.undone and above is not None:
+            self._redo = _Step(title_of(lab, above), last_of_step(lab.connection, lived, above) - above)
+
+    def add(self, number: int, time_ns: int, title: str, do: str, *, joins: bool = False) -> None:
+        """Add a new request of the current branch. `do`: its name; `joins`: it's undone with the one before."""
+        self._marks.append(CommandMark(number, self._branch, time_ns, title, do=do))
+        if len(self._marks) > MAX_COMMANDS:
+            del self._marks[0]
+            self._left_out += 1
+        mark = self._branches.get(self._branch)
+        if mark is not None:
+            self._branches[mark.id] = replace(mark, commands=mark.commands + 1)
+        self._undo = _Step(self._undo.title, self._undo.more + 1) if joins and self._undo else _Step(title)
+        self._redo = None
+
+    def timeline(self, present_ns: int, looking: PathMoment | None) -> Timeline:
+        """Return the timeline at the present time."""
+        branches = dict(self._branches)
+        lived = branches.get(self._branch)
+        if lived is not None:
+            branches[lived.id] = lived = replace(lived, last_ns=max(lived.last_ns, present_ns))
+        return Timeline(
+            branch=self._branch,
+            branch_name=lived.name if lived is not None else "",
+            present_ns=present_ns,
+            looking_at_ns=None if looking is None else looking.time_ns,
+            looking_at_branch=None if looking is None else looking.branch,
+            commands=tuple(self._marks),
+            commands_left_out=self._left_out,
+            branches=tuple(branches.values()),
+            undo_title=str(self._undo) if self._undo and looking is None else None,
+            redo_title=str(self._redo) if self._redo and looking is None else None,
+            older_until_ns=self._older_until_ns,
+        )
+
+
+def _older_until_ns(lab: LabFile, line: Line) -> int:
+    """Return the time of the last state on a line that another engine version saved, or -1 if there is none."""
+    last, found = older_checkpoints(lab.connection), -1
+    for stretch in line if last else ():
+        row = lab.connection.execute(
+            "SELECT max(time_ns) FROM checkpoint WHERE branch = ? AND number <= ? AND command <= ? AND time_ns <= ?",
+            (stretch.branch, last, stretch.last_command, stretch.until_ns),
+        ).fetchone()
+        found = max(found, -1 if row[0] is None else int(row[0]))
+    return found
+
+
+def branch_marks(lab: LabFile) -> list[BranchMark]:
+    """Return all branches of a lab, by ID."""
+    counted = {
+        int(branch): (int(count), int(last_ns))
+        for branch, count, last_ns in lab.connection.execute(
+            "SELECT branch, count(*), max(time_ns) FROM command GROUP BY branch"
+        )
+    }
+    rows = lab.connection.execute(
+        "SELECT number, name, parent, start_ns, reached_ns FROM branch ORDER BY number LIMIT ?", (MAX_BRANCHES,)
+    )
+    marks = []
+    for number, name, parent, start_ns, reached_ns in rows:
+        count, last_ns = counted.get(number, (0, 0))
+        title = str(name)[:MAX_TITLE]
+        marks.append(BranchMark(int(number), title, parent, int(start_ns), max(int(reached_ns), last_ns), count))
+    return marks
+
+
+def title_of(lab: LabFile, number: int) -> str:
+    """Return the title of a request."""
+    row = lab.connection.execute("SELECT title FROM command WHERE number = ?", (number,)).fetchone()
+    return "" if row is None else str(row[0])[:MAX_TITLE]
+
+
+def marks_of(lab: LabFile, line: Line) -> list[CommandMark]:
+    """Return the requests on a line of history."""
+    return [
+        CommandMark(int(number), int(branch), int(time_ns), str(title)[:MAX_TITLE], do=_name_of(request))
+        for stretch in reversed(line)
+        for number, branch, time_ns, title, request in lab.connection.execute(
+            "SELECT number, branch, time_ns, title, request FROM command"
+            " WHERE branch = ? AND number <= ? AND time_ns <= ? ORDER BY number",
+            (stretch.branch, stretch.last_command, stretch.until_ns),
+        )
+    ]
+
+
+def _marks(lab: LabFile, lived: Line, shown: Line) -> list[CommandMark]:
+    rows = lab.connection.execute(
+        "SELECT number, branch, time_ns, title, request FROM command ORDER BY number DESC LIMIT ?", (MAX_COMMANDS,)
+    ).fetchall()
+    on_lived, on_shown = _up_to(lived), _up_to(shown)
+    return [
+        CommandMark(
+            int(number),
+            int(branch),
+            int(time_ns),
+            str(title)[:MAX_TITLE],
+            undone=bool(lab.undone) and lab.undone <= number <= on_lived.get(branch, -1),
+            on_line=number <= on_shown.get(branch, -1),
+            do=_name_of(request),
+        )
+        for number, branch, time_ns, title, request in reversed(rows)
+    ]
+
+
+class _Named(msgspec.Struct):
+    """A request of which only the name is decoded."""
+
+    do: str = ""
+
+
+_NAMES = msgspec.msgpack.Decoder(_Named)
+
+
+def _name_of(request: object) -> str:
+    """Return the name of a request in the journal, or an empty text if it is invalid (replay reports why)."""
+    if not isinstance(request, bytes) or len(request) > MAX_REQUEST_BYTES:
+        return ""
+    try:
+        return _NAMES.decode(request).do[:MAX_TITLE]
+    except (msgspec.MsgspecError, UnicodeError):
+        return ""
+
+
+def _up_to(line: Line) -> dict[int, int]:
+    return {stretch.branch: stretch.last_command for stretch in line}

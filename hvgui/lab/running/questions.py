@@ -1,0 +1,211 @@
+"""Answers an open lab's long questions in separate processes: plans, what-if analyses and comparisons.
+
+The world is forked on the engine thread, which takes negligible time. The fork is encoded piece by piece on a
+background thread, and the question is answered in a process. Only the newest question of each kind is answered.
+"""
+
+from __future__ import annotations
+
+import threading
+from abc import ABC, abstractmethod
+from collections.abc import Callable, Sequence
+from concurrent.futures import Executor, Future
+from concurrent.futures.process import BrokenProcessPool
+from functools import partial
+from typing import Any, Generic, TypeVar
+
+from hvgui.cluster.results.balance_plan import BalancePlan
+from hvgui.cluster.results.what_if import (
+    MishapQuestion,
+    ReleaseCourse,
+    RoomLeft,
+    SideBySide,
+    SideQuestion,
+    WhatIfCase,
+    WhatIfOutcome,
+)
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.engine.balancing.planner import Wish
+from hvgui.engine.saving import saved_world
+from hvgui.engine.state.world import World
+from hvgui.lab.forecasts.balancing import LoadBasis, plan_balance_from_state
+from hvgui.lab.forecasts.comparisons import releases_from, side_by_side_from
+from hvgui.lab.forecasts.forecast_pool import CLOSED, DutyCycle, ForecastPool, Work
+from hvgui.lab.forecasts.nodes import destinations_from_state, milestones_from
+from hvgui.lab.forecasts.preview import Preview, PreviewQuestion, preview_from
+from hvgui.lab.messages.errors import LabError, fail_future, resolve_future
+from hvgui.lab.messages.frames import Milestones
+from hvgui.lab.what_if.background import Study, StudyRunner
+from hvgui.lab.what_if.trial import remaining_capacity_from_state, run_trial_from_state
+from hvgui.lab.workers.progress import NewestOnly, RemoteCalculation
+
+_T = TypeVar("_T")
+
+
+class QuestionsOnCopies(ABC):
+    """The part of a session that answers questions which take seconds."""
+
+    def __init__(self, forecasters: ForecastPool, reader: Executor) -> None:
+        self._forecasters, self._reader = forecasters, reader
+        self._studies = StudyRunner()
+        self._plans: LongQuestions[BalancePlan] = LongQuestions(forecasters, reader)
+        self._rooms: LongQuestions[RoomLeft | None] = LongQuestions(forecasters, reader)
+        self._pairs: LongQuestions[SideBySide] = LongQuestions(forecasters, reader)
+        self._releases: LongQuestions[tuple[ReleaseCourse, ...]] = LongQuestions(forecasters, reader)
+        self._landings: LongQuestions[dict[VmId, NodeId]] = LongQuestions(forecasters, reader)
+        self._cases: LongQuestions[WhatIfOutcome] = LongQuestions(forecasters, reader)
+        self._milestones: LongQuestions[Milestones] = LongQuestions(forecasters, reader)
+        self._waiting: set[Future[Any]] = set()
+        """Answers that callers are waiting for."""
+
+    @abstractmethod
+    def _forked(self) -> Future[World]:
+        """A copy of the world that is shown."""
+
+    def plan(self, wish: Wish, loads: LoadBasis = LoadBasis.USUAL) -> Future[BalancePlan]:
+        """Return a plan that balances the cluster. A newer call cancels an older one. The future may have a
+        LabError."""
+        return self._long(self._plans, partial(plan_balance_from_state, wish=wish, loads=loads))
+
+    @property
+    def plan_fraction(self) -> float | None:
+        """Return the progress of the newest plan, 0..1. None: there is none."""
+        return self._plans.fraction
+
+    def study(self, cases: Sequence[WhatIfCase], like: VmId | None = None) -> Study:
+        """Start a what-if analysis on copies of the simulation. It also finds out how many more VMs fit. A newer one
+        cancels an older one."""
+        return self._studies.begin(self._forked(), cases, like)
+
+    def try_case(self, case: WhatIfCase) -> Future[WhatIfOutcome]:
+        """Return the result of one case, independently of any analysis. A newer call cancels an older one."""
+        return self._long(self._cases, partial(run_trial_from_state, case=case))
+
+    def room_left(self, like: VmId | None = None) -> Future[RoomLeft | None]:
+        """Return how many more VMs like the given one fit, by default of the most common size. None: there is no such
+        VM, or no node is up."""
+        return self._long(self._rooms, partial(remaining_capacity_from_state, like=like))
+
+    def landings(self) -> Future[dict[VmId, NodeId]]:
+        """Return the next node of each VM that will leave a draining, isolated or failed node. A newer call cancels an
+        older one."""
+        return self._long(self._landings, destinations_from_state)
+
+    def milestones(self) -> Future[Milestones]:
+        """Return when drains will end, nodes will join and failed VMs will run again. A newer call cancels an older
+        one."""
+        return self._long(self._milestones, milestones_from)
+
+    def side_by_side(self, question: SideQuestion) -> Future[SideBySide]:
+        """Compare the next half minute under two conditions, for example with and without SLAT."""
+        return self._long(self._pairs, partial(side_by_side_from, question=question))
+
+    def preview(self, question: PreviewQuestion) -> Future[Preview]:
+        """Return the performance data that requests would lead to. Each open dialog has its own preview, so the caller
+        cancels the one that it no longer needs."""
+        return self._long(LongQuestions(self._forecasters, self._reader), partial(preview_from, question=question))
+
+    def on_each_release(self, question: MishapQuestion) -> Future[tuple[ReleaseCourse, ...]]:
+        """Return what a failure would do to the cluster on each release of Windows Server. A newer call cancels an
+        older one."""
+        return self._long(self._releases, partial(releases_from, question=question))
+
+    @property
+    def releases_fraction(self) -> float | None:
+        """Return the progress of the newest comparison of releases, 0..1. None: there is none."""
+        return self._releases.fraction
+
+    def _long(self, questions: LongQuestions[_T], work: Work[_T]) -> Future[_T]:
+        answer = questions.ask(self._forked(), work)
+        self._waiting.add(answer)
+        answer.add_done_callback(self._waiting.discard)
+        return answer
+
+
+class LongQuestions(Generic[_T]):
+    """Questions of one type. A newer one cancels the one before. Any thread may call it."""
+
+    def __init__(self, forecasters: ForecastPool, encoder: Executor) -> None:
+        """`encoder` is the thread that encodes worlds as bytes."""
+        self._forecasters, self._encoder = forecasters, encoder
+        self._newest = NewestOnly()
+        self._lock = threading.Lock()
+        self._carried: tuple[Future[_T], RemoteCalculation[_T]] | None = None
+
+    @property
+    def fraction(self) -> float | None:
+        """Return the progress of the newest question, 0..1. None: unknown, or there is none."""
+        with self._lock:
+            carried = self._carried
+        return None if carried is None or carried[0].done() else carried[1].fraction()
+
+    def ask(self, fork: Future[World], work: Work[_T]) -> Future[_T]:
+        """Ask a question about a state that is passed later.
+
+        The future can be canceled at any time, even while it is running. It may hold a LabError.
+        """
+        answer: Future[_T] = Future()
+        self._newest.offer(answer)
+        fork.add_done_callback(lambda done: self._encode(done, work, answer))
+        return answer
+
+    def _encode(self, fork: Future[World], work: Work[_T], answer: Future[_T]) -> None:
+        error = LabError(CLOSED) if fork.cancelled() else fork.exception()
+        if error is not None:
+            _refused(answer, error)
+            return
+        self._tried(answer, lambda: self._encoder.submit(self._send, fork.result(), work, answer))
+
+    def _send(self, world: World, work: Work[_T], answer: Future[_T]) -> None:
+        """Encode the world and submit the question. Runs on the encoder's thread."""
+        duty, data = DutyCycle(), b""
+        try:
+            for data in saved_world.in_pieces(world):  # noqa: B007 - the last piece is the whole
+                if answer.done():
+                    return
+                duty()
+            self._begin(data, work, answer)
+        except Exception as error:  # noqa: BLE001 - whatever it is, it belongs to whoever asked
+            fail_future(answer, error)
+
+    def _begin(self, data: bytes, work: Work[_T], answer: Future[_T], *, again: bool = False) -> None:
+        def begin() -> None:
+            if answer.done():
+                return
+            carried = self._forecasters.beside(work, data)
+            with self._lock:
+                self._carried = (answer, carried)
+            answer.add_done_callback(lambda done: _called_off(carried) if done.cancelled() else None)
+            carried.future.add_done_callback(ended)
+
+        def ended(done: Future[_T]) -> None:
+            if not done.cancelled() and isinstance(done.exception(), BrokenProcessPool) and not again:
+                self._begin(data, work, answer, again=True)
+            else:
+                _passed_on(done, answer)
+
+        self._tried(answer, begin)
+
+    @staticmethod
+    def _tried(answer: Future[_T], step: Callable[[], object]) -> None:
+        try:
+            step()
+        except (OSError, RuntimeError) as error:  # the lab is being closed, or no process or thread is available
+            fail_future(answer, LabError(f"The calculation failed: {error}."))
+
+
+def _called_off(carried: RemoteCalculation[_T]) -> None:
+    carried.cancel()
+    carried.future.cancel()
+
+
+def _passed_on(done: Future[_T], answer: Future[_T]) -> None:
+    error = LabError(CLOSED) if done.cancelled() else done.exception()
+    if error is not None:
+        _refused(answer, error)
+    else:
+        resolve_future(answer, done.result())
+
+
+def _refused(answer: Future[_T], error: BaseException) -> None:
+    fail_future(answer, error if isinstance(error, Exception) else LabError(str(error)))

@@ -1,0 +1,274 @@
+"""Reads the cluster of a scenario and its platform: a sample or an inventory with changes, or a whole one.
+
+A table whose name (or pattern) matches an existing object overrides it. With `new = true`, or in a scenario without a
+sample or inventory, the table adds an object. Omitted parts of a cluster get minimal defaults: a network "LAN" at one
+gigabit, and a SAN of 400 MB/s with one Cluster Shared Volume that holds a disk of every VM.
+
+The keys are the fields of the profile's records, so every value of a profile can be overridden.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Callable, Iterator, Sequence
+from typing import TypeVar
+
+import msgspec
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.network import GOODPUT_SHARE, Link, Network
+from hvgui.cluster.records.nodes import Installation, Node
+from hvgui.cluster.records.storage import San
+from hvgui.cluster.releases.processors import PROCESSOR_MODELS, Processor
+from hvgui.cluster.releases.profiles import PROFILES, MigrationTimings, Profile, StopRule, profile_named
+from hvgui.cluster.rules.consistency import inconsistencies
+from hvgui.cluster.rules.versions import on_release
+from hvgui.cluster.values.ids import NetworkId, NodeId, SanId
+from hvgui.exchange.building.hardware import PROCESSORS
+from hvgui.lab.scenarios.fields import key_of, with_given_fields
+from hvgui.lab.scenarios.toml_tables import Named, Table, find_matching, is_pattern, printable_name
+from hvgui.lab.scenarios.vms import read_vms
+from hvgui.requests.checks.host_rules import gpu_problems
+
+_MAX_OF_A_KIND = 64
+"""Maximum nodes, as in the largest cluster. It also applies to networks and SANs."""
+_PAYLOAD_LEAST = 1_000.0
+_PAYLOAD_MOST = 1e12
+
+R = TypeVar("R", Node, Network, San)
+
+_MIN_RATE = 1000.0
+
+StructT = TypeVar("StructT", bound=msgspec.Struct)
+
+
+def read_cluster(root: Table, base: ClusterRecord | None, seed: int, platform: Profile | None = None) -> ClusterRecord:
+    """Return the cluster with everything that the scenario changes. `base` None: there is none yet.
+
+    The scenario is written for its own platform. `platform` replaces that once everything has been read.
+
+    Raises ScenarioError for unknown objects, contradictions, and VMs or disks that don't fit.
+    """
+    record = base or ClusterRecord(name=root.text("title") or "Cluster")
+    record = on_release(record, read_profile(root, record.profile))
+    adding = base is None
+    nodes = _read_records(root, "node", record.nodes, _node, adding=adding)
+    networks = _read_records(root, "network", record.networks, _network, adding=adding)
+    if adding and not networks:
+        networks = (Network(NetworkId(0), "LAN"),)
+    sans = _read_records(root, "SAN", record.sans, _san, adding=adding)
+    if adding and not sans:
+        sans = (San(SanId(0), "SAN", 400e6),)
+    record = msgspec.structs.replace(record, nodes=nodes, networks=networks, sans=sans)
+    record = msgspec.structs.replace(record, links=_read_links(root, record))
+    record = read_vms(root, record, adding=adding, seed=seed)
+    if platform is not None:
+        record = on_release(record, read_profile(root, record.profile, platform))
+    elif any(volume.share for volume in record.volumes) and not record.profile.failures.file_shares:
+        text = f"Windows Server {record.profile.title} can't store virtual machines on SMB 3 shares."
+        raise root.error(f"{text} Use 'storage = \"shared volume\"', or another platform.")
+    if not record.nodes:
+        raise root.error("the cluster has no nodes. Use a 'sample' or an 'inventory', or add a [[node]].")
+    for sentence in (*inconsistencies(record), *_on_dead_nodes(record), *_without_gpus(record)):
+        raise root.error(f"the cluster isn't consistent: {sentence}")
+    return record
+
+
+def _on_dead_nodes(record: ClusterRecord) -> Iterator[str]:
+    down = {node.id: node.name for node in record.nodes if not node.is_up}
+    for vm in record.vms:
+        if vm.owner in down and vm.state.holds_memory:
+            yield (
+                f"{vm.name} is {label(vm.state)} on {down[vm.owner]}, which is down. Start with the virtual machine "
+                "off."
+            )
+
+
+def _without_gpus(record: ClusterRecord) -> Iterator[str]:
+    """Return the running VMs that need more GPU capacity than their node has."""
+    running = [vm for vm in record.vms if vm.devices and vm.state.holds_memory]
+    if not running:
+        return
+    cluster = Cluster(record)
+    for vm in running:
+        yield from (problem.message for problem in gpu_problems(cluster, vm, vm.owner))
+
+
+def _read_records(
+    root: Table, kind: str, records: Sequence[R], read: Callable[[Table, int, R | None], R], *, adding: bool
+) -> tuple[R, ...]:
+    found = list(records)
+    tables = root.tables(kind.lower())
+    count = len(found) + sum(bool(adding or table.flag("new")) for table in tables)
+    if count > max(len(found), _MAX_OF_A_KIND):
+        raise root.error(
+            f"the cluster has {count:,} {kind}s, and the maximum is {_MAX_OF_A_KIND}. Remove some of them."
+        )
+    for table in tables:
+        name = table.needed("name", table.text("name"))
+        if table.flag("new") or adding:
+            _check_new(table, name, kind, found)
+            found.append(read(table, len(found), None))
+        else:
+            for one in find_matching(table, "name", name, kind, found):
+                found[one.id] = read(table, one.id, one)
+        table.close()
+    return tuple(found)
+
+
+def _check_new(table: Table, name: str, kind: str, present: Sequence[Named]) -> None:
+    if not name.strip() or is_pattern(name):
+        raise table.error(f"'{printable_name(name)}' isn't a valid name for a new {kind}.", "name")
+    if any(one.name.casefold() == name.casefold() for one in present):
+        raise table.error(f"a {kind} named '{printable_name(name)}' already exists.", "name")
+
+
+def _node(table: Table, number: int, before: Node | None) -> Node:
+    node = before or Node(NodeId(number), table.needed("name", table.text("name")))
+    node = with_given_fields(table, node, "memory_bytes", "root_reserve_bytes", "live_migrations", "state")
+    node = with_given_fields(
+        table, node, "domain", "system_drive", "hardware_virtualisation", "site", "rack", "chassis"
+    )
+    node = with_given_fields(table, node, "gpu_count", "gpu_name", "gpu_partitions", "may_vote")
+    if re.fullmatch(r"[A-Za-z]:", node.system_drive) is None:
+        raise table.error("'system_drive' must be a letter and a colon, such as \"C:\".", "system_drive")
+    return msgspec.structs.replace(
+        node,
+        processor=_processor(table, node.processor),
+        system_drive=node.system_drive.upper(),
+        installation=with_given_fields(table, node.installation, *Installation.__struct_fields__),
+    )
+
+
+def _processor(table: Table, before: Processor) -> Processor:
+    """Read `processor`: a known name, or a table that overrides its `model` or the previous processor."""
+    if not table.is_table("processor"):
+        return table.choice("processor", PROCESSORS) or before
+    inner = table.needed("processor", table.table("processor"))
+    written = (inner.text("model") or "").casefold()
+    model = next((one for one in PROCESSOR_MODELS.values() if written in (one.key, one.name.casefold())), None)
+    if model is None:
+        processor = with_given_fields(inner, before, *Processor.__struct_fields__)
+    else:
+        others = (name for name in Processor.__struct_fields__ if name != "model")
+        processor = with_given_fields(inner, model.processor(before.sockets), *others)
+    inner.close()
+    return processor
+
+
+def _network(table: Table, number: int, before: Network | None) -> Network:
+    network = before or Network(NetworkId(number), table.needed("name", table.text("name")))
+    return with_given_fields(table, network, "role", "has_gateway", "metric", "address")
+
+
+def _san(table: Table, number: int, before: San | None) -> San:
+    san = before or San(SanId(number), table.needed("name", table.text("name")), 400e6)
+    san = with_given_fields(table, san, "bytes_per_second", "iops", "latency_seconds", "up", "persistent_reservations")
+    san = with_given_fields(table, san, "site", "rack")
+    if san.bytes_per_second < _PAYLOAD_LEAST:
+        raise table.error("the 'speed' of a SAN must be at least 1 kB/s. To disconnect it, use 'up = false'.", "speed")
+    return san
+
+
+def _read_links(root: Table, record: ClusterRecord) -> tuple[Link, ...]:
+    """Connect every node to its existing networks and to new ones, and apply the scenario's changes."""
+    links = {link.key: link for link in record.links}
+    tied_nodes, tied_networks = {key[0] for key in links}, {key[1] for key in links}
+    for node in record.nodes:
+        for network in record.networks:
+            if node.id not in tied_nodes or network.id not in tied_networks:
+                links.setdefault((node.id, network.id), Link(node.id, network.id, adapter=f"{network.name} port"))
+    for table in root.tables("link"):
+        nodes = find_matching(table, "node", table.text("node") or "*", "node", record.nodes)
+        networks = find_matching(table, "network", table.text("network") or "*", "network", record.networks)
+        meant = [key for node in nodes for network in networks if (key := (node.id, network.id)) in links]
+        if not meant:
+            raise table.error(f"there is no link between {nodes[0].name} and {networks[0].name}.", "node")
+        for key in meant:
+            links[key] = _link(table, links[key])
+        table.close()
+    return tuple(links.values())
+
+
+def _link(table: Table, before: Link) -> Link:
+    speed = link_speed(table) or before.bytes_per_second
+    return msgspec.structs.replace(
+        with_given_fields(table, before, "latency_seconds", "up", "address"), bytes_per_second=speed
+    )
+
+
+def link_speed(table: Table) -> float | None:
+    """Return the speed of a link from `speed`, or from `payload`, which is the speed without protocol overhead."""
+    speed, payload = table.rate("speed"), table.rate("payload")
+    if speed is not None and payload is not None:
+        raise table.error("'speed' and 'payload' can't be used together. Remove one of them.", "payload")
+    if payload is not None:
+        speed = payload / GOODPUT_SHARE
+    if speed is not None and not _PAYLOAD_LEAST <= speed <= _PAYLOAD_MOST:
+        key = "speed" if payload is None else "payload"
+        raise table.error(
+            "the speed of a link must be between 8 kbit/s and 8,000 Gbit/s. To disconnect it, use 'up = false'.", key
+        )
+    return speed
+
+
+def read_profile(root: Table, base: Profile, instead: Profile | None = None) -> Profile:
+    """Return the platform of the scenario. `base`: the cluster's own."""
+    if not root.is_table("profile"):
+        name = root.text("profile")
+        asked = base if name is None else root.choice("profile", PROFILES) or base
+        return instead or asked
+    table = root.needed("profile", root.table("profile"))
+    named = table.choice("base", PROFILES) or base
+    named = instead or named
+    profile = _overridden(
+        table,
+        named,
+        pass_rule=_overridden(table, named.pass_rule),
+        timings=_overridden(table, named.timings),
+        limits=_overridden(table, named.limits),
+        features=_overridden(table, named.features),
+        failures=_overridden(table, named.failures),
+    )
+    table.close()
+    _check(table, profile)
+    return profile
+
+
+def profile_keys() -> tuple[str, ...]:
+    """Return all keys of a `[profile]` table."""
+    profile = profile_named("2008 R2")
+    records = (profile.pass_rule, profile.timings, profile, profile.limits, profile.features, profile.failures)
+    return ("base", *(key_of(field) for record in records for field in _plain_fields(record)))
+
+
+def _overridden(table: Table, record: StructT, **parts: msgspec.Struct) -> StructT:
+    return msgspec.structs.replace(with_given_fields(table, record, *_plain_fields(record)), **parts)
+
+
+def _plain_fields(record: msgspec.Struct) -> list[str]:
+    """Return the record's own fields, excluding nested records and its name."""
+    names = (name for name in record.__struct_fields__ if name != "name")
+    return [name for name in names if not isinstance(getattr(record, name), msgspec.Struct)]
+
+
+def _check(table: Table, profile: Profile) -> None:
+    rule = profile.pass_rule
+    if rule.stop is StopRule.HYPER_V and rule.max_passes < 1:
+        raise table.error("'max_passes' can only be 0 (no limit) with the stop rule 'threshold'.", "max_passes")
+    if rule.max_passes < 1 and rule.blackout_target_seconds < 0.001:
+        sentence = "with 'blackout_target' below 1 ms and no limit for 'max_passes', migrations would never end."
+        raise table.error(sentence, "blackout_target")
+    if profile.live_migrations_per_node < 1:
+        raise table.error("'live_migrations_per_node' must be at least 1.", "live_migrations_per_node")
+    timings: MigrationTimings = profile.timings
+    for key, rate in (
+        ("bandwidth_cap", timings.bandwidth_cap_bytes_per_second),
+        ("stream", timings.stream_bytes_per_second),
+    ):
+        if rate and rate < _MIN_RATE:
+            raise table.error(f"'{key}' must be at least 1 kB/s. Use 0 for no limit.", key)
+    if timings.compression_core_bytes_per_second < _MIN_RATE:
+        raise table.error("'compression_core' must be at least 1 kB/s.", "compression_core")

@@ -1,0 +1,469 @@
+"""Reads the `[[request]]` tables of a scenario, and finds each request's target when its time comes."""
+
+from __future__ import annotations
+
+import re
+import uuid
+from typing import Any
+
+import msgspec
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.balancing import LoadWatch, PowerSaving
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.network import GIGABIT
+from hvgui.cluster.records.snapshots import shown
+from hvgui.cluster.records.storage import Controller, DiskKey, DiskKind, Lun, Slot
+from hvgui.cluster.records.vm_settings import Clients, Load
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.releases.profiles import in_terms_of
+from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId, every_kind
+from hvgui.cluster.values.units import nanoseconds
+from hvgui.exchange.imports.found_vms import FoundVm, ImportRefusedError
+from hvgui.exchange.imports.plan import ImportChoices, plan_import
+from hvgui.exchange.imports.scanning import scan_for_vms
+from hvgui.lab.scenarios.cluster import link_speed
+from hvgui.lab.scenarios.fields import key_of, read_field, with_given_fields
+from hvgui.lab.scenarios.toml_tables import Table, find_matching, find_one
+from hvgui.lab.scenarios.vms import FAILOVER_READERS, RESOURCE_READERS, Reader, read_clients, read_load
+from hvgui.requests.cancel import CancelRequest
+from hvgui.requests.catalogue import REQUEST_TYPES
+from hvgui.requests.checks.disk_plan import DiskToAdd, ExistingDisk, NewDisk, PassThroughDisk
+from hvgui.requests.checks.new_vm_checks import next_id
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.core.request import Request, vm_name
+from hvgui.requests.nodes.servers import NewServer, ServerLink, ServerPath
+from hvgui.requests.storage.shared_volumes import CreateLun
+from hvgui.requests.vms.create_and_delete import NewVm, new_machine
+from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm, cloned
+from hvgui.requests.vms.settings import RenameVm
+from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RenameSnapshot
+
+_STAYING = {
+    "anti_affinity": "anti_affinity",
+    "compatibility": "processor_compatibility",
+    "minimum_features": "minimum_features",
+    "priority": "priority",
+    "start_delay_seconds": "start_delay_seconds",
+    "vcpus": "vcpus",
+}
+"""Settings that keep the VM's current value if they are omitted, by request field."""
+
+OnSnapshot = ApplySnapshot | DeleteSnapshot | RenameSnapshot
+_OF_NONE = 0
+
+_SLOT = re.compile(r"(IDE|SCSI) (\d{1,3}):(\d{1,3})", re.IGNORECASE)
+_KINDS = {kind.value: kind for kind in (DiskKind.FIXED, DiskKind.DYNAMIC, DiskKind.DIFFERENCING)}
+_VOLUME = re.compile(r"volume\d{1,6}", re.IGNORECASE)
+
+
+class CancelOf(msgspec.Struct, frozen=True):
+    """Cancels the task that a VM has at a given time."""
+
+    vm: VmId
+
+
+class TimedRequest(msgspec.Struct, frozen=True):
+    """A request with the time at which it's made."""
+
+    at_ns: int
+    do: str
+    request: Request | CancelOf | NamedSnapshot
+    made: tuple[VirtualMachine | Lun, ...] = ()
+    """The VMs and LUNs of the request that earlier ones create, with the IDs that they get if all of these succeed."""
+
+
+def read_requests(root: Table, record: ClusterRecord) -> tuple[TimedRequest, ...]:
+    """Return all requests by time. Later ones can name VMs, servers and LUNs that earlier ones create.
+
+    Raises ScenarioError for unknown objects.
+    """
+    found: list[TimedRequest] = []
+    vms, luns = {vm.id for vm in record.vms}, {lun.id for lun in record.luns}
+    by_moment = sorted(((_moment(table), table) for table in root.tables("request")), key=lambda pair: pair[0])
+    for at_ns, table in by_moment:
+        for timed in requests_of(table, record, at_ns):
+            lun: LunId | None = getattr(timed.request, "lun", None)
+            made = (
+                *(vm for vm in record.vms if vm.id not in vms and vm.id in vms_of(timed.request)),
+                *(one for one in record.luns if one.id not in luns and one.id == lun),
+            )
+            found.append(msgspec.structs.replace(timed, made=made))
+            record = with_server_of(with_machine_of(record, timed.request), timed.request)
+            record = with_lun_of(record, timed.request)
+    return tuple(found)
+
+
+def vms_of(request: Request | CancelOf | NamedSnapshot) -> tuple[VmId, ...]:
+    """Return the VMs that a request names."""
+    vm: VmId | None = getattr(request, "vm", None)
+    several: tuple[VmId, ...] = getattr(request, "vms", None) or ()
+    return several if vm is None else (vm, *several)
+
+
+def _moment(table: Table) -> int:
+    return nanoseconds(table.duration("at") or 0.0)
+
+
+def requests_of(table: Table, record: ClusterRecord, at_ns: int = 0) -> list[TimedRequest]:
+    """Return the requests of one table, one for each matching VM. Raises ScenarioError."""
+    names = {name: name for name in REQUEST_TYPES}
+    do = table.needed("do", table.choice("do", names))
+    kind = REQUEST_TYPES[do]
+    if issubclass(kind, CancelRequest):
+        vms = _vms(table, record)
+        made: list[Request | CancelOf | NamedSnapshot] = [CancelOf(vm.id) for vm in vms]
+    elif _is_about_vm(kind, table):
+        made = [by_name(_made(kind, table, record, vm), table) for vm in _vms(table, record)]
+    else:
+        made = [_made(kind, table, record, None)]
+    table.close()
+    return [TimedRequest(at_ns, do, request) for request in made]
+
+
+def _is_about_vm(kind: type[Request], table: Table) -> bool:
+    """The preferred site can be that of a VM or, without one, of the cluster."""
+    return any(field.name == "vm" and (field.required or table.has("vm")) for field in msgspec.structs.fields(kind))
+
+
+def _vms(table: Table, record: ClusterRecord) -> tuple[VirtualMachine, ...]:
+    """Return the VMs that `vm` matches. With `from`, only those on that node when the rehearsal begins."""
+    name = table.needed("vm", table.text("vm"))
+    found = find_matching(table, "vm", name, "VM", record.vms)
+    source = table.text("from")
+    if source is None:
+        return found
+    node = find_one(table, "from", source, "node", record.nodes)
+    there = tuple(vm for vm in found if vm.owner == node.id)
+    if not there:
+        raise table.error(f"none of these virtual machines is on {node.name} at the start of the rehearsal.", "from")
+    return there
+
+
+def _made(kind: type[Request], table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> Request:
+    values: dict[str, Any] = {} if vm is None else {"vm": vm.id}
+    for field in msgspec.structs.fields(kind):
+        if field.name == "vm":
+            continue
+        reader = READERS.get(field.name)
+        value = reader(table, record, vm) if reader else read_field(table, field.name, field.type, record)
+        if value is None and vm is not None and field.name in _STAYING:
+            value = getattr(vm, _STAYING[field.name])
+        if value is not None or field.required:
+            values[field.name] = table.needed(key_of(field.name), value)
+    return kind(**values)
+
+
+def _queues(table: Table, record: ClusterRecord, _vm: VirtualMachine | None) -> bool:
+    """Return whether a migration waits when the nodes are busy: if it says so, or by default if Windows has a queue."""
+    asked = table.flag("queue")
+    return record.profile.features.queues_live_migrations if asked is None else asked
+
+
+def _guid(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> str:
+    """Return the given ID, or derive one from the names, so that the same scenario creates the same VM."""
+    written = table.text("guid")
+    if written is not None:
+        return written
+    original = uuid.uuid5(uuid.NAMESPACE_OID, vm.guid if vm is not None else record.name)
+    return str(uuid.uuid5(original, table.text("name") or ""))
+
+
+def _machine(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> VirtualMachine:
+    """Read the VM in `folder`, next to the scenario, as it would be imported into the initial cluster."""
+    folder = table.needed("folder", table.text("folder"))
+    found = _found(table, folder)
+    volume = table.text("volume")
+    choices = ImportChoices(
+        node=read_field(table, "node", NodeId, record) or record.nodes[0].id,
+        guid="" if table.flag("restore") else str(uuid.uuid5(uuid.NAMESPACE_OID, f"{folder} {table.text('name')}")),
+        volume=None if volume is None else find_one(table, "volume", volume, "volume", record.volumes).id,
+        lun=read_field(table, "lun", LunId, record),
+        name=table.text("name") or "",
+        generalised=bool(table.flag("generalised")),
+    )
+    try:
+        return plan_import(found, choices, Cluster(record)).request.machine
+    except ImportRefusedError as error:
+        raise table.error(str(error), "folder") from None
+
+
+COPY_READERS: dict[str, Reader] = {"guid": _guid, "machine": _machine}
+
+
+def _volume(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> VolumeId | None:
+    """Return an existing volume, or one that an `add-csv` of the scenario will have created by then."""
+    name = table.text("volume")
+    if name is None:
+        return None
+    names = [volume.name.casefold() for volume in record.volumes]
+    if name.casefold() not in names and _VOLUME.fullmatch(name):
+        return _volume_to_come(record, name)
+    return find_one(table, "volume", name, "Cluster Shared Volume", record.volumes).id
+
+
+def _slot(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> Slot | None:
+    text = table.text("slot")
+    if text is None:
+        return None
+    match = _SLOT.fullmatch(text.strip())
+    if match is None:
+        raise table.error(f"'{text[:40]}' isn't a controller location such as 'SCSI 0:3'.", "slot")
+    return (Controller(match[1].upper()), int(match[2]), int(match[3]))
+
+
+def _key(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> DiskKey | None:
+    path, owner = table.text("path"), read_field(table, "node", NodeId, record)
+    return None if path is None else (owner, path.lower())
+
+
+def _disks(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> tuple[DiskToAdd, ...] | None:
+    if not table.has("disks"):
+        return None
+    return tuple(_disk(one, record, vm) for one in table.tables("disks"))
+
+
+STORAGE_READERS: dict[str, Reader] = {"volume": _volume, "slot": _slot, "key": _key, "disks": _disks}
+
+
+def _links(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> tuple[ServerLink, ...] | None:
+    if not table.has("links"):
+        return None
+    found: list[ServerLink] = []
+    for inner in table.tables("links"):
+        name = inner.needed("network", inner.text("network"))
+        network = find_one(inner, "network", name, "network", record.networks)
+        found.append(ServerLink(network.id, link_speed(inner) or GIGABIT))
+        inner.close()
+    return tuple(found)
+
+
+def _paths(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> tuple[ServerPath, ...] | None:
+    if not table.has("paths"):
+        return None
+    found: list[ServerPath] = []
+    for inner in table.tables("paths"):
+        san = find_one(inner, "san", inner.needed("san", inner.text("san")), "SAN", record.sans)
+        found.append(ServerPath(san.id, inner.rate("speed") or 0.0))
+        inner.close()
+    return tuple(found)
+
+
+SERVER_READERS: dict[str, Reader] = {"links": _links, "paths": _paths}
+
+READERS: dict[str, Reader] = {
+    "bytes_per_second": lambda table, _record, _vm: link_speed(table),
+    "clients": lambda table, _record, vm: read_clients(table, Clients() if vm is None else vm.clients),
+    "load": lambda table, _record, vm: read_load(table, Load() if vm is None else vm.load),
+    "queue": _queues,
+    "load_watch": lambda table, _record, _vm: read_load_watch(table),
+    "snapshot": lambda table, _record, _vm: snapshot_number(table),
+    **COPY_READERS,
+    **FAILOVER_READERS,
+    **RESOURCE_READERS,
+    **SERVER_READERS,
+    **STORAGE_READERS,
+}
+"""Readers for request fields that need special handling. All other fields are read by their type."""
+
+
+def _found(table: Table, folder: str) -> FoundVm:
+    try:
+        found = scan_for_vms(table.path.parent / folder)
+    except ImportRefusedError as error:
+        raise table.error(str(error), "folder") from None
+    if len(found.machines) != 1:
+        raise table.error(
+            f"there are {len(found.machines)} virtual machines in {folder}. Use the folder of a single one.", "folder"
+        )
+    return found.machines[0]
+
+
+def with_machine_of(record: ClusterRecord, request: object) -> ClusterRecord:
+    """Return the cluster with the VM that a request creates or renames, so that later requests can name it."""
+    if isinstance(request, RenameVm):
+        renamed = (replace(vm, name=request.name) if vm.id == request.vm else vm for vm in record.vms)
+        return replace(record, vms=tuple(renamed))
+    if not isinstance(request, ImportVm | CloneVm | NewVm):
+        return record
+    cluster = Cluster(record)
+    if isinstance(request, CloneVm | NewVm) and request.volume is not None and request.volume not in cluster.volumes:
+        # An `add-csv` will have made the volume by then. To name the VM, any other place will do.
+        request = replace(request, volume=None)
+    match request:
+        case ImportVm():
+            machine = request.machine
+        case CloneVm():
+            machine = cloned(cluster, request)
+        case NewVm():
+            machine = new_machine(cluster, request)
+    if any(vm.name == machine.name for vm in record.vms):
+        return record
+    return replace(record, vms=(*record.vms, replace(machine, id=next_id(cluster))))
+
+
+class NamedSnapshot(msgspec.Struct, frozen=True):
+    """A request on the newest snapshot with a name."""
+
+    vm: VmId
+    name: str
+    request: OnSnapshot
+    """The request, still without a snapshot number."""
+
+    def resolved(self, cluster: Cluster) -> OnSnapshot | None:
+        """Return the request with the number of the snapshot. None: the VM has no snapshot with this name.
+
+        A number that was typed on the command line is text as well.
+        """
+        vm = cluster.vms.get(self.vm)
+        wanted, there = self.name.casefold(), shown(vm.snapshots if vm is not None else ())
+        found = [one.id for one in there if one.name.casefold() == wanted]
+        found = found or [one.id for one in there if str(one.id) == wanted]
+        return msgspec.structs.replace(self.request, snapshot=found[-1]) if found else None
+
+    def why_not(self, cluster: Cluster) -> str:
+        """Return a message that there is no such snapshot, listing the existing ones."""
+        vm = cluster.vms.get(self.vm)
+        names = [f"'{one.name}'" for one in shown(vm.snapshots if vm is not None else ())]
+        there = f"it has {', '.join(names[-5:])}" if names else "it has none"
+        what = in_terms_of(cluster.profile, "snapshot")
+        return f"{vm_name(cluster, self.vm)} has no {what} '{self.name}' at this moment: {there}."
+
+
+def snapshot_number(table: Table) -> int | None:
+    """Return `snapshot` if it's a number, or else a placeholder for its name."""
+    return _OF_NONE if table.is_a_text("snapshot") else table.whole("snapshot", 1, 1_000_000)
+
+
+def by_name(request: Request, table: Table) -> Request | NamedSnapshot:
+    """Return the request, or one that finds its snapshot by name."""
+    if not isinstance(request, OnSnapshot) or request.snapshot != _OF_NONE:
+        return request
+    name = table.needed("snapshot", table.text("snapshot")).strip()
+    if not name:
+        raise table.error("the name of a snapshot is empty.", "snapshot")
+    return NamedSnapshot(request.vm, name, request)
+
+
+def _volume_to_come(record: ClusterRecord, name: str) -> VolumeId:
+    """Predict a future volume. IDs are assigned in order, and names use the lowest free number."""
+    taken = {volume.name.casefold() for volume in record.volumes}
+    number = int(name[len("volume") :])
+    before = sum(f"volume{one}" not in taken for one in range(1, number))
+    return VolumeId(max(record.last_volume_id, max((one.id for one in record.volumes), default=-1)) + 1 + before)
+
+
+def with_lun_of(record: ClusterRecord, request: object) -> ClusterRecord:
+    """Return the cluster with the LUN that a request creates, so that later requests can name it."""
+    if not isinstance(request, CreateLun) or blockers(request.check(Cluster(record))):
+        return record
+    number = LunId(max((lun.id for lun in record.luns), default=-1) + 1)
+    return replace(record, luns=(*record.luns, Lun(number, request.name.strip(), request.san, request.size_bytes)))
+
+
+def _disk(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> DiskToAdd:
+    slot = _slot(table, record, vm)
+    if table.has("kind"):
+        made = _new(table, record, vm, slot)
+    elif table.has("path"):
+        made = ExistingDisk(table.needed("path", _key(table, record, vm)), slot, bool(table.flag("shared")))
+    else:
+        made = PassThroughDisk(table.needed("lun", read_field(table, "lun", LunId, record)), slot)
+    table.close()
+    return made
+
+
+def _new(table: Table, record: ClusterRecord, vm: VirtualMachine | None, slot: Slot | None) -> DiskToAdd:
+    return NewDisk(
+        kind=table.needed("kind", table.choice("kind", _KINDS)),
+        name=table.needed("name", table.text("name")),
+        size_bytes=table.size("size") or 0,
+        volume=_volume(table, record, vm),
+        lun=read_field(table, "lun", LunId, record),
+        local_node=read_field(table, "node", NodeId, record),
+        parent=table.text("parent") or "",
+        slot=slot,
+        shared=bool(table.flag("shared")),
+    )
+
+
+def with_server_of(record: ClusterRecord, request: object) -> ClusterRecord:
+    """Return the cluster with the server that a request adds, so that later requests can name it."""
+    if not isinstance(request, NewServer):
+        return record
+    cluster = Cluster(record)
+    if not blockers(request.check(cluster)):
+        for one in request.records(cluster):
+            cluster.put(one)
+    return cluster.record()
+
+
+def read_load_watch(table: Table) -> LoadWatch:
+    """Return the settings. `mode` is required, and others have defaults."""
+    power = with_given_fields(
+        table,
+        PowerSaving(),
+        "node_watts",
+        is_on="power_saving",
+        from_hour="power_from",
+        until_hour="power_until",
+        least_nodes="power_least_nodes",
+        rest_seconds="power_rest",
+    )
+    plain = (name for name in LoadWatch.__struct_fields__ if name != "power")
+    watch = with_given_fields(table, LoadWatch(power=power), *plain)
+    table.needed("mode", table.text("mode"))
+    return watch
+
+
+def with_present_ids(timed: TimedRequest, cluster: Cluster) -> tuple[TimedRequest, VirtualMachine | Lun | None]:
+    """Return the request with the actual IDs of the VMs and LUNs that earlier requests created, and any of them that
+    doesn't exist. The IDs differ from the expected ones if an earlier request was refused.
+    """
+    changed: dict[str, object] = {}
+    for one in timed.made:
+        present = _present(one, cluster)
+        if present is None:
+            return timed, one
+        for field in ("vm", "vms") if isinstance(one, VirtualMachine) else ("lun",):
+            before = getattr(timed.request, field, None)
+            if before == one.id:
+                changed[field] = present
+            elif isinstance(before, tuple):
+                # Rebuilt from the names, so that no ID is replaced twice.
+                several = changed.setdefault(field, list(before))
+                if isinstance(several, list):
+                    several[before.index(one.id)] = present
+    values = {field: tuple(value) if isinstance(value, list) else value for field, value in changed.items()}
+    return replace(timed, request=replace(timed.request, **values)), None
+
+
+def _present(one: VirtualMachine | Lun, cluster: Cluster) -> VmId | LunId | None:
+    if isinstance(one, VirtualMachine):
+        return next((vm.id for vm in cluster.vms.values() if vm.guid == one.guid), None)
+    return next((lun.id for lun in cluster.luns.values() if lun.name == one.name), None)
+
+
+def request_at_this_moment(request: Request | CancelOf | NamedSnapshot, cluster: Cluster) -> Request | None:
+    """Return the request with its object filled in. None: there is no such task or snapshot."""
+    if isinstance(request, NamedSnapshot):
+        return request.resolved(cluster)
+    if not isinstance(request, CancelOf):
+        return request
+    tasks = (task for task in cluster.tasks.values() if task.vm == request.vm)
+    cancels = every_kind(CancelRequest).values()
+    return next((cancel(task.id) for task in tasks for cancel in cancels if task.kind in cancel.cancels), None)
+
+
+def why_without_target(timed: TimedRequest, cluster: Cluster) -> str:
+    """Return why a request has no target at this moment, as a sentence."""
+    if isinstance(timed.request, NamedSnapshot):
+        return timed.request.why_not(cluster)
+    doing = {
+        "cancel-add-disks": "isn't creating disks",
+        "cancel-snapshot": in_terms_of(cluster.profile, "isn't taking or merging snapshots"),
+    }
+    vm = vm_name(cluster, getattr(timed.request, "vm", VmId(-1)))
+    now = doing.get(timed.do, "isn't migrating")
+    return f"{vm} {now} at this moment."

@@ -1,0 +1,507 @@
+"""Reads the VMs of a scenario: their memory, processors, load, clients and failover settings."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Sequence
+from random import Random
+
+import msgspec
+from msgspec.structs import replace
+
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.failover import ResiliencySettings
+from hvgui.cluster.records.network import NetworkRole
+from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.quorum import HeartbeatSettings
+from hvgui.cluster.records.storage import DiskKind, Lun, LunUse, VirtualDisk, Volume
+from hvgui.cluster.records.vm_settings import (
+    Clients,
+    CurveKind,
+    DeviceKind,
+    GuestMemory,
+    HostDevice,
+    Load,
+    LoadCurve,
+    MemoryRegion,
+    MemorySettings,
+    NetworkAdapter,
+    Scheduling,
+    VideoStream,
+    WritePattern,
+    first_level_of,
+)
+from hvgui.cluster.records.vms import FailoverPolicy, VirtualMachine, VmState, memory_files
+from hvgui.cluster.releases.processors import PROCESSOR_MODELS
+from hvgui.cluster.releases.profiles import Profile, capabilities
+from hvgui.cluster.rules.switches import mac_text
+from hvgui.cluster.rules.versions import runs_version
+from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId, VolumeId
+from hvgui.cluster.values.units import GIB, PAGE_BYTES, TIB, format_bytes
+from hvgui.exchange.building.generated import random_guid
+from hvgui.lab.scenarios.fields import with_given_fields
+from hvgui.lab.scenarios.toml_tables import MAX_VMS, Table, find_matching, find_one, is_pattern, printable_name
+from hvgui.requests.failover.resiliency import period_problems
+
+_PLAIN = (
+    "owner",
+    "state",
+    "vcpus",
+    "processor_compatibility",
+    "minimum_features",
+    "priority",
+    "highly_available",
+    "preferred_owners",
+    "possible_owners",
+    "anti_affinity",
+    "start_delay_seconds",
+    "resiliency_seconds",
+    "storage_pause_seconds",
+    "preferred_site",
+    "generation",
+    "version",
+    "checkpoints",
+    "move_type",
+)
+"""Fields of a VM that are read by their type."""
+_LOCAL_MACS = 0x02155D000000
+"""Locally administered, so that a new VM's address isn't in any host's pool."""
+
+_PATTERNS = {pattern.value: pattern for pattern in WritePattern}
+
+Reader = Callable[[Table, ClusterRecord, VirtualMachine | None], object]
+"""Reads a request field that needs more than its type's default handling."""
+
+_HOUR_SECONDS = 3600.0
+
+
+def read_vms(root: Table, record: ClusterRecord, *, adding: bool, seed: int) -> ClusterRecord:
+    """Return the cluster with the scenario's VMs. `adding`: every table adds a VM."""
+    draft = _Draft(record, Random(f"new VMs {seed}"))
+    tables = root.tables("vm")
+    count = len(record.vms) + sum(bool(adding or table.flag("new")) for table in tables)
+    most = max(len(record.vms), MAX_VMS)
+    if count > most:
+        raise root.error(
+            f"the cluster has {count:,} VMs, and the maximum is {most:,}. Split it into several scenarios."
+        )
+    for table in tables:
+        name = table.needed("name", table.text("name"))
+        if table.flag("new") or adding:
+            draft.add(table, name)
+        else:
+            draft.change(table, name)
+        table.close()
+    return draft.record()
+
+
+class _Draft:
+    """VMs, LUNs and volumes while the scenario is read."""
+
+    def __init__(self, record: ClusterRecord, random: Random) -> None:
+        self._record = record
+        self._random = random
+        self._nodes: Sequence[Node] = record.nodes
+        self._before = {vm.id: vm for vm in record.vms}
+        self._vms = self._before.copy()
+        self._names = {vm.name.casefold() for vm in record.vms}
+        self._luns = list(record.luns)
+        self._volumes = list(record.volumes)
+
+    def record(self) -> ClusterRecord:
+        """Return the cluster with everything that was read.
+
+        Running guests get their owner's current processor features.
+        """
+        vms = tuple(self._booted(vm) for vm in self._vms.values())
+        files = memory_files(self._record.profile, vms)
+        files.subtract(memory_files(self._record.profile, self._before.values()))
+        volumes = tuple(self._with_memory_files(volume, files[volume.id]) for volume in self._volumes)
+        return msgspec.structs.replace(self._record, vms=vms, luns=tuple(self._luns), volumes=volumes)
+
+    @staticmethod
+    def _with_memory_files(volume: Volume, more_bytes: int) -> Volume:
+        """Return the volume with the scenario's changes to memory files, enlarged by that much if they wouldn't fit."""
+        used = max(0, volume.used_bytes + more_bytes)
+        size = volume.size_bytes + (more_bytes if used > volume.size_bytes else 0)
+        return msgspec.structs.replace(volume, used_bytes=used, size_bytes=size)
+
+    def change(self, table: Table, name: str) -> None:
+        """Override every VM that the name or pattern matches."""
+        for vm in find_matching(table, "name", name, "VM", tuple(self._vms.values())):
+            self._vms[vm.id] = self._changed(table, vm)
+
+    def add(self, table: Table, name: str) -> None:
+        """Add a new VM with one disk."""
+        if not name.strip() or is_pattern(name):
+            raise table.error(f"'{printable_name(name)}' isn't a valid name for a new virtual machine.", "name")
+        if name.casefold() in self._names:
+            raise table.error(f"a virtual machine named '{printable_name(name)}' already exists.", "name")
+        self._names.add(name.casefold())
+        number = VmId(max(self._vms, default=-1) + 1)
+        owner = find_one(table, "node", table.needed("node", table.text("node")), "node", self._nodes)
+        memory = read_memory(table, None)
+        blank = VirtualMachine(
+            id=number,
+            name=name,
+            guid=random_guid(self._random),
+            owner=owner.id,
+            state=VmState.RUNNING,
+            vcpus=1,
+            memory=memory,
+            disks=(self._disk(table, name, owner, memory.settings.most_bytes),),
+            adapters=self._adapters(number),
+        )
+        self._vms[number] = self._changed(table, blank)
+
+    def _changed(self, table: Table, vm: VirtualMachine) -> VirtualMachine:
+        memory = read_memory(table, vm.memory)
+        vm = with_given_fields(table, vm, *_PLAIN, cluster=self._record)
+        _check_version(table, vm, self._record.profile)
+        for problem in period_problems(vm.resiliency_seconds, vm.storage_pause_seconds or 0.0):
+            raise table.error(str(problem))
+        return msgspec.structs.replace(
+            vm,
+            memory=memory,
+            assigned_bytes=_assigned(vm, memory),
+            load=read_load(table, vm.load),
+            clients=read_clients(table, vm.clients),
+            guest=with_given_fields(
+                table, vm.guest, "integration_components", system="guest", is_domain_controller="domain_controller"
+            ),
+            devices=_devices(table, vm, self._record.profile),
+            scheduling=read_scheduling(table, vm.scheduling),
+            failover=read_policy(table, vm.failover),
+            automatic=with_given_fields(table, vm.automatic, stop="stop_action")
+            if table.has("stop_action")
+            else vm.automatic,
+            adapters=_adapters_as_written(table, vm),
+        )
+
+    def _booted(self, vm: VirtualMachine) -> VirtualMachine:
+        """Treat a guest as booted on its current node if the scenario has moved it or changed that node."""
+        before = self._before.get(vm.id)
+        node = self._nodes[vm.owner]
+        if not vm.state.holds_memory:
+            return vm
+        stayed = before is not None and before.state.holds_memory and before.owner == vm.owner
+        if stayed and set(vm.seen_features) <= set(node.processor.features):
+            return vm
+        return msgspec.structs.replace(vm, seen_features=node.processor.features, booted_vendor=node.processor.vendor)
+
+    def _adapters(self, number: int) -> tuple[NetworkAdapter, ...]:
+        networks = self._record.networks
+        open_to_clients = [network for network in networks if network.role is NetworkRole.CLUSTER_AND_CLIENT]
+        first = next(iter(open_to_clients or networks), None)
+        return (NetworkAdapter("Network Adapter", mac_text(_LOCAL_MACS + number), None if first is None else first.id),)
+
+    def _disk(self, table: Table, name: str, owner: Node, memory_bytes: int) -> VirtualDisk:
+        size = table.size("disk") or 40 * GIB
+        storage = (
+            table.choice("storage", {"shared volume": "volume", "lun": "lun", "local": "local", "share": "share"})
+            or "volume"
+        )
+        disk = VirtualDisk(f"{name}.vhd", size, DiskKind.FIXED, size)
+        if storage == "local":
+            if table.has("san"):
+                raise table.error("a local disk isn't on a SAN. Remove 'san', or use another 'storage'.", "san")
+            return msgspec.structs.replace(disk, path=f"D:\\Hyper-V\\{name}\\{disk.name}", local_node=owner.id)
+        if not self._record.sans:
+            raise table.error("there is no SAN for its disk. Use 'storage = \"local\"', or add a [[san]].", "storage")
+        san = self._san(table)
+        if storage == "lun":
+            lun = self._add_lun(f"LUN-{name}", size + memory_bytes, LunUse.VM, owner, san)
+            return msgspec.structs.replace(disk, path=f"E:\\{name}\\{disk.name}", lun=lun)
+        volume = self._volume(owner, san, is_share=storage == "share")
+        self._volumes[volume] = self._filled(self._volumes[volume], size)
+        path = f"{self._volumes[volume].path}\\{name}\\{disk.name}"
+        return msgspec.structs.replace(disk, path=path, volume=volume)
+
+    def _san(self, table: Table) -> SanId | None:
+        """The SAN that the VM's disk is to be on; None: any."""
+        name = table.text("san")
+        return find_one(table, "san", name, "SAN", self._record.sans).id if name else None
+
+    def _volume(self, owner: Node, san: SanId | None, *, is_share: bool) -> VolumeId:
+        """Return the first Cluster Shared Volume or SMB 3 share of the SAN, creating one if there is none."""
+        fitting = (volume for volume in self._volumes if bool(volume.share) == is_share)
+        sans = {lun.id: lun.san for lun in self._luns}
+        found = next((one for one in fitting if san in (None, sans[one.lun])), None)
+        if found is not None:
+            return found.id
+        count = sum(bool(volume.share) == is_share for volume in self._volumes)
+        if is_share:
+            return self._add_volume(f"VMs{count + 1 if count else ''}", owner, san, f"\\\\SOFS{count + 1}\\VMs")
+        return self._add_volume(f"Volume{count + 1}", owner, san)
+
+    def _add_volume(self, name: str, owner: Node, san: SanId | None, share: str = "") -> VolumeId:
+        lun = self._add_lun(f"LUN-{name}", 2 * TIB, LunUse.SHARED_VOLUME, owner, san)
+        volume = VolumeId(len(self._volumes))
+        self._volumes.append(Volume(volume, name, lun, owner.id, 2 * TIB, share=share))
+        return volume
+
+    @staticmethod
+    def _filled(volume: Volume, size: int) -> Volume:
+        """Return the volume with one more disk on it, enlarged if necessary."""
+        used = volume.used_bytes + size
+        return msgspec.structs.replace(volume, used_bytes=used, size_bytes=max(volume.size_bytes, used))
+
+    def _add_lun(self, name: str, size: int, use: LunUse, owner: Node, san: SanId | None) -> LunId:
+        lun = LunId(len(self._luns))
+        self._luns.append(Lun(lun, name, self._record.sans[0].id if san is None else san, size, use, owner.id))
+        return lun
+
+
+def _adapters_as_written(table: Table, vm: VirtualMachine) -> tuple[NetworkAdapter, ...]:
+    """The VM's adapters, each with the settings that the table gives for all of them."""
+    written = {"protected": table.flag("protected_network"), "static_mac": table.flag("static_mac")}
+    changes = {name: value for name, value in written.items() if value is not None}
+    return tuple(msgspec.structs.replace(one, **changes) for one in vm.adapters) if changes else vm.adapters
+
+
+def _check_version(table: Table, vm: VirtualMachine, profile: Profile) -> None:
+    if table.has("version") and not runs_version(profile, vm.version):
+        supported = f"{profile.oldest_vm_version:.1f} to {profile.vm_version:.1f}"
+        sentence = f"Windows Server {profile.title} supports the configuration versions {supported}, not {vm.version}."
+        raise table.error(sentence, "version")
+
+
+def _devices(table: Table, vm: VirtualMachine, profile: Profile) -> tuple[HostDevice, ...]:
+    """Read `gpu`, which gives the VM a GPU of its node, either whole or as a partition."""
+    kind = table.choice("gpu", {one.value: one for one in DeviceKind})
+    if kind is None:
+        return vm.devices
+    level = capabilities(profile).functional_level
+    if level < first_level_of(kind, is_clustered=False):
+        what, since = ("parts of a GPU", "2025") if kind is DeviceKind.PARTITION else ("a GPU of their node", "2016")
+        sentence = (
+            f"Windows Server {profile.title} can't give virtual machines {what}. Use 'profile = \"{since}\"' or later."
+        )
+        raise table.error(sentence, "gpu")
+    if level < first_level_of(kind, is_clustered=vm.highly_available):
+        sentence = f"Windows Server {profile.title} can't give clustered virtual machines a GPU of their node."
+        raise table.error(f"{sentence} Use 'profile = \"2025\"', or 'clustered = false'.", "gpu")
+    return (HostDevice(kind, "GPU"),)
+
+
+def _assigned(vm: VirtualMachine, memory: GuestMemory) -> int:
+    if not vm.state.holds_memory:
+        return 0
+    same = vm.assigned_bytes and memory.settings == vm.memory.settings
+    return vm.assigned_bytes if same else memory.settings.startup_bytes
+
+
+def read_memory(table: Table, before: GuestMemory | None) -> GuestMemory:
+    """Return the memory from `memory`, `regions` and `zero_share` of a `[[vm]]`. Values that aren't given stay as they
+    are."""
+    settings = _settings(table, None if before is None else before.settings)
+    zero_share = table.number("zero_share", 0.0, 1.0)
+    written = table.tables("regions")
+    if table.has("regions"):
+        regions = tuple(_region(one) for one in written)
+        _check_room(table, regions, settings.startup_bytes)
+    else:
+        regions = () if before is None else _resized(before, settings.startup_bytes)
+    cold = zero_share if zero_share is not None else 0.0 if before is None else before.cold_zero_share
+    return GuestMemory(settings, regions, cold)
+
+
+def read_load(table: Table, before: Load) -> Load:
+    """Return the load from a `load` table: `cpu` and `memory` as shares, `disk_iops`, and `network` as a rate. Each is
+    a number or a curve."""
+    inner = table.table("load")
+    if inner is None:
+        return before
+    load = Load(
+        cpu=_curve(inner, "cpu", before.cpu),
+        memory=_curve(inner, "memory", before.memory),
+        disk_iops=_curve(inner, "disk_iops", before.disk_iops),
+        network_bytes_per_second=_curve(inner, "network", before.network_bytes_per_second),
+        disk_growth_bytes_per_second=_curve(inner, "disk_growth", before.disk_growth_bytes_per_second),
+    )
+    inner.close()
+    return load
+
+
+def read_clients(table: Table, before: Clients) -> Clients:
+    """Return the clients from `connections`, `guest_cluster` and `video`."""
+    clients = with_given_fields(table, before, "connections", "guest_cluster")
+    return msgspec.structs.replace(clients, video=_video(table, before.video))
+
+
+def _settings(table: Table, before: MemorySettings | None) -> MemorySettings:
+    if not table.is_table("memory"):
+        size = table.size("memory")
+        if size is None:
+            return table.needed("memory", before)
+        return MemorySettings(_positive(table, "memory", size))
+    inner = table.needed("memory", table.table("memory"))
+    startup = inner.size("startup")
+    if startup is None:
+        startup = inner.needed("startup", None if before is None else before.startup_bytes)
+    usual = MemorySettings(_positive(inner, "startup", startup))
+    settings = with_given_fields(inner, usual, *MemorySettings.__struct_fields__[1:])
+    inner.close()
+    return settings
+
+
+def _positive(table: Table, key: str, size: int) -> int:
+    """Read a memory size, in whole pages and at least 1 MB."""
+    if size < 1024 * 1024:
+        raise table.error(f"'{key}' is {format_bytes(size)}, but a virtual machine needs at least 1 MB.", key)
+    return size // PAGE_BYTES * PAGE_BYTES
+
+
+def _region(table: Table) -> MemoryRegion:
+    region = MemoryRegion(
+        name=table.needed("name", table.text("name")),
+        size_bytes=table.needed("size", table.size("size")) // PAGE_BYTES * PAGE_BYTES,
+        write_bytes_per_second=table.rate("write_rate") or 0.0,
+        pattern=table.choice("pattern", _PATTERNS) or WritePattern.RANDOM,
+        zero_share=table.number("zero_share", 0.0, 1.0) or 0.0,
+    )
+    table.close()
+    return region
+
+
+def _check_room(table: Table, regions: tuple[MemoryRegion, ...], memory_bytes: int) -> None:
+    total = sum(region.size_bytes for region in regions)
+    if total > memory_bytes:
+        sizes = f"{format_bytes(total)} in total, but the virtual machine has {format_bytes(memory_bytes)}"
+        raise table.error(f"the regions have {sizes}. Increase 'memory', or use smaller regions.", "regions")
+
+
+def _resized(before: GuestMemory, memory_bytes: int) -> tuple[MemoryRegion, ...]:
+    """Resize the regions to keep their share of the memory. Their write rates don't change."""
+    ratio = memory_bytes / before.settings.startup_bytes
+    if ratio == 1.0:
+        return before.regions
+    return tuple(
+        msgspec.structs.replace(region, size_bytes=int(region.size_bytes * ratio) // PAGE_BYTES * PAGE_BYTES)
+        for region in before.regions
+    )
+
+
+def _video(table: Table, before: VideoStream | None) -> VideoStream | None:
+    if not table.has("video"):
+        return before
+    if not table.is_table("video"):
+        return VideoStream() if table.flag("video") else None
+    inner = table.needed("video", table.table("video"))
+    video = with_given_fields(inner, before or VideoStream(), bytes_per_second="rate", buffer_seconds="buffer")
+    inner.close()
+    if not (1.0 <= video.bytes_per_second <= 1e9 and 0.01 <= video.buffer_seconds <= 3600):
+        raise table.error(
+            "a video needs a 'rate' above 0 and up to 8 Gbit/s, and a 'buffer' between 10 ms and 1 h.", "video"
+        )
+    return video
+
+
+def _curve(table: Table, key: str, before: LoadCurve) -> LoadCurve:
+    if not table.is_table(key):
+        level = _level(table, key, key)
+        return before if level is None else LoadCurve(level=level)
+    inner = table.needed(key, table.table(key))
+    level, swing = _level(inner, "level", key) or 0.0, _level(inner, "swing", key) or 0.0
+    usual = LoadCurve(level=level, swing=swing, peak_seconds=0.0)
+    curve = with_given_fields(
+        inner, usual, "kind", "period_seconds", "peak_seconds", "burst_share", "noise", "recorded"
+    )
+    if curve.period_seconds < 1.0:
+        raise inner.error("'period' must be at least 1 s, because loads are updated once per second.", "period")
+    if curve.kind is CurveKind.RECORDED and not curve.recorded:
+        raise inner.error("a recorded pattern needs its values in 'recorded'.", "kind")
+    inner.close()
+    return curve
+
+
+def _level(table: Table, key: str, quantity: str) -> float | None:
+    if quantity in ("network", "disk_growth"):
+        return table.rate(key)
+    return table.number(key, 0.0, {"cpu": 1.0, "memory": 64.0}.get(quantity, 1e9))
+
+
+def _read_memory_settings(table: Table, _record: ClusterRecord, vm: VirtualMachine | None) -> MemorySettings | None:
+    if vm is not None and table.has("memory") and not table.is_table("memory"):
+        size = table.size("memory")
+        return None if size is None else replace(vm.memory.settings, startup_bytes=size)
+    inner = table.table("memory")
+    if inner is None or vm is None:
+        return None
+    settings = with_given_fields(inner, vm.memory.settings, *MemorySettings.__struct_fields__)
+    inner.close()
+    return settings
+
+
+def read_scheduling(table: Table, before: Scheduling) -> Scheduling:
+    """Return `processor_weight`, `processor_reserve` and `processor_limit` (percent)."""
+    return with_given_fields(
+        table,
+        before,
+        weight="processor_weight",
+        reserve_percent="processor_reserve",
+        limit_percent="processor_limit",
+    )
+
+
+def _switch(table: Table, record: ClusterRecord, _vm: VirtualMachine | None) -> str | None:
+    """Read the name of a virtual switch.
+
+    Unknown names are allowed, because the switch may be added before the request.
+    """
+    text = table.text("switch")
+    names = [*(switch.name for switch in record.switches), *(network.name for network in record.networks)]
+    return text and next((name for name in names if name.casefold() == text.casefold()), text)
+
+
+RESOURCE_READERS: dict[str, Reader] = {
+    "settings": _read_memory_settings,
+    "switch": _switch,
+    "scheduling": lambda table, _record, vm: read_scheduling(table, Scheduling() if vm is None else vm.scheduling),
+    "model": lambda table, _record, _vm: table.choice("model", {key: key for key in PROCESSOR_MODELS}),
+}
+
+
+def _groups(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> tuple[tuple[NodeId, ...], ...] | None:
+    groups = table.text_lists("groups")
+    if groups is None:
+        return None
+    return tuple(tuple(find_one(table, "groups", name, "node", record.nodes).id for name in group) for group in groups)
+
+
+def _heartbeat(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> HeartbeatSettings:
+    before = record.heartbeat
+    delays = {
+        "same_subnet_delay_ms": table.duration("delay"),
+        "cross_subnet_delay_ms": table.duration("cross_delay"),
+        "cross_site_delay_ms": table.duration("site_delay"),
+    }
+    thresholds = {
+        "same_subnet_threshold": table.whole("threshold", 1, 1000),
+        "cross_subnet_threshold": table.whole("cross_threshold", 1, 1000),
+        "cross_site_threshold": table.whole("site_threshold", 1, 1000),
+    }
+    written = {name: round(seconds * 1000) for name, seconds in delays.items() if seconds is not None}
+    return replace(before, **written, **{name: most for name, most in thresholds.items() if most is not None})
+
+
+def read_policy(table: Table, before: FailoverPolicy) -> FailoverPolicy:
+    """Return the failover policy of a VM. Settings that aren't given stay as they are."""
+    inner = table.table("failover")
+    if inner is None:
+        return before
+    period = inner.duration("period")
+    policy = with_given_fields(inner, before, "most_failures", "failback", "from_hour", "to_hour")
+    inner.close()
+    return policy if period is None else replace(policy, period_hours=period / _HOUR_SECONDS)
+
+
+def _resiliency(table: Table, record: ClusterRecord, vm: VirtualMachine | None) -> ResiliencySettings:
+    return with_given_fields(table, record.resiliency, *ResiliencySettings.__struct_fields__)
+
+
+FAILOVER_READERS: dict[str, Reader] = {
+    "resiliency": _resiliency,
+    "groups": _groups,
+    "heartbeat": _heartbeat,
+    "policy": lambda table, _record, vm: read_policy(table, FailoverPolicy() if vm is None else vm.failover),
+}

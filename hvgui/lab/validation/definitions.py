@@ -1,0 +1,219 @@
+"""What a validation test consists of, when it applies, and the cluster that it examines."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Iterator
+from functools import cached_property
+from typing import TypeVar
+
+import msgspec
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.network import Link, Network, NetworkRole
+from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.storage import Lun, LunUse
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.validation import Category, Listing, ValidationFinding, Verdict
+from hvgui.cluster.rules.quorum import model_of
+from hvgui.cluster.rules.storage_access import is_working, lun_is_online
+from hvgui.cluster.values.ids import LunId, NetworkId, NodeId
+from hvgui.exchange.building.generated import Platform
+
+T = TypeVar("T")
+_BETWEEN_BREATHS = 64
+"""How many items a test processes before it pauses."""
+
+
+class ValidatedCluster:
+    """A cluster that is being validated. It doesn't change meanwhile."""
+
+    def __init__(
+        self,
+        cluster: Cluster,
+        take_offline: frozenset[LunId] = frozenset(),
+        *,
+        is_formed: bool = True,
+        breathe: Callable[[], None] = lambda: None,
+    ) -> None:
+        self.cluster = cluster
+        self.take_offline = take_offline
+        self.is_formed = is_formed
+        """False: the servers aren't a cluster yet."""
+        self._breathe = breathe
+
+    def each(self, items: Iterable[T]) -> Iterator[T]:
+        """Return the items one by one, and pause from time to time."""
+        for number, item in enumerate(items):
+            if number % _BETWEEN_BREATHS == 0:
+                self._breathe()
+            yield item
+
+    @cached_property
+    def nodes(self) -> tuple[Node, ...]:
+        """Return the nodes that can be tested: those that are up in the cluster, or all without a cluster."""
+        return tuple(node for node in self.members if not self.is_formed or is_working(self.cluster, node.id))
+
+    @cached_property
+    def members(self) -> tuple[Node, ...]:
+        """Return the nodes that belong to the cluster, up or down."""
+        return tuple(node for node in self.cluster.nodes.values() if node.is_member)
+
+    @cached_property
+    def silent_nodes(self) -> tuple[Node, ...]:
+        """Return the nodes that can't be tested."""
+        asked = {node.id for node in self.nodes}
+        return tuple(node for node in self.members if node.id not in asked)
+
+    @cached_property
+    def networks(self) -> tuple[Network, ...]:
+        """Return the networks that the cluster may use."""
+        return tuple(one for one in self.cluster.networks.values() if one.role is not NetworkRole.NONE)
+
+    def link(self, node: NodeId, network: NetworkId) -> Link | None:
+        """Return a node's link to a network. None: it's missing or down."""
+        link = self.cluster.links.get((node, network))
+        return link if link is not None and link.goodput_bytes_per_second > 0 else None
+
+    @cached_property
+    def in_use(self) -> frozenset[LunId]:
+        """Return the LUNs in use. They are only tested with permission.
+
+        No disk is in use before the cluster exists.
+        """
+        if not self.is_formed:
+            return frozenset()
+        return frozenset(
+            lun.id
+            for lun in self.cluster.luns.values()
+            if (lun.use is not LunUse.AVAILABLE or self.cluster.vms_on_lun(lun.id))
+            and lun_is_online(self.cluster, lun.id)
+        )
+
+    @cached_property
+    def tested_disks(self) -> tuple[Lun, ...]:
+        """Return the LUNs to test."""
+        skipped = self.in_use - self.take_offline
+        return tuple(lun for lun in self.cluster.luns.values() if lun.id not in skipped)
+
+    @cached_property
+    def clustered_vms(self) -> tuple[VirtualMachine, ...]:
+        """Return the clustered VMs."""
+        return tuple(vm for vm in self.each(self.cluster.vms.values()) if vm.highly_available and not vm.is_template)
+
+    def system_of(self, node: Node) -> str:
+        """Return the name of the node's operating system."""
+        return node.installation.system or Platform.of(self.cluster.profile).server
+
+    def name(self, node: NodeId) -> str:
+        """Return the name of a node."""
+        return self.cluster.nodes[node].name
+
+
+Check = Callable[[ValidatedCluster], Iterable[ValidationFinding]]
+Need = Callable[[ValidatedCluster], str]
+
+
+def always_applicable(_: ValidatedCluster) -> str:
+    """Return no reason: the test is always applicable."""
+    return ""
+
+
+class ValidationTest(msgspec.Struct, frozen=True):
+    """One test. `needs` returns why it isn't applicable. Empty: it is."""
+
+    id: str
+    category: Category
+    title: str
+    about: str
+    check: Check
+    needs: Need = always_applicable
+    listing: Callable[[ValidatedCluster], Listing] | None = None
+
+    @property
+    def is_of_disks(self) -> bool:
+        """Return whether the test accesses disks, and so needs permission for those in use."""
+        return self.needs is needs_testable_disks
+
+
+def unreachable_node_findings(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+    """Return a finding for each node that can't be tested."""
+    for node in subject.silent_nodes:
+        say = warning_finding if node.saves_power else failure_finding
+        yield say(
+            node.name,
+            f"{node.name} is {node.state_words} and couldn't be tested.",
+            "Bring the node up and validate again.",
+        )
+
+
+def needs_several_nodes(subject: ValidatedCluster) -> str:
+    """Return why the test isn't applicable: it needs more than one node."""
+    return "" if len(subject.nodes) > 1 else "Fewer than two nodes are responding, so there is nothing to compare."
+
+
+def needs_cluster(subject: ValidatedCluster) -> str:
+    """Return why the test isn't applicable: it needs an existing cluster."""
+    return "" if subject.is_formed else "These servers don't form a cluster yet."
+
+
+def needs_storage_system(subject: ValidatedCluster) -> str:
+    """Return why the test isn't applicable: it needs shared storage."""
+    return "" if subject.cluster.sans else "This cluster has no storage system."
+
+
+def needs_testable_disks(subject: ValidatedCluster) -> str:
+    """Return why the test isn't applicable: it needs a disk that may be tested."""
+    if not subject.cluster.luns:
+        return "This cluster has no shared disks."
+    if subject.tested_disks:
+        return ""
+    return (
+        "All disks are online and in use, so they were skipped. Testing a disk takes it offline, together with "
+        "everything that uses it. To test disks, select them for the validation."
+    )
+
+
+def needs_shared_volumes(subject: ValidatedCluster) -> str:
+    """Return why the test isn't applicable: it needs Cluster Shared Volumes."""
+    return needs_cluster(subject) or ("" if subject.cluster.volumes else "This cluster has no Cluster Shared Volumes.")
+
+
+def needs_vms(subject: ValidatedCluster) -> str:
+    """Return why the test isn't applicable: it needs clustered VMs."""
+    return needs_cluster(subject) or (
+        "" if subject.clustered_vms else "This cluster has no clustered virtual machines."
+    )
+
+
+def needs_witness(subject: ValidatedCluster) -> str:
+    """Return why the test isn't applicable: it needs a quorum model with a witness."""
+    there = model_of(subject.cluster).has_witness
+    return needs_cluster(subject) or ("" if there else "The quorum model Node Majority has no witness.")
+
+
+def needs_vms_and_nodes(subject: ValidatedCluster) -> str:
+    """Return why the test isn't applicable: it needs VMs and several nodes."""
+    return needs_vms(subject) or needs_several_nodes(subject)
+
+
+def failure_finding(about: str, sentence: str, remedy: str = "") -> ValidationFinding:
+    """Return a finding that makes the test fail."""
+    return ValidationFinding(Verdict.FAILED, about, sentence, remedy)
+
+
+def warning_finding(about: str, sentence: str, remedy: str = "") -> ValidationFinding:
+    """Return a finding that is a warning."""
+    return ValidationFinding(Verdict.WARNING, about, sentence, remedy)
+
+
+def info_finding(about: str, sentence: str) -> ValidationFinding:
+    """Return a finding for information."""
+    return ValidationFinding(Verdict.SUCCESS, about, sentence)
+
+
+def names_text(names: Iterable[str], most: int = 4) -> str:
+    """Return names as `A`, `A and B`, or `A, B, C, D and 5 more`."""
+    found = list(names)
+    if len(found) > most:
+        return f"{', '.join(found[:most])} and {len(found) - most:,} more"
+    return found[0] if len(found) == 1 else f"{', '.join(found[:-1])} and {found[-1]}" if found else "none"

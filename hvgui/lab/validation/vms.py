@@ -1,0 +1,221 @@
+"""Tests whether the cluster could restart its VMs on other nodes."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.validation import Category, ValidationFinding
+from hvgui.cluster.rules.switches import every_switch, vms_on_switch
+from hvgui.cluster.values.ids import NetworkId, NodeId
+from hvgui.cluster.values.units import format_bytes
+from hvgui.lab.validation.definitions import (
+    ValidatedCluster,
+    ValidationTest,
+    failure_finding,
+    names_text,
+    needs_vms,
+    needs_vms_and_nodes,
+    warning_finding,
+)
+
+
+def _owners(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+    up = {node.id for node in subject.nodes}
+    several = len(subject.cluster.nodes) > 1
+    for vm in subject.each(subject.clustered_vms):
+        possible = vm.possible_owners
+        if possible is None:
+            continue
+        if not possible:
+            yield failure_finding(
+                vm.name,
+                f"{vm.name} has no possible owners, so it can't run on any node.",
+                "Select its possible owners.",
+            )
+        elif not up.intersection(possible):
+            yield failure_finding(
+                vm.name, f"None of the possible owners of {vm.name} is up.", "Bring one of them up, or select others."
+            )
+        elif len(possible) == 1 and several:
+            text = f"{vm.name} can't fail over because {subject.name(possible[0])} is its only possible owner."
+            yield warning_finding(vm.name, text, "Select a second possible owner.")
+        strange = [subject.name(node) for node in vm.preferred_owners if node not in possible]
+        if strange and possible:
+            text = f"{names_text(strange)} is a preferred owner of {vm.name}, but not a possible owner."
+            yield warning_finding(
+                vm.name, text, "Add it to the possible owners, or remove it from the preferred owners."
+            )
+
+
+def _storage(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+    """Check for clustered VMs with disks on a node's local storage. They can't move, and fail with the node."""
+    for vm in subject.each(subject.clustered_vms):
+        local = [disk.name for disk in vm.disks if disk.local_node is not None]
+        if local:
+            where = next(subject.name(disk.local_node) for disk in vm.disks if disk.local_node is not None)
+            text = (
+                f"{names_text(local)} of {vm.name} is on a local disk of {where}, so no other node can run the virtual "
+                "machine."
+            )
+            yield failure_finding(
+                vm.name, text, "Move it to a Cluster Shared Volume, or remove the virtual machine from the cluster."
+            )
+        if vm.dvd is not None and vm.dvd.node is not None:
+            text = (
+                f"{vm.dvd.file_name} in the DVD drive of {vm.name} is on a local disk of {subject.name(vm.dvd.node)}."
+            )
+            yield warning_finding(
+                vm.name, f"{text} No other node can run the virtual machine.", "Eject it, or use a file on a share."
+            )
+
+
+def _networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+    """Check that a VM's network is available on every node that the VM may move to."""
+    cluster = subject.cluster
+    missing: dict[NetworkId, set[NodeId]] = {
+        network: {node.id for node in subject.nodes if (node.id, network) not in cluster.links}
+        for network in cluster.networks
+    }
+    for vm in subject.each(subject.clustered_vms):
+        for network in dict.fromkeys(adapter.network for adapter in vm.adapters if adapter.network is not None):
+            lacking = [node for node in missing[network] if vm.possible_owners is None or node in vm.possible_owners]
+            if lacking:
+                name = cluster.networks[network].name
+                text = (
+                    f"{vm.name} is connected to {name}, which isn't available on "
+                    f"{names_text(subject.name(node) for node in lacking)}."
+                )
+                yield failure_finding(
+                    vm.name, text, "Connect these nodes to the network, or remove them from the possible owners."
+                )
+
+
+def _switches(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+    """Nodes whose virtual switches differ: VMs that use the missing ones can't move there."""
+    cluster = subject.cluster
+    for switch in every_switch(cluster):
+        lacking = [node.name for node in subject.nodes if not switch.is_on(node.id)]
+        if lacking:
+            vms = [cluster.vms[vm] for vm in vms_on_switch(cluster, switch.name)]
+            bound = [vm.name for vm in vms if vm.highly_available]
+            text = (
+                f"{names_text(lacking)} {'has' if len(lacking) == 1 else 'have'} no virtual switch named {switch.name}"
+            )
+            remedy = f"Add {switch.name} to these nodes with exactly the same name."
+            if bound:
+                yield failure_finding(switch.name, f"{text}, so {names_text(bound)} can't run there.", remedy)
+            else:
+                yield warning_finding(switch.name, f"{text}.", remedy)
+
+
+def _all_networks(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+    yield from _networks(subject)
+    yield from _switches(subject)
+
+
+def _components(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+    for vm in subject.each(subject.clustered_vms):
+        if not vm.guest.integration_components:
+            text = (
+                f"Integration services aren't installed in the guest of {vm.name}. It has no heartbeat, can't be shut "
+                "down, and uses slow emulated devices."
+            )
+            yield warning_finding(vm.name, text, "Install the integration services.")
+
+
+def _spare_memory(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+    """Check for each node that the others can host its VMs if it fails (N + 1)."""
+    for node in subject.each(subject.nodes):
+        left = _homeless(subject, node)
+        if left:
+            wanted = format_bytes(sum(vm.memory_bytes for vm in left))
+            yield warning_finding(
+                node.name,
+                f"If {node.name} fails, the other nodes don't have enough memory for "
+                f"{names_text(vm.name for vm in left)} ({wanted}).",
+                "Add memory or a node, or shut down less important virtual machines.",
+            )
+
+
+def _homeless(subject: ValidatedCluster, lost: Node) -> list[VirtualMachine]:
+    """Return the node's running VMs that fit nowhere else.
+
+    The largest go first, each to the node with the most free.
+    """
+    cluster = subject.cluster
+    free = {
+        node.id: cluster.free_bytes_on(node.id)
+        for node in subject.nodes
+        if node.id != lost.id and node.takes_vms and node.hardware_virtualisation
+    }
+    here = [cluster.vms[vm] for vm in cluster.vms_on(lost.id)]
+    running = [vm for vm in here if vm.highly_available and vm.state.holds_memory]
+    left: list[VirtualMachine] = []
+    for vm in subject.each(sorted(running, key=lambda vm: -vm.memory_bytes)):
+        allowed = free if vm.possible_owners is None else [node for node in vm.possible_owners if node in free]
+        best = max(allowed, key=free.__getitem__, default=None)
+        if best is None or free[best] < vm.memory_bytes:
+            left.append(vm)
+        else:
+            free[best] -= vm.memory_bytes
+    return left
+
+
+def _hosts(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+    """Check for running VMs on a node that isn't a possible owner."""
+    for vm in subject.each(subject.clustered_vms):
+        if vm.possible_owners is not None and vm.owner not in vm.possible_owners and vm.possible_owners:
+            text = f"{vm.name} is on {subject.name(vm.owner)}, which isn't one of its possible owners."
+            yield warning_finding(vm.name, text, "Migrate it, or add the node to its possible owners.")
+
+
+def _all_owners(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
+    yield from _owners(subject)
+    yield from _hosts(subject)
+
+
+TESTS = (
+    ValidationTest(
+        "cluster.owners",
+        Category.CLUSTER,
+        "Validate Possible Owners",
+        "Checks that each virtual machine can run on more than one node that is up.",
+        _all_owners,
+        needs_vms,
+    ),
+    ValidationTest(
+        "cluster.vm-storage",
+        Category.CLUSTER,
+        "Validate Hyper-V Virtual Machine Storage Configuration",
+        "Checks that the disks of clustered virtual machines are on shared storage.",
+        _storage,
+        needs_vms,
+    ),
+    ValidationTest(
+        "cluster.vm-networks",
+        Category.CLUSTER,
+        "Validate Hyper-V Virtual Machine Network Configuration",
+        "Checks that the networks and virtual switches of virtual machines exist on all of their possible owners.",
+        _all_networks,
+        needs_vms,
+    ),
+    ValidationTest(
+        "cluster.integration",
+        Category.CLUSTER,
+        "Validate Hyper-V Integration Services Version",
+        "Checks that integration services are installed in all guests.",
+        _components,
+        needs_vms,
+    ),
+    ValidationTest(
+        "cluster.spare-memory",
+        Category.CLUSTER,
+        "Validate Memory for Failover",
+        "Checks that the remaining nodes have enough memory for all virtual machines if any node fails.",
+        _spare_memory,
+        needs_vms_and_nodes,
+    ),
+)
+"""In the order of the wizard."""

@@ -1,0 +1,333 @@
+"""What-if analysis: chooses the cases, runs them in one or many processes, and summarizes the results.
+
+The world is always passed as checkpoint bytes, so that the results are the same wherever they are calculated.
+"""
+
+from __future__ import annotations
+
+import itertools
+import math
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from concurrent.futures import Executor, Future, as_completed
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.storage import POOL_NOT_SIMULATED
+from hvgui.cluster.results.assessment import Aspect, Assessment
+from hvgui.cluster.results.what_if import PLACE_KINDS, RoomLeft, WhatIfCase, WhatIfKind, WhatIfOutcome, WhatIfReport
+from hvgui.cluster.rules.quorum import has_witness, nodes_in, places, sans_in
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.engine.saving import saved_world
+from hvgui.engine.state.world import World
+from hvgui.exchange.reports.what_if_report import trial_warnings
+from hvgui.lab.forecasts.consequences import assess_world
+from hvgui.lab.what_if.trial import remaining_capacity, run_trials
+from hvgui.requests.checks.assessment import FURTHER_OVERLOAD, assess, n_minus_1_of, place_statements, with_statements
+from hvgui.requests.checks.n_minus_1 import LossResult
+from hvgui.requests.core.problems import vm_names
+
+MORE_LOAD = 1.1
+_PLACES = (
+    (WhatIfKind.SITE, "site"),
+    (WhatIfKind.RACK, "rack"),
+    (WhatIfKind.CHASSIS, "chassis"),
+)
+_KINDS = {what: kind for kind, what in _PLACES}
+CHUNK = 4
+"""Trials per batch: enough to make passing the world cheap, and few enough to spread the work evenly."""
+
+Watcher = Callable[[int, int], bool]
+"""Called with the numbers of finished and total trials. Returning False cancels the study."""
+
+_MAX_TOLD = 3
+
+
+def cases_of(
+    cluster: Cluster, most_nodes: int = 1, *, drains: bool = True, load: bool = True
+) -> tuple[WhatIfCase, ...]:
+    """Return the usual cases: each node fails, or is drained, or the load is 10% higher. `most_nodes`: how many fail
+    together at most. Sites, racks and chassis are included."""
+    up = up_nodes(cluster)
+    cases = [case for count in range(1, most_nodes + 1) for case in crashes_of(up, count)]
+    cases += fault_domain_cases(cluster)
+    if drains:
+        cases += [WhatIfCase(WhatIfKind.DRAIN, (node,)) for node in up]
+    if load:
+        cases.append(WhatIfCase(WhatIfKind.LOAD, load_factor=MORE_LOAD))
+    return tuple(cases)
+
+
+def up_nodes(cluster: Cluster) -> tuple[NodeId, ...]:
+    """Return the IDs of the running nodes."""
+    return tuple(sorted(node.id for node in cluster.nodes.values() if node.is_up))
+
+
+def crashes_of(nodes: Sequence[NodeId], count: int) -> tuple[WhatIfCase, ...]:
+    """Return the cases in which `count` of these nodes fail together."""
+    return tuple(WhatIfCase(WhatIfKind.CRASH, together) for together in itertools.combinations(nodes, count))
+
+
+def fault_domain_cases(cluster: Cluster) -> tuple[WhatIfCase, ...]:
+    """Return the loss of each site, rack and chassis in which a node, a SAN or the witness is up."""
+    up, cases = set(up_nodes(cluster)), []
+    for place in places(cluster):
+        nodes = tuple(node for node in nodes_in(cluster, place) if node in up)
+        sans = tuple(san for san in sans_in(cluster, place) if cluster.sans[san].up)
+        witness = has_witness(cluster, place) and cluster.quorum.share_up
+        if nodes or sans or witness:
+            cases.append(WhatIfCase(_KINDS[place.kind], nodes, place=place.name, sans=sans, witness=witness))
+    return tuple(cases)
+
+
+def run_study(
+    world: World,
+    cases: Sequence[WhatIfCase],
+    executor: Executor | None = None,
+    watch: Watcher | None = None,
+    like: VmId | None = None,
+) -> WhatIfReport:
+    """Return the results of all cases, without changing the simulation. `like`: also find out how many more VMs like
+    this one fit.
+
+    If workers fail, the executor's exception is raised.
+    """
+    data = saved_world.snapshot(world)
+    told = watch or (lambda _done, _whole: True)
+    chunks = [tuple(cases[first : first + CHUNK]) for first in range(0, len(cases), CHUNK)]
+    if executor is None:
+        outcomes = _inline(data, chunks, told, len(cases))
+    else:
+        outcomes = _mapped(data, chunks, executor, told, len(cases))
+    return report_of(
+        world.cluster, world.now_ns, outcomes, len(cases), remaining_capacity(world.cluster, like), assess_world(world)
+    )
+
+
+def _inline(data: bytes, chunks: Sequence[tuple[WhatIfCase, ...]], watch: Watcher, whole: int) -> list[WhatIfOutcome]:
+    outcomes: list[WhatIfOutcome] = []
+    for chunk in chunks:
+        for case in chunk:
+            outcomes += run_trials(data, (case,))
+            if not watch(len(outcomes), whole):
+                return outcomes
+    return outcomes
+
+
+def _mapped(
+    data: bytes, chunks: Sequence[tuple[WhatIfCase, ...]], executor: Executor, watch: Watcher, whole: int
+) -> list[WhatIfOutcome]:
+    """Return the outcomes in the order of the cases, whichever finishes first."""
+    futures: list[Future[tuple[WhatIfOutcome, ...]]] = [executor.submit(run_trials, data, chunk) for chunk in chunks]
+    done = 0
+    try:
+        for future in as_completed(futures):
+            done += len(future.result())
+            if not watch(done, whole):
+                break
+    finally:
+        for future in futures:
+            future.cancel()
+    ended = [future.result() for future in futures if future.done() and not future.cancelled()]
+    return [outcome for outcomes in ended for outcome in outcomes]
+
+
+def report_of(
+    cluster: Cluster,
+    time_ns: int,
+    outcomes: Sequence[WhatIfOutcome],
+    whole: int,
+    room: RoomLeft | None,
+    present: Assessment | None = None,
+) -> WhatIfReport:
+    """Return the report of several cases. `whole`: how many there should have been. `present`: the assessment
+    of the cluster with its present load."""
+    assessment = with_trials(cluster, assess(cluster) if present is None else present, outcomes)
+    up, names = len(up_nodes(cluster)), {node.id: node.name for node in cluster.nodes.values()}
+    return WhatIfReport(
+        cluster=cluster.name,
+        time_ns=time_ns,
+        outcomes=tuple(outcomes),
+        is_complete=len(outcomes) == whole,
+        room=room,
+        survives=tolerated_failures(outcomes, up),
+        assessment=assessment,
+        warnings=(*present_warnings(assessment), *trial_warnings(cluster, outcomes)),
+        conclusion=_of_failures(cluster.name, names, up, outcomes, _of_places(cluster, outcomes))
+        + _of_unclustered(cluster, outcomes)
+        + _of_saving(cluster)
+        + (f" {POOL_NOT_SIMULATED}" if cluster.has_pool else ""),
+    )
+
+
+def _of_failures(
+    name: str, names: Mapping[NodeId, str], up: int, outcomes: Sequence[WhatIfOutcome], places: str
+) -> str:
+    """Return what failures of nodes, sites and racks mean. `places`: the sentences on sites and racks."""
+    if places and not any(one.case.kind is WhatIfKind.CRASH for one in outcomes):
+        return f"{name}{places.removeprefix(' It')}"
+    return f"{conclusion(name, names, up, outcomes)}{places}"
+
+
+def _of_places(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> str:
+    """Describe whether the cluster survives the loss of each site, rack and chassis, and which VMs are stored there."""
+    told, stored = "", dict[VmId, str]()
+    for kind, what in _PLACES:
+        tried = [one for one in outcomes if one.case.kind is kind]
+        bad = [one.case.place for one in tried if not one.is_survived]
+        if tried and not bad:
+            told += f" It can sustain the loss of any {what}."
+        elif bad:
+            # Each of them alone: "and" would read as if they failed together.
+            names = " or ".join(filter(None, (", ".join(bad[:-1]), bad[-1])))
+            told += f" It can't sustain the loss of the {what} {names}."
+        for one in tried:
+            for fate in one.fates:
+                if fate.is_storage_lost:
+                    stored.setdefault(fate.vm, one.case.place)
+    for place in dict.fromkeys(stored.values()):
+        vms = [vm for vm, where in stored.items() if where == place]
+        told += f" {vm_names(cluster, vms)} {'is' if len(vms) == 1 else 'are'} stored in {place} only."
+    return told
+
+
+def _of_unclustered(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> str:
+    """Describe the VMs that can't move to another node, regardless of capacity."""
+    vms = sorted({fate.vm for one in outcomes for fate in one.stays_down if not fate.is_clustered})
+    if not vms:
+        return ""
+    are = "isn't clustered and stays offline with its node" if len(vms) == 1 else "aren't clustered and stay offline"
+    return f" {vm_names(cluster, vms)} {are}{'' if len(vms) == 1 else ' with their nodes'}."
+
+
+def _of_saving(cluster: Cluster) -> str:
+    """Describe the nodes that are off but would be turned on in such a case."""
+    names = [node.name for node in cluster.nodes.values() if node.saves_power]
+    if not names:
+        return ""
+    are = "was turned off" if len(names) == 1 else "were turned off"
+    return f" {', '.join(names)} {are} by power optimization, and will be powered on if more capacity is needed."
+
+
+def failure_matrix(report: WhatIfReport, nodes: Sequence[NodeId]) -> list[list[int | None]]:
+    """Return for each pair of nodes how many VMs stay offline if both fail, and for each node if it fails alone. None:
+    not tried."""
+    found = {one.case.nodes: len(one.stays_down) for one in report.outcomes if one.case.kind is WhatIfKind.CRASH}
+    return [
+        [found.get((first,) if first == second else (min(first, second), max(first, second))) for second in nodes]
+        for first in nodes
+    ]
+
+
+def with_trials(cluster: Cluster, present: Assessment, outcomes: Sequence[WhatIfOutcome]) -> Assessment:
+    """Return the assessment with the simulated answers where its own are missing or different."""
+    alone = {
+        cluster.nodes[one.case.nodes[0]].name: _result(cluster, one)
+        for one in outcomes
+        if one.case.kind is WhatIfKind.CRASH and len(one.case.nodes) == 1
+    }
+    are_all = len(alone) == sum(node.is_up for node in cluster.nodes.values())
+    if alone:
+        answer, statement = n_minus_1_of(alone)
+        if answer != present.n_minus_1 and (answer == "no" or are_all):
+            present = replace(with_statements(present.without(Aspect.N_MINUS_1), (statement,)), n_minus_1=answer)
+    for kind in PLACE_KINDS:
+        what = kind.value.removesuffix(" fails")
+        results = [(one.case.place, _result(cluster, one)) for one in outcomes if one.case.kind is kind]
+        known = [one for one in present.about(Aspect.SITES) if one.subject == what]
+        if results and not any(one.rating.is_trouble for one in known):
+            others = tuple(one for one in present.statements if one not in known)
+            present = with_statements(replace(present, statements=others), place_statements(what, results))
+    if are_all:
+        present = replace(present, not_checked=tuple(one for one in present.not_checked if one != FURTHER_OVERLOAD))
+    return present
+
+
+def _result(cluster: Cluster, outcome: WhatIfOutcome) -> LossResult:
+    if outcome.refused:
+        return LossResult("unknown", "the lab refuses to simulate it")
+    if not outcome.has_quorum:
+        return LossResult("no", "the cluster loses quorum")
+    down = [fate.vm for fate in outcome.clustered_down]
+    return LossResult("no", f"no other node restarts {vm_names(cluster, down)}") if down else LossResult("yes")
+
+
+def present_warnings(present: Assessment) -> Iterator[str]:
+    """Return the cluster's current problems, except those that the conclusion of an analysis mentions."""
+    troubles = present.without(Aspect.N_MINUS_1, Aspect.SITES, Aspect.POOL).troubles
+    yield from (one.sentence for one in troubles[:_MAX_TOLD])
+    if len(troubles) > _MAX_TOLD:
+        yield f"The overview lists {len(troubles) - _MAX_TOLD:,} more."
+
+
+def tolerated_failures(outcomes: Sequence[WhatIfOutcome], up: int) -> int:
+    """Return how many nodes may fail at the same time, in any combination, as far as it was tried. `up`: the number of
+    running nodes."""
+    survives = 0
+    for count in range(1, up + 1):
+        losses = _losses(outcomes, count)
+        if len(losses) < math.comb(up, count) or not all(one.is_survived for one in losses):
+            break
+        survives = count
+    return survives
+
+
+def conclusion(cluster: str, names: Mapping[NodeId, str], up: int, outcomes: Sequence[WhatIfOutcome]) -> str:
+    """Return the summary as a sentence."""
+    crashes = [outcome for outcome in outcomes if outcome.case.kind is WhatIfKind.CRASH]
+    if not crashes:
+        return "No failures were simulated."
+    survives = tolerated_failures(outcomes, up)
+    every = (
+        "all clustered virtual machines"
+        if any(not fate.is_clustered for one in crashes for fate in one.stays_down)
+        else "all virtual machines"
+    )
+    good = f"{cluster} can sustain the failure of any {_nodes(survives)}: {every} restart" if survives else ""
+    bad = [one for one in crashes if not one.is_survived]
+    if not bad:
+        return _all_well(cluster, good, crashes, survives, up)
+    fewest = min(len(one.case.nodes) for one in bad)
+    worst = max((one for one in bad if len(one.case.nodes) == fewest), key=_badness)
+    lost = " and ".join(names[node] for node in worst.case.nodes)
+    begins = f"{good}. It can't sustain" if good else f"{cluster} can't sustain"
+    if fewest > survives + 1:
+        # Not every smaller loss was tried.
+        return f"{begins} the simultaneous failure of {lost}, which {_damage(worst)}."
+    if len(_losses(outcomes, fewest)) < math.comb(up, fewest):
+        return f"{begins} the failure of {lost}, which {_damage(worst)}."
+    return f"{begins} the failure of any {_nodes(fewest)}. For example, the failure of {lost} {_damage(worst)}."
+
+
+def _losses(outcomes: Sequence[WhatIfOutcome], count: int) -> list[WhatIfOutcome]:
+    return [one for one in outcomes if one.case.kind is WhatIfKind.CRASH and len(one.case.nodes) == count]
+
+
+def _all_well(cluster: str, good: str, crashes: Sequence[WhatIfOutcome], survives: int, up: int) -> str:
+    """Return the conclusion if no trial ended badly. Not every case may have been tried."""
+    more = max(len(one.case.nodes) for one in crashes)
+    if more <= survives:
+        return f"{good}."
+    tried = len([one for one in crashes if len(one.case.nodes) > survives])
+    whole = math.comb(up, more)
+    begins = good or f"{cluster} can sustain the failures that were simulated"
+    were = "was" if tried == 1 else "were"
+    return f"{begins}. Only {tried} of {whole} possible failures of {_nodes(more)} {were} simulated."
+
+
+def _badness(one: WhatIfOutcome) -> tuple[bool, int]:
+    return not one.has_quorum, len(one.clustered_down)
+
+
+def _damage(one: WhatIfOutcome) -> str:
+    if one.refused:
+        return f"couldn't be simulated ({one.refused.rstrip('.')})"
+    return "costs the quorum" if not one.has_quorum else f"leaves {_vms(len(one.clustered_down))} offline"
+
+
+def _nodes(count: int) -> str:
+    return "one node" if count == 1 else f"{count} nodes"
+
+
+def _vms(count: int) -> str:
+    return "one virtual machine" if count == 1 else f"{count} virtual machines"

@@ -1,0 +1,286 @@
+"""Runs what-if analyses for the window, one at a time, and returns each result as soon as it's there.
+
+The processes belong to one study and end with it, because between studies they would only use memory. If no process is
+available, a thread runs the remaining trials, pausing as the engine does.
+"""
+
+from __future__ import annotations
+
+import ctypes
+import logging
+import multiprocessing
+import os
+import threading
+import time
+from collections import deque
+from collections.abc import Sequence
+from concurrent.futures import Future, ProcessPoolExecutor
+from concurrent.futures.process import BrokenProcessPool
+from multiprocessing.sharedctypes import RawValue
+from queue import SimpleQueue
+from typing import Any, ClassVar
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.results.what_if import RoomLeft, WhatIfCase, WhatIfOutcome, WhatIfReport
+from hvgui.cluster.values.ids import VmId
+from hvgui.engine.saving import saved_world
+from hvgui.engine.state.world import World
+from hvgui.lab.forecasts.consequences import assess_world
+from hvgui.lab.forecasts.forecast_pool import CLOSED, DutyCycle, SharedFlag
+from hvgui.lab.messages.errors import LabError, fail_future, resolve_future
+from hvgui.lab.what_if.analysis import report_of
+from hvgui.lab.what_if.trial import remaining_capacity, run_trial
+from hvgui.lab.workers.process_pool import initialize_worker, lower_priority, pool_size
+
+MAX_WORKERS = 8
+"""Each worker holds its own copy of the world."""
+_log = logging.getLogger(__name__)
+
+
+class StudyCanceledError(LabError):
+    """The analysis was canceled."""
+
+
+class Study:
+    """An analysis in progress. Any thread may use it."""
+
+    def __init__(self, cases: Sequence[WhatIfCase], like: VmId | None) -> None:
+        self.cases, self.like = tuple(cases), like
+        self.answer: Future[WhatIfReport] = Future()
+        """The report. If the study was canceled, it has the results up to then. It may hold a LabError."""
+        self.time_ns: int | None = None
+        """The lab time at which all trials start. None until the world has been received."""
+        self.cluster: Cluster | None = None
+        """The cluster at that time, for names. It must not be changed."""
+        self.is_called_off = False
+        self.took: list[tuple[WhatIfCase, float]] = []
+        """The finished trials, with the seconds that each took in its worker."""
+        self.workers = 1
+        """How many trials run at the same time."""
+        self._news: deque[WhatIfOutcome] = deque()
+        self._outcomes: dict[int, WhatIfOutcome] = {}
+        self._room: RoomLeft | None = None
+        self._came: SimpleQueue[Future[Any] | None] = SimpleQueue()
+
+    @property
+    def done(self) -> int:
+        """Return the number of finished cases."""
+        return len(self._outcomes)
+
+    def news(self) -> tuple[WhatIfOutcome, ...]:
+        """Return the results since the last call."""
+        news: list[WhatIfOutcome] = []
+        while self._news:
+            news.append(self._news.popleft())
+        return tuple(news)
+
+    def cancel(self) -> None:
+        """Cancel the analysis. Its results so far are kept."""
+        self.is_called_off = True
+        self._came.put(None)
+
+    # For the thread that runs the study
+
+    @property
+    def left(self) -> dict[int, WhatIfCase]:
+        """Return the numbers of the cases that haven't been tried yet."""
+        return {number: case for number, case in enumerate(self.cases) if number not in self._outcomes}
+
+    @property
+    def has_room(self) -> bool:
+        """Return whether the remaining capacity has been calculated."""
+        return self._room is not None
+
+    def take_room(self, room: RoomLeft | None) -> None:
+        """Record the remaining capacity."""
+        self._room = room
+
+    def time(self, number: int, seconds: float) -> None:
+        """Record how long a trial took. Call it before `take`."""
+        self.took.append((self.cases[number], seconds))
+
+    def take(self, number: int, outcome: WhatIfOutcome) -> None:
+        """Record the outcome of a trial."""
+        self._outcomes[number] = outcome
+        self._news.append(outcome)
+
+    def hear(self, future: Future[Any]) -> None:
+        """Queue a worker's finished future."""
+        self._came.put(future)
+
+    def wait(self) -> Future[Any] | None:
+        """Return the next finished future, or None if the study was canceled."""
+        return self._came.get()
+
+    def end(self, world: World) -> None:
+        """Answer with the results so far."""
+        outcomes = [self._outcomes[number] for number in sorted(self._outcomes)]
+        report = report_of(world.cluster, world.now_ns, outcomes, len(self.cases), self._room, assess_world(world))
+        resolve_future(self.answer, report)
+
+
+class StudyRunner:
+    """Runs analyses. A newer one cancels the one before. Any thread may call it."""
+
+    def __init__(self, workers: int | None = None) -> None:
+        self._workers = pool_size(workers or min(MAX_WORKERS, os.cpu_count() or 1))
+        self._lock = threading.Lock()
+        self._newest: Study | None = None
+        self._threads: list[threading.Thread] = []
+        self._is_closed = False
+
+    def begin(self, seen: Future[World], cases: Sequence[WhatIfCase], like: VmId | None = None) -> Study:
+        """Start an analysis for a state that is passed later."""
+        study = Study(cases, like)
+        with self._lock:
+            before, self._newest = self._newest, study
+        if before is not None:
+            before.cancel()
+        seen.add_done_callback(lambda done: self._start(done, study))
+        return study
+
+    def close(self) -> None:
+        """Cancel everything, and wait until all processes have ended."""
+        with self._lock:
+            self._is_closed = True
+            study, threads = self._newest, tuple(self._threads)
+        if study is not None:
+            study.cancel()
+        for thread in threads:
+            thread.join()
+
+    def _start(self, seen: Future[World], study: Study) -> None:
+        error = LabError(CLOSED) if seen.cancelled() else seen.exception()
+        with self._lock:
+            if error is None and self._is_closed:
+                error = LabError(CLOSED)
+            if error is None:
+                world = seen.result()
+                study.cluster, study.time_ns = world.cluster, world.now_ns
+                thread = threading.Thread(target=self._work, args=(world, study), name="hvgui-what-if", daemon=True)
+                self._threads = [*(one for one in self._threads if one.is_alive()), thread]
+                thread.start()
+        if error is not None:
+            fail_future(study.answer, error if isinstance(error, Exception) else LabError(str(error)))
+
+    def _work(self, world: World, study: Study) -> None:
+        """Run the study. This runs on the study's thread."""
+        try:
+            data = _encoded(world, study)
+            if data is not None:
+                self._try_all(world, data, study)
+            if not study.answer.done():
+                study.end(world)
+        except Exception as error:  # noqa: BLE001 - whatever it is, it belongs to whoever asked
+            fail_future(study.answer, error)
+
+    def _try_all(self, world: World, data: bytes, study: Study) -> None:
+        try:
+            _in_processes(world, data, study, min(self._workers, len(study.cases) + 1))
+        except (OSError, BrokenProcessPool) as error:
+            _log.info("what-if goes on in a thread: %s", error)
+            _in_thread(world, study)
+
+
+def _encoded(world: World, study: Study) -> bytes | None:
+    """Encode the world as bytes, pausing in between. Returns None if the study is canceled in the meantime."""
+    duty, data = DutyCycle(), b""
+    for data in saved_world.in_pieces(world):  # noqa: B007 - the last piece is the whole
+        if study.is_called_off:
+            return None
+        duty()
+    return data
+
+
+def _in_processes(world: World, data: bytes, study: Study, workers: int) -> None:
+    stop = RawValue(ctypes.c_bool, False)
+    context = multiprocessing.get_context("spawn")
+    pool = ProcessPoolExecutor(workers, mp_context=context, initializer=_begin, initargs=(stop, data))
+    study.workers = workers
+    try:
+        _map(pool, study)
+        # The caller doesn't have to wait until the processes have ended.
+        study.end(world)
+    finally:
+        stop.value = True
+        pool.shutdown(cancel_futures=True)
+
+
+def _map(pool: ProcessPoolExecutor, study: Study) -> None:
+    """Submit all trials and collect their results, until none are left or the study is canceled."""
+    numbers: dict[Future[tuple[WhatIfOutcome, float]], int] = {}
+    waiting = len(study.left) + 1
+    room = pool.submit(_room, study.like)
+    room.add_done_callback(study.hear)
+    for number, case in study.left.items():
+        future = pool.submit(_timed, case)
+        numbers[future] = number
+        future.add_done_callback(study.hear)
+    while waiting and not study.is_called_off:
+        come = study.wait()
+        if come is None:
+            return
+        waiting -= 1
+        if come is room:
+            study.take_room(room.result())
+        else:
+            outcome, seconds = come.result()
+            study.time(numbers[come], seconds)
+            study.take(numbers[come], outcome)
+
+
+def _in_thread(world: World, study: Study) -> None:
+    """Run the remaining trials on this thread, in slices with pauses like the engine."""
+    duty, study.workers = DutyCycle(), 1
+
+    def pause() -> None:
+        if study.is_called_off:
+            raise StudyCanceledError("The analysis was canceled.")
+        duty()
+
+    if not study.has_room:
+        study.take_room(remaining_capacity(world.cluster, study.like))
+    for number, case in study.left.items():
+        began = time.perf_counter()
+        try:
+            outcome = run_trial(world, case, pause)
+        except StudyCanceledError:
+            return
+        study.time(number, time.perf_counter() - began)
+        study.take(number, outcome)
+
+
+class _Worker:
+    """The state of a worker process."""
+
+    stop: ClassVar[SharedFlag]
+    world: ClassVar[World]
+
+
+def _begin(stop: SharedFlag, data: bytes) -> None:
+    initialize_worker()
+    lower_priority()
+    _Worker.stop = stop
+    if not stop.value:
+        _Worker.world = saved_world.restore(data)
+
+
+def _drop_if_called_off() -> None:
+    if _Worker.stop.value:
+        raise StudyCanceledError("The analysis was canceled.")
+
+
+def _tried(case: WhatIfCase) -> WhatIfOutcome:
+    _drop_if_called_off()
+    return run_trial(_Worker.world, case, _drop_if_called_off)
+
+
+def _timed(case: WhatIfCase) -> tuple[WhatIfOutcome, float]:
+    began = time.perf_counter()
+    outcome = _tried(case)
+    return outcome, time.perf_counter() - began
+
+
+def _room(like: VmId | None) -> RoomLeft | None:
+    _drop_if_called_off()
+    return remaining_capacity(_Worker.world.cluster, like)

@@ -1,0 +1,94 @@
+"""The progress of calculations in other processes, and how to cancel them or replace them with newer ones.
+
+A busy process can't answer queries, so both sides share a few cells of memory. The worker writes its progress into one,
+and reads from the other whether it has been canceled.
+"""
+
+from __future__ import annotations
+
+import ctypes
+import threading
+from collections.abc import Callable
+from concurrent.futures import Future
+from multiprocessing.sharedctypes import RawArray
+from typing import Any, Generic, Protocol, TypeVar
+
+from hvgui.lab.messages.errors import RestoreCanceledError
+
+_PLACES = 8
+"""Maximum simultaneous calculations: two running, and some waiting."""
+_T = TypeVar("_T")
+
+
+class _Cells(Protocol):
+    """`RawArray` of numbers or Booleans."""
+
+    def __getitem__(self, place: int) -> float: ...
+
+    def __setitem__(self, place: int, value: float) -> None: ...
+
+
+class SharedProgress:
+    """Memory that all processes share. Pass it to a process when it's started."""
+
+    def __init__(self) -> None:
+        self._fractions: _Cells = RawArray(ctypes.c_double, _PLACES)
+        self._cancelled: _Cells = RawArray(ctypes.c_bool, _PLACES)
+        self._last = -1
+
+    def begin(self) -> int:
+        """Return the number for a new calculation. Only the main process may call it."""
+        self._last = (self._last + 1) % _PLACES
+        self._fractions[self._last], self._cancelled[self._last] = 0.0, False
+        return self._last
+
+    def fraction(self, place: int) -> float:
+        """Return the progress of a calculation, 0..1."""
+        return float(self._fractions[place])
+
+    def cancel(self, place: int) -> None:
+        """Cancel a calculation."""
+        self._cancelled[place] = True
+
+    def tell(self, place: int, fraction: float) -> None:
+        """Report the progress. Raises JourneyCancelledError if the calculation was canceled."""
+        if self._cancelled[place]:
+            raise RestoreCanceledError("The operation was canceled. Nothing was changed.")
+        self._fractions[place] = fraction
+
+
+class RemoteCalculation(Generic[_T]):
+    """A calculation in another process, for the main process."""
+
+    def __init__(
+        self,
+        future: Future[_T],
+        fraction: Callable[[], float] | None = None,
+        cancel: Callable[[], None] | None = None,
+    ) -> None:
+        self.future = future
+        self._fraction, self._cancel = fraction, cancel
+
+    def fraction(self) -> float | None:
+        """Return the progress, 0..1. None: unknown."""
+        return None if self._fraction is None else self._fraction()
+
+    def cancel(self) -> None:
+        """Cancel the calculation. Its future gets a JourneyCancelledError, or the result if it's already there."""
+        if self._cancel is not None:
+            self._cancel()
+
+
+class NewestOnly:
+    """Cancels the last question, unless its answer has begun. Any thread may call it."""
+
+    def __init__(self) -> None:
+        self._lock = threading.Lock()
+        self._newest: Future[Any] | None = None
+
+    def offer(self, answer: Future[Any]) -> None:
+        """Replace the last question by a newer one."""
+        with self._lock:
+            older, self._newest = self._newest, answer
+        if older is not None:
+            older.cancel()

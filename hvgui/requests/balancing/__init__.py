@@ -1,0 +1,1 @@
+"""Requests on load balancing and power optimization, and the rating of nodes as hosts."""

@@ -1,0 +1,467 @@
+"""Host rating: rates every node with stars as the host for a start, a migration, an import or new VMs.
+
+A node is blocked by whatever would make the request itself fail. Its stars depend on the capacity that would be left
+(see `targets`). Several VMs are placed in turn, and the earlier ones count as running.
+
+This is our own rating, since SCVMM's formula isn't published. It is based on what the node would have left with the VM,
+and the scarcest of memory, processor time, virtual processors, network and disk decides. When spreading, a node with at
+least half free gets five stars. When packing, the node that is fullest afterwards gets five stars, as long as a tenth
+stays free.
+"""
+
+from __future__ import annotations
+
+import enum
+from collections import Counter
+from collections.abc import Callable, Iterable, Mapping
+
+import msgspec
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.balancing import Policy
+from hvgui.cluster.records.nodes import Node, NodeState
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.switches import macs_left
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import format_bytes, format_rate
+from hvgui.requests.checks.failover_placement import hosts_anti_affined
+from hvgui.requests.checks.n_minus_1 import NMinus1Check
+from hvgui.requests.checks.new_vm_checks import no_mac, owner_problems, reach_problems
+from hvgui.requests.checks.start_checks import max_vcpus
+from hvgui.requests.core.problems import Problem, blockers, warning
+from hvgui.requests.core.request import Request, node_name
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate, start_request
+
+_NOBODY = VmId(-1)
+PlacementQuestion = Callable[[NodeId], Request]
+"""The request that would take the VM to a node."""
+
+HEADROOM = 0.1
+"""When packing, a node that would have less than this left gets at most one star."""
+APART_STARS = 2.0
+"""Stars that a node loses if it hosts a VM that this VM should be kept apart from."""
+COVER_STARS = 1.0
+"""Stars that a node loses if hosting the VM would cost some node its N-1 capacity."""
+MIN_STARS = 0.5
+"""Minimum stars for a node that can host the VM."""
+
+
+class HostRatings:
+    """The nodes of a cluster with their free capacity. `take` places a VM, so that the next one finds less."""
+
+    def __init__(
+        self, cluster: Cluster, cpu_shares: Mapping[NodeId, float] | None = None, policy: Policy | None = None
+    ) -> None:
+        """`cpu_shares`: the present load of the nodes (0..1). Without it, processor time is ignored. `policy` None:
+        that of the cluster."""
+        self._cluster = cluster
+        self.policy = cluster.load_watch.placement if policy is None else policy
+        self._memory = cluster.free_bytes()
+        self._cpu = {node: (cpu_shares or {}).get(node, 0.0) for node in cluster.nodes}
+        self._knows_cpu = cpu_shares is not None
+        self._cover: NMinus1Check | None = None
+        self._macs: dict[NodeId, int] | None = None
+        self._carried: dict[NodeId, _Carried] = {}
+        self._placed: Counter[NodeId] = Counter()
+        self._resting_bytes: Counter[NodeId] | None = None
+
+    @property
+    def macs(self) -> dict[NodeId, int]:
+        """Return the number of free MAC addresses of each node."""
+        if self._macs is None:
+            self._macs = macs_left(self._cluster)
+        return self._macs
+
+    # Rating
+
+    def for_migration(self, vm: VirtualMachine, asked: PlacementQuestion) -> tuple[Target, ...]:
+        """Return all nodes except the VM's owner as targets of a migration, best first."""
+        nodes = (node for node in self._cluster.nodes if node != vm.owner)
+        leaves = vm.state.holds_memory
+        return best_first([self._rated(vm, node, asked(node).check(self._cluster), leaves=leaves) for node in nodes])
+
+    def for_start(self, vm: VirtualMachine) -> tuple[Target, ...]:
+        """Return all nodes on which a VM that isn't running could be started, its own included."""
+        return best_first(
+            [self._rated(vm, node, start_request(vm, node).check(self._cluster)) for node in self._cluster.nodes]
+        )
+
+    def for_new(self, machine: VirtualMachine) -> tuple[Target, ...]:
+        """Return all nodes as the owner of a VM that doesn't exist yet; the owner in its record is ignored. It's off at
+        first, so a lack of memory is only a warning."""
+        rated = []
+        for node in self._cluster.nodes.values():
+            found = (*self._rules(machine, node), *self._scarce(machine, node))
+            target = self._rated(machine, node.id, found)
+            if target.is_suitable and _macs_of(machine):
+                text = f"{target.explanation}, {self.macs[node.id]} MAC addresses available"
+                target = replace(target, explanation=text)
+            rated.append(target)
+        return best_first(rated)
+
+    def ranked(self, vm: VirtualMachine) -> list[NodeId]:
+        """Return the nodes except the VM's owner in the order of `order_for`. This is fast enough for many VMs."""
+        return [node for node in self.order_for(vm) if node != vm.owner]
+
+    def order_for(self, machine: VirtualMachine) -> list[NodeId]:
+        """Return all nodes by the stars for their memory, processors and anti-affinity classes, without checks."""
+
+        def rank(node: NodeId) -> tuple[float, float, NodeId]:
+            left = min(one.share for one in self._main(machine, node))
+            stars = stars_of(left, self.policy) - APART_STARS * hosts_anti_affined(self._cluster, machine, node)
+            return -stars, -left if self.policy is Policy.SPREAD else left, node
+
+        return sorted(self._cluster.nodes, key=rank)
+
+    def _rated(
+        self, machine: VirtualMachine, node: NodeId, problems: tuple[Problem, ...], *, leaves: bool = False
+    ) -> Target:
+        cluster = self._cluster
+        lefts = tuple(sorted(self._lefts(machine, node), key=lambda one: one.share))
+        scarcest, stopped_by = lefts[0], blockers(problems)
+        left = max(0.0, scarcest.share)
+        if stopped_by:
+            code, why = stopped_by[0].code, str(stopped_by[0])
+            return Target(node, 0.0, problems, why, code, left, lefts, policy=self.policy)
+        stars, explanation = stars_of(scarcest.share, self.policy), _in_words(lefts)
+        if hosts_anti_affined(cluster, replace(machine, owner=node), node):
+            stars -= APART_STARS
+            text = f"{machine.name} should be on a different node than a virtual machine on {cluster.nodes[node].name}."
+            problems = (
+                *problems,
+                warning("kept-apart", text, "Select a node without a common anti-affinity class."),
+            )
+            explanation += ", but it hosts a virtual machine with the same anti-affinity class"
+        if self._cover is None:
+            self._cover = NMinus1Check(cluster)
+        changed = self._cover.changed_by(_moved(machine, node), node, leaves=leaves)
+        uncovered = tuple(one for one, answer in changed.items() if answer == "no")
+        if uncovered:
+            stars -= COVER_STARS
+            names = ", ".join(node_name(cluster, one) for one in uncovered[:3])
+            explanation += f", but the other nodes could no longer host all virtual machines of {names} if it failed"
+        stars = max(MIN_STARS, stars)
+        return Target(
+            node,
+            stars,
+            problems,
+            explanation,
+            scarcest.resource.value,
+            left,
+            lefts,
+            uncovered,
+            policy=self.policy,
+            is_cover_known="unknown" not in changed.values(),
+        )
+
+    # Remaining capacity
+
+    def _main(self, machine: VirtualMachine, node: NodeId) -> list[Left]:
+        record = self._cluster.nodes[node]
+        found = [Left(Resource.MEMORY, self._memory[node] - machine.memory_bytes, max(1, record.memory_for_vms_bytes))]
+        if self._knows_cpu:
+            logical = self._cluster.logical_processors_of(node)
+            idle = 1.0 - self._cpu[node] - _cpu_share(machine, record)
+            found.append(Left(Resource.PROCESSORS, idle * logical, logical))
+        return found
+
+    def _lefts(self, machine: VirtualMachine, node: NodeId) -> list[Left]:
+        cluster, found = self._cluster, self._main(machine, node)
+        carried = self._carried.get(node)
+        if carried is None:
+            carried = self._carried[node] = _carried(cluster, node)
+        guests = [vm for vm in carried.guests if vm.id != machine.id]
+        most = max_vcpus(cluster, cluster.nodes[node], [*guests, machine])
+        vcpus = most - sum(vm.vcpus for vm in guests) - machine.vcpus
+        found.append(Left(Resource.VIRTUAL_PROCESSORS, vcpus, most))
+        is_there = len(guests) < len(carried.guests)
+        talks, writes = (0.0, 0.0) if is_there else _usual(machine)
+        if carried.network > 0.0:
+            found.append(Left(Resource.NETWORK, carried.network - carried.talks - talks, carried.network))
+        if carried.disk > 0.0:
+            found.append(Left(Resource.DISK, carried.disk - carried.writes - writes, carried.disk))
+        return found
+
+    # New machines, one after the other
+
+    def best(self, machine: VirtualMachine) -> NodeId | None:
+        """Return the best node for a VM that doesn't exist yet. That is the one with the most stars. None: no node can
+        host it."""
+        return next((one.node for one in self.for_new(machine) if one.is_suitable), None)
+
+    def spread(self, machine: VirtualMachine, count: int) -> tuple[NodeId | None, ...]:
+        """Return the best node for each of several identical VMs, one after the other. None: no node can host it."""
+        able = self._able(machine)
+        placed: list[NodeId | None] = []
+        for _ in range(count):
+            best = self._best(machine, able)
+            placed.append(best)
+            if best is not None:
+                self.take(machine, best)
+        return tuple(placed)
+
+    def take(self, machine: VirtualMachine, node: NodeId) -> None:
+        """Subtract the capacity that a VM uses on its node."""
+        self._placed[node] += 1
+        self._memory[node] -= machine.memory_bytes
+        self._cpu[node] += _cpu_share(machine, self._cluster.nodes[node])
+        self.macs[node] -= _macs_of(machine)
+
+    def _able(self, machine: VirtualMachine) -> list[Node]:
+        nodes = self._cluster.nodes.values()
+        return [node for node in nodes if not blockers(tuple(self._rules(machine, node)))]
+
+    def _best(self, machine: VirtualMachine, able: Iterable[Node]) -> NodeId | None:
+        wanted = _macs_of(machine)
+        fitting = [node.id for node in able if self.macs[node.id] >= wanted]
+        if self.policy is Policy.SPREAD:
+            return self._least_given(machine, fitting)
+        left = {node: min(one.share for one in self._main(machine, node)) for node in fitting}
+        return max(fitting, key=lambda node: (stars_of(left[node], Policy.PACK), -left[node], -node), default=None)
+
+    def _least_given(self, machine: VirtualMachine, nodes: Iterable[NodeId]) -> NodeId | None:
+        """Return the node that was given the fewest VMs, among those with at least half the free capacity of the best.
+        VMs that use little would otherwise all be placed on one node."""
+        left = {node: self._left_if_all_ran(machine, node) for node in nodes}
+        most = max(left.values(), default=0.0)
+        good = [node for node in left if left[node] >= (most / 2 if most > 0.0 else most)]
+        return min(good, key=lambda node: (self._placed[node], -left[node], node), default=None)
+
+    def _left_if_all_ran(self, machine: VirtualMachine, node: NodeId) -> float:
+        """Return the share of the scarcest resource that would be left if the VMs that are off were running, too."""
+        if self._resting_bytes is None:
+            self._resting_bytes = Counter()
+            for vm in self._cluster.vms.values():
+                if not vm.state.holds_memory and vm.can_run:
+                    self._resting_bytes[vm.owner] += vm.memory_bytes
+        memory, *others = self._main(machine, node)
+        resting = self._resting_bytes[node] / max(1, self._cluster.nodes[node].memory_for_vms_bytes)
+        return min(memory.share - resting, *(one.share for one in others), 1.0)
+
+    def _scarce(self, machine: VirtualMachine, node: Node) -> list[Problem]:
+        """Return the problems that the node has too few free MAC addresses, or too little free memory to start the
+        VM."""
+        found = []
+        if self.macs[node.id] < _macs_of(machine):
+            found.append(no_mac(self._cluster, replace(machine, owner=node.id), _macs_of(machine)))
+        if self._memory[node.id] < machine.memory_bytes:
+            free = format_bytes(max(0, self._memory[node.id]))
+            text = f"{node.name} has {free} of memory available, so the virtual machine can't start there now."
+            found.append(warning("memory", text, "Free memory on this node first."))
+        return found
+
+    def _rules(self, machine: VirtualMachine, node: Node) -> list[Problem]:
+        """Return the problems that a node has with the VM whatever its free capacity. What the request itself would be
+        refused for comes first."""
+        there = _moved(machine, node.id)
+        found = list(owner_problems(self._cluster, there)) or list(reach_problems(self._cluster, there))
+        if node.state is NodeState.PAUSED:
+            found.append(
+                Problem(
+                    "node-paused", f"{node.name} can't host virtual machines because it is paused.", "Resume the node."
+                )
+            )
+        if machine.possible_owners is not None and node.id not in machine.possible_owners:
+            text = f"{node.name} isn't a possible owner."
+            found.append(Problem("not-possible-owner", text, "Select another node."))
+        if node.is_up and not node.hardware_virtualisation:
+            text = f"{node.name} has no hardware virtualization, so the virtual machine can't start there."
+            found.append(warning("no-virtualisation", text, "Select another node, or replace its processors."))
+        if hosts_anti_affined(self._cluster, replace(machine, id=_NOBODY), node.id):
+            text = f"{node.name} hosts a virtual machine with the same anti-affinity class."
+            found.append(warning("anti-affinity", text, "Select another node to keep them apart."))
+        return found
+
+
+class _Carried(msgspec.Struct, frozen=True):
+    """The VMs that run on a node, the traffic on its links and their usual traffic, in bytes per second."""
+
+    guests: tuple[VirtualMachine, ...]
+    network: float
+    disk: float
+    talks: float
+    writes: float
+
+
+def _carried(cluster: Cluster, node: NodeId) -> _Carried:
+    vms = (cluster.vms[vm] for vm in cluster.vms_on(node))
+    guests = tuple(vm for vm in vms if vm.state.holds_memory)
+    usual = [_usual(vm) for vm in guests]
+    lines = (cluster.links.get((node, network)) for network in cluster.networks)
+    ways = (
+        cluster.paths[(node, san.id)].bytes_per_second if (node, san.id) in cluster.paths else san.bytes_per_second
+        for san in cluster.sans.values()
+        if san.up and ((node, san.id) not in cluster.paths or cluster.paths[(node, san.id)].up)
+    )
+    return _Carried(
+        guests,
+        sum(line.goodput_bytes_per_second for line in lines if line is not None),
+        sum(ways),
+        sum(one[0] for one in usual),
+        sum(one[1] for one in usual),
+    )
+
+
+def _moved(machine: VirtualMachine, node: NodeId) -> VirtualMachine:
+    """Return the VM as it would be on that node. Disks on a node's own storage move with the VM."""
+    disks = tuple(disk if disk.local_node is None else replace(disk, local_node=node) for disk in machine.disks)
+    return replace(machine, owner=node, disks=disks)
+
+
+def _usual(machine: VirtualMachine) -> tuple[float, float]:
+    """Return the usual network and storage traffic of a guest, in bytes per second."""
+    load = machine.load
+    return load.network_bytes_per_second.usual, load.disk_iops.usual * load.disk_bytes_per_io
+
+
+def _macs_of(machine: VirtualMachine) -> int:
+    return sum(not adapter.mac for adapter in machine.adapters)
+
+
+def _cpu_share(machine: VirtualMachine, node: Node) -> float:
+    """Return the share of a node's processors that the VM usually uses."""
+    return machine.load.cpu.usual * machine.vcpus / max(1, node.processor.logical)
+
+
+class Resource(enum.Enum):
+    """A resource of a node that VMs use up."""
+
+    MEMORY = "memory"
+    PROCESSORS = "processors"
+    VIRTUAL_PROCESSORS = "virtual processors"
+    NETWORK = "network"
+    DISK = "disk"
+
+
+_WORDS = {Resource.MEMORY: "{:.0%} of its memory available", Resource.PROCESSORS: "{:.0%} of its processors idle"}
+_WHERE_SCARCE = {
+    Resource.VIRTUAL_PROCESSORS: "{:.0%} of its virtual processors available",
+    Resource.NETWORK: "{:.0%} of its network bandwidth available",
+    Resource.DISK: "{:.0%} of its disk throughput available",
+}
+
+
+def _in_words(lefts: tuple[Left, ...]) -> str:
+    """Return the free capacity in words: always memory and processors, another resource only if it decides."""
+    by_resource = {one.resource: max(0.0, one.share) for one in lefts}
+    text = ", ".join(words.format(by_resource[one]) for one, words in _WORDS.items() if one in by_resource)
+    scarcest = lefts[0]
+    if scarcest.resource in _WORDS:
+        return text
+    return f"{text}, {_WHERE_SCARCE[scarcest.resource].format(max(0.0, scarcest.share))}"
+
+
+def rate_targets(
+    cluster: Cluster,
+    vm: VmId,
+    kind: type[LiveMigrate | QuickMigrate | MoveVm] = LiveMigrate,
+    cpu_shares: Mapping[NodeId, float] | None = None,
+    policy: Policy | None = None,
+) -> tuple[Target, ...]:
+    """Return all nodes except the VM's owner as targets of a migration, best first."""
+    return HostRatings(cluster, cpu_shares, policy).for_migration(cluster.vms[vm], lambda node: kind(vm=vm, to=node))
+
+
+def rate_places(
+    cluster: Cluster,
+    machine: VirtualMachine,
+    purpose: Purpose,
+    cpu_shares: Mapping[NodeId, float] | None = None,
+    policy: Policy | None = None,
+) -> tuple[Target, ...]:
+    """Return all nodes as hosts of a VM, best first. START: an existing VM that is off. IMPORT and CREATE: a VM that
+    isn't in the cluster yet. MIGRATE: the same as `rate_targets`."""
+    places = HostRatings(cluster, cpu_shares, policy)
+    match purpose:
+        case Purpose.MIGRATE:
+            return rate_targets(cluster, machine.id, LiveMigrate, cpu_shares, policy)
+        case Purpose.START:
+            return places.for_start(machine)
+    return places.for_new(machine)
+
+
+class Purpose(enum.Enum):
+    """Why nodes are rated: for a migration, a start, an import or a new VM."""
+
+    START = "start"
+    MIGRATE = "migrate"
+    IMPORT = "import"
+    CREATE = "create"
+
+
+class Left(msgspec.Struct, frozen=True):
+    """How much of a resource a node would have left with the VM, in bytes, processors or bytes per second. Negative:
+    not enough."""
+
+    resource: Resource
+    left: float
+    of: float
+
+    @property
+    def share(self) -> float:
+        """Return the share of the resource that would be left, up to 1."""
+        return self.left / self.of if self.of > 0.0 else 0.0
+
+    @property
+    def amounts(self) -> tuple[str, str]:
+        """Return how much would be left of how much, with units."""
+        return self._amount(max(0.0, self.left)), self._amount(self.of)
+
+    def _amount(self, value: float) -> str:
+        match self.resource:
+            case Resource.MEMORY:
+                return format_bytes(round(value))
+            case Resource.NETWORK | Resource.DISK:
+                return format_rate(value)
+            case Resource.PROCESSORS:
+                return f"{value:.1f}".removesuffix(".0")
+            case Resource.VIRTUAL_PROCESSORS:
+                return f"{value:.0f}"
+
+
+class Target(msgspec.Struct, frozen=True):
+    """A node as a place for a VM. `stars` is 0 (not suitable) to 5 in halves."""
+
+    node: NodeId
+    stars: float
+    problems: tuple[Problem, ...]
+    explanation: str
+    """A sentence without its period: what would be left or, if the node isn't suitable, the refusal."""
+    resource: str = ""
+    """The name of the deciding resource or, if the node isn't suitable, the blocker's code."""
+    left: float = 0.0
+    """Share of it that would be left, 0..1."""
+    lefts: tuple[Left, ...] = ()
+    """Every resource that counts, the one that decides first."""
+    uncovered: tuple[NodeId, ...] = ()
+    """Nodes that would lose their N-1 capacity with the VM on this node."""
+    policy: Policy = Policy.SPREAD
+    is_cover_known: bool = True
+    """False: more nodes may belong to `uncovered`, which only What if can tell."""
+
+    @property
+    def is_suitable(self) -> bool:
+        """Return whether nothing prevents the node from hosting the VM."""
+        return not blockers(self.problems)
+
+
+def stars_of(left: float, policy: Policy) -> float:
+    """Return the stars for a node that would have this share of its scarcest resource left."""
+    if policy is Policy.SPREAD:
+        return min(5.0, max(MIN_STARS, round(left * 20) / 2))
+    if left < HEADROOM:
+        return 1.0 if left >= HEADROOM / 2 else MIN_STARS
+    return min(5.0, max(MIN_STARS, round((1.0 - left + HEADROOM) * 10) / 2))
+
+
+def best_first(rated: list[Target]) -> tuple[Target, ...]:
+    """Return the sort key for nodes, best first."""
+    return tuple(sorted(rated, key=lambda target: (not target.is_suitable, -target.stars, _place(target), target.node)))
+
+
+def _place(target: Target) -> float:
+    """Return the order of nodes with equal stars: for load balancing the one with more capacity left first, for
+    resource maximization the one with less."""
+    return -target.left if target.policy is Policy.SPREAD else target.left

@@ -1,0 +1,216 @@
+"""Requests that configure load balancing and power optimization, and implement or dismiss recommendations."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.balancing import (
+    PATIENCE,
+    BalancerLevel,
+    BalancerMode,
+    LoadWatch,
+    Tip,
+    TipState,
+    WatchedResource,
+    WatchMode,
+)
+from hvgui.cluster.releases.profiles import capabilities
+from hvgui.requests.core.powershell import comment, is_2012, steps
+from hvgui.requests.core.problems import Problem, warning
+from hvgui.requests.core.request import Request, node_name, vm_name
+from hvgui.requests.migration.live_migration import LiveMigrate
+
+MIN_WINDOW_SECONDS, MAX_WINDOW_SECONDS = 60, 86_400
+MIN_REST_SECONDS = 300
+"""Minimum time that a node stays off, or on, after power optimization has switched it."""
+MAX_NODES, MAX_WATTS = 10_000, 100_000.0
+"""More nodes than any cluster has, and more watts than any server uses."""
+
+_MODES = {BalancerMode.OFF: 0, BalancerMode.ON_JOIN: 1, BalancerMode.ALWAYS: 2}
+_LEVELS = {BalancerLevel.LOW: 1, BalancerLevel.MEDIUM: 2, BalancerLevel.HIGH: 3}
+
+
+class SetLoadWatch(Request, frozen=True, tag="set-load-watch"):
+    """Set how load balancing watches the nodes and what it does. Windows has this since 2016; before, it's an extension
+    of hvgui."""
+
+    load_watch: LoadWatch
+
+    def title(self, cluster: Cluster) -> str:
+        before, now = cluster.load_watch, self.load_watch
+        if replace(before, placement=now.placement) == now != before:
+            return f"Set the placement goal of {cluster.name} to {label(now.placement)}"
+        if replace(before, power=now.power) == now != before:
+            return f"Turn {'on' if now.power.is_on else 'off'} power optimization of {cluster.name}"
+        return f"Set load balancing of {cluster.name} to {label(now.mode)}"
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        del cluster
+        return (*impossible(self.load_watch), *_doubtful(self.load_watch))
+
+    def powershell(self, cluster: Cluster) -> str:
+        """See Request.powershell. The cluster's own balancing is another setting: `SetAutoBalancer`."""
+        if not is_2012(cluster):
+            return comment("PRO tips of System Center do this. Windows Server has no cmdlet for it.")
+        watch = self.load_watch
+        power = " Turn on power optimization." if watch.saves_power else ""
+        return comment(
+            f"In Virtual Machine Manager, set dynamic optimization of the host group to {label(watch.mode)}, with an "
+            f"aggressiveness of {watch.aggressiveness}.{power}"
+        )
+
+
+def impossible(watch: LoadWatch) -> tuple[Problem, ...]:
+    """Return the problems with these settings that prevent their use."""
+    return tuple(_beyond(watch))
+
+
+def _doubtful(watch: LoadWatch) -> Iterator[Problem]:
+    if watch.quiet_from_hour is not None and watch.quiet_from_hour == watch.quiet_until_hour:
+        text = "The migration hours end when they begin, so no virtual machines are ever moved."
+        yield warning("no-quiet-hours", text, "Set a later end, or remove the hours.")
+    power = watch.power
+    if power.is_on and watch.mode is not WatchMode.AUTOMATIC:
+        text = (
+            f"Power optimization needs automatic load balancing, which is set to {label(watch.mode)}. No nodes will "
+            "be turned off."
+        )
+        yield warning("power-needs-automatic", text, "Set load balancing to automatic.")
+    if power.is_on and power.from_hour is not None and power.from_hour == power.until_hour:
+        text = "The hours for power optimization end when they begin, so no nodes are ever turned off."
+        yield warning("no-power-hours", text, "Set a later end, or remove the hours.")
+
+
+def _beyond(watch: LoadWatch) -> Iterator[Problem]:
+    if watch.aggressiveness not in PATIENCE:
+        text = f"{watch.aggressiveness} isn't a valid aggressiveness level."
+        yield Problem("aggressiveness", text, "Enter 1 (very conservative) to 5 (very aggressive).")
+    if not MIN_WINDOW_SECONDS <= watch.window_seconds <= MAX_WINDOW_SECONDS:
+        text = f"The load can't be averaged over {watch.window_seconds} seconds."
+        yield Problem("window", text, "Enter one minute to one day.")
+    hours = (watch.quiet_from_hour, watch.quiet_until_hour)
+    if (hours[0] is None) != (hours[1] is None) or not all(hour is None or 0.0 <= hour <= 24.0 for hour in hours):
+        yield Problem(
+            "quiet-hours", "The beginning and end of the migration hours must be between 0 and 24.", "Enter both."
+        )
+    for resource in WatchedResource:
+        if not 0.1 <= watch.limit(resource) <= 1.0:
+            text = f"{watch.limit(resource):.0%} isn't a valid limit for {label(resource)}."
+            yield Problem("limit", text, "Enter 10 % to 100 %.")
+    if not 0.0 <= watch.hysteresis <= 0.5:
+        text = f"{watch.hysteresis:.0%} isn't a valid hysteresis."
+        yield Problem("hysteresis", text, "Enter 0 % to 50 %.")
+    yield from _power_problems(watch)
+
+
+def _power_problems(watch: LoadWatch) -> Iterator[Problem]:
+    power = watch.power
+    hours = (power.from_hour, power.until_hour)
+    if (hours[0] is None) != (hours[1] is None) or not all(hour is None or 0.0 <= hour <= 24.0 for hour in hours):
+        text = "The beginning and end of the hours for power optimization must be between 0 and 24."
+        yield Problem("power-hours", text, "Enter both.")
+    if not (power.least_nodes == 0 or 2 <= power.least_nodes <= MAX_NODES):
+        text = f"{power.least_nodes} isn't a valid minimum number of active nodes."
+        yield Problem("least-nodes", text, "Enter at least 2, or 0 to use the default of System Center.")
+    if not MIN_REST_SECONDS <= power.rest_seconds <= MAX_WINDOW_SECONDS:
+        text = f"The delay before nodes are turned off can't be {power.rest_seconds} seconds."
+        yield Problem("rest", text, "Enter 5 minutes to one day.")
+    if not 0.0 <= power.node_watts <= MAX_WATTS:
+        text = f"The power consumption of an idle node can't be {power.node_watts:g} W."
+        yield Problem("watts", text, f"Enter 0 to {MAX_WATTS:,.0f} W.")
+
+
+class TipRequest(Request, frozen=True):
+    """The base of requests on one recommendation."""
+
+    tip: int
+
+    def found(self, cluster: Cluster) -> Tip | None:
+        """Return the recommendation if it still exists and is open."""
+        tip = cluster.tips.with_id(self.tip)
+        return tip if tip is not None and tip.state is TipState.OPEN else None
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        if self.found(cluster) is not None:
+            return ()
+        return (
+            Problem(
+                "no-such-tip", "This recommendation no longer exists.", "The load may have decreased in the meantime."
+            ),
+        )
+
+
+class ImplementTip(TipRequest, frozen=True, tag="implement-tip"):
+    """Carry out the migration that a recommendation proposes."""
+
+    def title(self, cluster: Cluster) -> str:
+        move = self.migration(cluster)
+        return f"Implement recommendation: {move.title(cluster)}" if move is not None else "Implement recommendation"
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        found, tip, move = super().check(cluster), self.found(cluster), self.migration(cluster)
+        if tip is None:
+            return found
+        if move is None:
+            text = (
+                f"Moving a single virtual machine away from {node_name(cluster, tip.node)} wouldn't solve the problem."
+            )
+            return (
+                Problem("no-move", text, "Add a node, shut down virtual machines on this node, or raise the limit."),
+            )
+        return move.check(cluster)
+
+    def powershell(self, cluster: Cluster) -> str:
+        move = self.migration(cluster)
+        return move.powershell(cluster) if move is not None else "# The tip proposes no migration."
+
+    def migration(self, cluster: Cluster) -> LiveMigrate | None:
+        """Return the migration that the recommendation proposes, if any."""
+        tip = self.found(cluster)
+        if tip is None or tip.vm is None or tip.target is None:
+            return None
+        return LiveMigrate(vm=tip.vm, to=tip.target, queue=True)
+
+
+class DismissTip(TipRequest, frozen=True, tag="dismiss-tip"):
+    """Dismiss a recommendation until the load has fallen."""
+
+    cmdlet = "# No cmdlet dismisses a PRO tip. Dismiss it in Virtual Machine Manager."
+
+    def title(self, cluster: Cluster) -> str:
+        tip = self.found(cluster)
+        if tip is None:
+            return "Dismiss recommendation"
+        about = f" ({vm_name(cluster, tip.vm)})" if tip.vm is not None else ""
+        return f"Dismiss recommendation for {node_name(cluster, tip.node)}{about}"
+
+
+class SetAutoBalancer(Request, frozen=True, tag="set-auto-balancer"):
+    """Set when the cluster moves VMs away from nodes that are under pressure. Settings that aren't given stay as they
+    are."""
+
+    title_text = "Change VM load balancing"
+
+    mode: BalancerMode | None = None
+    level: BalancerLevel | None = None
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        if not capabilities(cluster.profile).features.auto_balancing:
+            text = f"Windows Server {cluster.profile.title} doesn't support VM load balancing."
+            return (Problem("no-balancer", text, "Use recommendations or a plan: Balance in the Cluster menu."),)
+        if cluster.load_watch.mode is not WatchMode.OFF and self.mode is not BalancerMode.OFF:
+            text = "VM load balancing has no effect while recommendations are on."
+            return (warning("load-watch-on", text, "Turn off recommendations."),)
+        return ()
+
+    def powershell(self, cluster: Cluster) -> str:
+        if not capabilities(cluster.profile).features.auto_balancing:
+            return comment(f"Windows Server {cluster.profile.title} has no VM load balancing.")
+        return steps(
+            "" if self.mode is None else f"(Get-Cluster).AutoBalancerMode = {_MODES[self.mode]}",
+            "" if self.level is None else f"(Get-Cluster).AutoBalancerLevel = {_LEVELS[self.level]}",
+        ) or comment("Nothing changes.")

@@ -1,0 +1,25 @@
+"""The base of all requests that cancel a task."""
+
+from __future__ import annotations
+
+from typing import ClassVar
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.values.ids import TaskId
+from hvgui.requests.core.problems import Problem
+from hvgui.requests.core.request import Request
+
+
+class CancelRequest(Request, frozen=True):
+    """Cancels a task that is in progress. Subclasses name the kinds of tasks that they cancel."""
+
+    task: TaskId
+
+    cancels: ClassVar[frozenset[TaskKind]] = frozenset()
+    over: ClassVar[str] = ""
+    """The message if no such task is in progress."""
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        task = cluster.tasks.get(self.task)
+        return () if task is not None and task.kind in self.cancels else (Problem("no-such-task", self.over),)

@@ -1,0 +1,435 @@
+"""Assesses the state of a cluster: overload, broken rules, N-1 capacity, quorum, free space and lost clients.
+
+Every verdict of hvgui comes from here. `assess` judges a state, and `worsened` says what a change makes worse.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.failover import AffinityRule
+from hvgui.cluster.records.nodes import DrainState, Node, NodeState, ServiceState
+from hvgui.cluster.records.storage import POOL_NOT_SIMULATED, Volume, VolumeState
+from hvgui.cluster.records.tasks import Task, TaskKind
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.results.assessment import Answer, Aspect, Assessment, Rating, Statement, most_serious_first
+from hvgui.cluster.results.metrics import MetricsSample
+from hvgui.cluster.rules.quorum import (
+    fault_domains,
+    has_witness,
+    has_witness_without_site,
+    nodes_in,
+    places,
+    sans_in,
+    shown_quorum_status,
+)
+from hvgui.cluster.rules.storage_access import volume_state
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import format_bytes
+from hvgui.requests.checks.n_minus_1 import LossResult, SpareCapacity
+from hvgui.requests.core.problems import listed_names, member_names, vm_names
+from hvgui.requests.core.request import node_name
+
+CpuShares = Mapping[NodeId, float]
+"""How busy the processors of each node are, 0 to 1."""
+
+NEARLY_FULL, FULL = 0.85, 0.97
+"""Shares of a volume that are in use."""
+FURTHER_OVERLOAD = "overload after a further failure"
+"""Only What if checks it."""
+_NOTICEABLE = 0.01
+"""An amount has to grow by this much to be worse."""
+_TENSES = re.compile(r"\[([^|\]]*)\|([^\]]*)\]")
+_NEVER_CHECKED = ("applications in the guests", "disk and network load")
+
+
+def assess(cluster: Cluster, cpu_shares: CpuShares | None = None, *, failures: bool = True) -> Assessment:
+    """Return the assessment of a cluster, which isn't changed. Without `cpu_shares`, the guests have their average
+    load. `failures`: also check what the loss of a node or a site would do, which needs all VMs and more time."""
+    shares = usual_cpu_shares(cluster) if cpu_shares is None else cpu_shares
+    statements = [
+        _quorum(cluster),
+        *(one for node in cluster.nodes.values() if node.is_member for one in _of_node(cluster, node, shares)),
+        *_unavailable(cluster),
+        *_broken_classes(cluster),
+        *(one for rule in cluster.affinity.in_force for one in _broken_rule(cluster, rule)),
+        *_of_networks(cluster),
+        *_of_storage(cluster),
+    ]
+    assumed = ["guests have their average load" if cpu_shares is None else "guests keep their load"]
+    not_checked = list(_NEVER_CHECKED)
+    n_minus_1: Answer = "unknown"
+    if failures:
+        n_minus_1, found = _of_failures(cluster)
+        statements += found
+        assumed.append("VMs that are off stay off")
+        if any(vm.memory.settings.dynamic for vm in cluster.vms.values()):
+            assumed.append("after a failure, VMs restart with their startup memory")
+        if has_witness_without_site(cluster) and any(node.site for node in cluster.nodes.values()):
+            assumed.append("the file share witness is in none of the sites")
+        if not all(vm.highly_available or not vm.assigned_bytes for vm in cluster.vms.values()):
+            not_checked.append("failover of VMs that aren't clustered")
+        not_checked.append(FURTHER_OVERLOAD)
+    else:
+        not_checked.append("N-1 capacity")
+    if cluster.has_pool:
+        title = "Storage pool isn't checked"
+        statements.append(Statement(Aspect.POOL, Rating.WARNING, title, POOL_NOT_SIMULATED, POOL_NOT_SIMULATED))
+        not_checked.append("Storage Spaces Direct")
+    return Assessment(most_serious_first(statements), n_minus_1, tuple(assumed), tuple(not_checked))
+
+
+def worsened(
+    before: Cluster, after: Cluster, cpu_shares: CpuShares | None = None, *, failures: bool = True
+) -> Assessment:
+    """Return the assessment of `after` with only the troubles that are new or greater. `cpu_shares`: those of `after`.
+    Processors only count where a node has a higher load, because loads also change by themselves.
+    """
+    now = assess(after, cpu_shares, failures=failures)
+    found = [one for one in now.troubles if one.forecast]
+    if not found:
+        return replace(now, statements=())
+    needs_failures = any(one.aspect in (Aspect.N_MINUS_1, Aspect.SITES) for one in found)
+    usual = usual_cpu_shares(before)
+    known = {(one.aspect, one.subject): one for one in assess(before, usual, failures=needs_failures).troubles}
+    usual_after = usual_cpu_shares(after)
+
+    def is_worse(one: Statement) -> bool:
+        if one.aspect is Aspect.PROCESSORS and one.node is not None:
+            return usual_after[one.node] > usual.get(one.node, 0.0) + 1e-9
+        was = known.get((one.aspect, one.subject))
+        if was is None or one.aspect is Aspect.POOL or not was.forecast:
+            return True
+        return one.rating.rank > was.rating.rank or one.amount > was.amount + _NOTICEABLE
+
+    worse = [one for one in found if is_worse(one)]
+    aspects = {one.aspect for one in worse}
+    # Without a spare vote no node can fail, and if no node can fail, no site can either.
+    implied = [Aspect.N_MINUS_1] * (Aspect.QUORUM in aspects)
+    implied += [Aspect.SITES] * bool(aspects & {Aspect.QUORUM, Aspect.N_MINUS_1})
+    return replace(now, statements=tuple(worse)).without(*implied)
+
+
+def with_statements(assessment: Assessment, more: Iterable[Statement]) -> Assessment:
+    """Return an assessment with more statements."""
+    return replace(assessment, statements=most_serious_first((*assessment.statements, *more)))
+
+
+def cpu_shares_of(cluster: Cluster, sample: MetricsSample | None) -> CpuShares | None:
+    """Return the processor use of the nodes in a sample, or None without one."""
+    if sample is None:
+        return None
+    shares = sample.node_cpu_share
+    return {node: float(shares[node]) for node in cluster.nodes if node < len(shares)}
+
+
+def usual_cpu_shares(cluster: Cluster) -> dict[NodeId, float]:
+    """Return what the running VMs of each node need on average, as a share of its logical processors."""
+    wanted = dict.fromkeys(cluster.nodes, 0.0)
+    for vm in cluster.vms.values():
+        if vm.assigned_bytes:
+            wanted[vm.owner] += min(1.0, vm.load.cpu.usual) * vm.vcpus
+    return {node: one / max(1, cluster.logical_processors_of(node)) for node, one in wanted.items()}
+
+
+def _stated(aspect: Aspect, rating: Rating, title: str, template: str, **values: object) -> Statement:
+    """Return a statement in both tenses. The template has `[is|will be]` where they differ."""
+    present, future = (_TENSES.sub(tense, template).format(**values) for tense in (r"\1", r"\2"))
+    return Statement(aspect, rating, title, present, future)
+
+
+def _percent(share: float) -> str:
+    return f"{100 * share:.0f} %"
+
+
+# Nodes
+
+
+def _of_node(cluster: Cluster, node: Node, cpu_shares: CpuShares) -> Iterator[Statement]:
+    state = _node_state(cluster, node)
+    if state is not None:
+        yield replace(state, subject=node.name, node=node.id)
+    if not node.is_up:
+        return
+    watch, share = cluster.load_watch, cpu_shares.get(node.id, 0.0)
+    used_bytes = cluster.assigned_bytes_on(node.id)
+    memory = memory_overload(node.name, used_bytes, node.memory_for_vms_bytes, watch.memory_limit)
+    if memory is not None:
+        yield replace(memory, node=node.id)
+    if share > watch.processors_limit:
+        found = _stated(
+            Aspect.PROCESSORS,
+            Rating.WARNING,
+            f"{node.name} is overloaded",
+            "{node} [is|will be] overloaded: its CPU usage [is|will be about] {share}, above the limit of {limit}.",
+            node=node.name,
+            share=_percent(min(1.0, share)),
+            limit=_percent(watch.processors_limit),
+        )
+        yield replace(found, subject=node.name, amount=share, node=node.id)
+
+
+def memory_overload(node: str, used_bytes: int, for_vms_bytes: int, limit: float) -> Statement | None:
+    """Return the statement that the VMs of a node use more of its memory than the limit, if they do."""
+    share = used_bytes / max(1, for_vms_bytes)
+    if share <= limit:
+        return None
+    found = _stated(
+        Aspect.MEMORY,
+        Rating.WARNING,
+        f"{node} is low on memory",
+        "{node} [is|will be] low on memory: its VMs [use|will use] {used} of the {whole} that it has for them.",
+        node=node,
+        used=format_bytes(used_bytes),
+        whole=format_bytes(for_vms_bytes),
+    )
+    return replace(found, subject=node, amount=share)
+
+
+def _node_state(cluster: Cluster, node: Node) -> Statement | None:
+    if node.is_up and node.drain is DrainState.IN_PROGRESS:
+        left = sum(cluster.vms[vm].highly_available for vm in cluster.vms_on(node.id))
+        title = f"{node.name} is draining: {left:,} {'VM' if left == 1 else 'VMs'} left"
+        return Statement(Aspect.NODE_STATE, Rating.IN_PROGRESS, title, f"{node.name} is being drained.")
+    is_stopped = node.state is NodeState.DOWN and node.has_power
+    cases = (
+        (node.quarantined_until_ns is not None and not node.is_up, Rating.BAD, "is quarantined"),
+        (node.is_up and node.service is ServiceState.HUNG, Rating.BAD, "has a Cluster service that isn't responding"),
+        (node.is_up and node.blocks_cluster_traffic, Rating.BAD, "has a firewall that blocks cluster traffic"),
+        (node.is_up and node.drain is DrainState.FAILED, Rating.BAD, "is paused, and some VMs couldn't be moved"),
+        (node.state is NodeState.DOWN and not is_stopped, Rating.BAD, "is down"),
+        (node.state is not NodeState.UP, Rating.WARNING, f"is {label(node.state)}"),
+        (bool(node.set_up_wrongly), Rating.WARNING, "is misconfigured"),
+    )
+    for applies, rating, words in cases:
+        if applies and not node.saves_power:
+            return Statement(Aspect.NODE_STATE, rating, f"{node.name} {words}", f"{node.name} {words}.")
+    return None
+
+
+def _quorum(cluster: Cluster) -> Statement:
+    now = shown_quorum_status(cluster)
+    tally = now.tally
+    votes = f"{tally.present} of {tally.votes} {'vote' if tally.votes == 1 else 'votes'}"
+    if now.forced:
+        words = "The cluster [runs|will run] with forced quorum: {votes}."
+        return _stated(Aspect.QUORUM, Rating.WARNING, f"Forced quorum: {votes}", words, votes=votes)
+    if not now.active:
+        words = "The cluster [has stopped because it lost|will stop because it loses] quorum."
+        return _stated(Aspect.QUORUM, Rating.BAD, f"No quorum: {votes}", words)
+    if tally.spare <= 0:
+        words = "The cluster [has|will have] {votes}, and [stops|will stop] if one more is lost."
+        return _stated(Aspect.QUORUM, Rating.WARNING, f"{votes}, none to spare", words, votes=votes)
+    rating = Rating.GOOD if tally.present == tally.votes else Rating.WARNING
+    return Statement(Aspect.QUORUM, rating, votes, f"The cluster has {tally}.")
+
+
+# Virtual machines
+
+
+def _unavailable(cluster: Cluster) -> Iterator[Statement]:
+    states = (VmState.CRITICAL, VmState.PAUSED_CRITICAL)
+    vms = [vm for vm in cluster.vms.values() if vm.state in states or vm.is_failed or vm.starts_again]
+    if vms:
+        verb = "is" if len(vms) == 1 else "are"
+        title = f"{len(vms):,} {'VM' if len(vms) == 1 else 'VMs'} {verb} unavailable"
+        names = vm_names(cluster, [vm.id for vm in vms])
+        found = _stated(Aspect.UNAVAILABLE, Rating.BAD, title, f"{{vms}} [{verb}|will be] unavailable.", vms=names)
+        yield replace(found, sentence=f"{found.sentence} {vms[0].pending}".strip(), amount=len(vms))
+
+
+def lost_clients(cluster: Cluster, ended: Iterable[Task]) -> tuple[Statement, ...]:
+    """Return the statement that these tasks have cost connections or stalled video streams, if they have."""
+    vms: dict[VmId, None] = {}
+    for task in ended:
+        vm, result = cluster.vms.get(task.vm), task.result
+        if vm is None:
+            continue
+        # A guest that has restarted has lost all its connections.
+        has_restarted = task.kind is TaskKind.FAILOVER and (vm.clients.connections or vm.clients.video is not None)
+        if has_restarted or (result is not None and (result.connections_lost or result.streams_stalled)):
+            vms[vm.id] = None
+    if not vms:
+        return ()
+    words = "Clients of {vms} [were|will be] interrupted."
+    found = _stated(Aspect.CLIENTS, Rating.WARNING, "Clients are affected", words, vms=vm_names(cluster, list(vms)))
+    return (replace(found, amount=len(vms)),)
+
+
+def _broken_classes(cluster: Cluster) -> Iterator[Statement]:
+    together: dict[tuple[str, NodeId], list[VmId]] = {}
+    for vm in cluster.vms.values():
+        if vm.anti_affinity and vm.state.holds_memory:
+            for name in dict.fromkeys(vm.anti_affinity):
+                together.setdefault((name, vm.owner), []).append(vm.id)
+    crowded: dict[str, list[tuple[NodeId, list[VmId]]]] = {}
+    for (name, node), vms in together.items():
+        if len(vms) > 1:
+            crowded.setdefault(name, []).append((node, vms))
+    for name, groups in crowded.items():
+        node, vms = max(groups, key=lambda group: len(group[1]))
+        names = vm_names(cluster, vms)
+        found = _stated(
+            Aspect.RULES,
+            Rating.WARNING,
+            f"{names} share a node",
+            "{vms} [run|will run] together on {node}, against their anti-affinity class '{name}'.",
+            vms=names,
+            node=node_name(cluster, node),
+            name=name,
+        )
+        sharing = tuple(vm for _, group in groups for vm in group)
+        yield replace(found, subject=f"class {name}", amount=len(sharing) - len(groups), node=node, vms=sharing)
+
+
+def _broken_rule(cluster: Cluster, rule: AffinityRule) -> Iterator[Statement]:
+    domains: Mapping[NodeId, object] = fault_domains(cluster) if rule.kind.is_by_domain else {}
+    vms = [cluster.vms[vm] for vm in rule.vms if vm in cluster.vms and cluster.vms[vm].state.holds_memory]
+    volumes = [cluster.volumes[volume] for volume in rule.volumes if volume in cluster.volumes]
+    of_vms = [domains.get(vm.owner, vm.owner) for vm in vms]
+    of_volumes = [domains.get(volume.coordinator, volume.coordinator) for volume in volumes]
+    if rule.kind.keeps_apart:
+        vms = [vm for vm, at in zip(vms, of_vms, strict=True) if of_vms.count(at) > 1 or at in of_volumes]
+        volumes = [volume for volume, at in zip(volumes, of_volumes, strict=True) if at in of_vms]
+    elif len({*of_vms, *of_volumes}) < 2:
+        return
+    if vms:
+        where = ("in the same fault domain", "in different fault domains") if domains else ()
+        found = _stated(
+            Aspect.RULES,
+            Rating.WARNING,
+            f"The rule {rule.name} is broken",
+            "{members} [are|will be] {where}, against the affinity rule {name}.",
+            members=member_names(cluster, [vm.id for vm in vms], [volume.id for volume in volumes]),
+            where=(where or ("on the same node", "on different nodes"))[not rule.kind.keeps_apart],
+            name=rule.name,
+        )
+        yield replace(
+            found, subject=f"rule {rule.name}", amount=len(vms), node=vms[0].owner, vms=tuple(vm.id for vm in vms)
+        )
+
+
+# Networks and storage
+
+
+def _of_networks(cluster: Cluster) -> Iterator[Statement]:
+    for link in cluster.links.values():
+        node, network = cluster.nodes[link.node], cluster.networks[link.network].name
+        if not link.up and node.is_member:
+            sentence = f"{node.name} has lost communication over {network}."
+            title = f"{node.name}: {network} is down"
+            yield Statement(Aspect.NETWORK, Rating.WARNING, title, sentence, subject=title, node=node.id)
+    for one in cluster.networks.values():
+        if one.partition:
+            title = f"{one.name} is partitioned"
+            yield Statement(Aspect.NETWORK, Rating.WARNING, title, f"The network {title}.", subject=one.name)
+
+
+def fullness(volume: Volume) -> Rating:
+    """Return whether a volume is full (bad), nearly full (a warning), or neither."""
+    share = volume.used_bytes / max(1, volume.size_bytes)
+    return Rating.BAD if share >= FULL else Rating.WARNING if share >= NEARLY_FULL else Rating.GOOD
+
+
+def _of_storage(cluster: Cluster) -> Iterator[Statement]:
+    sans = [san.name for san in cluster.sans.values() if not san.up]
+    for name in (*sans, *(lun.name for lun in cluster.luns.values() if not lun.up)):
+        yield Statement(Aspect.STORAGE, Rating.BAD, f"{name} is unavailable", f"{name} is unavailable.", subject=name)
+    for path in cluster.paths.values():
+        node, san = cluster.nodes[path.node], cluster.sans[path.san]
+        if not path.up and san.up and node.is_member:
+            title = f"{node.name} can't access {san.name}"
+            yield Statement(Aspect.STORAGE, Rating.WARNING, title, f"{title}.", subject=title, node=node.id)
+    for volume in cluster.volumes.values():
+        yield from (replace(one, subject=volume.name, volume=volume.id) for one in _of_volume(cluster, volume))
+
+
+def _of_volume(cluster: Cluster, volume: Volume) -> Iterator[Statement]:
+    state = volume_state(cluster, volume)
+    if state is not VolumeState.DIRECT:
+        words = {VolumeState.REDIRECTED: "in redirected access", VolumeState.MAINTENANCE: "in maintenance mode"}
+        title = f"{volume.name} is {words.get(state, 'offline')}"
+        yield Statement(Aspect.STORAGE, Rating.WARNING if state in words else Rating.BAD, title, f"{title}.")
+    if fullness(volume).is_trouble:
+        share = volume.used_bytes / max(1, volume.size_bytes)
+        found = _stated(
+            Aspect.SPACE,
+            fullness(volume),
+            f"{volume.name} is {_percent(share)} full",
+            "{volume} [is|will be] nearly full: {free} free.",
+            volume=volume.name,
+            free=format_bytes(max(0, volume.size_bytes - volume.used_bytes)),
+        )
+        yield replace(found, amount=share)
+
+
+# Failures
+
+
+def _of_failures(cluster: Cluster) -> tuple[Answer, list[Statement]]:
+    """Return whether the cluster has N-1 capacity, and the statements on the loss of nodes and places."""
+    spare, up = SpareCapacity(cluster), [node for node in cluster.nodes.values() if node.is_up]
+    if not up or spare.is_unsettled:
+        why = "clustered VMs are waiting for a node, or are on one that has left the cluster" if up else "no node is up"
+        return "unknown", [_unknown(f"N-1 capacity is unknown: {why}.")]
+    answer, statement = n_minus_1_of({node.name: spare.without((node.id,)) for node in up})
+    results: dict[str, list[tuple[str, LossResult]]] = {}
+    for place in places(cluster):
+        nodes = [node for node in nodes_in(cluster, place) if cluster.nodes[node].is_up]
+        sans = [san for san in sans_in(cluster, place) if cluster.sans[san].up]
+        witness = has_witness(cluster, place) and cluster.quorum.share_up
+        if nodes or sans or witness:
+            results.setdefault(place.kind, []).append((place.name, spare.without(nodes, sans, witness=witness)))
+    return answer, [statement, *(one for kind, found in results.items() for one in place_statements(kind, found))]
+
+
+def n_minus_1_of(results: Mapping[str, LossResult]) -> tuple[Answer, Statement]:
+    """Return the verdict on N-1 capacity, given what the failure of each node does."""
+    failed = [name for name, one in results.items() if one.answer == "no"]
+    if failed:
+        found = _stated(
+            Aspect.N_MINUS_1,
+            Rating.WARNING,
+            f"No N-1 capacity if {failed[0]} fails" if len(failed) == 1 else "No N-1 capacity",
+            "The cluster [has|will have] no N-1 capacity: if {node} fails, {why}.",
+            node=failed[0],
+            why=results[failed[0]].why,
+        )
+        others = f" It can't sustain the failure of {listed_names(failed[1:], 'or')} either." if failed[1:] else ""
+        return "no", replace(found, sentence=found.sentence + others, amount=len(failed))
+    for name, one in results.items():
+        if one.answer == "unknown":
+            return "unknown", _unknown(f"N-1 capacity is unknown: if {name} fails, {one.why}. What if simulates it.")
+    sentence = "If any one node fails, the cluster keeps quorum and the other nodes can host its clustered VMs."
+    return "yes", Statement(Aspect.N_MINUS_1, Rating.GOOD, "Any one node can fail", sentence)
+
+
+def _unknown(why: str) -> Statement:
+    return Statement(Aspect.N_MINUS_1, Rating.UNKNOWN, "N-1 capacity is unknown", why)
+
+
+def place_statements(kind: str, results: Sequence[tuple[str, LossResult]]) -> Iterator[Statement]:
+    """Return the statement on sites, racks or chassis, unless each one can fail."""
+    failed = [(name, one) for name, one in results if one.answer == "no"]
+    unknown = [(name, one) for name, one in results if one.answer == "unknown"]
+    if failed:
+        found = _stated(
+            Aspect.SITES,
+            Rating.WARNING,
+            f"Not every {kind} can fail",
+            "The cluster [can't|won't be able to] sustain the loss of the {kind} {names}: without {first}, {why}.",
+            kind=kind,
+            names=listed_names([name for name, _ in failed], "or"),
+            first=failed[0][0],
+            why=failed[0][1].why,
+        )
+        yield replace(found, subject=kind, amount=len(failed))
+    elif unknown:
+        name, one = unknown[0]
+        sentence = f"It isn't known whether the {kind} {name} can fail: {one.why}. What if simulates it."
+        yield Statement(Aspect.SITES, Rating.UNKNOWN, f"Loss of a {kind} is unknown", sentence, subject=kind)

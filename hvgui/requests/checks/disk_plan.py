@@ -1,0 +1,556 @@
+"""Plans the disks that are added to a VM: controller locations, files, sizes, sharing, and all problems.
+
+The check shows the problems; the engine carries out the very same plan.
+"""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Collection, Iterator
+from functools import cached_property
+
+import msgspec
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.storage import (
+    NEW_DISK,
+    Controller,
+    DiskKey,
+    DiskKind,
+    Lun,
+    LunUse,
+    Slot,
+    VirtualDisk,
+    VolumeState,
+)
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules import guests
+from hvgui.cluster.rules.storage_access import disk_access, is_working, reaches_lun, shared_disk
+from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId
+from hvgui.cluster.values.units import GIB, MIB, format_bytes, one_line
+from hvgui.requests.core.problems import Problem, lun_name, vm_names, volume_name, warning
+from hvgui.requests.core.request import node_name
+
+VHD_MOST_BYTES = 2040 * GIB
+"""The largest VHD; platforms that allow more use VHDX."""
+MIN_BYTES = 3 * MIB
+"""The smallest VHD that Hyper-V makes."""
+_BLOCK_BYTES = 2 * MIB
+
+Home = tuple[VolumeId | None, LunId | None]
+"""The location of a disk's file: a volume or a dedicated LUN. If neither is set, it is on the node's local disk."""
+
+IDE_CONTROLLERS = 2
+IDE_PLACES = 2
+"""Locations per IDE controller. The startup disk uses one of them."""
+
+
+class NewDisk(msgspec.Struct, frozen=True, omit_defaults=True, tag_field="is", tag="new"):
+    """A virtual disk to create. Exactly one of `volume`, `lun` and `local_node` says where."""
+
+    kind: DiskKind
+    """FIXED, DYNAMIC or DIFFERENCING."""
+    name: str
+    """File name without extension."""
+    size_bytes: int = 0
+    """0 for a differencing disk, which has its parent's size."""
+    volume: VolumeId | None = None
+    lun: LunId | None = None
+    local_node: NodeId | None = None
+    parent: str = ""
+    """Path of the disk that a differencing one builds on."""
+    slot: Slot | None = None
+    """None: the next free location."""
+    shared: bool = False
+    """Other VMs can attach it as well."""
+
+
+class ExistingDisk(msgspec.Struct, frozen=True, omit_defaults=True, tag_field="is", tag="existing"):
+    """A virtual disk file that isn't attached to any VM, or one that others share."""
+
+    key: DiskKey
+    slot: Slot | None = None
+    shared: bool = False
+    """Other VMs can attach it as well."""
+
+
+class PassThroughDisk(msgspec.Struct, frozen=True, omit_defaults=True, tag_field="is", tag="pass-through"):
+    """A whole LUN that only this VM uses."""
+
+    lun: LunId
+    slot: Slot | None = None
+
+
+DiskToAdd = NewDisk | ExistingDisk | PassThroughDisk
+"""One disk to attach, of any kind."""
+
+
+def extension(cluster: Cluster) -> str:
+    """Return the file extension of new disks: `vhdx` if the platform supports it, else `vhd`."""
+    return "vhd" if cluster.profile.limits.vhd_bytes <= VHD_MOST_BYTES else "vhdx"
+
+
+def first_file_bytes(kind: DiskKind, size_bytes: int) -> int:
+    """Return the size of a new disk's file.
+
+    A fixed disk has its full size plus a footer (512 bytes). Otherwise, by Microsoft's VHD specification: footer copy,
+    1,024 bytes of dynamic header, four bytes per 2 MiB block padded to whole sectors, footer. A differencing disk also
+    has three locators of one sector each.
+    """
+    if kind is DiskKind.FIXED:
+        return size_bytes + 512
+    table = 512 * math.ceil(4 * math.ceil(size_bytes / _BLOCK_BYTES) / 512)
+    return 512 + 1024 + table + 512 + (3 * 512 if kind is DiskKind.DIFFERENCING else 0)
+
+
+def folder(cluster: Cluster, vm: VirtualMachine, disk: NewDisk) -> str:
+    """Return the folder for a new disk's file: one for each VM."""
+    if disk.volume is not None:
+        return f"{cluster.volumes[disk.volume].path}\\{vm.name}"
+    if disk.lun is not None:
+        return f"{lun_root(disk.lun)}\\{vm.name}"
+    return f"D:\\Hyper-V\\{vm.name}"
+
+
+def lun_root(lun: LunId) -> str:
+    """Return where the owner of a LUN finds its files: the drive letters E: to Z: for the first LUNs, folders for the
+    others."""
+    letters = "EFGHIJKLMNOPQRSTUVWXYZ"
+    return f"{letters[lun]}:" if lun < len(letters) else f"C:\\LUNs\\{lun}"
+
+
+class DiskPlan:
+    """Plans one disk after the other, so that each one takes the earlier ones into account."""
+
+    def __init__(
+        self, cluster: Cluster, vm: VirtualMachine, wanted: tuple[DiskToAdd, ...], controllers: int = 0
+    ) -> None:
+        """`controllers`: how many SCSI controllers the VM gets first."""
+        self.cluster, self.controllers = cluster, controllers
+        self.vm = replace(vm, scsi_controllers=vm.scsi_controller_count + controllers) if controllers else vm
+        self.disks: list[VirtualDisk] = []
+        """One for each wanted disk, as far as it can be worked out."""
+        self.problems: list[Problem] = []
+        self._taken: set[Slot] = {disk.slot for disk in vm.disks}
+        self._keys: set[DiskKey] = set()
+        self._made: set[DiskKey] = set()
+        self._need: dict[Home, int] = {}
+        for one in wanted:
+            self._add(one)
+        self.problems.extend(self._space_problems())
+
+    @property
+    def writing_bytes(self) -> int:
+        """Return how much must be written before the disks can be attached. Fixed-size disks are filled with zeros."""
+        return sum(d.file_bytes for d in self.disks if d.key in self._made and d.kind is DiskKind.FIXED)
+
+    @property
+    def made(self) -> tuple[VirtualDisk, ...]:
+        """Return the disks whose files have to be created first."""
+        return tuple(disk for disk in self.disks if disk.key in self._made)
+
+    @property
+    def blank(self) -> tuple[VirtualDisk, ...]:
+        """Return the disks that the guest would have to initialize and format."""
+        return tuple(disk for disk in self.disks if guests.is_blank(disk))
+
+    def outcome(self, *, formats: bool) -> VirtualMachine:
+        """Return the VM as it will be, with the drive letters of its new volumes."""
+        vm = guests.with_known_disks(self.vm)
+        for disk in self.disks:
+            vm = replace(vm, disks=(*vm.disks, guests.arrived_disk(vm, disk)))
+        for disk in self.blank if formats else ():
+            done = replace(disk, contents=guests.formatted(vm, disk))
+            vm = replace(vm, disks=tuple(done if one.slot == disk.slot else one for one in vm.disks))
+        return vm
+
+    def _add(self, one: DiskToAdd) -> None:
+        match one:
+            case NewDisk():
+                disk, found = self._new(one)
+            case ExistingDisk():
+                disk, found = self._existing(one)
+            case PassThroughDisk():
+                disk, found = self._pass_through(one)
+        self.problems.extend(found)
+        if disk is None:
+            return
+        if disk.key in self._keys:
+            self.problems.append(Problem("twice", f"{disk.name} is in the list twice.", "Remove one of them."))
+        self._keys.add(disk.key)
+        placed = self._placed(disk, one.slot)
+        if placed is not None:
+            self.disks.append(placed)
+
+    def _placed(self, disk: VirtualDisk, slot: Slot | None) -> VirtualDisk | None:
+        cluster, vm = self.cluster, self.vm
+        chosen = next_free(cluster, vm, self._taken) if slot is None else slot
+        if chosen is None:
+            most = cluster.profile.limits.scsi_controllers
+            text = f"{vm.name} has no free location for {disk.name}."
+            more = f"Add a SCSI controller while it is off (maximum {most}), or remove a disk."
+            self.problems.append(Problem("no-place", text, more))
+            return None
+        problem = place_problem(cluster, vm, chosen, self._taken)
+        problem = problem or sharing_problem(cluster, vm, disk, chosen)
+        if problem is not None:
+            self.problems.append(problem)
+            return None
+        self._taken.add(chosen)
+        return replace(disk, controller=chosen[0], controller_number=chosen[1], controller_location=chosen[2])
+
+    # The three kinds
+
+    def _new(self, new: NewDisk) -> tuple[VirtualDisk | None, list[Problem]]:
+        found = [*self._name_problems(new), *self._home_problems(new)]
+        parent = self._parent(new, found) if new.kind is DiskKind.DIFFERENCING else None
+        size = parent.size_bytes if parent is not None else new.size_bytes
+        if new.kind is DiskKind.PHYSICAL:
+            found.append(
+                Problem("kind", "A new disk must have a fixed size, or be dynamically expanding or differencing.")
+            )
+        elif new.kind is not DiskKind.DIFFERENCING:
+            found.extend(self._size_problems(new, size))
+        if found:
+            return None, found
+        disk = VirtualDisk(
+            name=f"{new.name}.{extension(self.cluster)}",
+            size_bytes=size,
+            kind=new.kind,
+            file_bytes=first_file_bytes(new.kind, size),
+            path=f"{folder(self.cluster, self.vm, new)}\\{new.name}.{extension(self.cluster)}",
+            volume=new.volume,
+            lun=new.lun,
+            local_node=new.local_node,
+            contents=NEW_DISK if parent is None else parent.contents,
+            parent=new.parent,
+            shared=new.shared,
+        )
+        if self._file_exists(disk.key):
+            return None, [Problem("file-exists", f"The file {disk.path} already exists.", "Enter another name.")]
+        self._made.add(disk.key)
+        self._need[(disk.volume, disk.lun)] = self._need.get((disk.volume, disk.lun), 0) + disk.file_bytes
+        return disk, []
+
+    def _existing(self, existing: ExistingDisk) -> tuple[VirtualDisk | None, list[Problem]]:
+        detached = self.cluster.detached_disks.get(existing.key)
+        other = shared_disk(self.cluster, existing.key) if detached is None else None
+        if other is not None:
+            return self._of_others(other)
+        if detached is None:
+            text = f"The detached disk {one_line(existing.key[1])} wasn't found."
+            return None, [
+                Problem("no-such-disk", text, "Another virtual machine may be using it. Select another disk.")
+            ]
+        disk = detached.disk
+        children = children_of(self.cluster, disk.path)
+        if children:
+            text = (
+                f"Can't attach {disk.name} because {children[0]} depends on it, and writing to it would damage that "
+                "disk."
+            )
+            return None, [Problem("is-parent", text, "Create a differencing disk based on it instead.")]
+        return replace(disk, shared=existing.shared), self._reach_problems(disk)
+
+    def _of_others(self, disk: VirtualDisk) -> tuple[VirtualDisk | None, list[Problem]]:
+        if any(one.key == disk.key for one in self.vm.disks):
+            return None, [Problem("attached-already", f"{self.vm.name} already has the shared disk {disk.name}.")]
+        return replace(disk, away=False), self._reach_problems(disk)
+
+    def _pass_through(self, wanted: PassThroughDisk) -> tuple[VirtualDisk | None, list[Problem]]:
+        lun = self.cluster.luns.get(wanted.lun)
+        if lun is None:
+            return None, [Problem("no-such-lun", f"{lun_name(self.cluster, wanted.lun)} wasn't found in this cluster.")]
+        found = [*available_problems(self.cluster, lun)]
+        if any(disk.disk.lun == lun.id for disk in self.cluster.detached_disks.values()):
+            text = f"Can't use {lun.name} as a pass-through disk because it contains virtual disk files."
+            found.append(Problem("holds-files", text, "Delete the files, or select another LUN."))
+        disk = VirtualDisk(lun.name, lun.size_bytes, DiskKind.PHYSICAL, lun=lun.id, contents=lun.contents or NEW_DISK)
+        then = self.cluster.fork()
+        then.put(replace(lun, use=LunUse.VM, owner=self.vm.owner))
+        if not found and not disk_access(then, self.vm.owner, disk).is_there:
+            found.append(self._no_way(disk))
+        return (None, found) if found else (disk, [])
+
+    # Problems
+
+    def _name_problems(self, new: NewDisk) -> Iterator[Problem]:
+        name = new.name
+        if not name.strip() or name != one_line(name) or len(name) > 120 or any(one in name for one in '<>:"/\\|?*'):
+            text = f"Can't use '{one_line(name)[:60]}' as a file name."
+            yield Problem("name", text, 'Enter 1 to 120 characters without < > : " / \\ | ? *.')
+
+    def _home_problems(self, new: NewDisk) -> Iterator[Problem]:
+        cluster = self.cluster
+        if sum(home is not None for home in (new.volume, new.lun, new.local_node)) != 1:
+            yield Problem("no-home", f"No location is selected for {new.name}.", "Select a volume, a LUN or the node.")
+            return
+        if new.volume is not None and new.volume not in cluster.volumes:
+            yield Problem("no-such-volume", f"{volume_name(cluster, new.volume)} wasn't found in this cluster.")
+        elif new.lun is not None and new.lun not in cluster.luns:
+            yield Problem("no-such-lun", f"{lun_name(cluster, new.lun)} wasn't found in this cluster.")
+        elif new.lun is not None and cluster.luns[new.lun].use in (LunUse.SHARED_VOLUME, LunUse.WITNESS):
+            text = (
+                f"Can't store files on {lun_name(cluster, new.lun)} because it is used as "
+                f"{label(cluster.luns[new.lun].use)}."
+            )
+            yield Problem("lun-use", text, "Select the volume itself, or another LUN.")
+        else:
+            home = VirtualDisk(new.name, 0, volume=new.volume, lun=new.lun, local_node=new.local_node)
+            yield from self._reach_problems(home)
+
+    def _reach_problems(self, disk: VirtualDisk) -> list[Problem]:
+        return [] if disk_access(self.cluster, self.vm.owner, disk).is_there else [self._no_way(disk)]
+
+    def _no_way(self, disk: VirtualDisk) -> Problem:
+        cluster, owner = self.cluster, node_name(self.cluster, self.vm.owner)
+        if disk.volume is not None:
+            volume = cluster.volumes[disk.volume]
+            state = "" if volume.state is VolumeState.DIRECT else f" (it is {label(volume.state)})"
+            text = f"{owner}, the owner of {self.vm.name}, can't access {volume.name}{state}."
+            return Problem("no-way", text, "Restore its storage, or select another place.")
+        if disk.lun is not None:
+            lun = cluster.luns[disk.lun]
+            keeper = (
+                f" (it is owned by {node_name(cluster, lun.owner)})" if lun.owner not in (None, self.vm.owner) else ""
+            )
+            text = f"{owner}, the owner of {self.vm.name}, can't access {lun.name}{keeper}."
+            return Problem("no-way", text, "Move the LUN or the virtual machine, or restore the path.")
+        there = node_name(cluster, disk.local_node) if disk.local_node is not None else "another node"
+        text = f"Can't store {disk.name} on a local disk of {there} because {self.vm.name} is on {owner}."
+        return Problem("no-way", text, "Select shared storage.")
+
+    def _size_problems(self, new: NewDisk, size_bytes: int) -> Iterator[Problem]:
+        most = self.cluster.profile.limits.vhd_bytes
+        if not MIN_BYTES <= size_bytes <= most:
+            text = f"{new.name} can't have a size of {format_bytes(size_bytes)}."
+            limits = f"The size of a disk must be between {format_bytes(MIN_BYTES)} and {format_bytes(most)}"
+            yield Problem("size", text, f"{limits} on Windows Server {self.cluster.profile.title}.")
+
+    def _parent(self, new: NewDisk, found: list[Problem]) -> VirtualDisk | None:
+        wanted = new.parent.lower()
+        parent = next((one.disk for key, one in self.cluster.detached_disks.items() if key[1] == wanted), None)
+        if parent is not None and wanted:
+            found.extend(self._reach_problems(parent))
+            return parent
+        holder = next((vm.name for vm in self.cluster.vms.values() for disk in vm.disks if disk.key[1] == wanted), None)
+        if wanted and holder is not None:
+            text = f"Can't use {new.parent} as a parent disk because {holder} is writing to it."
+            found.append(
+                Problem("parent-attached", text, "Remove it from that virtual machine first, or select another parent.")
+            )
+        else:
+            named = one_line(new.parent) or "nothing"
+            text = f"{named}, the parent of {new.name}, wasn't found."
+            found.append(Problem("no-parent", text, "Select a detached disk as the parent."))
+        return None
+
+    def _file_exists(self, key: DiskKey) -> bool:
+        return key in self.cluster.detached_disks or key in self._attached_files
+
+    @cached_property
+    def _attached_files(self) -> set[DiskKey]:
+        return {disk.key for vm in self.cluster.vms.values() for disk in _files_of(vm)}
+
+    def _space_problems(self) -> Iterator[Problem]:
+        for (volume, lun), need in self._need.items():
+            if volume is None and lun is None:
+                continue
+            free, name = free_bytes(self.cluster, volume, lun), _home_name(self.cluster, volume, lun)
+            if need > free:
+                text = (
+                    f"{name} has {format_bytes(max(0, free))} of free space, and these disks need {format_bytes(need)}."
+                )
+                yield Problem(
+                    "no-room", text, "Select a dynamically expanding disk, a smaller size, or another location."
+                )
+                continue
+            could = sum(
+                d.size_bytes - d.file_bytes for d in self.disks if (d.volume, d.lun) == (volume, lun) and d.path
+            )
+            could += growth_ahead_bytes(self.cluster, volume, lun)
+            if could > free - need:
+                left = format_bytes(free - need)
+                text = f"The disks on {name} can grow by another {format_bytes(could)}, but only {left} will be free."
+                yield warning(
+                    "overcommitted",
+                    text,
+                    "If the volume becomes full, its virtual machines are paused until there is free space.",
+                )
+
+
+def free_bytes(cluster: Cluster, volume: VolumeId | None, lun: LunId | None) -> int:
+    """Return the free space on a volume, or on a LUN that isn't a volume."""
+    if volume is not None:
+        record = cluster.volumes[volume]
+        return record.size_bytes - record.used_bytes
+    if lun is not None:
+        return cluster.luns[lun].size_bytes - cluster.lun_used_bytes(lun)
+    raise ValueError("neither a volume nor a LUN")
+
+
+def growth_ahead_bytes(cluster: Cluster, volume: VolumeId | None, lun: LunId | None) -> int:
+    """Return how much the dynamically expanding and differencing disks on a volume or LUN could still grow."""
+    vms = cluster.vms_on_volume(volume) if volume is not None else cluster.vms_on_lun(lun) if lun is not None else ()
+    growing = {
+        # The file of a shared disk exists once.
+        disk.key if disk.shared else (vm, disk.slot): max(0, disk.size_bytes - disk.file_bytes)
+        for vm in vms
+        for disk in cluster.vms[vm].disks
+        if (disk.volume, disk.lun) == (volume, lun) and disk.kind in (DiskKind.DYNAMIC, DiskKind.DIFFERENCING)
+    }
+    return sum(growing.values())
+
+
+def _files_of(vm: VirtualMachine) -> Iterator[VirtualDisk]:
+    """Return a VM's disks, with those that belong to its snapshots."""
+    yield from vm.disks
+    for one in vm.snapshots:
+        yield from one.disks
+
+
+def children_of(cluster: Cluster, path: str) -> tuple[str, ...]:
+    """Return the names of the differencing disks that have a disk as their parent, attached or not."""
+    wanted = path.lower()
+    if not wanted:
+        return ()
+    attached = [d.name for vm in cluster.vms.values() for d in _files_of(vm) if d.parent.lower() == wanted]
+    loose = [one.disk.name for one in cluster.detached_disks.values() if one.disk.parent.lower() == wanted]
+    return (*attached, *loose)
+
+
+def _home_name(cluster: Cluster, volume: VolumeId | None, lun: LunId | None) -> str:
+    if volume is not None:
+        return volume_name(cluster, volume)
+    return lun_name(cluster, lun) if lun is not None else "the node"
+
+
+def in_words(slot: Slot) -> str:
+    """Return a controller location as people write it: `SCSI 0:3`."""
+    return f"{label(slot[0])} {slot[1]}:{slot[2]}"
+
+
+def ide_controllers(vm: VirtualMachine) -> int:
+    """Return the number of IDE controllers of a VM. VMs of generation 2 have none, because they start from SCSI."""
+    return IDE_CONTROLLERS if vm.generation == 1 else 0
+
+
+def places(cluster: Cluster, vm: VirtualMachine) -> Iterator[Slot]:
+    """Return every location on the VM's controllers, IDE first."""
+    for number in range(ide_controllers(vm)):
+        for location in range(IDE_PLACES):
+            yield (Controller.IDE, number, location)
+    for number in range(vm.scsi_controller_count):
+        for location in range(cluster.profile.limits.disks_per_scsi_controller):
+            yield (Controller.SCSI, number, location)
+
+
+def next_free(cluster: Cluster, vm: VirtualMachine, taken: Collection[Slot]) -> Slot | None:
+    """Return the first free location for a disk. SCSI comes first, because a running VM accepts disks there."""
+    free = [slot for slot in places(cluster, vm) if slot not in taken]
+    scsi = next((slot for slot in free if slot[0] is Controller.SCSI), None)
+    if scsi is not None or vm.state is not VmState.OFF:
+        return scsi
+    return free[0] if free else None
+
+
+def place_problem(cluster: Cluster, vm: VirtualMachine, slot: Slot, taken: Collection[Slot] = ()) -> Problem | None:
+    """Return why no disk can be attached to a location at the moment. None: it's possible."""
+    kind, number, location = slot
+    limits = cluster.profile.limits
+    scsi = kind is Controller.SCSI
+    controllers = vm.scsi_controller_count if scsi else ide_controllers(vm)
+    most = limits.disks_per_scsi_controller if scsi else IDE_PLACES
+    if not 0 <= number < controllers:
+        text = f"{vm.name} has no {label(kind)} controller {number}."
+        remedy = "Shut down the virtual machine and add a controller first." if scsi else "Select another location."
+        return Problem("no-such-controller", text, remedy)
+    if not 0 <= location < most:
+        there = f"locations 0 to {most - 1} on Windows Server {cluster.profile.title}"
+        text = f"{label(kind)} controller {number} has {there}, so location {location} isn't valid."
+        return Problem("no-such-place", text, "Select another location.")
+    holder = next((disk.name for disk in vm.disks if disk.slot == slot), None)
+    if holder is not None or slot in taken:
+        text = f"{in_words(slot)} of {vm.name} is already used by {holder or 'another of these disks'}."
+        return Problem("place-taken", text, "Select a free location.")
+    return bus_problem(vm, kind)
+
+
+def bus_problem(vm: VirtualMachine, kind: Controller) -> Problem | None:
+    """Return why the VM's disks on this type of controller can't be changed at the moment. None: they can be
+    changed."""
+    if vm.state is not VmState.RUNNING:
+        return None
+    if kind is Controller.IDE:
+        text = f"Can't change IDE disks of {vm.name} while it is running."
+        return Problem("ide-while-running", text, "Use a SCSI controller, or shut down the virtual machine first.")
+    if not vm.guest.integration_components:
+        text = (
+            f"Can't change disks of {vm.name} while it is running, because integration services aren't installed in "
+            "its guest."
+        )
+        return Problem("no-integration-components", text, "Shut down the virtual machine first.")
+    return None
+
+
+def sharing_problem(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk, slot: Slot) -> Problem | None:
+    """Return why a VM can't have this disk as a shared one. None: it can, or the disk isn't to be shared."""
+    return next(_problems(cluster, vm, disk, slot), None) if disk.shared else None
+
+
+def _problems(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk, slot: Slot) -> Iterator[Problem]:
+    if not cluster.profile.features.shared_disks:
+        text = f"Can't share {disk.name} because Windows Server {cluster.profile.title} doesn't support shared disks."
+        yield Problem("no-shared-disks", text, "They need Windows Server 2012 R2 or later.")
+    if disk.volume is None:
+        text = f"Can't share {disk.name} because it isn't on a Cluster Shared Volume or an SMB 3 share."
+        yield Problem("shared-place", text, "Select another location.")
+    if disk.kind is DiskKind.DIFFERENCING:
+        text = f"Can't share {disk.name} because it is a {label(disk.kind)} disk."
+        yield Problem("shared-kind", text, "Select a disk of a fixed size, or a dynamically expanding one.")
+    if slot[0] is not Controller.SCSI:
+        text = f"Can't share {disk.name} at {in_words(slot)} because shared disks need a SCSI controller."
+        yield Problem("shared-bus", text, "Select a location on a SCSI controller.")
+    if vm.snapshots:
+        text = f"Can't attach the shared disk {disk.name} to {vm.name} because it has checkpoints."
+        yield Problem("has-snapshots", text, "Delete them first, and wait until their files have been merged.")
+
+
+def available_problems(cluster: Cluster, lun: Lun) -> tuple[Problem, ...]:
+    """Check that a LUN isn't in use and that a node can access it."""
+    if lun.use is LunUse.SHARED_VOLUME:
+        return (Problem("shared-already", f"{lun.name} is already a Cluster Shared Volume."),)
+    if lun.use is LunUse.WITNESS:
+        text = f"Can't use {lun.name} because it is the disk witness."
+        return (Problem("witness", text, "Configure another quorum witness first."),)
+    users = cluster.vms_on_lun(lun.id) or with_frozen_files(cluster, lun=lun.id)
+    if users:
+        text = f"Can't use {lun.name} because it contains disks of {vm_names(cluster, users)}."
+        return (Problem("in-use", text, "Remove these disks from their virtual machines first."),)
+    if lun.moving_to is not None:
+        return (
+            Problem(
+                "lun-busy", f"The ownership of {lun.name} is being moved.", "Wait until the operation has finished."
+            ),
+        )
+    if not any(is_working(cluster, node) and reaches_lun(cluster, node, lun) for node in cluster.nodes):
+        text = f"No node that is up can access {lun.name}."
+        return (Problem("no-path", text, "Restore a path, the LUN or the SAN first."),)
+    return ()
+
+
+def with_frozen_files(
+    cluster: Cluster, *, volume: VolumeId | None = None, lun: LunId | None = None
+) -> tuple[VmId, ...]:
+    """Return the VMs that only have disks of snapshots there."""
+    return tuple(
+        vm.id
+        for vm in cluster.vms.values()
+        if any(
+            disk.volume == volume if volume is not None else disk.lun == lun
+            for one in vm.snapshots
+            for disk in one.disks
+        )
+    )

@@ -1,0 +1,356 @@
+"""Drain checks: why a VM can't leave its node, for forecasts, warnings and error messages."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+
+import msgspec
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.storage import POOL_NOT_SIMULATED
+from hvgui.cluster.records.vm_settings import MoveType
+from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
+from hvgui.cluster.rules.live_migration import move_type_threshold
+from hvgui.cluster.rules.quorum import members
+from hvgui.cluster.rules.switches import lacking_switches
+from hvgui.cluster.rules.versions import version_of
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import format_bytes
+from hvgui.requests.checks.host_rules import (
+    affinity_conflict,
+    affinity_problems,
+    gpu_problems,
+    release_problems,
+    restarts_to_move,
+    size_problems,
+)
+from hvgui.requests.checks.migration_checks import (
+    group_problems,
+    memory_problems,
+    processor_problems,
+    storage_problems,
+    target_problems,
+)
+from hvgui.requests.checks.start_checks import dvd_problems, switch_problems
+from hvgui.requests.core.problems import Problem, blockers, vm_names, warning
+from hvgui.requests.core.request import node_name, node_names
+
+MAX_NAMED = 3
+"""Maximum VMs whose reasons are listed individually."""
+
+_CLAUSES = {
+    "paused": ("{nodes} is paused", "{nodes} are paused"),
+    "node-down": ("{nodes} isn't available", "{nodes} aren't available"),
+    "service-hangs": ("{nodes} isn't available", "{nodes} aren't available"),
+    "memory": (
+        "{nodes} has {free} of memory available and it needs {needed}",
+        "{nodes} have up to {free} of memory available and it needs {needed}",
+    ),
+    "processor-features": (
+        "the processor of {nodes} lacks features that it uses",
+        "the processors of {nodes} lack features that it uses",
+    ),
+    "processor-vendor": (
+        "{nodes} has a processor of another manufacturer",
+        "{nodes} have processors of another manufacturer",
+    ),
+    "no-path": ("{nodes} can't access its disks", "{nodes} can't access its disks"),
+    "local-disk": ("{nodes} can't access its disks", "{nodes} can't access its disks"),
+    "local-dvd": (
+        "{nodes} can't access the disc in its DVD drive",
+        "{nodes} can't access the disc in its DVD drive",
+    ),
+    "affinity": ("the affinity rule {rule} keeps it from {nodes}", "the affinity rule {rule} keeps it from {nodes}"),
+    "anti-affinity-conflict": (
+        "{nodes} hosts a VM of the same anti-affinity class",
+        "{nodes} host VMs of the same anti-affinity class",
+    ),
+    "vm-version": ("{nodes} can't run its configuration version", "{nodes} can't run its configuration version"),
+    "too-few-processors": (
+        "{nodes} has fewer logical processors than it has virtual ones",
+        "{nodes} have fewer logical processors than it has virtual ones",
+    ),
+    "no-gpu": ("{nodes} doesn't have a free GPU", "{nodes} don't have a free GPU"),
+    "no-switch": ("{nodes} doesn't have its virtual switch", "{nodes} don't have its virtual switch"),
+    "too-many-vms": ("{nodes} can't run more virtual machines", "{nodes} can't run more virtual machines"),
+    "too-many-vcpus": ("{nodes} can't run more virtual machines", "{nodes} can't run more virtual machines"),
+}
+"""Clauses by problem code, for one node and for several."""
+_OTHERWISE = ("{nodes} can't host it", "{nodes} can't host it")
+
+
+class Stay(msgspec.Struct, frozen=True):
+    """Why a VM can't leave its node, and what to do."""
+
+    reason: str
+    """A clause to follow "because", without a period."""
+    remedy: str = ""
+
+
+def why_it_stays(cluster: Cluster, vm: VirtualMachine, absent: Collection[NodeId] = ()) -> Stay:
+    """Return why a VM can't leave its node at the moment. `absent`: nodes that are just missing heartbeats."""
+    bound = _bound(cluster, vm)
+    if bound is not None:
+        return bound
+    if vm.lacks_room:
+        return Stay("its disks have no room to grow", "Free some space, then resume it.")
+    if vm.state is VmState.PAUSED_CRITICAL:
+        return Stay("it can't access its storage", "Restore its storage.")
+    if vm.state is not VmState.RUNNING:
+        remedy = "Resume it." if vm.state is VmState.PAUSED else ""
+        return Stay(f"it is {label(vm.state)}, and only running virtual machines can be moved", remedy)
+    found: dict[str, list[NodeId]] = {}
+    for node in _others(cluster, vm):
+        problem = _in_the_way(cluster, vm, node)
+        if node in absent:
+            found.setdefault("node-down", []).append(node)
+        elif problem is None:
+            return Stay("all attempts to move it have failed", "See its events.")
+        else:
+            found.setdefault(problem.code, []).append(node)
+    clauses = [_clause(cluster, vm, code, nodes) for code, nodes in found.items()]
+    return Stay(", and ".join(clauses), _remedy(cluster, vm, found))
+
+
+def stay_text(cluster: Cluster, vm: VirtualMachine, stay: Stay) -> str:
+    """Return the reason as whole sentences: which VM stays on which node, why, and what to do."""
+    text = f"{vm.name} can't leave {node_name(cluster, vm.owner)} because {stay.reason}."
+    return f"{text} {stay.remedy}".rstrip()
+
+
+def stay_texts(cluster: Cluster, vms: Sequence[VirtualMachine], absent: Collection[NodeId] = ()) -> str:
+    """Return the reasons of several VMs as text. Only the first ones are named if there are many."""
+    told = [stay_text(cluster, vm, why_it_stays(cluster, vm, absent)) for vm in vms[:MAX_NAMED]]
+    more = len(vms) - MAX_NAMED
+    if more > 0:
+        told.append(f"{more} more {'virtual machine stays' if more == 1 else 'virtual machines stay'} there.")
+    return " ".join(told)
+
+
+def still_there(cluster: Cluster, node: NodeId) -> list[VirtualMachine]:
+    """Return the clustered VMs that still use memory on a node: by priority, then those with the fewest possible nodes
+    first."""
+    vms = (cluster.vms[vm] for vm in cluster.vms_on(node))
+    left = [vm for vm in vms if vm.highly_available and vm.state.holds_memory]
+    every = len(members(cluster))
+    choice = {vm.id: every if vm.possible_owners is None else len(vm.possible_owners) for vm in left}
+    return sorted(left, key=lambda vm: (-vm.priority, choice[vm.id], vm.id))
+
+
+def is_saved_by_drains(cluster: Cluster, vm: VirtualMachine) -> bool:
+    """Return whether a drain quick-migrates the VM because of its move type or its low priority, which disconnects its
+    clients."""
+    is_quick = vm.move_type is MoveType.QUICK or vm.priority < move_type_threshold(cluster)
+    return is_quick and not restarts_to_move(vm)
+
+
+def not_clustered(cluster: Cluster, node: NodeId) -> list[VmId]:
+    """Return the VMs on a node that stay there in any case because they aren't clustered."""
+    vms = (cluster.vms[vm] for vm in cluster.vms_on(node))
+    return [vm.id for vm in vms if not vm.highly_available and vm.state.holds_memory]
+
+
+def bound_vms(cluster: Cluster, node: NodeId) -> dict[VmId, Stay]:
+    """Return the clustered VMs that no other node could host however much memory is free.
+
+    Reasons are possible owners, processors, virtual switches, affinity rules and the releases of the nodes.
+    This is fast, because checks ask it again and again.
+    """
+    found: dict[VmId, Stay] = {}
+    known: dict[object, Stay | None] = {}
+    is_hard = cluster.profile.failures.hard_affinity_rules
+    for vm_id in cluster.vms_on(node):
+        vm = cluster.vms[vm_id]
+        if not vm.highly_available or not vm.state.holds_memory:
+            continue
+        switches = tuple((one.switch, one.network) for one in vm.adapters)
+        alike = (
+            vm.possible_owners,
+            vm.seen_features,
+            vm.booted_vendor,
+            vm.processor_compatibility,
+            switches,
+            vm.dvd,
+            vm.devices,
+            vm.version,
+            vm.vcpus,
+            vm.id if is_hard and cluster.affinity.naming(vm.id) else None,
+        )
+        if alike not in known:
+            known[alike] = _bound(cluster, vm) or _bound_by_others(cluster, vm)
+        stay = known[alike]
+        if stay is not None:
+            found[vm_id] = stay
+    return found
+
+
+def _others(cluster: Cluster, vm: VirtualMachine) -> list[NodeId]:
+    """Return the possible owners of the VM, except the present one."""
+    allowed = vm.possible_owners
+    return [node for node in members(cluster) if node != vm.owner and (allowed is None or node in allowed)]
+
+
+def _bound(cluster: Cluster, vm: VirtualMachine) -> Stay | None:
+    owner = node_name(cluster, vm.owner)
+    if not vm.highly_available:
+        return Stay("it isn't clustered", "Make it highly available.")
+    if _others(cluster, vm):
+        return None
+    if len(members(cluster)) < 2:
+        return Stay(f"{owner} is the only node of the cluster", "Add another node.")
+    return Stay(f"{owner} is its only possible owner", "Select other possible owners for it.")
+
+
+def _bound_by_others(cluster: Cluster, vm: VirtualMachine) -> Stay | None:
+    """Return what the other nodes lack, if every one of them lacks something."""
+    others = _others(cluster, vm)
+    found: dict[str, list[NodeId]] = {}
+    for node in others:
+        lacking = (
+            *switch_problems(cluster, vm, node),
+            *dvd_problems(cluster, vm, node),
+            *gpu_problems(cluster, vm, node),
+            *size_problems(cluster, vm, node),
+            *release_problems(cluster, vm, node),
+            *_rule_problems(cluster, vm, node),
+        )
+        processors = () if restarts_to_move(vm) else processor_problems(cluster, vm, node)
+        problems = blockers((*processors, *lacking))
+        if not problems:
+            return None
+        found.setdefault(problems[0].code, []).append(node)
+    clauses = [_clause(cluster, vm, code, nodes) for code, nodes in found.items()]
+    return Stay(", and ".join(clauses), _remedy(cluster, vm, found))
+
+
+def _rule_problems(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> tuple[Problem, ...]:
+    """Return the affinity rule that keeps a VM from a node. Drains break those that aren't hard."""
+    if not cluster.affinity.rules or not cluster.profile.failures.hard_affinity_rules:
+        return ()
+    return tuple(one for one in affinity_problems(cluster, vm, node) if one.code == "affinity")
+
+
+def _in_the_way(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> Problem | None:
+    """Return the first reason why a node can't host a running VM. None: it can."""
+    checks: tuple[Callable[[Cluster, VirtualMachine, NodeId], tuple[Problem, ...]], ...] = (
+        target_problems,
+        processor_problems,
+        memory_problems,
+        storage_problems,
+        group_problems,
+    )
+    if restarts_to_move(vm):
+        checks = tuple(check for check in checks if check is not processor_problems)
+    return next((found[0] for check in checks if (found := blockers(tuple(check(cluster, vm, node))))), None)
+
+
+def _clause(cluster: Cluster, vm: VirtualMachine, code: str, nodes: list[NodeId]) -> str:
+    names = node_names(cluster, nodes, MAX_NAMED)
+    if len(nodes) == 2:
+        names = " and ".join(node_name(cluster, node) for node in nodes)
+    free = max(0, *(cluster.free_bytes_on(node) for node in nodes))
+    text = _CLAUSES.get(code, _OTHERWISE)[len(nodes) > 1]
+    conflict = affinity_conflict(cluster, vm, nodes[0]) if code == "affinity" else None
+    rule = "" if conflict is None else conflict.rule.name
+    return text.format(nodes=names, free=format_bytes(free), needed=format_bytes(vm.memory_bytes), rule=rule)
+
+
+def _remedy(cluster: Cluster, vm: VirtualMachine, found: dict[str, list[NodeId]]) -> str:
+    """Return the one action that helps soonest."""
+    if "processor-features" in found or "processor-vendor" in found:
+        return _move_instead(cluster, vm, found)
+    if "local-dvd" in found:
+        return f"Eject the disc of {vm.name}."
+    if "vm-version" in found and version_of(cluster, vm) < cluster.profile.vm_version:
+        return f"Shut {vm.name} down, and update its configuration version."
+    if found.keys() == {"too-few-processors"}:
+        return f"Shut {vm.name} down, and give it fewer virtual processors."
+    if found.keys() == {"affinity"}:
+        return f"Migrate {vm.name} and ignore affinity rules, or shut it down."
+    return f"{_help_for(cluster, vm, found)}, or shut {vm.name} down."
+
+
+def _help_for(cluster: Cluster, vm: VirtualMachine, found: dict[str, list[NodeId]]) -> str:
+    """Return what to do on another node so that it can host the VM."""
+    if "no-switch" in found:
+        node = found["no-switch"][0]
+        switch = lacking_switches(cluster, vm, node)[0]
+        return f"Add the virtual switch {switch} to {node_name(cluster, node)}"
+    if "paused" in found:
+        return f"Resume {node_name(cluster, found['paused'][0])}"
+    if "memory" in found:
+        return f"Free memory on {node_name(cluster, found['memory'][0])}"
+    return "Make another node available"
+
+
+def _move_instead(cluster: Cluster, vm: VirtualMachine, found: dict[str, list[NodeId]]) -> str:
+    node = next(found[code][0] for code in ("processor-features", "processor-vendor") if code in found)
+    text = f"Move it to {node_name(cluster, node)}, which restarts it"
+    if "processor-features" in found and not vm.processor_compatibility:
+        return f"{text}, or shut it down and turn on processor compatibility."
+    return f"{text}."
+
+
+def pool_problems(cluster: Cluster) -> tuple[Problem, ...]:
+    """Return the warning that the lab can't tell what a pool does without a node, if the cluster has one."""
+    remedy = "On the real cluster, wait until every virtual disk is healthy before you take out a node."
+    return (warning("pool-not-simulated", POOL_NOT_SIMULATED, remedy),) if cluster.has_pool else ()
+
+
+def bound_vm_problems(
+    cluster: Cluster, node: NodeId, stays: Mapping[VmId, Stay], *, service_stops: bool = False, saves: bool = False
+) -> Iterator[Problem]:
+    """Warn of VMs that can't leave the node in any case. Those with the same reason share a warning."""
+    found: dict[Stay, list[VmId]] = {}
+    for vm, stay in stays.items():
+        found.setdefault(stay, []).append(vm)
+    for stay, vms in found.items():
+        text = f"{vm_names(cluster, vms)} can't leave {node_name(cluster, node)} because {stay.reason}."
+        if saves:
+            then = (
+                "It is saved until a node can host it."
+                if len(vms) == 1
+                else "They are saved until a node can host them."
+            )
+            text = f"{text} {then}"
+        elif service_stops:
+            text = f"{text} {'It stops' if len(vms) == 1 else 'They stop'} together with the Cluster service."
+        yield warning("cannot-leave", text, stay.remedy)
+
+
+def drain_save_problems(cluster: Cluster, node: NodeId, stays: Mapping[VmId, Stay]) -> Iterator[Problem]:
+    """Warn of VMs that a drain saves instead of keeping them running."""
+    vms = [vm.id for vm in still_there(cluster, node) if is_saved_by_drains(cluster, vm)]
+    return saved_problems(cluster, [vm for vm in vms if vm not in stays])
+
+
+def saved_problems(cluster: Cluster, vms: Sequence[VmId]) -> Iterator[Problem]:
+    """Warn that these VMs are saved when their nodes are drained."""
+    quick = [vm for vm in vms if cluster.vms[vm].move_type is MoveType.QUICK]
+    if quick:
+        text = f"{vm_names(cluster, quick)} {'has' if len(quick) == 1 else 'have'} the move type quick migration, so"
+        text = f"{text} {'it' if len(quick) == 1 else 'they'} will be saved, moved and restored: clients may lose their"
+        yield warning("saved-by-drain", f"{text} connections.", "Change the move type to keep them connected.")
+        vms = [vm for vm in vms if cluster.vms[vm].move_type is not MoveType.QUICK]
+    if any(cluster.vms[vm].priority > Priority.LOW for vm in vms):
+        text = (
+            f"The migration settings will save, move and restore {vm_names(cluster, vms)}: clients may lose their "
+            "connections."
+        )
+        yield warning("saved-by-drain", text, "Change what drains quick-migrate to keep them connected.")
+    elif vms:
+        one = len(vms) == 1
+        text = f"{vm_names(cluster, vms)} {'has' if one else 'have'} low priority, so {'it' if one else 'they'}"
+        text = f"{text} will be saved, moved and restored: clients may lose their connections."
+        yield warning("saved-by-drain", text, f"Raise {'its' if one else 'their'} priority to keep them connected.")
+
+
+def drain_restart_problems(cluster: Cluster, node: NodeId, stays: Mapping[VmId, Stay]) -> Iterator[Problem]:
+    """Warn of VMs that are shut down and started elsewhere, because they have exclusive use of a device of the node."""
+    vms = [vm.id for vm in still_there(cluster, node) if vm.id not in stays and restarts_to_move(vm)]
+    if vms:
+        one = len(vms) == 1
+        text = f"{vm_names(cluster, vms)} {'uses a GPU' if one else 'use GPUs'} of {node_name(cluster, node)}, so"
+        text = f"{text} {'it is' if one else 'they are'} shut down and started on another node."
+        yield warning("restarted-by-drain", text)

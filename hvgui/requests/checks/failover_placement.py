@@ -1,0 +1,453 @@
+"""Failover placement: which node restarts VMs after a failure, why the others can't, and checks of site names.
+
+The order is that of 2008 R2: the current owner if possible, then the preferred owners in their order, then the node
+with the fewest VMs. From 2016 on, nodes in the site of the VM's storage come first among these, followed by those in
+its preferred site, the cluster's preferred site, and its current site. Nodes with enough free memory come before those
+on which, from 2012 on, other VMs would have to release some. Soft anti-affinity is MSCS's own
+(`AntiAffinityClassNames`): nodes that host a VM with a class in common are skipped, unless no other node is left.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
+from functools import lru_cache
+
+import msgspec
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.failover import AffinityKind
+from hvgui.cluster.records.nodes import DrainState, Node, NodeState, ServiceState
+from hvgui.cluster.records.storage import VirtualDisk
+from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
+from hvgui.cluster.rules.dynamic_memory import promised_bytes, reclaimable_bytes
+from hvgui.cluster.rules.quorum import members, storage_site
+from hvgui.cluster.rules.storage_access import disk_access, is_working
+from hvgui.cluster.rules.switches import lacking_switches, lost_networks
+from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId
+from hvgui.cluster.values.units import format_bytes
+from hvgui.requests.checks.host_rules import affinity_conflict, gpu_problems, rule_problems
+from hvgui.requests.checks.migration_checks import neighbours, processor_problems, storage_problems
+from hvgui.requests.checks.start_checks import guests_on, more_vcpus_problems, reserve_problems
+from hvgui.requests.checks.storage_checks import start_room_problems
+from hvgui.requests.core.problems import Problem, blockers
+
+_NO_PROCESSORS, _NO_RESERVES, _NO_DISKS = (
+    "no virtual processors available",
+    "processors reserved by other VMs",
+    "no access to its disks",
+)
+_OTHER_PROCESSOR = "processor can't restore the saved state"
+_NO_SWITCH = "no virtual switch named "
+_NO_GPU = "no GPU available"
+_TOO_SMALL = "fewer logical processors than it has virtual ones"
+_OF_THE_VM = frozenset(
+    (
+        _NO_PROCESSORS,
+        _NO_RESERVES,
+        _NO_DISKS,
+        _OTHER_PROCESSOR,
+        "its release can't run the configuration version",
+        "Anti-Affinity Conflict",
+        _NO_GPU,
+        _TOO_SMALL,
+    )
+)
+"""Reasons that may not apply to another VM with the same memory and owners."""
+_RULE = "affinity rule "
+_NO_HEARTBEATS, _NO_OWNER, _NO_VIRTUALISATION = "no heartbeats", "not a possible owner", "no hardware virtualization"
+_RULES = {
+    "anti-affinity-conflict": "Anti-Affinity Conflict",
+    "no-slat": "no second level address translation",
+    "vm-version": "its release can't run the configuration version",
+    "no-gpu": _NO_GPU,
+    "too-few-processors": _TOO_SMALL,
+}
+Ties = tuple[tuple[str, NodeId], ...]
+"""VMs by name, and the nodes that they keep a shared LUN on."""
+
+MAX_PLACE_NAME_LENGTH = 80
+
+
+class Rooms:
+    """The free capacity of each node, calculated once to place many VMs at the same moment. Placed VMs are subtracted.
+    It's valid as long as nothing else starts, stops or gets memory."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self._cluster = cluster
+        self._given_up: dict[NodeId, int] = {}
+        self._free: dict[NodeId, int] = {}
+        self._held: Mapping[NodeId, int] = {}
+        self._crowd: dict[NodeId, int] = {}
+        self._unwilling: dict[NodeId, str] = {}
+        self._homeless: dict[object, dict[str, list[str]]] = {}
+        self._lowest: Priority | None = None
+        self._cut_off: dict[tuple[VolumeId | None, LunId | None], bool] = {}
+
+    def given_up(self, node: NodeId) -> int:
+        """Return how much memory the VMs of a node with dynamic memory would release. 0 if the platform doesn't reclaim
+        memory to start VMs."""
+        if not self._cluster.profile.features.makes_room:
+            return 0
+        if node not in self._given_up:
+            self._given_up[node] = reclaimable_bytes(self._cluster, node)
+        return self._given_up[node]
+
+    def free(self, node: NodeId) -> int:
+        """Return how much memory of a node is free and not reserved for waiting VMs."""
+        if node not in self._free:
+            self._free[node] = -lacking_bytes(self._cluster, (), node)
+        return self._free[node] - self._held.get(node, 0)
+
+    def hold(self, held_bytes: Mapping[NodeId, int]) -> None:
+        """Keep free memory for VMs for which others are being saved, by node."""
+        self._held = held_bytes
+
+    def crowd(self, node: NodeId) -> int:
+        """Return the number of VMs that are on a node or on their way there."""
+        if node not in self._crowd:
+            self._crowd[node] = _crowd(self._cluster, node)
+        return self._crowd[node]
+
+    @property
+    def lowest_priority(self) -> Priority:
+        """Return the lowest priority of a running clustered VM. Only a VM with a higher one could take its place."""
+        if self._lowest is None:
+            running = (vm for vm in self._cluster.vms.values() if vm.state is VmState.RUNNING and vm.highly_available)
+            self._lowest = min((vm.priority for vm in running), default=Priority.HIGH)
+        return self._lowest
+
+    def unwilling(self, node: NodeId) -> str:
+        """Return why a node doesn't accept additional VMs. Empty: it does."""
+        if node not in self._unwilling:
+            self._unwilling[node] = _not_taking(self._cluster.nodes[node], at_home=False)
+        return self._unwilling[node]
+
+    def placed(self, node: NodeId) -> None:
+        """Subtract a VM that moves to a node."""
+        self._free.pop(node, None)
+        self._crowd.pop(node, None)
+
+    def is_cut_off(self, group: Sequence[VirtualMachine]) -> bool:
+        """Return whether no node can access the storage of one of the VMs, so that checking the nodes is pointless."""
+        return any(self._is_out_of_reach(vm, disk) for vm in group for disk in vm.disks if disk.local_node is None)
+
+    def _is_out_of_reach(self, vm: VirtualMachine, disk: VirtualDisk) -> bool:
+        home = (disk.volume, disk.lun)
+        if home not in self._cut_off:
+            cluster, alone = self._cluster, msgspec.structs.replace(vm, disks=(disk,), dvd=None)
+            working = [node for node in cluster.nodes if is_working(cluster, node)]
+            away = (bool(blockers(storage_problems(cluster, alone, node))) for node in working)
+            self._cut_off[home] = bool(working) and all(away)
+        return self._cut_off[home]
+
+    def why_homeless(self, group: Sequence[VirtualMachine]) -> dict[str, list[str]] | None:
+        """Return why no node could host an identical VM moments ago. These reasons still hold, because free capacity
+        only shrinks here."""
+        return self._homeless.get(_alike(group)) if len(group) == 1 else None
+
+    def is_homeless(self, group: Sequence[VirtualMachine], reasons: dict[str, list[str]]) -> None:
+        """Remember that no node can host the VM, and why, for identical VMs."""
+        of_the_vm = _OF_THE_VM.intersection(reasons) or any(why.startswith((_NO_SWITCH, _RULE)) for why in reasons)
+        if len(group) == 1 and not of_the_vm:
+            self._homeless[_alike(group)] = reasons
+
+
+def _alike(group: Sequence[VirtualMachine]) -> object:
+    vm = group[0]
+    return vm.owner, vm.memory_bytes, vm.preferred_owners, vm.possible_owners
+
+
+class Placement(msgspec.Struct, frozen=True):
+    """The node that VMs move to, or the reasons why no node can host them."""
+
+    node: NodeId | None
+    why: str = ""
+    """If there is no node: a sentence on what prevents each node from hosting the VMs."""
+
+
+def moving_group(cluster: Cluster, vm: VirtualMachine) -> tuple[VirtualMachine, ...]:
+    """Return the VM with all others that have to move with it because they share a LUN or have an affinity rule for
+    one node. A VM that isn't clustered stays alone."""
+    if not vm.highly_available:
+        return (vm,)
+    ruled = (cluster.vms[one] for one in cluster.affinity.of(vm.id, AffinityKind.SAME_NODE) if one in cluster.vms)
+    others = {one.id: one for one in (*neighbours(cluster, vm), *ruled)}
+    awaited = (one for one in others.values() if one.is_awaited and one.task is None)
+    return (vm, *(one for one in awaited if one.highly_available))
+
+
+def place(
+    cluster: Cluster,
+    group: Sequence[VirtualMachine],
+    absent: Collection[NodeId] = (),
+    rooms: Rooms | None = None,
+) -> Placement:
+    """Return the node for VMs that move together. `absent`: nodes that are just missing heartbeats. `rooms`: shared by
+    all groups that are placed at the same moment."""
+    rooms = Rooms(cluster) if rooms is None else rooms
+    no_room = next((found for vm in group for found in start_room_problems(cluster, vm)), None)
+    if no_room is not None:
+        return Placement(None, no_room.message)
+    if not group[0].highly_available:
+        return _at_home(cluster, group, rooms)
+    return _in_cluster(cluster, group, absent, rooms)
+
+
+def _in_cluster(
+    cluster: Cluster, group: Sequence[VirtualMachine], absent: Collection[NodeId], rooms: Rooms
+) -> Placement:
+    tied = _tied(cluster, group)
+    known = None if tied else rooms.why_homeless(group)
+    if known is not None:
+        return Placement(None, _in_words(group[0], known))
+    if rooms.is_cut_off(group):
+        return Placement(None, f"{group[0].name} can't start because no node can access its disks.")
+    wanted = sum(vm.memory_bytes for vm in group)
+    found: dict[tuple[bool, bool], NodeId] = {}
+    reasons: dict[str, list[str]] = {}
+    for node in _in_order(cluster, group, rooms.crowd):
+        lacks = wanted - rooms.free(node)
+        waits = lacks > 0
+        could_give = rooms.given_up(node) if waits else 0
+        why = _NO_HEARTBEATS if node in absent else ""
+        if not why and all(vm.owner != node for vm in group):
+            why = rooms.unwilling(node)
+        why = why or _refusal(cluster, group, node, could_give, lacks, tied)
+        if why:
+            reasons.setdefault(why, []).append(cluster.nodes[node].name)
+            continue
+        affined = node != group[0].owner and any(hosts_anti_affined(cluster, one, node) for one in group)
+        affined = affined or _breaks_soft_rule(cluster, group, node)
+        affined = affined or (node != group[0].owner and any(lost_networks(cluster, one, node) for one in group))
+        if not affined and not waits:
+            return Placement(node)
+        found.setdefault((affined, waits), node)
+    if found:
+        return Placement(found[min(found)])
+    if not tied:
+        rooms.is_homeless(group, reasons)
+    return Placement(None, _in_words(group[0], reasons))
+
+
+def _at_home(cluster: Cluster, group: Sequence[VirtualMachine], rooms: Rooms) -> Placement:
+    """Return the placement of a VM that isn't clustered: it waits for its own node."""
+    vm = group[0]
+    node = cluster.nodes[vm.owner]
+    if not node.has_power:
+        return Placement(None, f"{vm.name} is waiting for {node.name}, because it isn't clustered.")
+    lacks = lacking_bytes(cluster, group, vm.owner)
+    could_give = rooms.given_up(vm.owner) if lacks > 0 else 0
+    why = _bound_elsewhere(_tied(cluster, group), vm.owner) or _no_rule(cluster, group, vm.owner)
+    why = why or _no_room(cluster, group, vm.owner, could_give, lacks)
+    if not why and not all(disk_access(cluster, vm.owner, disk).is_there for disk in vm.disks):
+        why = _NO_DISKS
+    why = why or _no_switch(cluster, group, vm.owner)
+    return Placement(None, f"{vm.name} can't start on {node.name} ({why}).") if why else Placement(vm.owner)
+
+
+def _in_words(vm: VirtualMachine, reasons: dict[str, list[str]]) -> str:
+    if not reasons:
+        return f"{vm.name} can't start because there is no node that could host it."
+    parts = (f"{_names(names)} ({why})" for why, names in reasons.items())
+    return f"{vm.name} can't start because no node can host it: {'; '.join(parts)}."
+
+
+def _names(names: list[str]) -> str:
+    return ", ".join(names[:3]) + (f" and {len(names) - 3} more" if len(names) > 3 else "")
+
+
+def candidates(cluster: Cluster, group: Sequence[VirtualMachine]) -> tuple[NodeId, ...]:
+    """Return the owner and all other nodes, in the order in which they are tried."""
+    return tuple(_in_order(cluster, group, lambda node: _crowd(cluster, node)))
+
+
+def _in_order(cluster: Cluster, group: Sequence[VirtualMachine], crowd_of: Callable[[NodeId], int]) -> Iterator[NodeId]:
+    """Return the nodes one by one, so that those after the first suitable one needn't be examined."""
+    vm = group[0]
+    yield vm.owner
+    yield from dict.fromkeys(node for node in vm.preferred_owners if node in cluster.nodes and node != vm.owner)
+    rest = [node for node in members(cluster) if node != vm.owner and node not in vm.preferred_owners]
+    sites = _sites_for(cluster, vm)
+    yield from sorted(rest, key=lambda node: (sites.get(cluster.nodes[node].site, len(sites)), crowd_of(node), node))
+
+
+def _sites_for(cluster: Cluster, vm: VirtualMachine) -> dict[str, int]:
+    """Return the sites whose nodes are tried first, numbered in that order: that of its storage, the VM's own, the
+    cluster's, and the one that it is in."""
+    if not cluster.profile.failures.preferred_site:
+        return {}
+    wanted = (
+        storage_site(cluster, vm),
+        vm.preferred_site,
+        cluster.quorum.preferred_site,
+        cluster.nodes[vm.owner].site,
+    )
+    return {site: place for place, site in enumerate(dict.fromkeys(filter(None, wanted)))}
+
+
+def _crowd(cluster: Cluster, node: NodeId) -> int:
+    coming = sum(task.target == node != task.source for task in cluster.tasks_on(node))
+    return len(cluster.vms_on(node)) + coming
+
+
+def refusal(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId, could_give_bytes: int = 0) -> str:
+    """Return in a few words why a node can't host VMs. Empty: it can. `could_give_bytes`: memory that its other VMs
+    would release."""
+    lacks = lacking_bytes(cluster, group, node)
+    return _refusal(cluster, group, node, could_give_bytes, lacks, _tied(cluster, group))
+
+
+def _refusal(
+    cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId, could_give_bytes: int, lacks_bytes: int, tied: Ties
+) -> str:
+    """Do the same as `refusal`, with values that are calculated once for many nodes."""
+    why = _not_taking(cluster.nodes[node], at_home=all(vm.owner == node for vm in group))
+    if why:
+        return why
+    if any(vm.possible_owners is not None and node not in vm.possible_owners for vm in group):
+        return _NO_OWNER
+    return (
+        _bound_elsewhere(tied, node)
+        or _no_switch(cluster, group, node)
+        or _no_rule(cluster, group, node)
+        or _no_room(cluster, group, node, could_give_bytes, lacks_bytes)
+        or _no_way(cluster, group, node)
+    )
+
+
+def _not_taking(node: Node, *, at_home: bool) -> str:
+    """Return why a node doesn't accept any VMs. A paused node still starts its own ones."""
+    reasons = (
+        (not node.is_member, "not in the cluster"),
+        (node.drain is not DrainState.NONE, "being drained"),
+        (node.state is NodeState.PAUSED and not at_home, "paused"),
+        (not node.is_up, node.state_words),
+        (node.service is not ServiceState.RUNNING, "Cluster service not responding"),
+    )
+    return next((why for applies, why in reasons if applies), "")
+
+
+def _tied(cluster: Cluster, group: Sequence[VirtualMachine]) -> Ties:
+    """Return the VMs that share a LUN with the group and are running or on their way, with their nodes."""
+    ids = {vm.id for vm in group}
+    others: dict[VmId, VirtualMachine] = {}
+    for vm in group:
+        # A rule may keep VMs of several LUNs together. Those of one LUN have the same neighbours.
+        if vm.id not in others:
+            others.update((other.id, other) for other in neighbours(cluster, vm))
+    ties: list[tuple[str, NodeId]] = []
+    for other in others.values():
+        if other.id not in ids and (other.state.holds_memory or other.task is not None):
+            place = cluster.tasks[other.task].target if other.task in cluster.tasks else other.owner
+            ties.append((other.name, place))
+    return tuple(ties)
+
+
+def _bound_elsewhere(tied: Ties, node: NodeId) -> str:
+    """Return the refusal that a VM on another node uses the same LUN."""
+    return next((f"{name} uses the LUN on another node" for name, place in tied if place != node), "")
+
+
+def lacking_bytes(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId) -> int:
+    """Return how much memory a node lacks for VMs, besides what is reserved there. 0 or less: it has enough."""
+    wanted = sum(vm.memory_bytes for vm in group)
+    return wanted - cluster.free_bytes_on(node) + promised_bytes(cluster, node, [vm.id for vm in group])
+
+
+def _no_room(
+    cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId, could_give_bytes: int, lacks_bytes: int
+) -> str:
+    if not cluster.nodes[node].hardware_virtualisation:
+        return _NO_VIRTUALISATION
+    if lacks_bytes > could_give_bytes:
+        even_so = ", even with memory from other VMs" if could_give_bytes else ""
+        return f"{_short_of(sum(vm.memory_bytes for vm in group))}{even_so}"
+    coming, most = _coming(cluster, node), cluster.profile.limits.running_vms_per_node - len(group)
+    if len(cluster.vms_on(node)) + len(coming) > most and len(guests_on(cluster, node)) + len(coming) > most:
+        return "maximum number of VMs reached"
+    if any(more_vcpus_problems(cluster, cluster.nodes[node], group, coming)):
+        return _NO_PROCESSORS
+    reserving = (msgspec.structs.replace(vm, owner=node) for vm in group if vm.scheduling.reserve_percent)
+    if any(reserve_problems(cluster, vm, vm.vcpus, vm.scheduling) for vm in reserving):
+        return _NO_RESERVES
+    return ""
+
+
+@lru_cache(maxsize=256)
+def _short_of(wanted_bytes: int) -> str:
+    """Return the words for a lack of memory. They're cached, because a full cluster needs them for every VM and
+    node."""
+    return f"less than {format_bytes(wanted_bytes)} of memory available"
+
+
+def _coming(cluster: Cluster, node: NodeId) -> list[VirtualMachine]:
+    """Return the VMs that are on their way to a node and have memory reserved there."""
+    tasks = (task for task in cluster.tasks_on(node) if task.target == node and task.reserved_bytes)
+    return [cluster.vms[task.vm] for task in tasks if task.vm in cluster.vms]
+
+
+def _no_switch(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId) -> str:
+    lacking = next((names[0] for vm in group if (names := lacking_switches(cluster, vm, node))), "")
+    return f"{_NO_SWITCH}{lacking}" if lacking else ""
+
+
+def _no_rule(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId) -> str:
+    """Return which rule of the platform or the cluster prevents a node from hosting one of the VMs."""
+    is_hard = cluster.profile.failures.hard_affinity_rules
+    problems = ((vm, one) for vm in group for one in rule_problems(cluster, vm, node))
+    vm, found = next((each for each in problems if is_hard or each[1].code != "affinity"), (group[0], None))
+    if found is None:
+        # Each finds a GPU, but they must do so together.
+        devices = tuple(device for one in group for device in one.devices) if len(group) > 1 else ()
+        return _NO_GPU if any(gpu_problems(cluster, msgspec.structs.replace(vm, devices=devices), node)) else ""
+    conflict = affinity_conflict(cluster, vm, node) if found.code == "affinity" else None
+    return _RULES[found.code] if conflict is None else f"{_RULE}{conflict.rule.name}"
+
+
+def _breaks_soft_rule(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId) -> bool:
+    """Return whether a node is the last choice because of an affinity rule that can be broken."""
+    if cluster.profile.failures.hard_affinity_rules:
+        return False
+    return any(affinity_conflict(cluster, vm, node) is not None for vm in group)
+
+
+def _no_way(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId) -> str:
+    if any(blockers(storage_problems(cluster, vm, node)) for vm in group):
+        return _NO_DISKS
+    saved = (vm for vm in group if vm.state is VmState.SAVED)
+    return _OTHER_PROCESSOR if any(blockers(processor_problems(cluster, vm, node)) for vm in saved) else ""
+
+
+def hosts_anti_affined(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> bool:
+    """Return whether a node hosts, or will host, a VM that shares an anti-affinity class with this one."""
+    if not vm.anti_affinity:
+        return False
+    classes = set(vm.anti_affinity)
+    there: list[VmId] = [*cluster.vms_on(node), *(task.vm for task in cluster.tasks_on(node) if task.target == node)]
+    return any(one != vm.id and classes.intersection(cluster.vms[one].anti_affinity) for one in there)
+
+
+def fault_domain_release_problems(cluster: Cluster) -> tuple[Problem, ...]:
+    """Check that the cluster's release has sites and racks."""
+    if cluster.profile.failures.preferred_site:
+        return ()
+    text = f"Windows Server {cluster.profile.title} doesn't support sites and racks."
+    return (Problem("no-fault-domains", text, "Use a cluster of Windows Server 2016 or later."),)
+
+
+def place_name_problems(what: str, name: str) -> tuple[Problem, ...]:
+    """Check the name of a site or a rack."""
+    if len(name) <= MAX_PLACE_NAME_LENGTH and name == name.strip() and name.isprintable():
+        return ()
+    text = f"The name of a {what} has up to {MAX_PLACE_NAME_LENGTH} characters on one line, and no spaces around it."
+    return (Problem("name", text, "Enter another name."),)
+
+
+def site_problems(cluster: Cluster, site: str) -> tuple[Problem, ...]:
+    """Check that the release has sites, and that this can be the name of one."""
+    return fault_domain_release_problems(cluster) or place_name_problems("site", site)
+
+
+def sites_of(cluster: Cluster) -> tuple[str, ...]:
+    """Return the sites that contain nodes of the cluster, by name."""
+    return tuple(sorted({node.site for node in cluster.nodes.values() if node.site and node.is_member}))

@@ -1,0 +1,307 @@
+"""Why a node can't host a VM however much memory is free: processor, release, affinity rules and GPUs.
+
+VMs get GPUs whole (Discrete Device Assignment) or in parts (GPU partitions), never both from the same node. Until GPUs
+are entered for a node of the cluster, every node is assumed to have enough.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Mapping
+
+import msgspec
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.failover import AffinityKind, AffinityRule
+from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.records.vm_settings import DeviceKind, HostDevice, MoveType
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.quorum import fault_domains
+from hvgui.cluster.rules.versions import needs_slat, release_of, runs_version, version_of
+from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
+from hvgui.requests.core.problems import Problem, warning
+
+_PLACES = {
+    AffinityKind.SAME_NODE: "on the same node as",
+    AffinityKind.DIFFERENT_NODE: "on another node than",
+    AffinityKind.SAME_FAULT_DOMAIN: "in the same fault domain as",
+    AffinityKind.DIFFERENT_FAULT_DOMAIN: "in another fault domain than",
+}
+
+
+def rule_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[Problem]:
+    """Check whether the node's processor, its release, its devices and affinity rules allow the VM there."""
+    yield from size_problems(cluster, vm, to)
+    yield from release_problems(cluster, vm, to)
+    yield from gpu_problems(cluster, vm, to)
+    if cluster.affinity.rules or cluster.affinity.enforces_classes:
+        yield from affinity_problems(cluster, vm, to)
+
+
+def size_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[Problem]:
+    """Check that the node has a logical processor for each virtual one of the VM. Hyper-V doesn't run it otherwise."""
+    logical = cluster.logical_processors_of(to)
+    if vm.vcpus > logical:
+        text = f"{cluster.nodes[to].name} can't run {vm.name}, which has {vm.vcpus} virtual processors, because the"
+        text = f"{text} node has only {logical} logical {'processor' if logical == 1 else 'processors'}."
+        yield Problem("too-few-processors", text, "Select a larger node, or give the virtual machine fewer processors.")
+
+
+def release_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[Problem]:
+    """Check whether the release of Windows on the node can run the VM, and runs VMs on its processor at all."""
+    node, version, release = cluster.nodes[to], version_of(cluster, vm), release_of(cluster, to)
+    # Labs of older versions run VMs on any processor, as they always have.
+    if cluster.profile.functional_level and needs_slat(release) and not node.processor.slat:
+        text = f"{node.name} can't run {vm.name} because its processor lacks second level address translation."
+        yield Problem("no-slat", text, "Replace the processors, or select another node.")
+    if not runs_version(release, version):
+        text = f"{node.name} can't run {vm.name}: its configuration version is {version:.1f}, and Windows Server"
+        text = f"{text} {release.title} runs {release.oldest_vm_version:.1f} to {release.vm_version:.1f}."
+        # A version can be raised, never lowered.
+        update = ", or update the configuration version" if version < release.oldest_vm_version else ""
+        yield Problem("vm-version", text, f"Select a node with another release{update}.")
+
+
+def device_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+    """Check whether a device of the node prevents the VM from being migrated or saved."""
+    if restarts_to_move(vm):
+        held = next(one for one in vm.devices if one.kind is DeviceKind.ASSIGNED)
+        owner = cluster.nodes[vm.owner].name
+        text = f"{vm.name} can't migrate or be saved because it uses a device of {owner}: {held.name}."
+        yield Problem("assigned-device", text, "Shut it down first, or use Move, which restarts it.")
+
+
+def restarts_to_move(vm: VirtualMachine) -> bool:
+    """Return whether a VM can only be shut down and started elsewhere, because it has exclusive use of a device of its
+    node.
+    """
+    return any(one.kind is DeviceKind.ASSIGNED for one in vm.devices)
+
+
+def is_held(cluster: Cluster, vm: VirtualMachine) -> bool:
+    """Return whether load balancing must not move a VM, because it uses a device of its node, isn't to be live
+    migrated, or other VMs would have to follow."""
+    if vm.move_type is MoveType.QUICK:
+        return True
+    return any(device_problems(cluster, vm)) or bool(cluster.affinity.of(vm.id, AffinityKind.SAME_NODE))
+
+
+def older_version(cluster: Cluster, vm: VirtualMachine, what: str, needed: float) -> Problem:
+    """Return the problem that a VM's configuration version is too old for something."""
+    text = f"{vm.name} needs configuration version {needed:.1f} for {what}, and has {version_of(cluster, vm):.1f}."
+    return Problem("vm-version", text, "Update its configuration version first.")
+
+
+class Conflict(msgspec.Struct, frozen=True):
+    """A rule that a VM would break on a node, and the VM or volume that causes the conflict."""
+
+    rule: AffinityRule
+    other: VmId | None
+    volume: VolumeId | None = None
+
+
+def affinity_conflict(cluster: Cluster, vm: VirtualMachine, to: NodeId, *, alone: bool = False) -> Conflict | None:
+    """Return the first affinity rule that the VM would break on the node. `alone`: those that a rule keeps together
+    with it don't come along."""
+    for rule in cluster.affinity.naming(vm.id):
+        conflict = _against(cluster, rule, vm, to, alone=alone or not vm.state.holds_memory)
+        if conflict is not None:
+            return conflict
+    return None
+
+
+def _against(cluster: Cluster, rule: AffinityRule, vm: VirtualMachine, to: NodeId, *, alone: bool) -> Conflict | None:
+    """Return the first of the rule's other running VMs or volumes that is in a forbidden location."""
+    domains = _domains(cluster, rule)
+    for one in rule.vms:
+        if one == vm.id or not _runs(cluster, one):
+            continue
+        place = domains[place_of_vm(cluster, one)]
+        if rule.kind.keeps_apart:
+            if place == domains[to]:
+                return Conflict(rule, one)
+        elif place != domains[to] and (alone or place != domains[vm.owner]):
+            # VMs that are still on the VM's node move with it.
+            return Conflict(rule, one)
+    if not rule.kind.keeps_apart or vm.id not in rule.vms:
+        # A coordinator moves without an interruption, so it always comes along.
+        return None
+    near = (
+        one for one in rule.volumes if one in cluster.volumes and domains[_coordinator(cluster, one)] == domains[to]
+    )
+    volume = next(near, None)
+    return None if volume is None else Conflict(rule, None, volume)
+
+
+def _runs(cluster: Cluster, vm: VmId) -> bool:
+    """Return whether a VM is running, or on its way to where it will."""
+    record = cluster.vms.get(vm)
+    task = cluster.tasks.get(record.task) if record is not None and record.task is not None else None
+    starts = task is not None and (task.kind is TaskKind.FAILOVER or task.kind is TaskKind.START)
+    return record is not None and (record.state.holds_memory or starts)
+
+
+def _domains(cluster: Cluster, rule: AffinityRule) -> Mapping[NodeId, object]:
+    return fault_domains(cluster) if rule.kind.is_by_domain else {node: node for node in cluster.nodes}
+
+
+def _coordinator(cluster: Cluster, volume: VolumeId) -> NodeId:
+    record = cluster.volumes[volume]
+    return record.coordinator if record.moving_to is None else record.moving_to
+
+
+def coordinator_conflict(cluster: Cluster, volume: VolumeId, to: NodeId) -> Conflict | None:
+    """Return the first affinity rule that the coordinator of a volume breaks on a node, as the VMs are."""
+    for rule in cluster.affinity.of_volume(volume):
+        domains = _domains(cluster, rule)
+        for one in rule.vms:
+            vm = cluster.vms.get(one)
+            if vm is None or not vm.state.holds_memory:
+                continue
+            if (domains[vm.owner] == domains[to]) is rule.kind.keeps_apart:
+                return Conflict(rule, one, volume)
+    return None
+
+
+def belongs_with_vms_of(cluster: Cluster, volume: VolumeId, node: NodeId) -> bool:
+    """Return whether the coordinator of a volume leaves a node only together with VMs that run there."""
+    together = (rule for rule in cluster.affinity.of_volume(volume) if rule.kind is AffinityKind.SAME_NODE)
+    vms = (cluster.vms[vm] for rule in together for vm in rule.vms if vm in cluster.vms)
+    return any(vm.owner == node and vm.state.holds_memory for vm in vms)
+
+
+def place_of_vm(cluster: Cluster, vm: VmId) -> NodeId:
+    """Return the node that a VM is on, or on its way to."""
+    record = cluster.vms[vm]
+    task = cluster.tasks.get(record.task) if record.task is not None else None
+    return record.owner if task is None else task.target
+
+
+def _reason(cluster: Cluster, conflict: Conflict) -> str:
+    """What a rule does: `keeps it on another node than SQL02, which is on NODE2`."""
+    if conflict.other is not None:
+        other, place = cluster.vms[conflict.other].name, place_of_vm(cluster, conflict.other)
+    else:
+        volume = conflict.volume or VolumeId(0)
+        other, place = f"the coordinator of {cluster.volumes[volume].name}", _coordinator(cluster, volume)
+    return f"keeps it {_PLACES[conflict.rule.kind]} {other}, which is on {cluster.nodes[place].name}"
+
+
+def affinity_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
+    """Whether affinity rules, and anti-affinity classes where they are enforced, allow the VM on the node."""
+    conflict = affinity_conflict(cluster, vm, to)
+    if conflict is not None:
+        text = f"Can't run {vm.name} on {cluster.nodes[to].name}: the affinity rule {conflict.rule.name}"
+        text = f"{text} {_reason(cluster, conflict)}."
+        is_move = to != vm.owner
+        remedy = "Select another node, or ignore affinity rules for this move."
+        return (Problem("affinity", text, remedy if is_move else "Start it on another node, or turn the rule off."),)
+    other = class_conflict(cluster, vm, to)
+    if other is None:
+        return ()
+    shared = next(name for name in vm.anti_affinity if name in cluster.vms[other].anti_affinity)
+    text = (
+        f"Can't run {vm.name} on {cluster.nodes[to].name} because {cluster.vms[other].name} is there and has the same"
+    )
+    text = f"{text} anti-affinity class, {shared}."
+    return (Problem("anti-affinity-conflict", text, "Select another node, or stop enforcing anti-affinity."),)
+
+
+def without_affinity_rules(found: tuple[Problem, ...]) -> tuple[Problem, ...]:
+    """Return the problems of a migration except those of affinity rules."""
+    return tuple(one for one in found if one.code != "affinity")
+
+
+def ignored_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
+    """Return the warning that a move would break affinity rules, because no other VM moves with it."""
+    conflict = affinity_conflict(cluster, vm, to, alone=True)
+    if conflict is None:
+        return ()
+    text = f"On {cluster.nodes[to].name}, {vm.name} breaks the affinity rule {conflict.rule.name}, which"
+    text = f"{text} {_reason(cluster, conflict)}."
+    return (warning("affinity-ignored", text, "Migrate it back later, or turn the rule off."),)
+
+
+def coordinator_problems(cluster: Cluster, volume: VolumeId, to: NodeId) -> tuple[Problem, ...]:
+    """Whether affinity rules allow a node to coordinate a volume."""
+    conflict = coordinator_conflict(cluster, volume, to)
+    if conflict is None or conflict.other is None:
+        return ()
+    text = f"Can't move the coordinator of {cluster.volumes[volume].name} to {cluster.nodes[to].name}:"
+    other = cluster.vms[conflict.other].name
+    remedy = "Select another node, or turn the rule off."
+    if not conflict.rule.kind.keeps_apart:
+        remedy = f"Migrate {other}, and the coordinator follows."
+    text = f"{text} the affinity rule {conflict.rule.name} {_reason(cluster, conflict)}."
+    return (Problem("affinity", text, remedy),)
+
+
+def class_conflict(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> VmId | None:
+    """Return a running VM of the node that shares an anti-affinity class with this one, where classes are enforced."""
+    if not cluster.affinity.enforces_classes or not vm.anti_affinity:
+        return None
+    there = (*cluster.vms_on(to), *(task.vm for task in cluster.tasks_on(to) if task.target == to))
+    others = (cluster.vms[one] for one in there if one != vm.id and one in cluster.vms)
+    return next(
+        (
+            one.id
+            for one in others
+            if (one.state.holds_memory or one.task is not None)
+            and place_of_vm(cluster, one.id) == to
+            and not set(vm.anti_affinity).isdisjoint(one.anti_affinity)
+        ),
+        None,
+    )
+
+
+def gpu_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[Problem]:
+    """Check that a node has enough free GPU capacity for a VM."""
+    if not vm.devices or not any(node.gpu_count for node in cluster.nodes.values()):
+        return
+    node = cluster.nodes[to]
+    for kind in dict.fromkeys(one.kind for one in vm.devices if one.is_gpu):
+        wanted, free = _count(vm.devices, kind), _there(node, kind) - _in_use(cluster, vm, to, kind)
+        if wanted > free:
+            what = "GPU partition" if kind is DeviceKind.PARTITION else "GPU"
+            text = f"{node.name} can't run {vm.name} because no {what} is free there."
+            yield Problem("no-gpu", text, "Select another node, or shut down a virtual machine that uses one.")
+
+
+def has_gpus_for(cluster: Cluster, vm: VirtualMachine, node: Node) -> bool:
+    """Return whether a node has the GPUs that a VM needs, whether or not they are free."""
+    if not vm.devices or not any(one.gpu_count for one in cluster.nodes.values()):
+        return True
+    return all(_count(vm.devices, kind) <= _there(node, kind) for kind in {one.kind for one in vm.devices})
+
+
+def other_gpu_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[Problem]:
+    """Check that a node has the same GPUs, so that a VM with a GPU partition can be live migrated to it."""
+    here, there = cluster.nodes[vm.owner], cluster.nodes[to]
+    same = (here.gpu_name, here.gpu_partitions) == (there.gpu_name, there.gpu_partitions)
+    if same or not there.gpu_count or not _count(vm.devices, DeviceKind.PARTITION):
+        return
+    text = f"Can't migrate {vm.name} while it's running because {there.name} has other GPUs than {here.name}."
+    yield Problem("other-gpu", text, "Use Move, which restarts it with a partition of another GPU.")
+
+
+def _there(node: Node, kind: DeviceKind) -> int:
+    if kind is DeviceKind.PARTITION:
+        return node.gpu_count * node.gpu_partitions
+    return 0 if node.gpu_partitions else node.gpu_count
+
+
+def _in_use(cluster: Cluster, vm: VirtualMachine, node: NodeId, kind: DeviceKind) -> int:
+    """Return what other VMs use on a node, including incoming VMs."""
+    there = dict.fromkeys((*cluster.vms_on(node), *(task.vm for task in cluster.tasks_on(node))))
+    others = (cluster.vms[one] for one in there if one != vm.id and one in cluster.vms)
+    return sum(
+        _count(one.devices, kind)
+        for one in others
+        if one.devices
+        and (one.state.holds_memory or one.task is not None)
+        and node in (place_of_vm(cluster, one.id), one.owner)
+    )
+
+
+def _count(devices: tuple[HostDevice, ...], kind: DeviceKind) -> int:
+    return sum(one.kind is kind and one.is_gpu for one in devices)

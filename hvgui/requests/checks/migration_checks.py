@@ -1,0 +1,553 @@
+"""Checks whether a VM can migrate to another node, alone or with the VMs that share its LUN."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.network import SLOW_LINK, Network, NetworkRole
+from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.settings import SETS_HOSTS
+from hvgui.cluster.records.storage import LunUse, VirtualDisk, Volume, VolumeState
+from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.releases.profiles import capabilities
+from hvgui.cluster.rules.connectivity import are_joined
+from hvgui.cluster.rules.live_migration import live_migration_default, storage_migration_limit
+from hvgui.cluster.rules.storage_access import Access, is_working, reaches_lun, volume_access
+from hvgui.cluster.rules.switches import loses_networks
+from hvgui.cluster.rules.versions import binding_features
+from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VmId
+from hvgui.cluster.values.units import format_bytes, format_link_speed
+from hvgui.requests.checks.host_rules import (
+    device_problems,
+    ignored_problems,
+    other_gpu_problems,
+    release_problems,
+    rule_problems,
+    size_problems,
+    without_affinity_rules,
+)
+from hvgui.requests.checks.start_checks import (
+    dvd_problems,
+    min_vcpus,
+    ratio_problems,
+    switch_problems,
+    virtualisation_problems,
+)
+from hvgui.requests.checks.storage_checks import slow_storage_problems
+from hvgui.requests.core.powershell import quoted
+from hvgui.requests.core.problems import Problem, blockers, busy_problem, held_by, lun_name, vm_names, warning
+from hvgui.requests.core.request import node_name, vm_name
+
+_AT_REST = (VmState.OFF, VmState.SAVED, VmState.CRITICAL)
+
+VM_PROBLEM_CODES = frozenset({"no-such-vm", "busy", "not-clustered", "not-running", "in-between"})
+"""Codes of problems that a VM has on every node, so a search for a node can stop at the first one."""
+
+
+def mover_problems(cluster: Cluster, vm_id: VmId, to: NodeId) -> tuple[Problem, ...]:
+    """Check that the VM and the node exist, and that no task uses the VM."""
+    vm = cluster.vms.get(vm_id)
+    if vm is None:
+        return (Problem("no-such-vm", f"{vm_name(cluster, vm_id)} wasn't found in this cluster."),)
+    if to not in cluster.nodes:
+        return (Problem("no-such-node", f"{node_name(cluster, to)} wasn't found in this cluster."),)
+    holder = held_by(cluster, vm)
+    if holder is not None:
+        return (busy_problem(cluster, vm, holder),)
+    if not vm.highly_available:
+        text = f"Can't move {vm.name} because it isn't clustered."
+        with_files = ", or move it together with its storage" if storage_migration_limit(cluster) else " first"
+        return (Problem("not-clustered", text, f"Make it highly available{with_files}."),)
+    owner = cluster.nodes[vm.owner]
+    if owner.isolated_since_ns is not None:
+        text = f"Can't move {vm.name} because its node, {owner.name}, is isolated."
+        return (Problem("isolated", text, "Wait until the node is back in the cluster."),)
+    return ()
+
+
+def target_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
+    """Check that the node accepts VMs, and this one in particular."""
+    node = cluster.nodes[to]
+    found: list[Problem] = []
+    if to == vm.owner:
+        found.append(Problem("same-node", f"{vm.name} is already on {node.name}.", "Select another node."))
+    if node.state is NodeState.PAUSED:
+        found.append(
+            Problem("paused", f"{node.name} can't host virtual machines because it is paused.", "Resume the node.")
+        )
+    elif node.state is not NodeState.UP:
+        found.append(Problem("node-down", f"{node.name} is {node.state_words}.", "Bring the node up first."))
+    elif not node.takes_vms:
+        text = f"The Cluster service of {node.name} isn't responding."
+        found.append(Problem("service-hangs", text, "Wait until the node has restarted, or select another one."))
+    found.extend(virtualisation_problems(node, vm))
+    found.extend(switch_problems(cluster, vm, to))
+    found.extend(rule_problems(cluster, vm, to))
+    if vm.possible_owners is not None and to not in vm.possible_owners:
+        found.append(
+            Problem(
+                "not-possible-owner",
+                f"{node.name} isn't a possible owner of {vm.name}.",
+                "Add it to the possible owners, or select another node.",
+            )
+        )
+    limit = cluster.profile.limits.running_vms_per_node
+    if len(cluster.vms_on(to)) >= limit:
+        running = sum(cluster.vms[other].state.holds_memory for other in cluster.vms_on(to))
+        if running >= limit:
+            found.append(
+                Problem(
+                    "too-many-vms",
+                    f"{node.name} already runs {running} virtual machines, the maximum on Windows Server "
+                    f"{cluster.profile.title}.",
+                    "Move a virtual machine to another node first.",
+                )
+            )
+    return (*found, *_ratio(cluster, vm, to))
+
+
+def _ratio(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
+    """Check that the node can run the VM's virtual processors in addition to its present ones."""
+    if not vm.state.holds_memory or to == vm.owner:
+        return ()
+    if cluster.vcpus_on(to) + vm.vcpus <= min_vcpus(cluster, cluster.nodes[to]):
+        return ()
+    there = [cluster.vms[other] for other in cluster.vms_on(to)]
+    return tuple(ratio_problems(cluster, cluster.nodes[to], [*(one for one in there if one.state.holds_memory), vm]))
+
+
+def processor_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
+    """Check that the node's processor has all features that the guest uses. Migration between Intel and AMD is never
+    possible."""
+    target = cluster.nodes[to]
+    vendor = vm.booted_vendor or cluster.nodes[vm.owner].processor.vendor
+    if target.processor.vendor != vendor:
+        return (
+            Problem(
+                "processor-vendor",
+                f"Can't migrate between {vendor} and {target.processor.vendor}: {vm.name} was started on {vendor} "
+                f"processors, and {target.name} has {target.processor.vendor} processors. Processor compatibility "
+                "doesn't help with that.",
+                "Use Move, which restarts the virtual machine.",
+            ),
+        )
+    lacking = [feature for feature in binding_features(cluster, vm) if feature not in target.processor.features]
+    if lacking:
+        text = f"The processor of {target.name} lacks features that {vm.name} uses: {', '.join(lacking)}."
+        remedy = "Use Move, which restarts it, or shut it down and select 'Migrate to a physical computer with a"
+        remedy = f"{remedy} different processor version'."
+        if vm.processor_compatibility:
+            remedy = "Restart it. It then uses only features that all nodes have."
+        return (Problem("processor-features", text, remedy),)
+    return ()
+
+
+def memory_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
+    """Check that the node has enough free memory for the VM."""
+    free, wanted = cluster.free_bytes_on(to), vm.memory_bytes
+    if wanted <= free:
+        return ()
+    return (
+        Problem(
+            "memory",
+            f"{vm.name} needs {format_bytes(wanted)} of memory, and {node_name(cluster, to)} has "
+            f"{format_bytes(max(0, free))} available.",
+            "Free memory on this node, or select another one.",
+        ),
+    )
+
+
+def storage_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
+    """Check that the node can access every disk, and the image in the DVD drive."""
+    found = [*dvd_problems(cluster, vm, to)]
+    for disk in vm.disks:
+        found.extend(_disk_problems(cluster, vm, disk, to))
+    return tuple(dict.fromkeys(found))
+
+
+def _disk_problems(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk, to: NodeId) -> tuple[Problem, ...]:
+    if disk.local_node is not None and disk.local_node != to:
+        return (
+            Problem(
+                "local-disk",
+                f"{disk.name} of {vm.name} is on a local disk of {node_name(cluster, disk.local_node)}, which "
+                f"{node_name(cluster, to)} can't access.",
+                "Move the disk to shared storage first.",
+            ),
+        )
+    lun_id = cluster.volumes[disk.volume].lun if disk.volume is not None else disk.lun
+    if disk.volume is not None and cluster.volumes[disk.volume].state in (VolumeState.OFFLINE, VolumeState.MAINTENANCE):
+        volume = cluster.volumes[disk.volume]
+        return (Problem("volume-away", f"{volume.name} is {label(volume.state)}.", "Bring it online first."),)
+    if lun_id is None or not is_working(cluster, to):
+        return ()
+    if disk.volume is not None:
+        return _volume_problems(cluster, cluster.volumes[disk.volume], to)
+    lun = cluster.luns[lun_id]
+    if not reaches_lun(cluster, to, lun):
+        return (
+            Problem(
+                "no-path",
+                f"{node_name(cluster, to)} can't access {lun.name}, which contains {disk.name} of {vm.name}.",
+                "Present the LUN to the node, or restore the path.",
+            ),
+        )
+    return ()
+
+
+def _volume_problems(cluster: Cluster, volume: Volume, to: NodeId) -> tuple[Problem, ...]:
+    """Check how the node would access a Cluster Shared Volume."""
+    if volume.going is not None:
+        text = f"{volume.name} is being taken offline or moved."
+        return (Problem("volume-away", text, "Wait until the operation has finished."),)
+    access = volume_access(cluster, to, volume)
+    if access is Access.NONE:
+        text = f"{node_name(cluster, to)} can't access {volume.name}."
+        return (Problem("no-path", text, "Restore its path, the LUN or the SAN."),)
+    if access is Access.REDIRECTED:
+        text = f"{node_name(cluster, to)} uses redirected access to {volume.name}, which is slower."
+        return (warning("redirected", text, "Select a node with a direct path."),)
+    return ()
+
+
+def kept_apart(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> tuple[VmId, ...]:
+    """Return the VMs on a node, or on their way there, that share an anti-affinity class with this one
+    (`AntiAffinityClassNames`)."""
+    if not vm.anti_affinity:
+        return ()
+    there = dict.fromkeys(
+        (*cluster.vms_on(node), *(task.vm for task in cluster.tasks_on(node) if task.target == node)), None
+    )
+    others = (cluster.vms[one] for one in there if one != vm.id and one in cluster.vms)
+    return tuple(one.id for one in others if not set(vm.anti_affinity).isdisjoint(one.anti_affinity))
+
+
+def apart_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
+    """Warn if VMs with a common anti-affinity class would be on the same node. Windows allows this if it has to."""
+    is_hard = cluster.affinity.enforces_classes  # Then it is refused: see `affinity_problems`.
+    others = kept_apart(cluster, vm, to) if to in cluster.nodes and to != vm.owner and not is_hard else ()
+    if not others:
+        return ()
+    text = (
+        f"{vm.name} should be on a different node than {vm_names(cluster, others)}, but {node_name(cluster, to)} "
+        "would host them together."
+    )
+    return (warning("anti-affinity", text, "Select another node if possible."),)
+
+
+def network_order(cluster: Cluster, vm: VirtualMachine) -> tuple[Network, ...]:
+    """Return the networks for live migration, in the order in which they are tried.
+
+    This is the VM's own order if it has one, or else the cluster's configured order, or else the default order.
+    """
+    order = vm.migration_networks or cluster.migration.networks
+    return tuple(cluster.networks[one] for one in order if one in cluster.networks) or usual_networks(cluster)
+
+
+def usual_networks(cluster: Cluster) -> tuple[Network, ...]:
+    """Return the networks for live migration in their default order.
+
+    Networks without a gateway come first, and the cluster's own network (the one with the lowest metric, which carries
+    redirected I/O of shared volumes) comes last. Networks without a role are never used. From 2012 on, the faster
+    network comes first if the metrics are equal.
+    """
+    usable = [network for network in cluster.networks.values() if network.role is not NetworkRole.NONE]
+    own = min(usable, key=lambda network: (network.metric, network.id), default=None)
+    speed = _speeds(cluster) if cluster.profile.features.prefers_faster_networks else {}
+    return tuple(
+        sorted(
+            usable,
+            key=lambda one: (one.has_gateway, one is own, one.metric, -speed.get(one.id, 0.0), one.id),
+        )
+    )
+
+
+def _speeds(cluster: Cluster) -> dict[NetworkId, float]:
+    """Return the speed of the fastest adapter on each network. Links that are down don't change it."""
+    found: dict[NetworkId, float] = {}
+    for (_, network), link in cluster.links.items():
+        found[network] = max(found.get(network, 0.0), link.bytes_per_second)
+    return found
+
+
+def migration_network(
+    cluster: Cluster, vm: VirtualMachine, to: NodeId, wanted: NetworkId | None = None
+) -> Network | None:
+    """Return the network that a live migration would use: the requested one, or the first that connects both nodes.
+
+    If the hosts accept live migrations on none of those that the cluster prefers, it is the management network.
+    """
+    candidates = network_order(cluster, vm) if wanted is None else (cluster.networks[wanted],)
+    refused: Network | None = None
+    for network in candidates:
+        if not are_joined(cluster, network.id, vm.owner, to):
+            continue
+        if wanted is not None or not _who_refuses(cluster, network, (vm.owner, to)):
+            return network
+        refused = refused or network
+    if refused is None:
+        return None
+    managing = (one for one in cluster.networks.values() if one.has_gateway)
+    return next((one for one in managing if are_joined(cluster, one.id, vm.owner, to)), refused)
+
+
+def _who_refuses(cluster: Cluster, network: Network, nodes: Iterable[NodeId]) -> list[NodeId]:
+    """Return the nodes that accept no live migrations on a network."""
+    accepted = {node: cluster.nodes[node].migration_networks for node in nodes}
+    return [node for node, networks in accepted.items() if networks is not None and network.id not in networks]
+
+
+def _host_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, network: Network) -> Iterator[Problem]:
+    """Warn if the hosts' own settings lead a live migration over the management network."""
+    joined = (one for one in network_order(cluster, vm) if are_joined(cluster, one.id, vm.owner, to))
+    preferred = next(joined, network)
+    refusing = _who_refuses(cluster, preferred, (vm.owner, to))
+    if refusing and network is not preferred:
+        names = " and ".join(node_name(cluster, node) for node in refusing)
+        text = f"{names} {'accepts' if len(refusing) == 1 else 'accept'} no live migrations on {preferred.name}, which"
+        yield warning(
+            "hosts-refuse",
+            f"{text} the cluster prefers, so {network.name} is used.",
+            "Select the same networks for live migration in the cluster and on its nodes.",
+        )
+
+
+def network_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, wanted: NetworkId | None) -> tuple[Problem, ...]:
+    """Check that a network connects the two nodes and is fast enough."""
+    if wanted is not None and wanted not in cluster.networks:
+        return (Problem("no-such-network", f"Network {wanted} wasn't found in this cluster."),)
+    if to == vm.owner:
+        return ()
+    network = migration_network(cluster, vm, to, wanted)
+    ends = f"{node_name(cluster, vm.owner)} and {node_name(cluster, to)}"
+    if network is None:
+        which = f"{cluster.networks[wanted].name} doesn't connect" if wanted is not None else "No network connects"
+        return (
+            Problem("no-network", f"{which} {ends}.", "Restore the link, or allow cluster communication on a network."),
+        )
+    found = tuple(_host_problems(cluster, vm, to, network)) if wanted is None else ()
+    slowest = min(cluster.links[(node, network.id)].bytes_per_second for node in (vm.owner, to))
+    if slowest >= SLOW_LINK:
+        return found
+    return (
+        *found,
+        warning(
+            "slow-network",
+            f"{network.name} connects {ends} at {format_link_speed(slowest)}. At least 1 Gbit/s is recommended "
+            "for live migration.",
+            "Select a faster network if there is one.",
+        ),
+    )
+
+
+def protected_network_problems(
+    cluster: Cluster, vm: VirtualMachine, to: NodeId, *, is_live: bool = False
+) -> tuple[Problem, ...]:
+    """Check that the VM keeps its protected networks on the node. Without them, only a live migration is refused."""
+    lost = loses_networks(cluster, vm, to)
+    if not lost:
+        return ()
+    text = f"{cluster.networks[lost[0]].name}, a protected network of {vm.name}, is down on {node_name(cluster, to)}."
+    found = Problem if is_live else warning
+    return (found("network-down", text, "Restore the link, or select another node."),)
+
+
+def overridden_limit(cluster: Cluster, node: NodeId) -> str:
+    """Return a sentence if the cluster allows a node fewer live migrations than the host is set to. Empty: it
+    doesn't."""
+    own, most = cluster.nodes[node].live_migrations, live_migration_limit(cluster, node)
+    if own is None or own <= most:
+        return ""
+    text = f"{node_name(cluster, node)} is set to {own} simultaneous live migrations, but the cluster's number, {most},"
+    return f"{text} overrides that of the hosts."
+
+
+def live_migration_limit(cluster: Cluster, node: NodeId) -> int:
+    """Return the maximum number of simultaneous live migrations of a node.
+
+    From 2022 on the cluster's number counts, whatever its hosts are set to (`MaximumParallelMigrations`).
+    """
+    own = cluster.nodes[node].live_migrations
+    if cluster.migration.simultaneous is not None or own is None or cluster.profile.functional_level >= SETS_HOSTS:
+        return live_migration_default(cluster)
+    return own
+
+
+def concurrency_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, *, may_queue: bool) -> tuple[Problem, ...]:
+    """Check that neither node has reached its maximum of simultaneous live migrations."""
+    found: list[Problem] = []
+    for node in dict.fromkeys((vm.owner, to)):
+        busy = [task for task in cluster.running_tasks_on(node) if task.kind is TaskKind.LIVE_MIGRATION]
+        if len(busy) < live_migration_limit(cluster, node):
+            continue
+        names = ", ".join(vm_name(cluster, task.vm) for task in busy[:3])
+        message = f"{node_name(cluster, node)} already takes part in {_counted(len(busy))} ({names})."
+        message = f"{message} {overridden_limit(cluster, node)}".rstrip()
+        if may_queue:
+            ours = "" if cluster.profile.features.queues_live_migrations else " (Windows Server 2008 R2 has no queue)"
+            found.append(warning("will-wait", message, f"This migration is queued until the node is free{ours}."))
+        else:
+            found.append(
+                Problem(
+                    "node-busy",
+                    message,
+                    f"Windows Server {cluster.profile.title} can't start another one. Wait, or add it to the queue.",
+                )
+            )
+    return tuple(found)
+
+
+def _counted(number: int) -> str:
+    return "a live migration" if number == 1 else f"{number} live migrations"
+
+
+def own_luns(cluster: Cluster, vm: VirtualMachine) -> tuple[LunId, ...]:
+    """Return the LUNs of the VM's disks that aren't Cluster Shared Volumes. They change their owner with the VM."""
+    luns = [disk.lun for disk in vm.disks if disk.lun is not None and disk.volume is None]
+    if not luns:
+        return ()
+    return tuple(lun for lun in dict.fromkeys(luns) if cluster.luns[lun].use is not LunUse.SHARED_VOLUME)
+
+
+def neighbours(cluster: Cluster, vm: VirtualMachine) -> tuple[VirtualMachine, ...]:
+    """Return the IDs of all VMs that have to move with this one because they share a LUN, directly or through
+    others."""
+    if not own_luns(cluster, vm):
+        return ()
+    found = {vm.id: vm}
+    waiting = [vm]
+    while waiting:
+        for lun in own_luns(cluster, waiting.pop()):
+            for other in cluster.vms_on_lun(lun):
+                if other not in found:
+                    found[other] = cluster.vms[other]
+                    waiting.append(found[other])
+    del found[vm.id]
+    return tuple(found[one] for one in sorted(found))
+
+
+def alone_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
+    """Check that the VM can move without other VMs, which a live migration requires."""
+    others = neighbours(cluster, vm)
+    if not others:
+        return ()
+    luns = ", ".join(lun_name(cluster, lun) for lun in own_luns(cluster, vm))
+    return (
+        Problem(
+            "shared-lun",
+            f"{luns} also contains disks of {vm_names(cluster, [one.id for one in others])}, and only one node "
+            "can own a LUN at a time.",
+            "Use Quick migration or Move, which move all of these virtual machines, or store the disks on a "
+            "Cluster Shared Volume.",
+        ),
+    )
+
+
+def group_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
+    """Return the problems of all VMs that move with this one, and warn that they do."""
+    others = neighbours(cluster, vm)
+    if not others or to not in cluster.nodes:
+        return ()
+    found: list[Problem] = []
+    for other in others:
+        found.extend(_companion_problems(cluster, other, to))
+    found.extend(_room_problems(cluster, vm, others, to))
+    running = [one.id for one in others if one.state is VmState.RUNNING]
+    who = vm_names(cluster, [one.id for one in others])
+    shares = (
+        "uses the same LUN and will also be moved" if len(others) == 1 else "use the same LUN and will also be moved"
+    )
+    what = ""
+    if running:
+        what = f" {vm_names(cluster, running)} will be saved and restored, and unavailable meanwhile."
+    found.append(
+        warning(
+            "goes-along",
+            f"{who} {shares}.{what}",
+            "Use a dedicated LUN for each virtual machine, or a Cluster Shared Volume.",
+        )
+    )
+    return tuple(found)
+
+
+def _companion_problems(cluster: Cluster, other: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
+    if other.task is not None:
+        return (busy_problem(cluster, other, other.task),)
+    if other.possible_owners is not None and to not in other.possible_owners:
+        text = f"{node_name(cluster, to)} isn't a possible owner of {other.name}, which has to be moved as well."
+        return (Problem("not-possible-owner", text, "Change its possible owners, or select another node."),)
+    lacking = blockers(switch_problems(cluster, other, to))
+    if lacking:
+        return lacking
+    if other.state is VmState.RUNNING:
+        unfit = (*size_problems(cluster, other, to), *release_problems(cluster, other, to))
+        return (*unfit, *processor_problems(cluster, other, to))
+    if other.state in _AT_REST:
+        return ()
+    text = f"{other.name}, which has to be moved as well, is {label(other.state)}."
+    return (Problem("companion-state", text, "Start it, save it or turn it off first."),)
+
+
+def _room_problems(
+    cluster: Cluster, vm: VirtualMachine, others: tuple[VirtualMachine, ...], to: NodeId
+) -> tuple[Problem, ...]:
+    running = [one for one in others if one.state is VmState.RUNNING]
+    wanted = sum(one.memory_bytes for one in running)
+    own = vm.memory_bytes if vm.state in (VmState.RUNNING, VmState.CRITICAL) else 0
+    free = cluster.free_bytes_on(to)
+    if not running or wanted + own <= free:
+        return ()
+    text = (
+        f"{vm.name} and the virtual machines on the same LUN need {format_bytes(wanted + own)} of memory, and "
+        f"{node_name(cluster, to)} has"
+    )
+    return (
+        Problem(
+            "group-memory",
+            f"{text} {format_bytes(max(0, free))} available.",
+            "Shut down some of them, or free memory on the node.",
+        ),
+    )
+
+
+def target_parameters(cluster: Cluster, to: NodeId, *, ignores: bool) -> str:
+    """Return the cmdlet parameters for a role's target node and for ignoring affinity rules."""
+    more = " -IgnoreAffinityRule" if ignores and capabilities(cluster.profile).features.affinity_rules else ""
+    return f"-Node {quoted(node_name(cluster, to))}{more}"
+
+
+def move_target_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, *, ignores: bool) -> tuple[Problem, ...]:
+    """Check the target of a move. With `ignores`, affinity rules don't block it."""
+    found = target_problems(cluster, vm, to)
+    return (*without_affinity_rules(found), *ignored_problems(cluster, vm, to)) if ignores and to != vm.owner else found
+
+
+def running_move_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, *, ignores: bool) -> tuple[Problem, ...]:
+    """Return what prevents a running guest and its memory from moving to another node."""
+    return (
+        *device_problems(cluster, vm),
+        *other_gpu_problems(cluster, vm, to),
+        *move_target_problems(cluster, vm, to, ignores=ignores),
+        *processor_problems(cluster, vm, to),
+        *memory_problems(cluster, vm, to),
+        *storage_problems(cluster, vm, to),
+        *apart_problems(cluster, vm, to),
+        *slow_storage_problems(cluster, vm),
+    )
+
+
+def not_running_problems(vm: VirtualMachine, verb: str) -> tuple[Problem, ...]:
+    """Check that a VM is running. `verb` is the action that needs this."""
+    if vm.state is VmState.RUNNING:
+        return ()
+    remedy = "Resume it first." if vm.state is VmState.PAUSED else "Start it, or use Move."
+    return (
+        Problem(
+            "not-running",
+            f"Can't {verb} {vm.name} because it is {label(vm.state)}.",
+            remedy,
+        ),
+    )

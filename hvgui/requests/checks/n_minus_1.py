@@ -1,0 +1,347 @@
+"""N-1 capacity: whether the cluster can sustain the failure of a node, a rack or a site, also with one more VM.
+
+Totals decide almost every case, and are only used if the order of restarts can't matter. Otherwise the VMs are placed
+one by one on a copy, by the function that places them after a real failure. The answer is therefore the same as that of
+What if, or `unknown`.
+
+The answers are those of the assessment (`n_minus_1`) for the cluster with the VM there. Asking it about every pair
+of target and failing node would take too long, so its own sums first sort out the failures that are surely sustained.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Collection, Hashable, Iterable, Sequence
+
+import msgspec
+import numpy as np
+from msgspec.structs import replace
+from numpy.typing import NDArray
+
+from hvgui.cluster.cluster import SHADOW_BYTES_A_VM, Cluster
+from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.storage import VirtualDisk, VolumeState
+from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
+from hvgui.cluster.results.assessment import Answer
+from hvgui.cluster.rules.connectivity import is_alive
+from hvgui.cluster.rules.quorum import quorum_status_among, witness_host
+from hvgui.cluster.rules.storage_access import reaches_lun
+from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId
+from hvgui.requests.checks.failover_placement import Rooms, moving_group, place, refusal
+from hvgui.requests.checks.start_checks import min_vcpus
+from hvgui.requests.core.problems import vm_names
+
+MAX_PLACED = 2_000
+"""VMs that are placed one by one for one cluster. Losses that need more are unknown, which keeps it quick."""
+_PLENTY_BYTES = 2**60
+_Numbers = NDArray[np.float64]
+
+MAX_LOOKED_AT = 200
+"""Doubtful failures that are assessed for one rating. More are unknown, which keeps it quick."""
+
+
+class LossResult(msgspec.Struct, frozen=True):
+    """Whether all running clustered VMs would run again after a loss."""
+
+    answer: Answer
+    why: str = ""
+    """Unless the answer is yes, a clause such as `the cluster loses quorum`."""
+    homeless: VmId | None = None
+    """The first VM that finds no node, if the VMs were placed one by one."""
+
+
+_SUSTAINED = LossResult("yes")
+
+
+def surely_fit(needs: _Numbers, room: _Numbers) -> bool:
+    """Return whether VMs fit on nodes in whichever order they come and whichever node with room each one takes.
+    `needs` has a row for each VM, `room` one for each node. The first column is memory."""
+    if not len(needs):
+        return True
+    room = np.maximum(room, 0.0)
+    if np.floor(room / np.maximum(needs.max(axis=0), 1.0)).min(axis=1).sum() >= len(needs):
+        return True
+    # A VM only finds no node if the others have left less than its size on each one.
+    free = room[(room[:, 1:] >= needs[:, 1:].sum(axis=0)).all(axis=1), 0]
+    sizes = np.unique(needs[:, 0])
+    to_fill = np.maximum(free[np.newaxis, :] - sizes[:, np.newaxis] + 1.0, 0.0).sum(axis=1)
+    return bool((needs[:, 0].sum() - sizes < to_fill).all())
+
+
+def left_without_node(needs: _Numbers, room: _Numbers, crowd: NDArray[np.intp]) -> list[int]:
+    """Return the rows of the VMs that find no node after a failure, for a cluster that is only planned. As in `place`,
+    each one in turn goes to the node with the fewest VMs (`crowd`) that has room."""
+    if surely_fit(needs, room):
+        return []
+    room, crowd, lost = room.copy(), crowd.copy(), []
+    for row, need in enumerate(needs):
+        able = np.flatnonzero((room >= need).all(axis=1))
+        if len(able):
+            node = able[crowd[able].argmin()]
+            room[node] -= need
+            crowd[node] += 1
+        else:
+            lost.append(row)
+    return lost
+
+
+class SpareCapacity:
+    """Answers for one state of a cluster. Migrations and restarts in progress count as complete."""
+
+    def __init__(self, cluster: Cluster, placed: int = 0) -> None:
+        """`placed`: how much of `MAX_PLACED` is used up, where many states are asked about."""
+        self.cluster = cluster = _settled(cluster)
+        self.hosts = [node.id for node in cluster.nodes.values() if node.takes_vms]
+        self._alive = [node for node in cluster.nodes if is_alive(cluster, node)]
+        self._rooms = Rooms(cluster)
+        self.room: _Numbers = np.array([self._room_on(node) for node in self.hosts], dtype=np.float64).reshape(-1, 3)
+        """A row for each of the `hosts`: the memory, virtual processors and VMs that it can still take."""
+        self._masks: dict[Hashable, int] = {}
+        self._ruled = {vm for rule in cluster.affinity.in_force for vm in rule.vms}
+        self.placed = placed
+
+    @property
+    def is_unsettled(self) -> bool:
+        """Return whether clustered VMs are waiting for a node, or are on one that has left the cluster."""
+        nodes = self.cluster.nodes
+        clustered = (vm for vm in self.cluster.vms.values() if vm.highly_available)
+        return any(vm.is_awaited or (vm.assigned_bytes and not nodes[vm.owner].is_up) for vm in clustered)
+
+    def without(self, nodes: Collection[NodeId], sans: Collection[SanId] = (), *, witness: bool = False) -> LossResult:
+        """Return what happens if these nodes and SANs fail at the same time. `witness`: the file share does, too."""
+        cluster = self.cluster
+        host = witness_host(cluster)
+        witness = witness or (host is not None and host.id in nodes)
+        left = cluster.fork() if sans or witness else cluster
+        if witness:
+            left.put(replace(cluster.quorum, share_up=False))
+        for san in sans:
+            left.put(replace(cluster.sans[san], up=False))
+        if not quorum_status_among(left, (node for node in self._alive if node not in nodes)).active:
+            return LossResult("no", "the cluster loses quorum")
+        stored = self._stored_on(sans)
+        if stored:
+            return LossResult("no", f"the storage of {vm_names(cluster, stored)} is lost")
+        vms = _running(cluster, (vm for node in nodes for vm in cluster.vms_on(node)))
+        manual = [vm.id for vm in vms if vm.priority is Priority.NO_AUTO_START]
+        if manual:
+            return LossResult("no", f"the priority No Auto Start keeps {vm_names(cluster, manual)} offline")
+        found = self._capacity(vms, nodes)
+        if found.answer == "no" and any(node.saves_power for node in cluster.nodes.values()):
+            return LossResult("unknown", "it depends on nodes that power optimization has turned off")
+        return found
+
+    def _capacity(self, vms: Sequence[VirtualMachine], nodes: Collection[NodeId]) -> LossResult:
+        others = [row for row, node in enumerate(self.hosts) if node not in nodes]
+        if not vms:
+            return _SUSTAINED
+        if not others:
+            return LossResult("no", "no other node can host virtual machines")
+        needs, able = self.needs_of(vms)
+        if surely_fit(needs, self.room[[row for row in others if able >> row & 1]]):
+            return _SUSTAINED
+        needed_bytes = sum(vm.memory.settings.startup_bytes for vm in vms)
+        if needed_bytes > sum(self.room[row, 0] + self._rooms.given_up(self.hosts[row]) for row in others):
+            return LossResult("no", "the other nodes don't have enough memory")
+        if self.placed + len(vms) > MAX_PLACED:
+            return LossResult("unknown", "there are too many virtual machines to place them one by one")
+        self.placed += len(vms)
+        return _restarted(self.cluster, vms, nodes)
+
+    def needs_of(self, vms: Sequence[VirtualMachine]) -> tuple[_Numbers, int]:
+        """Return what VMs need to restart, with the columns of `room`, and the `hosts` that surely accept all of them,
+        as bits."""
+        # After a failure, a VM with Dynamic Memory begins with its startup memory again.
+        rows = [(vm.memory.settings.startup_bytes + SHADOW_BYTES_A_VM, vm.vcpus, 1) for vm in vms]
+        able = -1
+        for vm in vms:
+            able &= self._hosts_of(vm)
+        return np.array(rows, dtype=np.float64).reshape(-1, 3), able
+
+    def failing_over_from(self, node: NodeId) -> list[VirtualMachine]:
+        """Return the VMs that the other nodes restart if this one fails."""
+        return _running(self.cluster, self.cluster.vms_on(node))
+
+    def _room_on(self, node: NodeId) -> tuple[int, int, int]:
+        """Return the memory, the virtual processors and the number of VMs that a node can still take."""
+        cluster = self.cluster
+        vcpus = min_vcpus(cluster, cluster.nodes[node]) - cluster.vcpus_on(node)
+        places = cluster.profile.limits.running_vms_per_node - len(cluster.vms_on(node))
+        return self._rooms.free(node), vcpus, places
+
+    def _stored_on(self, sans: Collection[SanId]) -> list[VmId]:
+        cluster = self.cluster
+        luns = {lun.id for lun in cluster.luns.values() if lun.san in sans}
+        vms = {vm for lun in luns for vm in cluster.vms_on_lun(lun)}
+        vms.update(vm for one in cluster.volumes.values() if one.lun in luns for vm in cluster.vms_on_volume(one.id))
+        return [vm.id for vm in _running(cluster, vms)]
+
+    # Nodes that can run a VM if they have the room, as bits in the order of `hosts`
+
+    def _hosts_of(self, vm: VirtualMachine) -> int:
+        """Return the nodes that surely accept the VM. None, if that depends on where other VMs go."""
+        cluster = self.cluster
+        is_ruled = vm.id in self._ruled or (vm.anti_affinity and cluster.affinity.enforces_classes)
+        if is_ruled or vm.devices or vm.scheduling.reserve_percent:
+            return 0
+
+        def accepts(node: NodeId) -> bool:
+            bare = replace(vm, disks=(), assigned_bytes=0, state=VmState.CRITICAL)
+            return not refusal(cluster, (bare,), node, _PLENTY_BYTES)
+
+        switches = tuple([(one.switch, one.network) for one in vm.adapters])
+        mask = self._mask((vm.version, vm.vcpus, vm.possible_owners, vm.dvd, switches), accepts)
+        for disk in vm.disks:
+            mask &= self._hosts_with(disk)
+        return mask
+
+    def _hosts_with(self, disk: VirtualDisk) -> int:
+        cluster = self.cluster
+        if disk.volume is not None:
+            volume = cluster.volumes[disk.volume]
+            return 0 if volume.state is not VolumeState.DIRECT else self._hosts_at(volume.lun)
+        if disk.lun is not None:
+            return 0 if len(cluster.vms_on_lun(disk.lun)) > 1 else self._hosts_at(disk.lun)
+        return -1 if disk.local_node is None else 0
+
+    def _hosts_at(self, lun: LunId) -> int:
+        record = self.cluster.luns[lun]
+        return self._mask((record.san, record.up, record.paths), lambda node: reaches_lun(self.cluster, node, record))
+
+    def _mask(self, key: Hashable, holds: Callable[[NodeId], bool]) -> int:
+        if key not in self._masks:
+            self._masks[key] = sum(1 << row for row, node in enumerate(self.hosts) if holds(node))
+        return self._masks[key]
+
+
+def _running(cluster: Cluster, vms: Iterable[VmId]) -> list[VirtualMachine]:
+    records = (cluster.vms[vm] for vm in vms)
+    return [vm for vm in records if vm.highly_available and vm.state.holds_memory]
+
+
+def _settled(cluster: Cluster) -> Cluster:
+    """Return the cluster after the tasks that hold memory for a VM, so that no VM counts on two nodes."""
+    tasks = [task for task in cluster.tasks.values() if task.reserved_bytes and task.vm in cluster.vms]
+    settled = cluster.fork() if tasks else cluster
+    for task in tasks:
+        vm = settled.vms[task.vm]
+        settled.end_task(task.id)
+        if task.kind.is_migration or task.kind in (TaskKind.FAILOVER, TaskKind.START):
+            size = vm.memory_bytes
+            running = replace(vm, state=VmState.RUNNING, assigned_bytes=size, task=None, starts_again=False)
+            settled.put(replace(running, owner=task.target))
+    return settled
+
+
+def _restarted(cluster: Cluster, vms: Sequence[VirtualMachine], nodes: Collection[NodeId]) -> LossResult:
+    """Place the VMs of failed nodes on a copy, in the order and with the rules of the Cluster service."""
+    after = _after_failure(cluster, vms, nodes)
+    rooms = Rooms(after)
+    for one in sorted(vms, key=lambda vm: (-vm.priority, vm.id)):
+        if not after.vms[one.id].is_awaited:
+            continue
+        group = moving_group(after, after.vms[one.id])
+        node = place(after, group, (), rooms).node
+        if node is None:
+            may_preempt = cluster.profile.failures.preempts and one.priority > rooms.lowest_priority
+            if may_preempt and place(_without_lower(after, one.priority), group).node is not None:
+                return LossResult("unknown", f"VMs of lower priority have to make room for {one.name}")
+            return LossResult("no", f"no other node can host {one.name}", one.id)
+        for vm in group:
+            after.put(replace(vm, owner=node, state=VmState.RUNNING, assigned_bytes=vm.memory_bytes))
+        rooms.placed(node)
+    return _SUSTAINED
+
+
+def _after_failure(cluster: Cluster, vms: Sequence[VirtualMachine], nodes: Collection[NodeId]) -> Cluster:
+    after = cluster.fork()
+    for node in nodes:
+        after.put(replace(after.nodes[node], state=NodeState.DOWN))
+    for vm in vms:
+        after.put(replace(vm, state=VmState.CRITICAL, assigned_bytes=0, saved_bytes=0, task=None))
+    for volume in cluster.volumes.values():
+        if volume.coordinator in nodes:
+            lun = after.luns[volume.lun]
+            heirs = (node.id for node in after.nodes.values() if node.is_up and reaches_lun(after, node.id, lun))
+            after.put(replace(volume, coordinator=next(heirs, volume.coordinator)))
+    return after
+
+
+def _without_lower(cluster: Cluster, priority: Priority) -> Cluster:
+    """Return a copy in which the clustered VMs that could be saved for a VM of this priority are off."""
+    emptied = cluster.fork()
+    for vm in cluster.vms.values():
+        if vm.is_running and vm.highly_available and vm.priority < priority:
+            emptied.put(replace(vm, state=VmState.OFF, assigned_bytes=0))
+    return emptied
+
+
+class NMinus1Check:
+    """Answers for one cluster how placing a VM would change its N-1 capacity."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self._now = now = SpareCapacity(cluster)
+        self._nodes = [node.id for node in cluster.nodes.values() if node.is_up]
+        self._needs = [now.needs_of(now.failing_over_from(node)) for node in self._nodes]
+        self._largest = np.array([needs.max(axis=0, initial=1.0) for needs, _ in self._needs]).reshape(-1, 3)
+        self._counts = np.array([len(needs) for needs, _ in self._needs])
+        takers = [self._takers(node, able) for node, (_, able) in zip(self._nodes, self._needs, strict=True)]
+        self._able = np.array(takers, dtype=np.bool_).reshape(len(self._nodes), len(now.hosts))
+        self._before: dict[NodeId, Answer] = {}
+        self._looked_at = self._placed = 0
+
+    def lost_by(self, vm: VirtualMachine, to: NodeId, *, leaves: bool) -> tuple[NodeId, ...]:
+        """Return the nodes whose failure the cluster could no longer sustain if the VM ran on that node. `leaves`: the
+        VM runs on its present owner and frees its memory there."""
+        return tuple(node for node, answer in self.changed_by(vm, to, leaves=leaves).items() if answer == "no")
+
+    def changed_by(self, vm: VirtualMachine, to: NodeId, *, leaves: bool) -> dict[NodeId, Answer]:
+        """Return the nodes of `lost_by` with `no`, and with `unknown` those that may belong to them."""
+        found: dict[NodeId, Answer] = {}
+        after: SpareCapacity | None = None
+        for node in self._doubtful(vm, to):
+            if self._before.get(node) == "no":
+                continue
+            self._looked_at += 1
+            if self._looked_at > MAX_LOOKED_AT:
+                found[node] = "unknown"
+                continue
+            if node not in self._before:
+                self._before[node] = self._now.without((node,)).answer
+            if self._before[node] != "no":
+                after = after or SpareCapacity(self._with(vm, to, leaves=leaves), self._placed)
+                found[node], self._placed = after.without((node,)).answer, after.placed
+        return {node: answer for node, answer in found.items() if answer != "yes"}
+
+    def _takers(self, node: NodeId, able: int) -> list[bool]:
+        return [host != node and bool(able >> row & 1) for row, host in enumerate(self._now.hosts)]
+
+    def _doubtful(self, vm: VirtualMachine, to: NodeId) -> list[NodeId]:
+        """Return the nodes whose VMs don't surely fit on the others. What the VM frees on its owner isn't counted."""
+        now = self._now
+        room = now.room.copy()
+        if to in now.hosts:
+            room[now.hosts.index(to)] -= (vm.memory_bytes + SHADOW_BYTES_A_VM, vm.vcpus, 1)
+        pieces = np.floor(np.maximum(room, 0.0) / self._largest[:, np.newaxis]).min(axis=2)
+        is_sure = (pieces * self._able).sum(axis=1) >= self._counts
+        found = []
+        for row, node in enumerate(self._nodes):
+            needs, able = self._needs[row]
+            if node == to and vm.highly_available:
+                own, accepted = now.needs_of((vm,))
+                fits = surely_fit(np.vstack((needs, own)), room[self._takers(node, able & accepted)])
+                fits = fits and vm.priority is not Priority.NO_AUTO_START
+            else:
+                fits = is_sure[row] or surely_fit(needs, room[self._able[row]])
+            if not fits:
+                found.append(node)
+        return found
+
+    def _with(self, vm: VirtualMachine, to: NodeId, *, leaves: bool) -> Cluster:
+        """Return a copy of the cluster in which the VM runs on that node."""
+        after = self._now.cluster.fork()
+        known = after.vms.get(vm.id)
+        is_known = known is not None and known.name == vm.name and (leaves or not known.state.holds_memory)
+        vm_id = vm.id if is_known else VmId(max(after.vms, default=0) + 1)
+        after.put(replace(vm, id=vm_id, owner=to, state=VmState.RUNNING, assigned_bytes=vm.memory_bytes))
+        return after

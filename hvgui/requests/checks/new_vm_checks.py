@@ -1,0 +1,509 @@
+"""Checks VMs that are created, imported or cloned, one or many at once, and finds duplicate guests.
+
+Checks that VMs of the same kind have in common are run once. The resources that each VM uses up (its name, its ID, its
+files, addresses from its owner's pool, space) are tracked. The results are the same as if the requests' own checks ran
+one after the other.
+"""
+
+from __future__ import annotations
+
+import uuid
+from collections import Counter
+from collections.abc import Iterable, Iterator
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.storage import DiskKey, DiskKind, LunUse, VirtualDisk
+from hvgui.cluster.records.vms import VirtualMachine, VmState, computer_name_of, identity_of
+from hvgui.cluster.releases.profiles import in_terms_of
+from hvgui.cluster.rules.consistency import MAX_FIGURE, inconsistencies, is_valid_region, out_of_range, vm_beyond_limits
+from hvgui.cluster.rules.storage_access import disk_access, is_working, reaches_lun
+from hvgui.cluster.rules.switches import free_macs, mac_text, macs_left, pool_of
+from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VmId, VolumeId
+from hvgui.cluster.values.units import format_bytes, one_line
+from hvgui.requests.checks.disk_plan import free_bytes, growth_ahead_bytes
+from hvgui.requests.checks.start_checks import switch_problems
+from hvgui.requests.core.problems import Problem, blockers, lun_name, volume_name, warning
+
+LONGEST_NAME = 100
+"""Maximum length of a VM's name, as in Hyper-V Manager."""
+_NOT_IN_NAMES = '<>:"/\\|?*'
+_ARRIVES = (VmState.OFF, VmState.SAVED)
+Home = tuple[VolumeId | None, LunId | None]
+
+_OF_OWNER = frozenset({"no-such-node", "node-down"})
+_MANY = "too-many-vms"
+_OF_ONE = _OF_OWNER | {"name", "name-taken", "id-taken", "file-exists", "no-mac", "no-room", "overcommitted", _MANY}
+_OF_ONE |= {"lun-use", "no-way", "no-switch", "not-generalised"}
+"""Codes of problems that are checked here for each VM. The others apply to all VMs of the same kind."""
+
+
+def machine_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Problem]:
+    """Return everything that prevents the VM from being added. The basic checks come first, because later ones rely on
+    them."""
+    found = [*name_problems(cluster, machine.name), *_shape_problems(cluster, machine)]
+    if found:
+        yield from found
+        return
+    yield from _identity_problems(cluster, machine)
+    yield from _mac_problems(cluster, machine)
+    yield from _file_problems(cluster, machine)
+    yield from _room_problems(cluster, machine)
+    limit = cluster.profile.limits.vms
+    if len(cluster.vms) >= limit:
+        text = (
+            f"This cluster already has {len(cluster.vms):,} virtual machines. Windows Server {cluster.profile.title} "
+            f"supports up to {limit:,}."
+        )
+        yield Problem("too-many-vms", text, "Delete a virtual machine first.")
+
+
+def name_problems(cluster: Cluster, name: str) -> Iterator[Problem]:
+    """Check that a new VM can have this name."""
+    found = tuple(spelling_problems(name))
+    yield from found
+    if not found and any(vm.name.casefold() == name.casefold() for vm in cluster.vms.values()):
+        yield name_taken(name)
+
+
+def name_taken(name: str) -> Problem:
+    """Return the problem that another VM has the same name."""
+    return Problem(
+        "name-taken",
+        f"A virtual machine named {one_line(name)[:60]} already exists in this cluster.",
+        "Enter another name.",
+    )
+
+
+def spelling_problems(name: str) -> Iterator[Problem]:
+    """Check that a name is valid for a VM."""
+    shown = one_line(name)[:60]
+    if not name.strip() or name != one_line(name) or len(name) > LONGEST_NAME:
+        text = f"Can't use '{shown}' as the name of a virtual machine."
+        yield Problem("name", text, f"Enter 1 to {LONGEST_NAME} characters on one line.")
+    elif any(letter in name for letter in _NOT_IN_NAMES):
+        text = f"Can't use '{shown}' as the name of a virtual machine, because its folder has the same name."
+        yield Problem("name", text, 'Enter a name without < > : " / \\ | ? *.')
+
+
+def _shape_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Problem]:
+    """Check that the VM's record makes sense: values, references, limits of the platform."""
+    yield from owner_problems(cluster, machine)
+    if machine.owner not in cluster.nodes:
+        return
+    if machine.state not in _ARRIVES or machine.assigned_bytes or machine.task is not None:
+        yield Problem(
+            "wrong-state", f"Can't add {machine.name} because it is {label(machine.state)}.", "It must be off or saved."
+        )
+    if (machine.state is VmState.SAVED) != bool(machine.saved_bytes):
+        yield Problem("saved-state", f"The saved state of {machine.name} doesn't match its memory.")
+    newest = cluster.profile.vm_version
+    if newest and machine.version > newest:
+        text = f"Can't import {machine.name} because it has configuration version {machine.version:.1f}. Windows Server"
+        text = f"{text} {cluster.profile.title} supports {cluster.profile.oldest_vm_version:.1f} to {newest:.1f}."
+        yield Problem("vm-version", text, "Import it into a cluster of a later release.")
+    figures = out_of_range(machine)
+    if figures or not all(is_valid_region(region) for region in machine.memory.regions):
+        text = f"{figures or 'The memory of ' + machine.name} isn't valid."
+        yield Problem("figures", text[:1].upper() + text[1:], "The file that it was read from is damaged.")
+    for disk in all_disks(machine):
+        if not (0 <= disk.size_bytes < MAX_FIGURE and 0 <= disk.file_bytes < MAX_FIGURE):
+            yield Problem("figures", f"The size of {disk.name} of {machine.name} isn't valid.")
+    for sentence in (*_contradictions(cluster, machine), *vm_beyond_limits(machine, cluster.profile.limits)):
+        yield Problem(
+            "impossible", sentence, f"Windows Server {cluster.profile.title} doesn't support this virtual machine."
+        )
+
+
+def owner_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Problem]:
+    """Check that the VM's node exists and is up."""
+    node = cluster.nodes.get(machine.owner)
+    if node is None:
+        yield Problem(
+            "no-such-node", f"Node {machine.owner}, the owner of {machine.name}, wasn't found in this cluster."
+        )
+    elif not node.is_up:
+        yield Problem("node-down", f"{node.name} is {node.state_words}.", "Select another node, or bring it up first.")
+
+
+def _contradictions(cluster: Cluster, machine: VirtualMachine) -> tuple[str, ...]:
+    """Return where the VM's record contradicts itself or the cluster's nodes, networks and storage."""
+    record = ClusterRecord(
+        nodes=tuple(cluster.nodes.values()),
+        networks=tuple(cluster.networks.values()),
+        sans=tuple(cluster.sans.values()),
+        luns=tuple(cluster.luns.values()),
+        volumes=tuple(cluster.volumes.values()),
+        vms=(machine,),
+    )
+    homes = {(disk.volume, disk.lun) for one in machine.snapshots for disk in one.disks}
+    gone = [one for one in homes if not _is_there(cluster, one)]
+    return (
+        *inconsistencies(record),
+        *(
+            f"A {in_terms_of(cluster.profile, 'snapshot')} of {machine.name} depends on something that is missing."
+            for _ in gone[:1]
+        ),
+    )
+
+
+def _is_there(cluster: Cluster, home: Home) -> bool:
+    volume, lun = home
+    return (volume is None or volume in cluster.volumes) and (lun is None or lun in cluster.luns)
+
+
+def all_disks(machine: VirtualMachine) -> Iterator[VirtualDisk]:
+    """Return the VM's disks, after those of its snapshots."""
+    for one in machine.snapshots:
+        yield from one.disks
+    yield from machine.disks
+
+
+# Identity
+
+
+def _identity_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Problem]:
+    try:
+        uuid.UUID(machine.guid)
+    except ValueError:
+        yield Problem("guid", f"'{one_line(machine.guid)[:50]}' isn't a valid unique ID of a virtual machine.")
+        return
+    same = next((vm for vm in cluster.vms.values() if vm.guid.lower() == machine.guid.lower()), None)
+    if same is not None:
+        text = f"{same.name} already has the unique ID {machine.guid}."
+        yield Problem("id-taken", text, "Import a copy with a new unique ID, or delete that virtual machine first.")
+    original = original_of(cluster, machine)
+    if original:
+        yield not_generalised(machine, original)
+
+
+def not_generalised(machine: VirtualMachine, original: str) -> Problem:
+    """Return the warning that the guest is a copy of the guest of another VM."""
+    name = computer_name_of(machine)
+    text = f"The guest of {machine.name} is a copy of {original} with the same computer name ({name}) and SID"
+    more = "Generalize it with Sysprep before both run in the same network."
+    return warning("not-generalised", f"{text}, because it wasn't generalized.", more)
+
+
+def original_of(cluster: Cluster, machine: VirtualMachine) -> str:
+    """Return the name of a VM in this cluster that has the same installation of its guest. Empty: none."""
+    wanted = identity_of(machine)
+    known = cluster.same_installation(wanted)
+    if known:
+        return cluster.vms[known[0]].name
+    return next((vm.name for vm in cluster.vms.values() if identity_of(vm) == wanted), "")
+
+
+def _mac_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Problem]:
+    wanted = sum(not adapter.mac for adapter in machine.adapters)
+    free = free_macs(cluster, machine.owner, wanted)
+    if len(free) < wanted:
+        yield no_mac(cluster, machine, wanted)
+    holders = {a.mac.upper(): vm.name for vm in cluster.vms.values() for a in vm.adapters if a.mac}
+    for adapter in machine.adapters:
+        holder = holders.get(adapter.mac.upper()) if adapter.mac else None
+        if holder is not None:
+            text = f"{adapter.name} of {machine.name} has the MAC address {adapter.mac}, which {holder} already uses."
+            yield Problem(
+                "mac-taken", text, "Import a copy with new addresses, or change the address of the other adapter."
+            )
+
+
+def no_mac(cluster: Cluster, machine: VirtualMachine, wanted: int) -> Problem:
+    """Return the problem that the owner has too few free MAC addresses for the VM."""
+    node, pool = cluster.nodes[machine.owner].name, pool_of(cluster, machine.owner)
+    text = (
+        f"All {len(pool)} MAC addresses of {node} ({mac_text(pool.start)} to {mac_text(pool.stop - 1)}) are in "
+        f"use, and {machine.name} needs {wanted} (event 12565: Attempt to access invalid address)."
+    )
+    return Problem("no-mac", text, "Select another node, or assign static addresses to the adapters.")
+
+
+# Storage
+
+
+def _file_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Problem]:
+    taken = files_of(cluster)
+    names = Counter(disk.path.lower() for disk in all_disks(machine))
+    own = {disk.path.lower() for disk in all_disks(machine)}
+    for disk in all_disks(machine):
+        if disk.kind is DiskKind.PHYSICAL:
+            text = f"Can't import {disk.name} of {machine.name} because it is a pass-through disk without a file."
+            yield Problem("pass-through", text, "Exclude the disk, and add a LUN after the import.")
+        elif not disk.path:
+            yield Problem("no-path", f"No location is selected for {disk.name} of {machine.name}.")
+        elif disk.key in taken or names[disk.path.lower()] > 1:
+            yield file_exists(disk)
+        elif disk.kind is DiskKind.DIFFERENCING and not _has_parent(cluster, disk, own):
+            text = f"{disk.name} of {machine.name} depends on {one_line(disk.parent) or 'a file'}, which is missing."
+            yield Problem("no-parent", text, "Import the disk together with all of its parents.")
+    yield from reach_problems(cluster, machine)
+
+
+def file_exists(disk: VirtualDisk) -> Problem:
+    """Return the problem that a file of the VM already exists."""
+    text = f"The file {disk.path} already exists."
+    return Problem("file-exists", text, "Select another folder or enter another name.")
+
+
+def _has_parent(cluster: Cluster, disk: VirtualDisk, own: Iterable[str]) -> bool:
+    wanted = disk.parent.lower()
+    return wanted in own or any(key[1] == wanted for key in cluster.detached_disks)
+
+
+def files_of(cluster: Cluster) -> set[DiskKey]:
+    """Return every virtual disk file in the cluster: of VMs, of their snapshots, and detached ones."""
+    found = set(cluster.detached_disks)
+    for vm in cluster.vms.values():
+        found.update(disk.key for disk in all_disks(vm))
+    return found
+
+
+def reach_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Problem]:
+    """Check that the node can access the locations of the disks, that they may be there, and that it has the virtual
+    switches."""
+    node = cluster.nodes[machine.owner].name
+    for volume, lun in needs_of(machine):
+        name = _home_name(cluster, (volume, lun))
+        if lun is not None and cluster.luns[lun].use in (LunUse.SHARED_VOLUME, LunUse.WITNESS):
+            yield Problem(
+                "lun-use",
+                f"Can't store files on {name} because it is used as {label(cluster.luns[lun].use)}.",
+                "Select another location.",
+            )
+        elif (volume is not None or lun is not None) and not _reaches(cluster, machine.owner, (volume, lun)):
+            yield no_way(cluster, machine.owner, (volume, lun))
+    far = [disk.name for disk in machine.disks if disk.local_node not in (None, machine.owner)]
+    if far:
+        text = f"{far[0]} can't be stored on a local disk of a node other than {node}."
+        yield Problem("no-way", text, "Select a place that the node can access.")
+    yield from switch_problems(cluster, machine, machine.owner)
+
+
+def no_way(cluster: Cluster, node: NodeId, home: Home) -> Problem:
+    """Return the problem that a node can't access a location."""
+    text = f"{cluster.nodes[node].name} can't access {_home_name(cluster, home)}."
+    return Problem("no-way", text, "Select another node or another location.")
+
+
+def is_unused(cluster: Cluster, lun: LunId) -> bool:
+    """Return whether no VM has a disk on a dedicated LUN, so that it can go to the node of a new VM."""
+    record = cluster.luns[lun]
+    return record.use in (LunUse.AVAILABLE, LunUse.VM) and record.moving_to is None and not cluster.vms_on_lun(lun)
+
+
+def _reaches(cluster: Cluster, node: NodeId, home: Home) -> bool:
+    volume, lun = home
+    if volume is None and lun is not None and is_unused(cluster, lun):
+        return is_working(cluster, node) and reaches_lun(cluster, node, cluster.luns[lun])
+    return disk_access(cluster, node, VirtualDisk("", 0, volume=volume, lun=lun)).is_there
+
+
+def needs_of(machine: VirtualMachine) -> dict[Home, int]:
+    """Return how much space the VM's files need in each location."""
+    needs: dict[Home, int] = {}
+    for disk in all_disks(machine):
+        home = (disk.volume, disk.lun)
+        needs[home] = needs.get(home, 0) + disk.file_bytes
+    for one in machine.snapshots:
+        for disk in one.disks[:1]:
+            needs[(disk.volume, disk.lun)] += one.memory_bytes
+    return needs
+
+
+def _room_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Problem]:
+    for home in needs_of(machine):
+        if home != (None, None):
+            yield from room_problems(
+                cluster, machine, home, free_bytes(cluster, *home), growth_ahead_bytes(cluster, *home)
+            )
+
+
+def room_problems(
+    cluster: Cluster, machine: VirtualMachine, home: Home, free_there: int, growth_there: int
+) -> Iterator[Problem]:
+    """Check that the VM's files fit into a location with this much free space, and warn if its disks could outgrow
+    it."""
+    need, name = needs_of(machine)[home], _home_name(cluster, home)
+    if need > free_there:
+        text = f"{name} has {format_bytes(max(0, free_there))} of free space, and the files of {machine.name} need "
+        yield Problem("no-room", f"{text}{format_bytes(need)}.", "Free some space, or select another location.")
+        return
+    ahead, left = growth_of(machine, home) + growth_there, free_there - need
+    if ahead > left:
+        text = (
+            f"The disks on {name} can grow by another {format_bytes(ahead)}, but only {format_bytes(left)} will be "
+            "free."
+        )
+        yield warning(
+            "overcommitted",
+            text,
+            "If the volume becomes full, its virtual machines are paused until there is free space.",
+        )
+
+
+def growth_of(machine: VirtualMachine, home: Home) -> int:
+    """Return how much the VM's own disks in a location could still grow."""
+    return sum(max(0, disk.size_bytes - disk.file_bytes) for disk in machine.disks if (disk.volume, disk.lun) == home)
+
+
+def _home_name(cluster: Cluster, home: Home) -> str:
+    volume, lun = home
+    if volume is not None:
+        return volume_name(cluster, volume)
+    return lun_name(cluster, lun) if lun is not None else "the node"
+
+
+def next_id(cluster: Cluster) -> VmId:
+    """Return the ID that the next VM gets."""
+    return VmId(cluster.vm_rows)
+
+
+class Arrivals:
+    """Checks new VMs in their order, and remembers what the earlier ones use."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self._cluster = cluster
+        self._names = {vm.name.casefold() for vm in cluster.vms.values()}
+        self._guids = {vm.guid.lower() for vm in cluster.vms.values()}
+        self._files: set[DiskKey] = files_of(cluster)
+        self._macs = macs_left(cluster)
+        self._room: dict[Home, list[int]] = {}
+        self._common: dict[tuple[object, ...], tuple[Problem, ...]] = {}
+        self._originals: dict[str, str] = {}
+        self._lun_owners: dict[Home, NodeId] = {}
+        """A dedicated LUN goes to the node of the first VM on it."""
+        self.count = 0
+        """How many VMs have been added."""
+
+    def add(self, machine: VirtualMachine) -> tuple[Problem, ...]:
+        """Return the problems of a VM. If nothing prevents it, the next ones are checked as if it existed."""
+        found = tuple(dict.fromkeys((*self._own(machine), *self._common_of(machine))))
+        if not blockers(found):
+            self._take(machine)
+        return found
+
+    def _common_of(self, machine: VirtualMachine) -> tuple[Problem, ...]:
+        make = (
+            tuple((one.mac, one.network) for one in machine.adapters),
+            tuple((disk.volume, disk.lun, disk.size_bytes, disk.kind) for disk in machine.disks),
+        )
+        found = self._common.get(make)
+        if found is None:
+            whole = tuple(machine_problems(self._cluster, machine))
+            found = tuple(one for one in whole if one.code not in _OF_ONE)
+            # If the name or owner is invalid, the check has stopped there.
+            if not any(one.code in _OF_OWNER | {"name", "name-taken"} for one in whole):
+                self._common[make] = found
+        return found
+
+    def _own(self, machine: VirtualMachine) -> Iterator[Problem]:
+        cluster = self._cluster
+        found = tuple(spelling_problems(machine.name))
+        if found:
+            yield from found
+            return
+        if machine.name.casefold() in self._names:
+            yield name_taken(machine.name)
+            return
+        away = tuple(owner_problems(cluster, machine))
+        if away:
+            yield from away
+            return
+        if machine.guid.lower() in self._guids:
+            text = f"A virtual machine with the unique ID {machine.guid} already exists."
+            yield Problem("id-taken", text, "Import a copy with a new unique ID, or delete that virtual machine first.")
+        wanted = sum(not adapter.mac for adapter in machine.adapters)
+        if self._macs[machine.owner] < wanted:
+            yield no_mac(cluster, machine, wanted)
+        original = self._original_of(machine)
+        if original:
+            yield not_generalised(machine, original)
+        yield from (file_exists(disk) for disk in all_disks(machine) if disk.path and disk.key in self._files)
+        yield from reach_problems(cluster, machine)
+        for home in needs_of(machine):
+            if self._lun_owners.get(home, machine.owner) != machine.owner:
+                yield no_way(cluster, machine.owner, home)
+            if self._is_counted(home):
+                yield from room_problems(cluster, machine, home, *self._room_of(home))
+        limit = cluster.profile.limits.vms
+        there = len(cluster.vms) + self.count
+        if there >= limit:
+            text = (
+                f"This cluster already has {there:,} virtual machines. Windows Server {cluster.profile.title} supports "
+                f"up to {limit:,}."
+            )
+            yield Problem(_MANY, text, "Delete a virtual machine first.")
+
+    def _original_of(self, machine: VirtualMachine) -> str:
+        """Return the first VM with the same installation of its guest, an existing or a new one."""
+        identity = identity_of(machine)
+        if identity not in self._originals:
+            self._originals[identity] = original_of(self._cluster, machine)
+        return self._originals[identity]
+
+    def _take(self, machine: VirtualMachine) -> None:
+        self.count += 1
+        self._originals[identity_of(machine)] = self._original_of(machine) or machine.name
+        self._names.add(machine.name.casefold())
+        self._guids.add(machine.guid.lower())
+        self._files.update(disk.key for disk in all_disks(machine))
+        self._macs[machine.owner] -= sum(not one.mac for one in machine.adapters)
+        for home, need in needs_of(machine).items():
+            if home[0] is None and home[1] is not None:
+                self._lun_owners[home] = machine.owner
+            if self._is_counted(home):
+                room = self._room_of(home)
+                room[0] -= need
+                room[1] += growth_of(machine, home)
+
+    def _is_counted(self, home: Home) -> bool:
+        volume, lun = home
+        known = volume in self._cluster.volumes if volume is not None else lun in self._cluster.luns
+        return home != (None, None) and known
+
+    def _room_of(self, home: Home) -> list[int]:
+        """Return how much space is free in a location, and how much its disks could still grow."""
+        if home not in self._room:
+            self._room[home] = [free_bytes(self._cluster, *home), growth_ahead_bytes(self._cluster, *home)]
+        return self._room[home]
+
+
+def problems_of_all(cluster: Cluster, machines: Iterable[VirtualMachine]) -> tuple[tuple[Problem, ...], ...]:
+    """Return the problems of several VMs that are created one after the other."""
+    arrivals = Arrivals(cluster)
+    return tuple(arrivals.add(machine) for machine in machines)
+
+
+def copies_of(cluster: Cluster, vm: VirtualMachine) -> tuple[VmId, ...]:
+    """Return the other VMs whose guests have the same computer name and SID, in any state."""
+    if not vm.guest.identity:
+        return ()
+    return tuple(one for one in cluster.same_installation(identity_of(vm)) if one != vm.id)
+
+
+def duplicate_guests(cluster: Cluster, vm: VirtualMachine) -> tuple[VmId, ...]:
+    """Return those of `copies_of` that are running in one of the VM's networks. They conflict with the VM while it is
+    running."""
+    own = _networks(vm)
+    return tuple(one for one in copies_of(cluster, vm) if _runs_in(cluster.vms[one], own))
+
+
+def is_in_conflict(cluster: Cluster, vm: VirtualMachine) -> bool:
+    """Return whether a running VM conflicts with another one. Tables ask this for every visible row, so the search ends
+    at the first one."""
+    if vm.state is not VmState.RUNNING or not vm.guest.identity:
+        return False
+    own = _networks(vm)
+    known = cluster.same_installation(identity_of(vm))
+    return any(one != vm.id and _runs_in(cluster.vms[one], own) for one in known)
+
+
+def _networks(vm: VirtualMachine) -> set[tuple[NetworkId | None, int]]:
+    """Return the networks that a VM is connected to. Each VLAN is a separate one."""
+    return {(adapter.network, adapter.vlan) for adapter in vm.adapters if adapter.network is not None}
+
+
+def _runs_in(vm: VirtualMachine, networks: set[tuple[NetworkId | None, int]]) -> bool:
+    return vm.state is VmState.RUNNING and any((one.network, one.vlan) in networks for one in vm.adapters)

@@ -1,0 +1,320 @@
+"""Checks whether a VM can start on its node, which VMs start before it, and how many more like it fit."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+import msgspec
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.storage import Volume
+from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.records.vm_settings import MemorySettings, Scheduling
+from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
+from hvgui.cluster.rules.dynamic_memory import reclaimable_bytes
+from hvgui.cluster.rules.guests import system_of
+from hvgui.cluster.rules.quorum import members
+from hvgui.cluster.rules.storage_access import disk_access
+from hvgui.cluster.rules.switches import inner_switches, lacking_switches
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import format_bytes
+from hvgui.requests.checks.host_rules import rule_problems
+from hvgui.requests.checks.storage_checks import slow_storage_problems, start_room_problems
+from hvgui.requests.core.problems import Problem, warning
+from hvgui.requests.core.request import node_names
+
+
+def start_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
+    """Return what prevents a VM from starting: it's a template, its node is down, memory is missing, or a limit of the
+    platform is reached."""
+    if vm.is_template:
+        text = f"Can't start {vm.name} because it is a template."
+        return (Problem("template", text, "Clone it, or convert it to a virtual machine first."),)
+    if vm.is_replica:
+        text = f"Can't start {vm.name} because it is a replica, and hvgui doesn't simulate Hyper-V Replica."
+        return (Problem("replica", text, "Start a copy of it instead."),)
+    node = cluster.nodes[vm.owner]
+    if not node.is_up:
+        return (
+            Problem(
+                "node-down",
+                f"{node.name}, the owner of {vm.name}, is {node.state_words}.",
+                "Move the virtual machine to another node, or bring the node up.",
+            ),
+        )
+    found = (*_owners(vm, node), *_disks(cluster, vm), *_memory(cluster, vm, node), *_places(cluster, vm, node))
+    here = (*switch_problems(cluster, vm, node.id), *dvd_problems(cluster, vm, node.id))
+    here = (*here, *rule_problems(cluster, vm, node.id))
+    storage = (*start_room_problems(cluster, vm), *slow_storage_problems(cluster, vm))
+    return (*virtualisation_problems(node, vm), *here, *found, *storage)
+
+
+def small_node_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+    """Warn of the nodes that have too few logical processors for a VM."""
+    nodes = members(cluster) if vm.highly_available else (vm.owner,)
+    small = [node for node in nodes if cluster.logical_processors_of(node) < vm.vcpus]
+    if small:
+        most = min(cluster.logical_processors_of(node) for node in small)
+        text = f"With {vm.vcpus} virtual processors, {vm.name} can't run on {node_names(cluster, small, 3)}."
+        yield warning("too-few-processors", text, f"Give it up to {most}, so that every node can host it.")
+
+
+def virtualisation_problems(node: Node, vm: VirtualMachine) -> tuple[Problem, ...]:
+    """Check that Hyper-V can run VMs on the node."""
+    if node.hardware_virtualisation:
+        return ()
+    text = f"{vm.name} can't run on {node.name} because the node has no hardware virtualization."
+    return (Problem("no-virtualisation", text, "Select another node, or replace the processors of this one."),)
+
+
+def switch_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
+    """Check that a node has the virtual switches of a VM, and warn of those without a connection to other nodes."""
+    node, found = cluster.nodes[to].name, []
+    for name in lacking_switches(cluster, vm, to):
+        text = f"{node} has no virtual switch named {name}, which {vm.name} uses."
+        found.append(Problem("no-switch", text, "Add the switch there, or select another node."))
+    if found or to == vm.owner:
+        return tuple(found)
+    for switch in inner_switches(cluster, vm):
+        text = (
+            f"{vm.name} will lose communication with virtual machines on {cluster.nodes[vm.owner].name} that use "
+            f"{switch.name}."
+        )
+        found.append(
+            warning(
+                "switch-stays-inside",
+                text,
+                f"{switch.name} is {label(switch.kind)}. Move these virtual machines as well.",
+            )
+        )
+    return tuple(found)
+
+
+def dvd_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[Problem, ...]:
+    """Check that a node can access the image in a VM's DVD drive. Hyper-V neither moves nor starts the VM otherwise."""
+    image = vm.dvd
+    if image is None or image.node in (None, to):
+        return ()
+    there = cluster.nodes.get(image.node)
+    where = "a node that was removed" if there is None else there.name
+    text = (
+        f"{cluster.nodes[to].name} can't access {image.file_name} in the DVD drive of {vm.name}, which is on {where}."
+    )
+    return (Problem("local-dvd", text, "Eject the disc, or insert an image on a share or a Cluster Shared Volume."),)
+
+
+def _owners(vm: VirtualMachine, node: Node) -> tuple[Problem, ...]:
+    """Check that the node is a possible owner of the clustered VM."""
+    if not vm.highly_available or vm.possible_owners is None or node.id in vm.possible_owners:
+        return ()
+    text = f"{node.name} isn't a possible owner of {vm.name}."
+    return (
+        Problem("not-possible-owner", text, "Move the virtual machine to a possible owner, or add this node to them."),
+    )
+
+
+def _disks(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
+    """Check that the node can access every disk."""
+    away = [disk.name for disk in vm.disks if not disk_access(cluster, vm.owner, disk).is_there]
+    leaving = [volume.name for volume in _volumes(cluster, vm) if volume.going is not None]
+    if leaving:
+        text = f"{leaving[0]}, which contains disks of {vm.name}, is being taken offline or moved."
+        return (Problem("volume-leaves", text, "Wait until the operation has finished, and bring the volume online."),)
+    if not away:
+        return ()
+    text = f"{cluster.nodes[vm.owner].name} can't access {', '.join(away[:3])} of {vm.name}."
+    return (Problem("no-way", text, "Restore its storage (path, LUN, SAN or volume), or move the virtual machine."),)
+
+
+def _volumes(cluster: Cluster, vm: VirtualMachine) -> tuple[Volume, ...]:
+    return tuple(cluster.volumes[disk.volume] for disk in vm.disks if disk.volume is not None)
+
+
+def _memory(cluster: Cluster, vm: VirtualMachine, node: Node) -> tuple[Problem, ...]:
+    """Check that there is enough memory. From 2012 on, VMs with dynamic memory may release some."""
+    free, wanted = cluster.free_bytes_on(node.id), vm.memory_bytes
+    if wanted <= free:
+        return ()
+    text = (
+        f"{vm.name} needs {format_bytes(wanted)} of memory to start, and {node.name} has {format_bytes(max(0, free))} "
+        "available"
+    )
+    could_give = reclaimable_bytes(cluster, node.id)
+    if cluster.profile.features.makes_room and wanted <= free + could_give:
+        return (
+            warning(
+                "gives-way",
+                f"{text}. Virtual machines with Dynamic Memory will release memory first, which takes a moment.",
+            ),
+        )
+    if could_give and not cluster.profile.features.makes_room:
+        text = f"{text} (on Windows Server {cluster.profile.title}, other virtual machines can't release memory for it)"
+    elif could_give:
+        text = f"{text} (its virtual machines could release {format_bytes(could_give)})"
+    return (Problem("memory", f"{text}.", _way_out(cluster)),)
+
+
+def _way_out(cluster: Cluster) -> str:
+    saving = next((node.name for node in cluster.nodes.values() if node.saves_power), None)
+    if saving is not None:
+        return f"Power on {saving}, which was turned off by power optimization, or free memory on this node."
+    return "Free memory on this node, or move the virtual machine to another one."
+
+
+def _places(cluster: Cluster, vm: VirtualMachine, node: Node) -> tuple[Problem, ...]:
+    limits = cluster.profile.limits
+    found: list[Problem] = []
+    if len(cluster.vms_on(node.id)) >= limits.running_vms_per_node:
+        running = len(guests_on(cluster, node.id))
+        if running >= limits.running_vms_per_node:
+            message = (
+                f"{node.name} already runs {running} virtual machines, the maximum on Windows Server "
+                f"{cluster.profile.title}."
+            )
+            found.append(Problem("too-many-vms", message, "Move or shut down a virtual machine on this node first."))
+    found.extend(more_vcpus_problems(cluster, node, (vm,)))
+    found.extend(reserve_problems(cluster, vm, vm.vcpus, vm.scheduling))
+    return tuple(found)
+
+
+def min_vcpus(cluster: Cluster, node: Node) -> int:
+    """Return the number of virtual processors that a node may run whatever its guests are. Below it, guests needn't be
+    examined."""
+    limits = cluster.profile.limits
+    ratio = limits.vcpus_per_logical_processor
+    return (
+        min(limits.vcpus_per_node, ratio * cluster.logical_processors_of(node.id)) if ratio else limits.vcpus_per_node
+    )
+
+
+def max_vcpus(cluster: Cluster, node: Node, guests: list[VirtualMachine]) -> int:
+    """Return the number of virtual processors that a node with these guests may run, by the limits for a node and for a
+    logical processor (2008 R2: 8, or 12 with SP1 if every guest is Windows 7)."""
+    limits = cluster.profile.limits
+    desktops = limits.desktop_vcpus_per_logical_processor
+    if desktops and guests and all(system_of(vm.guest).name == "Windows 7" for vm in guests):
+        return min(limits.vcpus_per_node, desktops * cluster.logical_processors_of(node.id))
+    return min_vcpus(cluster, node)
+
+
+def guests_on(cluster: Cluster, node: NodeId) -> list[VirtualMachine]:
+    """Return the VMs that use memory on a node."""
+    return [cluster.vms[vm] for vm in cluster.vms_on(node) if cluster.vms[vm].state.holds_memory]
+
+
+def more_vcpus_problems(
+    cluster: Cluster, node: Node, more: Sequence[VirtualMachine], coming: Sequence[VirtualMachine] = ()
+) -> Iterator[Problem]:
+    """Check that a node may run more VMs in addition to its own and those on their way. VMs are only examined one by
+    one if their number alone doesn't decide, because this runs for every VM and node."""
+    vcpus = cluster.vcpus_on(node.id) + sum(vm.vcpus for vm in (*coming, *more))
+    if vcpus > min_vcpus(cluster, node):
+        yield from ratio_problems(cluster, node, [*guests_on(cluster, node.id), *coming, *more])
+
+
+def ratio_problems(cluster: Cluster, node: Node, guests: list[VirtualMachine]) -> Iterator[Problem]:
+    """Check that a node may run the virtual processors of these VMs together."""
+    vcpus, most = sum(one.vcpus for one in guests), max_vcpus(cluster, node, guests)
+    if vcpus > most:
+        logical = cluster.logical_processors_of(node.id)
+        message = (
+            f"{node.name} would have {vcpus} virtual processors on {logical} logical processors. On Windows "
+            f"Server {cluster.profile.title}, the maximum is {most}."
+        )
+        yield Problem("too-many-vcpus", message, "Move or shut down a virtual machine on this node first.")
+
+
+def reserve_problems(cluster: Cluster, vm: VirtualMachine, vcpus: int, scheduling: Scheduling) -> tuple[Problem, ...]:
+    """Check that the node's processors can guarantee what its running VMs and this one have reserved."""
+    if not scheduling.reserve_percent:
+        return ()
+    node = cluster.nodes[vm.owner]
+    others = (cluster.vms[one] for one in cluster.vms_on(node.id) if one != vm.id)
+    reserved = sum(one.vcpus * one.scheduling.reserve_percent for one in others if one.state.holds_memory)
+    wanted = vcpus * scheduling.reserve_percent
+    logical = cluster.logical_processors_of(node.id)
+    if reserved + wanted <= 100 * logical:
+        return ()
+    text = (
+        f"{vm.name} reserves {wanted / 100:g} processors, but others have already reserved {reserved / 100:g} of "
+        f"{logical} on {node.name}."
+    )
+    return (Problem("reserves", text, "Lower one of the reserves, or select another node."),)
+
+
+def starts_first(cluster: Cluster, vm: VirtualMachine) -> tuple[VmId, ...]:
+    """Return the VMs that are off or saved and that the cluster starts before this one, because they are in sets before
+    its own."""
+    if not cluster.group_sets.sets or not vm.highly_available:
+        return ()
+    sets = list(cluster.group_sets.before(vm.id))
+    for one in sets:  # The list grows during the loop.
+        sets.extend(before for before in cluster.group_sets.before_set(one) if before not in sets)
+    found = dict.fromkeys(each for one in sets for each in one.vms if each in cluster.vms)
+    return tuple(each for each in found if _can_start(cluster.vms[each]))
+
+
+def _can_start(vm: VirtualMachine) -> bool:
+    rests = vm.state in (VmState.OFF, VmState.SAVED) and vm.task is None
+    return rests and vm.can_run and vm.priority is not Priority.NO_AUTO_START
+
+
+def is_started_for_others(cluster: Cluster, vm: VirtualMachine) -> bool:
+    """Return whether a VM of a set is being started."""
+    task = cluster.tasks.get(vm.task) if vm.task is not None else None
+    is_starting = task is not None and task.kind is TaskKind.START
+    return is_starting and any(vm.id in one.vms for one in cluster.group_sets.sets)
+
+
+class Room(msgspec.Struct, frozen=True):
+    """How many more VMs a node can host, and the values behind the result."""
+
+    static: int
+    dynamic: int
+    static_bytes: int
+    """The memory that one VM needs with static memory, which must cover its peak demand."""
+    dynamic_bytes: int
+    """The memory that one VM has with dynamic memory at its usual demand."""
+    bound_by: str
+    """The limiting resource with dynamic memory: `memory`, `virtual processors` or `VMs`."""
+
+
+def room_for(cluster: Cluster, node: NodeId, kind: VirtualMachine) -> Room:
+    """Return how many more VMs like `kind` a node can host. Memory, the ratio of virtual processors and the maximum
+    number of VMs limit it."""
+    static, dynamic = sizes_of(kind)
+    free = max(0, cluster.free_bytes_on(node))
+    guests = [cluster.vms[vm] for vm in cluster.vms_on(node) if cluster.vms[vm].state.holds_memory]
+    by_number = max(0, cluster.profile.limits.running_vms_per_node - len(guests))
+    vcpus = sum(vm.vcpus for vm in guests)
+    by_vcpus = max(0, max_vcpus(cluster, cluster.nodes[node], [*guests, kind]) - vcpus) // kind.vcpus
+    bounds = {"memory": free // dynamic, "virtual processors": by_vcpus, "VMs": by_number}
+    tightest = min(bounds, key=lambda name: bounds[name])
+    return Room(min(free // static, by_vcpus, by_number), bounds[tightest], static, dynamic, tightest)
+
+
+def sizes_of(kind: VirtualMachine) -> tuple[int, int]:
+    """Return the memory that a VM of this kind needs when it's static, and usually has when it's dynamic, in bytes."""
+    settings = kind.memory.settings
+    if not settings.dynamic:
+        # What it would get with dynamic memory: between half and all of its current memory.
+        settings = MemorySettings(
+            settings.startup_bytes, settings.startup_bytes // 2, settings.startup_bytes, dynamic=True
+        )
+    curve, factor = kind.load.memory, 1.0 + settings.buffer_percent / 100.0
+    usual, busiest = (
+        int(min(max(share * settings.startup_bytes * factor, settings.least_bytes), settings.most_bytes))
+        for share in (curve.usual, curve.busiest)
+    )
+    if not kind.memory.settings.dynamic:
+        return kind.memory.settings.startup_bytes, usual
+    return max(busiest, usual), usual
+
+
+def overcommitment(cluster: Cluster, node: NodeId) -> float:
+    """Return the sum of the maximum memory of the running VMs, as a multiple of the node's memory for VMs."""
+    vms = (cluster.vms[vm] for vm in cluster.vms_on(node))
+    most = sum(vm.memory.settings.most_bytes for vm in vms if vm.state.holds_memory)
+    return most / max(1, cluster.nodes[node].memory_for_vms_bytes)

@@ -1,0 +1,265 @@
+"""Checks of storage: free space for growing disks, and which VMs would lose their disks in a failure."""
+
+from __future__ import annotations
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.storage import DiskKind, Lun, San, StoragePath, VirtualDisk, Volume, VolumeState
+from hvgui.cluster.records.vms import VirtualMachine, VmState, memory_file_lun, memory_file_volume, reserves_memory_file
+from hvgui.cluster.rules.storage_access import (
+    Access,
+    disk_access,
+    is_working,
+    needed_disks,
+    path_is_up,
+    reaches_lun,
+    slow_san,
+)
+from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId
+from hvgui.cluster.values.units import MIB, format_bytes, format_seconds
+from hvgui.requests.core.problems import Problem, vm_names, warning
+
+CRITICAL_FREE_BYTES = 200 * MIB
+"""With less free space than this, Hyper-V up to 2012 R2 pauses the VMs whose disks grow on the volume."""
+BLOCK_BYTES = 32 * MIB
+"""The increment by which a dynamic VHDX grows."""
+LOW_SHARE = 0.1
+"""A volume or LUN with less than this share free causes a warning."""
+GROWING = (DiskKind.DYNAMIC, DiskKind.DIFFERENCING)
+
+DISK_TIMEOUT_SECONDS = 60.0
+"""How long a guest waits for its disk before it gives up: Windows' TimeOutValue as clusters set it."""
+
+
+def place_of(cluster: Cluster, disk: VirtualDisk) -> tuple[str, int, int] | None:
+    """Return name, size and free bytes of the volume or LUN that has a file. None: it's on a node's own disk."""
+    if disk.volume is not None:
+        volume = cluster.volumes[disk.volume]
+        return (volume.name, volume.size_bytes, max(0, volume.size_bytes - volume.used_bytes))
+    if disk.lun is not None:
+        lun = cluster.luns[disk.lun]
+        return (lun.name, lun.size_bytes, max(0, lun.size_bytes - cluster.lun_used_bytes(lun.id)))
+    return None
+
+
+def full_storage(cluster: Cluster, vm: VirtualMachine) -> str:
+    """Return which location is too full for the VM's disks to grow, so that it stays paused, as a sentence fragment.
+    Empty: none. From 2016 on, that lasts until the VM is resumed.
+    """
+    if vm.lacks_room:
+        return without_room(cluster, vm) or "its disks had no room to grow"
+    if not cluster.profile.failures.full_volume_pauses_all:
+        return ""
+    place = _place_below(cluster, vm, CRITICAL_FREE_BYTES)
+    return f"{place} has less than {format_bytes(CRITICAL_FREE_BYTES)} of free space" if place else ""
+
+
+def without_room(cluster: Cluster, vm: VirtualMachine) -> str:
+    """Return where a disk of the VM has no space to grow, as a sentence fragment. Empty if all have space."""
+    place = _place_below(cluster, vm, BLOCK_BYTES)
+    return f"{place} has no room for its disks to grow" if place else ""
+
+
+def _place_below(cluster: Cluster, vm: VirtualMachine, least_bytes: int) -> str:
+    """The name of a volume or LUN with less free space on which a disk of the VM can still grow."""
+    for disk in vm.disks:
+        if disk.kind not in GROWING or disk.file_bytes >= disk.size_bytes:
+            continue
+        if disk.volume is not None:
+            volume = cluster.volumes[disk.volume]
+            name, free = volume.name, volume.size_bytes - volume.used_bytes
+        elif disk.lun is not None:
+            lun = cluster.luns[disk.lun]
+            name, free = lun.name, lun.size_bytes - cluster.lun_used_bytes(lun.id)
+        else:
+            continue
+        if free < least_bytes:
+            return name
+    return ""
+
+
+def start_room_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
+    """Check that a VM that is off finds room for its memory file."""
+    if vm.state is not VmState.OFF or not reserves_memory_file(cluster.profile, vm):
+        return ()
+    other = ", or change its automatic stop action" if cluster.profile.features.drain else ""
+    return _file_problems(cluster, vm, f"{vm.name} can't start", f"Free some space{other}.")
+
+
+def save_room_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
+    """Check that there is room to save a VM that hasn't reserved any."""
+    if reserves_memory_file(cluster.profile, vm):
+        return ()
+    return _file_problems(cluster, vm, f"{vm.name} can't be saved", "Free some space.")
+
+
+def _file_problems(cluster: Cluster, vm: VirtualMachine, refusal: str, remedy: str) -> tuple[Problem, ...]:
+    volume, lun = memory_file_volume(vm), memory_file_lun(vm)
+    is_there = volume in cluster.volumes or lun in cluster.luns
+    place = place_of(cluster, VirtualDisk("", 0, volume=volume, lun=lun)) if is_there else None
+    if place is None or vm.memory_bytes <= place[2]:
+        return ()
+    text = f"{refusal} because {place[0]} has less than {format_bytes(vm.memory_bytes)} free for its memory file."
+    return (Problem("no-room", text, remedy),)
+
+
+def slow_storage_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
+    """Warn if the storage of a VM answers so slowly that everything takes longer."""
+    san = slow_san(cluster, vm.disks)
+    if san is None:
+        return ()
+    text = f"{san.name}, which stores {vm.name}, takes {format_seconds(san.latency_seconds)} for each operation."
+    return (warning("slow-storage", f"{text} This takes longer than usual.", "Fix the latency of the storage first."),)
+
+
+def storage_pause_seconds(cluster: Cluster, vm: VirtualMachine) -> float:
+    """Return how long a VM without access to its disks stays paused before it fails. From 2016 on its guest doesn't
+    notice the pause. Before, or if the VM is set not to pause, its guest fails."""
+    if not cluster.profile.failures.isolates:
+        return cluster.profile.failures.storage_pause_seconds
+    if vm.storage_pause_seconds is None:
+        return cluster.profile.failures.storage_pause_seconds
+    return vm.storage_pause_seconds or DISK_TIMEOUT_SECONDS
+
+
+def pauses_without_storage(cluster: Cluster, vm: VirtualMachine) -> bool:
+    """Return whether the VM is paused when it loses its disks. From 2016 on that can be turned off."""
+    return not cluster.profile.failures.isolates or vm.storage_pause_seconds != 0.0
+
+
+def vms_on_san(cluster: Cluster, san: SanId) -> tuple[VmId, ...]:
+    """Return the VMs with disks on any LUN of a SAN, by ID."""
+    return tuple(sorted({vm for lun in cluster.luns.values() if lun.san == san for vm in vms_above(cluster, lun.id)}))
+
+
+def vms_above(cluster: Cluster, lun: LunId) -> tuple[VmId, ...]:
+    """Return the VMs with disks on a LUN, or on its Cluster Shared Volume, by ID."""
+    found = set(cluster.vms_on_lun(lun))
+    for volume in cluster.volumes.values():
+        if volume.lun == lun:
+            found.update(cluster.vms_on_volume(volume.id))
+    return tuple(sorted(found))
+
+
+def worst_access(cluster: Cluster, vm: VirtualMachine) -> Access:
+    """Return how the VM's owner accesses the disks that the VM can't do without. The worst one counts."""
+    order = (Access.DIRECT, Access.REDIRECTED, Access.WAITING, Access.NONE)
+    ways = (disk_access(cluster, vm.owner, disk) for disk in needed_disks(cluster, vm))
+    return max(ways, key=order.index, default=Access.DIRECT)
+
+
+def lost_disk(cluster: Cluster, node: NodeId, disk: VirtualDisk) -> str:
+    """Return why a node can't access a disk, as a sentence fragment. Empty: it can."""
+    if disk_access(cluster, node, disk).is_there:
+        return ""
+    if disk.volume is not None:
+        volume = cluster.volumes[disk.volume]
+        if volume.state in (VolumeState.OFFLINE, VolumeState.MAINTENANCE):
+            return f"{volume.name} is {'offline' if volume.state is VolumeState.OFFLINE else 'in maintenance mode'}"
+        return _lost_lun(cluster, node, volume.lun, volume.name)
+    if disk.lun is not None:
+        return _lost_lun(cluster, node, disk.lun, cluster.luns[disk.lun].name)
+    return f"{disk.name} is on a local disk of another node"
+
+
+def _lost_lun(cluster: Cluster, node: NodeId, lun_id: LunId, name: str) -> str:
+    lun, where = cluster.luns[lun_id], cluster.nodes[node].name
+    if cluster.nodes[node].isolated_since_ns is not None:
+        return f"{where} is isolated and can't access {name}"
+    if not cluster.sans[lun.san].up:
+        return f"{cluster.sans[lun.san].name}, which contains {name}, has failed"
+    if not lun.up:
+        return f"{lun.name} has failed" if name == lun.name else f"{lun.name}, which contains {name}, has failed"
+    if not path_is_up(cluster, node, lun.san):
+        return f"{where} has lost its path to {cluster.sans[lun.san].name}, which contains {name}"
+    return f"{where} can't access {name}"
+
+
+def changed_access(
+    cluster: Cluster, vms: tuple[VmId, ...], *records: San | Lun | StoragePath | Volume
+) -> dict[Access, tuple[VmId, ...]]:
+    """Return the VMs in memory whose access to storage would change if the cluster's records were changed like this."""
+    then = _changed(cluster, records)
+    found: dict[Access, list[VmId]] = {}
+    # Thousands of VMs share a few nodes and volumes, so each path is checked only once.
+    known: dict[object, tuple[Access, Access]] = {}
+    for vm in vms:
+        machine = cluster.vms[vm]
+        if not machine.state.holds_memory:
+            continue
+        way = (machine.owner, *((disk.volume, disk.lun, disk.local_node) for disk in needed_disks(cluster, machine)))
+        if way not in known:
+            known[way] = worst_access(cluster, machine), worst_access(then, machine)
+        before, after = known[way]
+        if after is not before:
+            found.setdefault(after, []).append(vm)
+    return {access: tuple(names) for access, names in found.items()}
+
+
+def _changed(cluster: Cluster, records: tuple[San | Lun | StoragePath | Volume, ...]) -> Cluster:
+    then = cluster.fork()
+    for record in records:
+        then.put(record)
+    _let_others_coordinate(then)
+    return then
+
+
+def _losing_shared_disks(cluster: Cluster, then: Cluster, vms: tuple[VmId, ...]) -> tuple[VmId, ...]:
+    """Return the running VMs from which a shared disk is detached."""
+    if not cluster.profile.failures.isolates:
+        return ()
+    return tuple(
+        vm.id
+        for vm in (cluster.vms[one] for one in vms)
+        if vm.is_running
+        and any(
+            disk.shared
+            and disk_access(cluster, vm.owner, disk).is_there
+            and not disk_access(then, vm.owner, disk).is_there
+            for disk in vm.disks
+        )
+    )
+
+
+def _let_others_coordinate(then: Cluster) -> None:
+    """Give volumes whose coordinator has lost access another one, as the cluster would do a moment later."""
+    for volume in list(then.volumes.values()):
+        lun = then.luns[volume.lun]
+        # The coordinator first: hundreds of volumes with dozens of nodes are checked at each click on one of them.
+        able = (
+            node
+            for node in (volume.coordinator, *then.nodes)
+            if is_working(then, node) and reaches_lun(then, node, lun)
+        )
+        coordinator = next(able, volume.coordinator)
+        if coordinator != volume.coordinator:
+            then.put(replace(volume, coordinator=coordinator, moving_to=None))
+
+
+def loss_warnings(
+    cluster: Cluster, vms: tuple[VmId, ...], *records: San | Lun | StoragePath | Volume
+) -> tuple[Problem, ...]:
+    """Warn before a failure of storage: which VMs would pause, and which would use redirected access."""
+    changed, found = changed_access(cluster, vms, *records), []
+    if lost := changed.get(Access.NONE):
+        text = f"{vm_names(cluster, lost)} will lose access to {'its' if len(lost) == 1 else 'their'} disks."
+        longest = _in_words(min(storage_pause_seconds(cluster, cluster.vms[vm]) for vm in lost))
+        after = (
+            "Virtual machines that lose access to a disk pause immediately, and fail if access isn't restored within "
+            f"{longest}."
+        )
+        found.append(warning("vms-stop", text, after))
+    sharing = _losing_shared_disks(cluster, _changed(cluster, records), vms)
+    if sharing := tuple(vm for vm in sharing if vm not in changed.get(Access.NONE, ())):
+        text = f"A shared disk will be detached from {vm_names(cluster, sharing)}."
+        after = "Virtual machines run on without a shared disk, and Hyper-V looks for it every 10 minutes."
+        found.append(warning("shared-disks-lost", text, after))
+    if slower := changed.get(Access.REDIRECTED):
+        text = f"{vm_names(cluster, slower)} will use redirected access through the coordinator, which is slower."
+        found.append(warning("redirected", text))
+    return tuple(found)
+
+
+def _in_words(seconds: float) -> str:
+    return f"{seconds:.0f} seconds" if seconds <= DISK_TIMEOUT_SECONDS else format_seconds(seconds)

@@ -1,0 +1,295 @@
+"""Parts of the PowerShell that requests are written in: literals, comments, and commands that find objects.
+
+Rules that every command keeps:
+
+- A name is one literal, and never a pattern: `-Name` of most cmdlets reads `[1]`, `*` and `?` as wildcards.
+- A command of the Hyper-V module says on which host it works, and means a VM by its ID.
+- The Hyper-V module came with Windows Server 2012. Where 2008 R2 has no way of its own, a comment describes the step
+  in Hyper-V Manager.
+- What is piped into a command that changes something is exactly one object, and so is what `$name = Get-...` finds. A
+  runbook stops otherwise. For any number of objects, write `ForEach-Object` or `@(...)`.
+- Files are touched on a node, not on the computer that runs the command.
+- What a lab can't know is asked for with `asked`. A runbook makes a mandatory parameter of it.
+- Names that Windows translates, such as those of integration services and core groups, aren't used.
+"""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterable
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.storage import Slot
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import one_line
+from hvgui.requests.core.problems import name_or
+
+_SINGLE_QUOTES = re.compile("['\u2018\u2019\u201a\u201b]")
+"""PowerShell treats typographic quotes as ordinary ones (about_Quoting_Rules)."""
+_PATTERN = re.compile(r"[*?\[\]`]")
+_GUID = re.compile(r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}", re.IGNORECASE)
+_MERGE_HOURS = 12
+REMOVE_FILE = "Remove-Item -LiteralPath $args[0] -ErrorAction Stop"
+HAS_FILE = "Test-Path -LiteralPath $args[0]"
+"""Commands on a file or folder; see `with_path`."""
+
+
+# Text
+
+
+def quoted(text: str) -> str:
+    """Return a PowerShell string literal with exactly this text. In single quotes, only a quote is special, and it is
+    doubled."""
+    return "'" + _SINGLE_QUOTES.sub(r"\g<0>\g<0>", text) + "'"
+
+
+def quoted_list(texts: Iterable[str]) -> str:
+    """Return several texts as a list that a PowerShell parameter accepts."""
+    return ", ".join(quoted(text) for text in texts)
+
+
+def comment(text: str) -> str:
+    """Return a PowerShell comment. Line breaks in names are removed, because they would end it."""
+    return f"# {one_line(text)}"
+
+
+def steps(*commands: str) -> str:
+    """Return commands as lines of one text. Empty ones are left out."""
+    return "\n".join(one for one in commands if one)
+
+
+def commands_of(text: str) -> tuple[str, ...]:
+    """Return the lines of a text, one for each command or comment. A line break inside a quoted name doesn't end a
+    command."""
+    found, began, place = [], 0, 0
+    is_name = False
+    while place < len(text):
+        letter = text[place]
+        if _SINGLE_QUOTES.match(letter):
+            is_name = not is_name
+        elif letter == "#" and not is_name and text[place - 1 : place] in ("", " ", "\n"):
+            end = text.find("\n", place)
+            place = len(text) if end < 0 else end
+            continue
+        elif letter == "\n" and not is_name:
+            found.append(text[began:place])
+            began = place + 1
+        place += 1
+    return (*found, text[began:])
+
+
+def asked(variable: str, what: str) -> str:
+    """Return the command that asks for something that a lab can't know, and keeps the answer in a variable."""
+    return f"${variable} = Read-Host -Prompt {quoted(what)}"
+
+
+def stop_if(condition: str, sentence: str) -> str:
+    """Return the command that stops with a sentence if a condition is true."""
+    return f"if ({condition}) {{ throw {quoted(sentence)} }}"
+
+
+def indented(*commands: str) -> tuple[str, ...]:
+    """Return commands as the lines of a block."""
+    return tuple(f"    {line}" for one in commands if one for line in commands_of(one))
+
+
+def truth(value: bool) -> str:
+    """Return `$true` or `$false`."""
+    return "$true" if value else "$false"
+
+
+# Releases
+
+
+def is_2012(cluster: Cluster) -> bool:
+    """Return whether the platform is Windows Server 2012 or later, which has the Hyper-V module and PowerShell 3."""
+    return cluster.profile.features.drain
+
+
+def is_2016(cluster: Cluster) -> bool:
+    """Return whether the platform is Windows Server 2016 or later."""
+    return cluster.profile.features.balancing
+
+
+# Objects by their names
+
+
+def where_name_is(name: str) -> str:
+    """Return the filter for objects with exactly this name, for any release."""
+    return f"Where-Object {{ $_.Name -eq {quoted(name)} }}"
+
+
+def get(command: str, name: str) -> str:
+    """Return the command that gets one object by its name, such as `Get-ClusterGroup -Name 'SQL01'`."""
+    return f"{command} | {where_name_is(name)}" if _PATTERN.search(name) else f"{command} -Name {quoted(name)}"
+
+
+def on(command: str, getter: str, name: str, more: str = "") -> str:
+    """Return a command on one object by its name: `Suspend-ClusterNode -Name 'NODE1' -Drain`. If PowerShell would read
+    the name as a pattern, the object is piped into the command from `getter`."""
+    end = f" {more}" if more else ""
+    if _PATTERN.search(name):
+        return f"{get(getter, name)} | {command}{end}"
+    return f"{command} -Name {quoted(name)}{end}"
+
+
+def on_node(cluster: Cluster, command: str, node: NodeId, more: str = "") -> str:
+    """Return a command of the FailoverClusters module on one node."""
+    return on(command, "Get-ClusterNode", _node_name(cluster, node), more)
+
+
+def on_host(cluster: Cluster, node: NodeId) -> str:
+    """Return the parameter that makes a command of the Hyper-V module run on a node."""
+    return f"-ComputerName {quoted(_node_name(cluster, node))}"
+
+
+def _node_name(cluster: Cluster, node: NodeId) -> str:
+    return name_or(cluster.nodes.get(node), f"node no. {node}")
+
+
+# VMs
+
+
+def get_vm(cluster: Cluster, vm: VmId) -> str:
+    """Return the command that gets a VM from its node."""
+    machine = cluster.vms.get(vm)
+    if machine is None:
+        return get("Get-VM", f"VM no. {vm}")
+    host = on_host(cluster, machine.owner)
+    if _GUID.fullmatch(machine.guid):
+        return f"Get-VM -Id {quoted(machine.guid)} {host}"
+    return f"Get-VM {host} | {where_name_is(machine.name)}"
+
+
+def get_new_vm(cluster: Cluster, node: NodeId, name: str) -> str:
+    """Return the command that gets a VM that earlier commands created. Its ID isn't known in advance."""
+    host = on_host(cluster, node)
+    return f"Get-VM {host} | {where_name_is(name)}" if _PATTERN.search(name) else f"Get-VM -Name {quoted(name)} {host}"
+
+
+def on_vm(cluster: Cluster, vm: VmId, command: str, by_hand: str) -> str:
+    """Return a command of the Hyper-V module on one VM. Platforms without this module get the manual step `by_hand`."""
+    return f"{get_vm(cluster, vm)} | {command}" if is_2012(cluster) else in_hyper_v_manager(cluster, vm, by_hand)
+
+
+def get_checkpoints(vm: str) -> str:
+    """Return the command that gets the checkpoints of a VM. They aren't piped, because PowerShell couldn't distinguish
+    them from the checkpoint that the VM is based on."""
+    return f"Get-VMSnapshot -VM ({vm})"
+
+
+def in_hyper_v_manager(cluster: Cluster, vm: VmId, step: str) -> str:
+    """Return a comment that describes a step in Hyper-V Manager on the VM's node."""
+    machine = cluster.vms.get(vm)
+    name = name_or(machine, f"VM no. {vm}")
+    node = "its node" if machine is None else _node_name(cluster, machine.owner)
+    return comment(f"In Hyper-V Manager on {node}, select {name}. {step}")
+
+
+def vm_by_wmi(cluster: Cluster, vm: VmId, kind: str, key: str) -> str:
+    """Return the WMI query that finds a VM, or a part of it, on a node with Windows Server 2008 R2."""
+    machine = cluster.vms.get(vm)
+    host = "" if machine is None else f" {on_host(cluster, machine.owner)}"
+    found = f"Get-WmiObject -Namespace 'root\\virtualization' -Class {quoted(kind)}{host}"
+    if machine is not None and _GUID.fullmatch(machine.guid):
+        condition = f'{key}="{machine.guid}"'
+        return f"({found} -Filter {quoted(condition)})"
+    if key != "Name":
+        # A part of a VM only has the ID of its VM.
+        return (
+            f"({found} | Where-Object {{ $_.{key} -eq {vm_by_wmi(cluster, vm, 'Msvm_ComputerSystem', 'Name')}.Name }})"
+        )
+    name = quoted(name_or(machine, f"VM no. {vm}"))
+    return f"({found} | Where-Object {{ $_.ElementName -eq {name} }})"
+
+
+def role_name(cluster: Cluster, vm: VmId) -> str:
+    """Return the name of a VM's role in the cluster. It's the VM's own name, unless the inventory has another one."""
+    machine = cluster.vms.get(vm)
+    return machine.role_name if machine is not None else f"VM no. {vm}"
+
+
+def wherever_it_is(cluster: Cluster, vm: VmId, text: str) -> str:
+    """Return commands on a VM that ask the cluster for its present node, instead of using the one that it has in the
+    lab."""
+    machine = cluster.vms[vm]
+    return text.replace(on_host(cluster, machine.owner), f"-ComputerName ({get_role(cluster, vm)}).OwnerNode")
+
+
+def on_role(cluster: Cluster, vm: VmId, command: str, more: str = "") -> str:
+    """Return a command of the FailoverClusters module on a VM's role."""
+    return on(command, "Get-ClusterGroup", role_name(cluster, vm), more)
+
+
+def get_role(cluster: Cluster, vm: VmId) -> str:
+    """Return the command that gets a VM's role."""
+    return get("Get-ClusterGroup", role_name(cluster, vm))
+
+
+def get_vm_resource(cluster: Cluster, vm: VmId) -> str:
+    """Return the command that gets the virtual machine resource of a VM's role, whatever its name is."""
+    return f"{get_role(cluster, vm)} | Get-ClusterResource | Where-Object {{ $_.ResourceType -eq 'Virtual Machine' }}"
+
+
+def get_drive(vm: str, slot: Slot) -> str:
+    """Return the command that gets the hard drive at one place of the VM that `vm` gets."""
+    kind, number, location = slot
+    place = f"-ControllerType {kind.value} -ControllerNumber {number} -ControllerLocation {location}"
+    return f"{vm} | Get-VMHardDiskDrive {place}"
+
+
+def merged(cluster: Cluster, vm: VmId) -> str:
+    """Return the loop that waits until Hyper-V has merged the files of deleted checkpoints."""
+    return _until_merged(get_vm(cluster, vm))
+
+
+def _until_merged(vm: str) -> str:
+    late = stop_if("(Get-Date) -gt $end", f"Hyper-V is still merging disks after {_MERGE_HOURS} hours.")
+    return steps(
+        f"$end = (Get-Date).AddHours({_MERGE_HOURS})",
+        "do {",
+        *indented(late, "Start-Sleep -Seconds 5"),
+        f"}} while (({vm}).OperationalStatus -contains 'MergingDisks')",
+    )
+
+
+def without_checkpoints(variable: str) -> str:
+    """Return the commands that delete all checkpoints of the VM in a variable, including those that the lab doesn't
+    know, and wait until their files are merged.
+    """
+    again = f"Get-VM -Id {variable}.Id -ComputerName {variable}.ComputerName"
+    unmerged = f"{again} | Get-VMHardDiskDrive | Where-Object {{ $_.Path -like '*.avhd*' }}"
+    return steps(
+        f"Get-VMSnapshot -VM {variable} | ForEach-Object {{ Remove-VMSnapshot -VMSnapshot $_ }}",
+        _until_merged(again),
+        stop_if(unmerged, "Hyper-V hasn't merged the files of all checkpoints. Merge them first."),
+    )
+
+
+# Files
+
+
+def with_path(host: str, command: str, path: str, *, is_share: bool = False) -> str:
+    """Return a command that gets a path as `$args[0]` and runs on a host. A node can't pass the account on to a file
+    server, so a file share is reached directly."""
+    if is_share:
+        return f"& {{ {command} }} {path}"
+    return f"Invoke-Command -ComputerName {host} -ScriptBlock {{ {command} }} -ArgumentList {path}"
+
+
+def on_file(cluster: Cluster, node: NodeId | None, command: str, path: str) -> str:
+    """Return a command on a file, which gets its path as `$args[0]`. `node`: the only one that has it; None: all do."""
+    if node is None and not is_2012(cluster):
+        return with_path("", command, quoted(path), is_share=True)  # these commands run on a node anyway
+    host = next((one.id for one in cluster.nodes.values() if one.is_up), NodeId(0)) if node is None else node
+    return with_path(quoted(_node_name(cluster, host)), command, quoted(path), is_share=is_on_share(path))
+
+
+def is_on_share(path: str) -> bool:
+    """Return whether a path is on a file share."""
+    return path.startswith("\\\\") and not path.startswith("\\\\?")
+
+
+def delete_file(cluster: Cluster, node: NodeId | None, path: str) -> str:
+    """Return the command that deletes a file on a node. None: on a volume that every node can access."""
+    return on_file(cluster, node, REMOVE_FILE, path)

@@ -1,0 +1,110 @@
+"""Problems: why a request is refused or what to consider first, and how their messages name objects."""
+
+from __future__ import annotations
+
+import enum
+from collections.abc import Sequence
+
+import msgspec
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.storage import Lun, San, Volume
+from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.values.ids import LunId, SanId, TaskId, VmId, VolumeId
+
+
+class Severity(enum.Enum):
+    """Whether a problem refuses the request (a blocker) or is only a warning."""
+
+    BLOCKER = "blocker"
+    WARNING = "warning"
+
+
+class Problem(msgspec.Struct, frozen=True):
+    """One problem. `message` says what is wrong with which object and why, and `remedy` what to do."""
+
+    code: str
+    message: str
+    remedy: str = ""
+    severity: Severity = Severity.BLOCKER
+
+    def __str__(self) -> str:
+        return f"{self.message} {self.remedy}".rstrip()
+
+
+def warning(code: str, message: str, remedy: str = "") -> Problem:
+    """Return a problem that doesn't refuse the request."""
+    return Problem(code, message, remedy, Severity.WARNING)
+
+
+def blockers(problems: tuple[Problem, ...]) -> tuple[Problem, ...]:
+    """Return the problems that refuse the request."""
+    return tuple(problem for problem in problems if problem.severity is Severity.BLOCKER)
+
+
+def capitalized(text: str) -> str:
+    """Return the text with a capital first letter, to begin a sentence with it."""
+    return text[:1].upper() + text[1:]
+
+
+def held_by(cluster: Cluster, vm: VirtualMachine) -> TaskId | None:
+    """Return the task that uses a VM, so that other requests have to wait. None: the VM is free.
+
+    Merging the files of deleted snapshots yields to any request, and continues afterwards.
+    """
+    task = cluster.tasks.get(vm.task) if vm.task is not None else None
+    return None if task is not None and task.kind is TaskKind.MERGE else vm.task
+
+
+def busy_problem(cluster: Cluster, vm: VirtualMachine, task_id: TaskId) -> Problem:
+    """Return the problem that a task uses the VM, with what to do: cancel the task, if that is possible, or wait for
+    it."""
+    task = cluster.tasks.get(task_id)
+    doing = "another operation" if task is None else label(task.phase)
+    cancel = ", or cancel the operation" if task is not None and task.can_cancel else ""
+    return Problem("busy", f"{vm.name} is busy ({doing}).", f"Wait until the operation has finished{cancel}.")
+
+
+def san_name(cluster: Cluster, san: SanId) -> str:
+    """Return the SAN's name, or other words if the SAN doesn't exist."""
+    return name_or(cluster.sans.get(san), f"SAN {san}")
+
+
+def lun_name(cluster: Cluster, lun: LunId) -> str:
+    """Return the LUN's name, or other words if the LUN doesn't exist."""
+    return name_or(cluster.luns.get(lun), f"LUN {lun}")
+
+
+def volume_name(cluster: Cluster, volume: VolumeId) -> str:
+    """Return the volume's name, or other words if the volume doesn't exist."""
+    return name_or(cluster.volumes.get(volume), f"Volume {volume}")
+
+
+def name_or(record: VirtualMachine | Node | San | Lun | Volume | None, otherwise: str) -> str:
+    """Return the name of a record, or other words if it doesn't exist."""
+    return otherwise if record is None else record.name
+
+
+def vm_names(cluster: Cluster, vms: Sequence[VmId], most: int = 3) -> str:
+    """Return names as `A`, `A and B`, or `A, B, C and 5 more`."""
+    return _joined(sorted(cluster.vms[vm].name for vm in vms), most)
+
+
+def member_names(cluster: Cluster, vms: Sequence[VmId], volumes: Sequence[VolumeId], most: int = 3) -> str:
+    """Return the names of VMs and volumes as `A, B and the coordinator of Volume1`."""
+    names = sorted(cluster.vms[vm].name for vm in vms)
+    return _joined([*names, *(f"the coordinator of {volume_name(cluster, volume)}" for volume in volumes)], most)
+
+
+def listed_names(names: Sequence[str], word: str = "and", most: int = 3) -> str:
+    """Return names in their order as `A`, `A or B`, or `A, B, C or 5 more`."""
+    return _joined(names, most, word)
+
+
+def _joined(names: Sequence[str], most: int, word: str = "and") -> str:
+    if len(names) > most:
+        return f"{', '.join(names[:most])} {word} {len(names) - most} more"
+    return names[0] if len(names) == 1 else f"{', '.join(names[:-1])} {word} {names[-1]}"

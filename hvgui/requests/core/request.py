@@ -1,0 +1,164 @@
+"""The base classes of requests: each has a title, a check against a cluster, and PowerShell for a real one."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterable, Sequence
+from typing import Any, ClassVar
+
+import msgspec
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.releases.profiles import in_terms_of
+from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
+from hvgui.requests.core.powershell import comment, on_node, quoted
+from hvgui.requests.core.problems import (
+    Problem,
+    blockers,
+    busy_problem,
+    held_by,
+    lun_name,
+    name_or,
+    san_name,
+    volume_name,
+)
+
+
+class Request(msgspec.Struct, frozen=True, tag_field="do"):
+    """Something that a person asks of a cluster, as pure data. Its tag is its name in scenarios (`do`), journals and
+    JSON."""
+
+    title_text: ClassVar[str]
+    """Its title. `{node}` stands for the name of the node in the field `node`, and so on; see `names`."""
+    cmdlet: ClassVar[str]
+    """Its PowerShell, in which names are quoted; or, after `# `, why there is none."""
+    acts_over_time: ClassVar[bool] = False
+    """Whether its effects unfold over time, although no task or operation carries it out."""
+
+    def title(self, cluster: Cluster) -> str:
+        """Return what the request does, for menus, tasks and undo: `Live migrate SQL01 to NODE2`."""
+        return in_terms_of(cluster.profile, self.title_text).format_map(self.names(cluster))
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        """Return the problems with the request at the moment: blockers and warnings. The engine accepts a request
+        without blockers."""
+        raise NotImplementedError
+
+    def refusals(self, cluster: Cluster) -> tuple[Problem, ...]:
+        """Return only the blockers of `check`. Requests whose warnings take long to find have a quicker way."""
+        return blockers(self.check(cluster))
+
+    def powershell(self, cluster: Cluster) -> str:
+        """Return the commands that do the same on a real cluster, or a comment that says why there are none."""
+        names = self.names(cluster)
+        if self.cmdlet.startswith("# "):
+            return comment(self.cmdlet.removeprefix("# ").format_map(names))
+        return self.cmdlet.format_map({key: quoted(name) for key, name in names.items()})
+
+    def powershell_at(self, cluster: Cluster, now_ns: int) -> str:
+        """Return the commands for a request that is made at this time of the lab. Some names contain it."""
+        del now_ns
+        return self.powershell(cluster)
+
+    def names(self, cluster: Cluster) -> dict[str, str]:
+        """Return the names of the objects in the request, by its fields, for its title."""
+        return {key: name(cluster, getattr(self, key)) for key, name in _NAMES.items() if hasattr(self, key)}
+
+
+def vm_name(cluster: Cluster, vm: VmId) -> str:
+    """Return the VM's name, or other words if the VM doesn't exist."""
+    return name_or(cluster.vms.get(vm), f"VM {vm}")
+
+
+def node_name(cluster: Cluster, node: NodeId) -> str:
+    """Return the node's name, or other words if the node doesn't exist."""
+    return name_or(cluster.nodes.get(node), f"Node {node}")
+
+
+_NAMES: dict[str, Callable[[Cluster, Any], str]] = {
+    "vm": vm_name,
+    "node": node_name,
+    "to": node_name,
+    "san": san_name,
+    "lun": lun_name,
+    "volume": volume_name,
+}
+
+
+def node_names(cluster: Cluster, nodes: Sequence[NodeId], most: int = 6) -> str:
+    """Return the names of nodes. If there are many, only the first ones and the number of the others."""
+    names = [node_name(cluster, node) for node in nodes]
+    return ", ".join(names) if len(names) <= most else f"{', '.join(names[:most])} and {len(names) - most} more"
+
+
+class FreeVmRequest(Request, frozen=True):
+    """Requires that the VM exists and no task uses it. Subclasses add their own conditions."""
+
+    vm: VmId
+
+    leaves_files: ClassVar[bool] = False
+    """Whether snapshot files may keep merging during this request, because it touches no disk and starts no task."""
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        vm = cluster.vms.get(self.vm)
+        if vm is None:
+            return (Problem("no-such-vm", f"{vm_name(cluster, self.vm)} wasn't found in this cluster."),)
+        holder = held_by(cluster, vm)
+        if holder is not None:
+            return (busy_problem(cluster, vm, holder),)
+        return tuple(self.problems_of(cluster, vm))
+
+    def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterable[Problem]:
+        """Return the problems that only this request has."""
+        raise NotImplementedError
+
+
+class LinkRequest(Request, frozen=True):
+    """The base of requests on the link between one node and one network."""
+
+    node: NodeId
+    network: NetworkId
+
+    def place(self, cluster: Cluster) -> str:
+        """Return the link in words."""
+        network = cluster.networks.get(self.network)
+        name = network.name if network is not None else f"Network {self.network}"
+        return f"the link from {node_name(cluster, self.node)} to {name}"
+
+    def names(self, cluster: Cluster) -> dict[str, str]:
+        return {**super().names(cluster), "place": self.place(cluster)}
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        link = cluster.links.get((self.node, self.network))
+        if link is None:
+            return (
+                Problem("no-such-link", f"No link from {node_name(cluster, self.node)} to this network was found."),
+            )
+        return self.link_problems(cluster, up=link.up)
+
+    def link_problems(self, cluster: Cluster, *, up: bool) -> tuple[Problem, ...]:
+        """Return the problems that only this request has, given whether the link is up."""
+        raise NotImplementedError
+
+
+class NodeRequest(Request, frozen=True):
+    """The base of requests on one node."""
+
+    node: NodeId
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        node = cluster.nodes.get(self.node)
+        if node is None:
+            return (Problem("no-such-node", f"{node_name(cluster, self.node)} wasn't found in this cluster."),)
+        return self.node_problems(cluster, node.state)
+
+    def node_problems(self, cluster: Cluster, state: NodeState) -> tuple[Problem, ...]:
+        """Return the problems that only this request has, given the node's state."""
+        raise NotImplementedError
+
+    def powershell(self, cluster: Cluster) -> str:
+        if self.cmdlet.startswith("# "):
+            return super().powershell(cluster)
+        command, _, more = self.cmdlet.partition(" ")
+        return on_node(cluster, command, self.node, more)

@@ -1,0 +1,330 @@
+"""Requests on a VM's owners, failover and failback policy, and the group sets that order the starts of VMs."""
+
+from __future__ import annotations
+
+import math
+from collections.abc import Iterable, Iterator
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.failover import GroupSet, GroupSets, StartupSetting
+from hvgui.cluster.records.vm_settings import MoveType
+from hvgui.cluster.records.vms import Failback, FailoverPolicy, Priority, VirtualMachine
+from hvgui.cluster.releases.profiles import capabilities
+from hvgui.cluster.rules.live_migration import move_type_threshold
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.requests.core.powershell import (
+    comment,
+    get_role,
+    get_vm_resource,
+    is_2012,
+    quoted,
+    quoted_list,
+    role_name,
+    steps,
+    truth,
+    where_name_is,
+)
+from hvgui.requests.core.problems import Problem, warning
+from hvgui.requests.core.request import Request, node_name, vm_name
+
+_DAY_HOURS = 24
+_USUAL_THRESHOLD = 4_294_967_295
+"""The value that the cluster interprets as "number of nodes minus one"."""
+MOVE_TYPES = {MoveType.LIVE: 4_294_967_295, MoveType.QUICK: 1}
+"""The values of `DefaultMoveType`."""
+_LONGEST_HOURS = 10_000.0
+_LONGEST_DELAY_SECONDS = 86_400.0
+
+_SETTINGS = {StartupSetting.DELAY: "Delay", StartupSetting.ONLINE: "Online"}
+ALL_GROUPS = 4_294_967_295
+"""The StartupCount that means all groups of a set; it is the default."""
+LONGEST_SECONDS = 86_400.0
+
+
+class _PolicyRequest(Request, frozen=True):
+    """The base of requests on the policy of one clustered VM."""
+
+    vm: VmId
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        vm = cluster.vms.get(self.vm)
+        if vm is None:
+            return (Problem("no-such-vm", f"{vm_name(cluster, self.vm)} wasn't found in this cluster."),)
+        if not vm.highly_available:
+            text = f"{vm.name} has no failover policy because it isn't clustered."
+            return (Problem("not-clustered", text, "Make it highly available first."),)
+        return tuple(self.problems_of(cluster, vm))
+
+    def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterable[Problem]:
+        """Return the problems that only this request has."""
+        raise NotImplementedError
+
+
+class SetOwners(_PolicyRequest, frozen=True, tag="set-owners"):
+    """Set the possible owners of a VM, and its preferred owners in their order."""
+
+    title_text = "Set the owners of {vm}"
+
+    preferred: tuple[NodeId, ...] = ()
+    possible: tuple[NodeId, ...] | None = None
+    """None: every node."""
+
+    def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+        named = [*self.preferred, *(self.possible or ())]
+        unknown = [node for node in named if node not in cluster.nodes]
+        if unknown:
+            yield Problem("no-such-node", f"{node_name(cluster, unknown[0])} wasn't found in this cluster.")
+            return
+        if len(set(self.preferred)) < len(self.preferred) or len(set(self.possible or ())) < len(self.possible or ()):
+            yield Problem("twice", "A node is listed twice.", "List each node once.")
+        if self.possible is None:
+            return
+        if not self.possible:
+            yield Problem("no-owner", f"{vm.name} needs at least one possible owner.", "Select a node.")
+        yield from self._bound(cluster, vm)
+        apart = [node for node in self.preferred if node not in self.possible]
+        if apart:
+            text = f"{node_name(cluster, apart[0])} is a preferred owner of {vm.name}, but not a possible owner."
+            yield warning("preferred-not-possible", text)
+
+    def _bound(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+        """Check that the node that hosts the VM, or will host it, remains a possible owner."""
+        task = cluster.tasks.get(vm.task) if vm.task is not None else None
+        places = [vm.owner] if vm.state.holds_memory else []
+        places += [task.source, task.target] if task is not None else []
+        outside = [node for node in places if node not in (self.possible or ())]
+        if outside:
+            text = f"{vm.name} is running on {node_name(cluster, outside[0])}, or is being moved to or from this node."
+            yield Problem("runs-there", text, "Move it to another node first, or keep this node as a possible owner.")
+
+    def powershell(self, cluster: Cluster) -> str:
+        """See Request.powershell. No cmdlet takes an empty list of owners."""
+        members = [node.id for node in cluster.nodes.values() if node.is_member]
+        preferred = quoted_list(node_name(cluster, node) for node in self.preferred)
+        possible = quoted_list(node_name(cluster, node) for node in self.possible or members)
+        role = role_name(cluster, self.vm)
+        clear = comment(f"In Failover Cluster Manager, open the properties of {role} and clear its preferred owners.")
+        vm = cluster.vms.get(self.vm)
+        clear = clear if vm is None or vm.preferred_owners else ""
+        return steps(
+            f"{get_role(cluster, self.vm)} | Set-ClusterOwnerNode -Owners {preferred}" if preferred else clear,
+            f"{get_vm_resource(cluster, self.vm)} | Set-ClusterOwnerNode -Owners {possible}",
+        )
+
+
+class SetFailoverPolicy(_PolicyRequest, frozen=True, tag="set-failover-policy"):
+    """Set what the cluster does after the failure of a VM or of its node."""
+
+    title_text = "Set the failover policy of {vm}"
+
+    policy: FailoverPolicy = FailoverPolicy()
+    anti_affinity: tuple[str, ...] = ()
+    start_delay_seconds: float = 0.0
+    priority: Priority = Priority.MEDIUM
+
+    def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+        policy = self.policy
+        if policy.most_failures is not None and not 0 <= policy.most_failures <= 1_000_000:
+            yield Problem("failures", "The maximum number of failures must be between 0 and 1,000,000.")
+        if not 0.0 < policy.period_hours <= _LONGEST_HOURS:
+            yield Problem("period", f"The period must be more than 0 and up to {_LONGEST_HOURS:,.0f} hours.")
+        if not 0.0 <= self.start_delay_seconds <= _LONGEST_DELAY_SECONDS:
+            yield Problem("delay", "The start delay can't be longer than one day.")
+        if not all(0 <= hour < _DAY_HOURS for hour in (policy.from_hour, policy.to_hour)):
+            yield Problem("hours", "The hours for failback must be between 0 and 23.")
+        if not all(name.strip() for name in self.anti_affinity):
+            yield Problem("class", "An anti-affinity class has no name.", "Enter a name, or remove the class.")
+        if policy.failback is not Failback.PREVENT and not vm.preferred_owners:
+            text = f"{vm.name} can't fail back because it has no preferred owner."
+            yield warning("no-preferred-owner", text, "Select at least one preferred owner.")
+
+    def powershell(self, cluster: Cluster) -> str:
+        """See Request.powershell. The period is in whole hours, and the threshold for "number of nodes minus one" is
+        the largest number.
+        """
+        policy, name = self.policy, role_name(cluster, self.vm)
+        most = _USUAL_THRESHOLD if policy.most_failures is None else policy.most_failures
+        between = policy.failback is Failback.BETWEEN_HOURS
+        add = f"{quoted_list(self.anti_affinity)} | ForEach-Object {{ [void]$classes.Add($_) }}"
+        priority = f"$role.Priority = {int(self.priority)}"
+        delay = f"No cmdlet delays the start of one role. Start {name} {self.start_delay_seconds:.0f} s later by hand."
+        return steps(
+            f"$role = {get_role(cluster, self.vm)}",
+            f"$role.FailoverThreshold = {most}",
+            f"$role.FailoverPeriod = {math.ceil(policy.period_hours)}",
+            f"$role.AutoFailbackType = {int(policy.failback is not Failback.PREVENT)}",
+            f"$role.FailbackWindowStart = {policy.from_hour if between else _USUAL_THRESHOLD}",
+            f"$role.FailbackWindowEnd = {policy.to_hour if between else _USUAL_THRESHOLD}",
+            "$classes = New-Object -TypeName System.Collections.Specialized.StringCollection",
+            add if self.anti_affinity else "",
+            "$role.AntiAffinityClassNames = $classes",
+            priority if is_2012(cluster) else "",
+            comment(delay) if self.start_delay_seconds else "",
+        )
+
+
+class SetMoveType(_PolicyRequest, frozen=True, tag="set-move-type"):
+    """Set how the cluster moves a VM by itself, as in a drain: by live or by quick migration."""
+
+    move_type: MoveType
+
+    def title(self, cluster: Cluster) -> str:
+        return f"Set the move type of {vm_name(cluster, self.vm)} to {label(self.move_type)}"
+
+    def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+        if not is_2012(cluster):
+            text = f"Virtual machines have no move type on Windows Server {cluster.profile.title}."
+            yield Problem("no-move-type", text, "Use a cluster of Windows Server 2012 R2 or later.")
+        elif self.move_type is MoveType.LIVE and vm.priority < move_type_threshold(cluster):
+            text = f"Drains still quick-migrate {vm.name} because of its priority."
+            yield warning("saved-by-drain", text, "Raise its priority, or change the cluster's migration settings.")
+
+    def powershell(self, cluster: Cluster) -> str:
+        if not is_2012(cluster):
+            return comment(f"Virtual machines have no move type on Windows Server {cluster.profile.title}.")
+        value = MOVE_TYPES[self.move_type]
+        return f"{get_vm_resource(cluster, self.vm)} | Set-ClusterParameter -Multiple @{{ DefaultMoveType = {value} }}"
+
+
+class SetGroupSet(Request, frozen=True, tag="set-group-set"):
+    """Create a set of VMs that starts after other sets. An existing set with the same name is replaced."""
+
+    name: str
+    vms: tuple[VmId, ...]
+    after: tuple[str, ...] = ()
+    startup: StartupSetting = StartupSetting.DELAY
+    startup_count: int = 0
+    startup_delay_seconds: float = 20.0
+    is_global: bool = False
+    """Start it before all sets that aren't global."""
+
+    def title(self, cluster: Cluster) -> str:
+        del cluster
+        return f"Start the VMs of set {self.name[:100]} in order"
+
+    def group_set(self) -> GroupSet:
+        """Return the set that this request creates."""
+        return GroupSet(
+            self.name,
+            tuple(dict.fromkeys(self.vms)),
+            self.after,
+            self.startup,
+            self.startup_count,
+            self.startup_delay_seconds,
+            self.is_global,
+        )
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        return tuple(self._problems(cluster))
+
+    def _problems(self, cluster: Cluster) -> Iterator[Problem]:
+        if not capabilities(cluster.profile).features.group_sets:
+            text = f"Windows Server {cluster.profile.title} doesn't support sets of virtual machines."
+            yield Problem("no-sets", text, "Use priorities and start delays instead.")
+            return
+        if not self.name.strip() or len(self.name) > 100 or not self.name.isprintable():
+            yield Problem("name", "The name of a set has 1 to 100 characters on one line.", "Enter another name.")
+        unknown = next((vm for vm in self.vms if vm not in cluster.vms), None)
+        if unknown is not None:
+            yield Problem("no-such-vm", f"{vm_name(cluster, unknown)} wasn't found in this cluster.")
+        if not self.vms:
+            yield Problem("too-few", f"No virtual machine is selected for set {self.name}.", "Select at least one.")
+        missing = next((one for one in self.after if cluster.group_sets.named(one) is None), None)
+        if missing is not None:
+            yield Problem("no-such-set", f"There is no set named {missing[:100]}.", "Add it first.")
+        elif _goes_round(with_set(cluster.group_sets, self.group_set()), self.name):
+            text = f"Set {self.name} can't start after a set that itself starts after {self.name}."
+            yield Problem("circle", text, "Select another set.")
+        if not 0.0 <= self.startup_delay_seconds <= LONGEST_SECONDS:
+            yield Problem("delay", "A set can delay the next ones by up to one day.", "Enter less.")
+        if not 0 <= self.startup_count <= len(self.vms):
+            text = f"Set {self.name} can't wait for {self.startup_count:,} virtual machines because it has fewer."
+            yield Problem("count", text, "Enter a lower number, or 0 for all.")
+
+    def powershell(self, cluster: Cluster) -> str:
+        if not capabilities(cluster.profile).features.group_sets:
+            return comment(f"Windows Server {cluster.profile.title} doesn't support sets of virtual machines.")
+        sets, found = cluster.group_sets, f"Get-ClusterGroupSet | {where_name_is(self.name)}"
+        before = sets.named(self.name) or GroupSet(self.name, ())
+        is_new = sets.named(self.name) is None
+        added = [vm for vm in dict.fromkeys(self.vms) if vm not in before.vms]
+        wanted = {one.casefold() for one in self.after}
+        known = {one.casefold() for one in before.after}
+        groups = quoted_list(role_name(cluster, vm) for vm in added)
+        return steps(
+            *(_leave(cluster, one, vm) for vm in added for one in sets.sets if vm in one.vms),
+            f"New-ClusterGroupSet -Name {quoted(self.name)} -Group {groups}" if is_new else "",
+            *("" if is_new else f"{found} | Add-ClusterGroupToSet -Group {_role(cluster, vm)}" for vm in added),
+            *(_leave(cluster, before, vm) for vm in before.vms if vm not in self.vms),
+            f"{found} | Set-ClusterGroupSet -StartupSetting {_SETTINGS[self.startup]}"
+            f" -StartupCount {self.startup_count or ALL_GROUPS} -StartupDelay {round(self.startup_delay_seconds)}"
+            f" -IsGlobal {truth(self.is_global)}",
+            *(
+                f"{found} | Add-ClusterGroupSetDependency -Provider {quoted(one)}"
+                for one in self.after
+                if one.casefold() not in known
+            ),
+            *(
+                f"{found} | Remove-ClusterGroupSetDependency -Provider {quoted(one)}"
+                for one in before.after
+                if one.casefold() not in wanted
+            ),
+        )
+
+
+def _role(cluster: Cluster, vm: VmId) -> str:
+    return quoted(role_name(cluster, vm))
+
+
+def _leave(cluster: Cluster, one: GroupSet, vm: VmId) -> str:
+    """A role is in one set only."""
+    return f"Get-ClusterGroupSet | {where_name_is(one.name)} | Remove-ClusterGroupFromSet -Group {_role(cluster, vm)}"
+
+
+class RemoveGroupSet(Request, frozen=True, tag="remove-group-set"):
+    """Remove a group set. Only their priority then determines when its VMs start."""
+
+    name: str
+
+    def title(self, cluster: Cluster) -> str:
+        del cluster
+        return f"Remove set {self.name[:100]}"
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        if cluster.group_sets.named(self.name) is None:
+            return (Problem("no-such-set", f"There is no set named {self.name[:100]}."),)
+        return ()
+
+    def powershell(self, cluster: Cluster) -> str:
+        if not capabilities(cluster.profile).features.group_sets:
+            return comment(f"Windows Server {cluster.profile.title} doesn't support sets of virtual machines.")
+        return f"Get-ClusterGroupSet | {where_name_is(self.name)} | Remove-ClusterGroupSet"
+
+
+def with_set(sets: GroupSets, one: GroupSet) -> GroupSets:
+    """Return all sets with this one added or replaced. Its VMs leave the other sets, because a VM is in one set
+    only."""
+    others = {
+        other.name.casefold(): replace(other, vms=tuple(vm for vm in other.vms if vm not in one.vms))
+        for other in sets.sets
+    }
+    return GroupSets(tuple((others | {one.name.casefold(): one}).values()))
+
+
+def _goes_round(sets: GroupSets, name: str) -> bool:
+    """Return whether a set would have to start after itself."""
+    seen: set[str] = set()
+    waiting = [name.casefold()]
+    while waiting:
+        one = sets.named(waiting.pop())
+        for before in sets.before_set(one) if one is not None else ():
+            other = before.name.casefold()
+            if other == name.casefold():
+                return True
+            if other not in seen:
+                seen.add(other)
+                waiting.append(other)
+    return False

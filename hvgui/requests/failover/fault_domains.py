@@ -1,0 +1,241 @@
+"""Requests on fault domains: assign nodes and SANs to sites and racks, prefer a site, and simulate its failure."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.nodes import Node, NodeState
+from hvgui.cluster.records.storage import San
+from hvgui.cluster.rules.quorum import FaultDomain, has_witness, has_witness_without_site, nodes_in, places, sans_in
+from hvgui.cluster.values.ids import VmId
+from hvgui.requests.checks.failover_placement import fault_domain_release_problems, place_name_problems, sites_of
+from hvgui.requests.checks.storage_checks import loss_warnings, vms_on_san
+from hvgui.requests.core.powershell import comment, get, get_role, quoted, steps
+from hvgui.requests.core.problems import Problem, blockers, san_name, warning
+from hvgui.requests.core.request import NodeRequest, Request, node_name, node_names, vm_name
+from hvgui.requests.failover.quorum import FailWitnessShare, RestoreWitnessShare
+from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
+from hvgui.requests.storage.sans import FailSan, RestoreSan, SanRequest
+
+
+def _lacking(cluster: Cluster) -> str:
+    return comment(f"Windows Server {cluster.profile.title} doesn't support sites and racks.")
+
+
+class SetFaultDomain(NodeRequest, frozen=True, tag="set-fault-domain"):
+    """Set the site, rack and chassis of a node."""
+
+    site: str = ""
+    rack: str = ""
+    chassis: str = ""
+
+    def title(self, cluster: Cluster) -> str:
+        where = ", ".join(filter(None, (self.site, self.rack, self.chassis))) or "no site"
+        return f"Set the site and rack of {node_name(cluster, self.node)} to {where}"
+
+    def node_problems(self, cluster: Cluster, state: NodeState) -> tuple[Problem, ...]:
+        wrong = (
+            *fault_domain_release_problems(cluster),
+            *place_name_problems("site", self.site),
+            *place_name_problems("rack", self.rack),
+            *place_name_problems("chassis", self.chassis),
+        )
+        others = [one for one in cluster.nodes.values() if one.id != self.node]
+        return wrong or _rack_problems(others, self.site, self.rack) or self._chassis_problems(others)
+
+    def _chassis_problems(self, others: Sequence[Node]) -> tuple[Problem, ...]:
+        """Blades in one chassis share its rack and site."""
+        beside = (one for one in others if self.chassis and one.chassis == self.chassis)
+        elsewhere = next((one for one in beside if (one.site, one.rack) != (self.site, self.rack)), None)
+        if elsewhere is None:
+            return ()
+        where = ", ".join(filter(None, (elsewhere.site, elsewhere.rack))) or "no rack"
+        text = f"The chassis {self.chassis} is in {where}, together with {elsewhere.name}."
+        return (Problem("chassis-elsewhere", text, "Enter another chassis, or the same site and rack."),)
+
+    def powershell(self, cluster: Cluster) -> str:
+        if not cluster.profile.failures.preferred_site:
+            return _lacking(cluster)
+        nodes = cluster.nodes.values()
+        lines, parent = [], ""
+        # Each with its current parent domain.
+        for kind, name, known in (
+            ("Site", self.site, {one.site: "" for one in nodes}),
+            ("Rack", self.rack, {one.rack: one.site for one in nodes}),
+            ("Chassis", self.chassis, {one.chassis: one.rack or one.site for one in nodes}),
+        ):
+            if name and name not in known:
+                within = f" -FaultDomain {quoted(parent)}" if parent else ""
+                lines.append(f"New-ClusterFaultDomain -Name {quoted(name)} -FaultDomainType {kind}{within}")
+            elif name and known[name] != parent:
+                lines.append(
+                    f"{get('Get-ClusterFaultDomain', name)} | Set-ClusterFaultDomain -FaultDomain {quoted(parent)}"
+                )
+            parent = name or parent
+        domain = get("Get-ClusterFaultDomain", node_name(cluster, self.node))
+        lines.append(f"{domain} | Set-ClusterFaultDomain -FaultDomain {quoted(parent)}")
+        return steps(*lines)
+
+
+def _rack_problems(others: Sequence[Node | San], site: str, rack: str) -> tuple[Problem, ...]:
+    """A rack is in one site."""
+    elsewhere = next((one for one in others if rack and one.rack == rack and one.site != site), None)
+    if elsewhere is None:
+        return ()
+    text = f"The rack {rack} is in {elsewhere.site or 'no site'}, where {elsewhere.name} stands."
+    return (Problem("rack-elsewhere", text, "Enter another rack, or the same site."),)
+
+
+class SetSanFaultDomain(SanRequest, frozen=True, tag="set-san-fault-domain"):
+    """Set the site and rack that a storage system fails with."""
+
+    site: str = ""
+    """Empty: it is outside of all sites or mirrored between them, and survives the loss of each."""
+    rack: str = ""
+    cmdlet = "# A cluster doesn't know the site of {san}. It uses the site of the node that coordinates a volume."
+
+    def title(self, cluster: Cluster) -> str:
+        where = ", ".join(filter(None, (self.site, self.rack))) or "no site"
+        return f"Set the site and rack of {san_name(cluster, self.san)} to {where}"
+
+    def san_problems(self, cluster: Cluster, san: San) -> tuple[Problem, ...]:
+        wrong = (
+            *fault_domain_release_problems(cluster),
+            *place_name_problems("site", self.site),
+            *place_name_problems("rack", self.rack),
+        )
+        return wrong or _rack_problems(list(cluster.nodes.values()), self.site, self.rack)
+
+
+class SetPreferredSite(Request, frozen=True, tag="set-preferred-site"):
+    """Set which site continues when a cluster is split in half, and where VMs start first after a failure."""
+
+    site: str = ""
+    """Empty: none is preferred."""
+    vm: VmId | None = None
+    """Only for this VM; None: for the cluster."""
+
+    def title(self, cluster: Cluster) -> str:
+        whose = cluster.name if self.vm is None else vm_name(cluster, self.vm)
+        return f"Set the preferred site of {whose} to {self.site or 'none'}"
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        if self.vm is not None and self.vm not in cluster.vms:
+            return (Problem("no-such-vm", f"{vm_name(cluster, self.vm)} wasn't found in this cluster."),)
+        wrong = fault_domain_release_problems(cluster)
+        sites = sites_of(cluster)
+        if wrong or not self.site or self.site in sites:
+            return wrong
+        text = f"No node of {cluster.name} is in a site named {self.site}."
+        there = f"Select one of these sites: {', '.join(sites)}." if sites else "Set the site of its nodes first."
+        return (Problem("no-such-site", text, there),)
+
+    def powershell(self, cluster: Cluster) -> str:
+        if not cluster.profile.failures.preferred_site:
+            return _lacking(cluster)
+        whose = "Get-Cluster" if self.vm is None else get_role(cluster, self.vm)
+        return f"({whose}).PreferredSite = {quoted(self.site)}"
+
+
+class PlaceRequest(Request, frozen=True):
+    """The base of the requests on one site, rack or chassis. One of the names is enough."""
+
+    site: str = ""
+    rack: str = ""
+    chassis: str = ""
+
+    @property
+    def place(self) -> FaultDomain:
+        """Return the site, rack or chassis that the names describe."""
+        return FaultDomain(self.site, self.rack, self.chassis)
+
+    def names(self, cluster: Cluster) -> dict[str, str]:
+        place = self.place
+        within = f" in {self.site}" if self.site and place.name != self.site else ""
+        return {**super().names(cluster), "place": f"the {place.kind} {place.name}{within}"}
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        place, name = self.place, self.names(cluster)["place"]
+        if not place.name:
+            text = "No site, rack or chassis was given."
+            return (Problem("no-place", text, "Enter the name of one."),)
+        if not nodes_in(cluster, place) and not sans_in(cluster, place) and not has_witness(cluster, place):
+            text = f"No node or storage system of {cluster.name} is in {name}."
+            names = ", ".join(dict.fromkeys(one.name for one in places(cluster) if one.kind == place.kind))
+            remedy = f"Use one of these: {names}." if names else f"Set the {place.kind} of nodes first."
+            return (Problem("no-such-place", text, remedy),)
+        return self.place_problems(cluster, name)
+
+    def place_problems(self, cluster: Cluster, name: str) -> tuple[Problem, ...]:
+        """Return why the request is impossible, and warnings. `name`: the place in words."""
+        raise NotImplementedError
+
+    def parts(self, cluster: Cluster) -> tuple[Request, ...]:
+        """Return the requests on single servers and SANs that do the same, except those without an effect."""
+        raise NotImplementedError
+
+
+def _possible(cluster: Cluster, requests: tuple[Request, ...]) -> tuple[Request, ...]:
+    return tuple(one for one in requests if not blockers(one.check(cluster)))
+
+
+class FailPlace(PlaceRequest, frozen=True, tag="fail-fault-domain"):
+    """Cut the power of a whole site, rack or chassis: its servers, SANs and witness fail in the same instant."""
+
+    acts_over_time = True
+    title_text = "Simulate failure of {place}"
+
+    def parts(self, cluster: Cluster) -> tuple[Request, ...]:
+        sans = (FailSan(san) for san in sans_in(cluster, self.place))
+        witness = (FailWitnessShare(),) if has_witness(cluster, self.place) else ()
+        return _possible(cluster, (*(CrashNode(node) for node in nodes_in(cluster, self.place)), *sans, *witness))
+
+    def place_problems(self, cluster: Cluster, name: str) -> tuple[Problem, ...]:
+        if not self.parts(cluster):
+            return (Problem("failed-already", f"All servers and storage systems in {name} have already failed."),)
+        nodes, sans = nodes_in(cluster, self.place), [cluster.sans[san] for san in sans_in(cluster, self.place)]
+        inside = {vm for node in nodes for vm in cluster.vms_on(node)}
+        running = sum(cluster.vms[vm].state.holds_memory for vm in inside)
+        found: tuple[Problem, ...] = ()
+        if running:
+            count = "One virtual machine" if running == 1 else f"{running} virtual machines"
+            found = (warning("vms-die", f"{count} in {name} will fail."),)
+        above = sorted({vm for san in sans for vm in vms_on_san(cluster, san.id)} - inside)
+        found += loss_warnings(cluster, tuple(above), *(replace(san, up=False) for san in sans))
+        return (*found, *self._witness_problems(cluster, name))
+
+    def _witness_problems(self, cluster: Cluster, name: str) -> Iterator[Problem]:
+        """Warn that the file share witness fails as well, or that it's only assumed to survive."""
+        if has_witness(cluster, self.place):
+            yield warning("witness-fails", f"The file share witness is in {name}, so its vote is lost as well.")
+        elif self.place.kind == "site" and has_witness_without_site(cluster):
+            text = f"The file share witness has no site, so it's assumed to survive the failure of {name}."
+            yield warning("witness-without-site", text, "Set its site in the quorum settings.")
+
+    def powershell(self, cluster: Cluster) -> str:
+        names = self.names(cluster)["place"]
+        nodes = node_names(cluster, nodes_in(cluster, self.place))
+        return comment(f"No cmdlet lets {names} fail. Turn off its servers{f': {nodes}' if nodes else ''}.")
+
+
+class RestorePlace(PlaceRequest, frozen=True, tag="restore-fault-domain"):
+    """Give a site, rack or chassis its power back: its SANs are available again, and its servers boot and join."""
+
+    title_text = "Restore {place}"
+
+    def parts(self, cluster: Cluster) -> tuple[Request, ...]:
+        nodes = (PowerOnNode(node) for node in nodes_in(cluster, self.place))
+        witness = (RestoreWitnessShare(),) if has_witness(cluster, self.place) else ()
+        return _possible(cluster, (*(RestoreSan(san) for san in sans_in(cluster, self.place)), *witness, *nodes))
+
+    def place_problems(self, cluster: Cluster, name: str) -> tuple[Problem, ...]:
+        if self.parts(cluster):
+            return ()
+        return (Problem("up-already", f"All servers and storage systems in {name} are already on."),)
+
+    def powershell(self, cluster: Cluster) -> str:
+        nodes = node_names(cluster, nodes_in(cluster, self.place))
+        return comment(f"Turn on the storage systems first, then the servers{f': {nodes}' if nodes else ''}.")

@@ -1,0 +1,335 @@
+"""Requests that configure quorum, votes and heartbeats, force a start without quorum, and fail the witness."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.quorum import (
+    HeartbeatSettings,
+    QuorumModel,
+    QuorumSettings,
+    ranges_of,
+    recommended_model,
+    survivable_losses,
+)
+from hvgui.cluster.records.storage import LunUse
+from hvgui.cluster.rules.quorum import members, model_of, quorum_status, voters, witness_lun
+from hvgui.cluster.rules.storage_access import reaches_lun
+from hvgui.cluster.values.ids import LunId, NetworkId
+from hvgui.requests.checks.failover_placement import site_problems, sites_of
+from hvgui.requests.core.powershell import asked, comment, get, is_2012, quoted, steps
+from hvgui.requests.core.problems import Problem, lun_name, warning
+from hvgui.requests.core.request import NodeRequest, Request, node_name, node_names
+
+_SWITCHES_OF_2008_R2 = {
+    QuorumModel.NODE_MAJORITY: "-NodeMajority",
+    QuorumModel.NODE_AND_DISK: "-NodeAndDiskMajority",
+    QuorumModel.NODE_AND_SHARE: "-NodeAndFileShareMajority",
+    QuorumModel.DISK_ONLY: "-DiskOnly",
+}
+_SWITCHES = {
+    QuorumModel.NODE_MAJORITY: "-NoWitness",
+    QuorumModel.NODE_AND_DISK: "-DiskWitness",
+    QuorumModel.NODE_AND_SHARE: "-FileShareWitness",
+    QuorumModel.DISK_ONLY: "-DiskOnly",
+}
+
+_ACCOUNT = re.compile(r"[a-z0-9]{3,24}")
+
+
+class SetQuorum(Request, frozen=True, tag="set-quorum"):
+    """Configure the quorum settings of the cluster: the quorum model and its witness."""
+
+    quorum_model: QuorumModel
+    lun: LunId | None = None
+    """The disk witness, if the model has one. None: the current one."""
+    witness_share: str = ""
+    """The file share witness, `\\\\server\\share`, where the model has one."""
+    share_network: NetworkId | None = None
+    """The network used to access the share or the cloud. None: any client network."""
+    cloud_account: str = ""
+    """The storage account of the cloud witness, where the model has one."""
+    witness_site: str = ""
+    """The site that the file share witness fails with, which may be one without nodes; empty: none."""
+
+    def title(self, cluster: Cluster) -> str:
+        return f"Set the quorum model of {cluster.name} to {label(self.quorum_model)}"
+
+    def settings(self, cluster: Cluster) -> QuorumSettings:
+        """Return the new quorum settings."""
+        lun = self._lun(cluster)
+        return replace(
+            cluster.quorum,
+            model=self.quorum_model,
+            witness_lun=lun,
+            witness_share=self.witness_share if self.quorum_model is QuorumModel.NODE_AND_SHARE else "",
+            share_network=self.share_network,
+            witness_votes=True,
+            cloud_account=self.cloud_account if self.quorum_model is QuorumModel.NODE_AND_CLOUD else "",
+            witness_failed_ns=None,
+            witness_site=self.witness_site,
+        )
+
+    def _lun(self, cluster: Cluster) -> LunId | None:
+        return (self.lun if self.lun is not None else witness_lun(cluster)) if self.quorum_model.needs_disk else None
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        if not quorum_status(cluster).active:
+            text = f"Can't change the quorum model because {cluster.name} has no quorum."
+            return (Problem("no-quorum", text, "Bring nodes up, or force the cluster to start first."),)
+        if self.share_network is not None and self.share_network not in cluster.networks:
+            return (Problem("no-such-network", f"Network {self.share_network} wasn't found in this cluster."),)
+        return (*self._witness_problems(cluster), *self._advice(cluster))
+
+    def _witness_problems(self, cluster: Cluster) -> Iterator[Problem]:
+        if self.witness_site:
+            yield from self._site_problems(cluster)
+        if self.quorum_model is QuorumModel.NODE_AND_SHARE:
+            yield from self._share_problems(cluster)
+        if self.quorum_model is QuorumModel.NODE_AND_CLOUD:
+            if not cluster.profile.failures.cloud_witness:
+                text = f"Windows Server {cluster.profile.title} doesn't support a cloud witness."
+                yield Problem("no-cloud-witness", text, "Select a disk witness or a file share witness.")
+            elif _ACCOUNT.fullmatch(self.cloud_account) is None:
+                text = "The name of a storage account has 3 to 24 lowercase letters and digits."
+                yield Problem("no-account", text, "Enter the name of an Azure storage account.")
+        if not self.quorum_model.needs_disk:
+            return
+        lun_id = self._lun(cluster)
+        if lun_id is None or lun_id not in cluster.luns:
+            yield Problem("no-disk", f"{label(self.quorum_model)} requires a disk witness.", "Select an available LUN.")
+            return
+        lun = cluster.luns[lun_id]
+        if lun.use not in (LunUse.AVAILABLE, LunUse.WITNESS) or cluster.vms_on_lun(lun_id):
+            text = f"{lun_name(cluster, lun_id)} is already used as {label(lun.use)}."
+            yield Problem("lun-in-use", text, "Select a LUN that isn't in use. Half a gigabyte is enough.")
+        away = [node for node in quorum_status(cluster).active if not reaches_lun(cluster, node, lun)]
+        if away:
+            text = f"{node_name(cluster, away[0])} can't access {lun.name}."
+            yield Problem("no-path", text, "Present the LUN to all nodes, or restore the path.")
+
+    def _site_problems(self, cluster: Cluster) -> Iterator[Problem]:
+        if self.quorum_model is not QuorumModel.NODE_AND_SHARE:
+            text = f"Only a file share witness has a site, and {label(self.quorum_model)} has none."
+            yield Problem("no-share", text, "Leave the site out. A disk witness fails with the site of its SAN.")
+            return
+        yield from site_problems(cluster, self.witness_site)
+        sites = sites_of(cluster)
+        alike = next((one for one in sites if one.casefold() == self.witness_site.casefold()), None)
+        if alike is not None and self.witness_site not in sites:
+            yield Problem("no-such-site", f"The site of the nodes is named {alike}.", "Enter it exactly like that.")
+            return
+        nodes = voters(cluster, members(cluster))
+        inside = sum(cluster.nodes[node].site == self.witness_site for node in nodes)
+        if len(sites) > 1 and 2 * inside >= len(nodes):
+            text = f"If {self.witness_site} fails, the cluster loses {inside} of {len(nodes)} nodes and its witness,"
+            yield warning("witness-in-site", f"{text} and stops.", "Use a share in another site, or a cloud witness.")
+
+    def _share_problems(self, cluster: Cluster) -> Iterator[Problem]:
+        if not self.witness_share.startswith("\\\\"):
+            text = "A file share witness needs a path such as \\\\server\\share."
+            yield Problem("no-share", text, "Enter its path.")
+            return
+        server = self.witness_share.strip("\\").partition("\\")[0].casefold()
+        domain = cluster.domain.casefold()
+        if domain and server in (domain, domain.partition(".")[0]):
+            text = f"{self.witness_share} is in a DFS namespace of {cluster.domain}, which can't be a witness."
+            yield Problem("dfs", text, "Enter the share by the name of its server.")
+        host = next((one for one in cluster.nodes.values() if one.name.casefold() == server.partition(".")[0]), None)
+        if host is not None and host.is_member:
+            text = f"The file share witness is on {host.name}. If this node fails, two votes are lost at once."
+            yield warning("witness-on-node", text, "Use a share on a server outside the cluster.")
+
+    def _advice(self, cluster: Cluster) -> Iterator[Problem]:
+        nodes = len(members(cluster))
+        dynamic = cluster.profile.failures.dynamic_witness
+        has_disk = witness_lun(cluster) is not None or self.quorum_model.needs_disk
+        best = recommended_model(nodes, has_disk=has_disk, dynamic_witness=dynamic)
+        model = self.quorum_model
+        if model is best or (best.has_witness and model in (QuorumModel.NODE_AND_SHARE, QuorumModel.NODE_AND_CLOUD)):
+            return
+        lost = survivable_losses(model, nodes, witness_up=True) or 0
+        can = f"can sustain the failure of {lost} {'node' if lost == 1 else 'nodes'}"
+        if not lost:
+            can = "can't sustain the failure of a node"
+        yield warning(
+            "not-recommended",
+            f"With {nodes} nodes, {label(model)} {can}. {label(best)} is recommended.",
+        )
+
+    def powershell(self, cluster: Cluster) -> str:
+        """See Request.powershell. 2012 R2 gave the parameters other names."""
+        if self.quorum_model is QuorumModel.NODE_AND_CLOUD and not cluster.profile.failures.cloud_witness:
+            return comment(f"Windows Server {cluster.profile.title} has no cloud witness.")
+        if self.quorum_model is QuorumModel.NODE_AND_CLOUD:
+            account = f"-AccountName {quoted(self.cloud_account)} -AccessKey $AccessKey"
+            key = asked("AccessKey", f"The access key of the storage account {self.cloud_account}")
+            return steps(key, f"Set-ClusterQuorum -CloudWitness {account}")
+        lun = self._lun(cluster)
+        witness = lun_name(cluster, lun) if lun is not None else self.witness_share
+        argument = f" {quoted(witness)}" if self.quorum_model.has_witness else ""
+        names = _SWITCHES if is_2012(cluster) else _SWITCHES_OF_2008_R2
+        return f"Set-ClusterQuorum {names[self.quorum_model]}{argument}"
+
+
+class SetHeartbeat(Request, frozen=True, tag="set-heartbeat"):
+    """Set how often nodes send heartbeats, and how many may be missed."""
+
+    heartbeat: HeartbeatSettings
+
+    def title(self, cluster: Cluster) -> str:
+        beat = self.heartbeat
+        return (
+            f"Set the heartbeat interval to {beat.same_subnet_delay_ms} ms and the threshold to "
+            f"{beat.same_subnet_threshold}"
+        )
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        ranges, beat, name = ranges_of(cluster.profile), self.heartbeat, cluster.profile.title
+        asked = [
+            ("delay on the same subnet", beat.same_subnet_delay_ms, ranges.delay_ms, " ms"),
+            ("delay across subnets", beat.cross_subnet_delay_ms, ranges.cross_delay_ms, " ms"),
+            ("threshold on the same subnet", beat.same_subnet_threshold, ranges.threshold, ""),
+            ("threshold across subnets", beat.cross_subnet_threshold, ranges.threshold, ""),
+        ]
+        if cluster.profile.failures.preferred_site:
+            asked.append(("delay across sites", beat.cross_site_delay_ms, ranges.cross_delay_ms, " ms"))
+            asked.append(("threshold across sites", beat.cross_site_threshold, ranges.threshold, ""))
+        return tuple(
+            Problem("range", f"The {what} must be between {low:,} and {high:,}{unit} on {name}, not {value:,}.")
+            for what, value, (low, high), unit in asked
+            if not low <= value <= high
+        )
+
+    def powershell(self, cluster: Cluster) -> str:
+        """See Request.powershell. The history of a route should be twice as long as the largest threshold, so that it
+        shows why a node was removed."""
+        beat, rules = self.heartbeat, cluster.profile.failures
+        sites = (
+            f"(Get-Cluster).CrossSiteDelay = {beat.cross_site_delay_ms}",
+            f"(Get-Cluster).CrossSiteThreshold = {beat.cross_site_threshold}",
+        )
+        thresholds = [beat.same_subnet_threshold, beat.cross_subnet_threshold]
+        if rules.preferred_site:
+            thresholds.append(beat.cross_site_threshold)
+        history = f"(Get-Cluster).RouteHistoryLength = {2 * max(thresholds)}"
+        return steps(
+            f"(Get-Cluster).SameSubnetDelay = {beat.same_subnet_delay_ms}",
+            f"(Get-Cluster).SameSubnetThreshold = {beat.same_subnet_threshold}",
+            f"(Get-Cluster).CrossSubnetDelay = {beat.cross_subnet_delay_ms}",
+            f"(Get-Cluster).CrossSubnetThreshold = {beat.cross_subnet_threshold}",
+            *(sites if rules.preferred_site else ()),
+            history if rules.dynamic_witness else "",
+        )
+
+
+class SetNodeVote(NodeRequest, frozen=True, tag="set-node-vote"):
+    """Remove the quorum vote of a node, or give it back. Nodes of a recovery site often have none."""
+
+    votes: bool = False
+
+    def title(self, cluster: Cluster) -> str:
+        name = node_name(cluster, self.node)
+        return f"Restore the quorum vote of {name}" if self.votes else f"Remove the quorum vote of {name}"
+
+    def node_problems(self, cluster: Cluster, state: NodeState) -> tuple[Problem, ...]:
+        name = node_name(cluster, self.node)
+        if not cluster.profile.failures.dynamic_witness:
+            text = f"Windows Server {cluster.profile.title} doesn't support nodes without a quorum vote."
+            return (Problem("fixed-votes", text, "Use a cluster of Windows Server 2012 R2 or later."),)
+        if cluster.nodes[self.node].may_vote is self.votes:
+            text = f"The quorum vote of {name} {'has not been' if self.votes else 'has already been'} removed."
+            return (Problem("same-vote", text),)
+        if not quorum_status(cluster).active:
+            text = f"Can't change the vote of {name} because {cluster.name} has no quorum."
+            return (Problem("no-quorum", text, "Bring nodes up, or force the cluster to start first."),)
+        if not self.votes and voters(cluster, members(cluster)) == [self.node]:
+            text = f"Can't remove the vote of {name} because no other node has one."
+            return (Problem("last-vote", text, "Restore the vote of another node first."),)
+        return ()
+
+    def powershell(self, cluster: Cluster) -> str:
+        if not cluster.profile.failures.dynamic_witness:
+            return comment(f"Windows Server {cluster.profile.title} has no nodes without a vote.")
+        return f"({get('Get-ClusterNode', node_name(cluster, self.node))}).NodeWeight = {int(self.votes)}"
+
+
+class ForceQuorum(NodeRequest, frozen=True, tag="force-quorum"):
+    """Force a node to start without quorum (`net start clussvc /fq`). Together with the nodes that it can communicate
+    with, it forms the cluster."""
+
+    title_text = "Force {node} to start without quorum"
+
+    def node_problems(self, cluster: Cluster, state: NodeState) -> tuple[Problem, ...]:
+        name = node_name(cluster, self.node)
+        active = quorum_status(cluster).active
+        if active:
+            text = f"The cluster already has quorum with {node_names(cluster, active, most=3)}."
+            return (
+                Problem(
+                    "has-quorum",
+                    text,
+                    "Let this node join it instead.",
+                ),
+            )
+        if state is not NodeState.ISOLATED:
+            text = f"Can't force {name} to start because it is {label(state)}, and not waiting for quorum."
+            return (Problem("not-waiting", text, "Select an isolated node."),)
+        return (
+            warning(
+                "forced",
+                f"The configuration of {name} will replace the configuration of all other nodes.",
+                "Make sure that the other nodes are off or permanently disconnected.",
+            ),
+        )
+
+    def powershell(self, cluster: Cluster) -> str:
+        force = "-ForceQuorum" if is_2012(cluster) else "-FixQuorum"
+        return f"Start-ClusterNode -Name {quoted(node_name(cluster, self.node))} {force}"
+
+
+class FailWitnessShare(Request, frozen=True, tag="fail-witness-share"):
+    """Simulate failure of the file share witness or the cloud witness."""
+
+    title_text = "Simulate failure of the file share witness"
+
+    def title(self, cluster: Cluster) -> str:
+        return "Simulate failure of the cloud witness" if is_in_cloud(cluster) else self.title_text
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        return () if cluster.quorum.share_up else (Problem("down-already", "The witness is already unavailable."),)
+
+    def powershell(self, cluster: Cluster) -> str:
+        if is_in_cloud(cluster):
+            return comment("No cmdlet lets a cloud witness fail. Block HTTPS from the nodes to the storage account.")
+        return comment(f"Shut down the server of {cluster.quorum.witness_share or 'the file share witness'}.")
+
+
+class RestoreWitnessShare(Request, frozen=True, tag="restore-witness-share"):
+    """Restore the file share witness or the cloud witness."""
+
+    title_text = "Restore the file share witness"
+
+    def title(self, cluster: Cluster) -> str:
+        return "Restore the cloud witness" if is_in_cloud(cluster) else self.title_text
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        if cluster.quorum.share_up:
+            return (Problem("up-already", "The witness is already available."),)
+        return ()
+
+    def powershell(self, cluster: Cluster) -> str:
+        if is_in_cloud(cluster):
+            return comment("Allow HTTPS from the nodes to the storage account again.")
+        return comment(f"Turn on the server of {cluster.quorum.witness_share or 'the file share witness'}.")
+
+
+def is_in_cloud(cluster: Cluster) -> bool:
+    """Whether the witness outside the cluster is one in the cloud."""
+    return model_of(cluster) is QuorumModel.NODE_AND_CLOUD

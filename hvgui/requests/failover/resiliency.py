@@ -1,0 +1,129 @@
+"""Requests on compute resiliency: how long VMs stay with an isolated node, and nodes that are quarantined."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.failover import UNTIL_CLEARED_SECONDS, ResiliencySettings
+from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.units import format_seconds
+from hvgui.requests.core.powershell import comment, get_role, get_vm, on_node, steps
+from hvgui.requests.core.problems import Problem, warning
+from hvgui.requests.core.request import NodeRequest, Request, node_name, vm_name
+
+LONGEST_PERIOD_SECONDS = 7 * 86_400.0
+MAX_ISOLATIONS = 1_000
+MINUTE_SECONDS = 60.0
+LONGEST_PAUSE_SECONDS = 86_400
+"""AutomaticCriticalErrorActionTimeout is 1 to 1,440 minutes."""
+
+
+def isolation_problems(cluster: Cluster) -> tuple[Problem, ...]:
+    """Check that the release supports isolated nodes."""
+    if cluster.profile.failures.isolates:
+        return ()
+    text = f"Windows Server {cluster.profile.title} doesn't support compute resiliency."
+    return (Problem("no-resiliency", text, "Use Windows Server 2016 or later."),)
+
+
+def _lacking(cluster: Cluster) -> str:
+    return comment(f"Windows Server {cluster.profile.title} has no compute resiliency.")
+
+
+class SetResiliency(Request, frozen=True, tag="set-resiliency"):
+    """Set how long VMs stay with an isolated node, and when a node is quarantined."""
+
+    title_text = "Set compute resiliency"
+
+    resiliency: ResiliencySettings
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        return isolation_problems(cluster) or tuple(self._problems())
+
+    def _problems(self) -> Iterator[Problem]:
+        asked = self.resiliency
+        for what, seconds in (
+            ("time that VMs stay with an isolated node", asked.default_period_seconds),
+            ("duration of a quarantine", asked.quarantine_seconds),
+        ):
+            is_endless = seconds == asked.quarantine_seconds == UNTIL_CLEARED_SECONDS
+            if not 0.0 <= seconds <= LONGEST_PERIOD_SECONDS and not is_endless:
+                yield Problem("range", f"The {what} is 0 s to 7 days, not {format_seconds(seconds)}.")
+        if not 0 <= asked.quarantine_threshold <= MAX_ISOLATIONS:
+            text = f"The number of failures before a quarantine is 0 to {MAX_ISOLATIONS:,}."
+            yield Problem("range", text, "Enter 0 to quarantine no node.")
+
+    def powershell(self, cluster: Cluster) -> str:
+        if not cluster.profile.failures.isolates:
+            return _lacking(cluster)
+        asked = self.resiliency
+        return steps(
+            "$cluster = Get-Cluster",
+            f"$cluster.ResiliencyLevel = {asked.level_number}",
+            f"$cluster.ResiliencyDefaultPeriod = {asked.default_period_seconds:.0f}",
+            f"$cluster.QuarantineThreshold = {asked.quarantine_threshold}",
+            f"$cluster.QuarantineDuration = {asked.quarantine_seconds:.0f}",
+        )
+
+
+def period_problems(resiliency_seconds: float, storage_pause_seconds: float) -> Iterator[Problem]:
+    """Yield what is wrong with the times for which a VM waits for its node and for its storage."""
+    if not 0.0 <= resiliency_seconds <= LONGEST_PERIOD_SECONDS:
+        yield Problem("range", "The time that a VM stays with an isolated node is 0 s to 7 days.")
+    if storage_pause_seconds and not MINUTE_SECONDS <= storage_pause_seconds <= LONGEST_PAUSE_SECONDS:
+        text = "A virtual machine can stay paused without its storage for 1 to 1,440 minutes."
+        yield Problem("range", text, "Enter 0 if it isn't to be paused.")
+
+
+class SetVmResiliency(Request, frozen=True, tag="set-vm-resiliency"):
+    """Set how long a VM stays with an isolated node, and how long it stays paused without its storage."""
+
+    title_text = "Set the resiliency of {vm}"
+
+    vm: VmId
+    resiliency_seconds: float | None = None
+    """How long it stays on an isolated node. 0: the cluster's setting. None: unchanged."""
+    storage_pause_seconds: float | None = None
+    """How long it stays paused without its disks. 0: no pause, and its guest loses the disks. None: unchanged."""
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        vm = cluster.vms.get(self.vm)
+        if vm is None:
+            return (Problem("no-such-vm", f"{vm_name(cluster, self.vm)} wasn't found in this cluster."),)
+        wrong = tuple(period_problems(self.resiliency_seconds or 0.0, self.storage_pause_seconds or 0.0))
+        if wrong:
+            return wrong
+        if not vm.highly_available and self.resiliency_seconds:
+            text = f"{vm.name} isn't clustered, so it always stays with its node."
+            return (*isolation_problems(cluster), warning("not-clustered", text))
+        return isolation_problems(cluster)
+
+    def powershell(self, cluster: Cluster) -> str:
+        if not cluster.profile.failures.isolates:
+            return _lacking(cluster)
+        found, vm = [], cluster.vms.get(self.vm)
+        if self.resiliency_seconds is not None and vm is not None and vm.highly_available:
+            found.append(f"({get_role(cluster, self.vm)}).ResiliencyPeriod = {self.resiliency_seconds:.0f}")
+        if self.storage_pause_seconds is not None:
+            minutes = round(self.storage_pause_seconds / MINUTE_SECONDS)
+            action = f"Pause -AutomaticCriticalErrorActionTimeout {minutes}" if minutes else "None"
+            found.append(f"{get_vm(cluster, self.vm)} | Set-VM -AutomaticCriticalErrorAction {action}")
+        return steps(*found) if found else comment("Nothing to change.")
+
+
+class ClearQuarantine(NodeRequest, frozen=True, tag="clear-quarantine"):
+    """Let a quarantined node join before its time."""
+
+    title_text = "Clear the quarantine of {node}"
+
+    def node_problems(self, cluster: Cluster, state: NodeState) -> tuple[Problem, ...]:
+        if cluster.nodes[self.node].quarantined_until_ns is not None:
+            return ()
+        return (Problem("not-quarantined", f"{node_name(cluster, self.node)} isn't quarantined."),)
+
+    def powershell(self, cluster: Cluster) -> str:
+        if not cluster.profile.failures.isolates:
+            return _lacking(cluster)
+        return on_node(cluster, "Start-ClusterNode", self.node, "-ClearQuarantine")

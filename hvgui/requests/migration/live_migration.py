@@ -1,0 +1,109 @@
+"""Live migration: the requests that move a running VM to another node, and cancel a migration."""
+
+from __future__ import annotations
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.tasks import Task, TaskKind
+from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
+from hvgui.requests.cancel import CancelRequest
+from hvgui.requests.checks.migration_checks import (
+    alone_problems,
+    concurrency_problems,
+    mover_problems,
+    network_problems,
+    not_running_problems,
+    protected_network_problems,
+    running_move_problems,
+    target_parameters,
+)
+from hvgui.requests.core.powershell import comment, is_2012, on_role, steps, where_name_is
+from hvgui.requests.core.problems import Problem
+from hvgui.requests.core.request import Request, vm_name
+
+
+class LiveMigrate(Request, frozen=True, tag="live-migrate"):
+    """Live migrate a running VM to another node. It keeps running."""
+
+    title_text = "Live migrate {vm} to {to}"
+
+    vm: VmId
+    to: NodeId
+    network: NetworkId | None = None
+    """None: the first of the cluster's order that connects both nodes."""
+    queue: bool = False
+    """Wait for a free slot instead of being refused while a node is busy (our extension before 2012)."""
+    ignore_affinity_rules: bool = False
+    """Break affinity rules with this one migration, and take no other VM along."""
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        found = mover_problems(cluster, self.vm, self.to)
+        if found:
+            return found
+        vm = cluster.vms[self.vm]
+        return (
+            *not_running_problems(vm, "live migrate"),
+            *running_move_problems(cluster, vm, self.to, ignores=self.ignore_affinity_rules),
+            *alone_problems(cluster, vm),
+            *network_problems(cluster, vm, self.to, self.network),
+            *protected_network_problems(cluster, vm, self.to, is_live=True),
+            *concurrency_problems(cluster, vm, self.to, may_queue=self.queue),
+        )
+
+    def powershell(self, cluster: Cluster) -> str:
+        """See Request.powershell. Windows can't select the network of one migration, only exclude networks for all VMs.
+        So the earlier setting is restored afterwards."""
+        node = target_parameters(cluster, self.to, ignores=self.ignore_affinity_rules)
+        more = f"{node} -MigrationType Live" if is_2012(cluster) else node
+        move = on_role(cluster, self.vm, "Move-ClusterVirtualMachineRole", more)
+        chosen = cluster.networks.get(self.network) if self.network is not None else None
+        if chosen is None:
+            return move
+        others = "Get-ClusterNetwork | Where-Object { $_.Id -ne $network.Id } | ForEach-Object { $_.Id }"
+        return steps(
+            f"$network = Get-ClusterNetwork | {where_name_is(chosen.name)}",
+            "$type = Get-ClusterResourceType -Name 'Virtual Machine'",
+            "$before = ($type | Get-ClusterParameter -Name MigrationExcludeNetworks).Value",
+            f"$others = @({others}) -join ';'",
+            "$type | Set-ClusterParameter -Multiple @{ MigrationExcludeNetworks = $others }",
+            f"try {{ {move} }}",
+            "finally { $type | Set-ClusterParameter -Multiple @{ MigrationExcludeNetworks = $before } }",
+        )
+
+
+class CancelMigration(CancelRequest, frozen=True, tag="cancel-migration"):
+    """Cancel a migration that is waiting, being set up or copying. The VM keeps running on its node."""
+
+    cancels = frozenset(kind for kind in TaskKind if kind.is_migration)
+
+    def title(self, cluster: Cluster) -> str:
+        task = cluster.tasks.get(self.task)
+        return f"Cancel the migration of {vm_name(cluster, task.vm)}" if task else "Cancel a migration"
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        task = cluster.tasks.get(self.task)
+        if task is None:
+            return (Problem("no-such-task", "This migration is no longer in progress."),)
+        name = vm_name(cluster, task.vm)
+        if task.kind not in self.cancels:
+            text = f"The current operation of {name} isn't a migration and can't be canceled."
+            return (Problem("not-a-migration", text, "Wait until it has finished."),)
+        return () if task.can_cancel else (_past_cancelling(name, task),)
+
+    def powershell(self, cluster: Cluster) -> str:
+        task = cluster.tasks.get(self.task)
+        if task is None:
+            return comment("This migration has already ended.")
+        return on_role(cluster, task.vm, "Move-ClusterVirtualMachineRole", "-Cancel")
+
+
+def _past_cancelling(name: str, task: Task) -> Problem:
+    """Return why the migration can't be canceled. A live migration can be until its last pass, others can't at all,
+    because their VM isn't running."""
+    doing = label(task.phase)
+    if task.kind is TaskKind.LIVE_MIGRATION:
+        message = f"Can't cancel the migration of {name} because it is almost complete ({doing})."
+        return Problem("past-cancelling", message, "Wait a moment, and then migrate the virtual machine back.")
+    kind = "quick migration" if task.kind is TaskKind.QUICK_MIGRATION else "move"
+    message = f"Can't cancel the {kind} of {name} because it has already started ({doing})."
+    return Problem("past-cancelling", message, "Wait until it has finished, and then move the virtual machine back.")

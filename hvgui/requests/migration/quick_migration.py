@@ -1,0 +1,148 @@
+"""Quick migration and offline move: requests that save or shut down a VM and move it to another node."""
+
+from __future__ import annotations
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.requests.checks.host_rules import without_affinity_rules
+from hvgui.requests.checks.migration_checks import (
+    apart_problems,
+    group_problems,
+    memory_problems,
+    move_target_problems,
+    mover_problems,
+    not_running_problems,
+    protected_network_problems,
+    running_move_problems,
+    storage_problems,
+    target_parameters,
+)
+from hvgui.requests.checks.start_checks import start_problems
+from hvgui.requests.checks.storage_checks import save_room_problems, slow_storage_problems
+from hvgui.requests.core.powershell import get_vm_resource, is_2012, on_role, steps
+from hvgui.requests.core.problems import Problem
+from hvgui.requests.core.request import Request, node_name, vm_name
+from hvgui.requests.vms.lifecycle import StartVm
+
+_SAVE, _SHUT_DOWN = 1, 2
+"""Values of OfflineAction: what happens to a VM whose role is taken offline."""
+
+
+class QuickMigrate(Request, frozen=True, tag="quick-migrate"):
+    """Quick migrate a VM: save its state, move it to another node, and restore it there."""
+
+    title_text = "Quick migrate {vm} to {to}"
+
+    vm: VmId
+    to: NodeId
+    ignore_affinity_rules: bool = False
+    """See LiveMigrate."""
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        found = mover_problems(cluster, self.vm, self.to)
+        if found:
+            return found
+        vm = cluster.vms[self.vm]
+        found = running_move_problems(cluster, vm, self.to, ignores=self.ignore_affinity_rules)
+        return (
+            *not_running_problems(vm, "quick migrate"),
+            *found,
+            *group_problems(cluster, vm, self.to),
+            *save_room_problems(cluster, vm),
+            *protected_network_problems(cluster, vm, self.to),
+        )
+
+    def powershell(self, cluster: Cluster) -> str:
+        node = target_parameters(cluster, self.to, ignores=self.ignore_affinity_rules)
+        if is_2012(cluster):
+            return on_role(cluster, self.vm, "Move-ClusterVirtualMachineRole", f"{node} -MigrationType Quick")
+        return _moved_offline(cluster, self.vm, node, _SAVE)
+
+
+class MoveVm(Request, frozen=True, tag="move"):
+    """Move a VM to another node offline. A running VM is shut down first and started there."""
+
+    vm: VmId
+    to: NodeId
+    then_start: bool = False
+    """Whether to start a VM that is off after the move."""
+    ignore_affinity_rules: bool = False
+    """See LiveMigrate."""
+
+    def title(self, cluster: Cluster) -> str:
+        if self.then_start:
+            return f"Start {vm_name(cluster, self.vm)} on {node_name(cluster, self.to)}"
+        return f"Move {vm_name(cluster, self.vm)} to {node_name(cluster, self.to)}"
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        found = mover_problems(cluster, self.vm, self.to)
+        if found:
+            return found
+        vm = cluster.vms[self.vm]
+        runs = vm.state in (VmState.RUNNING, VmState.CRITICAL)
+        # It boots there, so it needs the memory that ballooning has taken from it again.
+        booted = replace(vm, assigned_bytes=0, saved_bytes=0) if runs else vm
+        found = (
+            *_must_stand_still_or_run(vm),
+            *move_target_problems(cluster, vm, self.to, ignores=self.ignore_affinity_rules),
+            *(memory_problems(cluster, booted, self.to) if runs else ()),
+            *storage_problems(cluster, vm, self.to),
+            *group_problems(cluster, booted, self.to),
+            *(self._start_problems(cluster, vm) if self.then_start else ()),
+            *apart_problems(cluster, vm, self.to),
+            *protected_network_problems(cluster, vm, self.to),
+            *(slow_storage_problems(cluster, vm) if runs else ()),
+        )
+        # Moving it there and starting it there may be refused for the same reason.
+        return tuple(dict.fromkeys(found))
+
+    def _start_problems(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
+        if vm.state is not VmState.OFF:
+            text = f"Can't start {vm.name} on another node because it is {label(vm.state)}."
+            return (Problem("wrong-state", text, "Move it, or start it on its current node."),)
+        # The rules for that node have already been checked.
+        return without_affinity_rules(start_problems(cluster, replace(vm, owner=self.to)))
+
+    def powershell(self, cluster: Cluster) -> str:
+        vm, node = cluster.vms.get(self.vm), target_parameters(cluster, self.to, ignores=self.ignore_affinity_rules)
+        if vm is not None and not vm.state.holds_memory:
+            move = on_role(cluster, self.vm, "Move-ClusterGroup", node)
+        elif is_2012(cluster):
+            move = on_role(cluster, self.vm, "Move-ClusterVirtualMachineRole", f"{node} -MigrationType Shutdown")
+        else:
+            move = _moved_offline(cluster, self.vm, node, _SHUT_DOWN)
+        starts = self.then_start or (vm is not None and vm.state.holds_memory)
+        return steps(move, on_role(cluster, self.vm, "Start-ClusterGroup") if starts else "")
+
+
+def _must_stand_still_or_run(vm: VirtualMachine) -> tuple[Problem, ...]:
+    if vm.state in (VmState.OFF, VmState.SAVED, VmState.RUNNING, VmState.CRITICAL):
+        return ()
+    return (
+        Problem(
+            "in-between",
+            f"Can't move {vm.name} because it is {label(vm.state)}.",
+            "Wait until the operation has finished, or resume the virtual machine first.",
+        ),
+    )
+
+
+def start_request(vm: VirtualMachine, node: NodeId) -> Request:
+    """Return the request that starts a VM on a node, given its state."""
+    return StartVm(vm.id) if node == vm.owner else MoveVm(vm.id, node, then_start=True)
+
+
+def _moved_offline(cluster: Cluster, vm: VmId, node: str, action: int) -> str:
+    """Return the commands that move a VM of 2008 R2 that was saved or shut down, and restore its settings
+    afterwards."""
+    return steps(
+        f"$resource = {get_vm_resource(cluster, vm)}",
+        "$before = ($resource | Get-ClusterParameter -Name OfflineAction).Value",
+        f"$resource | Set-ClusterParameter -Multiple @{{ OfflineAction = {action} }}",
+        f"try {{ {on_role(cluster, vm, 'Move-ClusterGroup', node)} }}",
+        "finally { $resource | Set-ClusterParameter -Multiple @{ OfflineAction = $before } }",
+    )

@@ -1,0 +1,295 @@
+"""Storage migration: requests that move a VM's files to other storage, with or without the VM, and cancel that."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+import msgspec
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.storage import DiskKey, DiskKind, LunUse, VirtualDisk
+from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.records.vms import VirtualMachine, VmState, memory_file_bytes, memory_file_lun, memory_file_volume
+from hvgui.cluster.releases.profiles import capabilities
+from hvgui.cluster.rules.live_migration import storage_migration_limit
+from hvgui.cluster.rules.storage_access import disk_access, others_with
+from hvgui.cluster.values.ids import LunId, NodeId, VolumeId
+from hvgui.cluster.values.units import format_bytes
+from hvgui.requests.cancel import CancelRequest
+from hvgui.requests.checks.disk_plan import NewDisk, folder
+from hvgui.requests.checks.host_rules import device_problems, other_gpu_problems
+from hvgui.requests.checks.migration_checks import (
+    memory_problems,
+    network_problems,
+    processor_problems,
+    target_problems,
+)
+from hvgui.requests.checks.start_checks import dvd_problems
+from hvgui.requests.checks.storage_checks import place_of, slow_storage_problems
+from hvgui.requests.core.powershell import comment, on_vm, quoted, steps
+from hvgui.requests.core.problems import Problem, lun_name, volume_name, warning
+from hvgui.requests.core.request import FreeVmRequest, node_name, vm_name
+
+_WITH_CREDENTIAL_GUARD = 12
+"""The functional level of Windows Server 2025, which turns it on."""
+
+
+class Relocation(msgspec.Struct, frozen=True):
+    """A VM's files with their new locations."""
+
+    files: tuple[tuple[DiskKey, VirtualDisk], ...]
+    """The new location of each file, by its current record."""
+    memory_bytes: int = 0
+    """The saved memory of snapshots, which is stored next to the files."""
+
+    @property
+    def size_bytes(self) -> int:
+        """Return how much has to be copied. The new location needs as much free space."""
+        return sum(file.file_bytes for _, file in self.files) + self.memory_bytes
+
+
+class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
+    """Move a VM's files to another volume or LUN, or with the VM to another node. It keeps running."""
+
+    volume: VolumeId | None = None
+    lun: LunId | None = None
+    to: NodeId | None = None
+    """Another node that the VM goes to as well (shared-nothing live migration). If neither a volume nor a LUN is given,
+    the files go to this node's own disks; that can be the node where the VM is."""
+
+    def title(self, cluster: Cluster) -> str:
+        name, vm = vm_name(cluster, self.vm), cluster.vms.get(self.vm)
+        if self.to is not None and (vm is None or self.takes_vm(vm)):
+            return f"Move {name} and its storage to {node_name(cluster, self.to)}"
+        return f"Move the storage of {name} to {self._place(cluster)}"
+
+    def _place(self, cluster: Cluster) -> str:
+        if self.volume is not None:
+            return volume_name(cluster, self.volume)
+        if self.lun is not None:
+            return lun_name(cluster, self.lun)
+        return "other storage" if self.to is None else f"a local disk of {node_name(cluster, self.to)}"
+
+    def takes_vm(self, vm: VirtualMachine) -> bool:
+        """Return whether the VM goes to another node with its files."""
+        return self.to not in (None, vm.owner)
+
+    def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+        found = [*self._impossible(cluster, vm)]
+        yield from found
+        if found:
+            return
+        yield from self._room(cluster, relocation(cluster, vm, self))
+        if self.to is not None and self.takes_vm(vm):
+            yield from _beside_its_files(cluster, vm, self.to)
+        elif vm.highly_available and not self.is_shared:
+            text = f"Can't move the storage of {vm.name} to a local disk because it's clustered."
+            yield Problem("clustered", text, "Select a volume or a LUN, which other nodes can access as well.")
+        for node in busy_nodes(cluster, vm.owner, vm.owner if self.to is None else self.to):
+            most = storage_migration_limit(cluster)
+            text = f"{node_name(cluster, node)} already takes part in {most} storage migrations, its maximum."
+            yield warning("will-wait", text, "This one starts when another one has ended.")
+
+    def _impossible(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+        if not storage_migration_limit(cluster):
+            text = f"Windows Server {cluster.profile.title} can't move the storage of a virtual machine."
+            yield Problem("no-storage-migration", text, "Shut it down, export it, and import it in the new location.")
+            return
+        if vm.state not in (VmState.RUNNING, VmState.OFF):
+            text = f"Can't move the storage of {vm.name} because it is {label(vm.state)}."
+            yield Problem("wrong-state", text, _way_to_run(vm))
+        raw = next((disk.name for disk in vm.disks if disk.kind is DiskKind.PHYSICAL), None)
+        if raw is not None:
+            text = f"Can't move the storage of {vm.name} because {raw} is a pass-through disk."
+            yield Problem("pass-through", text, "Remove the disk from the virtual machine first.")
+        yield from _shared_disks(cluster, vm)
+        if not vm.disks:
+            yield Problem("no-disks", f"{vm.name} has no virtual disks to move.")
+        yield from self._home(cluster, vm)
+
+    def _home(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+        """Return the problems with the new location itself."""
+        node = vm.owner if self.to is None else self.to
+        if node not in cluster.nodes:
+            yield Problem("no-such-node", f"{node_name(cluster, node)} wasn't found in this cluster.")
+            return
+        if self.volume is not None and self.lun is not None:
+            yield Problem("no-home", "Files are stored on a volume or on a LUN, not on both.", "Select one of them.")
+        elif self.volume is not None and self.volume not in cluster.volumes:
+            yield Problem("no-home", "The volume wasn't found in this cluster.", "Select another.")
+        elif self.lun is not None and self.lun not in cluster.luns:
+            yield Problem("no-home", f"LUN {self.lun} wasn't found in this cluster.", "Select another.")
+        elif self.lun is not None and cluster.luns[self.lun].use not in (LunUse.AVAILABLE, LunUse.VM):
+            lun = cluster.luns[self.lun]
+            yield Problem("lun-in-use", f"{lun.name} is in use as {label(lun.use)}.", "Select another LUN.")
+        elif self.volume is None and self.lun is None and self.to is None:
+            yield Problem("no-home", f"No place is selected for the files of {vm.name}.", "Select a volume or a LUN.")
+        elif not self.takes_vm(vm) and all((one.volume, one.lun) == (self.volume, self.lun) for one in vm.disks):
+            text = f"The files of {vm.name} are already on {self._place(cluster)}."
+            yield Problem("same-place", text, "Select another place.")
+        elif not self._reaches(cluster, node):
+            text = f"{node_name(cluster, node)} can't access {self._place(cluster)}."
+            yield Problem("no-path", text, "Restore its path, or select another place.")
+
+    def _reaches(self, cluster: Cluster, node: NodeId) -> bool:
+        if self.lun is not None and cluster.luns[self.lun].use is LunUse.AVAILABLE:
+            return True
+        place = VirtualDisk("", 0, volume=self.volume, lun=self.lun, local_node=None if self.is_shared else node)
+        return disk_access(cluster, node, place).is_there
+
+    @property
+    def is_shared(self) -> bool:
+        """Return whether other nodes can access the new location as well."""
+        return self.volume is not None or self.lun is not None
+
+    def _room(self, cluster: Cluster, going: Relocation) -> Iterator[Problem]:
+        place = place_of(cluster, VirtualDisk("", 0, volume=self.volume, lun=self.lun))
+        vm = cluster.vms[self.vm]
+        arrives = self.volume not in (None, memory_file_volume(vm)) or self.lun not in (None, memory_file_lun(vm))
+        needed_bytes = going.size_bytes + (memory_file_bytes(cluster.profile, vm) if arrives else 0)
+        there = replace(vm, disks=(*vm.disks, *(file for _, file in going.files)))
+        yield from slow_storage_problems(cluster, there)
+        if place is not None and needed_bytes > place[2]:
+            needed, free = format_bytes(needed_bytes), format_bytes(place[2])
+            text = f"The files of {vm_name(cluster, self.vm)} need {needed}, and {place[0]} has {free} of free space."
+            yield Problem("no-room", text, "Free space there, or select another place.")
+
+    def powershell(self, cluster: Cluster) -> str:
+        vm = cluster.vms.get(self.vm)
+        if vm is None or not storage_migration_limit(cluster):
+            return comment(f"Windows Server {cluster.profile.title} has no storage migration.")
+        if self.lun is not None:  # the lab doesn't know the drive letter of a LUN
+            there = lun_name(cluster, self.lun)
+            return comment(f"In Failover Cluster Manager, add {there} to {vm.role_name} and move its storage there.")
+        local = None if self.is_shared else vm.owner if self.to is None else self.to
+        known = self.volume is None or self.volume in cluster.volumes
+        path = quoted(_folder(cluster, vm, self.volume, self.lun, local) if known else "PATH")
+        if self.to is None or not self.takes_vm(vm):
+            return on_vm(cluster, self.vm, f"Move-VMStorage -DestinationStoragePath {path}", "")
+        host = quoted(node_name(cluster, self.to))
+        move = f"Move-VM -DestinationHost {host} -IncludeStorage -DestinationStoragePath {path}"
+        return steps(comment(_authentication(cluster, vm)), on_vm(cluster, self.vm, move, ""))
+
+
+class CancelStorageMigration(CancelRequest, frozen=True, tag="cancel-storage"):
+    """Cancel moving a VM's files. They stay where they are, and the copies are deleted."""
+
+    cmdlet = "# Stop the job that runs Move-VMStorage (Stop-Job), or cancel it in Hyper-V Manager."
+
+    cancels = frozenset({TaskKind.STORAGE_MIGRATION})
+    over = "That storage migration is no longer in progress."
+
+    def title(self, cluster: Cluster) -> str:
+        task = cluster.tasks.get(self.task)
+        return f"Cancel moving the storage of {vm_name(cluster, task.vm)}" if task else "Cancel a storage migration"
+
+
+def _way_to_run(vm: VirtualMachine) -> str:
+    """Return the action that gets a VM running again if it is neither running nor off."""
+    if vm.state is VmState.PAUSED_CRITICAL:
+        return "Free some space, then resume it." if vm.lacks_room else "Restore its storage first."
+    return "Resume it first." if vm.state is VmState.PAUSED else "Start it first."
+
+
+def _authentication(cluster: Cluster, vm: VirtualMachine) -> str:
+    """Check the authentication between the hosts, which a VM that isn't clustered needs to migrate."""
+    if capabilities(cluster.profile).functional_level >= _WITH_CREDENTIAL_GUARD:
+        return "The hosts need Kerberos constrained delegation, because Credential Guard blocks CredSSP."
+    return f"Run this on {node_name(cluster, vm.owner)}, or set up Kerberos constrained delegation between the hosts."
+
+
+def busy_nodes(cluster: Cluster, source: NodeId, target: NodeId) -> list[NodeId]:
+    """Return which of two nodes take part in as many storage migrations as they may. Those in the queue don't count."""
+    most = storage_migration_limit(cluster)
+
+    def running_on(node: NodeId) -> int:
+        return sum(one.kind is TaskKind.STORAGE_MIGRATION for one in cluster.running_tasks_on(node))
+
+    return [node for node in dict.fromkeys((source, target)) if running_on(node) >= most]
+
+
+def _shared_disks(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+    """Check for virtual disks that several VMs share, as in guest clusters. These can't be moved."""
+    alone = next((disk for disk in vm.disks if disk.shared and not others_with(cluster, disk, vm.id)), None)
+    if alone is not None:
+        text = f"Can't move the storage of {vm.name} because {alone.name} is a shared disk."
+        yield Problem("shared-disk", text, "Remove the disk from the virtual machine first.")
+        return
+    paths = {disk.path.lower(): disk.name for disk in vm.disks if disk.path and disk.volume is not None}
+    volumes = dict.fromkeys(disk.volume for disk in vm.disks if disk.volume is not None)
+    for volume in volumes:
+        for other in cluster.vms_on_volume(volume):
+            name = next((paths[one.path.lower()] for one in cluster.vms[other].disks if one.path.lower() in paths), "")
+            if name and other != vm.id:
+                text = f"Can't move the storage of {vm.name} because {cluster.vms[other].name} shares its disk {name}."
+                yield Problem("shared-disk", text, "Remove the disk from the virtual machine first.")
+                return
+
+
+def _beside_its_files(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[Problem]:
+    """Return what prevents the VM itself from moving to the other node."""
+    if vm.highly_available:
+        text = f"Can't move {vm.name} with its storage because it's clustered."
+        yield Problem("clustered", text, "Live migrate it, and move its storage separately.")
+        return
+    yield from target_problems(cluster, vm, to)
+    yield from network_problems(cluster, vm, to, None)
+    if not vm.is_running:
+        return
+    yield from device_problems(cluster, vm)
+    for check in (other_gpu_problems, processor_problems, memory_problems, dvd_problems):
+        yield from check(cluster, vm, to)
+
+
+def _folder(
+    cluster: Cluster, vm: VirtualMachine, volume: VolumeId | None, lun: LunId | None, node: NodeId | None
+) -> str:
+    return folder(cluster, vm, NewDisk(DiskKind.DYNAMIC, vm.name, volume=volume, lun=lun, local_node=node))
+
+
+def relocation(cluster: Cluster, vm: VirtualMachine, wish: MoveStorage) -> Relocation:
+    """Return each of the VM's files, including those of snapshots, with its new location."""
+    local = None if wish.is_shared else vm.owner if wish.to is None else wish.to
+    root = _folder(cluster, vm, wish.volume, wish.lun, local)
+    taken = _files_there(cluster, vm, wish, local)
+    files = {disk.key: disk for disk in (*vm.disks, *(one for held in vm.snapshots for one in held.disks))}
+    paths: dict[str, str] = {}
+    for disk in files.values():
+        path, number = f"{root}\\{disk.name}", 1
+        while path.lower() in taken:
+            number += 1
+            path = f"{root}\\{number}\\{disk.name}"
+        taken.add(path.lower())
+        paths[disk.path.lower()] = path
+    return Relocation(
+        tuple(
+            (
+                key,
+                replace(
+                    disk,
+                    path=paths[disk.path.lower()],
+                    parent=paths.get(disk.parent.lower(), disk.parent),
+                    volume=wish.volume,
+                    lun=wish.lun,
+                    local_node=local,
+                ),
+            )
+            for key, disk in files.items()
+        ),
+        sum(one.memory_bytes for one in vm.snapshots),
+    )
+
+
+def _files_there(cluster: Cluster, vm: VirtualMachine, wish: MoveStorage, local: NodeId | None) -> set[str]:
+    """Return the paths that other files use in the new location."""
+    if wish.volume is not None:
+        others = cluster.vms_on_volume(wish.volume)
+    elif wish.lun is not None:
+        others = cluster.vms_on_lun(wish.lun)
+    else:
+        others = cluster.vms_on(local) if local is not None else ()
+    machines = (cluster.vms[one] for one in others if one != vm.id)
+    found = {disk.path.lower() for one in machines for disk in one.disks}
+    return found | {path for node, path in cluster.detached_disks if node == local}

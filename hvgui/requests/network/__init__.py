@@ -1,0 +1,1 @@
+"""Requests on networks: the adapters of VMs, virtual switches, cluster networks and their links."""

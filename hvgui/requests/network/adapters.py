@@ -1,0 +1,233 @@
+"""Requests that connect, add and remove the network adapters of a VM."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import ClassVar
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.network import SwitchKind
+from hvgui.cluster.records.vm_settings import NetworkAdapter
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.releases.profiles import Profile
+from hvgui.cluster.rules.switches import free_macs, switch_named
+from hvgui.cluster.rules.versions import MANY_ADAPTERS_VERSION, has_version, protects_networks
+from hvgui.cluster.values.ids import VmId
+from hvgui.requests.checks.host_rules import older_version
+from hvgui.requests.checks.new_vm_checks import no_mac
+from hvgui.requests.core.powershell import get_vm, in_hyper_v_manager, is_2012, on_vm, quoted, steps, truth
+from hvgui.requests.core.problems import Problem, warning
+from hvgui.requests.core.request import FreeVmRequest, node_name, node_names, vm_name
+
+LEGACY_ADAPTERS = 4
+"""The maximum of legacy adapters per VM."""
+_OLDER_MOST = 8
+"""The maximum of other adapters in a VM with an older configuration version."""
+HIGHEST_VLAN = 4094
+_KEEP_MAC = "ForEach-Object { $_ | Set-VMNetworkAdapter -StaticMacAddress $_.MacAddress }"
+"""The real adapter's address may differ from the one in the lab."""
+_DYNAMIC_MAC = "Set-VMNetworkAdapter -DynamicMacAddress"
+_AT_REST = (VmState.OFF, VmState.CRITICAL)
+
+
+class SetAdapter(FreeVmRequest, frozen=True, tag="set-adapter"):
+    """Connect a VM's network adapter to another virtual switch, disconnect it, or change its settings."""
+
+    adapter: int = 0
+    """Its index among the VM's adapters, from 0."""
+    switch: str | None = None
+    """The name of the switch; empty: disconnect the adapter; None: leave it where it is."""
+    vlan: int | None = None
+    """0: untagged; None: leave it as it is."""
+    protected: bool | None = None
+    """Whether the cluster moves the VM away from a node on which its network is down; None: leave it as it is."""
+    static_mac: bool | None = None
+    """Whether it keeps its MAC address on every node; None: leave it as it is."""
+
+    leaves_files: ClassVar[bool] = True
+
+    def title(self, cluster: Cluster) -> str:
+        adapter = self._adapter(cluster)
+        name = f"{'a network adapter' if adapter is None else adapter.name} of {vm_name(cluster, self.vm)}"
+        if self.switch:
+            return f"Connect {name} to {self.switch[:100]}"
+        return f"Disconnect {name}" if self.switch == "" else f"Change {name}"
+
+    def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+        if not 0 <= self.adapter < len(vm.adapters):
+            yield no_adapter(vm, self.adapter)
+            return
+        if self.switch:
+            yield from connection_problems(cluster, vm, self.switch)
+        yield from vlan_problems(self.vlan or 0)
+        if self.protected is not None and not protects_networks(cluster.profile):
+            text = f"Windows Server {cluster.profile.title} doesn't have protected networks."
+            yield Problem("no-protected-networks", text, "Use a cluster of Windows Server 2012 R2 or later.")
+        if self.static_mac not in (None, vm.adapters[self.adapter].static_mac) and vm.state not in _AT_REST:
+            text = f"Can't change the MAC address of {vm.name} because it is {label(vm.state)}."
+            yield Problem("vm-not-off", text, "Shut it down first.")
+
+    def powershell(self, cluster: Cluster) -> str:
+        by_hand = f"Open the settings of its network adapter no. {self.adapter + 1}."
+        if self.switch is not None:
+            by_hand += f" Connect it to {self.switch}." if self.switch else " Disconnect it."
+        if self.vlan is not None:
+            by_hand += f" Set its VLAN to {self.vlan}." if self.vlan else " Clear its VLAN."
+        if self.static_mac is not None:
+            by_hand += f" Make its MAC address {'static' if self.static_mac else 'dynamic'}."
+        if not is_2012(cluster):
+            return in_hyper_v_manager(cluster, self.vm, by_hand)
+        which = _adapter_in_powershell(cluster, self.vm, self.adapter)
+        connect = f"{which} | Connect-VMNetworkAdapter -SwitchName {quoted(self.switch)}" if self.switch else ""
+        return steps(
+            f"{which} | Disconnect-VMNetworkAdapter" if self.switch == "" else connect,
+            f"{which} | {vlan_in_powershell(self.vlan)}" if self.vlan is not None else "",
+            f"{which} | Set-VMNetworkAdapter -NotMonitoredInCluster {truth(not self.protected)}"
+            if self.protected is not None
+            else "",
+            f"{which} | {_KEEP_MAC if self.static_mac else _DYNAMIC_MAC}" if self.static_mac is not None else "",
+        )
+
+    def _adapter(self, cluster: Cluster) -> NetworkAdapter | None:
+        vm = cluster.vms.get(self.vm)
+        return vm.adapters[self.adapter] if vm is not None and 0 <= self.adapter < len(vm.adapters) else None
+
+
+class AddAdapter(FreeVmRequest, frozen=True, tag="add-adapter"):
+    """Add a network adapter to a VM."""
+
+    switch: str = ""
+    """Empty: it isn't connected."""
+    vlan: int = 0
+    """0: untagged."""
+    legacy: bool = False
+    """Emulated: it works without integration services and can start the guest from the network."""
+    name: str = "Network Adapter"
+
+    leaves_files: ClassVar[bool] = True
+
+    title_text = "Add a network adapter to {vm}"
+
+    def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+        if not self.name.strip() or len(self.name) > 100:
+            yield Problem("name", "A network adapter's name must have 1 to 100 characters.", "Enter another name.")
+        if self.legacy and vm.generation == 2:
+            text = f"Can't add a legacy network adapter to {vm.name} because it's a generation 2 virtual machine."
+            yield Problem("generation", text, "Add a network adapter that isn't legacy.")
+            return
+        yield from _while_running(cluster, vm, "add a network adapter to")
+        yield from self._room(cluster, vm)
+        if self.switch:
+            yield from connection_problems(cluster, vm, self.switch)
+        yield from vlan_problems(self.vlan)
+
+    def _room(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+        most = LEGACY_ADAPTERS if self.legacy else cluster.profile.limits.adapters_per_vm - LEGACY_ADAPTERS
+        there = sum(one.legacy == self.legacy for one in vm.adapters)
+        if _OLDER_MOST <= there < most and not has_version(cluster, vm, MANY_ADAPTERS_VERSION):
+            what = f"more than {_OLDER_MOST} network adapters"
+            yield older_version(cluster, vm, what, MANY_ADAPTERS_VERSION)
+        elif there >= most:
+            kind = "legacy network adapters" if self.legacy else "network adapters"
+            text = f"{vm.name} already has {most} {kind}, which is the maximum for a virtual machine."
+            yield Problem("too-many-adapters", text, "Remove one first.")
+        elif not free_macs(cluster, vm.owner, 1):
+            yield no_mac(cluster, vm, 1)
+
+    def powershell(self, cluster: Cluster) -> str:
+        add = f"Add-VMNetworkAdapter -Name {quoted(self.name)}"
+        if self.switch:
+            add += f" -SwitchName {quoted(self.switch)}"
+        if self.legacy:
+            add += " -IsLegacy $true"
+        if self.vlan:
+            add += f" -Passthru | {vlan_in_powershell(self.vlan)}"
+        kind = "a legacy network adapter" if self.legacy else "a network adapter"
+        where = f" and connect it to {self.switch}" if self.switch else ""
+        vlan = f" Set its VLAN to {self.vlan}." if self.vlan else ""
+        return on_vm(cluster, self.vm, add, f"Open its settings, add {kind}{where}.{vlan}")
+
+
+class RemoveAdapter(FreeVmRequest, frozen=True, tag="remove-adapter"):
+    """Remove a network adapter from a VM."""
+
+    adapter: int = 0
+    """Its index among the VM's adapters, from 0."""
+
+    title_text = "Remove a network adapter from {vm}"
+
+    leaves_files: ClassVar[bool] = True
+
+    def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+        if not 0 <= self.adapter < len(vm.adapters):
+            yield no_adapter(vm, self.adapter)
+            return
+        yield from _while_running(cluster, vm, "remove a network adapter from")
+
+    def powershell(self, cluster: Cluster) -> str:
+        if not is_2012(cluster):
+            step = f"Open the settings of its network adapter no. {self.adapter + 1} and remove it."
+            return in_hyper_v_manager(cluster, self.vm, step)
+        return f"{_adapter_in_powershell(cluster, self.vm, self.adapter)} | Remove-VMNetworkAdapter"
+
+
+def no_adapter(vm: VirtualMachine, adapter: int) -> Problem:
+    """Return the problem that a VM has no adapter of that number."""
+    return Problem("no-such-adapter", f"{vm.name} has no network adapter {adapter + 1}.", "Select another adapter.")
+
+
+def changes_adapters_while_running(profile: Profile, vm: VirtualMachine) -> bool:
+    """Return whether adapters can be added and removed while the VM runs: generation 2, from 2016 on."""
+    # 2016 is also the first release that balances VMs between nodes.
+    return vm.generation == 2 and profile.features.balancing
+
+
+def _while_running(cluster: Cluster, vm: VirtualMachine, what: str) -> Iterator[Problem]:
+    if vm.state in _AT_REST or (vm.is_running and changes_adapters_while_running(cluster.profile, vm)):
+        return
+    text = f"Can't {what} {vm.name} because it is {label(vm.state)}."
+    if vm.is_running and changes_adapters_while_running(cluster.profile, replace(vm, generation=2)):
+        text = f"Can't {what} {vm.name} while it's running because it's a generation 1 virtual machine."
+    way = (
+        "Delete its saved state, or start it and shut it down." if vm.state is VmState.SAVED else "Shut it down first."
+    )
+    yield Problem("vm-not-off", text, way)
+
+
+def connection_problems(cluster: Cluster, vm: VirtualMachine, name: str) -> Iterator[Problem]:
+    """Check whether a VM's adapter can be connected to the switch of that name, and warn of the consequences."""
+    switch = switch_named(cluster, name)
+    if switch is None or not switch.is_on(vm.owner):
+        there = node_name(cluster, vm.owner)
+        yield Problem("no-switch", f"{there} has no virtual switch named {name[:100]}.", "Select another switch.")
+        return
+    if not vm.highly_available:
+        return
+    lacking = [node for node in cluster.nodes if not switch.is_on(node)]
+    if lacking:
+        text = f"{node_names(cluster, lacking)} can't host {vm.name} because there is no virtual switch named {name}."
+        yield warning("switch-not-everywhere", text, "Add the switch there, or select another one.")
+    if switch.kind is not SwitchKind.EXTERNAL:
+        text = f"{name} is {label(switch.kind)}, so it connects {vm.name} only to virtual machines on the same node."
+        yield warning("switch-stays-inside", text, "Select an external switch if clients need access.")
+
+
+def vlan_problems(vlan: int) -> Iterator[Problem]:
+    """Check that a VLAN ID is valid."""
+    if not 0 <= vlan <= HIGHEST_VLAN:
+        yield Problem("vlan", f"{vlan} isn't a valid VLAN ID.", f"Enter 1 to {HIGHEST_VLAN}, or 0 for untagged.")
+
+
+def _adapter_in_powershell(cluster: Cluster, vm: VmId, adapter: int) -> str:
+    """Return the command that gets one adapter: by its name, or by its position if several adapters have that name."""
+    machine = cluster.vms.get(vm)
+    found = f"{get_vm(cluster, vm)} | Get-VMNetworkAdapter"
+    return found if machine is None or len(machine.adapters) == 1 else f"{found} | Select-Object -Index {adapter}"
+
+
+def vlan_in_powershell(vlan: int) -> str:
+    """Return the command that puts the adapters in its pipeline into a VLAN."""
+    return f"Set-VMNetworkAdapterVlan {f'-Access -VlanId {vlan}' if vlan else '-Untagged'}"

@@ -1,0 +1,281 @@
+"""Requests that configure cluster networks and links, and simulate failed links, partitions and lost heartbeats."""
+
+from __future__ import annotations
+
+import ipaddress
+from collections import Counter
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.network import Network, NetworkRole
+from hvgui.cluster.rules.versions import protects_networks
+from hvgui.cluster.values.ids import NetworkId, NodeId
+from hvgui.cluster.values.units import format_link_speed, format_seconds
+from hvgui.requests.core.powershell import comment, get
+from hvgui.requests.core.problems import Problem, capitalized, vm_names, warning
+from hvgui.requests.core.request import LinkRequest, Request, node_name
+
+MAX_LATENCY_SECONDS = 10.0
+"""Longer than any timeout."""
+ROLES = {
+    NetworkRole.NONE: "no cluster communication",
+    NetworkRole.CLUSTER_ONLY: "cluster communication only",
+    NetworkRole.CLUSTER_AND_CLIENT: "cluster communication and client access",
+}
+"""A description of the traffic that each network role allows."""
+
+_MAX_NAMED = 6
+"""With more nodes than this, a title gives only their number."""
+
+
+class SetNetworkRole(Request, frozen=True, tag="set-network-role"):
+    """Set which traffic a cluster network allows."""
+
+    network: NetworkId
+    role: NetworkRole
+
+    def title(self, cluster: Cluster) -> str:
+        return f"Use {network_name(cluster, self.network)} for {ROLES[self.role]}"
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        network = cluster.networks.get(self.network)
+        if network is None:
+            return (Problem("no-such-network", f"{network_name(cluster, self.network)} wasn't found in this cluster."),)
+        if network.role is self.role:
+            return (Problem("so-already", f"{network.name} is already used for {ROLES[self.role]}."),)
+        others = (one for one in cluster.networks.values() if one.id != self.network)
+        if self.role is NetworkRole.NONE and all(one.role is NetworkRole.NONE for one in others):
+            text = (
+                f"No other network allows cluster communication. Without {network.name}, the nodes can't communicate."
+            )
+            return (warning("last-network", text),)
+        return ()
+
+    def powershell(self, cluster: Cluster) -> str:
+        return f"({get('Get-ClusterNetwork', network_name(cluster, self.network))}).Role = {int(self.role)}"
+
+
+class SetAddress(LinkRequest, frozen=True, tag="set-address"):
+    """Set the address of a node on a network."""
+
+    address: str
+
+    def title(self, cluster: Cluster) -> str:
+        return f"Set the address of {self.place(cluster)} to {self.address or 'none'}"
+
+    def link_problems(self, cluster: Cluster, *, up: bool) -> tuple[Problem, ...]:
+        del up
+        if self.address and not _is_address(self.address):
+            text = f"'{self.address[:40]}' isn't a valid IPv4 address."
+            return (
+                Problem("no-address", text, "Enter an address such as 10.0.0.21, or leave the field empty for none."),
+            )
+        if cluster.links[(self.node, self.network)].address == self.address:
+            return (Problem("so-already", f"{node_name(cluster, self.node)} already has this address."),)
+        same = [
+            node_name(cluster, link.node)
+            for link in cluster.links.values()
+            if self.address and link.address == self.address and link.node != self.node
+        ]
+        return (warning("conflict", f"{same[0]} also has the address {self.address}."),) if same else ()
+
+    def powershell(self, cluster: Cluster) -> str:
+        text = f"On {node_name(cluster, self.node)}, give the adapter to {network_name(cluster, self.network)}"
+        return comment(f"{text} the address {self.address}.")
+
+
+def _is_address(text: str) -> bool:
+    try:
+        ipaddress.IPv4Address(text)
+    except ValueError:
+        return False
+    return True
+
+
+class SetLinkLatency(LinkRequest, frozen=True, tag="set-link-latency"):
+    """Set how long packets take over the link between a node and a network."""
+
+    cmdlet = "# No cmdlet changes the latency of {place}."
+
+    latency_seconds: float
+    """One way."""
+
+    def title(self, cluster: Cluster) -> str:
+        return f"Set the latency of {self.place(cluster)} to {format_seconds(self.latency_seconds)}"
+
+    def link_problems(self, cluster: Cluster, *, up: bool) -> tuple[Problem, ...]:
+        del up
+        return latency_problems(self.latency_seconds)
+
+
+def latency_problems(seconds: float) -> tuple[Problem, ...]:
+    """Check that a latency is within its range."""
+    if 0.0 <= seconds <= MAX_LATENCY_SECONDS:
+        return ()
+    return (Problem("latency", f"The latency must be between 0 and {MAX_LATENCY_SECONDS:g} seconds."),)
+
+
+class CutLink(LinkRequest, frozen=True, tag="cut-link"):
+    """Simulate failure of the link between a node and a network, as if its cable were unplugged."""
+
+    title_text = "Simulate failure of {place}"
+    cmdlet = "# On {node}, run Disable-NetAdapter or unplug the cable."
+
+    def link_problems(self, cluster: Cluster, *, up: bool) -> tuple[Problem, ...]:
+        if not up:
+            return (Problem("cut-already", f"{capitalized(self.place(cluster))} is already down."),)
+        running = (vm for one in cluster.vms_on(self.node) if (vm := cluster.vms[one]).is_running)
+        users = [vm.id for vm in running if any(one.network == self.network for one in vm.adapters)]
+        if not users:
+            return ()
+        text = f"{vm_names(cluster, users)} will lose {'its' if len(users) == 1 else 'their'} network."
+        if protects_networks(cluster.profile):
+            text = f"{text} Clustered VMs with a protected network are moved to nodes that have it."
+        return (warning("vms-cut-off", text),)
+
+
+class RestoreLink(LinkRequest, frozen=True, tag="restore-link"):
+    """Restore the link between a node and a network."""
+
+    title_text = "Restore {place}"
+    cmdlet = "# On {node}, run Enable-NetAdapter or plug in the cable."
+
+    def link_problems(self, cluster: Cluster, *, up: bool) -> tuple[Problem, ...]:
+        return (Problem("up-already", f"{capitalized(self.place(cluster))} is already up."),) if up else ()
+
+
+class SetLinkSpeed(LinkRequest, frozen=True, tag="set-link-speed"):
+    """Set the speed of the link between a node and a network."""
+
+    cmdlet = "# No cmdlet changes the speed of {place}."
+
+    bytes_per_second: float
+
+    def title(self, cluster: Cluster) -> str:
+        return f"Set the speed of {self.place(cluster)} to {format_link_speed(self.bytes_per_second)}"
+
+    def link_problems(self, cluster: Cluster, *, up: bool) -> tuple[Problem, ...]:
+        if not 1_000 <= self.bytes_per_second <= 1e12:
+            return (Problem("speed", "The speed of a link must be between 8 kbit/s and 8,000 Gbit/s."),)
+        return () if up else (warning("cut", f"The new speed takes effect when {self.place(cluster)} is restored."),)
+
+
+def network_name(cluster: Cluster, network: NetworkId | None) -> str:
+    """Return the name of a network, or other words if it doesn't exist. None stands for all networks with cluster
+    traffic."""
+    if network is None:
+        return "all cluster networks"
+    record = cluster.networks.get(network)
+    return record.name if record is not None else f"Network {network}"
+
+
+def networks_meant(cluster: Cluster, network: NetworkId | None) -> tuple[Network, ...]:
+    """Return the network. None stands for all networks with cluster traffic."""
+    if network is None:
+        return tuple(one for one in cluster.networks.values() if one.role is not NetworkRole.NONE)
+    return (cluster.networks[network],) if network in cluster.networks else ()
+
+
+class PartitionNetwork(Request, frozen=True, tag="partition-network"):
+    """Partition a network: nodes can only communicate within their group. Nodes that aren't in any group form another
+    one."""
+
+    acts_over_time = True
+
+    groups: tuple[tuple[NodeId, ...], ...]
+    network: NetworkId | None = None
+    """None: every network that carries cluster traffic."""
+
+    def title(self, cluster: Cluster) -> str:
+        return f"Partition {network_name(cluster, self.network)}: {self._sides(cluster)}"
+
+    def _sides(self, cluster: Cluster) -> str:
+        """Return the groups in words. If they are large, only the numbers of nodes are given, because the event names
+        all of them."""
+        named = {node for group in self.groups for node in group}
+        if len(named) <= _MAX_NAMED:
+            groups = " from ".join(", ".join(node_name(cluster, node) for node in group) for group in self.groups)
+            return groups + (" from the others" if len(self.groups) == 1 else "")
+        rest = len(set(cluster.nodes) - named)
+        counts = [len(group) for group in self.groups] + [rest] * bool(rest)
+        if len(counts) == 2:
+            first, second = counts
+            return f"{first} {'node' if first == 1 else 'nodes'} on one side, {second} on the other"
+        several = ", ".join(f"{count}" for count in counts[:_MAX_NAMED])
+        return f"{len(counts)} sides, of {several}{' ...' if len(counts) > _MAX_NAMED else ''} nodes"
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        if not networks_meant(cluster, self.network):
+            return (Problem("no-such-network", f"{network_name(cluster, self.network)} wasn't found in this cluster."),)
+        counted = Counter(node for group in self.groups for node in group)
+        unknown = [node for node in counted if node not in cluster.nodes]
+        if unknown:
+            return (Problem("no-such-node", f"{node_name(cluster, unknown[0])} wasn't found in this cluster."),)
+        twice = [node for node, count in counted.items() if count > 1]
+        if twice:
+            text = f"{node_name(cluster, twice[0])} is in more than one group."
+            return (Problem("twice", text, "List each node once."),)
+        if not all(self.groups) or len(self.groups) + (len(counted) < len(cluster.nodes)) < 2:
+            text = "A partition needs at least two groups of nodes."
+            return (Problem("no-partition", text, "Select the nodes to separate from the others."),)
+        return ()
+
+    def powershell(self, cluster: Cluster) -> str:
+        return comment(f"No cmdlet partitions {network_name(cluster, self.network)}.")
+
+
+class HealNetwork(Request, frozen=True, tag="heal-network"):
+    """Restore a partitioned network."""
+
+    network: NetworkId | None = None
+    """None: every network that carries cluster traffic."""
+
+    def title(self, cluster: Cluster) -> str:
+        return f"End the partition of {network_name(cluster, self.network)}"
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        meant = networks_meant(cluster, self.network)
+        if not meant:
+            return (Problem("no-such-network", f"{network_name(cluster, self.network)} wasn't found in this cluster."),)
+        if not any(one.partition for one in meant):
+            return (Problem("whole", f"There is no partition in {network_name(cluster, self.network)}."),)
+        return ()
+
+    def powershell(self, cluster: Cluster) -> str:
+        return comment(f"Restore the physical switches of {network_name(cluster, self.network)}.")
+
+
+class SetHeartbeatLoss(Request, frozen=True, tag="set-heartbeat-loss"):
+    """Set the share of heartbeats that are lost on a network, or on the link of one node to it."""
+
+    acts_over_time = True
+
+    network: NetworkId
+    loss: float
+    """0 (none) to 1 (all of them)."""
+    node: NodeId | None = None
+    """None: on the whole network."""
+
+    def title(self, cluster: Cluster) -> str:
+        where = network_name(cluster, self.network)
+        if self.node is not None:
+            where = f"the link from {node_name(cluster, self.node)} to {where}"
+        return f"Lose {self.loss:.0%} of heartbeats on {where}"
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        if self.network not in cluster.networks:
+            return (Problem("no-such-network", f"{network_name(cluster, self.network)} wasn't found in this cluster."),)
+        if self.node is not None and (self.node, self.network) not in cluster.links:
+            where = network_name(cluster, self.network)
+            return (Problem("no-such-link", f"{node_name(cluster, self.node)} isn't connected to {where}."),)
+        if not 0.0 <= self.loss <= 1.0:
+            return (Problem("share", "The share of lost heartbeats must be between 0 and 1."),)
+        if cluster.networks[self.network].role is NetworkRole.NONE:
+            text = (
+                f"{network_name(cluster, self.network)} has no heartbeats because it doesn't allow cluster "
+                "communication."
+            )
+            return (warning("no-heartbeats", text),)
+        return ()
+
+    def powershell(self, cluster: Cluster) -> str:
+        return comment(f"No cmdlet loses heartbeats on {network_name(cluster, self.network)}.")

@@ -1,0 +1,374 @@
+"""Requests that add, change and remove virtual switches on some nodes or on all."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator, Sequence
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.network import NetworkRole, SwitchKind, VirtualSwitch
+from hvgui.cluster.rules.switches import every_switch, switch_named, vms_on_switch
+from hvgui.cluster.values.ids import NetworkId, NodeId
+from hvgui.cluster.values.units import one_line
+from hvgui.requests.core.powershell import (
+    asked,
+    comment,
+    indented,
+    is_2012,
+    is_2016,
+    quoted,
+    quoted_list,
+    steps,
+    truth,
+    where_name_is,
+)
+from hvgui.requests.core.problems import Problem, vm_names, warning
+from hvgui.requests.core.request import Request, node_names
+from hvgui.requests.network.adapters import vlan_in_powershell, vlan_problems
+
+LONGEST_SWITCH_NAME = 100
+LARGEST_TEAM = 8
+"""Physical adapters in Switch Embedded Teaming."""
+_VIRTUAL_ADAPTERS = ("vEthernet", "Hyper-V Virtual")
+"""The prefixes of the names and descriptions of a host's adapters on a virtual switch."""
+
+
+class AddSwitch(Request, frozen=True, tag="add-switch"):
+    """Add a virtual switch to nodes."""
+
+    name: str
+    kind: SwitchKind = SwitchKind.EXTERNAL
+    network: NetworkId | None = None
+    """The cluster network that an external switch is bound to."""
+    nodes: tuple[NodeId, ...] = ()
+    """Empty: all nodes."""
+    team: tuple[str, ...] = ()
+    """Physical adapters that an external switch uses together; empty: the one that each node has on the network."""
+    host_shares: bool = True
+    """Whether the host uses the physical adapter as well."""
+    host_vlan: int = 0
+    """0: untagged."""
+
+    def title(self, cluster: Cluster) -> str:
+        return f"Add the virtual switch {self.name[:LONGEST_SWITCH_NAME]}{_to(cluster, self.nodes)}"
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        found = (*_node_problems(cluster, self.nodes), *_name_problems(self.name))
+        if found:
+            return found
+        made = self.made(cluster)
+        found = tuple(_shape_problems(cluster, made))
+        return found or (*self._same_name(cluster), *_adapter_problems(cluster, made, self._on(cluster)))
+
+    def _on(self, cluster: Cluster) -> tuple[NodeId, ...]:
+        return self.nodes or tuple(cluster.nodes)
+
+    def made(self, cluster: Cluster) -> VirtualSwitch:
+        """Return the switch as it will be, with the nodes that have one of that name already."""
+        before = switch_named(cluster, self.name)
+        nodes = None if before is not None and before.nodes is None else self._on(cluster)
+        if nodes is not None and before is not None:
+            nodes = tuple(sorted({*nodes, *(before.nodes or ())}))
+        every = nodes is None or set(nodes) >= set(cluster.nodes)
+        return VirtualSwitch(
+            self.name, self.kind, self.network, None if every else nodes, self.team, self.host_shares, self.host_vlan
+        )
+
+    def _same_name(self, cluster: Cluster) -> Iterator[Problem]:
+        before = switch_named(cluster, self.name)
+        if before is None:
+            return
+        there = [node for node in self._on(cluster) if before.is_on(node)]
+        if there:
+            text = f"A virtual switch named {self.name} already exists on {node_names(cluster, there)}."
+            yield Problem("name-taken", text, "Enter another name.")
+        elif replace(before, nodes=None) != replace(self.made(cluster), nodes=None):
+            text = f"On other nodes, the virtual switch {self.name} is {_kind_in_words(cluster, before)}."
+            yield Problem("name-taken", text, "Enter another name, or use the same settings.")
+
+    def powershell(self, cluster: Cluster) -> str:
+        make, nodes = f"New-VMSwitch -Name {quoted(self.name)}", self._on(cluster)
+        if not is_2012(cluster):
+            step = f"add the virtual network {self.name} ({_kind_in_words(cluster, self.made(cluster))})"
+            return _in_network_manager(cluster, nodes, step)
+        if self.kind is not SwitchKind.EXTERNAL:
+            vlan = self.host_vlan and self.kind is SwitchKind.INTERNAL
+            return steps(
+                f"{make} -SwitchType {self.kind.value.capitalize()} {_hosts(cluster, nodes)}",
+                _host_vlan(cluster, self.name, self.host_vlan, nodes) if vlan else "",
+            )
+        made = self.made(cluster)
+        use = f"-NetAdapterName $adapters -AllowManagementOS {truth(self.host_shares)}"
+        use += " -EnableEmbeddedTeaming $true" if len(made.team) > 1 and is_2016(cluster) else ""
+        return steps(
+            _with_adapters(cluster, made, nodes, f"{make} {use} -ComputerName $node"),
+            _host_vlan(cluster, self.name, self.host_vlan, nodes) if self.host_vlan else "",
+        )
+
+
+class SetSwitch(Request, frozen=True, tag="set-switch"):
+    """Change a virtual switch on all nodes that have it. Settings that aren't given stay as they are."""
+
+    switch: str
+    name: str | None = None
+    """Its new name."""
+    kind: SwitchKind | None = None
+    network: NetworkId | None = None
+    team: tuple[str, ...] | None = None
+    host_shares: bool | None = None
+    host_vlan: int | None = None
+
+    def title(self, cluster: Cluster) -> str:
+        return f"Change the virtual switch {self.switch[:LONGEST_SWITCH_NAME]}"
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        before = switch_named(cluster, self.switch)
+        if before is None:
+            return (_no_switch(self.switch),)
+        made = self.made(before)
+        found = [*_name_problems(made.name)]
+        if made.name != before.name and switch_named(cluster, made.name) is not None:
+            text = f"A virtual switch named {made.name} already exists in this cluster."
+            found.append(Problem("name-taken", text, "Enter another name."))
+        found.extend(_shape_problems(cluster, made))
+        if found:
+            return tuple(found)
+        nodes = [node for node in cluster.nodes if before.is_on(node)]
+        return (*_adapter_problems(cluster, made, nodes, besides=before.name), *self._inside(cluster, before, made))
+
+    def made(self, before: VirtualSwitch) -> VirtualSwitch:
+        """Return the switch as it will be."""
+        wanted = {field: getattr(self, field) for field in ("name", "kind", "team", "host_shares", "host_vlan")}
+        changed = replace(before, **{field: value for field, value in wanted.items() if value is not None})
+        if changed.kind is not SwitchKind.EXTERNAL:
+            return replace(changed, network=None, team=self.team or (), host_vlan=self.host_vlan or 0)
+        return changed if self.network is None else replace(changed, network=self.network)
+
+    def _inside(self, cluster: Cluster, before: VirtualSwitch, made: VirtualSwitch) -> Iterator[Problem]:
+        """Warn of VMs that would be disconnected from their clients."""
+        vms = vms_on_switch(cluster, before.name)
+        if before.kind is SwitchKind.EXTERNAL and made.kind is not SwitchKind.EXTERNAL and vms:
+            text = f"Clients will lose access to {vm_names(cluster, vms)}."
+            yield warning("switch-stays-inside", text, "Connect them to an external switch.")
+
+    def powershell(self, cluster: Cluster) -> str:
+        before = switch_named(cluster, self.switch)
+        if before is None:
+            return comment(f"There is no virtual switch {self.switch}.")
+        made, nodes = self.made(before), [node for node in cluster.nodes if before.is_on(node)]
+        if not is_2012(cluster):
+            words = f"change the virtual network {self.switch} to {made.name} ({_kind_in_words(cluster, made)})"
+            return _in_network_manager(cluster, nodes, words)
+        found, switch = list[str](), get_switch(self.switch, "$node")
+        if made.kind is not before.kind and made.kind is not SwitchKind.EXTERNAL:
+            found.append(
+                _on_each(cluster, nodes, f"{switch} | Set-VMSwitch -SwitchType {made.kind.value.capitalize()}")
+            )
+        elif (made.network, made.team) != (before.network, before.team):
+            found.append(_rebound(cluster, before, made, nodes))
+        if made.kind is SwitchKind.EXTERNAL and (made.host_shares, made.kind) != (before.host_shares, before.kind):
+            sharing = f"Set-VMSwitch -AllowManagementOS {truth(made.host_shares)}"
+            found.append(_on_each(cluster, nodes, f"{switch} | {sharing}"))
+        if made.host_vlan != before.host_vlan and has_host_adapter(made):
+            found.append(_host_vlan(cluster, self.switch, made.host_vlan, nodes))
+        if made.name != before.name:
+            found.append(_on_each(cluster, nodes, f"{switch} | Rename-VMSwitch -NewName {quoted(made.name)}"))
+        return steps(*found) or comment(f"{self.switch} already has these settings.")
+
+
+class RemoveSwitch(Request, frozen=True, tag="remove-switch"):
+    """Remove a virtual switch from nodes."""
+
+    switch: str
+    nodes: tuple[NodeId, ...] = ()
+    """Empty: all nodes that have it."""
+
+    def title(self, cluster: Cluster) -> str:
+        name = self.switch[:LONGEST_SWITCH_NAME]
+        where = f" from {node_names(cluster, self.nodes)}" if self.nodes else ""
+        return f"Delete the virtual switch {name}{where}"
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        found = _node_problems(cluster, self.nodes)
+        if found:
+            return found
+        before = switch_named(cluster, self.switch)
+        if before is None:
+            return (_no_switch(self.switch),)
+        lacking = [node for node in self.nodes if not before.is_on(node)]
+        if lacking:
+            text = f"{node_names(cluster, lacking)} has no virtual switch named {self.switch}."
+            return (Problem("no-switch", text, "Select nodes that have this switch."),)
+        return tuple(self._users(cluster))
+
+    def _users(self, cluster: Cluster) -> Iterator[Problem]:
+        """Return the problem that running VMs use the switch, because Hyper-V keeps it then."""
+        nodes = set(self.nodes or cluster.nodes)
+        coming = {task.vm for node in nodes for task in cluster.tasks_on(node)}
+        there = [vm for vm in vms_on_switch(cluster, self.switch) if cluster.vms[vm].owner in nodes or vm in coming]
+        running = [vm for vm in there if cluster.vms[vm].state.holds_memory or vm in coming]
+        if running:
+            verb = "uses" if len(running) == 1 else "use"
+            text = f"Can't delete {self.switch} because {vm_names(cluster, running)} {verb} it."
+            yield Problem("switch-in-use", text, "Connect them to another switch, or shut them down.")
+        elif there:
+            text = f"{vm_names(cluster, there)} can't start until connected to another switch."
+            yield warning("switch-in-use", text)
+
+    def powershell(self, cluster: Cluster) -> str:
+        before = switch_named(cluster, self.switch)
+        nodes = self.nodes or tuple(node for node in cluster.nodes if before is None or before.is_on(node))
+        if not is_2012(cluster):
+            return _in_network_manager(cluster, nodes, f"remove the virtual network {self.switch}")
+        return _on_each(cluster, nodes, f"{get_switch(self.switch, '$node')} | Remove-VMSwitch -Force")
+
+
+# Problems
+
+
+def _no_switch(name: str) -> Problem:
+    text = f"The virtual switch {one_line(name)[:LONGEST_SWITCH_NAME]} wasn't found in this cluster."
+    return Problem("no-switch", text, "Select another switch.")
+
+
+def _node_problems(cluster: Cluster, nodes: Sequence[NodeId]) -> tuple[Problem, ...]:
+    unknown = [node for node in nodes if node not in cluster.nodes]
+    return (Problem("no-such-node", f"Node {unknown[0]} wasn't found in this cluster."),) if unknown else ()
+
+
+def _name_problems(name: str) -> Iterator[Problem]:
+    if not name.strip() or name != one_line(name) or len(name) > LONGEST_SWITCH_NAME:
+        text = f"Can't use '{one_line(name)[:60]}' as the name of a virtual switch."
+        yield Problem("name", text, f"Enter 1 to {LONGEST_SWITCH_NAME} characters on one line.")
+
+
+def _shape_problems(cluster: Cluster, made: VirtualSwitch) -> Iterator[Problem]:
+    """Check that the settings of a switch are valid."""
+    yield from vlan_problems(made.host_vlan)
+    if made.kind is not SwitchKind.EXTERNAL:
+        if made.network is not None or made.team:
+            text = f"{made.name} is {label(made.kind)}, so it can't use a physical adapter."
+            yield Problem("network", text, "Change it to an external switch, or select no network and no adapters.")
+        return
+    network = None if made.network is None else cluster.networks.get(made.network)
+    if network is None:
+        yield Problem(
+            "no-network", "An external switch must be connected to a network of the cluster.", "Select a network."
+        )
+        return
+    if not made.host_shares and network.role is not NetworkRole.NONE:
+        text = f"The nodes communicate over {network.name}, so the host must share its adapter."
+        yield Problem("host-needs-it", text, "Select another network, or let the host share the adapter.")
+    if len(made.team) > LARGEST_TEAM or len(set(made.team)) < len(made.team) or not all(made.team):
+        text = f"A team can have up to {LARGEST_TEAM} different physical adapters."
+        yield Problem("team", text, "Enter other adapters.")
+    elif len(made.team) > 1 and not cluster.profile.features.balancing:
+        # Both came with 2016.
+        text = f"On Windows Server {cluster.profile.title}, a virtual switch can only use one adapter."
+        yield Problem("team", text, "Enter one adapter. It can be that of an existing team.")
+
+
+def _adapter_problems(
+    cluster: Cluster, made: VirtualSwitch, nodes: Sequence[NodeId], besides: str = ""
+) -> Iterator[Problem]:
+    """Check that no other switch uses the same physical adapter."""
+    if made.network is None:
+        return
+    others = (one for one in every_switch(cluster) if one.network == made.network)
+    for other in others:
+        taken = [node for node in nodes if other.is_on(node)]
+        if taken and other.name not in (made.name, besides):
+            network = cluster.networks[made.network].name
+            text = (
+                f"The virtual switch {other.name} already uses the adapter to {network} on "
+                f"{node_names(cluster, taken)}."
+            )
+            yield Problem("adapter-taken", text, f"Change or delete {other.name}, or select another network.")
+
+
+# PowerShell
+
+
+def _rebound(cluster: Cluster, before: VirtualSwitch, made: VirtualSwitch, nodes: Sequence[NodeId]) -> str:
+    """Return the commands that give a switch other physical adapters."""
+    is_team = len(made.team) > 1
+    if is_team != (len(before.team) > 1) or (is_team and not is_2016(cluster)):
+        adapters = ", ".join(made.team) or "one adapter"
+        return comment(f"A switch can't gain or lose a team. Create {before.name} again with {adapters}.")
+    command = "Set-VMSwitchTeam" if is_team else "Set-VMSwitch"
+    use = f"{get_switch(before.name, '$node')} | {command} -NetAdapterName $adapters"
+    return _with_adapters(cluster, made, nodes, use)
+
+
+def _with_adapters(cluster: Cluster, switch: VirtualSwitch, nodes: Sequence[NodeId], command: str) -> str:
+    """Return a command for each node, with the names of the switch's physical adapters there in `$adapters`. An
+    inventory may know an adapter by its description, so the node is asked for the name."""
+    groups: dict[str, list[NodeId]] = {}
+    for node in nodes:
+        groups.setdefault(quoted_list(switch.team or _real_adapter(cluster, switch, node)), []).append(node)
+    found = [asked("NetAdapter", f"The name of the physical network adapter for {switch.name}") if "" in groups else ""]
+    for names, some in groups.items():
+        wanted = f"@({names or '$NetAdapter'})"
+        physical = "Where-Object { $wanted -contains $_.Name -or $wanted -contains $_.InterfaceDescription }"
+        lookup = (
+            f"$adapters = @(Get-NetAdapter -CimSession $node -Physical | {physical} | ForEach-Object {{ $_.Name }})"
+        )
+        lacking = 'if ($adapters.Count -ne $wanted.Count) { throw "$node lacks a physical adapter of: $wanted" }'
+        single = "" if len(switch.team) > 1 else "$adapters = $adapters[0]"
+        found += [f"$wanted = {wanted}", _on_each(cluster, some, lookup, lacking, single, command)]
+    return steps(*found)
+
+
+def _real_adapter(cluster: Cluster, switch: VirtualSwitch, node: NodeId) -> tuple[str, ...]:
+    """Return a node's physical adapter on the switch's network, if an inventory has named one."""
+    link = None if switch.network is None else cluster.links.get((node, switch.network))
+    if link is None or not cluster.collected or not link.adapter or link.adapter.startswith(_VIRTUAL_ADAPTERS):
+        return ()
+    return (link.adapter,)
+
+
+def _on_each(cluster: Cluster, nodes: Sequence[NodeId], *commands: str) -> str:
+    """Return a loop that runs commands with each node's name in `$node`."""
+    names = [cluster.nodes[node].name for node in nodes if node in cluster.nodes]
+    return steps(f"foreach ($node in {quoted_list(names or ['NODE'])}) {{", *indented(*commands), "}")
+
+
+def _hosts(cluster: Cluster, nodes: Sequence[NodeId]) -> str:
+    names = [cluster.nodes[node].name for node in nodes if node in cluster.nodes]
+    return f"-ComputerName {quoted_list(names or ['NODE'])}"
+
+
+def get_switch(name: str, host: str) -> str:
+    """Return the command that gets the switch of exactly this name on a host."""
+    return f"Get-VMSwitch -ComputerName {host} | {where_name_is(name)}"
+
+
+def get_host_adapter(switch: str, host: str) -> str:
+    """Return the command that gets a host's own adapter on a switch. It keeps its name when the switch is renamed."""
+    own = f"Where-Object {{ $_.SwitchName -eq {quoted(switch)} }}"
+    return f"Get-VMNetworkAdapter -ManagementOS -ComputerName {host} | {own}"
+
+
+def has_host_adapter(switch: VirtualSwitch) -> bool:
+    """Return whether hosts have an adapter of their own on a switch."""
+    return switch.kind is SwitchKind.INTERNAL or (switch.kind is SwitchKind.EXTERNAL and switch.host_shares)
+
+
+def _host_vlan(cluster: Cluster, name: str, vlan: int, nodes: Sequence[NodeId]) -> str:
+    return _on_each(cluster, nodes, f"{get_host_adapter(name, '$node')} | {vlan_in_powershell(vlan)}")
+
+
+def _in_network_manager(cluster: Cluster, nodes: Sequence[NodeId], step: str) -> str:
+    """Return the comment that describes a step in Virtual Network Manager of 2008 R2."""
+    return comment(f"In Virtual Network Manager on {node_names(cluster, nodes)}, {step}.")
+
+
+def _to(cluster: Cluster, nodes: Sequence[NodeId]) -> str:
+    return f" to {node_names(cluster, nodes)}" if nodes else ""
+
+
+def _kind_in_words(cluster: Cluster, switch: VirtualSwitch) -> str:
+    network = None if switch.network is None else cluster.networks.get(switch.network)
+    return label(switch.kind) if network is None else f"{label(switch.kind)}, on {network.name}"

@@ -1,0 +1,1 @@
+"""Requests on nodes: drain, evict, add, shut down and update them, and simulate their failures."""

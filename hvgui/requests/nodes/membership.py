@@ -1,0 +1,312 @@
+"""Requests that stop and start a node's Cluster service, evict the node, and add it to the cluster."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.nodes import DrainState, Node, NodeState, ServiceState
+from hvgui.cluster.releases.profiles import capabilities
+from hvgui.cluster.rules.connectivity import can_communicate, is_alive
+from hvgui.cluster.rules.misconfigurations import lacks_domain
+from hvgui.cluster.rules.quorum import members, model_of, quorum_status, quorum_status_among, reaches_witness, tally_of
+from hvgui.cluster.rules.versions import binding_features, needs_slat, release_of
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.requests.checks.drain_checks import (
+    bound_vm_problems,
+    bound_vms,
+    drain_restart_problems,
+    drain_save_problems,
+    pool_problems,
+    still_there,
+)
+from hvgui.requests.checks.host_rules import restarts_to_move
+from hvgui.requests.core.powershell import is_2012, quoted
+from hvgui.requests.core.problems import Problem, vm_names, warning
+from hvgui.requests.core.request import NodeRequest, node_name, node_names
+
+_RESTART = "Restart them after the node has joined. Processor compatibility then hides these features."
+_COMPATIBILITY = "Turn on processor compatibility for the virtual machines that you want to migrate."
+
+_MAX_NAMED = 3
+_FORCE = "or force the cluster to start"
+
+
+class StopClusterService(NodeRequest, frozen=True, tag="stop-cluster-service"):
+    """Stop the Cluster service of a node. Its clustered VMs move to other nodes first, and the rest is stopped."""
+
+    title_text = "Stop the Cluster service on {node}"
+    cmdlet = "Stop-ClusterNode"
+
+    def node_problems(self, cluster: Cluster, state: NodeState) -> tuple[Problem, ...]:
+        node = cluster.nodes[self.node]
+        if node.service is ServiceState.CRASHED:
+            text = f"The Cluster service of {node.name} has crashed and restarts automatically."
+            return (Problem("not-running", text, "Wait until it has restarted."),)
+        if state is NodeState.ISOLATED:
+            return ()
+        if not node.is_up:
+            return (
+                Problem(
+                    "not-up",
+                    f"The Cluster service isn't running on {node.name} because the node is {node.state_words}.",
+                ),
+            )
+        if node.service is not ServiceState.RUNNING:
+            text = f"Can't stop the Cluster service of {node.name} because it isn't responding."
+            return (
+                Problem("service-hangs", text, "Wait until the node has restarted, or simulate a failure of the node."),
+            )
+        if node.drain is DrainState.IN_PROGRESS:
+            return (
+                Problem(
+                    "draining",
+                    f"{node.name} is being drained.",
+                    "Wait until the drain has finished, or resume the node.",
+                ),
+            )
+        return tuple(_leaving_problems(cluster, self))
+
+
+def _leaving_problems(cluster: Cluster, request: NodeRequest) -> Iterator[Problem]:
+    """Warn of what stops when the node leaves."""
+    now = quorum_status(cluster)
+    left = [node for node in now.active if node != request.node]
+    votes = tally_of(cluster, left, with_witness=now.has_witness)
+    if now.active and not votes.has_quorum and not cluster.profile.features.dynamic_quorum:
+        text = f"The cluster will stop because it loses quorum without {node_name(cluster, request.node)} ({votes})."
+        yield warning("stops-cluster", text, "Bring other nodes up first.")
+    stays = bound_vms(cluster, request.node)
+    leaving = [vm for vm in still_there(cluster, request.node) if vm.id not in stays]
+    vms = [vm.id for vm in leaving if not restarts_to_move(vm)]
+    drains = isinstance(request, StopClusterService) and cluster.profile.failures.drains_on_stop
+    if drains:
+        yield from drain_save_problems(cluster, request.node, stays)
+    elif vms:
+        yield warning("vms-move", f"{vm_names(cluster, vms)} will be saved, moved to other nodes and restored there.")
+    yield from drain_restart_problems(cluster, request.node, stays)
+    yield from bound_vm_problems(cluster, request.node, stays, service_stops=True, saves=drains)
+    yield from pool_problems(cluster)
+
+
+class StartClusterService(NodeRequest, frozen=True, tag="start-cluster-service"):
+    """Start the Cluster service of a node, which then joins the cluster."""
+
+    title_text = "Start the Cluster service on {node}"
+    cmdlet = "Start-ClusterNode"
+
+    def node_problems(self, cluster: Cluster, state: NodeState) -> tuple[Problem, ...]:
+        node = cluster.nodes[self.node]
+        if not node.is_member:
+            return (Problem("not-member", f"{node.name} isn't a node of the cluster.", "Add it to the cluster."),)
+        if node.quarantined_until_ns is not None:
+            text = f"Can't start the Cluster service on {node.name} because the node is quarantined."
+            return (Problem("quarantined", text, "Clear the quarantine, or wait until it has ended."),)
+        if (state is NodeState.DOWN and node.service is ServiceState.STOPPED) or node.service is ServiceState.CRASHED:
+            return ()
+        if state is NodeState.DOWN:
+            return (Problem("no-power", f"{node.name} is powered off.", "Power it on first."),)
+        return (Problem("runs-already", f"The Cluster service of {node.name} has already been started."),)
+
+
+class EvictNode(NodeRequest, frozen=True, tag="evict-node"):
+    """Evict a node from the cluster."""
+
+    title_text = "Evict {node}"
+    cmdlet = "Remove-ClusterNode -Force"
+
+    def node_problems(self, cluster: Cluster, state: NodeState) -> tuple[Problem, ...]:
+        node = cluster.nodes[self.node]
+        if not node.is_member:
+            return (Problem("not-member", f"{node.name} isn't a node of the cluster."),)
+        if state is NodeState.JOINING:
+            return (
+                Problem(
+                    "joining",
+                    f"Can't evict {node.name} while it is joining the cluster.",
+                    "Wait until it has joined, or turn it off.",
+                ),
+            )
+        if len(members(cluster)) < 2:
+            text = f"Can't evict {node.name} because it is the only node of {cluster.name}."
+            return (Problem("last-node", text, "Add another node first."),)
+        if not [one for one in quorum_status(cluster).active if one != self.node]:
+            text = f"Can't evict {node.name} because no other node of {cluster.name} is up."
+            return (Problem("no-quorum", text, "Bring another node up first."),)
+        return tuple(self._bound(cluster))
+
+    def _bound(self, cluster: Cluster) -> Iterator[Problem]:
+        name = node_name(cluster, self.node)
+        busy = [
+            vm
+            for vm in cluster.vms_on(self.node)
+            if cluster.vms[vm].highly_available and (cluster.vms[vm].state.holds_memory or cluster.vms[vm].task)
+        ]
+        coming = [task.vm for task in cluster.tasks_on(self.node) if task.vm not in busy]
+        if busy or coming:
+            names = vm_names(cluster, list(dict.fromkeys([*busy, *coming])))
+            text = f"Can't evict {name} because it owns {names}."
+            is_isolated = cluster.nodes[self.node].isolated_since_ns is not None
+            remedy = "Wait until its VMs have started on other nodes." if is_isolated else "Drain the node first."
+            yield Problem("vms-there", text, remedy)
+        bound = [vm.id for vm in cluster.vms.values() if vm.possible_owners == (self.node,)]
+        if bound:
+            text = f"Can't evict {name} because it is the only possible owner of {vm_names(cluster, bound)}."
+            yield Problem("only-owner", text, "Select other possible owners first.")
+
+
+class AddNode(NodeRequest, frozen=True, tag="add-node"):
+    """Add a server to the cluster as a node. It may have been evicted before."""
+
+    def title(self, cluster: Cluster) -> str:
+        return f"Add {node_name(cluster, self.node)} to {cluster.name}"
+
+    def node_problems(self, cluster: Cluster, state: NodeState) -> tuple[Problem, ...]:
+        node = cluster.nodes[self.node]
+        if node.is_member:
+            return (Problem("member-already", f"{node.name} is already a node of the cluster."),)
+        if not node.has_power:
+            return (Problem("no-power", f"Can't add {node.name} because it is {label(state)}.", "Power it on first."),)
+        if not quorum_status(cluster).active:
+            text = f"Can't add a node because {cluster.name} has no quorum."
+            return (Problem("no-quorum", text, "Bring its nodes up first."),)
+        most = cluster.profile.limits.nodes
+        if len(members(cluster)) >= most:
+            text = f"{cluster.name} already has {most} nodes, the maximum on Windows Server {cluster.profile.title}."
+            return (Problem("too-many-nodes", text, "Evict a node first."),)
+        found = _domain_problems(cluster, node) or _release_problems(cluster, node)
+        return found or tuple(_hardware_problems(cluster, node))
+
+    def powershell(self, cluster: Cluster) -> str:
+        """See Request.powershell. Without -NoStorage, every disk that the nodes share would be added, too."""
+        return f"Add-ClusterNode -Name {quoted(node_name(cluster, self.node))}{' -NoStorage' * is_2012(cluster)}"
+
+
+def _domain_problems(cluster: Cluster, node: Node) -> tuple[Problem, ...]:
+    """Check that the server is in the same domain as all nodes of the cluster."""
+    if not node.domain and any(cluster.nodes[one].domain for one in members(cluster)):
+        text = f"{node.name} isn't joined to a domain."
+        return (Problem("no-domain", text, "Join it to the cluster's domain first."),)
+    if cluster.domain and node.domain and node.domain.lower() != cluster.domain.lower():
+        text = f"{node.name} is joined to the domain {node.domain}, but {cluster.name} belongs to {cluster.domain}."
+        return (Problem("other-domain", text, "Join it to the cluster's domain first."),)
+    return ()
+
+
+def _release_problems(cluster: Cluster, node: Node) -> tuple[Problem, ...]:
+    """Check that the server has the release of the cluster, or the next one for a rolling upgrade."""
+    level, release = capabilities(cluster.profile).functional_level, capabilities(release_of(cluster, node.id))
+    if release.functional_level in (level, level + 1):
+        return ()
+    wanted = f"Windows Server {cluster.profile.title}"
+    text = f"{node.name} runs Windows Server {release.title}, and the functional level of {cluster.name} is that of"
+    return (Problem("other-release", f"{text} {wanted}.", f"Install {wanted} on it first."),)
+
+
+def _hardware_problems(cluster: Cluster, node: Node) -> Iterator[Problem]:
+    """Check that the server can run VMs and communicate with the cluster, and warn if VMs couldn't migrate to it."""
+    if not node.hardware_virtualisation:
+        text = f"Hardware virtualization, which Hyper-V requires, is disabled on {node.name}."
+        remedy = "Enable it in the firmware and restart the node, or replace its processors."
+        yield Problem("no-virtualisation", text, remedy)
+        return
+    if needs_slat(cluster.profile) and not node.processor.slat:
+        text = f"{node.name} can't run virtual machines because its processor lacks second level address translation,"
+        text = f"{text} which Windows Server {cluster.profile.title} requires."
+        yield Problem("no-slat", text, "Replace its processors.")
+        return
+    if not any(can_communicate(cluster, node.id, other) for other in quorum_status(cluster).active):
+        text = f"{node.name} can't communicate with any node of {cluster.name}. It joins as soon as it can."
+        remedy = "Connect it to a network that allows cluster communication, and check its firewall."
+        yield warning("not-joined", text, remedy)
+    yield from processor_warnings(cluster, node)
+
+
+def processor_warnings(cluster: Cluster, node: Node) -> Iterator[Problem]:
+    """Warn of nodes of another manufacturer, of VMs that can't migrate to the server, and of VMs that couldn't return
+    from it."""
+    others = [cluster.nodes[one] for one in members(cluster) if one != node.id]
+    vendors = sorted({one.processor.vendor for one in others})
+    if others and node.processor.vendor not in vendors:
+        text = (
+            f"{node.name} has {node.processor.vendor} processors, and the other nodes have {' and '.join(vendors)} "
+            "processors"
+        )
+        yield warning("mixed-vendors", f"{text}. Running virtual machines can't migrate between them.")
+        return
+    barred = _barred(cluster, node)
+    if barred:
+        text = f"{vm_names(cluster, barred)} can't live migrate to {node.name} because its processor lacks features"
+        text = f"{text} that the guest{'s use' if len(barred) > 1 else ' uses'}."
+        adapt = all(cluster.vms[vm].processor_compatibility for vm in barred)
+        yield warning("older-processor", text, _RESTART if adapt else _COMPATIBILITY)
+    same = [one for one in others if one.processor.vendor == node.processor.vendor]
+    older = [one.name for one in same if not set(node.processor.features) <= set(one.processor.features)]
+    if older:
+        names = ", ".join(older[:3]) + (f" and {len(older) - 3} more" if len(older) > 3 else "")
+        text = (
+            f"Guests that start on {node.name} use processor features that {names} lack{'s' if len(older) == 1 else ''}"
+        )
+        yield warning("newer-processor", f"{text}, so they can't live migrate there.", _COMPATIBILITY)
+
+
+def _barred(cluster: Cluster, node: Node) -> list[VmId]:
+    there = set(node.processor.features)
+    return [
+        vm.id
+        for vm in cluster.vms.values()
+        if vm.state.holds_memory
+        and vm.highly_available
+        and (vm.booted_vendor or node.processor.vendor) == node.processor.vendor
+        and not set(binding_features(cluster, vm)) <= there
+    ]
+
+
+def why_node_waits(cluster: Cluster, node: NodeId) -> str:
+    """Return sentences on which nodes a node outside the cluster is waiting for, and what would help."""
+    if cluster.nodes[node].service is ServiceState.CRASHED:
+        return f"The Cluster service of {cluster.nodes[node].name} has crashed and restarts automatically."
+    reason = _reason(cluster, node)
+    text = f"{cluster.nodes[node].name} has started and is waiting to join the cluster"
+    return f"{text} because {reason}" if reason else f"{text}."
+
+
+def _reason(cluster: Cluster, node: NodeId) -> str:
+    """Return a clause to follow "because", and the remedy. Empty if nothing prevents the node from joining shortly."""
+    if lacks_domain(cluster, cluster.nodes[node]):
+        return "it isn't joined to the cluster's domain. Join it to the domain."
+    alive = [one for one in members(cluster) if is_alive(cluster, one)]
+    if alive:
+        unheard = [one for one in alive if not can_communicate(cluster, node, one)]
+        names = node_names(cluster, unheard, _MAX_NAMED)
+        return f"it can't communicate with {names}. Restore its networks." if unheard else ""
+    started = [one for one in members(cluster) if one == node or cluster.nodes[one].state is NodeState.ISOLATED]
+    side = [one for one in started if can_communicate(cluster, node, one)]
+    now = quorum_status_among(cluster, side)
+    if now.forced or not set(side).isdisjoint(cluster.quorum.forced):
+        return ""
+    last = [one for one in cluster.quorum.informed if one in members(cluster)]
+    is_outdated = bool(last) and not model_of(cluster).needs_disk and set(last).isdisjoint(side)
+    if is_outdated:
+        names, was = node_names(cluster, last, _MAX_NAMED), "was" if len(last) == 1 else "were"
+        return (
+            f"its copy of the cluster's configuration is older than that of {names}, which {was} in the cluster last. "
+            f"{_get(cluster, last, started)}, {_FORCE}, which loses the later changes."
+        )
+    if now.active:
+        return ""
+    absent = [one for one in members(cluster) if one not in side and cluster.nodes[one].has_vote]
+    lacks_witness = now.model.has_witness and cluster.quorum.witness_votes and not reaches_witness(cluster, node)
+    ways = [_get(cluster, absent, started)] if absent else []
+    if lacks_witness:
+        ways.append("restore access to the witness" if ways else "Restore access to the witness")
+    return f"there is no quorum ({now.tally}). {', '.join(ways or ['Start other nodes'])}, {_FORCE}."
+
+
+def _get(cluster: Cluster, wanted: list[NodeId], started: list[NodeId]) -> str:
+    """Return the action that brings these nodes back, as the start of a sentence."""
+    stopped = [one for one in wanted if one not in started]
+    if stopped:
+        return f"Start {node_names(cluster, stopped, _MAX_NAMED)}"
+    return f"Restore communication with {node_names(cluster, wanted, _MAX_NAMED)}"

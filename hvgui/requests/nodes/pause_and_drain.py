@@ -1,0 +1,179 @@
+"""Requests that pause, drain and resume a node."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.nodes import DrainState, NodeState, ServiceState
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.requests.checks.drain_checks import (
+    bound_vm_problems,
+    bound_vms,
+    drain_restart_problems,
+    drain_save_problems,
+    is_saved_by_drains,
+    not_clustered,
+    pool_problems,
+    still_there,
+)
+from hvgui.requests.checks.host_rules import class_conflict
+from hvgui.requests.checks.migration_checks import live_migration_limit, overridden_limit
+from hvgui.requests.core.powershell import get, is_2012, on_node, on_role, quoted, steps
+from hvgui.requests.core.problems import Problem, vm_names, warning
+from hvgui.requests.core.request import NodeRequest, node_name
+
+VM_RESOURCES = "Get-ClusterResource | Where-Object { $_.ResourceType -eq 'Virtual Machine' }"
+VMS_LEAVE = VM_RESOURCES + " | ForEach-Object { Move-ClusterVirtualMachineRole -InputObject $_.OwnerGroup }"
+"""The commands that live migrate the VMs of the piped-in node to nodes that the cluster chooses. A node has other roles
+as well.
+"""
+
+
+class DrainNode(NodeRequest, frozen=True, tag="drain-node"):
+    """Pause a node and live migrate its clustered VMs to other nodes. Before 2012, this is an extension of hvgui."""
+
+    def title(self, cluster: Cluster) -> str:
+        ours = "" if cluster.profile.features.drain else " (not available in Windows Server 2008 R2)"
+        return f"Drain {node_name(cluster, self.node)}{ours}"
+
+    def node_problems(self, cluster: Cluster, state: NodeState) -> tuple[Problem, ...]:
+        node = cluster.nodes[self.node]
+        if node.drain is DrainState.IN_PROGRESS:
+            text = f"{node.name} is already being drained."
+            return (Problem("draining", text, "Wait until the drain has finished, or resume the node."),)
+        if not node.is_up:
+            return (
+                Problem(
+                    "not-up", f"Can't drain {node.name} because it is {node.state_words}.", "Bring the node up first."
+                ),
+            )
+        if node.service is not ServiceState.RUNNING:
+            text = f"The Cluster service of {node.name} isn't responding."
+            return (Problem("service-hangs", text, "Wait until the node has restarted."),)
+        if not any(one.takes_vms and one.id != self.node for one in cluster.nodes.values()):
+            return (
+                Problem(
+                    "no-other",
+                    f"No other node can host the virtual machines of {node.name}.",
+                    "Resume or start a node first.",
+                ),
+            )
+        stays = bound_vms(cluster, self.node)
+        return (
+            *bound_vm_problems(cluster, self.node, stays),
+            *_apart_problems(cluster, self.node),
+            *_conflict_problems(cluster, self.node),
+            *drain_save_problems(cluster, self.node, stays),
+            *drain_restart_problems(cluster, self.node, stays),
+            *pool_problems(cluster),
+            *_limit_problems(cluster, self.node),
+        )
+
+    def powershell(self, cluster: Cluster) -> str:
+        """See Request.powershell. Before 2012 a paused node keeps its VMs: each is moved."""
+        if is_2012(cluster):
+            return on_node(cluster, "Suspend-ClusterNode", self.node, "-Drain")
+        node = get("Get-ClusterNode", node_name(cluster, self.node))
+        return steps(on_node(cluster, "Suspend-ClusterNode", self.node), f"{node} | {VMS_LEAVE}")
+
+
+def _limit_problems(cluster: Cluster, node: NodeId) -> Iterator[Problem]:
+    """Warn if VMs wait for each other although the host is set to migrate more at a time."""
+    text = overridden_limit(cluster, node)
+    if text and len(still_there(cluster, node)) > live_migration_limit(cluster, node):
+        yield warning("hosts-overridden", text, "Raise the number in the cluster's migration settings.")
+
+
+def _apart_problems(cluster: Cluster, node: NodeId) -> Iterator[Problem]:
+    apart = not_clustered(cluster, node)
+    if apart:
+        one = len(apart) == 1
+        text = (
+            f"{vm_names(cluster, apart)} {'is' if one else 'are'}n't clustered, so {'it stays' if one else 'they stay'}"
+        )
+        yield warning("not-clustered", f"{text} on {node_name(cluster, node)}.")
+
+
+def _conflict_problems(cluster: Cluster, node: NodeId) -> Iterator[Problem]:
+    """Warn of VMs that will be offline during the drain because anti-affinity is enforced."""
+    if not cluster.affinity.enforces_classes:
+        return
+    others = [one.id for one in cluster.nodes.values() if one.takes_vms and one.id != node]
+    vms = [
+        vm.id
+        for vm in still_there(cluster, node)
+        if vm.anti_affinity and all(class_conflict(cluster, vm, other) is not None for other in others)
+    ]
+    if vms:
+        are = "is" if len(vms) == 1 else "are"
+        text = (
+            f"{vm_names(cluster, vms)} {are} saved because all other nodes host a VM with the same anti-affinity class."
+        )
+        yield warning("anti-affinity-conflict", text, "To keep clients connected, stop enforcing anti-affinity.")
+
+
+class PauseNode(NodeRequest, frozen=True, tag="pause-node"):
+    """Pause a node: it keeps its VMs and doesn't accept others."""
+
+    title_text = "Pause {node}"
+    cmdlet = "Suspend-ClusterNode"
+
+    def node_problems(self, cluster: Cluster, state: NodeState) -> tuple[Problem, ...]:
+        if state is NodeState.UP:
+            return ()
+        remedy = "" if state is NodeState.PAUSED else "Bring the node up first."
+        return (
+            Problem("not-up", f"Can't pause {node_name(cluster, self.node)} because it is {label(state)}.", remedy),
+        )
+
+
+class ResumeNode(NodeRequest, frozen=True, tag="resume-node"):
+    """Resume a paused node, so that it can host additional VMs."""
+
+    title_text = "Resume {node}"
+    cmdlet = "Resume-ClusterNode"
+
+    failback: bool = False
+    """Move the VMs back that were drained from it."""
+
+    def title(self, cluster: Cluster) -> str:
+        return f"{super().title(cluster)}{' and fail roles back' if self.failback else ''}"
+
+    def powershell(self, cluster: Cluster) -> str:
+        if not self.failback:
+            return super().powershell(cluster)
+        return resume_with_failback(cluster, self.node, drained_vms(cluster, self.node))
+
+    def node_problems(self, cluster: Cluster, state: NodeState) -> tuple[Problem, ...]:
+        if state is NodeState.PAUSED:
+            return tuple(self._failback_problems(cluster))
+        return (
+            Problem(
+                "not-paused", f"Can't resume {node_name(cluster, self.node)} because it is {label(state)}, not paused."
+            ),
+        )
+
+    def _failback_problems(self, cluster: Cluster) -> Iterator[Problem]:
+        away = [cluster.vms[vm] for vm in drained_vms(cluster, self.node)] if self.failback else []
+        saved = [vm.id for vm in away if vm.is_running and is_saved_by_drains(cluster, vm)]
+        if saved:
+            text = f"{vm_names(cluster, saved)} will be saved, moved and restored: clients may lose their connections."
+            yield warning("saved-by-drain", text)
+
+
+def drained_vms(cluster: Cluster, node: NodeId) -> tuple[VmId, ...]:
+    """Return the VMs that were drained from a node and are elsewhere."""
+    vms = cluster.nodes[node].drained_vms if node in cluster.nodes else ()
+    return tuple(vm for vm in vms if vm in cluster.vms and cluster.vms[vm].owner != node)
+
+
+def resume_with_failback(cluster: Cluster, node: NodeId, vms: Iterable[VmId]) -> str:
+    """Return the commands that resume a node and move its VMs back. Before 2012, the cluster doesn't track them."""
+    if is_2012(cluster):
+        return on_node(cluster, "Resume-ClusterNode", node, "-Failback Immediate")
+    to = f"-Node {quoted(node_name(cluster, node))}"
+    running = (vm for vm in vms if cluster.vms[vm].is_running and cluster.vms[vm].highly_available)
+    moves = (on_role(cluster, vm, "Move-ClusterVirtualMachineRole", to) for vm in running)
+    return steps(on_node(cluster, "Resume-ClusterNode", node), *moves)

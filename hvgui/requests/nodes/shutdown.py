@@ -1,0 +1,136 @@
+"""Requests that shut down a node or the whole cluster in an orderly way, and start the cluster again."""
+
+from __future__ import annotations
+
+from collections.abc import Iterable, Iterator
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.settings import PlanState
+from hvgui.cluster.records.vm_settings import StopAction
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.rules.quorum import members
+from hvgui.cluster.values.ids import NodeId
+from hvgui.requests.checks.drain_checks import not_clustered
+from hvgui.requests.core.powershell import comment, get_vm, is_2012, on_node, quoted, quoted_list, steps
+from hvgui.requests.core.problems import Problem, blockers, vm_names, warning
+from hvgui.requests.core.request import NodeRequest, Request, node_name, node_names
+from hvgui.requests.nodes.failures import PowerOnNode
+from hvgui.requests.nodes.membership import StartClusterService, StopClusterService
+
+
+def shutdown_problems(cluster: Cluster, node: NodeId | None = None) -> tuple[Problem, ...]:
+    """Check that neither the cluster nor the node is being shut down. Without a node, all nodes are checked."""
+    for one in cluster.operations.running:
+        if one.request == "shut-down-cluster" or (one.request == "shut-down-node" and node in (None, one.node)):
+            return (Problem("shutting-down", f"{one.subject} is being shut down.", "Wait until that has finished."),)
+    return ()
+
+
+class ShutDownNode(NodeRequest, frozen=True, tag="shut-down-node"):
+    """Shut down a node. Its clustered VMs move to other nodes first, and the others stop as their settings say."""
+
+    title_text = "Shut down {node}"
+
+    def node_problems(self, cluster: Cluster, state: NodeState) -> tuple[Problem, ...]:
+        node = cluster.nodes[self.node]
+        if not node.has_power:
+            return (Problem("not-up", f"Can't shut down {node.name} because it is {node.state_words}."),)
+        busy = shutdown_problems(cluster, self.node)
+        if busy:
+            return busy
+        found = StopClusterService(self.node).check(cluster) if node.is_up else ()
+        apart = not_clustered(cluster, self.node)
+        if not apart or blockers(found):
+            return found
+        text = f"{vm_names(cluster, apart)} {'is' if len(apart) == 1 else 'are'}n't clustered, and will be unavailable"
+        return (*found, warning("not-clustered", f"{text} until {node.name} is powered on."))
+
+    def powershell(self, cluster: Cluster) -> str:
+        is_in = self.node in cluster.nodes and cluster.nodes[self.node].is_up
+        stop = on_node(cluster, "Stop-ClusterNode", self.node) if is_in else ""
+        return steps(stop, f"Stop-Computer -ComputerName {quoted(node_name(cluster, self.node))} -Force")
+
+
+class ShutDownCluster(Request, frozen=True, tag="shut-down-cluster"):
+    """Stop all VMs where they are, stop the Cluster service on all nodes, and shut the servers down. The VMs start
+    again with the cluster."""
+
+    stop_action: StopAction = StopAction.SAVE
+    """What happens to the clustered VMs. The others stop according to their own settings."""
+    power_off: bool = True
+    """False: the servers keep running, with the VMs that aren't clustered."""
+
+    def title(self, cluster: Cluster) -> str:
+        return f"Shut down {cluster.name}"
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        found = self.refusals(cluster)
+        running = [] if found else [vm.id for vm in self.concerned(cluster)]
+        if not running:
+            return found
+        text = f"{vm_names(cluster, running)} will be unavailable until the cluster is started again."
+        return (warning("vms-stop", text),)
+
+    def refusals(self, cluster: Cluster) -> tuple[Problem, ...]:
+        """See Request.refusals. It doesn't look at every VM."""
+        if cluster.maintenance.state is PlanState.RUNNING:
+            text = f"Can't shut down {cluster.name} while maintenance is in progress."
+            return (Problem("plan-runs", text, "Wait until it has finished, or cancel it."),)
+        if not any(cluster.nodes[node].is_up for node in members(cluster)):
+            text = f"Can't shut down {cluster.name} because it isn't running."
+            return (Problem("not-running", text, "Shut down the nodes that are still on one by one."),)
+        return shutdown_problems(cluster)
+
+    def concerned(self, cluster: Cluster) -> Iterator[VirtualMachine]:
+        """Return the VMs that have to stop."""
+        for node in members(cluster):
+            vms = (cluster.vms[vm] for vm in cluster.vms_on(node))
+            yield from (vm for vm in vms if vm.state.holds_memory and (vm.highly_available or self.power_off))
+
+    def powershell(self, cluster: Cluster) -> str:
+        """See Request.powershell. Stop-Cluster saves the VMs, so others are stopped before."""
+        names = quoted_list(node_name(cluster, node) for node in members(cluster) if cluster.nodes[node].has_power)
+        return steps(
+            *self._stops(cluster, (vm for vm in self.concerned(cluster) if vm.highly_available)),
+            "Stop-Cluster -Force",
+            f"Stop-Computer -ComputerName {names} -Force" if self.power_off and names else "",
+        )
+
+    def _stops(self, cluster: Cluster, vms: Iterable[VirtualMachine]) -> Iterator[str]:
+        if self.stop_action is StopAction.SAVE:
+            return
+        is_hard = self.stop_action is StopAction.TURN_OFF
+        if not is_2012(cluster):
+            yield comment(
+                f"In Failover Cluster Manager, {'turn off' if is_hard else 'shut down'} all virtual machines."
+            )
+            return
+        yield from (f"{get_vm(cluster, vm.id)} | Stop-VM{' -TurnOff' if is_hard else ''} -Force" for vm in vms)
+        yield comment("The cluster doesn't start these virtual machines again by itself. Use Start-ClusterGroup.")
+
+
+class StartCluster(Request, frozen=True, tag="start-cluster"):
+    """Power on all nodes that are off, and start the Cluster service where it's stopped."""
+
+    def title(self, cluster: Cluster) -> str:
+        return f"Start {cluster.name}"
+
+    def parts(self, cluster: Cluster) -> tuple[Request, ...]:
+        """Return the requests on single nodes that do the same."""
+        down = (node for node in cluster.nodes.values() if node.is_member and node.state is NodeState.DOWN)
+        asked = (StartClusterService(one.id) if one.has_power else PowerOnNode(one.id) for one in down)
+        return tuple(one for one in asked if not blockers(one.check(cluster)))
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        if any(cluster.nodes[node].is_up for node in members(cluster)):
+            text = f"Can't start {cluster.name} because it's already running."
+            return (Problem("runs-already", text, "Power on single nodes instead."),)
+        if not self.parts(cluster):
+            return (Problem("runs-already", f"The nodes of {cluster.name} have already been started."),)
+        return shutdown_problems(cluster)
+
+    def powershell(self, cluster: Cluster) -> str:
+        off = [node for node in members(cluster) if not cluster.nodes[node].has_power]
+        turn_on = comment(f"Turn on {node_names(cluster, off)}.") if off else ""
+        return steps(turn_on, "Start-Cluster")

@@ -1,0 +1,1 @@
+"""Requests on storage: virtual disks, partitions in guests, Cluster Shared Volumes, SANs and LUNs."""

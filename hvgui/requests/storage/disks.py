@@ -1,0 +1,353 @@
+"""Requests that add and remove a VM's disks and controllers, and delete disk files."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.storage import (
+    MIN_VOLUME_BYTES,
+    Controller,
+    DiskKey,
+    DiskKind,
+    PartitionStyle,
+    Slot,
+    VirtualDisk,
+    with_one_volume,
+)
+from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.releases.profiles import in_terms_of
+from hvgui.cluster.rules.guests import GuestDisk, guest_disks
+from hvgui.cluster.rules.storage_access import others_with
+from hvgui.cluster.values.units import format_bytes, one_line
+from hvgui.requests.cancel import CancelRequest
+from hvgui.requests.checks.disk_plan import DiskPlan, DiskToAdd, NewDisk, bus_problem, children_of, in_words
+from hvgui.requests.core.powershell import (
+    REMOVE_FILE,
+    comment,
+    delete_file,
+    get_drive,
+    get_vm,
+    in_hyper_v_manager,
+    is_2012,
+    is_on_share,
+    merged,
+    on_host,
+    on_vm,
+    quoted,
+    steps,
+    stop_if,
+    with_path,
+)
+from hvgui.requests.core.problems import Problem, lun_name, warning
+from hvgui.requests.core.request import FreeVmRequest, Request, node_name, vm_name
+from hvgui.requests.storage.guest_disks import guest_problems
+
+
+class HardwareRequest(FreeVmRequest, frozen=True):
+    """The base of requests that change the disks and controllers of one VM."""
+
+    def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
+        if vm.state not in (VmState.OFF, VmState.RUNNING):
+            text = f"Can't change the hardware of {vm.name} because it is {label(vm.state)}."
+            return (Problem("wrong-state", text, "Start it or turn it off."),)
+        return self.hardware_problems(cluster, vm)
+
+    def hardware_problems(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
+        """Return the problems that only this request has."""
+        raise NotImplementedError
+
+
+class AddDisks(HardwareRequest, frozen=True, tag="add-disks"):
+    """Attach one or more disks to a VM. New disks are created first."""
+
+    disks: tuple[DiskToAdd, ...]
+    controllers: int = 0
+    """How many SCSI controllers are added with the disks. The VM must be off."""
+    format: bool = False
+    """Whether the running guest initializes and formats the disks that are blank."""
+
+    def plan(self, cluster: Cluster) -> DiskPlan:
+        """Return where the disks will be, and what prevents that."""
+        return DiskPlan(cluster, cluster.vms[self.vm], self.disks, self.controllers)
+
+    def title(self, cluster: Cluster) -> str:
+        what = "a disk" if len(self.disks) == 1 else f"{len(self.disks)} disks"
+        return f"Add {what} to {vm_name(cluster, self.vm)}"
+
+    def hardware_problems(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
+        if not self.disks:
+            return (Problem("nothing", f"No disks are selected for {vm.name}.", "Add a disk to the list."),)
+        refused = _controller_problems(cluster, vm, self.controllers) if self.controllers else ()
+        if refused:
+            return refused
+        plan = self.plan(cluster)
+        return tuple(dict.fromkeys((*plan.problems, *(_format_problems(plan) if self.format else ()))))
+
+    def powershell(self, cluster: Cluster) -> str:
+        vm = cluster.vms.get(self.vm)
+        if vm is None:
+            return comment(f"There is no {vm_name(cluster, self.vm)}.")
+        most = cluster.profile.limits.scsi_controllers
+        plan = DiskPlan(cluster, vm, self.disks, min(max(0, self.controllers), most))
+        if not plan.disks:
+            return comment(f"None of these disks can be added to {vm.name}.")
+        return steps(
+            *[AddController(self.vm).powershell(cluster)] * plan.controllers,
+            *(_attach(cluster, vm, disk, self.disks) for disk in plan.disks),
+            *(_format(plan) if self.format else ()),
+        )
+
+
+def _format_problems(plan: DiskPlan) -> Iterator[Problem]:
+    """Return what prevents the guest from formatting the blank disks."""
+    if not plan.blank:
+        return
+    yield from guest_problems(plan.vm)
+    for disk in plan.blank:
+        if with_one_volume(disk.size_bytes, "").partitions[0].size_bytes < MIN_VOLUME_BYTES:
+            text = f"Can't format {disk.name} because {format_bytes(disk.size_bytes)} is too small for a volume."
+            yield Problem("size", text, "Enter 9 MB or more, or don't format it.")
+    unlettered = sum(not one.contents.partitions[0].letter for one in _new_volumes(plan))
+    if unlettered:
+        many = "1 volume" if unlettered == 1 else f"{unlettered} volumes"
+        text = f"{plan.vm.name} has no drive letters left for {many}."
+        yield warning("no-letter", text, "You can mount volumes in folders in Disk Management.")
+
+
+def _new_volumes(plan: DiskPlan) -> list[GuestDisk]:
+    """Return the blank disks as the guest will show them after it has formatted them."""
+    slots = {disk.slot for disk in plan.blank}
+    return [one for one in guest_disks(plan.outcome(formats=True)) if one.disk.slot in slots]
+
+
+def _format(plan: DiskPlan) -> Iterator[str]:
+    """Return the commands that format the blank disks, as comments, because they run in the guest."""
+    for one in _new_volumes(plan):
+        style, letter = one.contents.style or PartitionStyle.MBR, one.contents.partitions[0].letter
+        yield comment(
+            f"In the guest of {plan.vm.name}, check the number with Get-Disk and run: Initialize-Disk -Number "
+            f"{one.number} -PartitionStyle {style.value} -PassThru | New-Partition -UseMaximumSize"
+            f"{f' -DriveLetter {letter}' if letter else ''} | Format-Volume -FileSystem NTFS"
+        )
+
+
+def _attach(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk, wanted: tuple[DiskToAdd, ...]) -> str:
+    """Return the commands that create a disk, if it's new, and attach it."""
+    place = f"-ControllerType {disk.controller.value} -ControllerNumber {disk.controller_number}"
+    add = f"Add-VMHardDiskDrive {place} -ControllerLocation {disk.controller_location}"
+    is_new = any(isinstance(one, NewDisk) and disk.name.startswith(f"{one.name}.") for one in wanted)
+    what = "a new virtual hard disk" if is_new else "the virtual hard disk"
+    by_hand = f"In its settings, add {what} {disk.path} at {in_words(disk.slot)}."
+    if disk.kind is DiskKind.PHYSICAL:
+        by_hand = f"In its settings, add the physical hard disk {disk.name} at {in_words(disk.slot)}."
+        if not is_2012(cluster):
+            return in_hyper_v_manager(cluster, vm.id, by_hand)
+        # LUN names belong to the SAN. Windows identifies a disk by its number on that node.
+        find = f"On {node_name(cluster, vm.owner)}, Get-Disk shows the number of {disk.name}. Write it in place of N:"
+        return steps(comment(find), comment(f"{get_vm(cluster, vm.id)} | {add} -DiskNumber N"))
+    if disk.lun is not None:
+        # The lab doesn't know the drive letter of a LUN.
+        step = f"In its settings, add {what} {disk.name} on {lun_name(cluster, disk.lun)} at {in_words(disk.slot)}."
+        return in_hyper_v_manager(cluster, vm.id, step)
+    shares = " -SupportPersistentReservations" if disk.shared else ""
+    attach = on_vm(cluster, vm.id, f"{add} -Path {quoted(disk.path)}{shares}", by_hand)
+    if not is_new or not is_2012(cluster):
+        return attach
+    builds_on = disk.kind is DiskKind.DIFFERENCING
+    size = f" -ParentPath {quoted(disk.parent)}" if builds_on else f" -SizeBytes {disk.size_bytes}"
+    kind = f"-{disk.kind.value.capitalize()}{size}"
+    return steps(f"New-VHD -Path {quoted(disk.path)} {kind} {on_host(cluster, vm.owner)}", attach)
+
+
+class CancelAddDisks(CancelRequest, frozen=True, tag="cancel-add-disks"):
+    """Cancel the creation of disks. What was written is deleted, and no disk is attached. Disks that are being
+    formatted are attached already, and stay blank."""
+
+    cmdlet = "# Stop New-VHD with Ctrl+C and delete its file."
+
+    cancels = frozenset({TaskKind.ADD_DISKS})
+    over = "The disks are no longer being created."
+
+    def title(self, cluster: Cluster) -> str:
+        task = cluster.tasks.get(self.task)
+        return f"Cancel adding disks to {vm_name(cluster, task.vm)}" if task else "Cancel adding disks"
+
+
+class RemoveDisk(HardwareRequest, frozen=True, tag="remove-disk"):
+    """Remove a disk from a VM. Its file is kept unless it is to be deleted."""
+
+    slot: Slot
+    delete_file: bool = False
+
+    def title(self, cluster: Cluster) -> str:
+        disk = self.disk(cluster)
+        name = disk.name if disk is not None else f"the disk at {in_words(self.slot)}"
+        return f"Remove {name} from {vm_name(cluster, self.vm)}{' and delete its file' if self.delete_file else ''}"
+
+    def disk(self, cluster: Cluster) -> VirtualDisk | None:
+        """Return the disk to remove. None: it doesn't exist."""
+        vm = cluster.vms.get(self.vm)
+        return None if vm is None else next((disk for disk in vm.disks if disk.slot == self.slot), None)
+
+    def hardware_problems(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
+        disk = self.disk(cluster)
+        if disk is None:
+            return (Problem("no-such-disk", f"{vm.name} has no disk at {in_words(self.slot)}."),)
+        if vm.snapshots:
+            text = (
+                f"Can't remove {disk.name} because {in_terms_of(cluster.profile, 'snapshots')} of {vm.name} depend on "
+                "it."
+            )
+            return (Problem("has-snapshots", text, "Delete them first, and wait until their files have been merged."),)
+        bus = bus_problem(vm, disk.controller)
+        if bus is not None:
+            return (bus,)
+        if vm.state is VmState.RUNNING and _runs_from(vm, disk):
+            text = f"Can't remove {disk.name} while {vm.name} is running from it."
+            return (Problem("boot-disk", text, "Shut down the virtual machine first."),)
+        return tuple(self._file_problems(cluster, vm, disk)) or tuple(self._warnings(vm, disk))
+
+    def _file_problems(self, cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk) -> Iterator[Problem]:
+        """Return why the disk's file can't be deleted."""
+        if not self.delete_file:
+            return
+        sharers = others_with(cluster, disk, vm.id)
+        if disk.kind is DiskKind.PHYSICAL:
+            text = f"{disk.name} is a pass-through disk, so there is no file to delete."
+            yield Problem("no-file", text, "Remove it without deleting the file.")
+        elif sharers:
+            text = f"Can't delete {disk.name} because {sharers[0].name} shares it."
+            yield Problem("shared-disk", text, "Remove it without deleting the file.")
+
+    def _warnings(self, vm: VirtualMachine, disk: VirtualDisk) -> list[Problem]:
+        found: list[Problem] = []
+        if disk == vm.disks[0] and disk.contents is None:
+            found.append(warning("boot-disk", f"{vm.name} starts from {disk.name} and can't start without it."))
+        elif vm.state is VmState.RUNNING:
+            text = f"The guest of {vm.name} immediately loses access to the volumes on {disk.name}."
+            found.append(warning("guest-loses", text, "Take the disk offline in Disk Management first."))
+        if self.delete_file:
+            size = format_bytes(disk.file_bytes or disk.size_bytes)
+            found.append(warning("data-loss", f"All data on {disk.name} ({size}) will be permanently deleted."))
+        return found
+
+    def powershell(self, cluster: Cluster) -> str:
+        """See Request.powershell. The file goes last: Hyper-V may still merge checkpoints into it."""
+        vm, disk = cluster.vms.get(self.vm), self.disk(cluster)
+        deletes = self.delete_file and disk is not None
+        if not is_2012(cluster):
+            then = " Then delete its file." if deletes else ""
+            return in_hyper_v_manager(
+                cluster, self.vm, f"Open its settings and remove the disk at {in_words(self.slot)}.{then}"
+            )
+        drive = get_drive(get_vm(cluster, self.vm), self.slot)
+        if not deletes or disk is None or vm is None or disk.kind is DiskKind.PHYSICAL:
+            return f"{drive} | Remove-VMHardDiskDrive"
+        name = disk.path.rpartition("\\")[2]
+        is_other = f"($file -replace '.*\\\\', '') -ne {quoted(name)}"
+        return steps(
+            f"$vm = {get_vm(cluster, self.vm)}",
+            stop_if("Get-VMSnapshot -VM $vm", f"{vm.name} has checkpoints that need the file. Delete them first."),
+            merged(cluster, self.vm),
+            f"$drive = {drive}",
+            "$file = $drive.Path",
+            stop_if(is_other, f"The disk at {in_words(self.slot)} isn't {name}.") if name else "",
+            "$drive | Remove-VMHardDiskDrive",
+            with_path("$vm.ComputerName", REMOVE_FILE, "$file", is_share=is_on_share(disk.path)),
+        )
+
+
+def _runs_from(vm: VirtualMachine, disk: VirtualDisk) -> bool:
+    """Return whether the guest operating system is on this disk. If its contents are unknown, the first disk is
+    assumed."""
+    if disk.contents is not None:
+        return any(part.boot for part in disk.contents.partitions)
+    return disk == vm.disks[0]
+
+
+class AddController(HardwareRequest, frozen=True, tag="add-controller"):
+    """Add a SCSI controller to a VM that is off."""
+
+    title_text = "Add a SCSI controller to {vm}"
+
+    def hardware_problems(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
+        return _controller_problems(cluster, vm, 1)
+
+    def powershell(self, cluster: Cluster) -> str:
+        return on_vm(cluster, self.vm, "Add-VMScsiController", "Open its settings and add a SCSI controller.")
+
+
+class RemoveController(HardwareRequest, frozen=True, tag="remove-controller"):
+    """Remove the last SCSI controller of a VM that is off. The controller must be empty."""
+
+    title_text = "Remove the last SCSI controller of {vm}"
+
+    def hardware_problems(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
+        if vm.state is VmState.RUNNING:
+            return (_controller_while_running(vm),)
+        last = vm.scsi_controller_count - 1
+        if last < 0:
+            return (Problem("no-controller", f"{vm.name} has no SCSI controller."),)
+        held = [d.name for d in vm.disks if d.controller is Controller.SCSI and d.controller_number == last]
+        if not held:
+            return ()
+        text = f"Can't remove SCSI controller {last} of {vm.name} because it is used by {', '.join(sorted(held)[:3])}."
+        return (Problem("controller-in-use", text, "Remove these disks first."),)
+
+    def powershell(self, cluster: Cluster) -> str:
+        vm = cluster.vms.get(self.vm)
+        last = 0 if vm is None else max(0, vm.scsi_controller_count - 1)
+        remove = f"Get-VMScsiController -ControllerNumber {last} | Remove-VMScsiController"
+        return on_vm(cluster, self.vm, remove, f"Open its settings and remove SCSI controller {last}.")
+
+
+def _controller_problems(cluster: Cluster, vm: VirtualMachine, more: int) -> tuple[Problem, ...]:
+    """Return why a VM can't get this many more SCSI controllers."""
+    if more < 0:
+        return (Problem("controllers", f"Can't add {more} SCSI controllers to {vm.name}.", "Enter 0 or more."),)
+    if vm.state is VmState.RUNNING:
+        return (_controller_while_running(vm),)
+    has, most = vm.scsi_controller_count, cluster.profile.limits.scsi_controllers
+    if has + more <= most:
+        return ()
+    release = f"Windows Server {cluster.profile.title}"
+    text = f"Can't add {more} SCSI controllers to {vm.name}: it has {has}, and the maximum on {release} is {most}."
+    if has >= most:
+        text = f"{vm.name} already has {has} SCSI controllers, the maximum on {release}."
+    return (Problem("too-many-controllers", text, "Use the free locations of the existing controllers."),)
+
+
+def _controller_while_running(vm: VirtualMachine) -> Problem:
+    text = f"Can't change controllers of {vm.name} while it is running."
+    return Problem("controller-while-running", text, "Shut down the virtual machine first.")
+
+
+class DeleteDetachedDisk(Request, frozen=True, tag="delete-disk-file"):
+    """Delete the file of a disk that isn't attached to any VM."""
+
+    key: DiskKey
+
+    def title(self, cluster: Cluster) -> str:
+        detached = cluster.detached_disks.get(self.key)
+        return f"Delete {detached.disk.name if detached is not None else 'a disk file'}"
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        detached = cluster.detached_disks.get(self.key)
+        if detached is None:
+            text = f"The detached disk {one_line(self.key[1])} wasn't found."
+            return (Problem("no-such-disk", text, "Another virtual machine may be using it."),)
+        children = children_of(cluster, detached.disk.path)
+        if children:
+            text = f"Can't delete {detached.disk.name} because {children[0]} depends on it."
+            return (Problem("is-parent", text, "Delete the disks that depend on it first."),)
+        size = format_bytes(detached.disk.file_bytes or detached.disk.size_bytes)
+        return (warning("data-loss", f"All data on {detached.disk.name} ({size}) will be permanently deleted."),)
+
+    def powershell(self, cluster: Cluster) -> str:
+        detached = cluster.detached_disks.get(self.key)
+        lun = None if detached is None or detached.disk.lun is None else cluster.luns.get(detached.disk.lun)
+        node = self.key[0] if lun is None else lun.owner
+        return delete_file(cluster, node, detached.disk.path if detached is not None else self.key[1])

@@ -1,0 +1,261 @@
+"""Requests that configure SANs, and simulate and end failures of SANs, LUNs and storage paths."""
+
+from __future__ import annotations
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.storage import Lun, San, StoragePath
+from hvgui.cluster.rules.storage_access import USUAL_LATENCY_SECONDS
+from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId
+from hvgui.cluster.values.units import format_link_speed, format_seconds
+from hvgui.requests.checks.storage_checks import loss_warnings, vms_above, vms_on_san
+from hvgui.requests.core.problems import Problem, capitalized, lun_name, san_name, warning
+from hvgui.requests.core.request import Request, node_name, node_names
+from hvgui.requests.network.cluster_networks import latency_problems, network_name
+
+
+class SanRequest(Request, frozen=True):
+    """The base of requests on one SAN."""
+
+    san: SanId
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        san = cluster.sans.get(self.san)
+        if san is None:
+            return (Problem("no-such-san", f"{san_name(cluster, self.san)} wasn't found in this cluster."),)
+        return self.san_problems(cluster, san)
+
+    def san_problems(self, cluster: Cluster, san: San) -> tuple[Problem, ...]:
+        """Return the problems that only this request has."""
+        raise NotImplementedError
+
+
+class FailSan(SanRequest, frozen=True, tag="fail-san"):
+    """Simulate failure of a whole SAN: no node can access its LUNs."""
+
+    acts_over_time = True
+    title_text = "Simulate failure of {san}"
+    cmdlet = "# No cmdlet lets {san} fail."
+
+    def san_problems(self, cluster: Cluster, san: San) -> tuple[Problem, ...]:
+        if not san.up:
+            return (Problem("failed-already", f"{san.name} has already failed."),)
+        return loss_warnings(cluster, vms_on_san(cluster, san.id), replace(san, up=False))
+
+    def refusals(self, cluster: Cluster) -> tuple[Problem, ...]:
+        """See Request.refusals. There are only warnings while it's up."""
+        san = cluster.sans.get(self.san)
+        return () if san is not None and san.up else super().refusals(cluster)
+
+
+class RestoreSan(SanRequest, frozen=True, tag="restore-san"):
+    """Restore a failed SAN."""
+
+    title_text = "Restore {san}"
+    cmdlet = "# Turn {san} on. Then run Update-HostStorageCache on each node."
+
+    def san_problems(self, cluster: Cluster, san: San) -> tuple[Problem, ...]:
+        return (Problem("up-already", f"{san.name} is already up."),) if san.up else ()
+
+
+class LunRequest(Request, frozen=True):
+    """The base of requests on one LUN."""
+
+    lun: LunId
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        lun = cluster.luns.get(self.lun)
+        if lun is None:
+            return (Problem("no-such-lun", f"{lun_name(cluster, self.lun)} wasn't found in this cluster."),)
+        return self.lun_problems(cluster, lun)
+
+    def lun_problems(self, cluster: Cluster, lun: Lun) -> tuple[Problem, ...]:
+        """Return the problems that only this request has."""
+        raise NotImplementedError
+
+
+class FailLun(LunRequest, frozen=True, tag="fail-lun"):
+    """Simulate failure of a LUN: no node can access it."""
+
+    acts_over_time = True
+    title_text = "Simulate failure of {lun}"
+    cmdlet = "# No cmdlet lets {lun} fail."
+
+    def lun_problems(self, cluster: Cluster, lun: Lun) -> tuple[Problem, ...]:
+        if not lun.up:
+            return (Problem("failed-already", f"{lun.name} has already failed."),)
+        return loss_warnings(cluster, vms_above(cluster, lun.id), replace(lun, up=False))
+
+    def refusals(self, cluster: Cluster) -> tuple[Problem, ...]:
+        """See Request.refusals. There are only warnings while it's up."""
+        lun = cluster.luns.get(self.lun)
+        return () if lun is not None and lun.up else super().refusals(cluster)
+
+
+class RestoreLun(LunRequest, frozen=True, tag="restore-lun"):
+    """Restore a failed LUN."""
+
+    title_text = "Restore {lun}"
+    cmdlet = "# Present {lun} on the SAN again. Then run Update-HostStorageCache on each node."
+
+    def lun_problems(self, cluster: Cluster, lun: Lun) -> tuple[Problem, ...]:
+        return (Problem("up-already", f"{lun.name} is already available."),) if lun.up else ()
+
+
+class PathRequest(Request, frozen=True):
+    """The base of requests on the path between one node and one SAN."""
+
+    node: NodeId
+    san: SanId
+
+    def place(self, cluster: Cluster) -> str:
+        """Return the path in words."""
+        return f"the path from {node_name(cluster, self.node)} to {san_name(cluster, self.san)}"
+
+    def path(self, cluster: Cluster) -> StoragePath:
+        """Return the path's record. A path without one has the speed of its SAN."""
+        known = cluster.paths.get((self.node, self.san))
+        return known or StoragePath(self.node, self.san, cluster.sans[self.san].bytes_per_second)
+
+    def names(self, cluster: Cluster) -> dict[str, str]:
+        return {**super().names(cluster), "place": self.place(cluster)}
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        if self.node not in cluster.nodes:
+            return (Problem("no-such-node", f"{node_name(cluster, self.node)} wasn't found in this cluster."),)
+        if self.san not in cluster.sans:
+            return (Problem("no-such-san", f"{san_name(cluster, self.san)} wasn't found in this cluster."),)
+        return self.path_problems(cluster, self.path(cluster))
+
+    def path_problems(self, cluster: Cluster, path: StoragePath) -> tuple[Problem, ...]:
+        """Return the problems that only this request has, given the path's state."""
+        raise NotImplementedError
+
+
+class FailPath(PathRequest, frozen=True, tag="fail-path"):
+    """Simulate failure of a node's path to a SAN. The node then accesses Cluster Shared Volumes through their
+    coordinator."""
+
+    acts_over_time = True
+    title_text = "Simulate failure of {place}"
+    cmdlet = "# On {node}, unplug the cable to {san}."
+
+    def path_problems(self, cluster: Cluster, path: StoragePath) -> tuple[Problem, ...]:
+        if not path.up:
+            return (Problem("failed-already", f"{capitalized(self.place(cluster))} has already failed."),)
+        return loss_warnings(cluster, vms_on_san(cluster, self.san), replace(path, up=False))
+
+
+class RestorePath(PathRequest, frozen=True, tag="restore-path"):
+    """Restore a node's path to a SAN."""
+
+    title_text = "Restore {place}"
+    cmdlet = "# On {node}, plug in the cable to {san}. Then run Update-HostStorageCache there."
+
+    def path_problems(self, cluster: Cluster, path: StoragePath) -> tuple[Problem, ...]:
+        return (Problem("up-already", f"{capitalized(self.place(cluster))} is already up."),) if path.up else ()
+
+
+class SetPathSpeed(PathRequest, frozen=True, tag="set-path-speed"):
+    """Set the speed of a node's path to a SAN."""
+
+    cmdlet = "# No cmdlet changes the speed of {place}."
+
+    bytes_per_second: float
+
+    def title(self, cluster: Cluster) -> str:
+        return f"Set the speed of {self.place(cluster)} to {format_link_speed(self.bytes_per_second)}"
+
+    def path_problems(self, cluster: Cluster, path: StoragePath) -> tuple[Problem, ...]:
+        if not 1_000 <= self.bytes_per_second <= 1e12:
+            return (Problem("speed", "The speed of a path must be between 8 kbit/s and 8,000 Gbit/s."),)
+        return (
+            () if path.up else (warning("cut", f"The new speed takes effect when {self.place(cluster)} is restored."),)
+        )
+
+
+class SetSanLatency(SanRequest, frozen=True, tag="set-san-latency"):
+    """Set how long a storage system takes to answer."""
+
+    cmdlet = "# No cmdlet changes the latency of {san}."
+
+    latency_seconds: float
+    """The latency of one operation on an idle system."""
+
+    def title(self, cluster: Cluster) -> str:
+        return f"Set the latency of {san_name(cluster, self.san)} to {format_seconds(self.latency_seconds)}"
+
+    def san_problems(self, cluster: Cluster, san: San) -> tuple[Problem, ...]:
+        del cluster
+        found = latency_problems(self.latency_seconds)
+        if found or self.latency_seconds <= USUAL_LATENCY_SECONDS:
+            return found
+        text = f"Virtual machines on {san.name} will start, save and migrate more slowly, and copies will take longer."
+        return (warning("slow-storage", text),)
+
+
+class SetSanNetwork(SanRequest, frozen=True, tag="set-san-network"):
+    """Set the network over which the nodes access an iSCSI target: a cluster network, or a separate one."""
+
+    cmdlet = "# on each node: connect the iSCSI initiator to {san} over the adapters of that network"
+
+    network: NetworkId | None = None
+    """None: a network that carries nothing else."""
+
+    def title(self, cluster: Cluster) -> str:
+        name = "a dedicated network" if self.network is None else network_name(cluster, self.network)
+        return f"Connect {san_name(cluster, self.san)} over {name}"
+
+    def san_problems(self, cluster: Cluster, san: San) -> tuple[Problem, ...]:
+        if self.network is not None and self.network not in cluster.networks:
+            return (Problem("no-such-network", f"{network_name(cluster, self.network)} wasn't found in this cluster."),)
+        if san.network == self.network:
+            return (Problem("so-already", f"The nodes already access {san.name} over this network."),)
+        if self.network is None:
+            return ()
+        return loss_warnings(cluster, vms_on_san(cluster, san.id), replace(san, network=self.network))
+
+
+class SetReservations(SanRequest, frozen=True, tag="set-reservations"):
+    """Set whether a storage system supports SCSI-3 persistent reservations, which a cluster needs."""
+
+    cmdlet = "# In the management of {san}, set SCSI-3 persistent reservations."
+
+    supported: bool
+
+    def title(self, cluster: Cluster) -> str:
+        return f"Turn {'on' if self.supported else 'off'} persistent reservations of {san_name(cluster, self.san)}"
+
+    def san_problems(self, cluster: Cluster, san: San) -> tuple[Problem, ...]:
+        del cluster
+        if san.persistent_reservations == self.supported:
+            return (
+                Problem(
+                    "so-already",
+                    f"Persistent reservations of {san.name} are already {'on' if self.supported else 'off'}.",
+                ),
+            )
+        return ()
+
+
+class PresentLun(LunRequest, frozen=True, tag="present-lun"):
+    """Set the nodes to which a storage system presents a LUN (LUN masking)."""
+
+    cmdlet = "# In the management of the SAN, present {lun} to the nodes. Then run Update-HostStorageCache on each."
+
+    nodes: tuple[NodeId, ...] | None = None
+    """None: all nodes, including future ones."""
+
+    def title(self, cluster: Cluster) -> str:
+        whom = "all nodes" if self.nodes is None else node_names(cluster, self.nodes) or "no node"
+        return f"Present {lun_name(cluster, self.lun)} to {whom}"
+
+    def lun_problems(self, cluster: Cluster, lun: Lun) -> tuple[Problem, ...]:
+        unknown = [node for node in self.nodes or () if node not in cluster.nodes]
+        if unknown:
+            return (Problem("no-such-node", f"{node_name(cluster, unknown[0])} wasn't found in this cluster."),)
+        wanted = None if self.nodes is None else tuple(sorted(set(self.nodes)))
+        if wanted == lun.paths:
+            return (Problem("so-already", f"{lun.name} is already presented to exactly these nodes."),)
+        return loss_warnings(cluster, vms_above(cluster, lun.id), replace(lun, paths=wanted))

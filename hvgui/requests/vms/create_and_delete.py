@@ -1,0 +1,277 @@
+"""Requests that create and delete a virtual machine."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.snapshots import file_bytes
+from hvgui.cluster.records.storage import Controller, DiskKind, VirtualDisk
+from hvgui.cluster.records.vm_settings import DvdImage, Guest, GuestMemory, MemorySettings, NetworkAdapter
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.releases.profiles import Profile
+from hvgui.cluster.rules.guests import starts_with_uefi, system_of
+from hvgui.cluster.rules.storage_access import others_with
+from hvgui.cluster.rules.switches import connected, joined_to_switch, switch_name
+from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VolumeId
+from hvgui.cluster.values.units import GIB, MIB, format_bytes
+from hvgui.requests.checks.disk_plan import MIN_BYTES, VHD_MOST_BYTES, NewDisk, extension, first_file_bytes, folder
+from hvgui.requests.checks.new_vm_checks import machine_problems, next_id
+from hvgui.requests.checks.start_checks import start_problems
+from hvgui.requests.core.powershell import (
+    REMOVE_FILE,
+    comment,
+    get_new_vm,
+    get_vm,
+    in_hyper_v_manager,
+    indented,
+    is_2012,
+    on_host,
+    on_role,
+    quoted,
+    quoted_list,
+    steps,
+    with_path,
+    without_checkpoints,
+)
+from hvgui.requests.core.problems import Problem, lun_name, warning
+from hvgui.requests.core.request import FreeVmRequest, Request, node_name, vm_name
+from hvgui.requests.vms.settings import home_of, image_problems
+
+MIN_MEMORY_BYTES = 8 * MIB
+"""The minimum memory that Hyper-V allows for a VM."""
+
+
+class NewVm(Request, frozen=True, tag="new-vm"):
+    """Create a VM with one disk and one network adapter. More can be added afterwards."""
+
+    name: str
+    guid: str
+    """The unique ID of the new VM. The caller generates it, so that a replay creates the same VM."""
+    node: NodeId
+    memory_bytes: int = GIB
+    vcpus: int = 1
+    generation: int = 1
+    system: str = ""
+    """The guest's operating system, which is assumed to be installed. Empty: the default of `Guest`."""
+    network: NetworkId | None = None
+    """None: the adapter isn't connected."""
+    size_bytes: int = 60 * GIB
+    """The size of its disk. 0: it gets no disk."""
+    is_fixed: bool = False
+    """Whether the disk's file is written in full at once."""
+    volume: VolumeId | None = None
+    lun: LunId | None = None
+    """Where the disk goes. If neither is given, it goes to the node's local disk, and the VM isn't clustered."""
+    then_start: bool = False
+    switch: str = ""
+    """The virtual switch that its adapter is connected to; empty: the one that leads to `network`."""
+    iso: str = ""
+    """The path of the installation image on its node. Empty: its DVD drive is empty."""
+
+    def title(self, cluster: Cluster) -> str:
+        del cluster
+        return f"Create {self.name[:100]}"
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        if self.node not in cluster.nodes:
+            return (Problem("no-such-node", f"Node {self.node} wasn't found in this cluster."),)
+        found = [*self._own_problems(cluster)]
+        if found:
+            return tuple(found)
+        machine = new_machine(cluster, self)
+        found += machine_problems(cluster, machine)
+        if self.then_start and not found:
+            found += start_problems(cluster, machine)
+        return tuple(dict.fromkeys(found))
+
+    def _own_problems(self, cluster: Cluster) -> Iterator[Problem]:
+        if self.generation not in (1, 2):
+            yield Problem("generation", f"Generation {self.generation} doesn't exist.", "Select generation 1 or 2.")
+        elif self.generation == 2 and not has_generation_2(cluster.profile):
+            text = f"Windows Server {cluster.profile.title} doesn't support generation 2 virtual machines."
+            yield Problem("generation", text, "Select generation 1.")
+        elif self.generation == 2 and not starts_with_uefi(Guest(self.system)):
+            text = f"{self.system} can't start in a generation 2 virtual machine."
+            yield Problem("generation", text, "Select generation 1, or Windows Server 2012 or later.")
+        if self.memory_bytes < MIN_MEMORY_BYTES:
+            yield Problem("memory", "A virtual machine needs at least 8 MB of memory.", "Enter more memory.")
+        if self.vcpus < 1:
+            yield Problem("processors", "A virtual machine needs at least 1 processor.", "Enter 1 or more.")
+        if self.volume is not None and self.lun is not None:
+            yield Problem(
+                "no-home", "A disk can be stored on a volume or on a LUN, but not on both.", "Select one of them."
+            )
+        if self.volume is not None and self.volume not in cluster.volumes:
+            yield Problem("no-home", "The volume wasn't found in this cluster.", "Select another volume.")
+        if self.lun is not None and self.lun not in cluster.luns:
+            yield Problem("no-home", f"LUN {self.lun} wasn't found in this cluster.", "Select another LUN.")
+        if self.network is not None and self.network not in cluster.networks:
+            yield Problem(
+                "no-network", f"Network {self.network} wasn't found in this cluster.", "Select another network."
+            )
+        if self.iso:
+            yield from image_problems(cluster, self.iso)
+        if self.size_bytes and not MIN_BYTES <= self.size_bytes <= cluster.profile.limits.vhd_bytes:
+            most = cluster.profile.limits.vhd_bytes // GIB
+            yield Problem(
+                "disk-size", f"The size of a disk must be between 3 MB and {most:,} GB.", "Enter another size."
+            )
+
+    def powershell(self, cluster: Cluster) -> str:
+        """See Request.powershell. The disk is made first: then the same command creates the VM in every release."""
+        name, host = quoted(self.name), on_host(cluster, self.node)
+        if not is_2012(cluster) or self.lun is not None:  # the lab doesn't know the drive letter of a LUN
+            size = f"{self.memory_bytes // MIB:,} MB of memory and a disk of {self.size_bytes // GIB:,} GB"
+            size += "" if self.lun is None else f" on {lun_name(cluster, self.lun)}"
+            then = " Then add it to the cluster." if self.is_clustered else ""
+            where = f"In Hyper-V Manager on {node_name(cluster, self.node)}"
+            return comment(f"{where}, create {self.name} with {size}.{then}")
+        is_there = self.volume is None or self.volume in cluster.volumes
+        disk = new_machine(cluster, self).disks[0].path if self.size_bytes and is_there else ""
+        create = f"New-VM -Name {name} -MemoryStartupBytes {self.memory_bytes} -Generation {self.generation}"
+        # The configuration is stored with the disk, because a node that takes over the VM needs both.
+        create += f" -Path {quoted(_root_of(disk))} -VHDPath {quoted(disk)}" if disk else " -NoVHD"
+        if not disk and self.volume is not None and is_there:
+            create += f" -Path {quoted(cluster.volumes[self.volume].path)}"
+        switch = switch_name(cluster, _adapter(cluster, self))
+        if switch:
+            create += f" -SwitchName {quoted(switch)}"
+        kind = "-Fixed" if self.is_fixed else "-Dynamic"
+        vm = get_new_vm(cluster, self.node, self.name)
+        drive = "Get-VMDvdDrive | Set-VMDvdDrive" if self.generation == 1 else "Add-VMDvdDrive"
+        return steps(
+            f"New-VHD -Path {quoted(disk)} -SizeBytes {self.size_bytes} {kind} {host}" if disk else "",
+            f"{create} {host}",
+            f"{vm} | Set-VMProcessor -Count {self.vcpus}" if self.vcpus != 1 else "",
+            f"{vm} | {drive} -Path {quoted(self.iso)}" if self.iso else "",
+            f"Add-ClusterVirtualMachineRole -VMName {name}" if self.is_clustered else "",
+            f"{vm} | Start-VM" if self.then_start else "",
+        )
+
+    @property
+    def is_clustered(self) -> bool:
+        """Return whether other nodes could host the VM. They can't if its disk is on its node's own storage."""
+        return not self.size_bytes or self.volume is not None or self.lun is not None
+
+
+def _root_of(disk: str) -> str:
+    """Return the folder in which `New-VM` creates the VM's own folder."""
+    root = disk.rsplit("\\", 2)[0]
+    return f"{root}\\" if root.endswith(":") else root
+
+
+def has_generation_2(profile: Profile) -> bool:
+    """Return whether a platform has VMs of generation 2: those that have VHDX disks, from 2012 R2 on."""
+    return profile.limits.vhd_bytes > VHD_MOST_BYTES
+
+
+def new_machine(cluster: Cluster, wish: NewVm) -> VirtualMachine:
+    """Return the VM as it will be, off."""
+    usual = Guest("Windows Server 2012 R2") if wish.generation == 2 else Guest()
+    guest = Guest(system=wish.system) if wish.system else usual
+    built_in = system_of(guest).components == "built in"
+    machine = VirtualMachine(
+        id=next_id(cluster),
+        name=wish.name,
+        guid=wish.guid,
+        owner=wish.node,
+        state=VmState.OFF,
+        vcpus=wish.vcpus,
+        memory=GuestMemory(MemorySettings(wish.memory_bytes)),
+        adapters=(_adapter(cluster, wish),),
+        guest=guest if built_in else Guest(system=guest.system, integration_components=False),
+        highly_available=wish.is_clustered,
+        generation=wish.generation,
+    )
+    if wish.iso:
+        machine = replace(machine, dvd=DvdImage(wish.iso, home_of(cluster, machine, wish.iso)))
+    if not wish.size_bytes:
+        return machine
+    return _with_disk(cluster, machine, wish)
+
+
+def _adapter(cluster: Cluster, wish: NewVm) -> NetworkAdapter:
+    adapter = NetworkAdapter("Network Adapter", "", wish.network)
+    if wish.switch:
+        return connected(cluster, adapter, wish.switch)
+    return (
+        adapter if wish.network not in cluster.networks else joined_to_switch(cluster, adapter, wish.network, wish.node)
+    )
+
+
+def _with_disk(cluster: Cluster, machine: VirtualMachine, wish: NewVm) -> VirtualMachine:
+    kind = DiskKind.FIXED if wish.is_fixed else DiskKind.DYNAMIC
+    local = wish.node if wish.volume is None and wish.lun is None else None
+    place = NewDisk(kind, wish.name, volume=wish.volume, lun=wish.lun, local_node=local)
+    file = f"{wish.name}.{extension(cluster)}"
+    disk = VirtualDisk(
+        name=file,
+        size_bytes=wish.size_bytes,
+        kind=kind,
+        file_bytes=first_file_bytes(kind, wish.size_bytes),
+        path=f"{folder(cluster, machine, place)}\\{file}",
+        controller=Controller.IDE if wish.generation == 1 else Controller.SCSI,
+        volume=wish.volume,
+        lun=wish.lun,
+        local_node=local,
+    )
+    return replace(machine, disks=(disk,))
+
+
+class DeleteVm(FreeVmRequest, frozen=True, tag="delete-vm"):
+    """Delete a VM. Its disk files are kept unless they are to be deleted, too."""
+
+    delete_files: bool = False
+
+    def title(self, cluster: Cluster) -> str:
+        return f"Delete {vm_name(cluster, self.vm)}{' and its files' if self.delete_files else ''}"
+
+    def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+        if vm.state not in (VmState.OFF, VmState.SAVED, VmState.CRITICAL):
+            text = f"Can't delete {vm.name} because it is {label(vm.state)}."
+            yield Problem("wrong-state", text, "Shut it down or turn it off first.")
+            return
+        own = [disk for disk in vm.disks if not others_with(cluster, disk, vm.id)]
+        size = sum(disk.file_bytes for disk in own if disk.kind is not DiskKind.PHYSICAL)
+        size += sum(file_bytes(one) for one in vm.snapshots)
+        if self.delete_files and size:
+            text = f"{format_bytes(size)} of disk files of {vm.name} will be permanently deleted."
+            yield warning("data-loss", text)
+        elif own:
+            yield warning("files-stay", f"The disk files of {vm.name} will be kept as detached disks.")
+        if vm.state is VmState.SAVED:
+            yield warning("data-loss", f"The saved state of {vm.name} will be permanently deleted.")
+
+    def powershell(self, cluster: Cluster) -> str:
+        """See Request.powershell. Files go last: Hyper-V merges those of checkpoints first. Node and paths are
+        noted while the role still exists."""
+        vm = cluster.vms.get(self.vm)
+        clustered = vm is None or vm.highly_available
+        role = on_role(cluster, self.vm, "Remove-ClusterGroup", "-RemoveResources -Force") if clustered else ""
+        if vm is None or not is_2012(cluster):
+            then = " Then delete its files." if self.delete_files else ""
+            return steps(role, in_hyper_v_manager(cluster, self.vm, f"Select Delete.{then}"))
+        found = steps(f"$vm = {get_vm(cluster, self.vm)}", without_checkpoints("$vm"))
+        if not self.delete_files:
+            return steps(found, role, "$vm | Remove-VM -Force")
+        kept = quoted_list(disk.path for disk in vm.disks if others_with(cluster, disk, vm.id))
+        and_own = f" -and $_.Path -notin @({kept})" if kept else ""
+        own = f"Where-Object {{ $_.Path -and $null -eq $_.DiskNumber{and_own} }}"
+        drives = "Get-VM -Id $vm.Id -ComputerName $node | Get-VMHardDiskDrive"
+        return steps(
+            found,
+            "$node = $vm.ComputerName",
+            f"$files = @({drives} | {own} | ForEach-Object {{ $_.Path }})",
+            role,
+            "$vm | Remove-VM -Force",
+            "foreach ($file in $files) {",
+            *indented(
+                f"if ($file -match '^\\\\\\\\[^?]') {{ {with_path('', REMOVE_FILE, '$file', is_share=True)} }}",
+                f"else {{ {with_path('$node', REMOVE_FILE, '$file')} }}",
+            ),
+            "}",
+        )

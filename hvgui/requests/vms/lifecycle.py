@@ -1,0 +1,283 @@
+"""Requests that start, shut down, turn off, save, pause, resume and reset a VM, or delete its saved state.
+
+Which state allows which action follows Hyper-V's own table: Start from Off, Saved (and Critical, after a failure);
+Turn off from Running, Paused, Paused-Critical, Saved; Shut down, Reset, Pause from Running; Save from Running, Paused;
+Resume from Paused (and Paused-Critical without room); Delete saved state from Saved.
+"""
+
+from __future__ import annotations
+
+from typing import ClassVar
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.tasks import Phase, TaskKind
+from hvgui.cluster.records.vm_settings import IntegrationService
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.storage_access import disk_access, needed_disks
+from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.units import format_bytes
+from hvgui.requests.checks.host_rules import device_problems
+from hvgui.requests.checks.start_checks import is_started_for_others, start_problems, starts_first
+from hvgui.requests.checks.storage_checks import full_storage, save_room_problems, slow_storage_problems, without_room
+from hvgui.requests.core.powershell import get_vm, is_2012, on_role, vm_by_wmi
+from hvgui.requests.core.problems import Problem, busy_problem, held_by, vm_names, warning
+from hvgui.requests.core.request import Request, node_name, vm_name
+
+_IN_BETWEEN = (VmState.STARTING, VmState.RESTORING, VmState.SAVING, VmState.STOPPING)
+
+_AT_REST = (VmState.OFF, VmState.SAVED, VmState.CRITICAL)
+
+
+class VmRequest(Request, frozen=True):
+    """The base of requests that change the state of a VM: a verb, the states that allow it, and a cmdlet."""
+
+    vm: VmId
+
+    verb: ClassVar[str]
+    of_vm: ClassVar[str] = ""
+    """The part of the VM that the verb refers to, with `of`. Empty: the VM itself."""
+    allowed: ClassVar[tuple[VmState, ...]]
+    wmi_state: ClassVar[int] = 0
+    """The state to request through WMI if there is no cmdlet."""
+    from_states: ClassVar[tuple[VmState, ...]] = ()
+    """States from which starting or resuming the VM leads to an allowed state."""
+
+    def title(self, cluster: Cluster) -> str:
+        return f"{self.verb} {vm_name(cluster, self.vm)}"
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        vm = cluster.vms.get(self.vm)
+        if vm is None:
+            return (Problem("no-such-vm", f"{vm_name(cluster, self.vm)} wasn't found in this cluster."),)
+        holder = held_by(cluster, vm)
+        if holder is not None and vm.state is not VmState.STARTING:
+            return (busy_problem(cluster, vm, holder),)
+        if not self.fits(vm):
+            return (self._wrong_state(cluster, vm),)
+        return self.further_problems(cluster, vm)
+
+    def fits(self, vm: VirtualMachine) -> bool:
+        """Whether the VM's state allows it."""
+        return vm.state in self.allowed
+
+    def _wrong_state(self, cluster: Cluster, vm: VirtualMachine) -> Problem:
+        """Return the refusal, with what brings the VM into a suitable state."""
+        text = f"Can't {self.verb.lower()} {self.of_vm}{vm.name} because"
+        if vm.state is VmState.PAUSED_CRITICAL:
+            if vm.lacks_room:
+                remedy = "Free some space, then resume the virtual machine."
+                return Problem("wrong-state", f"{text} {full_storage(cluster, vm)}.", remedy)
+            place = full_storage(cluster, vm)
+            why, what = (place, "Free some space") if place else ("it can't access its disks", "Restore its storage")
+            return Problem("wrong-state", f"{text} {why}.", f"{what}. It then continues automatically.")
+        remedy = ""
+        if vm.state in _IN_BETWEEN:
+            remedy = "Wait until the operation has finished."
+        elif vm.state in self.from_states:
+            remedy = "Resume it first." if vm.state is VmState.PAUSED else "Start it first."
+        return Problem("wrong-state", f"{text} it is {label(vm.state)}.", remedy)
+
+    def further_problems(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
+        """Return the problems that only this request has, given a suitable state."""
+        node = cluster.nodes[vm.owner]
+        if vm.state.holds_memory and not node.is_up:
+            text = f"{node.name}, the owner of {vm.name}, is {label(node.state)}."
+            return (Problem("node-down", text, "Bring the node up first."),)
+        return ()
+
+    def powershell(self, cluster: Cluster) -> str:
+        """See Request.powershell. WMI of 2008 R2 asks for a state by its number."""
+        if is_2012(cluster):
+            return f"{get_vm(cluster, self.vm)} | {self.cmdlet}"
+        vm = vm_by_wmi(cluster, self.vm, "Msvm_ComputerSystem", "Name")
+        return f"{vm}.RequestStateChange({self.wmi_state})"
+
+
+class StartVm(VmRequest, frozen=True, tag="start"):
+    """Start a VM that is off, or restore one that is saved."""
+
+    verb = "Start"
+    allowed = (VmState.OFF, VmState.SAVED, VmState.CRITICAL)
+    from_states = (VmState.PAUSED,)
+    cmdlet = "Start-VM"
+    wmi_state = 2
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        """See Request.check. The cluster may already be starting it, for a VM of a later set."""
+        vm = cluster.vms.get(self.vm)
+        if vm is not None and is_started_for_others(cluster, vm):
+            return (warning("starts-already", f"{vm.name} is already being started."),)
+        return super().check(cluster)
+
+    def further_problems(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
+        """Check that its owner is up and has enough memory. VMs of sets before its own start first."""
+        found, first = start_problems(cluster, vm), starts_first(cluster, vm)
+        if not first:
+            return found
+        verb = "starts" if len(first) == 1 else "start"
+        text = f"{vm_names(cluster, first)} {verb} first, because the start order puts {vm.name} into a later set."
+        return (*found, warning("starts-others", text))
+
+    def powershell(self, cluster: Cluster) -> str:
+        """See Request.powershell. Only the cluster knows the start order."""
+        vm = cluster.vms.get(self.vm)
+        if vm is not None and cluster.group_sets.before(vm.id):
+            return on_role(cluster, self.vm, "Start-ClusterGroup")
+        if not is_2012(cluster) and (vm is None or vm.highly_available):
+            return on_role(cluster, self.vm, "Start-ClusterGroup")
+        return super().powershell(cluster)
+
+
+class ShutDownVm(VmRequest, frozen=True, tag="shut-down"):
+    """Shut down the guest operating system of a VM."""
+
+    verb = "Shut down"
+    allowed = (VmState.RUNNING,)
+    from_states = (VmState.PAUSED,)
+
+    def further_problems(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
+        """Check that the integration components are installed, because the guest ignores the request without them."""
+        if not vm.guest.integration_components:
+            return (
+                Problem(
+                    "no-integration-components",
+                    f"Can't shut down {vm.name} because integration services aren't installed in its guest.",
+                    "Shut it down from within the guest, or turn it off.",
+                ),
+            )
+        if IntegrationService.SHUTDOWN in vm.services_off:
+            text = f"Can't shut down {vm.name} because its shutdown integration service is turned off."
+            return (Problem("shutdown-service-off", text, "Turn on the service, or turn off the virtual machine."),)
+        return (*super().further_problems(cluster, vm), *slow_storage_problems(cluster, vm))
+
+    def powershell(self, cluster: Cluster) -> str:
+        """See Request.powershell. The guest shuts itself down. Before 2012, its integration service is called."""
+        if is_2012(cluster):
+            return f"{get_vm(cluster, self.vm)} | Stop-VM"
+        service = vm_by_wmi(cluster, self.vm, "Msvm_ShutdownComponent", "SystemName")
+        return f"{service}.InitiateShutdown($false, 'Planned')"
+
+
+class TurnOffVm(VmRequest, frozen=True, tag="turn-off"):
+    """Turn off a VM without shutting down its guest. Unsaved data is lost."""
+
+    verb = "Turn off"
+    allowed = (VmState.RUNNING, VmState.PAUSED, VmState.PAUSED_CRITICAL, VmState.SAVED, VmState.STARTING)
+    cmdlet = "Stop-VM -TurnOff"
+    wmi_state = 3
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        """See Request.check. A VM that still waits to be started stays as it is."""
+        vm = cluster.vms.get(self.vm)
+        return () if vm is not None and _waits_to_start(cluster, vm) else super().check(cluster)
+
+    def powershell(self, cluster: Cluster) -> str:
+        """See Request.powershell. It's the cluster that lets a VM wait."""
+        vm = cluster.vms.get(self.vm)
+        if vm is not None and _waits_to_start(cluster, vm):
+            return on_role(cluster, self.vm, "Stop-ClusterGroup")
+        return super().powershell(cluster)
+
+    def further_problems(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
+        """Warn of the data that is lost."""
+        lost = "its saved state" if vm.state is VmState.SAVED else "data that its guest hasn't written to disk"
+        return (*super().further_problems(cluster, vm), warning("data-loss", f"{vm.name} will lose {lost}."))
+
+
+def _waits_to_start(cluster: Cluster, vm: VirtualMachine) -> bool:
+    task = cluster.tasks.get(vm.task) if vm.task is not None else None
+    return task is not None and task.kind is TaskKind.START and task.phase is Phase.WAITING_TO_START
+
+
+class SaveVm(VmRequest, frozen=True, tag="save"):
+    """Save the state of a VM to its disk and stop it."""
+
+    verb = "Save"
+    allowed = (VmState.RUNNING, VmState.PAUSED)
+    from_states = _AT_REST
+    cmdlet = "Save-VM"
+    wmi_state = 32769
+
+    def further_problems(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
+        """Check that the VM uses no device of its node, which couldn't be saved with it, and that there is room."""
+        storage = (*save_room_problems(cluster, vm), *slow_storage_problems(cluster, vm))
+        return (*super().further_problems(cluster, vm), *device_problems(cluster, vm), *storage)
+
+
+class PauseVm(VmRequest, frozen=True, tag="pause"):
+    """Pause a VM. It keeps its memory."""
+
+    verb = "Pause"
+    allowed = (VmState.RUNNING,)
+    from_states = _AT_REST
+    cmdlet = "Suspend-VM"
+    wmi_state = 32768
+
+
+class ResumeVm(VmRequest, frozen=True, tag="resume"):
+    """Resume a paused VM."""
+
+    verb = "Resume"
+    allowed = (VmState.PAUSED,)
+    from_states = _AT_REST
+    cmdlet = "Resume-VM"
+    wmi_state = 2
+
+    def fits(self, vm: VirtualMachine) -> bool:
+        """Return whether the VM can be resumed. That includes a VM that was paused because its storage was full."""
+        return super().fits(vm) or vm.lacks_room
+
+    def further_problems(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
+        """Check that there is free space again and that the disks are accessible."""
+        if vm.lacks_room:
+            lost = any(not disk_access(cluster, vm.owner, disk).is_there for disk in needed_disks(cluster, vm))
+            why = "it can't access its disks" if lost else without_room(cluster, vm)
+            if why:
+                remedy = "Restore its storage first." if lost else "Free some space first."
+                return (Problem("no-room", f"Can't resume {vm.name} because {why}.", remedy),)
+        return super().further_problems(cluster, vm)
+
+
+class ResetVm(VmRequest, frozen=True, tag="reset"):
+    """Reset a VM without shutting down its guest: it restarts immediately."""
+
+    verb = "Reset"
+    allowed = (VmState.RUNNING,)
+    from_states = (*_AT_REST, VmState.PAUSED)
+    cmdlet = "Stop-VM -TurnOff -Passthru | Start-VM"
+    wmi_state = 10
+
+    def further_problems(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
+        """Warn of the data that is lost, and check that the startup memory is available. Dynamic memory may have given
+        it to other VMs."""
+        lost = warning("data-loss", f"{vm.name} will lose data that its guest hasn't written to disk.")
+        return (*super().further_problems(cluster, vm), lost, *self._memory_problems(cluster, vm))
+
+    def _memory_problems(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
+        more = vm.memory.settings.startup_bytes - vm.assigned_bytes
+        free = max(0, cluster.free_bytes_on(vm.owner))
+        if more <= free:
+            return ()
+        name = node_name(cluster, vm.owner)
+        text = f"{vm.name} needs another {format_bytes(more)} to start, and {name} has {format_bytes(free)} available"
+        if cluster.profile.features.smart_paging:
+            return (warning("smart-paging", f"{text}. Smart Paging uses the disk for the rest."),)
+        return (Problem("memory", f"{text}.", "Move or shut down another virtual machine on this node first."),)
+
+
+class DeleteSavedState(VmRequest, frozen=True, tag="delete-saved-state"):
+    """Delete the saved state of a VM, which then is off."""
+
+    verb = "Delete"
+    of_vm = "the saved state of "
+    allowed = (VmState.SAVED,)
+    cmdlet = "Remove-VMSavedState"
+    wmi_state = 3
+
+    def title(self, cluster: Cluster) -> str:
+        return f"Delete the saved state of {vm_name(cluster, self.vm)}"
+
+    def further_problems(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
+        """Warn of the data that is lost."""
+        return (warning("data-loss", f"The saved state of {vm.name} will be permanently deleted."),)

@@ -1,0 +1,550 @@
+"""Requests on a VM's name, notes, tags, DVD drive, start order, automatic actions, services and version."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from typing import ClassVar
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.labels import label
+from hvgui.cluster.records.vm_settings import (
+    AS_USUAL,
+    CheckpointType,
+    DvdImage,
+    IntegrationService,
+    StartAction,
+    StartDevice,
+    StopAction,
+    start_order_of,
+)
+from hvgui.cluster.records.vms import VirtualMachine, VmState, reserves_memory_file
+from hvgui.cluster.releases.profiles import capabilities
+from hvgui.cluster.rules.guests import system_of
+from hvgui.cluster.rules.quorum import members
+from hvgui.cluster.rules.versions import (
+    PRODUCTION_CHECKPOINTS_VERSION,
+    has_version,
+    release_of,
+    runs_version,
+    version_of,
+)
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import one_line
+from hvgui.requests.checks.host_rules import older_version, restarts_to_move
+from hvgui.requests.checks.new_vm_checks import LONGEST_NAME, name_problems, spelling_problems
+from hvgui.requests.checks.storage_checks import save_room_problems
+from hvgui.requests.core.powershell import (
+    comment,
+    get_role,
+    get_vm,
+    in_hyper_v_manager,
+    is_2012,
+    is_2016,
+    on_vm,
+    quoted,
+    quoted_list,
+    steps,
+)
+from hvgui.requests.core.problems import Problem, warning
+from hvgui.requests.core.request import FreeVmRequest, Request, node_name, vm_name
+
+LONGEST_NOTES = 10_000
+
+LONGEST_TAG, MAX_TAGS = 64, 32
+
+LONGEST_PATH = 260
+_SHARED = "c:\\clusterstorage\\"
+_LOCAL = re.compile(r"[A-Za-z]:\\[^<>\"|?*]+")
+_ON_SHARE = re.compile(r"\\\\[^\\<>:\"|?*]+\\[^<>:\"|?*]+")
+
+IN_BIOS = {
+    StartDevice.DVD: "CD",
+    StartDevice.HARD_DISK: "IDE",
+    StartDevice.NETWORK: "LegacyNetworkAdapter",
+    StartDevice.FLOPPY: "Floppy",
+}
+_IN_FIRMWARE = {
+    StartDevice.DVD: "Get-VMDvdDrive",
+    StartDevice.HARD_DISK: "Get-VMHardDiskDrive",
+    StartDevice.NETWORK: "Get-VMNetworkAdapter",
+}
+
+LONGEST_DELAY_SECONDS = 86_400.0
+START_IN_POWERSHELL = {
+    StartAction.NOTHING: "Nothing",
+    StartAction.IF_RUNNING: "StartIfRunning",
+    StartAction.ALWAYS: "Start",
+}
+STOP_IN_POWERSHELL = {StopAction.SAVE: "Save", StopAction.TURN_OFF: "TurnOff", StopAction.SHUT_DOWN: "ShutDown"}
+
+CHECKPOINTS_IN_POWERSHELL = {
+    CheckpointType.DISABLED: "Disabled",
+    CheckpointType.PRODUCTION: "Production",
+    CheckpointType.PRODUCTION_ONLY: "ProductionOnly",
+    CheckpointType.STANDARD: "Standard",
+}
+
+
+class RenameVm(FreeVmRequest, frozen=True, tag="rename-vm"):
+    """Rename a VM and its role in the cluster. Its files, the role's resources and the guest's computer name keep the
+    old name."""
+
+    name: str
+
+    leaves_files = True
+
+    def title(self, cluster: Cluster) -> str:
+        return f"Rename {vm_name(cluster, self.vm)} to {one_line(self.name)[:LONGEST_NAME]}"
+
+    def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+        owner = cluster.nodes[vm.owner]
+        if self.name == vm.name:
+            yield Problem("nothing-to-do", f"{vm.name} already has this name.")
+        elif not owner.has_power:
+            text = f"Can't rename {vm.name} because its owner, {owner.name}, is {owner.state_words}."
+            yield Problem("node-down", text, f"Bring {owner.name} up first.")
+        elif self.name.casefold() == vm.name.casefold():
+            yield from spelling_problems(self.name)
+        else:
+            yield from name_problems(cluster, self.name)
+
+    def role_after(self, vm: VirtualMachine) -> str:
+        """Return the new name of the VM's role. It keeps a pattern such as VMM's `SCVMM X Resources`."""
+        own = re.compile(rf"(?<!\S){re.escape(vm.name)}(?!\S)", re.IGNORECASE)
+        return own.sub(lambda _: self.name, vm.role, count=1) if own.search(vm.role) else self.name
+
+    def powershell(self, cluster: Cluster) -> str:
+        """See Request.powershell. Hyper-V renames the VM alone; the cluster's role has a name of its own."""
+        vm = cluster.vms.get(self.vm)
+        rename = on_vm(cluster, self.vm, f"Rename-VM -NewName {quoted(self.name)}", f"Rename it to {self.name}.")
+        if vm is None or not vm.highly_available:
+            return rename
+        return steps(rename, f"({get_role(cluster, self.vm)}).Name = {quoted(self.role_after(vm))}")
+
+
+class SetNotes(Request, frozen=True, tag="set-notes"):
+    """Change the notes of a VM. This is possible at any time."""
+
+    title_text = "Change the notes of {vm}"
+
+    vm: VmId
+    notes: str = ""
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        if self.vm not in cluster.vms:
+            return (Problem("no-such-vm", f"{vm_name(cluster, self.vm)} wasn't found in this cluster."),)
+        if len(self.notes) > LONGEST_NOTES:
+            text = f"Can't save notes with {len(self.notes):,} characters because the maximum is {LONGEST_NOTES:,}."
+            return (Problem("notes", text, "Shorten them."),)
+        return ()
+
+    def powershell(self, cluster: Cluster) -> str:
+        by_hand = f"In its settings under Name, write these notes: {self.notes}"
+        return on_vm(cluster, self.vm, f"Set-VM -Notes {quoted(self.notes)}", by_hand)
+
+
+class ChangeTags(Request, frozen=True, tag="change-tags"):
+    """Add tags to a VM and remove others. This is possible at any time."""
+
+    title_text = "Change the tags of {vm}"
+
+    vm: VmId
+    add: tuple[str, ...] = ()
+    remove: tuple[str, ...] = ()
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        vm = cluster.vms.get(self.vm)
+        name = vm_name(cluster, self.vm)
+        if vm is None:
+            return (Problem("no-such-vm", f"{name} wasn't found in this cluster."),)
+        wrong = next((tag for tag in self.add if not _is_tag(tag)), None)
+        if wrong is not None:
+            text = f"Can't use '{one_line(wrong)[:LONGEST_TAG]}' as a tag."
+            return (Problem("tag", text, f"Enter 1 to {LONGEST_TAG} characters without a comma."),)
+        tags = self.tags_after(vm.tags)
+        if len(tags) > MAX_TAGS:
+            text = f"Can't add {len(tags)} tags to {name} because the maximum is {MAX_TAGS}."
+            return (Problem("tags", text, "Remove some tags first."),)
+        if tags == vm.tags:
+            return (Problem("nothing-to-do", f"{name} already has these tags."),)
+        return ()
+
+    def tags_after(self, before: tuple[str, ...]) -> tuple[str, ...]:
+        """Return the tags that a VM will have. Upper and lower case are treated as equal."""
+        gone = {tag.casefold() for tag in self.remove}
+        kept = {tag.casefold(): tag for tag in before if tag.casefold() not in gone}
+        for tag in self.add:
+            kept.setdefault(tag.casefold(), tag)
+        return tuple(kept.values())
+
+    def powershell(self, cluster: Cluster) -> str:
+        """See Request.powershell. Hyper-V has no tags; Virtual Machine Manager keeps them as one text."""
+        vm = cluster.vms.get(self.vm)
+        tags = ", ".join(self.tags_after(() if vm is None else vm.tags))
+        step = f"set the tag of {vm_name(cluster, self.vm)} to: {tags}" if tags else "clear its tag"
+        return comment(f"In Virtual Machine Manager, {step}")
+
+
+def _is_tag(text: str) -> bool:
+    return bool(text.strip()) and text == one_line(text).strip() and len(text) <= LONGEST_TAG and "," not in text
+
+
+class SetDvdDrive(FreeVmRequest, frozen=True, tag="set-dvd-drive"):
+    """Insert an ISO file into a VM's DVD drive, or eject it."""
+
+    path: str = ""
+    """As the VM's node sees it: on its own disk, a Cluster Shared Volume or a share. Empty: eject."""
+
+    leaves_files: ClassVar[bool] = True
+
+    def title(self, cluster: Cluster) -> str:
+        name = vm_name(cluster, self.vm)
+        if not self.path:
+            return f"Eject the disc of {name}"
+        return f"Insert {DvdImage(self.path).file_name[:100]} in {name}"
+
+    def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+        if vm.state is VmState.SAVED:
+            text = f"Can't change the DVD drive of {vm.name} because it is saved."
+            yield Problem("wrong-state", text, "Start it, or delete its saved state.")
+        elif not self.path:
+            if vm.dvd is None:
+                yield Problem("nothing-to-do", f"The DVD drive of {vm.name} is already empty.")
+        else:
+            yield from self._path_problems(cluster, vm)
+
+    def _path_problems(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+        path = self.path
+        wrong = tuple(image_problems(cluster, path))
+        yield from wrong
+        if not wrong and vm.highly_available and home_of(cluster, vm, path) is not None:
+            text = f"{vm.name} can't migrate or fail over while it uses an image on {node_name(cluster, vm.owner)}."
+            yield warning(
+                "local-dvd",
+                text,
+                "Eject the disc when you no longer need it, or use a share or a Cluster Shared Volume.",
+            )
+
+    def powershell(self, cluster: Cluster) -> str:
+        path = quoted(self.path) if self.path else "$null"
+        by_hand = f"In its settings, insert {self.path} in the DVD drive." if self.path else "Eject its disc."
+        return on_vm(cluster, self.vm, f"Get-VMDvdDrive | Set-VMDvdDrive -Path {path}", by_hand)
+
+
+def image_problems(cluster: Cluster, path: str) -> Iterator[Problem]:
+    """Check whether the path of a disc image is valid."""
+    example = "Enter a path such as C:\\ISO\\setup.iso or \\\\server\\share\\setup.iso."
+    is_path = _LOCAL.fullmatch(path) or _ON_SHARE.fullmatch(path)
+    if not is_path or not path.isprintable() or len(path) > LONGEST_PATH:
+        yield Problem("path", "The path of the image file isn't complete.", example)
+    elif not path.casefold().endswith(".iso"):
+        yield Problem("path", "A DVD drive requires an ISO file.", example)
+    elif path.casefold().startswith(_SHARED) and not _is_on_volume(cluster, path):
+        text = f"No Cluster Shared Volume was found for {path[:100]}."
+        yield Problem("path", text, "Select a volume of this cluster.")
+
+
+def home_of(cluster: Cluster, vm: VirtualMachine, path: str) -> NodeId | None:
+    """Return the node that has the file on its own disk, given the path on the VM's node. None: all nodes can access
+    the file."""
+    return None if path.startswith("\\\\") or _is_on_volume(cluster, path) else vm.owner
+
+
+def _is_on_volume(cluster: Cluster, path: str) -> bool:
+    return any(path.casefold().startswith(f"{one.path}\\".casefold()) for one in cluster.volumes.values())
+
+
+class SetStartOrder(FreeVmRequest, frozen=True, tag="set-start-order"):
+    """Set the order in which a VM tries to start from its DVD drive, hard disk, network adapter and floppy disk."""
+
+    title_text = "Change the start order of {vm}"
+
+    order: tuple[StartDevice, ...]
+    """All of the VM's devices, in boot order."""
+
+    leaves_files: ClassVar[bool] = True
+
+    def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+        del cluster
+        devices = start_order_of(vm.generation, ())
+        if len(self.order) != len(devices) or set(self.order) != set(devices):
+            names = ", ".join(label(one) for one in devices)
+            yield Problem(
+                "start-order", f"The start order of {vm.name} must contain each of these devices once: {names}."
+            )
+        elif vm.state not in (VmState.OFF, VmState.CRITICAL):
+            text = f"Can't change the start order of {vm.name} because it is {label(vm.state)}."
+            yield Problem("vm-not-off", text, "Shut it down first.")
+        elif self.order[0] is StartDevice.NETWORK:
+            yield warning("starts-slower", f"{vm.name} tries to start from the network before it starts from its disk.")
+
+    def powershell(self, cluster: Cluster) -> str:
+        vm = cluster.vms.get(self.vm)
+        names = ", ".join(label(one) for one in self.order)
+        by_hand = f"In its settings under BIOS, set this startup order: {names}."
+        if vm is None or vm.generation == 1 or not is_2012(cluster):
+            order = quoted_list(IN_BIOS[one] for one in self.order)
+            return on_vm(cluster, self.vm, f"Set-VMBios -StartupOrder {order}", by_hand)
+        # The new order replaces the old one, in which the guest has entered its boot loader as a file.
+        return steps(
+            f"$vm = {get_vm(cluster, self.vm)}",
+            "$loaders = @(($vm | Get-VMFirmware).BootOrder | Where-Object { $_.BootType -eq 'File' })",
+            f"$vm | Set-VMFirmware -BootOrder {boot_devices(self.order, '$loaders')}",
+        )
+
+
+def boot_devices(order: tuple[StartDevice, ...], before_disks: str = "") -> str:
+    """Return the PowerShell list of the devices of the generation 2 VM in `$vm`, in this order."""
+    lists = {one: f"@($vm | {_IN_FIRMWARE[one]})" for one in order if one in _IN_FIRMWARE}
+    if before_disks and StartDevice.HARD_DISK in lists:
+        lists[StartDevice.HARD_DISK] = f"{before_disks} + {lists[StartDevice.HARD_DISK]}"
+    return f"({' + '.join(lists.values())})"
+
+
+def _starts_kept(vm: VirtualMachine) -> tuple[tuple[StartAction, float], ...]:
+    """Return the values with which a request leaves the start of a clustered VM alone: its own, and the defaults."""
+    return (vm.automatic.start, vm.automatic.delay_seconds), (AS_USUAL.start, AS_USUAL.delay_seconds)
+
+
+class SetAutomaticActions(Request, frozen=True, tag="set-automatic-actions"):
+    """Set what happens to a VM when its node starts or shuts down. For a clustered VM, only the stop action can be set,
+    which decides whether it reserves a memory file.
+    """
+
+    title_text = "Set the automatic start and stop of {vm}"
+
+    vm: VmId
+    start: StartAction = StartAction.IF_RUNNING
+    delay_seconds: float = 0.0
+    """How long the node waits before it starts the VM."""
+    stop: StopAction = StopAction.SAVE
+
+    def check(self, cluster: Cluster) -> tuple[Problem, ...]:
+        vm = cluster.vms.get(self.vm)
+        if vm is None:
+            return (Problem("no-such-vm", f"{vm_name(cluster, self.vm)} wasn't found in this cluster."),)
+        if vm.highly_available and (self.start, self.delay_seconds) not in _starts_kept(vm):
+            text = f"Can't set the automatic start of {vm.name} because it's clustered."
+            return (Problem("clustered", text, "The cluster decides when it starts. Set its failover policy instead."),)
+        changed = replace(vm, automatic=replace(vm.automatic, stop=self.stop))
+        if vm.state.holds_memory and reserves_memory_file(cluster.profile, changed):
+            return (*self._problems(vm), *save_room_problems(cluster, vm))
+        return tuple(self._problems(vm))
+
+    def _problems(self, vm: VirtualMachine) -> Iterator[Problem]:
+        if not 0.0 <= self.delay_seconds <= LONGEST_DELAY_SECONDS:
+            yield Problem("delay", "The delay of an automatic start must be between 0 seconds and one day.")
+        if self.stop is StopAction.SAVE and restarts_to_move(vm):
+            text = f"{vm.name} can't be saved because it has {vm.devices[0].name} of its node alone."
+            yield Problem("assigned-device", text, "Select to shut it down, or to turn it off.")
+        deaf = not vm.guest.integration_components or IntegrationService.SHUTDOWN in vm.services_off
+        if self.stop is StopAction.SHUT_DOWN and deaf:
+            text = (
+                f"The guest of {vm.name} can't shut down because the integration service is turned off. It will be "
+                "saved instead."
+            )
+            yield warning("no-shutdown-service", text, "Turn on the shutdown integration service.")
+
+    def powershell(self, cluster: Cluster) -> str:
+        start, stop = START_IN_POWERSHELL[self.start], STOP_IN_POWERSHELL[self.stop]
+        vm = cluster.vms.get(self.vm)
+        if vm is not None and vm.highly_available:
+            by_hand = f"In its settings, set the automatic stop action to {label(self.stop)}."
+            return on_vm(cluster, self.vm, f"Set-VM -AutomaticStopAction {stop}", by_hand)
+        command = f"Set-VM -AutomaticStartAction {start} -AutomaticStartDelay {self.delay_seconds:.0f}"
+        by_hand = f"In its settings, set the automatic start action to {label(self.start)}, after "
+        by_hand += f"{self.delay_seconds:.0f} seconds, and the automatic stop action to {label(self.stop)}."
+        return on_vm(cluster, self.vm, f"{command} -AutomaticStopAction {stop}", by_hand)
+
+
+class InstallIntegrationServices(FreeVmRequest, frozen=True, tag="install-integration-services"):
+    """Install the integration services in a guest. They become active when the guest is restarted."""
+
+    title_text = "Install integration services in {vm}"
+
+    leaves_files: ClassVar[bool] = True
+
+    def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
+        return (
+            self._why_not(vm)
+            or warning("restart", f"The integration services are used after the next restart of {vm.name}."),
+        )
+
+    @staticmethod
+    def _why_not(vm: VirtualMachine) -> Problem | None:
+        if vm.guest.integration_components:
+            return Problem("installed", f"Integration services are already installed in {vm.name}.")
+        if vm.guest.components_at_restart:
+            text = f"Integration services are installed in {vm.name}, but not active yet."
+            return Problem("installed", text, "Restart the virtual machine.")
+        if system_of(vm.guest).components == "none":
+            text = f"There are no integration services for {vm.guest.system}, the guest operating system of {vm.name}."
+            return Problem("no-drivers", text, "The virtual machine keeps using emulated devices.")
+        if vm.state is not VmState.RUNNING:
+            return Problem(
+                "wrong-state",
+                f"Can't install integration services because {vm.name} is {label(vm.state)}.",
+                "Start the virtual machine first.",
+            )
+        return None
+
+    def powershell(self, cluster: Cluster) -> str:
+        """See Request.powershell. From 2016 on the host has no set-up disk: Windows Update brings the services."""
+        name = vm_name(cluster, self.vm)
+        if is_2016(cluster):
+            return comment(f"Install Windows updates in {name}. They bring its integration services.")
+        by_hand = "Connect to it, select Action > Insert Integration Services Setup Disk, and run the setup in it."
+        disc = "Get-VMDvdDrive | Set-VMDvdDrive -Path 'C:\\Windows\\System32\\vmguest.iso'"
+        insert = on_vm(cluster, self.vm, disc, by_hand)
+        return steps(insert, comment(f"Run the setup on that disc in {name}.")) if is_2012(cluster) else insert
+
+
+class SetIntegrationServices(FreeVmRequest, frozen=True, tag="set-integration-services"):
+    """Turn off the integration services that are given, and turn on all others."""
+
+    title_text = "Change the integration services of {vm}"
+
+    off: tuple[IntegrationService, ...] = ()
+    """Those that are turned off."""
+
+    leaves_files: ClassVar[bool] = True
+
+    def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+        del cluster
+        if len(set(self.off)) < len(self.off):
+            yield Problem("twice", "A service is listed twice.", "List each service once.")
+        if IntegrationService.SHUTDOWN in self.off and IntegrationService.SHUTDOWN not in vm.services_off:
+            text = f"Without this service, {vm.name} can only be saved or turned off."
+            yield warning("shutdown-service-off", text)
+
+    def powershell(self, cluster: Cluster) -> str:
+        """See Request.powershell. Services that the lab doesn't change stay as they are."""
+        if not is_2012(cluster):
+            names = ", ".join(one.value for one in self.off) or "none"
+            step = f"In its settings under Integration Services, select all services except: {names}."
+            return in_hyper_v_manager(cluster, self.vm, step)
+        machine = cluster.vms.get(self.vm)
+        on = [one for one in (IntegrationService if machine is None else machine.services_off) if one not in self.off]
+        changes = [*(("Enable", one) for one in on), *(("Disable", one) for one in self.off)]
+        return steps(
+            f"$vm = {get_vm(cluster, self.vm)}",
+            *(f"{get_service(one)} | {verb}-VMIntegrationService  {comment(one.value)}" for verb, one in changes),
+        )
+
+
+def get_service(service: IntegrationService) -> str:
+    """Return the command that gets an integration service of the VM in `$vm`, in any language of Windows."""
+    return f"$vm | Get-VMIntegrationService | Where-Object {{ $_.Id -like '*{service.guid}' }}"
+
+
+class UpdateVmVersion(FreeVmRequest, frozen=True, tag="update-vm-version"):
+    """Update a VM that is off to the newest configuration version of its cluster."""
+
+    title_text = "Update the configuration version of {vm}"
+
+    leaves_files: ClassVar[bool] = True
+
+    def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+        newest = cluster.profile.vm_version
+        if not newest:
+            text = f"Virtual machines on Windows Server {cluster.profile.title} have no configuration version."
+            yield Problem("no-versions", text)
+        elif version_of(cluster, vm) >= newest:
+            text = f"{vm.name} already has the newest configuration version of Windows Server {cluster.profile.title}."
+            yield Problem("newest-version", text)
+        elif vm.state is not VmState.OFF:
+            text = f"Can't update the configuration version of {vm.name} because it's {label(vm.state)}."
+            yield Problem("vm-not-off", text, _way_to_off(cluster, vm))
+        elif (held := next((one for one in vm.snapshots if one.memory_bytes and not one.is_deleted), None)) is not None:
+            text = f"Can't update the configuration version of {vm.name} because its checkpoint '{held.name}' contains"
+            yield Problem("saved-memory", f"{text} memory.", "Delete the checkpoint first.")
+        else:
+            text = f"{vm.name} can't go back to version {version_of(cluster, vm):.1f}, nor to nodes that need it."
+            yield warning("no-way-back", text)
+
+    def powershell(self, cluster: Cluster) -> str:
+        if not capabilities(cluster.profile).features.balancing:
+            return comment(f"Windows Server {cluster.profile.title} can't update configuration versions.")
+        return f"{get_vm(cluster, self.vm)} | Update-VMVersion -Force"
+
+
+def _way_to_off(cluster: Cluster, vm: VirtualMachine) -> str:
+    """Return what to do so that a VM is off. Its saved state is lost if no node runs its version."""
+    if vm.state is not VmState.SAVED:
+        return "Shut it down first."
+    can_start = any(runs_version(release_of(cluster, node), version_of(cluster, vm)) for node in members(cluster))
+    return "Start it, and shut it down." if can_start else "No node can start it, so delete its saved state."
+
+
+class SetCheckpointType(FreeVmRequest, frozen=True, tag="set-checkpoint-type"):
+    """Set the checkpoint type of a VM: production, standard or disabled."""
+
+    title_text = "Change the checkpoint type of {vm}"
+
+    checkpoints: CheckpointType = CheckpointType.PRODUCTION
+
+    leaves_files: ClassVar[bool] = True
+
+    def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+        if not capabilities(cluster.profile).features.production_checkpoints:
+            text = f"Windows Server {cluster.profile.title} has standard checkpoints only."
+            yield Problem(
+                "no-production", text, "Use a cluster of Windows Server 2016 or later for production checkpoints."
+            )
+        elif self.checkpoints.is_production and not has_version(cluster, vm, PRODUCTION_CHECKPOINTS_VERSION):
+            yield older_version(cluster, vm, "production checkpoints", PRODUCTION_CHECKPOINTS_VERSION)
+        elif self.checkpoints is checkpoint_type(cluster, vm):
+            yield warning("same-type", f"{vm.name} already has the checkpoint type '{label(self.checkpoints)}'.")
+        elif self.checkpoints is CheckpointType.STANDARD and vm.guest.is_domain_controller:
+            yield not_for_controllers(vm)
+
+    def powershell(self, cluster: Cluster) -> str:
+        if not capabilities(cluster.profile).features.production_checkpoints:
+            return comment(f"Windows Server {cluster.profile.title} has standard checkpoints only.")
+        return f"{get_vm(cluster, self.vm)} | Set-VM -CheckpointType {CHECKPOINTS_IN_POWERSHELL[self.checkpoints]}"
+
+
+class SetDomainController(FreeVmRequest, frozen=True, tag="set-domain-controller"):
+    """Set whether the guest of a VM is a domain controller."""
+
+    title_text = "Change whether {vm} is a domain controller"
+    cmdlet = "# Windows knows whether {vm} is a domain controller."
+
+    is_domain_controller: bool = True
+
+    leaves_files: ClassVar[bool] = True
+
+    def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+        has_others = cluster.profile.features.production_checkpoints
+        if self.is_domain_controller and has_others and checkpoint_type(cluster, vm) is CheckpointType.STANDARD:
+            yield not_for_controllers(vm)
+
+
+def checkpoint_type(cluster: Cluster, vm: VirtualMachine) -> CheckpointType:
+    """Return the kind of checkpoints that a VM has: production by default from 2016 on, unless its configuration is
+    older."""
+    if vm.checkpoints is not None:
+        return vm.checkpoints
+    is_able = has_version(cluster, vm, PRODUCTION_CHECKPOINTS_VERSION)
+    has_production = cluster.profile.features.production_checkpoints and is_able
+    return CheckpointType.PRODUCTION if has_production else CheckpointType.STANDARD
+
+
+def takes_disks_alone(cluster: Cluster, vm: VirtualMachine) -> bool:
+    """Return whether a checkpoint of a VM, as it is now, holds no memory because its guest prepares its disks."""
+    return vm.state is VmState.RUNNING and checkpoint_type(cluster, vm).is_production and can_prepare(vm)
+
+
+def not_for_controllers(vm: VirtualMachine) -> Problem:
+    """Return the warning that a domain controller must not be restored to an earlier memory state."""
+    text = f"Only production checkpoints are supported for {vm.name} because it's a domain controller."
+    return warning("domain-controller", text, "Select production checkpoints.")
+
+
+def can_prepare(vm: VirtualMachine) -> bool:
+    """Return whether a guest can prepare its disks for a production checkpoint. It needs the integration service for
+    VSS."""
+    return vm.guest.integration_components and IntegrationService.BACKUP not in vm.services_off

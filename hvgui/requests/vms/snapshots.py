@@ -1,0 +1,558 @@
+"""Requests that take, apply, rename and delete snapshots (checkpoints), and merge their files."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from typing import ClassVar
+
+import msgspec
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.labels import label
+from hvgui.cluster.records import storage
+from hvgui.cluster.records.snapshots import Snapshot, by_id, deleted, descendants, disks_above, files, mergeable, shown
+from hvgui.cluster.records.storage import DiskKind, VirtualDisk
+from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.records.vm_settings import CheckpointType
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.releases.profiles import in_terms_of
+from hvgui.cluster.rules.storage_access import disk_access
+from hvgui.cluster.values.ids import LunId, VmId, VolumeId
+from hvgui.cluster.values.units import format_bytes, format_clock
+from hvgui.requests.cancel import CancelRequest
+from hvgui.requests.checks.host_rules import restarts_to_move
+from hvgui.requests.checks.storage_checks import place_of
+from hvgui.requests.core.powershell import (
+    comment,
+    get_checkpoints,
+    get_vm,
+    in_hyper_v_manager,
+    is_2012,
+    on_vm,
+    quoted,
+    steps,
+    stop_if,
+    where_name_is,
+)
+from hvgui.requests.core.problems import Problem, warning
+from hvgui.requests.core.request import FreeVmRequest, vm_name
+from hvgui.requests.vms.settings import can_prepare, checkpoint_type, not_for_controllers, takes_disks_alone
+
+LONGEST_NAME = 100
+"""Maximum length of a snapshot's name."""
+_MOVING = (VmState.RUNNING, VmState.PAUSED)
+_TAKES = (VmState.OFF, VmState.SAVED, VmState.RUNNING, VmState.PAUSED)
+_GOES_BACK = (*_TAKES, VmState.PAUSED_CRITICAL, VmState.CRITICAL)
+
+CANCELLABLE = frozenset({TaskKind.SNAPSHOT, TaskKind.APPLY_SNAPSHOT, TaskKind.MERGE})
+"""Tasks that `CancelSnapshot` ends."""
+
+
+class OneSnapshot(FreeVmRequest, frozen=True):
+    """The base of requests on an existing snapshot."""
+
+    snapshot: int
+
+    def found(self, cluster: Cluster) -> Snapshot | None:
+        """Return the snapshot. None: it doesn't exist or has been deleted."""
+        vm = cluster.vms.get(self.vm)
+        one = by_id(vm.snapshots).get(self.snapshot) if vm is not None else None
+        return None if one is None or one.is_deleted else one
+
+    def called(self, cluster: Cluster) -> str:
+        """Return the snapshot's name in quotes, or its number if it doesn't exist."""
+        one = self.found(cluster)
+        return f"'{one.name}'" if one is not None else f"{in_terms_of(cluster.profile, 'snapshot')} {self.snapshot}"
+
+    def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+        if self.found(cluster) is None:
+            yield Problem(
+                "no-such-snapshot",
+                f"{in_terms_of(cluster.profile, 'Snapshot')} {self.snapshot} of {vm.name} wasn't found.",
+            )
+        else:
+            yield from self.further_problems(cluster, vm)
+
+    def further_problems(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+        """Return the problems that only this request has."""
+        del cluster, vm
+        yield from ()
+
+    def in_powershell(self, cluster: Cluster, command: str, by_hand: str, first: str = "") -> str:
+        """Return a command on this snapshot. If others have the same name, it is found by its time. `first` runs once
+        it has been found."""
+        one, vm = self.found(cluster), cluster.vms.get(self.vm)
+        if one is None or vm is None:
+            return comment(
+                f"{vm_name(cluster, self.vm)} has no {in_terms_of(cluster.profile, 'snapshot')} {self.snapshot}."
+            )
+        same = sorted((other.taken_ns, other.id) for other in shown(vm.snapshots) if other.name == one.name)
+        if not is_2012(cluster):
+            return in_hyper_v_manager(cluster, self.vm, f"Select its snapshot {one.name}. {by_hand}")
+        pick = f"{get_checkpoints(get_vm(cluster, self.vm))} | {where_name_is(one.name)}"
+        if len(same) > 1:
+            place = same.index((one.taken_ns, one.id))
+            pick += f" | Sort-Object -Property CreationTime | Select-Object -Index {place}"
+        lacks = stop_if("-not $checkpoint", f"{vm.name} has no checkpoint named {one.name}.")
+        return steps(f"$checkpoint = {pick}", lacks, first, f"$checkpoint | {command}")
+
+
+class TakeSnapshot(FreeVmRequest, frozen=True, tag="take-snapshot"):
+    """Take a snapshot of a VM: its disks, settings and memory. The VM then writes to new differencing disks."""
+
+    title_text = "Take a snapshot of {vm}"
+
+    name: str = ""
+    """Empty: the VM's name and the moment."""
+
+    def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+        if vm.state not in _TAKES:
+            text = (
+                f"Can't take a {in_terms_of(cluster.profile, 'snapshot')} of {vm.name} because it is {label(vm.state)}."
+            )
+            yield Problem("wrong-state", text, "Wait until the operation has finished, or start the virtual machine.")
+            return
+        limit = cluster.profile.limits.snapshots_per_vm
+        if len(shown(vm.snapshots)) >= limit:
+            text = (
+                f"{vm.name} already has {limit} {in_terms_of(cluster.profile, 'snapshots')}, the maximum on Windows "
+                f"Server {cluster.profile.title}."
+            )
+            yield Problem("too-many-snapshots", text, "Delete one first.")
+        if not _is_name(self.name, least=0):
+            yield Problem("name", f"The name can have up to {LONGEST_NAME} characters on one line.")
+        for disk in vm.disks:
+            if disk.kind is DiskKind.PHYSICAL:
+                text = (
+                    f"Can't take a {in_terms_of(cluster.profile, 'snapshot')} of {vm.name} because {disk.name} is a "
+                    "pass-through disk."
+                )
+                yield Problem("pass-through", text, "Remove the disk, or copy it to a virtual hard disk.")
+        shared = next((disk.name for disk in vm.disks if disk.shared), None)
+        if shared is not None:
+            text = f"Can't take a checkpoint of {vm.name} because {shared} is a shared disk."
+            yield Problem("shared-disk", text, "Back the disk up inside the guest, or remove it first.")
+        if not vm.disks:
+            yield Problem(
+                "no-disks",
+                f"Can't take a {in_terms_of(cluster.profile, 'snapshot')} of {vm.name} because it has no disks.",
+                "Add a disk first.",
+            )
+        yield from _in_reach(cluster, vm, vm.disks)
+        kind = checkpoint_type(cluster, vm)
+        if kind is CheckpointType.DISABLED:
+            text = f"Can't take a checkpoint of {vm.name} because its checkpoints are disabled."
+            yield Problem("checkpoints-disabled", text, "Select another checkpoint type.")
+        elif kind is CheckpointType.PRODUCTION_ONLY and vm.is_running and not can_prepare(vm):
+            text = f"Can't take a production checkpoint of {vm.name}: its guest can't prepare its disks."
+            yield Problem("no-production", text, "Turn on its integration service for VSS, or allow standard ones.")
+        memory = memory_to_keep(vm, cluster)
+        if memory and vm.is_running:
+            yield from _memory_problems(cluster, vm)
+        yield from room_problems(cluster, vm, memory)
+
+    def powershell(self, cluster: Cluster) -> str:
+        by_hand = f"Select Snapshot, and call it {self.name}." if self.name.strip() else "Select Snapshot."
+        return on_vm(cluster, self.vm, _checkpoint(cluster, self.vm, self.name), by_hand)
+
+    def powershell_at(self, cluster: Cluster, now_ns: int) -> str:
+        """See Request.powershell_at. Later commands find the snapshot by the name that it has in the lab."""
+        name = self.name.strip() or default_name(vm_name(cluster, self.vm), now_ns)
+        return replace(self, name=name).powershell(cluster)
+
+
+def default_name(vm: str, now_ns: int) -> str:
+    """Return the name of a snapshot for which none was given: that of its VM and the lab's time."""
+    return f"{vm} - {format_clock(now_ns)}"
+
+
+def _checkpoint(cluster: Cluster, vm: VmId, name: str) -> str:
+    dated = f"({quoted(f'{vm_name(cluster, vm)} - ')} + (Get-Date -Format s))"
+    return f"Checkpoint-VM -SnapshotName {quoted(name.strip()) if name.strip() else dated}"
+
+
+def _turned_off(cluster: Cluster, vm: VmId) -> str:
+    """Return the command that turns a running VM off, so that it stays stopped after a snapshot is applied, as in a
+    lab.
+    """
+    machine = cluster.vms.get(vm)
+    return f"{get_vm(cluster, vm)} | Stop-VM -TurnOff" if machine is not None and machine.state.holds_memory else ""
+
+
+def _memory_problems(cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+    """Return what prevents saving the memory of a running VM."""
+    if vm.guest.is_domain_controller and cluster.profile.features.production_checkpoints:
+        yield not_for_controllers(vm)
+    if restarts_to_move(vm):
+        text = f"Can't take a checkpoint with the memory of {vm.name} because it uses {vm.devices[0].name} of its node."
+        yield Problem("assigned-device", text, "Use production checkpoints, or shut it down first.")
+    elif checkpoint_type(cluster, vm) is CheckpointType.PRODUCTION and not can_prepare(vm):
+        text = f"The guest of {vm.name} can't prepare its disks, so this will be a standard checkpoint with memory."
+        yield warning("standard-instead", text, "Turn on its integration service for VSS for a production checkpoint.")
+
+
+def _is_name(name: str, *, least: int) -> bool:
+    return least <= len(name.strip()) and len(name) <= LONGEST_NAME and all(ord(letter) >= 32 for letter in name)
+
+
+def _in_reach(cluster: Cluster, vm: VirtualMachine, disks: tuple[VirtualDisk, ...]) -> Iterator[Problem]:
+    """Check that the owner is up and can access the VM's files."""
+    node = cluster.nodes[vm.owner]
+    if not node.is_up:
+        text = f"{node.name}, the owner of {vm.name}, is {label(node.state)}."
+        yield Problem("node-down", text, "Bring the node up, or move the virtual machine to another node.")
+        return
+    away = [disk.name for disk in disks if not disk_access(cluster, vm.owner, disk).is_there]
+    if away:
+        text = f"{node.name} can't access {', '.join(dict.fromkeys(away[:3]))} of {vm.name}."
+        yield Problem("no-way", text, "Restore its storage (path, LUN, SAN or volume), or move the virtual machine.")
+
+
+def memory_to_keep(vm: VirtualMachine, cluster: Cluster | None = None) -> int:
+    """Return how much memory a snapshot would contain, in bytes. Without a cluster, a standard checkpoint is
+    assumed."""
+    if cluster is not None and takes_disks_alone(cluster, vm):
+        return 0
+    return vm.assigned_bytes if vm.state in _MOVING else vm.saved_bytes if vm.state is VmState.SAVED else 0
+
+
+def room_problems(cluster: Cluster, vm: VirtualMachine, needed: int) -> Iterator[Problem]:
+    """Check that the saved memory fits where the VM's first disk is stored, and warn if the space could run out
+    later."""
+    for disk in vm.disks[:1]:
+        place = place_of(cluster, disk)
+        if place is None:
+            continue
+        name, size, free = place
+        if needed > free:
+            text = (
+                f"{name} has {format_bytes(free)} of free space, and the memory of {vm.name} needs "
+                f"{format_bytes(needed)}."
+            )
+            yield Problem("no-room", text, "Free some space, or shut down the virtual machine first.")
+        elif free - needed < size // 20:
+            text = (
+                f"{name} is almost full. Differencing disks grow with every write, and a full volume pauses its "
+                "virtual machines."
+            )
+            yield warning("little-room", text, "Free some space.")
+
+
+class ApplySnapshot(OneSnapshot, frozen=True, tag="apply-snapshot"):
+    """Return a VM to a snapshot, with its disks, settings and memory. The current state is lost unless a snapshot of it
+    is taken first."""
+
+    takes_first: bool = False
+    """Whether to take a snapshot of the current state first."""
+
+    def title(self, cluster: Cluster) -> str:
+        first = "Take a snapshot and apply" if self.takes_first else "Apply"
+        return f"{first} {self.called(cluster)} to {vm_name(cluster, self.vm)}"
+
+    def further_problems(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+        one = by_id(vm.snapshots)[self.snapshot]
+        if self.takes_first:
+            yield from TakeSnapshot(self.vm).problems_of(cluster, vm)
+        elif vm.state not in _GOES_BACK:
+            yield Problem(
+                "wrong-state",
+                f"Can't do this while {vm.name} is {label(vm.state)}.",
+                "Wait until the operation has finished.",
+            )
+            return
+        else:
+            yield from _in_reach(cluster, vm, vm.disks)
+        yield from _in_reach_there(cluster, vm, one)
+        if not self.takes_first:
+            text = f"{vm.name} will lose all changes since its last {in_terms_of(cluster.profile, 'snapshot')}."
+            yield warning("data-loss", text, "Take a new one first to keep them.")
+        yield warning("rests-afterwards", f"{vm.name} {rest_after(one)}")
+        yield from _comes_back_otherwise(cluster, vm, one)
+
+    def powershell(self, cluster: Cluster) -> str:
+        return self._commands(cluster, "")
+
+    def powershell_at(self, cluster: Cluster, now_ns: int) -> str:
+        return self._commands(cluster, default_name(vm_name(cluster, self.vm), now_ns))
+
+    def _commands(self, cluster: Cluster, name: str) -> str:
+        by_hand = "Select Apply, then Take Snapshot and Apply." if self.takes_first else "Select Apply."
+        by_hand += f" Call the new snapshot {name}." if self.takes_first and name else ""
+        take = f"{get_vm(cluster, self.vm)} | {_checkpoint(cluster, self.vm, name)}" if self.takes_first else ""
+        first = steps(take, _turned_off(cluster, self.vm))
+        return self.in_powershell(cluster, "Restore-VMSnapshot -Confirm:$false", by_hand, first)
+
+
+def rest_after(one: Snapshot) -> str:
+    """Return the VM's state after a snapshot has been applied, as a sentence fragment. Hyper-V doesn't start the VM by
+    itself on any release (`ApplyVirtualSystemSnapshot`).
+    """
+    if one.memory_bytes:
+        return "will be saved. Start it to continue."
+    return "will be off. Start it to continue."
+
+
+def _in_reach_there(cluster: Cluster, vm: VirtualMachine, one: Snapshot) -> Iterator[Problem]:
+    """Check access to the snapshot's own files, which may be stored elsewhere than the VM's present ones."""
+    yield from (
+        Problem(
+            "other-node",
+            f"{disk.name} of '{one.name}' is on a local disk of {cluster.nodes[disk.local_node].name}.",
+            f"Move {vm.name} to that node first.",
+        )
+        for disk in one.disks
+        if disk.local_node not in (None, vm.owner) and disk.local_node is not None
+    )
+    yield from _in_reach(cluster, vm, tuple(disk for disk in one.disks if disk.local_node in (None, vm.owner)))
+
+
+def _comes_back_otherwise(cluster: Cluster, vm: VirtualMachine, one: Snapshot) -> Iterator[Problem]:
+    """Warn of parts of the snapshot that can't be restored as they were."""
+    for adapter in one.held.adapters if one.held is not None else ():
+        if adapter.network is not None and adapter.network not in cluster.networks:
+            text = f"The network of {adapter.name} no longer exists, so the adapter of {vm.name} won't be connected."
+            yield warning("no-network", text, "Connect the adapter to another network afterwards.")
+    adapters = one.held.adapters[len(vm.adapters) :] if one.held is not None else ()
+    others = {taken.mac: other.name for other in cluster.vms.values() for taken in other.adapters}
+    for adapter in adapters:
+        if adapter.mac and adapter.mac in others:
+            text = f"The MAC address {adapter.mac} of {adapter.name} is now used by {others[adapter.mac]}."
+            yield warning("mac-taken", text, "The adapter won't have an address until you assign one.")
+    held = {disk.path for disk in one.disks}
+    loose = [disk.name for disk in added_since(vm) if disk.path not in held]
+    if loose:
+        text = f"'{one.name}' doesn't include {', '.join(loose[:3])}, so these disks will be removed from {vm.name}."
+        yield warning("loose-disks", text, "The files are kept. Add the disks again afterwards.")
+
+
+def added_since(vm: VirtualMachine) -> tuple[VirtualDisk, ...]:
+    """Return the disks that were added after the snapshot that the current state is based on."""
+    current = by_id(vm.snapshots).get(vm.current_snapshot)
+    below = {disk.path for disk in current.disks} if current is not None else set()
+    return tuple(disk for disk in vm.disks if disk.parent not in below)
+
+
+class RevertVm(FreeVmRequest, frozen=True, tag="revert"):
+    """Return a VM to the snapshot that its current state is based on."""
+
+    title_text = "Revert {vm}"
+
+    def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+        current = by_id(vm.snapshots).get(vm.current_snapshot)
+        if current is None or current.is_deleted:
+            text = f"{vm.name} has no {in_terms_of(cluster.profile, 'snapshot')} to return to."
+            yield Problem("no-snapshot", text, "Take one first, or apply another one.")
+        else:
+            yield from ApplySnapshot(self.vm, current.id).problems_of(cluster, vm)
+
+    def powershell(self, cluster: Cluster) -> str:
+        """See Request.powershell. The snapshot that "Now" builds on may not be the newest one."""
+        if not is_2012(cluster):
+            return in_hyper_v_manager(cluster, self.vm, "Select Revert.")
+        parent = f"Get-VMSnapshot -ParentOf ({get_vm(cluster, self.vm)})"
+        restore = "$checkpoint | Restore-VMSnapshot -Confirm:$false"
+        return steps(f"$checkpoint = {parent}", _turned_off(cluster, self.vm), restore)
+
+
+class RenameSnapshot(OneSnapshot, frozen=True, tag="rename-snapshot"):
+    """Rename a snapshot."""
+
+    name: str
+
+    leaves_files: ClassVar[bool] = True
+
+    def title(self, cluster: Cluster) -> str:
+        return f"Rename {self.called(cluster)} of {vm_name(cluster, self.vm)} to '{self.name[:LONGEST_NAME]}'"
+
+    def further_problems(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+        del cluster
+        if not _is_name(self.name, least=1):
+            text = f"The name must have 1 to {LONGEST_NAME} characters on one line."
+            yield Problem("name", text)
+
+    def powershell(self, cluster: Cluster) -> str:
+        command = f"Rename-VMSnapshot -NewName {quoted(self.name.strip())}"
+        return self.in_powershell(cluster, command, f"Rename it to {self.name}.")
+
+
+class DeleteSnapshot(OneSnapshot, frozen=True, tag="delete-snapshot"):
+    """Delete a snapshot, or with `subtree` also all that depend on it. Its files are merged later."""
+
+    subtree: bool = False
+
+    def title(self, cluster: Cluster) -> str:
+        what = " and its subtree" if self.subtree else ""
+        return f"Delete {self.called(cluster)}{what} of {vm_name(cluster, self.vm)}"
+
+    def further_problems(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+        yield from _in_reach(cluster, vm, by_id(vm.snapshots)[self.snapshot].disks)
+        if self.subtree:
+            below = len(shown(descendants(vm.snapshots, self.snapshot)))
+            yield warning(
+                "data-loss",
+                f"{below + 1} {in_terms_of(cluster.profile, 'snapshots')} of {vm.name} will be deleted. Its current "
+                "state doesn't change.",
+            )
+        if vm.state.holds_memory and not cluster.profile.features.live_merge:
+            text = f"The files of {vm.name} will be merged the next time it is off."
+            yield warning("merge-pending", text)
+        yield from self._merge_problems(cluster, vm)
+
+    def _merge_problems(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
+        """Check that there is enough space for the merge that follows."""
+        below = descendants(vm.snapshots, self.snapshot) if self.subtree else ()
+        gone = {self.snapshot, *(one.id for one in below)}
+        tree = tuple(replace(one, is_deleted=True) if one.id in gone else one for one in vm.snapshots)
+        merging = next_merging(replace(vm, snapshots=tree))
+        short = room_problem(cluster, vm, merging) if merging is not None else None
+        if short is not None:
+            text = f"{short.message} The files are merged when there is enough space. No data is lost."
+            yield warning("merge-needs-room", text, short.remedy)
+
+    def powershell(self, cluster: Cluster) -> str:
+        more = " -IncludeAllChildSnapshots" if self.subtree else ""
+        by_hand = "Select Delete Snapshot Subtree." if self.subtree else "Select Delete Snapshot."
+        return self.in_powershell(cluster, f"Remove-VMSnapshot{more}", by_hand)
+
+
+class Merging(msgspec.Struct, frozen=True):
+    """The files of a deleted snapshot and those based on them, before and after they are merged."""
+
+    lower: Snapshot
+    pairs: tuple[tuple[VirtualDisk, VirtualDisk], ...]
+    """Each child file with the result of merging it. A file that isn't based on the snapshot stays unchanged."""
+
+    @property
+    def moved_bytes(self) -> int:
+        """Return how much has to be read and written."""
+        return sum(upper.file_bytes for upper, one in self.pairs if one.path != upper.path)
+
+    @property
+    def freed_bytes(self) -> int:
+        """Return how much space the merge frees."""
+        before = {disk.path: disk.file_bytes for disk in self.lower.disks}
+        taken = sum(one.file_bytes - before.get(one.path, 0) for upper, one in self.pairs if one.path != upper.path)
+        return self.moved_bytes - taken
+
+    def growth(self) -> dict[tuple[VolumeId | None, LunId | None], int]:
+        """Return how much the parent files grow in each location while the other files still exist."""
+        before = {disk.path: disk.file_bytes for disk in self.lower.disks}
+        found: dict[tuple[VolumeId | None, LunId | None], int] = {}
+        for upper, one in self.pairs:
+            if one.path != upper.path:
+                home = (upper.volume, upper.lun)
+                found[home] = found.get(home, 0) + max(0, one.file_bytes - before.get(one.path, 0))
+        return found
+
+
+def merging_of(vm: VirtualMachine, lower: Snapshot) -> Merging:
+    """Return what merging the files of a deleted snapshot would do."""
+    known = files(vm.snapshots, vm.disks)
+    frozen = {disk.path: disk for disk in lower.disks}
+    pairs = []
+    for upper in disks_above(vm.snapshots, lower.id, vm.disks):
+        below = frozen.get(upper.parent)
+        hot = storage.hot_bytes(storage.base_disk(known, upper))
+        pairs.append((upper, upper if below is None else storage.merged_disk(upper, below, hot)))
+    return Merging(lower, tuple(pairs))
+
+
+def next_merging(vm: VirtualMachine) -> Merging | None:
+    """Return the first merge that is possible. None: nothing to merge, or several snapshots depend on each file."""
+    lower = mergeable(vm.snapshots, vm.current_snapshot)
+    return merging_of(vm, lower) if lower is not None else None
+
+
+def state_problem(cluster: Cluster, vm: VirtualMachine) -> Problem | None:
+    """Return why the VM's state prevents merging. None: it doesn't."""
+    if not deleted(vm.snapshots):
+        return Problem("nothing-to-merge", f"No files of {vm.name} are waiting to be merged.")
+    merging = next_merging(vm)
+    if merging is None:
+        text = f"Several {in_terms_of(cluster.profile, 'snapshots')} still depend on the deleted ones of {vm.name}."
+        return Problem("branches", text, "Their files can be merged when only one of them is left.")
+    live = cluster.profile.features.live_merge
+    if vm.state is not VmState.OFF and not (live and vm.state is VmState.RUNNING):
+        when = "off or running" if live else "off"
+        text = f"The files can only be merged while {vm.name} is {when}, and it is {label(vm.state)}."
+        return Problem("not-off", text, "Shut down the virtual machine.")
+    node = cluster.nodes[vm.owner]
+    if not node.is_up:
+        text = f"{node.name}, the owner of {vm.name}, is {label(node.state)}."
+        return Problem("node-down", text, "Bring the node up, or move the virtual machine to another node.")
+    for disk in (*merging.lower.disks, *(upper for upper, _ in merging.pairs)):
+        if not disk_access(cluster, vm.owner, disk).is_there:
+            text = f"{node.name} can't access {disk.name} of {vm.name}."
+            return Problem("no-way", text, "Restore its storage (path, LUN, SAN or volume).")
+    return None
+
+
+def room_problem(cluster: Cluster, vm: VirtualMachine, merging: Merging) -> Problem | None:
+    """Return the problem that there isn't enough space for the merge. None: there is."""
+    needed = merging.growth()
+    for upper, _ in merging.pairs:
+        place = place_of(cluster, upper)
+        wanted = needed.get((upper.volume, upper.lun), 0)
+        if place is not None and wanted > place[2]:
+            text = f"Merging the files of {vm.name} needs {format_bytes(wanted)} on {place[0]}, which has"
+            return Problem("no-room", f"{text} {format_bytes(place[2])} of free space.", "Free some space there.")
+    return None
+
+
+def why_pending(cluster: Cluster, vm: VirtualMachine) -> Problem | None:
+    """Return why the files of deleted snapshots haven't been merged yet. None: they're being merged, or will be at
+    once."""
+    problem = state_problem(cluster, vm)
+    if problem is not None:
+        return problem
+    if any(one.is_put_off for one in vm.snapshots):
+        text = f"Merging the files of {vm.name} was canceled."
+        return Problem(
+            "put-off",
+            text,
+            "It starts again when you select Merge, or the next time the virtual machine is turned off.",
+        )
+    merging = next_merging(vm)
+    return room_problem(cluster, vm, merging) if merging is not None else None
+
+
+class MergeSnapshots(FreeVmRequest, frozen=True, tag="merge-snapshots"):
+    """Merge the files of deleted snapshots after merging was canceled."""
+
+    title_text = "Merge the deleted snapshots of {vm}"
+
+    def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
+        if vm.task is not None:
+            return (
+                Problem(
+                    "merges",
+                    f"The files of {vm.name} are already being merged.",
+                    "Wait until the operation has finished.",
+                ),
+            )
+        problem = state_problem(cluster, vm)
+        merging = next_merging(vm)
+        if problem is None and merging is not None:
+            problem = room_problem(cluster, vm, merging)
+        return (problem,) if problem is not None else ()
+
+    def powershell(self, cluster: Cluster) -> str:
+        return comment(f"Hyper-V merges the files of {vm_name(cluster, self.vm)} by itself while it is off.")
+
+
+class CancelSnapshot(CancelRequest, frozen=True, tag="cancel-snapshot"):
+    """Cancel taking a snapshot or merging files. All existing files stay as they are."""
+
+    cmdlet = "# No cmdlet cancels it. Cancel it in Hyper-V Manager."
+
+    cancels = CANCELLABLE
+    over = "This operation is no longer in progress."
+
+    def title(self, cluster: Cluster) -> str:
+        task = cluster.tasks.get(self.task)
+        if task is None:
+            return in_terms_of(cluster.profile, "Cancel a snapshot")
+        merges = task.kind is TaskKind.MERGE
+        text = "Cancel merging the snapshots of {vm}" if merges else "Cancel the snapshot of {vm}"
+        return in_terms_of(cluster.profile, text).format(vm=vm_name(cluster, task.vm))

@@ -1,0 +1,65 @@
+"""`hvgui inventory` of tables: the plan, its answer in words and as JSON, and what is refused."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+
+import pytest
+
+from hvgui import cli
+from hvgui.cli.files import record_of
+from hvgui.cli.terminal import BAD_INPUT
+from rvtools_export import rvtools_sheets
+from workbook_writing import write_workbook
+
+
+@pytest.fixture(scope="module")
+def export(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    return write_workbook(tmp_path_factory.mktemp("export") / "rvtools.xlsx", rvtools_sheets(40, 34))
+
+
+def test_answer_names_vms_that_do_not_fit(export: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    out = tmp_path / "plan.hvlab"
+    command = ["inventory", str(export), "-o", str(out), "--nodes", "2", "--memory", "176GB", "--cluster", "cluster1"]
+    assert cli.main(command) == 0
+    said = capsys.readouterr().out
+    assert "CLUSTER1 (2022): 2 nodes, 36 VMs" in said
+    assert "N-1 capacity: no." in said
+    assert "  NODE1: vm000" in said
+    assert cli.main([*command, "--force", "--memory", "1TB", "--growth", "10", "--json"]) == 0
+    told = json.loads(capsys.readouterr().out)
+    assert (told["vms"], told["plan"]["fits"], told["plan"]["survives_one"], told["plan"]["losses"]) == (
+        36,
+        True,
+        True,
+        [],
+    )
+    assert len(record_of(out).vms) == 36
+
+
+@pytest.mark.parametrize(
+    ("more", "words"),
+    [
+        (["--cluster", "TEST"], "The cluster 'TEST' wasn't found in rvtools.xlsx. Available: Cluster1, Cluster2."),
+        (["--nodes", "many"], "--nodes: 'many' isn't a whole number."),
+        (["--memory", "much"], "'much' isn't a size"),
+        (["--column", "memory"], "Use memory='RAM GB'"),
+        (["--nodes", "99"], "has 1 to 64 nodes, not 99"),
+    ],
+)
+def test_invalid_options_are_reported(
+    export: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str], more: list[str], words: str
+) -> None:
+    assert cli.main(["inventory", str(export), "-o", str(tmp_path / "plan.hvlab"), *more]) == BAD_INPUT
+    assert words in capsys.readouterr().err
+    assert not (tmp_path / "plan.hvlab").exists()
+
+
+def test_unknown_headings_are_chosen_by_option(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    table, out = tmp_path / "a.csv", tmp_path / "plan.hvlab"
+    table.write_text("Maschine;Kerne\nA;2\nB;3\n")
+    assert cli.main(["inventory", str(table), "-o", str(out)]) == BAD_INPUT
+    assert "--column name=HEADING; the headings are: Maschine, Kerne." in capsys.readouterr().err
+    assert cli.main(["inventory", str(table), "-o", str(out), "--column", "name=Maschine", "processors=Kerne"]) == 0
+    assert [(vm.name, vm.vcpus) for vm in record_of(out).vms] == [("A", 2), ("B", 3)]

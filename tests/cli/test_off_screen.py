@@ -1,0 +1,24 @@
+"""Qt draws without a screen on every system."""
+
+from __future__ import annotations
+
+from hvgui.cli.window import draw_off_screen
+
+
+def test_windows_is_told_where_its_fonts_are() -> None:
+    variables = {"SYSTEMROOT": "D:\\Windows"}
+    draw_off_screen(variables, "win32")
+    assert variables["QT_QPA_PLATFORM"] == "offscreen"
+    assert variables["QT_QPA_FONTDIR"] == "D:\\Windows\\Fonts"
+
+
+def test_a_chosen_folder_of_fonts_stays() -> None:
+    variables = {"QT_QPA_FONTDIR": "E:\\fonts"}
+    draw_off_screen(variables, "win32")
+    assert variables["QT_QPA_FONTDIR"] == "E:\\fonts"
+
+
+def test_other_systems_find_their_fonts_by_themselves() -> None:
+    variables: dict[str, str] = {}
+    draw_off_screen(variables, "linux")
+    assert variables == {"QT_QPA_PLATFORM": "offscreen"}

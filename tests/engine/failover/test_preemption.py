@@ -1,0 +1,117 @@
+"""Preemption: after a failure VMs of lower priority make room for one that finds none, from 2012 on."""
+
+from __future__ import annotations
+
+import pytest
+from msgspec.structs import replace
+
+from chaos_labs import wrongs
+from engine_world import NODE1, VM, Lab, guest, lab_record
+from failover_labs import PATIENT, where
+from hvgui.cluster.records.vms import Priority, VmState
+from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.values.ids import VmId
+from hvgui.engine.saving.saved_world import restore, snapshot
+from hvgui.requests.failover.failover_policy import SetGroupSet
+from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
+from hvgui.requests.vms.create_and_delete import DeleteVm
+
+RUNNING, SAVED, CRITICAL = VmState.RUNNING, VmState.SAVED, VmState.CRITICAL
+
+
+def full(year: str, lost: Priority, *others: Priority) -> Lab:
+    """A node with a VM of 16 GB fails; the other one has 30 GB, of which VMs of 10 GB have most."""
+    vms = [guest(0, 0, 16), *(guest(row, 1, 10) for row in range(1, len(others) + 1))]
+    ranked = (replace(vm, priority=one, failover=PATIENT) for vm, one in zip(vms, (lost, *others), strict=True))
+    lab = Lab(lab_record(*ranked, profile=PROFILES[year]))
+    lab.ask(CrashNode(NODE1))
+    return lab
+
+
+@pytest.mark.parametrize(
+    ("year", "lost", "others", "states"),
+    [
+        ("2012 R2", Priority.HIGH, (Priority.MEDIUM, Priority.LOW), [RUNNING, RUNNING, SAVED]),
+        ("2012 R2", Priority.MEDIUM, (Priority.MEDIUM, Priority.MEDIUM), [CRITICAL, RUNNING, RUNNING]),
+        ("2012 R2", Priority.LOW, (Priority.HIGH, Priority.HIGH), [CRITICAL, RUNNING, RUNNING]),
+        ("2008 R2", Priority.HIGH, (Priority.LOW, Priority.LOW), [CRITICAL, RUNNING, RUNNING]),
+    ],
+)
+def test_only_less_important_vms_make_room(
+    year: str, lost: Priority, others: tuple[Priority, ...], states: list[VmState]
+) -> None:
+    lab = full(year, lost, *others)
+    lab.until(600.0)
+    assert [state for _, state in where(lab)] == states
+    assert wrongs(lab.world) == []
+
+
+def test_freed_memory_is_reserved_for_the_waiting_vm() -> None:
+    """10 GB are free and 8 GB are being saved for a VM of 16 GB: one of 8 GB that is less important has to wait."""
+    sizes = ((0, 16, Priority.HIGH), (0, 8, Priority.MEDIUM), (1, 12, Priority.HIGH), (1, 8, Priority.LOW))
+    vms = (replace(guest(row, owner, size), priority=one) for row, (owner, size, one) in enumerate(sizes))
+    lab = Lab(lab_record(*vms, profile=PROFILES["2012 R2"]))
+    lab.ask(CrashNode(NODE1))
+    lab.until(600.0)
+    assert [state for _, state in where(lab)] == [RUNNING, CRITICAL, RUNNING, SAVED]
+
+
+def test_vms_wait_for_memory_that_a_vm_still_has_while_it_is_saved() -> None:
+    """16 GB will be free, and 4 GB of them are for the most important VM. Until then, no VM can start there."""
+    sizes = ((0, 4, Priority.HIGH), (0, 5, Priority.MEDIUM), (1, 14, Priority.HIGH), (1, 16, Priority.LOW))
+    vms = (replace(guest(row, owner, size), priority=one) for row, (owner, size, one) in enumerate(sizes))
+    lab = Lab(lab_record(*vms, profile=PROFILES["2012 R2"]))
+    lab.ask(CrashNode(NODE1))
+    lab.until(600.0)
+    assert [state for _, state in where(lab)] == [RUNNING, RUNNING, RUNNING, SAVED]
+    assert "failover-failed" not in lab.codes
+
+
+def test_no_more_vms_are_saved_than_the_others_need() -> None:
+    """Two VMs of 2 GB are saved before the one of 4 GB, so who waited for that one starts first. Its room is left."""
+    sizes = [(0, 4, Priority.MEDIUM), (0, 4, Priority.MEDIUM), (1, 18, Priority.HIGH), (1, 4, Priority.LOW)]
+    sizes += 4 * [(1, 2, Priority.LOW)]
+    vms = (replace(guest(row, owner, size), priority=one) for row, (owner, size, one) in enumerate(sizes))
+    lab = Lab(lab_record(*vms, profile=PROFILES["2012 R2"]))
+    lab.ask(CrashNode(NODE1))
+    lab.until(600.0)
+    states = [state for _, state in where(lab)]
+    assert states[:4] == [RUNNING, RUNNING, RUNNING, SAVED]
+    assert sorted(state.value for state in states[4:]) == ["running", "running", "saved", "saved"]
+    assert wrongs(lab.world) == []
+
+
+def test_vms_of_sets_that_start_first_make_no_room_for_later_ones() -> None:
+    """They would start again, and be saved again, without end."""
+    vms = (guest(0, 0, 16), guest(1, 1, 10), guest(2, 1, 10))
+    ranked = (replace(vm, priority=Priority.LOW if vm.id else Priority.HIGH, failover=PATIENT) for vm in vms)
+    lab = Lab(lab_record(*ranked, profile=PROFILES["2016"]))
+    lab.ask(SetGroupSet("Base", (VmId(1), VmId(2))))
+    lab.ask(SetGroupSet("Apps", (VM,), after=("Base",)))
+    lab.ask(CrashNode(NODE1))
+    lab.until(900.0)
+    assert "preempted" not in lab.codes
+    assert [state for _, state in where(lab)] == [CRITICAL, RUNNING, RUNNING]
+
+
+def test_a_vm_is_deleted_while_another_one_makes_room_for_it() -> None:
+    lab = full("2012 R2", Priority.HIGH, Priority.MEDIUM, Priority.LOW)
+    lab.until_told("preempted", 30.0)
+    lab.ask(DeleteVm(VM))
+    lab.world = restore(snapshot(lab.world))
+    lab.until(600.0)
+    assert [state for _, state in where(lab)] == [RUNNING, RUNNING]
+
+
+def test_preempted_vm_restarts_where_there_is_room() -> None:
+    """Also in a lab that was closed in the midst of it."""
+    lab = full("2012 R2", Priority.HIGH, Priority.LOW, Priority.LOW)
+    lab.until_told("preempted", 30.0)
+    assert lab.world.preempted
+    lab.world = restore(snapshot(lab.world))
+    lab.until(600.0)
+    assert sorted(state.value for _, state in where(lab)) == ["running", "running", "saved"]
+    lab.ask(PowerOnNode(NODE1))
+    lab.until(1_200.0)
+    assert {state for _, state in where(lab)} == {RUNNING}
+    assert not lab.world.preempted

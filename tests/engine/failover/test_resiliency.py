@@ -1,0 +1,490 @@
+"""Compute and storage resiliency of 2016 and later: isolated and quarantined nodes, and what becomes of their VMs."""
+
+from __future__ import annotations
+
+import pytest
+from msgspec.structs import replace
+
+from chaos_labs import wrongs
+from engine_world import CLIENTS, NODE1, NODE2, NODE3, VM, Lab, guest, lab_record
+from failover_labs import PATIENT, failing, machine, node_states, where
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.failover import ResiliencyLevel, ResiliencySettings
+from hvgui.cluster.records.nodes import NodeState, ServiceState
+from hvgui.cluster.records.quorum import QuorumModel
+from hvgui.cluster.records.storage import LunUse
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.results.what_if import WhatIfCase, WhatIfKind
+from hvgui.cluster.rules.quorum import quorum_status
+from hvgui.cluster.values.ids import LunId, NodeId, SanId
+from hvgui.engine.cluster_service.membership import REJOIN_SECONDS
+from hvgui.engine.saving.saved_world import restore, snapshot
+from hvgui.lab.what_if.trial import run_trial
+from hvgui.requests.core.problems import blockers
+from hvgui.requests.core.request import Request
+from hvgui.requests.failover.fault_domains import SetFaultDomain, SetPreferredSite
+from hvgui.requests.failover.quorum import FailWitnessShare, RestoreWitnessShare, SetQuorum
+from hvgui.requests.failover.resiliency import ClearQuarantine, SetResiliency, SetVmResiliency
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.network.cluster_networks import CutLink, HealNetwork, PartitionNetwork
+from hvgui.requests.nodes.failures import CrashClusterService, CrashNode, PowerOnNode
+from hvgui.requests.nodes.membership import EvictNode, StartClusterService, StopClusterService
+from hvgui.requests.nodes.pause_and_drain import PauseNode, ResumeNode
+from hvgui.requests.storage.sans import FailSan, RestoreSan
+from hvgui.requests.storage.shared_volumes import AddFileShare, MoveCoordinator, RemoveSharedVolume
+
+TODAY = PROFILES["2022"]
+ISOLATION = 247.5
+"""ResiliencyDefaultPeriod and the regroup."""
+
+
+def today(*vms_owners: int) -> Lab:
+    """Three nodes of Windows Server 2022 that miss five heartbeats, with a VM on each node that is named."""
+    vms = (replace(guest(row, owner), failover=PATIENT) for row, owner in enumerate(vms_owners or (0,)))
+    return failing(*vms, profile=TODAY)
+
+
+def cut_off(lab: Lab, node: NodeId) -> None:
+    lab.ask(PartitionNetwork(groups=((node,),)))
+    lab.until_told("node-isolated", 10.0)
+
+
+@pytest.mark.parametrize("year", ["2012 R2", "2022"])
+def test_vms_of_a_crashed_node_start_elsewhere_four_minutes_later_from_2016_on(year: str) -> None:
+    lab = failing(replace(guest(), failover=PATIENT), profile=PROFILES[year])
+    lab.ask(CrashNode(NODE1))
+    began = lab.until_told("failover-began", 600.0).time_ns / 1e9
+    expected = 5.0 + (ISOLATION if year == "2022" else 0.0)
+    assert expected <= began <= expected + 1.0
+    lab.until_quiet()
+    assert machine(lab).state is VmState.RUNNING
+
+
+def test_node_that_returns_in_time_keeps_its_vms() -> None:
+    """On a Cluster Shared Volume they pause at once, because an isolated node is no member of the cluster."""
+    lab = today(2, 0)
+    cut_off(lab, NODE3)
+    assert lab.world.cluster.nodes[NODE3].state is NodeState.ISOLATED
+    assert where(lab) == [(2, VmState.PAUSED_CRITICAL), (0, VmState.RUNNING)]
+    assert machine(lab).assigned_bytes > 0
+    assert wrongs(lab.world) == []
+    lab.until(60.0)
+    lab.ask(HealNetwork())
+    lab.until_told("runs-on", 20.0)
+    assert where(lab) == [(2, VmState.RUNNING), (0, VmState.RUNNING)]
+    assert "isolation-ended" in lab.codes
+    assert "vm-lost" not in lab.codes
+    assert lab.world.cluster.nodes[NODE3].isolated_since_ns is None
+
+
+def test_a_node_that_is_not_back_in_time_loses_its_vms_to_the_others() -> None:
+    lab = today(2)
+    cut_off(lab, NODE3)
+    isolated = lab.seconds
+    lab.world = restore(snapshot(lab.world))
+    began = lab.until_told("failover-began", 300.0).time_ns / 1e9
+    assert began == pytest.approx(isolated + ISOLATION)
+    assert wrongs(lab.world) == []
+    lab.until_quiet()
+    owner, state = where(lab)[0]
+    assert (owner in (0, 1), state) == (True, VmState.RUNNING)
+
+
+def test_a_vm_may_have_a_period_of_its_own() -> None:
+    lab = today(2, 2)
+    lab.ask(SetVmResiliency(VM, resiliency_seconds=30.0))
+    cut_off(lab, NODE3)
+    isolated = lab.seconds
+    first, second = (lab.until_told("failover-began", 300.0) for _ in range(2))
+    assert (first.vm, first.time_ns / 1e9) == (0, pytest.approx(isolated + 37.5))
+    assert (second.vm, second.time_ns / 1e9) == (1, pytest.approx(isolated + ISOLATION))
+
+
+def test_vms_without_a_period_leave_an_isolated_node_at_once() -> None:
+    """`ResiliencyDefaultPeriod` 0, and a VM whose group has a `ResiliencyPeriod` of its own."""
+    lab = today(2, 2)
+    lab.ask(SetResiliency(ResiliencySettings(default_period_seconds=0.0)))
+    lab.ask(SetVmResiliency(VM, resiliency_seconds=60.0))
+    said = lab.api.forecast("crash-node", node="NODE3").message
+    assert "1 min while the node is isolated, 47 s to start" in said
+    cut_off(lab, NODE3)
+    isolated = lab.seconds
+    lab.until(isolated + 100.0)
+    began = [(event.vm, event.time_ns / 1e9) for event in lab.sink.events if event.code == "failover-began"]
+    assert began == [(1, pytest.approx(isolated)), (0, pytest.approx(isolated + 67.5))]
+
+
+def test_a_node_without_clustered_vms_is_down_and_not_isolated() -> None:
+    """Only hosts of VM roles are isolated when the others lose them."""
+    lab = today(0)
+    for node in (NODE2, NODE3):
+        lab.ask(PartitionNetwork(groups=((node,),)))
+        lab.until_told("node-removed", 10.0)
+        lab.ask(HealNetwork())
+        lab.until_told("node-up", 20.0)
+    assert "node-isolated" not in lab.codes
+
+
+def test_isolation_ends_without_promising_failover_when_quorum_is_lost() -> None:
+    lab = Lab(on_share(today(2, 0).world.cluster.record()))
+    cut_off(lab, NODE3)
+    lab.ask(CrashNode(NODE1))
+    lab.ask(CrashNode(NODE2))
+    said = lab.until_told("isolation-over", 300.0).message
+    assert said.endswith("and its VMs can't start on other nodes because the cluster has no quorum")
+    assert "unmonitored-moved" not in lab.codes
+    assert machine(lab).state is VmState.CRITICAL
+
+
+def test_a_shorter_period_counts_for_nodes_that_are_isolated_already() -> None:
+    lab = today(2)
+    cut_off(lab, NODE3)
+    lab.until(60.0)
+    lab.ask(SetResiliency(ResiliencySettings(default_period_seconds=10.0)))
+    assert lab.until_told("failover-began", 1.0).time_ns == 60 * 10**9
+
+
+def test_a_migration_from_an_isolated_node_fails_and_its_vm_stays() -> None:
+    lab = today(2)
+    lab.ask(PartitionNetwork(groups=((NODE3,),)))
+    lab.until(4.0)
+    lab.ask(HealNetwork())
+    lab.ask(LiveMigrate(VM, NODE1))
+    lab.until(8.0)
+    cut_off(lab, NODE3)
+    assert machine(lab).task is None
+    assert where(lab) == [(2, VmState.PAUSED_CRITICAL)]
+
+
+def test_a_node_is_quarantined_when_it_is_isolated_for_the_third_time_within_an_hour() -> None:
+    """Its VMs leave it by live migration once it is heard again, and it is out for two hours."""
+    lab = today(2, 0)
+    for turn in range(3):
+        lab.until(turn * 100.0)
+        cut_off(lab, NODE3)
+        lab.ask(HealNetwork())
+        lab.until_told("isolation-ended", 60.0)
+    assert {"node-quarantined", "quarantined-node-tried"} <= set(lab.codes)
+    lab.until_told("live-migrate-succeeded", 200.0)
+    lab.until(lab.seconds + 1.0)
+    assert "service-stopped" in lab.codes
+    node = lab.world.cluster.nodes[NODE3]
+    assert (where(lab)[0][1], where(lab)[0][0] != 2) == (VmState.RUNNING, True)
+    assert node.quarantined_until_ns is not None
+    assert [one.code for one in blockers(StartClusterService(NODE3).check(lab.world.cluster))] == ["quarantined"]
+    cleared = lab.fork()
+    cleared.ask(ClearQuarantine(NODE3))
+    cleared.until_told("node-up", 20.0)
+    lab.until_told("node-up", 7_300.0)
+    assert lab.world.now_ns >= node.quarantined_until_ns
+
+
+@pytest.mark.parametrize(
+    "settings",
+    [
+        ResiliencySettings(default_period_seconds=0.0, quarantine_threshold=2),
+        ResiliencySettings(ResiliencyLevel.SPECIAL_HEARTBEAT, quarantine_threshold=2),
+        ResiliencySettings(quarantine_threshold=2),
+    ],
+)
+def test_a_quarantined_node_whose_vms_are_gone_does_not_join(settings: ResiliencySettings) -> None:
+    """Each loss of a node counts, whether or not it was isolated. Event 1675: it can't join."""
+    lab = today(2)
+    lab.ask(SetResiliency(settings))
+    for _ in range(2):
+        lab.ask(CrashNode(NODE3))
+        lab.until(lab.seconds + 10.0)
+        lab.ask(PowerOnNode(NODE3))
+        lab.until(lab.seconds + 400.0)
+    assert lab.codes.count("node-up") == 1
+    assert lab.codes.count("quarantined-node-tried") == 1
+    said = lab.world.cluster.operations.ended[-1].message
+    assert said == "NODE3 has started. It didn't join the cluster because it is quarantined."
+    node = lab.world.cluster.nodes[NODE3]
+    assert (node.state, node.service, node.isolated_since_ns) == (NodeState.DOWN, ServiceState.STOPPED, None)
+    assert (machine(lab).state, where(lab)[0][0] != 2) == (VmState.RUNNING, True)
+    assert wrongs(lab.world) == []
+
+
+def test_a_quarantine_can_last_until_somebody_clears_it() -> None:
+    """`QuarantineDuration` 0xFFFFFFFF."""
+    lab = today(2)
+    lab.ask(SetResiliency(ResiliencySettings(quarantine_threshold=1, quarantine_seconds=float(0xFFFF_FFFF))))
+    lab.ask(CrashClusterService(NODE3))
+    said = next(event.message for event in lab.sink.events if event.code == "node-quarantined")
+    assert said.endswith("It can't join until its quarantine is cleared")
+    lab.until(100_000.0)
+    assert node_states(lab)[2] is NodeState.DOWN
+    lab.ask(ClearQuarantine(NODE3))
+    lab.until_told("node-up", 20.0)
+
+
+CUT, HEAL = PartitionNetwork(((NODE1,),)), HealNetwork()
+
+
+@pytest.mark.parametrize(
+    ("before", "state"),
+    [
+        ((PauseNode(NODE1), CUT, HEAL), NodeState.PAUSED),
+        ((StopClusterService(NODE1), CUT, HEAL), NodeState.UP),
+        ((StopClusterService(NODE1), CrashClusterService(NODE1)), NodeState.UP),
+        ((PauseNode(NODE1), StopClusterService(NODE1), ResumeNode(NODE1), CUT, HEAL), NodeState.UP),
+        ((PauseNode(NODE1), *(CUT, HEAL) * 3), NodeState.PAUSED),
+    ],
+)
+def test_returning_node_is_paused_only_if_paused_manually(before: tuple[Request, ...], state: NodeState) -> None:
+    """Its VM takes two minutes to leave. The last one is isolated three times, and quarantined for two hours."""
+    lab = failing(guest(gigabytes=16), profile=TODAY)
+    for number, request in enumerate(before):
+        lab.until(30.0 * number)
+        lab.ask(request)
+    lab.until(8_000.0 if len(before) > 5 else 500.0)
+    assert node_states(lab)[0] is state
+
+
+def test_no_more_than_a_quarter_of_the_nodes_is_quarantined_at_a_time() -> None:
+    """An estimate; of up to seven nodes it is one."""
+    lab = today()
+    lab.ask(SetResiliency(ResiliencySettings(quarantine_threshold=1)))
+    for node in (NODE2, NODE3):
+        lab.ask(CrashClusterService(node))
+        lab.until(lab.seconds + 100.0)
+    assert lab.codes.count("node-quarantined") == 1
+    assert [one.quarantined_until_ns is not None for one in lab.world.cluster.nodes.values()] == [False, True, False]
+
+
+def test_estimates_of_resiliency_are_settings_of_the_platform() -> None:
+    """How many nodes can be quarantined, and when a crashed Cluster service restarts: nobody has published it."""
+    rules = replace(TODAY.failures, quarantined_share=0.7, service_restart_seconds=10.0)
+    lab = failing(guest(), profile=replace(TODAY, failures=rules))
+    lab.ask(SetResiliency(ResiliencySettings(quarantine_threshold=1)))
+    for node in (NODE2, NODE3):
+        lab.ask(CrashClusterService(node))
+        assert lab.world.cluster.nodes[node].service is ServiceState.CRASHED
+        lab.until(lab.seconds + 11.0)
+        assert lab.world.cluster.nodes[node].service is not ServiceState.CRASHED
+    assert lab.codes.count("node-quarantined") == 2
+
+
+@pytest.mark.parametrize(
+    ("year", "outage", "survives"), [("2012 R2", 90.0, False), ("2022", 90.0, True), ("2022", 1_801.0, False)]
+)
+def test_vms_without_storage_pause_for_half_an_hour_from_2016_on(year: str, outage: float, survives: bool) -> None:
+    lab = failing(replace(guest(), failover=PATIENT), profile=PROFILES[year])
+    lab.ask(FailSan(SanId(0)))
+    lab.until(1.0)
+    assert machine(lab).state is VmState.PAUSED_CRITICAL
+    lab.until(outage)
+    lab.ask(RestoreSan(SanId(0)))
+    assert ("vm-lost" not in lab.codes) is survives
+    assert (machine(lab).state is VmState.RUNNING) is survives
+
+
+def test_vm_set_not_to_pause_fails_without_its_disks() -> None:
+    lab = today()
+    lab.ask(SetVmResiliency(VM, storage_pause_seconds=0.0))
+    back = lab.fork()
+    lab.ask(FailSan(SanId(0)))
+    assert machine(lab).state is VmState.RUNNING
+    assert lab.until_told("vm-lost", 70.0).time_ns == 60 * 10**9
+    back.ask(FailSan(SanId(0)))
+    back.until(30.0)
+    back.ask(RestoreSan(SanId(0)))
+    back.until(100.0)
+    assert (machine(back).state, "paused-critical" in back.codes) == (VmState.RUNNING, False)
+
+
+def test_a_vm_that_runs_on_without_its_disks_pauses_when_it_is_set_to() -> None:
+    lab = Lab(lab_record(replace(guest(), storage_pause_seconds=0.0), profile=PROFILES["2022"]))
+    lab.ask(FailSan(SanId(0)))
+    assert lab.vm.state is VmState.RUNNING
+    lab.ask(SetVmResiliency(VM, storage_pause_seconds=600.0))
+    assert lab.vm.state is VmState.PAUSED_CRITICAL
+
+
+def test_storage_timeout_can_be_extended_while_a_vm_is_paused() -> None:
+    """What is left out of the request stays as it was."""
+    lab = today()
+    lab.ask(SetVmResiliency(VM, resiliency_seconds=600.0, storage_pause_seconds=60.0))
+    lab.ask(FailSan(SanId(0)))
+    lab.until(30.0)
+    lab.ask(SetVmResiliency(VM, storage_pause_seconds=120.0))
+    assert lab.until_told("vm-lost", 200.0).time_ns == 120 * 10**9
+    assert machine(lab).resiliency_seconds == 600.0
+
+
+@pytest.mark.parametrize(
+    ("seconds", "action"), [(1_800.0, "Pause -AutomaticCriticalErrorActionTimeout 30"), (0.0, "None")]
+)
+def test_pause_follows_the_critical_error_action(seconds: float, action: str) -> None:
+    written = SetVmResiliency(VM, storage_pause_seconds=seconds).powershell(today().world.cluster)
+    assert written.endswith(f" | Set-VM -AutomaticCriticalErrorAction {action}")
+
+
+@pytest.mark.parametrize("minutes", [0.5, 1_441.0])
+def test_vms_stay_paused_without_storage_for_1_to_1440_minutes(minutes: float) -> None:
+    problems = SetVmResiliency(VM, storage_pause_seconds=60.0 * minutes).check(today().world.cluster)
+    assert [one.code for one in problems] == ["range"]
+
+
+def on_share(lab_record: ClusterRecord) -> ClusterRecord:
+    """The same cluster with its volume as an SMB 3 share of a Scale-Out File Server."""
+    return replace(lab_record, volumes=tuple(replace(one, share="\\\\SOFS1\\VMs") for one in lab_record.volumes))
+
+
+def test_vms_on_a_file_share_run_on_unmonitored_while_their_node_is_isolated() -> None:
+    lab = Lab(on_share(today(2, 0).world.cluster.record()))
+    cut_off(lab, NODE3)
+    assert "vms-unmonitored" in lab.codes
+    assert where(lab) == [(2, VmState.RUNNING), (0, VmState.RUNNING)]
+    assert wrongs(lab.world) == []
+    assert [one.code for one in LiveMigrate(VM, NODE1).check(lab.world.cluster)] == ["isolated"]
+    assert "Wait until its VMs have started" in str(EvictNode(NODE3).check(lab.world.cluster)[0])
+    isolated = lab.seconds
+    back = lab.fork()
+    back.ask(HealNetwork())
+    back.until_told("vms-monitored", 20.0)
+    assert where(back)[0] == (2, VmState.RUNNING)
+    began = lab.until_told("failover-began", 300.0).time_ns / 1e9
+    assert began == pytest.approx(isolated + ISOLATION)
+    lab.until_quiet()
+    assert "unmonitored-moved" in lab.codes
+    assert "vm-lost" in lab.codes, "turned off on the isolated node as it starts elsewhere"
+    assert (where(lab)[0][0] != 2, where(lab)[0][1]) == (True, VmState.RUNNING)
+
+
+def test_a_lun_becomes_a_file_share_and_has_no_coordinator_to_move() -> None:
+    record = lab_record(profile=TODAY)
+    luns = tuple(replace(lun, use=LunUse.AVAILABLE) for lun in record.luns)
+    lab = Lab(replace(record, volumes=(), luns=luns))
+    lab.ask(AddFileShare(LunId(0), "SOFS1", "VMs"))
+    (volume,) = lab.world.cluster.volumes.values()
+    assert (volume.name, volume.path) == ("VMs", "\\\\SOFS1\\VMs")
+    problems = blockers(MoveCoordinator(volume.id, NODE2).check(lab.world.cluster))
+    assert [one.code for one in problems] == ["is-share"]
+    lab.ask(RemoveSharedVolume(volume.id))
+    assert not lab.world.cluster.volumes
+
+
+def test_vms_start_in_their_own_site_first() -> None:
+    """The nodes of the other site have fewer VMs, and would be chosen otherwise."""
+    sites = ("North", "North", "South")
+    vms = tuple(replace(guest(row, owner), failover=PATIENT) for row, owner in enumerate((0, 1, 1)))
+    lab = failing(*vms, profile=TODAY)
+    for node, site in enumerate(sites):
+        lab.ask(SetFaultDomain(NodeId(node), site))
+    preferring = lab.fork()
+    preferring.ask(SetPreferredSite("South", VM))
+    for one, owner in ((lab, 1), (preferring, 2)):
+        one.ask(CrashNode(NODE1))
+        one.until_quiet()
+        assert where(one)[0] == (owner, VmState.RUNNING)
+
+
+def test_what_if_counts_the_time_for_which_a_failed_node_is_isolated() -> None:
+    """Windows Server 2022, power off: five minutes were measured."""
+    outcome = run_trial(today(0).world, WhatIfCase(WhatIfKind.CRASH, (NODE1,)))
+    assert outcome.longest_down_seconds == pytest.approx(300.0, abs=3.0)
+
+
+def test_no_vm_starts_without_quorum() -> None:
+    """Isolation is for who has lost a cluster that continues; without one the cluster services stop as ever."""
+    lab = today(2)
+    lab.ask(PartitionNetwork(groups=((NODE1,), (NODE2,), (NODE3,))))
+    lab.until_told("quorum-lost", 20.0)
+    assert machine(lab).state is VmState.CRITICAL
+
+
+def test_restored_witness_votes_again_within_15_minutes() -> None:
+    """`WitnessRestartInterval`; meanwhile those that are there share its vote."""
+    lab = failing(guest(), nodes=2, profile=TODAY)
+    lab.ask(SetQuorum(QuorumModel.NODE_AND_SHARE, witness_share="\\\\files\\witness"))
+    assert quorum_status(lab.world.cluster).tally.votes == 3
+    lab.ask(FailWitnessShare())
+    assert quorum_status(lab.world.cluster).tally.votes == 1
+    lab.until(60.0)
+    lab.ask(RestoreWitnessShare())
+    assert lab.until_told("witness-online", 900.0).time_ns == 900 * 10**9
+    assert quorum_status(lab.world.cluster).tally.votes == 3
+
+
+def test_unreachable_file_share_witness_logs_event_1564() -> None:
+    """The nodes still communicate over the other network."""
+    lab = failing(guest(), nodes=2, profile=TODAY)
+    lab.ask(SetQuorum(QuorumModel.NODE_AND_SHARE, witness_share="\\\\files\\witness", share_network=CLIENTS))
+    for node in (NODE1, NODE2):
+        lab.ask(CutLink(node, CLIENTS))
+    assert [event.number for event in lab.sink.events if event.code == "witness-failed"] == [1564]
+    assert len(quorum_status(lab.world.cluster).active) == 2
+
+
+def test_unreachable_cloud_witness_logs_event_1658() -> None:
+    lab = failing(guest(), nodes=2, profile=TODAY)
+    lab.ask(SetQuorum(QuorumModel.NODE_AND_CLOUD, cloud_account="witness"))
+    lab.ask(FailWitnessShare())
+    assert [event.number for event in lab.sink.events if event.level is Level.ERROR] == [1658]
+
+
+def test_crash_forecast_breaks_down_the_downtime() -> None:
+    lab = today(0)
+    said = lab.api.forecast("crash-node", node="NODE1").message
+    assert said.startswith("1 virtual machine will be restarted within 5 min")
+    assert "until the heartbeats have run out" in said
+    assert "4 min while the node is isolated" in said
+    before = failing(replace(guest(), failover=PATIENT), profile=PROFILES["2012 R2"])
+    said = before.api.forecast("crash-node", node="NODE1").message
+    assert said.endswith("(5.0 s until the heartbeats have run out, 47 s to start).")
+    older = failing(replace(guest(), failover=PATIENT), profile=PROFILES["2008 R2"])
+    assert "isolated" not in older.api.forecast("crash-node", node="NODE1").message
+
+
+@pytest.mark.parametrize("year", ["2012 R2", "2022"])
+def test_a_crashed_cluster_service_is_a_short_pause_from_2016_on(year: str) -> None:
+    """The others learn of it at once, and Windows starts the service again; before, the VMs start elsewhere."""
+    lab = failing(replace(guest(0, 2), failover=PATIENT), profile=PROFILES[year])
+    lab.ask(CrashClusterService(NODE3))
+    node = lab.world.cluster.nodes[NODE3]
+    assert (node.state, node.service) == (NodeState.ISOLATED, ServiceState.CRASHED)
+    if year == "2022":
+        assert where(lab) == [(2, VmState.PAUSED_CRITICAL)]
+        assert wrongs(lab.world) == []
+        lab.world = restore(snapshot(lab.world))
+    joined = lab.until_told("node-up", 200.0).time_ns / 1e9
+    assert joined == 60.0 + REJOIN_SECONDS
+    lab.until_quiet()
+    assert ("failover-began" in lab.codes) is (year == "2012 R2")
+    assert (machine(lab).state, where(lab)[0][0] == 2) == (VmState.RUNNING, year == "2022")
+
+
+def test_vms_on_a_file_share_run_on_while_the_cluster_service_restarts() -> None:
+    lab = Lab(on_share(today(2).world.cluster.record()))
+    lab.ask(CrashClusterService(NODE3))
+    assert where(lab) == [(2, VmState.RUNNING)]
+    lab.until_told("vms-monitored", 100.0)
+    assert where(lab) == [(2, VmState.RUNNING)]
+    assert not {"paused-critical", "vm-lost", "failover-began"} & set(lab.codes)
+
+
+def test_level_1_isolates_nodes_only_with_a_known_cause() -> None:
+    """`IsolateOnSpecialHeartbeat`: a crashed service or a node that some others still hear, not a silent one."""
+    lab = today(2)
+    lab.ask(SetResiliency(ResiliencySettings(level=ResiliencyLevel.SPECIAL_HEARTBEAT)))
+    crashed, silent = lab.fork(), lab.fork()
+    crashed.ask(CrashClusterService(NODE3))
+    assert crashed.world.cluster.nodes[NODE3].isolated_since_ns is not None
+    crashed.until_told("runs-on", 100.0)
+    assert where(crashed) == [(2, VmState.RUNNING)]
+    silent.ask(PartitionNetwork(groups=((NODE3,),)))
+    assert silent.until_told("failover-began", 10.0).time_ns / 1e9 == pytest.approx(5.0, abs=1.0)
+    assert "node-isolated" not in silent.codes
+
+
+def test_a_world_begins_with_the_isolated_nodes_of_its_record() -> None:
+    """Their time begins anew, and ends."""
+    lab = today(2)
+    cut_off(lab, NODE3)
+    anew = Lab(lab.world.cluster.record())
+    assert wrongs(anew.world) == []
+    assert anew.until_told("failover-began", 300.0).time_ns / 1e9 == pytest.approx(ISOLATION)

@@ -1,0 +1,55 @@
+"""Live migrations as somebody published them for Windows Server 2012: VMs of 512 MB over TCP/IP, all at once."""
+
+from __future__ import annotations
+
+import pytest
+from msgspec.structs import replace
+
+from engine_world import MIGRATION, NODE1, NODE2, Lab, guest, lab_record
+from hvgui.cluster.records.network import GIGABIT
+from hvgui.cluster.records.settings import MigrationSettings
+from hvgui.cluster.records.vm_settings import GuestMemory, MemorySettings
+from hvgui.cluster.releases.profiles import PROFILES, Transport
+from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.units import MIB
+from hvgui.requests.migration.live_migration import LiveMigrate
+
+SINCE_2012 = ["2012 R2", "2016", "2019", "2022", "2025"]
+
+
+def seconds_of(profile: str, vms: int, gigabits: int, transport: Transport = Transport.TCP_IP) -> float:
+    """How long it takes until the last VM runs on the other node."""
+    memory = GuestMemory(MemorySettings(512 * MIB))
+    guests = [replace(guest(number), memory=memory, assigned_bytes=512 * MIB) for number in range(vms)]
+    record = lab_record(*guests, profile=PROFILES[profile])
+    links = tuple(replace(link, bytes_per_second=gigabits * GIGABIT) for link in record.links)
+    settings = MigrationSettings(transport=transport, simultaneous=vms)
+    lab = Lab(replace(record, links=links, migration=settings))
+    for number in range(vms):
+        assert lab.ask(LiveMigrate(VmId(number), NODE2, network=MIGRATION)).accepted
+    lab.api.run_until_idle()
+    assert {vm.owner for vm in lab.world.cluster.vms.values()} == {NODE2} != {NODE1}
+    return max((task.ended_ns or 0) / 1e9 for task in lab.sink.tasks)
+
+
+@pytest.mark.parametrize("profile", SINCE_2012)
+@pytest.mark.parametrize(("vms", "gigabits", "published"), [(1, 1, 7.0), (20, 1, 80.0), (1, 10, 5.0), (20, 10, 21.0)])
+def test_duration_is_within_a_tenth_of_the_published_one(
+    profile: str, vms: int, gigabits: int, published: float
+) -> None:
+    assert seconds_of(profile, vms, gigabits) == pytest.approx(published, rel=0.1)
+
+
+def test_transports_differ_as_in_microsofts_demo_of_2012_r2() -> None:
+    """One VM, whose size isn't known: over 60 s, about 15 s with compression, below 10 s over SMB Direct."""
+    record = lab_record(guest(gigabytes=24), profile=PROFILES["2012 R2"])
+    links = tuple(replace(link, bytes_per_second=40 * GIGABIT) for link in record.links)
+    took = {}
+    for transport in Transport:
+        lab = Lab(replace(record, links=links, migration=MigrationSettings(transport=transport)))
+        lab.ask(LiveMigrate(VmId(0), NODE2, network=MIGRATION))
+        lab.until_quiet()
+        took[transport] = (lab.ended().ended_ns or 0) / 1e9
+    assert took[Transport.TCP_IP] > 60.0
+    assert took[Transport.COMPRESSION] == pytest.approx(took[Transport.TCP_IP] / 4, rel=0.3)
+    assert took[Transport.SMB] < 10.0

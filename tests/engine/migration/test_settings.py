@@ -1,0 +1,117 @@
+"""What carries live migrations: gain and cost of compression, the limit of SMB, settings of the whole cluster."""
+
+from __future__ import annotations
+
+from math import inf
+
+import pytest
+from msgspec.structs import replace
+
+from engine_world import LINK, MIGRATION, NODE1, NODE2, VM, Lab, guest, lab_record
+from hvgui.cluster.records.network import GIGABIT, GOODPUT_SHARE
+from hvgui.cluster.records.settings import MigrationSettings
+from hvgui.cluster.records.tasks import MigrationResult, TaskState
+from hvgui.cluster.records.vm_settings import LoadCurve, MemoryRegion
+from hvgui.cluster.releases.profiles import PROFILES, Transport
+from hvgui.cluster.rules.live_migration import smb_limit
+from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.units import GIB
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.migration.settings import SetMigrationSettings
+
+
+def lab(transport: Transport, *, gigabits: int = 1, vms: int = 1, profile: str = "2022", **settings: float) -> Lab:
+    record = lab_record(*(guest(number) for number in range(vms)), profile=PROFILES[profile])
+    links = tuple(replace(link, bytes_per_second=gigabits * GIGABIT) for link in record.links)
+    found = MigrationSettings(transport=transport, simultaneous=vms, **settings)  # type: ignore[arg-type]
+    return Lab(replace(record, links=links, migration=found))
+
+
+def migrated(one: Lab) -> MigrationResult:
+    one.ask(LiveMigrate(VM, NODE2, network=MIGRATION))
+    one.until_quiet()
+    result = one.ended().result
+    assert result is not None
+    return result
+
+
+def rate(one: Lab) -> float:
+    """What the first migration gets in mid-copy, in bytes a second."""
+    one.until(4.5)
+    return one.world.flows.sharing.rates[0]
+
+
+def test_compression_sends_a_quarter_of_idle_memory_and_keeps_processors_busy() -> None:
+    plain, compressed = migrated(lab(Transport.TCP_IP)), migrated(lab(Transport.COMPRESSION))
+    assert compressed.sent_bytes / plain.sent_bytes == pytest.approx(0.25, rel=0.05)
+    one = lab(Transport.COMPRESSION)
+    one.ask(LiveMigrate(VM, NODE2, network=MIGRATION))
+    one.until(5.0)
+    assert one.world.guests.burden[NODE1] == pytest.approx(4 * LINK / 300e6), "one processor for 300 MB/s"
+    one.until_quiet()
+    assert not one.world.guests.burden.any()
+
+
+def test_compression_halves_memory_that_the_guest_writes_to() -> None:
+    sent = {}
+    for transport in (Transport.TCP_IP, Transport.COMPRESSION):
+        record = lab(transport).world.cluster.record()
+        busy = MemoryRegion("busy", 2 * GIB, write_bytes_per_second=1e3)
+        sent[transport] = migrated(Lab(replace(record, vms=(guest(regions=(busy,)),)))).sent_bytes
+    assert sent[Transport.COMPRESSION] / sent[Transport.TCP_IP] == pytest.approx(0.5, rel=0.05)
+
+
+@pytest.mark.parametrize(("load", "is_compressed"), [(0.2, True), (1.0, False)])
+def test_compression_leaves_busy_processors_to_the_guests(load: float, is_compressed: bool) -> None:
+    """It falls back when the host needs its processors: then memory goes over the network as it is."""
+    record = lab(Transport.COMPRESSION).world.cluster.record()
+    logical = record.nodes[0].processor.logical
+    busy = replace(guest(1, cpu=LoadCurve(level=load)), vcpus=logical)
+    one = Lab(replace(record, vms=(*record.vms, busy)))
+    alone = migrated(lab(Transport.COMPRESSION if is_compressed else Transport.TCP_IP))
+    assert migrated(one).sent_bytes == pytest.approx(alone.sent_bytes, rel=0.01)
+    assert ("not-compressed" in one.codes) is not is_compressed
+
+
+def test_one_tcp_connection_does_not_fill_ten_gigabits() -> None:
+    one = lab(Transport.TCP_IP, gigabits=10)
+    one.ask(LiveMigrate(VM, NODE2, network=MIGRATION))
+    assert rate(one) == pytest.approx(338e6)
+
+
+@pytest.mark.parametrize(("profile", "share"), [("2019", 1.0), ("2022", 0.5)])
+def test_smb_gets_a_quarter_of_all_links_together(profile: str, share: float) -> None:
+    """A node has two links here, of which one carries migrations: 25 % of both are half of it."""
+    one = lab(Transport.SMB, gigabits=10, profile=profile)
+    one.ask(LiveMigrate(VM, NODE2, network=MIGRATION))
+    assert rate(one) == pytest.approx(share * 10 * GIGABIT * GOODPUT_SHARE)
+
+
+def test_bandwidth_limit_applies_only_to_smb() -> None:
+    """TCP/IP and compression have none."""
+    limits = {}
+    for transport in Transport:
+        one = lab(transport, gigabits=10, smb_limit_share=0.01)
+        limits[transport] = smb_limit(one.world.cluster, NODE1)
+    assert limits == {
+        Transport.TCP_IP: inf,
+        Transport.COMPRESSION: inf,
+        Transport.SMB: pytest.approx(0.01 * 2 * 10 * GIGABIT * GOODPUT_SHARE),
+    }
+
+
+def test_migrations_over_smb_share_their_limit() -> None:
+    one = lab(Transport.SMB, gigabits=10, vms=2)
+    one.ask(LiveMigrate(VM, NODE2, network=MIGRATION))
+    one.ask(LiveMigrate(VmId(1), NODE2, network=MIGRATION))
+    assert rate(one) == pytest.approx(0.25 * 10 * GIGABIT * GOODPUT_SHARE)
+
+
+def test_raising_the_limit_starts_queued_migrations() -> None:
+    one = Lab(lab_record(guest(0), guest(1), profile=PROFILES["2022"]))
+    one.ask(LiveMigrate(VM, NODE2))
+    waits = one.ask(LiveMigrate(VmId(1), NODE2, queue=True)).task
+    assert waits is not None
+    assert one.world.cluster.tasks[waits].state is TaskState.QUEUED
+    one.ask(SetMigrationSettings(simultaneous=2))
+    assert one.world.cluster.tasks[waits].state is TaskState.RUNNING

@@ -1,0 +1,27 @@
+"""A checkpoint taken a few VMs at a time is the one taken at once, though the world goes on meanwhile."""
+
+from __future__ import annotations
+
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.engine import run
+from hvgui.engine.new_world import new_world
+from hvgui.engine.saving import saved_world
+from hvgui.engine.state.world import Silent
+from hvgui.exchange.building.samples import sample
+from hvgui.requests.migration.live_migration import LiveMigrate
+
+
+def test_checkpoint_built_in_pieces_equals_the_whole() -> None:
+    world = new_world(sample("small-business"), seed=2)
+    vm = next(vm for vm in world.cluster.vms.values() if not LiveMigrate(vm.id, NodeId(2)).check(world.cluster))
+    run.apply(world, LiveMigrate(VmId(vm.id), NodeId(2)), Silent())
+    run.advance_to(world, 6 * NANOSECONDS, Silent())
+    wanted = saved_world.snapshot(world)
+    found = [b""]
+    for piece in saved_world.in_pieces(world, vms_a_piece=4):
+        run.advance_to(world, world.now_ns + NANOSECONDS, Silent())
+        found.append(piece)
+    assert len(found) > 4
+    assert set(found[:-1]) == {b""}
+    assert found[-1] == wanted

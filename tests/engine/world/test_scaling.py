@@ -1,0 +1,59 @@
+"""The engine's work grows with the cluster and no faster: three times the nodes and VMs, three times the work.
+
+Counted are calls of functions, not seconds: the same on every machine. In seconds, and for 8,000 VMs:
+`tests/bench/growth.py`.
+"""
+
+from __future__ import annotations
+
+import sys
+from math import inf
+from types import FrameType
+
+import pytest
+
+from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.engine.run import advance_to
+from mass_events import CASES, Course, go_through, lab_of
+
+NODES, VMS, TIMES = 4, 60, 3
+MOST = 1.4
+"""Of what linear growth would give."""
+
+
+def calls_of(case: str, nodes: int, vms: int) -> int:
+    """Python functions that are called while a case takes its course."""
+    course, calls = Course(lab_of(case, nodes, vms), limit_seconds=inf), 0
+
+    def count(_frame: FrameType, event: str, _argument: object) -> None:
+        nonlocal calls
+        calls += event == "call"
+
+    before = sys.getprofile()
+    sys.setprofile(count)
+    try:
+        go_through(case, course)
+    finally:
+        sys.setprofile(before)
+    return calls
+
+
+@pytest.mark.parametrize("case", CASES)
+def test_work_scales_linearly_with_cluster_size(case: str) -> None:
+    small, large = calls_of(case, NODES, VMS), calls_of(case, TIMES * NODES, TIMES * VMS)
+    assert large <= MOST * TIMES * small, f"{large / small:.1f} times the work for {TIMES} times the cluster"
+
+
+@pytest.mark.parametrize("case", ["SAN repaired", "quorum repaired", "half of the nodes drained"])
+def test_simultaneous_events_do_not_depend_on_time_slicing(case: str) -> None:
+    """Its consequences are worked out once, also where the engine rests in between."""
+    whole, sliced = (Course(lab_of(case, NODES, VMS), limit_seconds=inf) for _ in range(2))
+    for seconds, requests in CASES[case](whole.world):
+        until_ns = whole.world.now_ns + round(seconds * NANOSECONDS)
+        assert advance_to(whole.world, until_ns, whole)
+        while not advance_to(sliced.world, until_ns, sliced, lambda: True):
+            pass
+        whole.ask(requests)
+        sliced.ask(requests)
+    assert sliced.world.cluster.record() == whole.world.cluster.record()
+    assert (sliced.events, sliced.world.last_task) == (whole.events, whole.world.last_task)

@@ -1,0 +1,38 @@
+"""CSV files open in a spreadsheet as what they hold: no name is worked out, numbers are numbers, umlauts umlauts."""
+
+from __future__ import annotations
+
+import csv
+from pathlib import Path
+
+import pytest
+
+import hvgui
+from hvgui.exchange.files.csv_files import escape_formula, write_csv
+
+
+@pytest.mark.parametrize(
+    "name", ["=1+1", "+49 30 1", "+1", "-SQL", "-1+2", "-", "@SUM(A1)", "\t=1", "\r=1", "=cmd|' /C calc'!A0", "-1\n"]
+)
+def test_a_text_that_begins_like_a_formula_is_marked_as_text(name: str) -> None:
+    assert escape_formula(name) == f"'{name}"
+
+
+@pytest.mark.parametrize("cell", ["", "-1", "-0.25", "1e-07", "-1.5e+09", "42", "SQL=01", "a-b", "'=1", " =1"])
+def test_numbers_and_other_text_are_unchanged(cell: str) -> None:
+    assert escape_formula(cell) == cell
+
+
+def test_table_has_a_byte_order_mark_and_round_trips(tmp_path: Path) -> None:
+    rows = [("name", "share"), ('M\u00fcnchen, "West"', "-0.5"), ("two\nlines", "1"), ("=HYPERLINK(1)", "2")]
+    write_csv(tmp_path / "t.csv", rows)
+    assert (tmp_path / "t.csv").read_bytes().startswith(b"\xef\xbb\xbf")
+    with (tmp_path / "t.csv").open(newline="", encoding="utf-8-sig") as file:
+        assert [tuple(row) for row in csv.reader(file)] == [*rows[:3], ("'=HYPERLINK(1)", "2")]
+
+
+def test_nothing_else_in_hvgui_writes_csv() -> None:
+    sources = {path.name: path.read_text(encoding="utf-8") for path in Path(hvgui.__path__[0]).rglob("*.py")}
+    assert [name for name, text in sources.items() if "csv.writer" in text or "DictWriter" in text] == [
+        "spreadsheet.py"
+    ]

@@ -1,0 +1,130 @@
+"""hvgui runs the collector: what a stand-in for PowerShell does is what a person sees."""
+
+from __future__ import annotations
+
+import stat
+import sys
+import time
+from pathlib import Path
+
+import pytest
+
+from hvgui.exchange.inventory.collector import CollectorStep, collect, collector_command_line
+from hvgui.exchange.inventory.powershell_json import InventoryError
+
+pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="the stand-in is a script of a Unix shell")
+AS_WRITTEN = '{"format": "hvgui-inventory", "version": 1, "nodes": [{"Name": "HV1"}]}'
+
+
+@pytest.fixture
+def stand_in(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    """A folder with `powershell` in it, first on the path; tests write what it does."""
+    folder = tmp_path / "bin"
+    folder.mkdir()
+    monkeypatch.setenv("PATH", f"{folder}:/usr/bin:/bin")
+    return folder / "powershell"
+
+
+def does(stand_in: Path, *lines: str) -> None:
+    """`$out` is the file that it is to write."""
+    find = 'args="$*"; while [ "$1" != "-OutFile" ]; do shift; done; out="$2"'
+    stand_in.write_text("\n".join(["#!/bin/sh", find, *lines, ""]), encoding="utf-8")
+    stand_in.chmod(stand_in.stat().st_mode | stat.S_IXUSR)
+
+
+def test_modules_of_powershell_7_are_not_passed_on(stand_in: Path, tmp_path: Path, monkeypatch) -> None:
+    monkeypatch.setenv("PSModulePath", "modules of 7")
+    does(stand_in, 'echo "[$PSModulePath]" > "$out"')
+    collect("OFFICE", tmp_path / "our.json", lambda _: None)
+    assert (tmp_path / "our.json").read_text() == "[]\n"
+
+
+def test_collecting_writes_the_file_and_reports_progress_by_node(stand_in: Path, tmp_path: Path) -> None:
+    does(
+        stand_in,
+        "echo 'Collecting the inventory of OFFICE: 2 nodes'",
+        "echo '  HV1 (1 of 2): 12 VMs'",
+        f'echo "$args" > {tmp_path}/arguments',
+        "echo '  HV2 (2 of 2): 3 VMs'",
+        f"echo '{AS_WRITTEN}' > \"$out\"",
+    )
+    steps: list[CollectorStep] = []
+    collect("OFFICE", tmp_path / "our.json", steps.append)
+    assert steps[-1] == CollectorStep(2, 2, "HV2 (2 of 2): 3 VMs")
+    assert (tmp_path / "our.json").read_text(encoding="utf-8").strip() == AS_WRITTEN
+    arguments = (tmp_path / "arguments").read_text(encoding="utf-8")
+    assert "-ExecutionPolicy Bypass -File " in arguments
+    assert " -Cluster OFFICE -OutFile " in arguments
+
+
+def test_cancel_ends_all_child_processes(stand_in: Path, tmp_path: Path) -> None:
+    does(stand_in, "echo '  HV1 (1 of 9): 12 VMs'", f"(sleep 60; touch {tmp_path}/late) & wait")
+    begun = time.monotonic()
+
+    def told(step: CollectorStep) -> None:
+        if step.done:
+            raise KeyboardInterrupt
+
+    with pytest.raises(KeyboardInterrupt):
+        collect("OFFICE", tmp_path / "our.json", told)
+    assert time.monotonic() - begun < 30
+    assert not (tmp_path / "our.json").exists()
+
+
+@pytest.mark.parametrize(
+    ("lines", "reason"),
+    [
+        (
+            (
+                "echo 'File C:\\x.ps1 cannot be loaded because running scr' >&2",
+                "echo 'ipts is disabled on this system.' >&2",
+                "exit 1",
+            ),
+            "a group policy on this computer blocks PowerShell scripts",
+        ),
+        (
+            (
+                "echo 'Zugriff verweigert. + FullyQualifiedErrorId : UnauthorizedAccess about_Execution_Policies'",
+                "exit 1",
+            ),
+            "a group policy on this computer blocks PowerShell scripts",
+        ),
+        (("exit 3",), "the management tools for failover clusters aren't installed on this computer"),
+        (
+            ("echo \"The specified module 'FailoverClusters' was not loaded because no valid module\" >&2", "exit 1"),
+            "the management tools for failover clusters aren't installed on this computer",
+        ),
+        (("exit 4",), "no cluster with this name responds"),
+        (("echo 'Check the spelling of the cluster name.' >&2", "exit 1"), "no cluster with this name responds"),
+        (("exit 5",), "access was denied"),
+        (("echo 'Get-Cluster : Access is denied' >&2", "exit 1"), "access was denied"),
+        (
+            ("echo 'You do not have administrative privileges on the cluster.' >&2", "exit 1"),
+            "access was denied",
+        ),
+        (("echo 'The moon is full' >&2", "exit 1"), "The moon is full."),
+        (("exit 0",), "PowerShell ended with exit code 0 without an inventory."),
+    ],
+)
+def test_each_failure_gives_a_clear_error(lines: tuple[str, ...], reason: str, stand_in: Path, tmp_path: Path) -> None:
+    does(stand_in, *lines)
+    with pytest.raises(InventoryError) as refused:
+        collect("OFFICE", tmp_path / "our.json", lambda _: None)
+    assert str(refused.value).startswith("Can't read OFFICE")
+    assert reason in str(refused.value)
+    assert not (tmp_path / "our.json").exists()
+
+
+@pytest.mark.usefixtures("stand_in")
+def test_missing_powershell_shows_the_command_to_run(tmp_path: Path) -> None:
+    with pytest.raises(InventoryError, match="Windows PowerShell isn't available") as refused:
+        collect("OFFICE", tmp_path / "our.json", lambda _: None)
+    assert str(refused.value).endswith(f"run: {collector_command_line('OFFICE')}")
+
+
+@pytest.mark.parametrize("name", ["-Force", "a; rm", "a b", "$x", "O'FICE", "a\nb", "", "x" * 300])
+def test_invalid_name_is_never_passed_to_powershell(name: str, stand_in: Path, tmp_path: Path) -> None:
+    does(stand_in, f"touch {tmp_path}/called")
+    with pytest.raises(InventoryError):
+        collect(name, tmp_path / "our.json", lambda _: None)
+    assert not (tmp_path / "called").exists()

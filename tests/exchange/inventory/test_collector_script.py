@@ -1,0 +1,276 @@
+"""The collector: its text is held to what can be checked in it, and where there is a PowerShell it runs."""
+
+from __future__ import annotations
+
+import json
+import os
+import re
+import shutil
+import subprocess
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from hvgui.cluster.records.failover import AffinityKind, AffinityRule, GroupSet, StartupSetting
+from hvgui.cluster.records.nodes import InstallationOption
+from hvgui.cluster.records.vm_settings import DeviceKind, HostDevice, IntegrationService
+from hvgui.cluster.values.ids import VolumeId
+from hvgui.cluster.values.units import GIB
+from hvgui.exchange.inventory.reading import FORMAT_NAME, FORMAT_VERSION, read_inventory
+from hvgui.shipped import shipped_file
+from powershell_judge import judge
+from powershell_releases import WINDOWS
+
+COLLECTOR = shipped_file("collector/Collect-HvguiInventory.ps1")
+SCRIPT = COLLECTOR.read_text(encoding="ascii")
+STAND_INS = Path(__file__).parents[1] / "data" / "cluster_stand_ins.ps1"
+POWERSHELL = shutil.which("pwsh") or shutil.which("pwsh", path=Path.home() / ".cache" / "hvgui-powershell" / "bin")
+OTHERS = {
+    "Get-Command": "Name ErrorAction",
+    "Get-Module": "ListAvailable Name",
+    "Get-WmiObject": "List Class Namespace ComputerName",
+    "Import-Module": "Name RequiredVersion",
+    "Sort-Object": "Property Unique",
+}
+"""Windows PowerShell's own cmdlets that the collector uses beside those of generated text."""
+needs_powershell = pytest.mark.skipif(POWERSHELL is None, reason="there is no PowerShell here")
+TOKENS = re.compile(r"""<#.*?#>|#[^\n]*|'(?:[^']|'')*'|"(?:[^"`]|`.)*\"""", re.DOTALL)
+CODE = TOKENS.sub(lambda token: "" if token[0][0] in "<#" else "''", SCRIPT)
+"""The script without its comments and the contents of its strings."""
+
+
+def test_collector_is_read_only() -> None:
+    """Only cmdlets that ask or that work on its own objects."""
+    cmdlets = set(re.findall(r"\b([A-Z][a-z]+-[A-Z]\w+)", CODE))
+    own = set(re.findall(r"(?m)^function ([\w-]+)", CODE))
+    harmless = {
+        "New-Object",
+        "Import-Module",
+        "Write-Host",
+        "Write-Warning",
+        "Where-Object",
+        "ForEach-Object",
+        "Test-Path",
+        "Sort-Object",
+    }
+    asking = {cmdlet for cmdlet in cmdlets if cmdlet.startswith("Get-")}
+    assert cmdlets - own - harmless - asking == set()
+
+
+def test_collector_writes_only_the_requested_file() -> None:
+    assert re.findall(r"\[System\.IO\.\w+\]::\w+\(\$\w+", CODE) == ["[System.IO.File]::WriteAllText($target"]
+    assert "Out-File" not in CODE
+    assert not re.search(r"(?m)\s>{1,2}\s", CODE)
+
+
+@pytest.mark.parametrize(
+    "later",
+    [
+        r"\[ordered\]",
+        r"\[pscustomobject\]",
+        r"ConvertTo-Json\b",
+        r"\s-(?:not)?in\s",
+        r"\$PSItem",
+        r"::new\(",
+        r"Get-Cim",
+    ],
+)
+def test_collector_is_compatible_with_powershell_2(later: str) -> None:
+    assert not re.search(later, CODE, re.IGNORECASE)
+
+
+@pytest.mark.parametrize("profile", ["2016", "2025"])
+def test_every_command_exists_in_the_release(profile: str, monkeypatch: pytest.MonkeyPatch) -> None:
+    """What older releases lack is asked for only where it is there."""
+    for cmdlet, parameters in OTHERS.items():
+        monkeypatch.setitem(WINDOWS, cmdlet, parameters)
+    judge(SCRIPT.replace("\n. $Functions\n", "\n"), profile)
+
+
+def test_collector_writes_the_format_that_the_import_reads() -> None:
+    assert f"$FormatName = '{FORMAT_NAME}'" in SCRIPT
+    assert f"$FormatVersion = {FORMAT_VERSION}" in SCRIPT
+    sections = set(re.findall(r"(?m)^ *\$inventory\['(\w+)'\] =", SCRIPT))
+    expected = "format version collector collected problems cluster nodes quorum groups resources sharedVolumes disks"
+    assert sections == {
+        *expected.split(),
+        "networks",
+        "networkInterfaces",
+        "faultDomains",
+        "affinityRules",
+        "groupSets",
+        "hosts",
+        "vms",
+    }
+
+
+def test_every_function_is_defined_and_used() -> None:
+    for function in re.findall(r"(?m)^function ([\w-]+)", CODE):
+        assert len(re.findall(rf"(?<![\w-]){function}(?![\w-])", CODE)) >= 2, function
+    used = set(re.findall(r"\b((?:Invoke|Add|ConvertTo)-\w+)", CODE))
+    assert used <= set(re.findall(r"(?m)^function ([\w-]+)", CODE))
+
+
+def test_help_answers_a_cautious_administrators_questions() -> None:
+    help_text = re.search(r"(?s)<#(.*?)#>", SCRIPT)
+    assert help_text is not None
+    for needed in (".SYNOPSIS", ".DESCRIPTION", ".PARAMETER Cluster", ".PARAMETER OutFile", ".EXAMPLE", "only reads"):
+        assert needed in help_text[1]
+
+
+# In a PowerShell
+
+
+def collect(cluster: str, path: Path) -> subprocess.CompletedProcess[str]:
+    """Runs the collector against the stand-ins; no other computer is asked for anything."""
+    return run(f". '{STAND_INS}'; & '{COLLECTOR}' -Cluster {cluster} -OutFile '{path}'; exit $LASTEXITCODE")
+
+
+def run(command: str, **environment: str) -> subprocess.CompletedProcess[str]:
+    """Runs a line of PowerShell."""
+    arguments = [str(POWERSHELL), "-NoProfile", "-NonInteractive", "-Command", command]
+    quiet = {
+        **os.environ,
+        "NO_COLOR": "1",
+        "POWERSHELL_TELEMETRY_OPTOUT": "1",
+        "POWERSHELL_UPDATECHECK": "Off",
+        **environment,
+    }
+    return subprocess.run(arguments, capture_output=True, text=True, timeout=300, check=False, env=quiet)
+
+
+@pytest.fixture(scope="module")
+def collected(tmp_path_factory: pytest.TempPathFactory) -> tuple[str, Path]:
+    path = tmp_path_factory.mktemp("collected") / "office.json"
+    ended = collect("OFFICE", path)
+    assert (ended.returncode, ended.stderr) == (0, "")
+    return ended.stdout, path
+
+
+@needs_powershell
+def test_collector_reports_progress_by_node(collected: tuple[str, Path]) -> None:
+    lines = collected[0].splitlines()
+    assert lines[:4] == [
+        "Collecting the inventory of OFFICE: 3 nodes",
+        "  HV1 (1 of 3): 1 VMs",
+        "  HV2 (2 of 3): 1 VMs",
+        "  HV4 (3 of 3): 0 VMs",
+    ]
+    assert lines[4].endswith("(4 nodes, 2 VMs, 5 questions without an answer)")
+
+
+@needs_powershell
+def test_collector_explains_missing_permissions(collected: tuple[str, Path]) -> None:
+    found: Any = json.loads(collected[1].read_text(encoding="utf-8"))
+    down, share, missing, gpus, denied = found["problems"]
+    assert down == {"where": "HV3", "message": "The node is down. Its hardware and VMs were not asked for."}
+    assert missing["message"] == "C:\\ClusterStorage\\Volume1\\gone.vhdx was not found."
+    assert (share["where"], share["remedy"]) == (
+        "HV1: \\\\secret\\vms\\web.vhdx",
+        "Run the collector on a node, or let HV1 use your account for this file share (Enable-SmbDelegation).",
+    )
+    assert (gpus["where"], gpus["remedy"]) == ("HV4: Get-VMPartitionableGpu", denied["remedy"])
+    assert (denied["where"], denied["remedy"]) == (
+        "HV4: VMs",
+        "Run the collector with an account that is a local administrator of HV4.",
+    )
+    findings = " ".join(str(finding) for finding in read_inventory(collected[1]).findings)
+    assert denied["remedy"] in findings
+
+
+@needs_powershell
+def test_output_describes_the_cluster(collected: tuple[str, Path]) -> None:
+    record = read_inventory(collected[1]).record
+    web, old = record.vms
+    assert (web.name, web.role_name, web.notes) == ("WEB01", "SCVMM WEB01 Resources", 'Anna\'s "shop" über uns')
+    assert (web.generation, web.vcpus, web.assigned_bytes, web.adapters[0].vlan) == (2, 4, 4 * GIB, 7)
+    assert [disk.size_bytes // GIB for disk in web.disks] == [60, 60, 50, 60, 60]
+    gpu, disk = web.devices
+    assert (gpu, disk.name, disk.is_gpu) == (HostDevice(DeviceKind.ASSIGNED, "GPU"), "Storage controller", False)
+    # Two are dismounted, and one of them is the VM's. HV2 is too old; HV3 wasn't read and is taken to be like HV1.
+    assert [(node.gpu_count, node.gpu_name, node.gpu_partitions) for node in record.nodes[:3]] == [
+        (2, "NVIDIA GPU", 0),
+        (0, "", 0),
+        (2, "NVIDIA GPU", 0),
+    ]
+    first = record.nodes[0]
+    assert first.processor.slat
+    assert first.installation.option is InstallationOption.CORE
+    assert record.luns[record.volumes[0].lun].name == "Cluster Disk 2"
+    # By WMI, as 2008 R2 has no Hyper-V module.
+    assert (old.name, old.vcpus, old.memory.settings.startup_bytes) == ("OLD01", 2, GIB)
+    assert [(disk.controller_location, disk.size_bytes // GIB) for disk in old.disks] == [(1, 40), (2, 70)]
+    assert (old.adapters[0].network, old.notes) == (0, "old")
+    assert record.affinity.rules == (AffinityRule("Near", AffinityKind.SAME_NODE, (web.id,), (VolumeId(0),)),)
+    assert record.group_sets.sets == (
+        GroupSet("Base", (old.id,)),
+        GroupSet("Web", (web.id,), ("Base",), StartupSetting.ONLINE, 0, 60.0),
+    )
+
+
+@needs_powershell
+def test_checkpoints_replicas_and_teams_are_read_in_any_language_despite_a_broken_vm(tmp_path: Path) -> None:
+    path = tmp_path / "more.json"
+    ended = run(f". '{STAND_INS}'; & '{COLLECTOR}' -Cluster OFFICE -OutFile '{path}'", OFFICE_MORE="yes")
+    assert (ended.returncode, ended.stderr) == (0, "")
+    found = read_inventory(path)
+    web, broken, copy, old = found.record.vms
+    assert [len(vm.disks) for vm in (web, broken, copy)] == [5, 0, 1]
+    assert any(one.where == "HV1: BROKEN: Get-VMHardDiskDrive" for one in found.findings)
+    assert web.services_off == (IntegrationService.TIME,)
+    assert [vm.is_replica for vm in (web, broken, copy)] == [False, False, True]
+    assert [(one.name, one.parent, bool(one.memory_bytes)) for one in copy.snapshots] == [
+        ("First", 0, False),
+        ("Second", 1, True),
+    ]
+    assert (copy.current_snapshot, copy.disks[0].parent) == (2, "C:\\ClusterStorage\\Volume1\\copy_A.avhdx")
+    assert ([one.name for one in old.snapshots], old.current_snapshot) == (["Before SP1"], 1)
+    assert (found.record.switches[0].team, found.record.links[0].adapter) == (("Port 1", "Port 2"), "LAN")
+
+
+@needs_powershell
+def test_2012_r2_nodes_are_queried_with_the_matching_module(tmp_path: Path) -> None:
+    """With true modules on the path, each node is asked in a session of its own."""
+    module(tmp_path / "FailoverClusters", "Get-Cluster*")
+    module(tmp_path / "Wmi" / "1.0", "Get-WmiObject", "1.0")
+    lacks = "Remove-Item Function:Get-VM*Gpu, Function:Get-VM*Device"
+    module(tmp_path / "Hyper-V" / "1.1", "Get-V*", "1.1", lacks)
+    refuses = "function Get-VM { throw 'This version of the module can not manage the server.' }"
+    module(tmp_path / "Hyper-V" / "2.0.0.0", "Get-V*", "2.0.0.0", refuses)
+    command = f"& '{COLLECTOR}' -Cluster OFFICE -OutFile '{tmp_path}/old.json' -AtOnce 2; exit $LASTEXITCODE"
+    ended = run(command, PSModulePath=str(tmp_path), OFFICE_WINDOWS="6.3.9600")
+    assert (ended.returncode, ended.stderr) == (0, "")
+    found: Any = json.loads((tmp_path / "old.json").read_text(encoding="utf-8"))
+    assert [vm["Name"] for vm in found["vms"]] == ["WEB01", "OLD01"]
+    assert [host["ComputerName"] for host in found["hosts"]] == ["HV1", "HV2", "HV4"]
+    assert [problem["where"] for problem in found["problems"]][3:] == ["HV4: VMs"]
+    assert "DismountedDevices" not in found["hosts"][0]
+
+
+def module(folder: Path, functions: str, version: str = "", more: str = "") -> None:
+    """A module of stand-ins; with a version it has a manifest beside it."""
+    folder.mkdir(parents=True)
+    name = folder.parent.name if version else folder.name
+    text = f". '{STAND_INS}'\n{more}\nExport-ModuleMember -Function {functions}\n"
+    (folder / f"{name}.psm1").write_text(text, encoding="utf-8")
+    if version:
+        manifest = f"@{{ ModuleVersion = '{version}'; RootModule = '{name}.psm1'; FunctionsToExport = '{functions}' }}"
+        (folder / f"{name}.psd1").write_text(manifest, encoding="utf-8")
+
+
+@needs_powershell
+@pytest.mark.parametrize(
+    ("cluster", "code", "sentence"),
+    [
+        ("NOWHERE", 4, "The cluster NOWHERE was not found. Check the name, or give the name of one of its nodes."),
+        ("SECRET", 5, "The cluster SECRET denies access. Sign in with an account that is a local administrator"),
+    ],
+)
+def test_collector_exits_with_a_clear_error_without_access(
+    cluster: str, code: int, sentence: str, tmp_path: Path
+) -> None:
+    ended = collect(cluster, tmp_path / "nothing.json")
+    assert ended.returncode == code
+    assert sentence in ended.stderr
+    assert not (tmp_path / "nothing.json").exists()

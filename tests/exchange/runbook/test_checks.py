@@ -1,0 +1,403 @@
+"""What a runbook does when the real cluster isn't as the lab was: it stops, says why, and can be continued."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import Any
+
+import pytest
+from msgspec.structs import replace
+
+from engine_world import MIGRATION, NODE1, NODE2, NODE3
+from hvgui.cluster.records.balancing import BalancerLevel
+from hvgui.cluster.records.network import SwitchKind
+from hvgui.cluster.records.quorum import QuorumModel
+from hvgui.cluster.records.storage import Controller
+from hvgui.cluster.records.vm_settings import start_order_of
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.units import GIB
+from hvgui.exchange.runbook.script import compare_transcript
+from hvgui.requests.balancing.load_balancing import SetAutoBalancer
+from hvgui.requests.core.request import Request
+from hvgui.requests.failover.affinity import SetAntiAffinity
+from hvgui.requests.failover.quorum import SetQuorum
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.migration.storage_migration import MoveStorage
+from hvgui.requests.network.adapters import SetAdapter
+from hvgui.requests.network.switches import AddSwitch, RemoveSwitch
+from hvgui.requests.nodes.maintenance import PatchNodes, UpgradeNodes
+from hvgui.requests.nodes.membership import AddNode, EvictNode
+from hvgui.requests.nodes.pause_and_drain import DrainNode, PauseNode
+from hvgui.requests.nodes.shutdown import ShutDownNode
+from hvgui.requests.storage.disks import DeleteDetachedDisk, RemoveDisk
+from hvgui.requests.storage.shared_volumes import MoveLun, TakeVolumeOffline
+from hvgui.requests.vms.create_and_delete import DeleteVm, NewVm
+from hvgui.requests.vms.import_and_clone import CloneVm, ImportVm
+from hvgui.requests.vms.lifecycle import StartVm
+from hvgui.requests.vms.settings import SetDvdDrive, SetNotes, SetStartOrder
+from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RevertVm, TakeSnapshot
+from powershell_stand_ins import Run, StandInCluster
+from runbook_labs import ALONE_OFF, LOOSE, NAME, OFF, RUNS, Rehearsed, machine, record_of, rehearsed
+from stand_in_state import differences, vm_state
+from storage_labs import SPARE, VOLUME1
+
+ID = "00000000-0000-0000-0000-0000000000aa"
+ROLE = f"SCVMM {NAME} Resources"
+DRAIN, RESTART, RESUME = "Suspend-ClusterNode", "Restart-Computer", "Resume-ClusterNode"
+CHECKPOINT = "$vm = $Real.vms[1]; $b = @{ SnapshotName = 'Backup' }; & $Commands['Checkpoint-VM']"
+"""Gives DB01 a checkpoint that the lab doesn't know."""
+
+
+def start(real: StandInCluster, found: Rehearsed, first: str = "", **quirks: Any) -> Run:
+    """Run a rehearsal's script on a cluster that differs from the lab by what the PowerShell `first` does to it."""
+    real.begin(found.before, found.script, found.profile, **quirks)
+    real.do(f"$global:RunsOn = 'PC'; {first}")
+    return real.run(**found.answers)
+
+
+def lab(*requests: Request, given: tuple[Request, ...] = ()) -> Rehearsed:
+    """A rehearsal in the usual lab."""
+    return rehearsed(record_of(), *requests, given=given)
+
+
+@pytest.fixture(scope="module")
+def night() -> Rehearsed:
+    """Two nodes are restarted: steps 1 to 3 and 4 to 6."""
+    return lab(PatchNodes((NODE1, NODE2), offline_seconds=1.0))
+
+
+# Lookups
+
+
+def test_checkpoint_without_a_name_is_found_by_later_steps(real: StandInCluster) -> None:
+    found = lab(TakeSnapshot(OFF), SetNotes(OFF, "new"), ApplySnapshot(OFF, 1, True), DeleteSnapshot(OFF, 2))
+    assert start(real, found).code == 0
+    assert differences(real.state(), found.after) == {}
+    assert "-SnapshotName" in TakeSnapshot(OFF).powershell(found.cluster)
+
+
+@pytest.mark.parametrize(
+    ("request_", "first", "sentence"),
+    [
+        (DeleteSnapshot(OFF, 1), "$Real.vms[1].checkpoints[0].Name = 'x'", "checkpoints 'Backup' is '0', not '1'"),
+        (ApplySnapshot(OFF, 1), CHECKPOINT, "checkpoints 'Backup' is '2', not '1'"),
+        (RevertVm(OFF), "$Real.vms[1].checkpoints[0].Name = 'x'", "is based on is 'x', not 'Backup'"),
+        (SetAdapter(OFF, 0, ""), "$Real.vms[1].adapters += @{ SwitchName = 'Clients' }", "but 2 were found"),
+        (SetDvdDrive(OFF, "\\\\a\\b\\c.iso"), "$Real.vms[1].hasDvd = $false", "but 0 were found by: Get-VM"),
+        (RemoveSwitch("Migration"), "$Real.nodes.NODE1.switches.Remove('Migration')", "but 0 were found"),
+        (LiveMigrate(RUNS, NODE2, network=MIGRATION), "$Real.networks[1].Name = 'x'", "but 0 were found"),
+        (NewVm("New", ID, NODE1, size_bytes=GIB), "$Real.vms[2].Name = 'New'", "VMs named New is '1', not '0'"),
+    ],
+    ids=lambda one: type(one).__name__,
+)
+def test_lookup_that_finds_none_or_several_changes_nothing(
+    request_: Request, first: str, sentence: str, real: StandInCluster
+) -> None:
+    run = start(real, lab(request_, given=(TakeSnapshot(OFF, "Backup"),)), first)
+    assert (run.code, run.commands) == (1, [])
+    assert sentence in run.said
+
+
+def test_property_that_is_an_enumeration_is_compared_by_its_number(real: StandInCluster) -> None:
+    found = lab(SetAutoBalancer(level=BalancerLevel.HIGH))
+    for day, code in (("Wednesday", 0), ("Monday", 1)):
+        first = f"$Real.cluster.AutoBalancerLevel = [DayOfWeek] '{day}'"
+        assert start(real, found, first, ignores="assignment").code == code
+
+
+def test_vm_without_a_real_id_must_be_the_only_one_of_its_name(real: StandInCluster) -> None:
+    run = start(real, rehearsed(record_of(collected=""), StartVm(ALONE_OFF)), "$Real.vms[2].Name = 'TEST02'")
+    assert (run.code, run.commands) == (1, [])
+
+
+def test_setting_that_was_changed_during_a_migration_is_checked_by_its_own_step() -> None:
+    found = rehearsed(record_of(), MoveStorage(RUNS, VOLUME1), SetNotes(RUNS, "moved"), waits=False)
+    assert ["moved" in "".join(step.after) for step in found.runbook.steps] == [False, True]
+
+
+# Maintenance
+
+
+def test_preview_changes_nothing(night: Rehearsed, real: StandInCluster) -> None:
+    real.begin(night.before, night.script, night.profile)
+    run = real.run(WhatIf=True)
+    assert (run.code, run.commands, real.state()["notes"], real.state()["transcript"]) == (0, [], {}, "")
+    assert "-Drain -Wait" in run.said
+
+
+@pytest.mark.parametrize("repairs", [1, 3], ids=["unhealthy disk", "running job"])
+def test_next_node_waits_for_the_repair_of_a_pool(repairs: int, night: Rehearsed, real: StandInCluster) -> None:
+    run = start(real, night, "$Real.cluster.S2DEnabled = 1", repairs=repairs)
+    assert (run.code, run.commands, real.state()["harm"]) == (0, [DRAIN, RESTART, RESUME] * 2, [])
+    assert "Waiting: The health of the virtual disk Volume1 is 'Warning'." in run.said
+    assert ("Waiting: The storage job Repair is Running." in run.said) == (repairs > 1)
+
+
+def test_repair_that_never_ends_stops_the_script(night: Rehearsed, real: StandInCluster) -> None:
+    run = start(real, night, "$Real.cluster.S2DEnabled = 1", repairs=1000)
+    assert (run.code, run.commands) == (1, [DRAIN, RESTART, RESUME])
+    assert "Step 4 failed: The storage job Repair is Running." in run.said
+
+
+def test_powershell_7_is_refused_with_the_line_to_use(night: Rehearsed, real: StandInCluster) -> None:
+    run = start(real, night, "$PSVersionTable.PSVersion = [version] '7.6'")
+    assert (run.code, run.commands) == (1, [])
+    assert 'powershell.exe -ExecutionPolicy Bypass -File "' in run.said
+
+
+def test_node_with_a_vm_is_not_restarted_when_objects_are_deserialized(real: StandInCluster) -> None:
+    found = lab(PatchNodes((NODE1,), offline_seconds=1.0), given=(SetQuorum(QuorumModel.NODE_MAJORITY),))
+    run = start(real, found, deserialized=True, stuck=NAME)
+    assert (run.code, run.commands) == (1, [DRAIN])
+    assert f"{ROLE} is still on NODE1." in run.said
+    assert real.run(From=2).commands == []
+
+
+@pytest.mark.parametrize(
+    ("first", "sentence"),
+    [
+        ("$Real.witnessState = 'Failed'", "The witness Witness isn't known to be online: its state is 'Failed'."),
+        ("$Real.quirks.deserialized = $true", "The witness Witness isn't known to be online: its state is ''."),
+        ("$Real.disks.LUN2.SharedVolumeInfo[0].RedirectedAccess = $true", "LUN2 is in redirected access."),
+        ("$Real.disks.LUN2.SharedVolumeInfo = @('text')", "Can't tell how LUN2 is accessed."),
+        ("$Real.quirks.withoutPath = 'NODE3'", "is in redirected access on NODE3."),
+        ("$Real.vms[0].failed = $true", f"{ROLE} should be online and is Failed."),
+    ],
+)
+def test_unhealthy_cluster_loses_no_node(first: str, sentence: str, night: Rehearsed, real: StandInCluster) -> None:
+    run = start(real, night, first)
+    assert (run.code, run.commands) == (1, [])
+    assert f"{sentence}" in run.said and "The step changed nothing." in run.said
+
+
+def test_vm_that_fails_in_a_drain_is_noticed_at_once_and_by_continued_runs(
+    night: Rehearsed, real: StandInCluster
+) -> None:
+    run = start(real, night, breaks=NAME)
+    assert (run.code, run.commands) == (1, [DRAIN])
+    real.do("$Real.vms[0].failed = $false; $Real.quirks.breaks = ''")  # now it is only offline
+    for step in (1, 2, 7):
+        run = real.run(From=step)
+        assert (run.code, run.commands) == (1, [])
+        assert f"{ROLE} should be online and is Offline." in run.said or "NODE1 is Paused" in run.said
+    assert real.run(From=2, Ignore=f"other,{ROLE}").code == 0
+
+
+def test_failed_drain_is_continued_as_advised(night: Rehearsed, real: StandInCluster) -> None:
+    run = start(real, night, stuck=NAME)
+    assert "continue with -From 1." in run.said
+    real.do("$Real.quirks.stuck = ''")
+    assert real.run(From=1).commands == [RESUME, *[DRAIN, RESTART, RESUME] * 2]
+    state = real.state()
+    assert (state["harm"], state["notes"]) == ([], {})
+    assert {row.result for row in compare_transcript(night.runbook, state["transcript"])} == {"done"}
+
+
+@pytest.mark.parametrize("step", [1, 2])
+def test_drain_that_was_finished_by_hand_is_continued(step: int, night: Rehearsed, real: StandInCluster) -> None:
+    start(real, night, stuck=NAME)
+    real.do("$Real.quirks.stuck = ''; $Real.vms[0].ComputerName = 'NODE3'")
+    assert real.run(From=step).commands == [RESTART, RESUME, DRAIN, RESTART, RESUME]
+    assert (
+        compare_transcript(night.runbook, real.state()["transcript"])[0].result == ("done earlier", "failed")[step - 1]
+    )
+
+
+def test_upgrade_is_continued_after_the_eviction(real: StandInCluster) -> None:
+    found = rehearsed(record_of("2022"), UpgradeNodes((NODE1,), offline_seconds=1.0))
+    assert start(real, found, answer="").commands[:2] == [DRAIN, "Remove-ClusterNode"]
+    real.do("$Real.quirks.answer = 'done'; $Real.nodes.NODE1.BuildNumber = 26100")
+    run = real.run(From=2)
+    assert (run.code, run.commands) == (0, ["by hand", "Add-ClusterNode"])
+
+
+def test_script_that_runs_no_step_is_not_done(night: Rehearsed, real: StandInCluster) -> None:
+    real.begin(night.before, night.script, night.profile)
+    assert real.run(From=8).said.endswith("Nothing was run: There is no step 8 or later.")
+
+
+def test_maintenance_without_restart_waits_or_runs_the_administrators_script(real: StandInCluster) -> None:
+    found = lab(PatchNodes((NODE1,), restarts=False, offline_seconds=60.0))
+    assert found.runbook.steps[1].title == "Maintain NODE1"
+    assert start(real, found).commands == [DRAIN, "by hand", RESUME]
+    real.begin(found.before, found.script, found.profile)
+    real.do("function global:Update-Node($Node) { $global:Log.Add($Node); $global:LASTEXITCODE = $Real.quirks.code }")
+    assert real.run(Work="Update-Node").commands == [DRAIN, "NODE1", RESUME]
+    real.do("$Real.quirks.code = 3")
+    run = real.run(Work="Update-Node")
+    assert run.commands == [DRAIN, "NODE1"]
+    assert "The work on NODE1 ended with exit code 3." in run.said
+
+
+def test_work_is_found_in_the_current_folder_before_a_node_is_drained(
+    night: Rehearsed, real: StandInCluster, tmp_path: Path
+) -> None:
+    (tmp_path / "update.ps1").write_text("$global:Log.Add($args[0])", encoding="utf-8")
+    real.begin(night.before, night.script, night.profile)
+    real.do(f"Push-Location -LiteralPath '{tmp_path}'")
+    wrong, right = real.run(Work="updat.ps1"), real.run(Work="update.ps1")
+    real.do("Pop-Location")
+    assert (wrong.code, wrong.commands) == (1, [])
+    assert "-Work names updat.ps1, which is neither a file nor a command." in wrong.said
+    assert (right.code, right.commands[:3]) == (0, [DRAIN, "NODE1", RESTART])
+
+
+def test_node_is_not_restarted_under_a_local_vm_that_the_rehearsal_did_not_have(
+    night: Rehearsed, real: StandInCluster
+) -> None:
+    run = start(real, night, "$Real.vms[2].ComputerName = 'NODE1'")
+    assert (run.code, run.commands) == (1, [])
+    assert "TEST01 isn't clustered and would go down with NODE1." in run.said
+    assert real.run(Ignore="TEST01").code == 0
+    assert start(real, lab(ShutDownNode(NODE1)), "$Real.vms[2].ComputerName = 'NODE1'").commands == []
+    assert start(real, lab(PatchNodes((NODE3,), offline_seconds=1.0))).code == 0
+
+
+def test_node_is_not_restarted_under_a_non_vm_role(night: Rehearsed, real: StandInCluster) -> None:
+    role = "@{ Name = 'FS'; Id = 'fs'; GroupType = 'FileServer'; State = 'Online'; OwnerNode = 'NODE1' }"
+    run = start(real, night, f"$Real.coreGroups += {role}")
+    assert (run.code, run.commands) == (1, [DRAIN])
+    assert "FS is still on NODE1." in run.said
+
+
+@pytest.mark.parametrize(
+    ("reason", "code"), [("StorageSpaceNotAttached", 0), ("NoDiskConnectivity, VolumeReplicationEnabled", 1)]
+)
+def test_redirection_by_design_is_not_a_fault(reason: str, code: int, real: StandInCluster) -> None:
+    assert start(real, lab(DrainNode(NODE1)), withoutPath="NODE3", reason=reason).code == code
+
+
+# The right cluster, and the right computer
+
+
+@pytest.mark.parametrize(
+    "request_", [NewVm("New", ID, NODE3, size_bytes=GIB), AddSwitch("Lab", SwitchKind.PRIVATE)], ids=["VM", "switch"]
+)
+def test_nothing_runs_if_a_host_belongs_to_another_cluster(request_: Request, real: StandInCluster) -> None:
+    found = lab(SetAntiAffinity(enforced=True), request_)
+    real.begin(found.before, found.script, found.profile)
+    real.do("$Real.nodes.NODE3.isMember = $false")
+    run = real.run(Cluster="OTHER")
+    assert (run.code, run.commands, real.state()["cluster"]["ClusterEnforcedAntiAffinity"]) == (1, [], 0)
+    assert "NODE3, which isn't a node of OTHER." in run.said
+
+
+def test_server_joins_only_the_cluster_of_the_rehearsal(real: StandInCluster) -> None:
+    found = lab(AddNode(NODE2), PauseNode(NODE2), given=(DrainNode(NODE2), EvictNode(NODE2)))
+    real.begin(found.before, found.script, found.profile)
+    assert real.run(Cluster="OTHER").commands == []
+    assert real.run().code == 0
+
+
+def test_nothing_runs_on_a_node_that_is_restarted_later(night: Rehearsed, real: StandInCluster) -> None:
+    run = start(real, night, "$Real.runsOn = 'NODE2'")
+    assert (run.code, run.commands) == (1, [])
+    assert "This script takes NODE2 down. Run it on another computer." in run.said
+
+
+# Files
+
+
+def test_values_unknown_to_the_lab_are_mandatory_parameters() -> None:
+    imports = [ImportVm(replace(machine(row, f"VM{row}", 1, VmState.OFF))) for row in (7, 8)]
+    found = lab(*imports, SetQuorum(QuorumModel.NODE_AND_CLOUD, cloud_account="contoso"))
+    assert list(found.answers) == ["ExportFolder", "ExportFolder2", "AccessKey"]
+    assert found.script.count("[Parameter(Mandatory = $true") == 3
+    assert "($ExportFolder2 + " in "".join(found.runbook.steps[1].run)
+    assert "Read-Host -Prompt" not in found.script
+
+
+def test_clone_takes_a_fresh_export_and_removes_it_after_a_failure(real: StandInCluster) -> None:
+    found = rehearsed(record_of(collected=""), CloneVm(OFF, "Copy", ID))
+    assert start(real, found, fails="Import-VM").commands == ["Export-VM", "Import-VM", "Remove-Item"]
+    assert differences(real.state(), found.before) == {}
+    real.do(f"$Real.quirks.fails = ''; {CHECKPOINT}")
+    assert real.run(From=1).code == 0
+    assert [vm["checkpoints"] for vm in real.state()["vms"] if vm["Name"] == "Copy"] == [[]]
+
+
+def test_delete_merges_real_checkpoints_first_after_the_cluster_has_moved_the_vm(real: StandInCluster) -> None:
+    found = lab(DrainNode(NODE2), DeleteVm(OFF, delete_files=True))
+    run = start(real, found, CHECKPOINT)
+    assert run.commands == [
+        DRAIN,
+        "Remove-VMSnapshot",
+        "Remove-ClusterGroup",
+        "Remove-VM",
+        "Remove-Item",
+        "Remove-Item",
+    ]
+    assert (run.code, differences(real.state(), found.after).get("harm")) == (0, None)
+
+
+@pytest.mark.parametrize(
+    ("request_", "first"),
+    [
+        (DeleteVm(OFF, True), "$Real.vms[1].drives += @{ slot = 'SCSI 0:5'; file = 'C:\\new.vhdx' }"),
+        (DeleteVm(OFF, True), "$Real.vms[1].layer = 1"),
+        (DeleteVm(ALONE_OFF, True), "$Real.vms[3].State = 'Running'"),
+        (RemoveDisk(OFF, (Controller.SCSI, 0, 0), True), CHECKPOINT),
+        (RemoveDisk(OFF, (Controller.SCSI, 0, 0), True), "$Real.vms[1].drives[1].file = 'C:\\other.vhdx'"),
+        (DeleteVm(OFF, True), f"$Real.vms[1].drives[1].file = '{LOOSE}'; {CHECKPOINT}"),
+        (DeleteVm(OFF, True), "$Real.vms[1].drives[1].file = $Real.vms[1].drives[1].file.Replace('data', 'new')"),
+        (DeleteVm(OFF, True), "$Real.vms[3].drives[0].file = $Real.vms[1].drives[1].file"),
+        (RemoveDisk(OFF, (Controller.SCSI, 0, 0), True), "$Real.vms[3].drives[0].file = $Real.vms[1].drives[1].file"),
+        (DeleteDetachedDisk((None, LOOSE.lower())), f"$Real.vms[1].drives[1].file = '{LOOSE}'; {CHECKPOINT}"),
+    ],
+    ids=[
+        *("another disk", "unmerged file", "running", "checkpoint", "another file"),
+        *("another folder", "another name", "another VM has it", "another VM has the disk", "attached"),
+    ],
+)
+def test_no_file_is_deleted_that_the_rehearsal_did_not_show(
+    request_: Request, first: str, real: StandInCluster
+) -> None:
+    run = start(real, lab(request_), first)
+    assert (run.code, run.commands) == (1, [])
+
+
+@pytest.mark.parametrize("copies", [True, False], ids=["copy", "in place"])
+def test_import_never_takes_the_id_of_a_vm_on_another_node(copies: bool, real: StandInCluster) -> None:
+    imported = replace(machine(7, "Imported", 1, VmState.OFF, is_clustered=False), guid=ID)
+    found = lab(ImportVm(imported, copies))
+    export = {f"D:\\Export\\Virtual Machines\\{ID}.vmcx": vm_state(found.cluster, imported)}
+    found = found._replace(before=found.before | {"files": found.before["files"] | {"NODE2": export}})
+    run = start(real, found, f"$Real.vms[3].Id = '{ID}'")
+    assert (run.code, real.state()["harm"]) == (int(not copies), [])
+    assert ("already has a VM with the ID" in run.said) != copies
+
+
+def test_start_order_keeps_the_boot_loader_of_the_guest(real: StandInCluster) -> None:
+    vms = tuple(replace(one, generation=2) for one in record_of().vms)
+    found = rehearsed(record_of(vms=vms), SetStartOrder(OFF, start_order_of(2, ())[::-1]))
+    assert start(real, found, loader=True).code == 0
+    assert differences(real.state(), found.after) == {}
+
+
+def test_available_storage_is_not_moved_with_a_disk_that_the_lab_does_not_have(real: StandInCluster) -> None:
+    found = lab(MoveLun(SPARE, NODE2))
+    assert found.runbook.steps[0].remarks == ("Available storage moves as a whole, so NODE2 will also own SPARE2.",)
+    run = start(real, found, "$Real.disks.Backup = @{ Name = 'Backup'; OwnerNode = 'NODE1' }")
+    assert (run.code, run.commands) == (1, [])
+    assert "would move along and aren't in the lab is 'Backup'" in run.said
+
+
+def test_volume_stays_online_under_a_vm_that_was_off_in_the_lab(real: StandInCluster) -> None:
+    run = start(real, lab(TakeVolumeOffline(VOLUME1)), "$Real.vms[1].State = 'Running'")
+    assert (run.code, run.commands) == (1, ["Save-VM"])
+
+
+def test_script_asks_for_an_adapter_that_the_lab_made_up(real: StandInCluster) -> None:
+    found = rehearsed(record_of(collected=""), AddSwitch("VMs", network=MIGRATION), given=(RemoveSwitch("Migration"),))
+    assert found.answers == {"NetAdapter": "Port 1"}
+    assert start(real, found).code == 0
+    assert differences(real.state(), found.after) == {}
+
+
+def test_files_of_a_copy_are_recognized_behind_its_checkpoints(real: StandInCluster) -> None:
+    copy = VmId(ALONE_OFF + 1)
+    found = lab(CloneVm(OFF, "Copy", ID), TakeSnapshot(copy, "1"), TakeSnapshot(copy, "2"), DeleteVm(copy, True))
+    run = start(real, found)
+    assert run.code == 0, run.said
+    assert differences(real.state(), found.after) == {}

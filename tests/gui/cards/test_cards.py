@@ -1,0 +1,236 @@
+"""The drawing of cards and tiles, without a lab: areas, stable places, sizes of clusters, mouse, keys and speech."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from itertools import combinations
+
+import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
+from msgspec.structs import replace
+from PySide6.QtCore import QPoint, QRectF, QSizeF, Qt
+from PySide6.QtGui import QAccessible, QColor, QFont, QImage, QPainter
+from pytestqt.qtbot import QtBot
+
+from cards_by_hand import point_of
+from hvgui.cluster.values.units import GIB
+from hvgui.gui.cards import canvas
+from hvgui.gui.cards.layout import CardsLayout, lay_out
+from hvgui.gui.cards.painting import paint_cards, routes_of
+from hvgui.gui.cards.picture import CardGroup, CardStyle, ClusterPicture, MigrationLine, NodeCard, VmTile, VolumeCard
+from hvgui.gui.cards.view import CardsView
+from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
+from hvgui.gui.style.icons import forget_icons
+from hvgui.gui.style.theme import CONTRAST, DARK, LIGHT, Colors
+
+SIZE, LINE = QSizeF(1008, 420), 16
+LEFT = Qt.MouseButton.LeftButton
+
+
+def _card(node: int, gigabytes: dict[int, int], capacity: int = 512) -> NodeCard:
+    tiles = tuple(VmTile(vm, f"VM{vm}", size * GIB) for vm, size in gigabytes.items())
+    return NodeCard(node, f"HOST{node}", capacity * GIB, tiles)
+
+
+def _picture(*cards: NodeCard) -> ClusterPicture:
+    return ClusterPicture((CardGroup("", cards),), (VolumeCard(0, "Volume1", 0.5, "5 of 10 TB", "HOST0"),))
+
+
+def _places(layout: CardsLayout, node: int = 0) -> dict[int, QRectF]:
+    return {tile.vm: rect for tile, rect in layout.cards[node].tiles()}
+
+
+def _overlap(one: QRectF, other: QRectF) -> bool:
+    return one.adjusted(0.01, 0.01, -0.01, -0.01).intersects(other)
+
+
+@settings(max_examples=40, deadline=None)
+@given(st.lists(st.dictionaries(st.integers(0, 25), st.sampled_from((1, 2, 8, 16, 64))), min_size=1, max_size=5))
+def test_tile_area_reflects_memory_and_tiles_never_overlap(steps: list[dict[int, int]]) -> None:
+    layout = None
+    for sizes in steps:
+        layout = lay_out(_picture(_card(0, sizes), _card(1, {}), _card(2, {})), SIZE, LINE, layout)
+        well, places = layout.cards[0].well, _places(layout)
+        whole = max(512, sum(sizes.values()))
+        for vm, rect in places.items():
+            assert rect.width() * rect.height() == pytest.approx(well.width() * well.height() * sizes[vm] / whole)
+            assert well.adjusted(-0.01, -0.01, 0.01, 0.01).contains(rect)
+        assert not any(_overlap(*pair) for pair in combinations(places.values(), 2))
+
+
+def test_a_vm_has_the_same_area_on_a_smaller_node() -> None:
+    layout = lay_out(_picture(_card(0, {0: 64}), _card(1, {1: 64}, capacity=256)), SIZE, LINE)
+    one, other = _places(layout, 0)[0], _places(layout, 1)[1]
+    assert one.width() * one.height() == pytest.approx(other.width() * other.height(), rel=0.01)
+
+
+def test_tiles_keep_their_places_when_an_outline_becomes_a_tile() -> None:
+    card, others = _card(0, {0: 96, 1: 32, 2: 32, 3: 16, 4: 16, 5: 8}), [_card(node, {}) for node in (1, 2, 3)]
+    first = lay_out(_picture(card, *others), SIZE, LINE)
+    outline = VmTile(9, "VM9", 64 * GIB, is_outline=True)
+    second = lay_out(_picture(replace(card, tiles=(*card.tiles, outline)), *others), SIZE, LINE, first)
+    assert _places(first).items() <= _places(second).items()
+    arrived = replace(card, tiles=(replace(outline, is_outline=False), *card.tiles))
+    assert _places(lay_out(_picture(arrived, *others), SIZE, LINE, second)) == _places(second)
+    assert _places(lay_out(_picture(card, *others), SIZE, LINE, second)) == _places(first)
+
+
+@pytest.mark.parametrize("height", [300, 360, 600])
+def test_tiles_keep_their_rows_when_the_height_changes(height: int) -> None:
+    sizes = {vm: (64, 32, 16, 16, 8, 8, 4)[vm % 7] for vm in range(20)}
+    picture = _picture(_card(0, sizes), *(_card(node, {}) for node in (1, 2, 3)))
+    first = lay_out(picture, SIZE, LINE)
+    other = lay_out(picture, QSizeF(SIZE.width(), height), LINE, first)
+    assert other.cards[0].rows == first.cards[0].rows
+    assert _places(lay_out(picture, SIZE, LINE, other)) == _places(first)
+
+
+def test_a_migration_spares_the_tiles_of_the_cards_that_it_passes(qtbot: QtBot) -> None:
+    target = replace(_card(2, {}), tiles=(VmTile(0, "VM0", 64 * GIB, is_outline=True),))
+    picture = _picture(_card(0, {0: 64}), _card(1, dict.fromkeys(range(1, 9), 32)), target)
+    line = MigrationLine(0, 0, 0, 2, 0.5, "Pass 1, 2 GB to copy")
+    layout = lay_out(replace(picture, migrations=(line,)), SIZE, LINE)
+    (route,) = routes_of(layout, CardStyle(LIGHT, QFont()))
+    assert route.label is not None
+    for _, rect in layout.tiles_of(frozenset(range(1, 9))):
+        assert not rect.intersects(route.label)
+        assert not any(rect.contains(route.path.pointAtPercent(step / 100)) for step in range(101))
+
+
+def _maximum() -> ClusterPicture:
+    cards = [_card(node, dict.fromkeys(range(125 * node, 125 * node + 125), 4)) for node in range(64)]
+    volumes = tuple(VolumeCard(number, f"Volume{number}", 0.5, "") for number in range(64))
+    return ClusterPicture((CardGroup("North", tuple(cards[:32])), CardGroup("South", tuple(cards[32:]))), volumes)
+
+
+def test_eight_thousand_vms_fit_as_squares_that_keep_their_places() -> None:
+    picture, size = _maximum(), QSizeF(1008, 480)
+    layout = lay_out(picture, size, LINE)
+    assert layout.is_small
+    assert layout.least_height <= size.height()
+    assert max(rect.bottom() for _, rect in layout.volumes) <= size.height()
+    assert not any(_overlap(one.rect, other.rect) for one, other in combinations(layout.cards.values(), 2))
+    places = _places(layout)
+    assert len({(rect.x(), rect.y()) for rect in places.values() if layout.cards[0].well.contains(rect)}) == 125
+    north, first = picture.groups[0], picture.cards[0]
+    swapped = replace(first, tiles=(*first.tiles[1:], VmTile(9000, "New", GIB)))
+    changed = replace(picture, groups=(replace(north, cards=(swapped, *north.cards[1:])), picture.groups[1]))
+    places[9000] = places.pop(0)
+    assert _places(lay_out(changed, size, LINE, layout)) == places
+
+
+def _contrast(one: QColor, other: QColor) -> float:
+    def luminance(colour: QColor) -> float:
+        parts = (colour.redF(), colour.greenF(), colour.blueF())
+        linear = [part / 12.92 if part <= 0.04045 else ((part + 0.055) / 1.055) ** 2.4 for part in parts]
+        return 0.2126 * linear[0] + 0.7152 * linear[1] + 0.0722 * linear[2] + 0.05
+
+    return max(luminance(one) / luminance(other), luminance(other) / luminance(one))
+
+
+@pytest.mark.parametrize("scheme", [LIGHT, DARK, CONTRAST], ids=lambda scheme: scheme.name)
+def test_tile_names_are_shown_and_readable_on_every_shade(qtbot: QtBot, scheme: Colors) -> None:
+    inks = CardStyle(scheme, QFont())
+    assert min(map(_contrast, inks.shades, inks.on_shades)) >= 4.5
+    layout = lay_out(_picture(replace(_card(0, {0: 128, 1: 128}), shades=bytes((1, 4)))), SIZE, LINE)
+    image = QImage(SIZE.toSize(), QImage.Format.Format_RGB32)
+    painter = QPainter(image)
+    paint_cards(painter, layout, inks)
+    painter.end()
+    forget_icons()
+    corners = [rect.topLeft().toPoint() + QPoint(8, 8) for rect in _places(layout).values()]
+    assert [image.pixelColor(one) for one in corners] == [inks.shades[1], inks.shades[4]]
+
+
+@pytest.fixture
+def view(qtbot: QtBot, monkeypatch: pytest.MonkeyPatch) -> Iterator[CardsView]:
+    """Two cards. The first has VM0 above VM1."""
+    monkeypatch.setattr(canvas, "wants_less_motion", lambda: False)
+    made = CardsView()
+    qtbot.addWidget(made)
+    made.resize(460, 400)
+    made.show()
+    made.show_picture(_picture(_card(0, {0: 128, 1: 96}), _card(1, {2: 128})))
+    yield made
+    forget_icons()
+
+
+def test_keys_go_through_cards_tiles_and_volumes(qtbot: QtBot, view: CardsView) -> None:
+    keys = Qt.Key
+    steps = (
+        (keys.Key_Home, node_ref(0)),
+        (keys.Key_Down, vm_ref(0)),
+        (keys.Key_Right, vm_ref(2)),
+        (keys.Key_Left, vm_ref(0)),
+        (keys.Key_Down, vm_ref(1)),
+        (keys.Key_Down, Ref(Kind.VOLUME, 0)),
+        (keys.Key_PageUp, node_ref(1)),
+    )
+    for key, ref in steps:
+        qtbot.keyClick(view, key)
+        assert view.selected == (ref,)
+    with qtbot.waitSignal(view.opened, check_params_cb=lambda ref: ref == node_ref(1)):
+        qtbot.keyClick(view, keys.Key_Return)
+    qtbot.keyClick(view, keys.Key_Down)
+    qtbot.keyClick(view, keys.Key_Left, Qt.KeyboardModifier.ShiftModifier)
+    assert view.selected == (vm_ref(0), vm_ref(2))
+
+
+def test_rubber_band_selects_vms_and_drags_them_all(qtbot: QtBot, view: CardsView) -> None:
+    qtbot.mousePress(view, LEFT, pos=point_of(view, node_ref(0)))
+    qtbot.mouseMove(view, point_of(view, vm_ref(2)))
+    qtbot.mouseRelease(view, LEFT, pos=point_of(view, vm_ref(2)))
+    assert view.selected == (vm_ref(0), vm_ref(2))
+    qtbot.mouseClick(view, LEFT, Qt.KeyboardModifier.ControlModifier, point_of(view, vm_ref(1)))
+    with qtbot.waitSignal(view.drag_wanted) as dragged:
+        qtbot.mousePress(view, LEFT, pos=point_of(view, vm_ref(0)))
+        qtbot.mouseMove(view, point_of(view, node_ref(1)))
+    qtbot.mouseRelease(view, LEFT)
+    assert sorted(dragged.args[0]) == [0, 1, 2]
+    qtbot.mouseClick(view, LEFT, pos=point_of(view, vm_ref(1)))
+    assert view.selected == (vm_ref(1),)
+
+
+def test_screen_readers_find_every_card_tile_and_volume_by_name(view: CardsView) -> None:
+    view.spoken.renew()
+    spoken = QAccessible.queryAccessibleInterface(view)
+    names = {spoken.child(number).text(QAccessible.Text.Name) for number in range(spoken.childCount())}
+    assert names == {"HOST0", "HOST1", "VM0, 128 GB", "VM1, 96 GB", "VM2, 128 GB", "Volume1, 5 of 10 TB, HOST0"}
+
+
+def test_focused_square_is_announced_among_thousands(
+    qtbot: QtBot, view: CardsView, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    focused: list[str] = []
+    monkeypatch.setattr(QAccessible, "isActive", lambda: True)
+    monkeypatch.setattr(
+        QAccessible, "updateAccessibility", lambda event: focused.append(event.object().accessibleName())
+    )
+    view.show_picture(_maximum())
+    for key in (Qt.Key.Key_Home, Qt.Key.Key_Down, Qt.Key.Key_Down):
+        qtbot.keyClick(view, key)
+    assert focused == ["HOST0", "VM0, 4 GB", "VM1, 4 GB"]
+    assert [ref for ref in view.spoken.parts if ref.kind is Kind.VM] == [vm_ref(1)]
+
+
+def _migrating(*, is_moving: bool) -> ClusterPicture:
+    target = _card(1, {2: 128})
+    target = replace(target, tiles=(*target.tiles, VmTile(1, "VM1", 96 * GIB, is_outline=True)))
+    line = MigrationLine(7, 1, 0, 1, 0.5, "Pass 1")
+    return replace(_picture(_card(0, {0: 128, 1: 96}), target), migrations=(line,), is_moving=is_moving)
+
+
+def test_frames_are_painted_only_while_something_moves(
+    qtbot: QtBot, view: CardsView, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    view.show_picture(_migrating(is_moving=True))
+    assert view.is_animating
+    view.show_picture(_migrating(is_moving=False))
+    assert not view.is_animating
+    view.show_picture(_picture(_card(0, {1: 96}), _card(1, {2: 128, 0: 128})))
+    assert view.is_animating
+    qtbot.waitUntil(lambda: not view.is_animating, timeout=20_000)
+    monkeypatch.setattr(canvas, "wants_less_motion", lambda: True)
+    view.show_picture(_migrating(is_moving=True))
+    assert not view.is_animating

@@ -1,0 +1,418 @@
+"""The one table of commands: complete, without collisions, and honest about what can't be done."""
+
+from __future__ import annotations
+
+import csv
+from collections import Counter
+from pathlib import Path
+
+import msgspec
+import pytest
+from PySide6.QtCore import QObject, Qt
+from PySide6.QtWidgets import QApplication, QLabel, QLineEdit, QMessageBox, QPushButton
+from pytestqt.qtbot import QtBot
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.balancing import Tip, Tips, WatchedResource
+from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.rules.misconfigurations import Misconfiguration, misconfigured
+from hvgui.cluster.rules.quorum import FaultDomain, QuorumStatus, quorum_status
+from hvgui.cluster.values.ids import NodeId, TaskId, VmId
+from hvgui.gui.commands.command import plan, verdict
+from hvgui.gui.commands.opens import Calls, Opens, import_named
+from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.model.objects import Kind, Ref, link_ref, node_ref, place_ref, switch_ref, vm_ref
+from hvgui.gui.shell.main_window import MainWindow
+from hvgui.gui.shell.menus.all_commands import BY_ID, COMMANDS
+from hvgui.gui.shell.menus.command_menus import ChoiceMenu
+from hvgui.gui.shell.menus.command_palette import (
+    SEARCH_WORDS,
+    CommandPalette,
+    Entry,
+    ObjectEntry,
+    PaletteModel,
+    entries,
+    score,
+)
+from hvgui.gui.widgets.dialogs import ConfirmDialog
+from hvgui.requests.catalogue import REQUEST_TYPES
+from hvgui.shipped import shipped_file
+from stand_in import StandInSession
+
+
+def _choose(window: MainWindow, *refs: Ref) -> None:
+    window.context.refs = refs
+
+
+def _of_state(bridge: Bridge, state: VmState) -> Ref:
+    return next(vm_ref(vm.id) for vm in bridge.cluster.vms.values() if vm.state is state)
+
+
+def test_ids_and_shortcuts_are_unique_and_icons_exist() -> None:
+    assert max(Counter(one.id for one in COMMANDS).values()) == 1
+    assert max(Counter(one.shortcut for one in COMMANDS if one.shortcut).values()) == 1
+    for command in COMMANDS:
+        if command.icon:
+            assert shipped_file(f"icons/{command.icon}.svg").is_file()
+        assert sum(bool(way) for way in (command.request, command.run, command.choices)) == 1, command.id
+
+
+def test_every_request_can_be_made_from_the_window(window: MainWindow, office_bridge: Bridge) -> None:
+    """Each request type of the catalogue is built by a command, or by a dialog that a command opens."""
+    by_dialog = {"live-migrate", "quick-migrate", "move", "set-load", "set-clients", "set-link-speed"}
+    by_dialog |= {"enable-csv", "create-lun", "add-disks", "remove-disk", "cancel-add-disks", "delete-disk-file"}
+    by_dialog |= {"move-lun", "move-coordinator", "fail-path", "restore-path", "set-path-speed"}
+    by_dialog |= {"initialise-disk", "create-partition", "format-partition", "change-drive-letter"}
+    by_dialog |= {"delete-partition", "set-disk-online", "set-memory", "set-processors", "replace-processors"}
+    by_dialog |= {"take-snapshot", "apply-snapshot", "revert", "rename-snapshot", "delete-snapshot"}
+    by_dialog |= {"upgrade-nodes", "update-functional-level"}
+    by_dialog |= {"set-auto-balancer", "set-group-set", "remove-group-set"}
+    by_dialog |= {"cancel-snapshot", "move-storage", "cancel-storage", "set-migration"}
+    by_dialog |= {
+        "add-affinity-rule",
+        "remove-affinity-rule",
+        "set-affinity-rule",
+        "set-anti-affinity",
+        "assign-device",
+        "release-devices",
+        "set-checkpoint-type",
+        "set-domain-controller",
+        "set-gpus",
+    }
+    by_dialog |= {
+        "set-notes",
+        "set-start-order",
+        "set-dvd-drive",
+        "set-integration-services",
+        "set-automatic-actions",
+    }
+    by_dialog |= {"import-vm", "clone-vm", "record-export", "rename-vm", "new-vm"}
+    by_dialog |= {"add-switch", "set-switch", "set-adapter", "add-adapter", "remove-adapter"}
+    by_dialog |= {"partition-network", "set-heartbeat-loss", "set-quorum", "set-heartbeat", "drain-node"}
+    by_dialog |= {"fail-witness-share", "restore-witness-share", "set-owners", "set-failover-policy"}
+    by_dialog |= {"start-chaos", "stop-chaos", "patch-nodes", "cancel-maintenance", "set-load-watch"}
+    by_dialog |= {"set-resiliency", "set-vm-resiliency", "set-fault-domain", "set-preferred-site"}
+    by_dialog |= {"set-san-fault-domain", "set-move-type", "shut-down-cluster", "start-cluster"}
+    reason = "HV01 has used 91% of its processors"
+    tip = Tip(1, 0, NodeId(0), WatchedResource.PROCESSORS, 0.91, 0.85, reason, vm=VmId(0), target=NodeId(1))
+    office_bridge.cluster.put(Tips((tip,)))
+    by_dialog |= {
+        "change-tags",
+        "new-server",
+        "set-network-role",
+        "set-address",
+        "set-link-latency",
+        "set-san-latency",
+        "set-san-network",
+        "present-lun",
+    }
+    node = msgspec.structs.replace(office_bridge.cluster.nodes[NodeId(0)], site="North")
+    office_bridge.cluster.put(misconfigured(node, Misconfiguration.DRIVER))
+    things = (*(Ref(kind, 0) for kind in (Kind.VOLUME, Kind.LUN, Kind.SAN, Kind.NETWORK)), switch_ref("Client"))
+    refs = (vm_ref(0), node_ref(0), link_ref(0, 0), Ref(Kind.TASK, 0), place_ref(FaultDomain("North")), *things)
+    built = {
+        str(type(request).__struct_config__.tag)
+        for command in COMMANDS
+        if command.request is not None
+        for ref in refs
+        if ref.kind in command.on
+        for request in [command.request(office_bridge.cluster, ref)]
+        if request is not None
+    }
+    assert set(REQUEST_TYPES) == built | by_dialog
+
+
+def test_a_disabled_command_says_why(window: MainWindow, office_bridge: Bridge) -> None:
+    running, off = _of_state(office_bridge, VmState.RUNNING), _of_state(office_bridge, VmState.OFF)
+    _choose(window, running)
+    said = verdict(BY_ID["vm.start"], window.context)
+    assert not said.enabled
+    assert office_bridge.cluster.vms[running.vm].name in said.reason
+    assert "is running" in said.reason
+    _choose(window, off)
+    assert verdict(BY_ID["vm.start"], window.context).enabled
+    assert "off" in verdict(BY_ID["vm.live-migrate"], window.context).reason
+    _choose(window)
+    assert verdict(BY_ID["vm.start"], window.context).reason == "Select a virtual machine first."
+    for about_sites in ("cluster.preferred-site", "node.fault-domain", "san.fault-domain"):
+        assert "Needs Windows Server 2016 or later." in verdict(BY_ID[about_sites], window.context).reason
+    window.registry.refresh()
+    assert "Select a virtual machine first." in window.registry.actions["vm.start"].toolTip()
+
+
+def test_command_on_several_vms_names_those_it_skips_first(
+    window: MainWindow, office_bridge: Bridge, stand_in: StandInSession, qtbot: QtBot
+) -> None:
+    running, off = _of_state(office_bridge, VmState.RUNNING), _of_state(office_bridge, VmState.OFF)
+    _choose(window, running, off)
+    made = plan(BY_ID["vm.shut-down"].request, office_bridge.cluster, window.context.refs)  # type: ignore[arg-type]
+    assert [request.vm for request, _ in made.going] == [running.vm]  # type: ignore[attr-defined]
+    assert [request.vm for request, _ in made.staying] == [off.vm]  # type: ignore[attr-defined]
+    window.registry.give(BY_ID["vm.shut-down"])
+    dialog = window.findChild(ConfirmDialog)
+    assert isinstance(dialog, ConfirmDialog)
+    assert stand_in.submitted == []
+    dialog.accept()
+    assert [type(one).__struct_config__.tag for one in stand_in.submitted] == ["shut-down"]
+
+
+def test_quorum_is_checked_once_not_per_node(window: MainWindow, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Votes are counted over all nodes: asked of each of a thousand, the window stood still for ten seconds."""
+    counted: list[int] = []
+
+    def counting(cluster: Cluster) -> QuorumStatus:
+        counted.append(1)
+        return quorum_status(cluster)
+
+    monkeypatch.setattr("hvgui.cluster.rules.quorum.quorum_status", counting)
+    assert "has quorum" in verdict(BY_ID["cluster.force"], window.context).reason
+    assert len(counted) == 1
+
+
+def test_destructive_command_asks_and_can_be_canceled(
+    window: MainWindow, office_bridge: Bridge, stand_in: StandInSession
+) -> None:
+    _choose(window, _of_state(office_bridge, VmState.RUNNING))
+    window.registry.give(BY_ID["vm.turn-off"])
+    dialog = window.findChild(ConfirmDialog)
+    assert isinstance(dialog, ConfirmDialog)
+    dialog.reject()
+    assert stand_in.submitted == []
+
+
+def test_node_crash_confirmation_names_affected_vms(window: MainWindow, office_bridge: Bridge) -> None:
+    _choose(window, node_ref(0))
+    made = plan(BY_ID["node.crash"].request, office_bridge.cluster, window.context.refs)  # type: ignore[arg-type]
+    assert "will fail" in str(made.warnings[0])
+
+
+def test_target_submenu_shows_ratings_and_reasons(
+    window: MainWindow, office_bridge: Bridge, stand_in: StandInSession
+) -> None:
+    vms = office_bridge.cluster.vms.values()
+    ref = next(vm_ref(vm.id) for vm in vms if vm.state is VmState.RUNNING and vm.possible_owners is None)
+    owner = office_bridge.cluster.vms[ref.vm].owner
+    down = next(node for node in office_bridge.cluster.nodes.values() if node.id != owner)
+    stand_in.put(msgspec.structs.replace(down, state=NodeState.DOWN))
+    office_bridge.tick()
+    _choose(window, ref)
+    menu = ChoiceMenu(BY_ID["vm.live-migrate"], window.registry, window)
+    menu.fill()
+    actions = {action.text(): action for action in menu.actions()}
+    unable = next(action for text, action in actions.items() if text.startswith(down.name))
+    assert not unable.isEnabled()
+    assert "is down" in unable.toolTip()
+    able = next(action for action in actions.values() if action.isEnabled())
+    assert "★" in able.text()
+    able.trigger()
+    assert [type(one).__struct_config__.tag for one in stand_in.submitted] == ["live-migrate"]
+
+
+def test_cancel_acts_on_the_task_of_a_vm_and_on_a_task(
+    window: MainWindow, office_bridge: Bridge, stand_in: StandInSession
+) -> None:
+    vm = office_bridge.cluster.vms[_of_state(office_bridge, VmState.RUNNING).vm]
+    target = NodeId((vm.owner + 1) % 3)
+    task = Task(TaskId(0), TaskKind.LIVE_MIGRATION, vm.id, vm.owner, target, TaskState.RUNNING, Phase.COPYING, 0, 0)
+    stand_in.put(task, msgspec.structs.replace(vm, task=task.id))
+    office_bridge.tick()
+    for ref in (vm_ref(vm.id), Ref(Kind.TASK, task.id)):
+        _choose(window, ref)
+        assert verdict(BY_ID["vm.cancel-migration"], window.context).enabled
+        window.registry.give(BY_ID["vm.cancel-migration"])
+    assert len(stand_in.submitted) == 2
+    stand_in.put(msgspec.structs.replace(task, phase=Phase.BLACKOUT))
+    office_bridge.tick()
+    assert "Can't cancel" in verdict(BY_ID["vm.cancel-migration"], window.context).reason
+
+
+def test_every_dialog_that_a_command_names_exists() -> None:
+    named_as_text = [
+        one for command in COMMANDS for one in (command.run, command.choices) if isinstance(one, Opens | Calls)
+    ]
+    assert len(named_as_text) > 20
+    for one in named_as_text:
+        assert callable(import_named(one.dialog if isinstance(one, Opens) else one.function))
+
+
+def test_powershell_of_completed_commands_is_kept(window: MainWindow, office_bridge: Bridge) -> None:
+    assert not verdict(BY_ID["edit.copy-powershell"], window.context).enabled
+    _choose(window, _of_state(office_bridge, VmState.RUNNING))
+    window.registry.give(BY_ID["vm.save"])
+    office_bridge.tick()
+    assert verdict(BY_ID["edit.copy-powershell"], window.context).enabled
+    window.registry.give(BY_ID["edit.copy-powershell"])
+    assert QApplication.clipboard().text().endswith(".RequestStateChange(32769)")
+
+
+def test_fuzzy_search_matches_word_prefixes() -> None:
+    texts = ["Virtual machine: Live migrate", "View: Theme: Light", "Virtual machine: Delete saved state"]
+    best = max((text for text in texts if score("lm", text) is not None), key=lambda text: score("lm", text) or 0.0)
+    assert best == "Virtual machine: Live migrate"
+    assert score("xyz", texts[0]) is None
+    assert score("", texts[0]) == 0.0
+
+
+def test_the_palette_lists_every_command_and_the_targets(window: MainWindow, office_bridge: Bridge) -> None:
+    _choose(window, _of_state(office_bridge, VmState.RUNNING))
+    found = entries(window.registry)
+    assert {entry.command.id for entry in found} == {command.id for command in COMMANDS}
+    assert any(entry.choice is not None and "★" in entry.title for entry in found)
+    assert all(entry.reason for entry in found if entry.command.id == "vm.start")
+
+
+def test_selection_drops_a_deleted_vm(window: MainWindow, office_bridge: Bridge, stand_in: StandInSession) -> None:
+    _choose(window, vm_ref(0), vm_ref(1))
+    stand_in.remove(VmId(0))
+    office_bridge.tick()
+    assert window.panes is not None
+    window.panes.cluster_view.flush()
+    assert window.context.vms() == (VmId(1),)
+
+
+def test_confirmation_button_promises_no_further_dialog(window: MainWindow, office_bridge: Bridge) -> None:
+    _choose(window, _of_state(office_bridge, VmState.OFF))
+    window.registry.give(BY_ID["vm.delete"])
+    dialog = window.findChild(ConfirmDialog)
+    assert dialog is not None
+    button = dialog.findChild(QPushButton, "confirm go")
+    assert button is not None
+    assert (button.text(), dialog.windowTitle()) == ("Delete", "Delete")
+    dialog.reject()
+
+
+def test_palette_puts_the_exact_name_first_and_finds_objects(window: MainWindow, office_bridge: Bridge) -> None:
+    _choose(window, _of_state(office_bridge, VmState.RUNNING))
+    model = PaletteModel(entries(window.registry), window.context.cluster_view)
+    model.search("pause")
+    first = model.entry(0)
+    assert isinstance(first, Entry)
+    assert first.name == "Pause"
+    model.search("sql01")
+    found = model.entry(0)
+    assert isinstance(found, ObjectEntry)
+    assert found.title == "Go to SQL01"
+    model.search("s")
+    assert not any(isinstance(model.entry(row), ObjectEntry) for row in range(model.rowCount()))
+
+
+def test_visible_list_is_sorted_and_exported_by_keyboard(window: MainWindow, tmp_path: Path) -> None:
+    panes = window.panes
+    assert panes is not None
+    actions = window.registry.actions
+    panes.reveal(Ref(Kind.CLUSTER))
+    panes.details.open_tab("summary")
+    window.registry.refresh()
+    assert not actions["view.export-list"].isEnabled()
+    panes.reveal(Ref(Kind.SERVICES))
+    window.registry.refresh()
+    (number,) = (number for number, title, _ in window.services.sorts() if title == "Name")
+    names = []
+    for _ in range(2):
+        window.services.sort_by(number)
+        view = panes.details.tables["vms"]
+        path = tmp_path / "vms.csv"
+        window.services._save_list(view.written(), str(path))
+        rows = list(csv.DictReader(path.read_text(encoding="utf-8-sig").splitlines()))
+        names.append([row["Name"] for row in rows])
+    assert len(names[0]) == 25
+    assert names[0] == names[1][::-1]
+
+
+def test_palette_ranks_substring_matches_before_scattered_letters(window: MainWindow, office_bridge: Bridge) -> None:
+    _choose(window, Ref(Kind.CLUSTER))
+    model = PaletteModel(entries(window.registry), window.context.cluster_view)
+    for typed, command in (("new lu", "lun.create"), ("new lun", "lun.create"), ("stop cl", "node.stop-service")):
+        model.search(typed)
+        first = model.entry(0)
+        assert isinstance(first, Entry)
+        assert first.command.id == command, typed
+    model.search("new lun")
+    assert model.entry(0).reason == ""  # type: ignore[union-attr]  # it is there
+
+
+@pytest.mark.parametrize("has_vm", [True, False], ids=["a VM is selected", "the cluster is selected"])
+def test_palette_finds_commands_by_common_synonyms(window: MainWindow, office_bridge: Bridge, has_vm: bool) -> None:
+    assert set(SEARCH_WORDS) <= set(BY_ID)
+    _choose(window, _of_state(office_bridge, VmState.RUNNING) if has_vm else Ref(Kind.CLUSTER))
+    model = PaletteModel(entries(window.registry), window.context.cluster_view)
+    wanted = {
+        "hot add": {"vm.add-disk"},
+        "Hot-Add": {"vm.add-disk"},
+        "dynamic memory": {"vm.memory"},
+        "balloon": {"vm.memory"},
+        "clone": {"vm.clone"},
+        "new ID": {"vm.clone", "file.import-vm"},
+        "crash": {"node.crash"},
+        "vmotion": {"vm.live-migrate-ask"},
+        "patch": {"cluster.maintenance"},
+        "ARP": {"vm.live-migrate-ask", "vm.quick-migrate"},
+        "SLAT": {"node.compare-slat"},
+        "enlightenment": {"vm.compare-enlightenment"},
+    }
+    for typed, commands in wanted.items():
+        model.search(typed)
+        first = [model.entry(row) for row in range(len(commands))]
+        assert {one.command.id for one in first if isinstance(one, Entry)} == commands, typed
+        assert not any(one is None or one.reason.startswith("Select") for one in first), typed
+    for typed in ("kubernetes", "printer", "coffee"):
+        model.search(typed)
+        assert model.rowCount() == 0, typed
+
+
+def test_palette_asks_for_the_object_and_says_what_is_not_possible(
+    qtbot: QtBot, window: MainWindow, office_bridge: Bridge, stand_in: StandInSession
+) -> None:
+    _choose(window, Ref(Kind.CLUSTER))
+    window.registry.actions["edit.palette"].trigger()
+    palette = window.findChild(CommandPalette)
+    assert palette is not None
+    line, words = palette.findChild(QLineEdit), palette.findChild(QLabel, "palette words")
+    assert line is not None
+    assert words is not None
+
+    def enter(text: str) -> None:
+        line.setText(text)
+        qtbot.keyClick(line, Qt.Key.Key_Return)
+
+    enter("kubernetes")
+    assert words.text().startswith("Nothing matches 'kubernetes'.")
+    enter("shut down")
+    assert words.text().startswith("Shut down: select the object.")
+    off, running = (
+        office_bridge.cluster.vms[_of_state(office_bridge, one).vm] for one in (VmState.OFF, VmState.RUNNING)
+    )
+    enter(off.name)
+    assert off.name in words.text()
+    assert stand_in.submitted == []
+    enter(running.name)
+    assert [(type(one).__name__, one.vm) for one in stand_in.submitted] == [("ShutDownVm", running.id)]  # type: ignore[attr-defined]
+    assert not palette.isVisible()
+
+
+def test_palette_asks_before_it_replaces_the_lab(qtbot: QtBot, window: MainWindow, office_bridge: Bridge) -> None:
+    wishes: list[object] = []
+
+    class Hearer(QObject):
+        def hear(self, wish: object) -> None:
+            wishes.append(wish)
+
+    hearer = Hearer()
+    window.services.wished.connect(hearer.hear)
+    window.registry.actions["edit.palette"].trigger()
+    palette = window.findChild(CommandPalette)
+    assert palette is not None
+    line = palette.findChild(QLineEdit)
+    assert line is not None
+    qtbot.keyClicks(line, "new lab")
+    qtbot.keyClick(line, Qt.Key.Key_Return)
+    assert wishes == []
+    box = window.findChild(QMessageBox, "replace lab")
+    assert box is not None
+    assert box.text().endswith("instead of OFFICE?")
+    go = box.findChild(QPushButton, "open the other lab")
+    assert go is not None
+    qtbot.mouseClick(go, Qt.MouseButton.LeftButton)
+    assert len(wishes) == 1

@@ -1,0 +1,223 @@
+"""A thousand chosen VMs hold the window no longer than one: what has to be asked of each is asked in slices.
+
+Counted are the checks of requests between two turns of the event loop, which no slow machine changes.
+"""
+
+from __future__ import annotations
+
+import random
+from collections.abc import Callable, Iterator
+from typing import Any
+
+import pytest
+from msgspec.structs import replace
+from PySide6.QtCore import QAbstractEventDispatcher, QObject, QPoint
+from PySide6.QtWidgets import QApplication, QDialog
+from pytestqt.qtbot import QtBot
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.rules.versions import on_release
+from hvgui.cluster.values.ids import VmId
+from hvgui.exchange.building.samples import sample
+from hvgui.gui.commands.availability import FEW
+from hvgui.gui.commands.command import verdict
+from hvgui.gui.features.migration.live_migration_dialog import MigrateDialog
+from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.model.objects import Kind, Ref, vm_ref
+from hvgui.gui.model.scheduling import Slices
+from hvgui.gui.shell.main_window import MainWindow
+from hvgui.gui.shell.menus.all_commands import BY_ID, COMMANDS
+from hvgui.gui.shell.menus.command_menus import ChoiceMenu
+from hvgui.gui.style.theme import Theme
+from hvgui.requests.catalogue import REQUEST_TYPES
+from hvgui.requests.core.request import Request
+from hvgui.requests.vms.lifecycle import PauseVm
+from stand_in import StandInSession
+
+MOST_CHECKS = 1_000
+"""At one turn: several pieces of work may each have a slice in it."""
+_LONG_MS = 60_000
+_AT_REST = (VmState.OFF, VmState.SAVED, VmState.PAUSED)
+
+
+class Turns(QObject):
+    """Counts checks, and keeps the highest number of them between two turns of the event loop."""
+
+    def __init__(self) -> None:
+        super().__init__()
+        self.checks = self.most = self.turns = 0
+        # Not a timer without an interval: the loop would never rest.
+        self.loop = QAbstractEventDispatcher.instance()
+        self.loop.awake.connect(self.beat)
+
+    def beat(self) -> None:
+        self.most, self.checks, self.turns = max(self.most, self.checks), 0, self.turns + 1
+
+    def counting(self, check: Callable[..., Any]) -> Callable[..., Any]:
+        def counted(request: Request, cluster: Cluster) -> Any:
+            self.checks += 1
+            return check(request, cluster)
+
+        return counted
+
+
+@pytest.fixture
+def turns(monkeypatch: pytest.MonkeyPatch, qapp: QApplication) -> Iterator[Turns]:
+    made = Turns()
+    kinds = {base for kind in REQUEST_TYPES.values() for base in kind.__mro__ if "check" in vars(base)}
+    for kind in kinds - {Request}:
+        monkeypatch.setattr(kind, "check", made.counting(vars(kind)["check"]))
+    yield made
+    made.loop.awake.disconnect(made.beat)
+
+
+@pytest.fixture
+def session() -> StandInSession:
+    """16 nodes, 1,000 VMs, some of them at rest, on the release with the most commands."""
+    draw, record = random.Random(7), on_release(sample("r2-maximum"), PROFILES["2025"])
+    vms = (replace(vm, state=draw.choice(_AT_REST)) if draw.random() < 0.02 else vm for vm in record.vms)
+    return StandInSession(replace(record, vms=tuple(vms)))
+
+
+@pytest.fixture
+def window(qtbot: QtBot, qapp: QApplication, session: StandInSession) -> Iterator[MainWindow]:
+    bridge = Bridge(session)  # type: ignore[arg-type]  # the same interface
+    theme = Theme(qapp)
+    theme.apply("light")
+    made = MainWindow(theme)
+    qtbot.addWidget(made)
+    made.show_lab(bridge)
+    made.show()
+    assert made.panes is not None
+    made.panes.reveal(Ref(Kind.SERVICES))
+    yield made
+    bridge.stop()
+
+
+def settle(qtbot: QtBot, window: MainWindow) -> None:
+    """Until no work is left that was cut into slices."""
+    bridge = window.context.bridge
+    assert bridge is not None
+
+    def at_rest() -> None:
+        work = (*window.findChildren(Slices), *bridge.findChildren(Slices))
+        assert not any(one.is_busy for one in work)
+
+    qtbot.waitUntil(at_rest, timeout=_LONG_MS)
+
+
+def choose_all(window: MainWindow) -> None:
+    assert window.panes is not None
+    window.panes.details.tables["vms"].selectAll()
+    assert len(window.context.vms()) == 1000
+
+
+def test_select_all_and_its_menus_run_few_checks_per_turn(qtbot: QtBot, window: MainWindow, turns: Turns) -> None:
+    settle(qtbot, window)
+    turns.most = 0
+    choose_all(window)
+    settle(qtbot, window)
+    assert 0 < turns.most <= MOST_CHECKS
+    for act in (
+        lambda: window._show_menu(QPoint(9, 9)),
+        window.services.show_palette,
+        window.registry.refresh,
+        lambda: ChoiceMenu(BY_ID["vm.live-migrate"], window.registry, window).fill(),
+    ):
+        act()
+        turns.beat()
+        settle(qtbot, window)
+        popup = QApplication.activePopupWidget()
+        if popup is not None:
+            popup.close()
+    assert turns.most <= MOST_CHECKS
+
+
+def test_dialogs_on_all_vms_run_few_checks_per_turn(qtbot: QtBot, window: MainWindow, turns: Turns) -> None:
+    choose_all(window)
+    settle(qtbot, window)
+    turns.most = 0
+    for command in ("vm.load", "vm.clients", "vm.properties", "vm.turn-off", "vm.delete"):
+        window.registry.give(BY_ID[command])
+        turns.beat()
+        settle(qtbot, window)
+        (dialog,) = (one for one in window.findChildren(QDialog) if one.isVisible())
+        dialog.reject()
+    assert 0 < turns.most <= MOST_CHECKS
+
+
+def test_migrate_dialog_on_all_vms_plans_in_slices(qtbot: QtBot, window: MainWindow, turns: Turns) -> None:
+    choose_all(window)
+    settle(qtbot, window)
+    turns.most = 0
+    window.services.ask_migration(window.context.vms(), TaskKind.LIVE_MIGRATION, None)
+    turns.beat()
+    dialog = window.findChild(MigrateDialog)
+    assert dialog is not None
+    assert not dialog.migrate_button.isEnabled(), "nothing is planned yet"
+    settle(qtbot, window)
+    assert turns.most <= MOST_CHECKS
+    assert dialog.page.startable_count == len(dialog.page.startable()) > 900
+    assert dialog.migrate_button.isEnabled()
+    dialog.close()
+
+
+def test_command_on_all_vms_is_sent_to_each_eligible_one(
+    qtbot: QtBot, window: MainWindow, turns: Turns, session: StandInSession
+) -> None:
+    choose_all(window)
+    settle(qtbot, window)
+    turns.most = 0
+    running = [vm.id for vm in session.cluster.vms.values() if vm.state is VmState.RUNNING]
+    window.registry.give(BY_ID["vm.pause"])
+    settle(qtbot, window)
+    dialog = window.findChild(QDialog, "confirm")
+    assert dialog is not None, "some can't be paused, and that is said first"
+    dialog.accept()
+    settle(qtbot, window)
+    assert sorted(request.vm for request in session.submitted if isinstance(request, PauseVm)) == running
+    assert turns.most <= MOST_CHECKS
+
+
+@pytest.mark.parametrize("seed", range(3))
+def test_availability_matches_checking_every_vm(qtbot: QtBot, window: MainWindow, seed: int) -> None:
+    """Few are asked at once, many in slices, after changes anew: the verdicts are those of asking every one."""
+    draw, cluster = random.Random(seed), window.context.cluster
+    at_rest = [vm for vm in cluster.vms.values() if vm.state in _AT_REST]
+    running = [vm for vm in cluster.vms.values() if vm.state is VmState.RUNNING]
+    chosen = draw.sample(running, draw.choice((1, 5, FEW, 300, 900))) + draw.sample(at_rest, draw.choice((0, 0, 1)))
+    window.context.refs = tuple(vm_ref(vm.id) for vm in chosen)
+    for _ in range(3):
+        window.registry.refresh()
+        settle(qtbot, window)
+        assert _judged(window) == {one.id: verdict(one, window.context).enabled for one in COMMANDS}
+        changed = draw.choice(chosen)
+        cluster.put(replace(cluster.vms[changed.id], state=draw.choice(_AT_REST)))
+        window.registry.judge.look_at({changed.id})
+
+
+def _judged(window: MainWindow) -> dict[str, bool]:
+    return {one.id: window.registry.judge.verdict(one).enabled for one in COMMANDS}
+
+
+def test_change_is_noticed_while_other_vms_keep_changing(
+    qtbot: QtBot, window: MainWindow, session: StandInSession
+) -> None:
+    running = tuple(vm_ref(vm.id) for vm in session.cluster.vms.values() if vm.state is VmState.RUNNING)
+    window.context.refs = running
+    window.registry.refresh()
+    settle(qtbot, window)
+    assert not window.registry.actions["vm.start"].isEnabled()
+    assert "(979 more" in window.registry.actions["vm.start"].toolTip()
+    cluster, last = window.context.cluster, cluster_vm(window, running[-1].vm)
+    cluster.put(replace(last, state=VmState.OFF))
+    window.registry.judge.look_at({last.id})
+    window.registry.refresh()
+    assert window.registry.actions["vm.start"].isEnabled(), "whoever has changed is asked first"
+
+
+def cluster_vm(window: MainWindow, vm: VmId) -> VirtualMachine:
+    return window.context.cluster.vms[vm]

@@ -1,0 +1,316 @@
+"""Votes, heartbeats, states and consequences in words: what the window says of a cluster that fails."""
+
+from __future__ import annotations
+
+import pytest
+from msgspec.structs import replace
+from PySide6.QtCore import QPointF
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.nodes import DrainState, Node, NodeState, ServiceState
+from hvgui.cluster.records.quorum import HeartbeatSettings, QuorumModel, QuorumSettings
+from hvgui.cluster.records.storage import Lun, LunUse
+from hvgui.cluster.records.vms import FailoverPolicy, VmState
+from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.rules.connectivity import missed_heartbeats
+from hvgui.cluster.rules.quorum import quorum_status, shown_quorum_status
+from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VmId
+from hvgui.cluster.values.units import GIB
+from hvgui.gui.features.failover.quorum.tab import lay_out as lay_out_votes
+from hvgui.gui.features.failover.quorum.votes import count_votes, survivals, vote_of
+from hvgui.gui.features.network.map_painting import lay_out, rail_segments
+from hvgui.gui.features.network.partition_dialog import after_partition
+from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.labels.failover import detection_range, failover_rows, heartbeat_rows
+from hvgui.gui.model.labels.network import network_state, partition_text
+from hvgui.gui.model.labels.nodes import node_look, node_state
+from hvgui.gui.model.labels.quorum import consequences, stops_nodes
+from hvgui.requests.network.cluster_networks import CutLink, PartitionNetwork
+from hvgui.requests.nodes.failures import CrashClusterService, CrashNode
+from hvgui.requests.nodes.membership import StopClusterService
+from hvgui.requests.storage.sans import FailLun
+from small_cluster import CLIENTS, MIGRATION, small_record, small_vm
+
+
+def _cluster(record: ClusterRecord, **settings: object) -> Cluster:
+    return Cluster(replace(record, **settings) if settings else record)
+
+
+def _down(cluster: Cluster, *nodes: int) -> Cluster:
+    for node in nodes:
+        cluster.put(replace(cluster.nodes[NodeId(node)], state=NodeState.DOWN))
+    return cluster
+
+
+def _with_witness(nodes: int) -> ClusterRecord:
+    record = small_record(nodes=nodes)
+    witness = Lun(LunId(1), "Witness", SanId(0), GIB, LunUse.WITNESS, NodeId(0))
+    return replace(record, luns=(*record.luns, witness))
+
+
+def test_every_node_state_has_its_own_label_and_icon() -> None:
+    node = Node(NodeId(0), "N")
+    states = [
+        node,
+        replace(node, service=ServiceState.HUNG),
+        replace(node, state=NodeState.PAUSED),
+        replace(node, state=NodeState.PAUSED, drain=DrainState.IN_PROGRESS),
+        replace(node, state=NodeState.PAUSED, drain=DrainState.FAILED),
+        replace(node, state=NodeState.DOWN),
+        replace(node, state=NodeState.DOWN, is_unnoticed=True),
+        replace(node, state=NodeState.DOWN, service=ServiceState.STOPPED),
+        replace(node, state=NodeState.JOINING),
+        replace(node, state=NodeState.ISOLATED),
+        replace(node, state=NodeState.DOWN, service=ServiceState.STOPPED, is_member=False),
+    ]
+    assert len({node_state(one) for one in states}) == len(states)
+    assert len({node_look(one) for one in states}) == len(states)
+
+
+def test_the_votes_of_a_cluster_with_a_disk_witness() -> None:
+    cluster = _cluster(_with_witness(2))
+    count = count_votes(cluster, quorum_status(cluster))
+    assert [(one.name, one.counts) for one in count.ballots] == [("NODE1", True), ("NODE2", True), ("Witness", True)]
+    assert count.sentence == "3 of 3 votes, and 1 more vote can be lost."
+    _down(cluster, 1)
+    count = count_votes(cluster, quorum_status(cluster))
+    assert [one.counts for one in count.ballots] == [True, False, True]
+    assert (count.tone, count.ballots[1].vote_words) == ("warning", "1 vote, unavailable")
+    cluster.put(replace(cluster.luns[LunId(1)], up=False))
+    count = count_votes(cluster, quorum_status(cluster))
+    assert (count.tone, count.ballots[2].state) == ("bad", "Failed")
+    assert count.sentence == "TEST has stopped: 1 of 3 votes, but 2 are needed for quorum."
+
+
+def test_a_withdrawn_vote_and_a_disk_that_alone_votes() -> None:
+    cluster = _cluster(small_record(nodes=2, profile=PROFILES["2012 R2"]))
+    cluster.put(replace(cluster.nodes[NodeId(1)], has_vote=False))
+    assert count_votes(cluster, quorum_status(cluster)).ballots[1].vote_words == "vote removed"
+    alone = _cluster(_with_witness(2), quorum=QuorumSettings(model=QuorumModel.DISK_ONLY))
+    count = count_votes(alone, quorum_status(alone))
+    assert [one.vote_words for one in count.ballots] == ["no vote in this model"] * 2 + ["1 vote"]
+
+
+@pytest.mark.parametrize(
+    ("release", "may_vote", "said"),
+    [("2008 R2", True, "administrator"), ("2022", True, "dynamic quorum"), ("2022", False, "administrator")],
+)
+def test_vote_removal_is_blamed_on_dynamic_quorum_only_if_it_exists(release: str, may_vote: bool, said: str) -> None:
+    """A cluster of 2008 R2 that was imported can have nodes without a vote (NodeWeight 0)."""
+    cluster = _cluster(small_record(nodes=3, profile=PROFILES[release]))
+    cluster.put(replace(cluster.nodes[NodeId(1)], has_vote=False, may_vote=may_vote))
+    assert vote_of(cluster, NodeId(1)).endswith(said)
+
+
+def test_stopped_cluster_counts_nodes_waiting_for_quorum() -> None:
+    cluster = _cluster(small_record(nodes=3))
+    for node in (0, 1, 2):
+        cluster.put(replace(cluster.nodes[NodeId(node)], state=NodeState.DOWN if node else NodeState.ISOLATED))
+    count = count_votes(cluster, shown_quorum_status(cluster))
+    assert count.sentence == "TEST has stopped: 1 of 3 votes, but 2 are needed for quorum."
+    assert [one.counts for one in count.ballots] == [True, False, False]
+    cluster.put(replace(cluster.nodes[NodeId(1)], state=NodeState.ISOLATED))
+    count = count_votes(cluster, shown_quorum_status(cluster))
+    assert (count.sentence, count.tone) == ("TEST is restarting with 2 of 3 votes.", "bad")
+
+
+def test_a_stopped_cluster_says_which_node_has_its_latest_configuration() -> None:
+    settings = QuorumSettings(QuorumModel.NODE_AND_SHARE, witness_share="\\\\files\\witness", informed=(NodeId(1),))
+    record = replace(small_record(nodes=2), profile=PROFILES["2022"])
+    cluster = _cluster(record, quorum=settings)
+    for node, state in enumerate((NodeState.ISOLATED, NodeState.DOWN)):
+        cluster.put(replace(cluster.nodes[NodeId(node)], state=state))
+    count = count_votes(cluster, shown_quorum_status(cluster))
+    assert count.sentence == "TEST has stopped: its configuration has changed since these nodes were up. Start NODE2."
+
+
+def test_a_share_whose_server_is_down() -> None:
+    settings = QuorumSettings(QuorumModel.NODE_AND_SHARE, witness_share="\\\\files\\witness", share_up=False)
+    cluster = _cluster(small_record(nodes=2), quorum=settings)
+    ballot = count_votes(cluster, quorum_status(cluster)).ballots[-1]
+    assert (ballot.name, ballot.state, ballot.counts) == ("\\\\files\\witness", "Server unavailable", False)
+
+
+@pytest.mark.parametrize(
+    ("nodes", "recommended", "losses"),
+    [
+        (
+            2,
+            QuorumModel.NODE_AND_DISK,
+            ["no node", "the other node", "the other node"],
+        ),
+        (3, QuorumModel.NODE_MAJORITY, ["1 node", "1 node", "1 node"]),
+        (4, QuorumModel.NODE_AND_DISK, ["1 node", "2 nodes", "2 nodes"]),
+    ],
+)
+def test_failures_that_each_model_survives(nodes: int, recommended: QuorumModel, losses: list[str]) -> None:
+    rows = survivals(_cluster(_with_witness(nodes)))
+    assert [row.with_witness for row in rows[:3]] == losses
+    assert [row.model for row in rows if row.is_recommended] == [recommended]
+    assert rows[3].without_witness == "the cluster stops"
+
+
+def test_the_boxes_of_the_votes_never_overlap() -> None:
+    for number in (1, 3, 17, 65):
+        for width in (150.0, 640.0, 1900.0):
+            boxes = lay_out_votes(number, width).places
+            assert len(boxes) == number
+            assert not any(one.intersects(other) for place, one in enumerate(boxes) for other in boxes[place + 1 :])
+
+
+def test_missed_heartbeats_are_counted_from_the_moment_of_silence() -> None:
+    cluster = _cluster(small_record(nodes=3), heartbeat=HeartbeatSettings(500, 10))
+    assert missed_heartbeats(cluster, NodeId(2), 10**9) is None
+    silent = replace(cluster.nodes[NodeId(2)], state=NodeState.DOWN, is_unnoticed=True, silent_since_ns=10**9)
+    cluster.put(silent)
+    assert missed_heartbeats(cluster, NodeId(2), 10**9) == 0
+    assert missed_heartbeats(cluster, NodeId(2), 3 * 10**9 - 1) == 3
+    assert missed_heartbeats(cluster, NodeId(2), 3 * 10**9) == 4
+
+
+def test_node_shows_which_nodes_hear_it_and_over_which_network(office_facts: ClusterView) -> None:
+    cluster = office_facts.cluster
+    rows = dict(heartbeat_rows(office_facts, NodeId(0)))
+    assert rows["Heard by"].startswith("HV02 over Client")
+    assert rows["Failure detected after"] == "5.0 s to 6.0 s"
+    for network in cluster.networks.values():
+        cluster.put(replace(network, partition=((NodeId(0),),)))
+    rows = dict(heartbeat_rows(office_facts, NodeId(0)))
+    assert (rows["Heard by"], rows["Not heard by"]) == ("None", "HV02, HV03")
+    assert detection_range(HeartbeatSettings(250, 3)) == "750 ms to 1.0 s"
+
+
+def test_partition_is_described_and_drawn_in_groups() -> None:
+    cluster = _cluster(small_record(nodes=4))
+    network = replace(cluster.networks[MIGRATION], partition=((NodeId(0), NodeId(2)), (NodeId(1),)))
+    cluster.put(network)
+    assert network_state(cluster, MIGRATION) == "Partitioned into 3 sides"
+    assert partition_text(cluster, network) == "NODE1, NODE3  |  NODE2  |  NODE4"
+    places = lay_out(cluster, 900.0)
+    pieces = rail_segments(network, places, places.rails[MIGRATION])
+    assert [one.letter for one in pieces] == ["A", "B", "A", "C"]
+    for node, letter in ((0, "A"), (1, "B"), (2, "A"), (3, "C")):
+        end = places.lines[(NodeId(node), MIGRATION)].end
+        assert [one.letter for one in pieces if one.place.contains(QPointF(end.x(), end.y() + 2))] == [letter]
+
+
+def test_forecast_shows_which_nodes_survive_a_partition() -> None:
+    cluster = _cluster(small_record(vms=(small_vm(0, owner=2),), nodes=3))
+    apart = ((NodeId(0), NodeId(1)), (NodeId(2),))
+    harmless = after_partition(cluster, PartitionNetwork(groups=apart, network=MIGRATION))
+    assert harmless.tone == "good"
+    said = after_partition(cluster, PartitionNetwork(groups=apart)).sentence
+    assert said.startswith("The cluster will keep running on NODE1 and NODE2 (2 of 3 votes")
+    assert "will stop on NODE3, and 1 VM will fail over." in said
+    nobody = after_partition(cluster, PartitionNetwork(groups=((NodeId(0),), (NodeId(1),), (NodeId(2),))))
+    assert nobody.tone == "bad"
+    assert after_partition(cluster, PartitionNetwork(groups=((NodeId(0),) * 2,))).sentence == ""
+
+
+def test_losses_are_announced_beforehand() -> None:
+    cluster = _cluster(small_record(vms=(small_vm(0, owner=1),), nodes=3))
+    assert consequences(cluster, (CrashNode(NodeId(1)),)) == (
+        "The cluster will keep running with 2 of 3 votes, and the cluster stops if one more is lost.",
+    )
+    # Dynamic quorum gives the witness its vote then, so that another one can be lost.
+    share = QuorumSettings(QuorumModel.NODE_AND_SHARE, witness_share="\\\\files\\witness")
+    today = _cluster(replace(cluster.record(), profile=PROFILES["2019"]), quorum=share)
+    assert consequences(today, (CrashNode(NodeId(1)),)) == ()
+    both = consequences(cluster, (CrashNode(NodeId(1)), CrashNode(NodeId(2))))
+    assert both[0].startswith("The cluster will stop because it loses quorum")
+    assert stops_nodes(cluster, (CrashNode(NodeId(1)), CrashNode(NodeId(2))))
+    assert not stops_nodes(cluster, (CrashNode(NodeId(1)),))
+    assert consequences(cluster, (FailLun(LunId(0)),)) == ()
+
+
+def test_cutting_the_last_link_isolates_a_node() -> None:
+    cluster = _cluster(small_record(nodes=3))
+    assert not stops_nodes(cluster, (CutLink(NodeId(0), CLIENTS),))
+    cluster.put(replace(cluster.links[(NodeId(0), CLIENTS)], up=False))
+    assert stops_nodes(cluster, (CutLink(NodeId(0), MIGRATION),))
+    assert consequences(cluster, (CutLink(NodeId(0), MIGRATION),))[0].startswith("NODE1 will lose communication")
+    today = _cluster(replace(cluster.record(), profile=PROFILES["2022"]))
+    assert "If that lasts longer than 4 min," in consequences(today, (CutLink(NodeId(0), MIGRATION),))[0]
+    _down(cluster, 2)
+    assert consequences(cluster, (CrashClusterService(NodeId(1)),))[0].startswith("The cluster will stop")
+
+
+@pytest.mark.parametrize(
+    ("nodes", "alone", "beside_witness", "lost_witness"),
+    [
+        (2, "1", "3", "no node"),
+        (3, "3", "3", "1 node"),
+        (4, "3", "5", "1 node"),
+        (5, "5", "5", "2 nodes"),
+    ],
+)
+def test_models_show_the_votes_that_dynamic_quorum_leaves(
+    nodes: int, alone: str, beside_witness: str, lost_witness: str
+) -> None:
+    """`DynamicWeight` and `WitnessDynamicWeight` at the start. A witness that fails first takes no majority away."""
+    rows = {row.model: row for row in survivals(_cluster(small_record(nodes=nodes, profile=PROFILES["2022"])))}
+    shared = rows[QuorumModel.NODE_AND_SHARE]
+    assert (rows[QuorumModel.NODE_MAJORITY].votes, shared.votes) == (alone, beside_witness)
+    assert shared.without_witness == lost_witness
+
+
+def test_models_speak_of_the_other_node_only_in_a_cluster_of_two() -> None:
+    """Nodes of a recovery site often have no vote."""
+    record = small_record(nodes=4, profile=PROFILES["2022"])
+    nodes = tuple(replace(node, has_vote=node.id < 2, may_vote=node.id < 2) for node in record.nodes)
+    rows = {row.model: row for row in survivals(_cluster(replace(record, nodes=nodes)))}
+    assert rows[QuorumModel.NODE_AND_SHARE].with_witness == "1 node"
+
+
+def test_a_node_that_is_cut_off_is_isolated_and_its_vms_pause_from_2016_on() -> None:
+    """Those on an SMB 3 share run on."""
+    record = small_record((small_vm(0, owner=2), small_vm(1, owner=2)), nodes=3, profile=PROFILES["2022"])
+    record = replace(record, networks=record.networks[:1])
+    cut = (CutLink(NodeId(2), NetworkId(0)),)
+    first, second, *_ = consequences(_cluster(record), cut)
+    assert "If that lasts longer than 4 min, 2 VMs will start on other nodes." in first
+    assert second.startswith("2 VMs will be paused until then")
+    empty, *_ = consequences(_cluster(replace(record, vms=())), cut)
+    assert empty == "NODE3 will lose communication with the other nodes. The Cluster service will stop there."
+    volumes = tuple(replace(one, share="\\\\SOFS1\\VMs") for one in record.volumes)
+    assert not any("paused" in one for one in consequences(_cluster(replace(record, volumes=volumes)), cut))
+
+
+def test_vm_without_another_node_is_named() -> None:
+    vms = (small_vm(0, owner=0, gigabytes=20), small_vm(1, owner=1, gigabytes=20), small_vm(2, owner=2, gigabytes=4))
+    cluster = _cluster(small_record(vms=vms, nodes=3))
+    assert "Will stay offline until another node can host them: VM00." not in consequences(
+        cluster, (CrashNode(NodeId(2)),)
+    )
+    cluster.put(small_vm(2, owner=2, gigabytes=12))
+    said = consequences(cluster, (CrashNode(NodeId(0)),))
+    assert any("until another node can host them: VM00" in one for one in said), said
+
+
+def test_a_clean_leave_keeps_a_dynamic_quorum() -> None:
+    old, new = (_cluster(small_record(nodes=3, profile=PROFILES[name])) for name in ("2008 R2 SP1", "2012 R2"))
+    for cluster in (old, new):
+        _down(cluster, 2)
+    new.put(replace(new.nodes[NodeId(2)], has_vote=False))
+    request = (StopClusterService(NodeId(1)),)
+    assert consequences(old, request)[0].startswith("The cluster will stop because it loses quorum")
+    assert not any("stops:" in one for one in consequences(new, request))
+
+
+def test_waiting_vm_shows_the_reason_and_remedy(office_facts: ClusterView) -> None:
+    vm = office_facts.cluster.vms[VmId(0)]
+    waits = replace(vm, state=VmState.CRITICAL, assigned_bytes=0, pending="It can't start: HV02 is paused.")
+    rows = dict(failover_rows(office_facts, waits))
+    assert rows["Waiting because"] == "It can't start: HV02 is paused."
+    assert "as soon as a node" in rows["Solution"]
+    failed = replace(waits, is_failed=True, failover=FailoverPolicy(most_failures=1, period_hours=2.0))
+    rows = dict(failover_rows(office_facts, failed))
+    assert rows["Maximum failures"] == "1 in 2 hours"
+    assert "Failed" in rows
+
+
+def test_a_network_that_loses_heartbeats_says_so() -> None:
+    cluster = _cluster(small_record())
+    cluster.put(replace(cluster.networks[NetworkId(0)], heartbeat_loss=0.25))
+    assert network_state(cluster, NetworkId(0)) == "Loses 25% of heartbeats"

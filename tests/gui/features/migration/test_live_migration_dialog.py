@@ -1,0 +1,497 @@
+"""The migrate dialog as a person meets it, with a session that answers as each story needs."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from concurrent.futures import Future
+
+import msgspec
+import numpy as np
+import pytest
+from PySide6.QtCore import QEvent, Qt
+from PySide6.QtGui import QGuiApplication
+from PySide6.QtWidgets import QApplication, QComboBox, QDialog, QWidget
+from pytestqt.qtbot import QtBot
+
+from hvgui.cluster.records.changes import Changes, ClusterRecord
+from hvgui.cluster.records.events import Event, Level
+from hvgui.cluster.records.network import Link
+from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.tasks import Phase, TaskKind, TaskState
+from hvgui.cluster.values.ids import NodeId, TaskId, VmId
+from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.gui.features.balancing.optimize.plan_sheet import Tiles
+from hvgui.gui.features.migration.live_migration_dialog import MigrateDialog, open_migrate_dialog
+from hvgui.gui.graphs.history import history_of
+from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.style.application_style import fit_on_screen
+from hvgui.lab.forecasts.preview import Preview
+from hvgui.lab.messages.frames import Forecast, Frame, Pace, Receipt, Span
+from hvgui.requests.core.problems import Problem
+from hvgui.requests.migration.live_migration import CancelMigration, LiveMigrate
+from hvgui.requests.migration.quick_migration import QuickMigrate
+from scripted_session import Script, ScriptedSession, forecast_of, live_task, play, streaming_record
+from small_cluster import MIGRATION
+
+LIVE = TaskKind.LIVE_MIGRATION
+
+
+class OpenDialogs:
+    """A window, a bridge, a scripted session, and what a person does with them."""
+
+    def __init__(self, qtbot: QtBot, record: ClusterRecord | None = None) -> None:
+        self.qtbot = qtbot
+        self.session = ScriptedSession(record)
+        self.bridge = Bridge(self.session)
+        history_of(self.bridge)
+        self.window = QWidget()
+        self.window.show()
+
+    def open(self, vms: int = 1, kind: TaskKind = LIVE, target: int | None = None) -> MigrateDialog:
+        node = NodeId(target) if target is not None else None
+        dialog = open_migrate_dialog(self.window, self.bridge, tuple(VmId(n) for n in range(vms)), kind, node)
+        assert isinstance(dialog, MigrateDialog)
+        return dialog
+
+    def change(self, *records: object, removed: tuple[VmId, ...] = ()) -> None:
+        """The world changes."""
+        play(self.bridge, self.session, [Frame(self.bridge.time_ns, Pace(), Changes(records, removed))])
+
+    def wait_for_question(self, count: int = 1) -> None:
+        """Until so many forecasts have been asked for and not answered."""
+        self.qtbot.waitUntil(lambda: len(self.session.forecasts) >= count)
+
+    def forecast(self, **changes: object) -> LiveMigrate | QuickMigrate:
+        """Answers the oldest question."""
+        self.wait_for_question()
+        request, future = self.session.forecasts.pop(0)
+        future.set_result(forecast_of(live_task(vm=request.vm, target=request.to), **changes))
+        self.bridge.tick()
+        return request
+
+    def accept(self, task: int = 0) -> LiveMigrate | QuickMigrate:
+        """The lab takes the oldest request."""
+        request, future = self.session.asked.pop(0)
+        future.set_result(Receipt(accepted=True, task=task))
+        self.bridge.tick()
+        return request
+
+    def clear_up(self) -> None:
+        self.window.close()
+        self.window.deleteLater()
+        self.bridge.stop()
+        self.bridge.deleteLater()
+
+
+@pytest.fixture
+def context(qtbot: QtBot) -> Iterator[OpenDialogs]:
+    made = OpenDialogs(qtbot)
+    yield made
+    made.clear_up()
+
+
+@pytest.fixture
+def desk_of(qtbot: QtBot) -> Iterator[Callable[[ClusterRecord], OpenDialogs]]:
+    made: list[OpenDialogs] = []
+
+    def make(record: ClusterRecord) -> OpenDialogs:
+        made.append(OpenDialogs(qtbot, record))
+        return made[-1]
+
+    yield make
+    for one in made:
+        one.clear_up()
+
+
+def press(qtbot: QtBot, dialog: QDialog, key: Qt.Key) -> None:
+    qtbot.keyClick(dialog, key)
+    QApplication.sendPostedEvents(None, QEvent.Type.DeferredDelete.value)
+
+
+def _verdict(dialog: MigrateDialog) -> tuple[str, str]:
+    dialog.redraw()
+    return dialog.verdict.words.text(), dialog.verdict.property("tone")
+
+
+def _figures(dialog: MigrateDialog) -> dict[str, str]:
+    """What is forecast, by name."""
+    dialog.redraw()
+    return {line.name: line.forecast for line in dialog.page.figures.lines}
+
+
+def _network(dialog: MigrateDialog) -> str:
+    control = dialog.page.form.network.control
+    assert isinstance(control, QComboBox)
+    return control.currentText()
+
+
+def test_dialog_proposes_the_best_node_and_forecasts_immediately(context: OpenDialogs) -> None:
+    dialog = context.open()
+    assert dialog.page.form.draft.target == NodeId(1)
+    assert context.forecast() == LiveMigrate(vm=VmId(0), to=NodeId(1))
+    figures = _figures(dialog)
+    assert (figures["Passes"], figures["Connections"], figures["Video stall"]) == ("3", "none lost", "none")
+    said = "Clients won't notice: VM00 will pause for 120 ms and run on NODE2 after 43 s."
+    assert _verdict(dialog) == (f"{said} Checking N-1 capacity...", "muted")
+    assert [bar.title for bar in dialog.graphs.passes.bars] == ["Pass 1", "Pass 2", "Pass 3", "Paused"]
+    assert dialog.command.commands == "Move-ClusterVirtualMachineRole -Name 'VM00' -Node 'NODE2'"
+    assert dialog.migrate_button.isEnabled()
+    context.qtbot.waitUntil(lambda: bool(context.session.previews))
+    context.session.previews[-1][1].set_result(Preview(0, (), np.zeros(0), {}, duration_seconds=43.0))
+    context.bridge.tick()
+    assert _verdict(dialog) == (said, "good")
+
+
+def test_drag_onto_a_node_preselects_the_target(context: OpenDialogs) -> None:
+    dialog = context.open(target=2)
+    assert dialog.page.form.targets.currentItem().text(0) == "NODE3"
+    assert context.forecast() == LiveMigrate(vm=VmId(0), to=NodeId(2))
+
+
+def test_each_change_requests_a_new_forecast_and_the_newest_wins(context: OpenDialogs) -> None:
+    dialog = context.open()
+    context.wait_for_question()
+    _, older = context.session.forecasts.pop(0)
+    dialog.page.form.kind.value = TaskKind.QUICK_MIGRATION
+    context.wait_for_question()
+    assert _verdict(dialog) == ("Calculating the forecast...", "muted")
+    request, newer = context.session.forecasts.pop(0)
+    assert request == QuickMigrate(vm=VmId(0), to=NodeId(1))
+    newer.set_result(forecast_of(live_task(), streams_stalled=1, stall_seconds=38.0, connections_lost=12))
+    older.set_result(forecast_of(live_task()))
+    context.bridge.tick()
+    assert _figures(dialog)["Video stall"] == "38 s"
+
+
+def test_forecast_is_not_requested_twice(context: OpenDialogs) -> None:
+    dialog = context.open()
+    context.forecast()
+    dialog.page.form.kind.value = TaskKind.QUICK_MIGRATION
+    context.forecast(connections_lost=12, connections_kept=0)
+    dialog.page.form.kind.value = TaskKind.LIVE_MIGRATION
+    assert _figures(dialog)["Connections"] == "none lost"
+    assert not dialog.page.asker.is_busy
+
+
+def test_migrate_during_a_refresh_keeps_the_displayed_forecast(context: OpenDialogs) -> None:
+    dialog = context.open()
+    context.forecast()
+    context.change(*(one for one in context.bridge.cluster.vms.values() if one.id == VmId(0)))
+    context.wait_for_question()
+    (run,) = dialog.page.startable()
+    assert run.forecast is not None
+    context.change(*context.bridge.cluster.links.values())
+    (run,) = dialog.page.startable()
+    assert run.forecast is None, "a forecast over other links is no use"
+
+
+def test_vm_that_outruns_the_link_gets_a_warning_not_a_refusal(context: OpenDialogs) -> None:
+    dialog = context.open()
+    context.forecast(converges=False, blackout_seconds=Span(9.3, 9.0, 9.6))
+    assert _verdict(dialog) == ("The passes won't get below the threshold: VM00 will be paused for 9.3 s.", "warning")
+    assert dialog.migrate_button.isEnabled()
+
+
+def test_100_mbit_link_gives_a_warning_up_front(context: OpenDialogs) -> None:
+    dialog = context.open()
+    slow = [Link(NodeId(n), MIGRATION, bytes_per_second=12.5e6) for n in range(3)]
+    context.change(*slow)
+    dialog.page.look()
+    assert "Migration connects NODE1 and NODE2 at 100 Mbit/s" in dialog.page.notices.sentences()[0]
+    assert "100 Mbit/s" in _network(dialog)
+    assert dialog.migrate_button.isEnabled()
+
+
+def test_a_blocked_target_is_grey_and_says_why(context: OpenDialogs) -> None:
+    dialog = context.open()
+    context.change(msgspec.structs.replace(context.bridge.cluster.nodes[NodeId(1)], state=NodeState.PAUSED))
+    dialog.page.look()
+    rows = {row.name: row for row in dialog.page.form.targets.rows}
+    assert rows["NODE2"].tone == "bad"
+    assert rows["NODE2"].note == "NODE2 can't host virtual machines because it is paused. Resume the node."
+    assert not dialog.migrate_button.isEnabled(), "NODE2 is what was chosen"
+    assert dialog.page.notices.sentences() == (
+        "NODE2 can't host virtual machines because it is paused. Resume the node.",
+    )
+    assert _verdict(dialog) == ("NODE2 can't host virtual machines because it is paused.", "bad")
+    dialog.page.form.targets.setCurrentItem(dialog.page.form.targets.topLevelItem(0))
+    assert dialog.migrate_button.isEnabled()
+
+
+def test_queue_is_labeled_as_an_hvgui_feature_before_2012(context: OpenDialogs) -> None:
+    dialog = context.open()
+    assert (
+        "Windows Server 2008 R2 SP1 doesn't queue migrations. hvgui adds this feature"
+        in dialog.page.form.queue.toolTip()
+    )
+    dialog.page.form.queue.value = True
+    assert dialog.page.startable()[0].request == LiveMigrate(vm=VmId(0), to=NodeId(1), queue=True)
+
+
+def test_network_choice_shows_its_speed(context: OpenDialogs) -> None:
+    dialog = context.open()
+    network = dialog.page.form.network
+    words = [one.title for one in network.control.choices]  # type: ignore[attr-defined]  # a ChoiceBox
+    assert words == ["Automatic: Migration, 1 Gbit/s", "Migration, 1 Gbit/s", "Clients, 1 Gbit/s"]
+    network.value = MIGRATION
+    assert dialog.page.startable()[0].request == LiveMigrate(vm=VmId(0), to=NodeId(1), network=MIGRATION)
+    dialog.page.form.kind.value = TaskKind.QUICK_MIGRATION
+    assert not network.isEnabled()
+
+
+def test_from_the_form_through_the_passes_to_the_result(context: OpenDialogs) -> None:
+    dialog = context.open()
+    context.forecast()
+    dialog.migrate_button.click()
+    context.accept()
+    frames = list(Script(msgspec.structs.replace(live_task(), network=MIGRATION)).frames())
+    play(context.bridge, context.session, frames[: int(0.97 * len(frames))])
+    assert _verdict(dialog) == ("Pass 2: VM00 will run on NODE2 in about 1 s, after a pause of 120 ms.", "muted")
+    assert [bar.sent > 0 for bar in dialog.graphs.passes.bars] == [True, True, False, False]
+    assert dialog.page.form.isVisible()
+    assert dialog.cancel_button.isEnabled()
+    assert dialog.close_button.text() == "Run in &background"
+    play(context.bridge, context.session, frames[int(0.97 * len(frames)) :])
+    assert _verdict(dialog) == ("VM00 moved to NODE2 in 43 s and was paused for 120 ms. Clients didn't notice.", "good")
+    blackout = dialog.page.figures.line("Blackout")
+    assert (blackout.forecast, blackout.happened) == ("114 ms – 126 ms", "120 ms")
+    assert all(line.inside for line in dialog.page.figures.lines)
+    assert dialog.close_button.text() == "Close"
+    assert dialog.cancel_button.isHidden()
+
+
+def test_long_value_is_not_cut_off(context: OpenDialogs) -> None:
+    tiles = Tiles(("Rest", "Time left"), context.window)
+    tiles.resize(200, 80)
+    tile = tiles.tiles[1]
+    tile.show_message("2 min 35 s – 4 min 12 s")
+    tiles.show()
+    wide = tile.minimumWidth()
+    assert wide >= tile.figure.sizeHint().width() + 20
+    tile.show_message("12 s")
+    assert tile.minimumWidth() == wide, "it does not jump about"
+
+
+def test_cancel_works_during_passes_and_is_disabled_with_a_reason_in_the_blackout(context: OpenDialogs) -> None:
+    dialog = context.open()
+    dialog.migrate_button.click()
+    context.accept()
+    frames = list(Script(live_task(), blackout_seconds=2.0).frames())
+    play(context.bridge, context.session, frames[:100])
+    dialog.cancel_button.click()
+    assert context.session.asked.pop()[0] == CancelMigration(task=TaskId(0))
+    play(context.bridge, context.session, [one for one in frames if one.migrations][-1:])
+    assert not dialog.cancel_button.isEnabled()
+    assert "Can't cancel" in dialog.buttons.reason.text()
+
+
+def test_a_cancelled_migration_says_so_and_shows_no_comparison(context: OpenDialogs) -> None:
+    dialog = context.open()
+    dialog.migrate_button.click()
+    context.accept()
+    play(context.bridge, context.session, list(Script(live_task()).frames())[:50])
+    ended = msgspec.structs.replace(
+        live_task(),
+        state=TaskState.CANCELLED,
+        phase=Phase.ENDED,
+        ended_ns=NANOSECONDS,
+        message="VM00 runs on at NODE1.",
+    )
+    play(
+        context.bridge,
+        context.session,
+        [Frame(NANOSECONDS, Pace(), Changes(ended_tasks=(TaskId(0),)), ended_tasks=(ended,))],
+    )
+    assert _verdict(dialog) == ("VM00 runs on at NODE1.", "warning")
+    assert not any(line.happened for line in dialog.page.figures.lines)
+
+
+def test_a_task_that_ended_before_its_receipt_came_is_not_lost(context: OpenDialogs) -> None:
+    dialog = context.open()
+    context.forecast()
+    dialog.migrate_button.click()
+    play(context.bridge, context.session, [list(Script(live_task()).frames())[-1]])
+    context.accept()
+    assert _verdict(dialog)[0].startswith("VM00 moved to NODE2 in 43 s")
+
+
+def test_refusal_shows_its_message(context: OpenDialogs) -> None:
+    dialog = context.open()
+    dialog.migrate_button.click()
+    _, future = context.session.asked.pop(0)
+    future.set_result(Receipt(accepted=False, problems=(Problem("paused", "NODE2 is paused.", "Resume the node."),)))
+    context.bridge.tick()
+    assert _verdict(dialog) == ("NODE2 is paused. Resume the node.", "bad")
+    assert dialog.close_button.text() == "Close"
+
+
+@pytest.mark.parametrize("how", ["cancelled", "failed"])
+def test_a_lab_that_closes_before_it_answers(context: OpenDialogs, how: str) -> None:
+    dialog = context.open()
+    dialog.migrate_button.click()
+    future: Future[Receipt] = context.session.asked.pop(0)[1]
+    if how == "cancelled":
+        future.cancel()
+    else:
+        future.set_exception(OSError("The disk is full."))
+    context.bridge.tick()
+    expected = {"cancelled": "The lab was closed before the request was completed.", "failed": "The disk is full."}
+    assert _verdict(dialog) == (expected[how], "bad")
+
+
+def test_the_vm_vanishes_while_the_form_is_open(context: OpenDialogs) -> None:
+    dialog = context.open()
+    context.change(removed=(VmId(0),))
+    dialog.page.look()
+    assert not dialog.migrate_button.isEnabled()
+    assert dialog.page.notices.sentences() == ("This virtual machine is no longer in the cluster. Close the dialog.",)
+
+
+def test_the_link_is_cut_while_the_form_is_open(context: OpenDialogs) -> None:
+    dialog = context.open()
+    context.forecast()
+    links = [msgspec.structs.replace(link, up=False) for link in context.bridge.cluster.links.values()]
+    context.change(*links)
+    dialog.page.look()
+    assert not dialog.migrate_button.isEnabled()
+    assert dialog.page.notices.sentences()[0].startswith("No network connects NODE1 and NODE2.")
+    assert _network(dialog) == "Automatic (no common network)"
+
+
+def test_the_engine_crashes_while_the_dialog_is_open(context: OpenDialogs) -> None:
+    dialog = context.open()
+    crash = Event(1, 0, Level.ERROR, "engine-crash", "The engine stopped; the lab is as of its last commit.")
+    play(context.bridge, context.session, [Frame(0, Pace(), events=(crash,))])
+    assert not dialog.migrate_button.isEnabled()
+    assert dialog.page.notices.sentences() == ("The engine stopped; the lab is as of its last commit.",)
+
+
+@pytest.mark.parametrize("is_running", [False, True])
+def test_the_dialog_closes_with_its_lab(qtbot: QtBot, is_running: bool) -> None:
+    context = OpenDialogs(qtbot)
+    dialog = context.open()
+    if is_running:
+        dialog.slow_tick.setChecked(True)
+        dialog.migrate_button.click()
+        context.accept()
+        play(context.bridge, context.session, list(Script(live_task()).frames())[:60])
+        dialog.compare()
+    context.bridge.stop()
+    context.bridge.deleteLater()
+    QApplication.sendPostedEvents(None, QEvent.Type.DeferredDelete.value)
+    QApplication.sendPostedEvents(None, QEvent.Type.DeferredDelete.value)
+    assert context.window.findChildren(QDialog) == []
+    context.window.close()
+    context.window.deleteLater()
+
+
+def test_failed_forecast_shows_a_message_and_does_not_block(context: OpenDialogs) -> None:
+    dialog = context.open()
+    context.wait_for_question()
+    future: Future[Forecast] = context.session.forecasts.pop(0)[1]
+    future.set_exception(RuntimeError("the worker died"))
+    context.bridge.tick()
+    assert _verdict(dialog)[0] == "No forecast available: the worker died."
+    assert dialog.migrate_button.isEnabled()
+
+
+def test_forecast_displaced_by_another_dialog_is_requested_again(context: OpenDialogs) -> None:
+    dialog = context.open()
+    context.wait_for_question()
+    context.session.forecasts.pop(0)[1].cancel()
+    context.bridge.tick()
+    context.forecast()
+    assert _figures(dialog)["Passes"] == "3"
+
+
+def test_stopped_vm_can_only_be_moved(desk_of: Callable[[ClusterRecord], OpenDialogs]) -> None:
+    record = streaming_record()
+    off = msgspec.structs.replace(record.vms[0], state=type(record.vms[0].state).OFF, assigned_bytes=0)
+    dialog = desk_of(msgspec.structs.replace(record, vms=(off,))).open()
+    assert dialog.page.form.draft.kind is TaskKind.MOVE
+    assert dialog.migrate_button.isEnabled()
+
+
+def test_several_vms_get_a_row_a_target_and_a_result_each(desk_of: Callable[[ClusterRecord], OpenDialogs]) -> None:
+    context = desk_of(streaming_record(vms=3))
+    dialog = context.open(vms=3)
+    assert dialog.page.list is not None
+    assert dialog.page.form.draft.queue
+    context.forecast()
+    assert _verdict(dialog)[0].startswith("If it migrates alone: ")
+    assert _verdict(dialog)[1] == "muted", "together it may go worse"
+    dialog.migrate_button.click()
+    assert [request.vm for request, _ in context.session.asked] == [0, 1, 2]
+    assert all(request.queue for request, _ in context.session.asked)
+    for task in range(3):
+        context.accept(task)
+    play(context.bridge, context.session, Script(live_task()).frames())
+    failed = msgspec.structs.replace(
+        live_task(1, vm=1), state=TaskState.FAILED, phase=Phase.ENDED, ended_ns=NANOSECONDS, message="NODE2 crashed."
+    )
+    play(context.bridge, context.session, [Frame(90 * NANOSECONDS, Pace(), ended_tasks=(failed,))])
+    words = [dialog.page.list.model().index(n, 2).data() for n in range(3)]
+    assert words == ["43 s, blackout 120 ms", "Failed: NODE2 crashed.", "Requested"]
+    dialog.page.list.choose((VmId(1),))
+    assert _verdict(dialog) == ("NODE2 crashed.", "bad")
+    assert dialog.close_button.text() == "Run in &background", "one of them still runs"
+
+
+def test_unblocked_vms_of_a_selection_can_migrate(desk_of: Callable[[ClusterRecord], OpenDialogs]) -> None:
+    record = streaming_record(vms=2)
+    bound = msgspec.structs.replace(record.vms[1], possible_owners=(NodeId(0),))
+    context = desk_of(msgspec.structs.replace(record, vms=(record.vms[0], bound)))
+    dialog = context.open(vms=2)
+    assert dialog.migrate_button.text() == "&Migrate 1 of 2"
+    dialog.migrate_button.click()
+    assert [request.vm for request, _ in context.session.asked] == [0]
+
+
+def test_enter_starts_and_escape_leaves_it_running(context: OpenDialogs, qtbot: QtBot) -> None:
+    dialog = context.open()
+    press(qtbot, dialog, Qt.Key.Key_Return)
+    assert len(context.session.asked) == 1
+    press(qtbot, dialog, Qt.Key.Key_Escape)
+    assert context.window.findChildren(MigrateDialog) == []
+    assert not [request for request, _ in context.session.asked if isinstance(request, CancelMigration)]
+
+
+def test_closing_leaves_nothing_behind_and_the_size_is_remembered(context: OpenDialogs, qtbot: QtBot) -> None:
+    dialog = context.open()
+    dialog.resize(780, 700)
+    press(qtbot, dialog, Qt.Key.Key_Escape)
+    assert context.window.findChildren(QDialog) == []
+    again = context.open()
+    assert (again.width(), again.height()) == (780, 700)
+
+
+def test_a_window_is_no_larger_than_its_screen(qapp: QApplication) -> None:
+    window = QWidget()
+    window.resize(5_000, 4_000)
+    fit_on_screen(window)
+    there = window.screen().availableSize()
+    assert window.width() < there.width()
+    assert window.height() < there.height()
+    window.resize(300, 200)
+    fit_on_screen(window)
+    assert (window.width(), window.height()) == (300, 200)
+
+
+def test_the_command_can_be_copied(context: OpenDialogs) -> None:
+    dialog = context.open()
+    dialog.command.copy()
+    assert QGuiApplication.clipboard().text() == dialog.command.commands
+    QGuiApplication.clipboard().clear()
+
+
+def test_every_control_has_an_accessible_name(context: OpenDialogs) -> None:
+    dialog = context.open()
+    page = dialog.page
+    for widget in (page.form.targets, page.form.network.control, dialog.graphs.passes, dialog.graphs.route):
+        assert widget.accessibleName()
+    assert page.form.targets.topLevelItem(0).text(1).endswith("of 5 stars")
+
+
+def test_without_a_vm_there_is_no_dialog(context: OpenDialogs) -> None:
+    with pytest.raises(ValueError, match="at least one VM"):
+        open_migrate_dialog(context.window, context.bridge, (), LIVE, None)

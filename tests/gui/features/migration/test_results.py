@@ -1,0 +1,116 @@
+"""Forecasts in words, and results set against them."""
+
+from __future__ import annotations
+
+import msgspec
+import pytest
+
+from hvgui.cluster.records.tasks import MigrationResult, TaskKind, TaskState
+from hvgui.cluster.values.units import format_seconds
+from hvgui.gui.features.migration.results import (
+    centered_on,
+    compare,
+    span_text,
+    verdict_after,
+    verdict_before,
+    verdict_of_several,
+)
+from hvgui.lab.messages.frames import Span
+from scripted_session import Script, forecast_of, live_task
+
+LIVE, QUICK = TaskKind.LIVE_MIGRATION, TaskKind.QUICK_MIGRATION
+
+
+def test_range_is_omitted_when_both_ends_look_the_same() -> None:
+    assert span_text(Span(39.0, 37.0, 41.0), format_seconds) == "37 s – 41 s"
+    assert span_text(Span(39.0, 38.9, 39.1), format_seconds) == "39 s"
+    assert span_text(None, format_seconds) == "–"
+
+
+@pytest.mark.parametrize(
+    ("changes", "kind", "sentence", "tone"),
+    [
+        ({}, LIVE, "Clients won't notice: VM will pause for 120 ms and run on N after 43 s.", "good"),
+        (
+            {"converges": False, "blackout_seconds": Span(9.3, 9.0, 9.6)},
+            LIVE,
+            "The passes won't get below the threshold: VM will be paused for 9.3 s.",
+            "warning",
+        ),
+        (
+            {"connections_lost": 4, "blackout_seconds": Span(40.0, 40.0, 40.0)},
+            QUICK,
+            "Clients will notice: VM will be unavailable for 40 s. 4 connections will be lost.",
+            "warning",
+        ),
+        (
+            {"result": "failed", "message": "NODE2 crashed."},
+            LIVE,
+            'Will fail. The forecast ends with "NODE2 crashed."',
+            "bad",
+        ),
+        (
+            {"blackout_seconds": Span(0.8, 0.8, 0.8)},
+            QUICK,
+            "VM will be unavailable for 800 ms. No connections will be lost.",
+            "good",
+        ),
+    ],
+)
+def test_verdict_is_in_the_future_tense(changes: dict[str, object], kind: TaskKind, sentence: str, tone: str) -> None:
+    assert verdict_before(forecast_of(live_task(), **changes), kind, "VM", "N") == (sentence, tone)
+
+
+@pytest.mark.parametrize("loss", [{"connections_lost": 120}, {"streams_stalled": 1}, {"converged": False}])
+def test_loss_is_never_good_even_when_it_was_forecast(loss: dict[str, object]) -> None:
+    fine = Script(live_task()).ended_task()
+    task = msgspec.structs.replace(fine, result=msgspec.structs.replace(fine.result, **loss))
+    assert verdict_before(centered_on(None, task, 120), LIVE, "VM", "N")[1] == "warning"
+    assert verdict_after(task, "VM", "N")[1] == "warning"
+    assert verdict_of_several((fine, task), 2, has_happened=True)[1] == "warning"
+    assert verdict_of_several((fine, fine), 2, has_happened=True)[1] == "good"
+    assert verdict_of_several((fine, fine), 3, has_happened=True)[1] == "warning"
+
+
+def test_loss_in_another_run_of_the_forecast_still_warns() -> None:
+    forecast = centered_on(forecast_of(live_task(), connections_lost=3), Script(live_task()).ended_task(), 12)
+    assert verdict_before(forecast, LIVE, "VM", "N")[1] == "warning"
+
+
+def test_result_that_matches_the_forecast_is_within_range_on_every_line() -> None:
+    lines = compare(forecast_of(live_task()), Script(live_task()).ended_task(), LIVE, has_video=True)
+    assert [line.name for line in lines] == [
+        "Duration",
+        "Passes",
+        "Blackout",
+        "Data sent",
+        "Video stall",
+        "Connections",
+    ]
+    assert all(line.inside for line in lines)
+
+
+def test_longer_blackout_and_stall_are_out_of_range() -> None:
+    ended = Script(live_task()).ended_task()
+    result = msgspec.structs.replace(ended.result, blackout_seconds=2.1, streams_stalled=1, stall_seconds=0.1)
+    lines = {
+        line.name: line
+        for line in compare(
+            forecast_of(live_task()), msgspec.structs.replace(ended, result=result), LIVE, has_video=True
+        )
+    }
+    assert lines["Blackout"].inside is False
+    assert lines["Blackout"].happened == "2.1 s"
+    assert lines["Video stall"].inside is False
+    assert lines["Duration"].inside is True
+
+
+def test_without_a_forecast_nothing_is_judged() -> None:
+    assert {line.inside for line in compare(None, Script(live_task()).ended_task(), LIVE, has_video=True)} == {None}
+
+
+def test_failed_migration_has_nothing_to_compare() -> None:
+    failed = msgspec.structs.replace(
+        live_task(), state=TaskState.FAILED, result=MigrationResult(1.0, 0, 0.0, 0, converged=False)
+    )
+    assert {line.happened for line in compare(forecast_of(live_task()), failed, LIVE, has_video=True)} == {""}

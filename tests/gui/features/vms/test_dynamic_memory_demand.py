@@ -1,0 +1,58 @@
+"""One click inflates the balloon in the engine wherever it can, and the plan gives a reason where it can't."""
+
+from __future__ import annotations
+
+import pytest
+from msgspec.structs import replace
+
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.values.ids import VmId
+from hvgui.gui.features.vms.memory.simulated_demand import plan_squeeze
+from hvgui.requests.vms.memory_and_processors import SetLoad
+from memory_labs import assigned_mib, breathing, memory_lab, now_seconds
+from small_cluster import small_vm
+
+VM = VmId(0)
+
+
+@pytest.mark.parametrize(
+    ("vms", "gigabytes", "by_rivals"),
+    [
+        pytest.param((breathing(0, 300), breathing(1, 300)), 5, True, id="at its minimum"),
+        pytest.param((breathing(0, 3000), breathing(1, 300)), 5, True, id="large already"),
+        pytest.param((breathing(0, 300, weight=10_000), breathing(1, 300, weight=100)), 5, False, id="heavier"),
+        pytest.param((breathing(0, 300), breathing(1, 300)), 64, False, id="large node"),
+        pytest.param((breathing(0, 300),), 5, False, id="alone"),
+        pytest.param((breathing(0, 9000),), 64, False, id="at its maximum"),
+        pytest.param((breathing(0, 3000), breathing(1, 8192)), 5, False, id="squeezed already"),
+    ],
+)
+def test_balloon_inflates(vms, gigabytes, by_rivals):
+    lab = memory_lab(*vms, gigabytes=gigabytes)
+    lab.run(40)
+    cluster = lab.world.cluster
+    plan = plan_squeeze(cluster, cluster.vms[VM], now_seconds(lab))
+    assert plan.by_rivals == by_rivals
+    for vm, curve in plan.demands.items():
+        assert lab.ask(SetLoad(vm, replace(cluster.vms[vm].load, memory=curve))).accepted
+    sizes = [assigned_mib(lab)]
+    for _ in range(40):
+        lab.run(1)
+        sizes.append(assigned_mib(lab))
+    assert sizes[-1] <= 0.9 * max(sizes)
+
+
+@pytest.mark.parametrize(
+    ("vm", "gigabytes", "reason"),
+    [
+        (small_vm(0), 30, "Only a VM with Dynamic Memory"),
+        (breathing(0, state=VmState.OFF), 30, "because VM00 is off"),
+        (breathing(0, minimum_mib=1024, maximum_mib=1024), 30, "between the minimum and the maximum"),
+        (breathing(0, minimum_mib=1024), 1, "NODE1 has no more to give"),
+    ],
+)
+def test_reason_is_given_when_there_can_be_no_balloon(vm, gigabytes, reason):
+    cluster = memory_lab(vm, gigabytes=gigabytes).world.cluster
+    plan = plan_squeeze(cluster, cluster.vms[VM], 0.0)
+    assert not plan.demands
+    assert reason in plan.words

@@ -1,0 +1,42 @@
+"""The verdict on a VM's memory never says yes to a guest that is short of it."""
+
+from __future__ import annotations
+
+import numpy as np
+import pytest
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.vm_settings import MemorySettings
+from hvgui.cluster.values.units import GIB
+from hvgui.gui.features.vms.memory.verdict import MemoryPath, verdict
+from memory_labs import breathing, memory_record
+
+
+@pytest.mark.parametrize(
+    ("assigned", "demand", "free", "tone", "text"),
+    [
+        ((2.4, 2.4, 2.4), (2, 2, 2), (1, 1, 1), "good", "has what it needs: 2.4 GB for a demand of 2 GB"),
+        ((1, 2, 2.4, 2.4), (2, 2, 2, 2), (3, 2, 1.6, 1.6), "good", "it will take 2.4 GB, and NODE1 will keep 1.6 GB"),
+        ((1, 1.5, 2.4, 2.4), (2, 2, 2, 2), (0, 0, 0, 0), "good", "will get what it needs"),
+        ((4, 4, 4), (5, 3.8, 3.8), (1, 1, 1), "warning", "That will leave less than its buffer"),
+        ((3.6, 3, 2.4), (3, 2, 2), (1, 1.6, 2.2), "good", "The balloon will take back 1.2 GB"),
+        ((3, 4, 4), (5, 5, 5), (2, 1, 1), "bad", "will stop at its maximum of 4 GB with a demand of 5 GB"),
+        ((4, 4, 4), (3.8, 3.8, 3.8), (1, 1, 1), "warning", "is at its maximum of 4 GB"),
+        ((3.6, 3, 2), (3, 3, 3), (1, 0, 0), "bad", "will run out of memory: VM00 will get 2 GB for a demand of 3 GB"),
+        ((2, 2, 2), (3, 3, 3), (0, 0, 0), "bad", "NODE1 is out of memory"),
+        ((2.1, 2.1, 2.1), (2, 2, 2), (0, 0, 0), "warning", "That leaves less than its buffer"),
+        ((1.2, 2, 2, 1.2), (1, 3, 3, 1), (0.8, 0, 0, 0.8), "bad", "will run out of memory"),
+        ((1, 1.5, 2), (3, 3, 3), (5, 4.5, 4), "accent", "will still be growing in a minute"),
+        ((1,), (3,), (5,), "accent", "is receiving memory"),
+        ((1,), (3,), (0,), "bad", "is out of memory"),
+    ],
+)
+def test_verdict_names_what_holds_the_vm_back(assigned, demand, free, tone, text):
+    vm = breathing(0)
+    settings = MemorySettings(GIB, GIB // 2, 4 * GIB, dynamic=True)
+    vm = replace(vm, memory=replace(vm.memory, settings=settings), assigned_bytes=int(assigned[0] * GIB))
+    path = MemoryPath(*(np.array(one, dtype=float) * GIB for one in (assigned, demand, free)))
+    words, found = verdict(Cluster(memory_record([vm])), vm, path)
+    assert text in words.replace("\N{NO-BREAK SPACE}", " ")
+    assert found == tone

@@ -1,0 +1,327 @@
+"""The panels as a person meets them: watched, read with the pointer and the keyboard, saved, in the dark."""
+
+from __future__ import annotations
+
+import csv
+import subprocess
+import sys
+from collections.abc import Iterator
+from pathlib import Path
+
+import msgspec
+import pytest
+from PySide6.QtCore import QEvent, QPoint, QPointF, Qt
+from PySide6.QtGui import QGuiApplication, QMouseEvent
+from PySide6.QtWidgets import QApplication, QWidget
+from pytestqt.qtbot import QtBot
+
+from hvgui.cluster.records.changes import Changes
+from hvgui.cluster.records.tasks import TaskState
+from hvgui.cluster.values.ids import NodeId, TaskId, VmId
+from hvgui.cluster.values.units import GIB, NANOSECONDS
+from hvgui.gui.graphs.chart import Chart
+from hvgui.gui.graphs.colors import ColorRole
+from hvgui.gui.graphs.graph_panel import GraphPanel
+from hvgui.gui.graphs.history import history_of
+from hvgui.gui.graphs.live_migration_panel import LiveMigrationPanel
+from hvgui.gui.graphs.metric_panels import NodePanel, VmPanel
+from hvgui.gui.graphs.plot import _anchor
+from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.style.theme import DARK, LIGHT, Theme, palette
+from hvgui.lab.messages.frames import Frame, Pace
+from scripted_session import Script, ScriptedSession, forecast_of, live_task, play, sample
+
+
+@pytest.fixture
+def session() -> ScriptedSession:
+    return ScriptedSession()
+
+
+@pytest.fixture
+def bridge(qapp: QApplication, session: ScriptedSession) -> Iterator[Bridge]:
+    made = Bridge(session)
+    history_of(made)
+    yield made
+    made.stop()
+    made.deleteLater()
+
+
+def shown(qtbot: QtBot, panel: GraphPanel) -> GraphPanel:
+    """The panel on a screen, its plots made."""
+    panel.resize(700, 520)
+    qtbot.addWidget(panel)
+    panel.show()
+    charts = [chart for chart in panel.findChildren(Chart) if chart.isVisible()]
+    qtbot.waitUntil(lambda: all(chart._plot is not None for chart in charts))
+    return panel
+
+
+def seconds(count: int, begin: int = 0) -> Iterator[Frame]:
+    for second in range(begin, begin + count):
+        moment = second * NANOSECONDS
+        yield Frame(moment, Pace(playing=True), samples=(sample(moment),))
+
+
+def test_the_first_window_does_not_wait_for_the_plotter() -> None:
+    code = "import hvgui.gui.graphs.metric_panels, hvgui.gui.features.migration.live_migration_dialog, sys\n"
+    code += "print('pyqtgraph' in sys.modules)"
+    told = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
+    assert told.stdout.strip() == "False"
+
+
+def test_a_running_migration_is_read_pass_by_pass(qtbot: QtBot, bridge: Bridge, session: ScriptedSession) -> None:
+    panel = shown(qtbot, LiveMigrationPanel(bridge, VmId(0)))
+    assert isinstance(panel, LiveMigrationPanel)
+    frames = list(Script(live_task()).frames())
+    play(bridge, session, frames[: int(0.97 * len(frames))])
+    panel.refresh()
+    drawing = panel.memory.drawing
+    assert drawing is not None
+    assert [band.label for band in drawing.bands if band.role is ColorRole.STEP] == ["1", "2"]
+    assert "pass 2, 70.6 MB remaining" in panel.memory.accessibleDescription()
+    assert "memory changes at 9.4 MB/s, link speed 118 MB/s" in panel.status.whole_text()
+    assert panel.rates.legend_figures() == {"Dirty rate": "9.4 MB/s", "Link rate": "118 MB/s"}
+
+
+def test_finished_migration_marks_the_blackout_with_its_length(
+    qtbot: QtBot, bridge: Bridge, session: ScriptedSession
+) -> None:
+    panel = shown(qtbot, LiveMigrationPanel(bridge, VmId(0)))
+    assert isinstance(panel, LiveMigrationPanel)
+    play(bridge, session, Script(live_task()).frames())
+    panel.refresh()
+    drawing = panel.memory.drawing
+    assert drawing is not None
+    assert [band.label for band in drawing.bands if band.role is ColorRole.BLACKOUT] == ["blackout 120 ms"]
+    assert "succeeded at" in panel.status.whole_text()
+    panel.choice.setCurrentIndex(1)
+    close_up = panel.memory.drawing
+    assert close_up is not None
+    assert close_up.end_seconds - close_up.start_seconds < 1.0
+
+
+def test_at_fast_playback_a_migration_between_two_frames_is_drawn_from_its_result(
+    qtbot: QtBot, bridge: Bridge, session: ScriptedSession
+) -> None:
+    panel = shown(qtbot, LiveMigrationPanel(bridge, VmId(0)))
+    assert isinstance(panel, LiveMigrationPanel)
+    ended = Script(live_task()).ended_task()
+    play(bridge, session, [Frame(60 * NANOSECONDS, Pace(playing=True), ended_tasks=(ended,))])
+    panel.refresh()
+    drawing = panel.memory.drawing
+    assert drawing is not None
+    assert drawing.lines[2][1].max() == 4 * GIB
+    assert len([band for band in drawing.bands if band.role is ColorRole.STEP]) == 3
+
+
+def test_graph_stays_while_the_result_waits_for_the_stream(
+    qtbot: QtBot, bridge: Bridge, session: ScriptedSession
+) -> None:
+    panel = shown(qtbot, LiveMigrationPanel(bridge, VmId(0)))
+    assert isinstance(panel, LiveMigrationPanel)
+    frames = list(Script(live_task()).frames())
+    play(bridge, session, frames[:-1])
+    panel.refresh()
+    gone = Frame(frames[-1].time_ns, Pace(), changes=frames[-1].changes)
+    play(bridge, session, [gone])
+    panel.refresh()
+    task = panel.shown_task()
+    assert task is not None
+    assert task.id == TaskId(0)
+    play(bridge, session, frames[-1:])
+    ended = panel.shown_task()
+    assert ended is not None
+    assert ended.state is TaskState.SUCCEEDED
+
+
+def test_forecast_is_drawn_behind_from_the_migration_start(
+    qtbot: QtBot, bridge: Bridge, session: ScriptedSession
+) -> None:
+    panel = shown(qtbot, LiveMigrationPanel(bridge, VmId(0)))
+    assert isinstance(panel, LiveMigrationPanel)
+    history_of(bridge).migrations.remember_forecast(TaskId(0), forecast_of(live_task()))
+    script = Script(msgspec.structs.replace(live_task(), started_ns=100 * NANOSECONDS), begin_ns=100 * NANOSECONDS)
+    play(bridge, session, list(script.frames())[:100])
+    panel.refresh()
+    drawing = panel.memory.drawing
+    assert drawing is not None
+    assert drawing.lines[0][0][:2] == pytest.approx([100.0, 103.0]), "three seconds of set-up come first"
+    assert "Forecast" in panel.memory.legend_figures()
+    assert drawing.end_seconds > 140.0, "the axis has room for the predicted course"
+
+
+def test_nothing_is_drawn_while_hidden(qtbot: QtBot, bridge: Bridge, session: ScriptedSession) -> None:
+    panel = shown(qtbot, NodePanel(bridge, NodeId(0)))
+    panel.hide()
+    before = panel.findChildren(Chart)[0].drawing
+    play(bridge, session, seconds(5))
+    assert not panel._timer.isActive()
+    assert panel.findChildren(Chart)[0].drawing is before
+    panel.show()
+    assert panel.findChildren(Chart)[0].drawing is not before
+
+
+def test_node_memory_shows_free_memory_and_root_reserve(qtbot: QtBot, bridge: Bridge, session: ScriptedSession) -> None:
+    panel = shown(qtbot, NodePanel(bridge, NodeId(1)))
+    play(bridge, session, seconds(3))
+    panel.refresh()
+    memory = next(chart for chart in panel.findChildren(Chart) if chart.accessibleName() == "Memory")
+    assert memory.legend_figures() == {"Used": "10 GB of 32 GB", "Available": "22 GB", "Reserved for host": "2 GB"}
+    assert memory.accessibleDescription() == "Used 10 GB of 32 GB, Available 22 GB, Reserved for host 2 GB"
+
+
+def test_vm_graph_shows_usage_against_demand(qtbot: QtBot, bridge: Bridge, session: ScriptedSession) -> None:
+    panel = shown(qtbot, VmPanel(bridge, VmId(0)))
+    play(bridge, session, seconds(3))
+    panel.refresh()
+    cpu, memory, _, _ = panel.findChildren(Chart)
+    assert cpu.accessibleDescription() == "Used 33 %, Demand 38 %"
+    assert memory.legend_figures()["Assigned"] == "4 GB"
+
+
+def test_panel_explains_why_it_is_empty_before_the_clock_starts(qtbot: QtBot, bridge: Bridge) -> None:
+    panel = shown(qtbot, VmPanel(bridge, VmId(0)))
+    assert panel.status.whole_text() == "No data yet. Press Play to start the simulation."
+
+
+def test_the_span_is_chosen_once_for_all_panels(qtbot: QtBot, bridge: Bridge, session: ScriptedSession) -> None:
+    panel = shown(qtbot, NodePanel(bridge, NodeId(0)))
+    play(bridge, session, seconds(100))
+    panel.choice.setCurrentIndex(1)
+    drawing = panel.findChildren(Chart)[0].drawing
+    assert drawing is not None
+    assert drawing.end_seconds - drawing.start_seconds == 600.0
+    other = shown(qtbot, VmPanel(bridge, VmId(0)))
+    assert other.span_seconds == 600.0
+
+
+def test_the_pointer_reads_every_chart_of_the_panel_at_one_moment(
+    qtbot: QtBot, bridge: Bridge, session: ScriptedSession
+) -> None:
+    panel = shown(qtbot, NodePanel(bridge, NodeId(0)))
+    play(bridge, session, seconds(60))
+    panel.refresh()
+    cpu, _, network = panel.findChildren(Chart)
+    newest = dict(network.legend_figures())
+    point_into(cpu, 0.4)
+    assert network.legend_figures() != newest
+    assert network.accessibleDescription().startswith("At 00:00:")
+    viewport = cpu._plot.canvas
+    QApplication.sendEvent(viewport, QEvent(QEvent.Type.Leave))
+    assert network.legend_figures() == newest
+
+
+def point_into(chart: Chart, share: float) -> None:
+    """The pointer over a plot, so far from its left."""
+    viewport = chart._plot.canvas
+    at = QPointF(viewport.width() * share, viewport.height() / 2)
+    event = QMouseEvent(
+        QEvent.Type.MouseMove,
+        at,
+        QPointF(viewport.mapToGlobal(QPoint(round(at.x()), round(at.y())))),
+        Qt.MouseButton.NoButton,
+        Qt.MouseButton.NoButton,
+        Qt.KeyboardModifier.NoModifier,
+    )
+    QApplication.sendEvent(viewport, event)
+
+
+def test_keyboard_reads_values_too(qtbot: QtBot, bridge: Bridge, session: ScriptedSession) -> None:
+    panel = shown(qtbot, NodePanel(bridge, NodeId(0)))
+    play(bridge, session, seconds(61))
+    panel.refresh()
+    cpu = panel.findChildren(Chart)[0]
+    newest = cpu.legend_figures()["Used"]
+    for _ in range(40):
+        qtbot.keyClick(cpu, Qt.Key.Key_Left)
+    assert cpu.accessibleDescription().startswith(f"At 00:00:36.0: Used {cpu.legend_figures()['Used']}, ")
+    qtbot.keyClick(cpu, Qt.Key.Key_Escape)
+    assert cpu.legend_figures()["Used"] == newest
+
+
+def test_the_colours_follow_the_scheme(
+    qtbot: QtBot, bridge: Bridge, session: ScriptedSession, qapp: QApplication
+) -> None:
+    panel = shown(qtbot, NodePanel(bridge, NodeId(0)))
+    play(bridge, session, seconds(30))
+    panel.refresh()
+    theme = Theme(qapp)
+    try:
+        theme.apply("dark")
+        qtbot.waitUntil(lambda: corner_of(panel) == DARK.base)
+        theme.apply("light")
+        qtbot.waitUntil(lambda: corner_of(panel) == LIGHT.base)
+    finally:
+        qapp.setStyleSheet("")
+        qapp.setPalette(palette(LIGHT))
+        theme.deleteLater()
+
+
+def corner_of(panel: GraphPanel) -> str:
+    """The ground of the first plot, inside its right upper corner (nothing has been drawn there yet)."""
+    canvas: QWidget = panel.findChildren(Chart)[0]._plot.canvas
+    return canvas.grab().toImage().pixelColor(canvas.width() - 3, canvas.height() - 12).name()
+
+
+@pytest.mark.parametrize(
+    ("ending", "begins"), [("png", b"\x89PNG"), ("svg", b"<?xml"), ("csv", b"\xef\xbb\xbfchart,line")]
+)
+def test_graphs_are_saved_in_the_format_of_the_extension(
+    qtbot: QtBot, bridge: Bridge, session: ScriptedSession, tmp_path: Path, ending: str, begins: bytes
+) -> None:
+    panel = shown(qtbot, NodePanel(bridge, NodeId(0)))
+    play(bridge, session, seconds(30))
+    panel.refresh()
+    path = tmp_path / f"graphs.{ending}"
+    panel.save_to(str(path))
+    assert path.read_bytes().startswith(begins)
+    assert panel.status.whole_text() == f"The file was saved as {path}."
+
+
+def test_table_contains_plain_numbers(qtbot: QtBot, bridge: Bridge, session: ScriptedSession, tmp_path: Path) -> None:
+    panel = shown(qtbot, NodePanel(bridge, NodeId(0)))
+    play(bridge, session, seconds(3))
+    panel.refresh()
+    panel.save_to(str(tmp_path / "graphs.csv"))
+    with (tmp_path / "graphs.csv").open(encoding="utf-8") as file:
+        rows = [row for row in csv.DictReader(file) if row["line"] == "Used"]
+    assert [(row["time_seconds"], row["value"], row["unit"]) for row in rows][-1] == ("2", "6.44245094e+09", "bytes")
+
+
+def test_saved_vm_graphs_include_disk_operations(
+    qtbot: QtBot, bridge: Bridge, session: ScriptedSession, tmp_path: Path
+) -> None:
+    panel = shown(qtbot, VmPanel(bridge, VmId(0)))
+    play(bridge, session, seconds(3))
+    panel.refresh()
+    panel.save_to(str(tmp_path / "graphs.csv"))
+    with (tmp_path / "graphs.csv").open(encoding="utf-8-sig") as file:
+        units = {(row["chart"], row["unit"]) for row in csv.DictReader(file)}
+    assert ("Disks", "operations per second") in units
+
+
+def test_unwritable_folder_is_reported(qtbot: QtBot, bridge: Bridge, tmp_path: Path) -> None:
+    panel = shown(qtbot, NodePanel(bridge, NodeId(0)))
+    missing = tmp_path / "nowhere" / "graphs.csv"
+    panel.save_to(str(missing))
+    assert panel.status.whole_text() == f"Can't write {missing}: no such file or directory."
+
+
+def test_a_picture_goes_to_the_clipboard(qtbot: QtBot, bridge: Bridge) -> None:
+    panel = shown(qtbot, NodePanel(bridge, NodeId(0)))
+    panel.copy()
+    assert QGuiApplication.clipboard().pixmap().width() == 2 * panel.charts.width()
+    QGuiApplication.clipboard().clear()
+
+
+def test_deleted_vm_leaves_a_message(qtbot: QtBot, bridge: Bridge, session: ScriptedSession) -> None:
+    panel = shown(qtbot, VmPanel(bridge, VmId(0)))
+    play(bridge, session, [Frame(NANOSECONDS, Pace(), Changes(removed_vms=(VmId(0),)))])
+    panel.refresh()
+    assert panel.status.whole_text() == "This VM is no longer in the cluster."
+
+
+def test_a_label_at_the_edge_stays_inside() -> None:
+    assert _anchor(100, 200, 80) == 0.5
+    assert _anchor(10, 200, 80) == pytest.approx(10 / 80)
+    assert _anchor(190, 200, 80) == pytest.approx(70 / 80)

@@ -1,0 +1,44 @@
+"""F1 leads to pages and headings that exist, from every feature."""
+
+from __future__ import annotations
+
+from pathlib import Path
+
+from PySide6.QtCore import QPoint, QTimer
+from pytestqt.qtbot import QtBot
+
+import hvgui.gui
+from hvgui.gui.shell.help.context_help import TOPIC_OF_CODE, TOPIC_OF_COMMAND, TOPIC_OF_FORM, TOPIC_OF_KIND
+from hvgui.gui.shell.help.guide import GuidePage, guide_pages
+
+_GUI = Path(hvgui.gui.__file__).parent
+
+
+def test_every_topic_is_in_the_guide() -> None:
+    pages = {path.stem: path.read_text(encoding="utf-8") for path, _ in guide_pages()}
+    tables = (TOPIC_OF_CODE, TOPIC_OF_COMMAND, TOPIC_OF_FORM, TOPIC_OF_KIND)
+    for topic in (topic for table in tables for topic in table.values()):
+        page, _, heading = topic.partition("#")
+        assert not heading or f"# {heading}\n" in pages[page], topic
+        assert page in pages
+
+
+def test_every_feature_has_a_topic_and_every_topic_its_code() -> None:
+    features = {".".join(path.parent.relative_to(_GUI).parts) for path in _GUI.glob("features/**/commands.py")}
+    assert features
+    assert [one for one in features if not any(f"{one}.".startswith(f"{key}.") for key in TOPIC_OF_CODE)] == []
+    for name in TOPIC_OF_CODE:
+        path = _GUI.joinpath(*name.split("."))
+        assert path.is_dir() or path.with_suffix(".py").is_file(), name
+
+
+def test_a_heading_is_scrolled_to_the_top(qtbot: QtBot) -> None:
+    page = GuidePage(None)  # type: ignore[arg-type]
+    qtbot.addWidget(page)
+    page.resize(600, 200)
+    page.show()
+    page.read(next(path for path, _ in guide_pages() if path.stem == "06-storage"))
+    page.go_to("Cluster Shared Volumes")
+    assert page.cursorForPosition(QPoint(10, 8)).block().text() == "Cluster Shared Volumes"
+    qtbot.waitUntil(lambda: not any(timer.isActive() for timer in page.findChildren(QTimer, "guide page")))
+    assert page.cursorForPosition(QPoint(10, 8)).block().text() == "Cluster Shared Volumes"

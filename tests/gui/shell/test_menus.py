@@ -1,0 +1,200 @@
+"""Menus: short, one level deep, without what the release lacks; and every command can still be found."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+
+import pytest
+from msgspec.structs import replace
+from PySide6.QtCore import Qt
+from PySide6.QtGui import QAction
+from PySide6.QtWidgets import QLineEdit, QMenu
+from pytestqt.qtbot import QtBot
+
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.rules.misconfigurations import Misconfiguration
+from hvgui.cluster.values.ids import NodeId
+from hvgui.exchange.building.samples import sample
+from hvgui.gui.commands.command import Command, MenuEntry
+from hvgui.gui.model.objects import Kind, Ref, link_ref, node_ref, switch_ref, vm_ref
+from hvgui.gui.shell.main_window import MainWindow
+from hvgui.gui.shell.menus.all_commands import BY_ID, COMMANDS
+from hvgui.gui.shell.menus.command_menus import OPPOSITES, ChoiceMenu, ReasonRow
+from hvgui.gui.shell.menus.command_palette import CommandPalette, Entry, PaletteModel, entries
+from hvgui.gui.shell.menus.menu_layout import CONTEXT_MENUS, LINE, MAX_ENTRIES, MENU_BAR, Layout, Submenu, commands_in
+from hvgui.gui.style.plain_text import without_mnemonic
+from hvgui.shipped import shipped_file
+from stand_in import StandInSession
+
+_ELSEWHERE = {
+    *("vm.processors", "vm.properties", "vm.add-controller", "vm.remove-controller"),  # the Settings of a VM
+    *("vm.live-migrate", "vm.show-migration", "vm.snapshots"),  # dragging, and the tabs of a VM
+    *("node.fault-domain", "node.processors", "node.gpus"),  # the Settings of a node
+    *("cluster.quorum", "cluster.heartbeat", "cluster.migration-settings"),  # the Settings of the cluster
+    *("cluster.resiliency", "cluster.anti-affinity", "cluster.preferred-site"),
+    *("cluster.tips", "cluster.auto-balancer", "cluster.watch-mode", "cluster.load-watch"),  # Balance
+    "cluster.optimize",
+    "view.menu",  # only a key
+}
+"""Commands that no menu lists, because they have another place."""
+_CLUSTER, _VOLUME = Ref(Kind.CLUSTER), Ref(Kind.VOLUME, 0)
+
+
+@pytest.fixture
+def office(request: pytest.FixtureRequest) -> ClusterRecord:
+    """The small business on the newest release, or on the one that the test names."""
+    return replace(sample("small-business"), profile=PROFILES[getattr(request, "param", "2025")])
+
+
+def _vm(window: MainWindow, state: VmState = VmState.RUNNING) -> Ref:
+    return next(vm_ref(vm.id) for vm in window.context.cluster.vms.values() if vm.state is state)
+
+
+def _menu(window: MainWindow, *refs: Ref) -> QMenu:
+    window.context.refs = refs
+    menu = window.registry.context_menu(window)
+    assert menu is not None
+    return menu
+
+
+def _entries(menu: QMenu) -> list[QAction]:
+    return [one for one in menu.actions() if not one.isSeparator() and not isinstance(one, ReasonRow)]
+
+
+def _outline(menu: QMenu) -> str:
+    return " ".join(
+        "/" if one.isSeparator() else f"[{one.text()}]" for one in menu.actions() if one.isSeparator() or one.text()
+    )
+
+
+def _ids(menu: QMenu) -> set[str]:
+    return {action.objectName() for one in (menu, *menu.findChildren(QMenu)) for action in one.actions()}
+
+
+def _with_submenus(layout: Layout) -> Iterator[Layout]:
+    yield layout
+    for entry in layout:
+        if isinstance(entry, Submenu):
+            assert shipped_file(f"icons/{entry.icon}.svg").is_file()
+            yield from _with_submenus(entry.entries)
+
+
+def test_no_layout_has_more_than_14_entries_in_any_state() -> None:
+    for layout in (*CONTEXT_MENUS.values(), *MENU_BAR.values()):
+        for one in _with_submenus(layout):
+            assert sum(entry != LINE for entry in one) <= MAX_ENTRIES == 14, one
+
+
+def test_every_command_has_a_menu_location() -> None:
+    listed = {one for layout in (*CONTEXT_MENUS.values(), *MENU_BAR.values()) for one in commands_in(layout)}
+    assert listed.isdisjoint(OPPOSITES), "opposites are one entry"
+    assert listed | {back for back, forth in OPPOSITES.items() if forth in listed} == set(BY_ID) - _ELSEWHERE
+    for kind, layout in CONTEXT_MENUS.items():
+        assert all(BY_ID[one].is_global or kind in BY_ID[one].on for one in commands_in(layout)), kind
+
+
+def test_menus_of_the_main_objects_are_as_designed(window: MainWindow) -> None:
+    assert _outline(_menu(window, _vm(window))) == (
+        "[Connect...] / [Live migrate...] [Quick migrate...] [Move storage...] / [Add disk...] [Dynamic Memory...] "
+        "[Checkpoint] [Copy with new ID...] / [Power] [Simulate] [More] / [Settings...]"
+    ).replace("Checkpoint", window.registry.actions["vm.snapshot"].text())
+    assert _outline(_menu(window, node_ref(0))) == (
+        "[Drain...] [What if it fails] / [New virtual machine...] [Import with new ID...] / "
+        "[Simulate] [Cluster service] [More] / [Settings...]"
+    )
+    assert _outline(_menu(window, _CLUSTER)) == (
+        "[New virtual machine...] [Import with new ID...] [Add node...] / [What if] [Plan maintenance...] "
+        "[Balance...] [Validate] [Report] / [Simulate] [More] / [Settings...]"
+    )
+    assert _outline(_menu(window, _VOLUME)) == (
+        "[Move coordinator] [Import with new ID...] [Maintenance mode] / [Simulate] [More] / [Settings...]"
+    )
+    assert _outline(_menu(window, Ref(Kind.EVENTS))).startswith("[Export list")
+
+
+def test_menus_have_one_level_and_a_reason_for_each_gray_entry(window: MainWindow) -> None:
+    things = (Ref(kind, 0) for kind in (Kind.LUN, Kind.SAN, Kind.NETWORK, Kind.NODES, Kind.SERVICES, Kind.STORAGE))
+    refs = (_vm(window), _vm(window, VmState.OFF), node_ref(0), _CLUSTER, _VOLUME, link_ref(0, 0), *things)
+    for ref in (*refs, switch_ref("Client")):
+        _check(_menu(window, ref))
+    for action in window.menuBar().actions():
+        action.menu().aboutToShow.emit()
+        _check(action.menu())
+
+
+def _check(menu: QMenu) -> None:
+    submenus = [one.menu() for one in _entries(menu) if one.menu() is not None]
+    assert not any(action.menu() for one in submenus for action in one.actions())
+    for one in (menu, *submenus):
+        assert one.sizeHint().height() <= 740, _outline(one)
+        reasons = [row.reason for row in one.actions() if isinstance(row, ReasonRow)]
+        for gray in (action for action in _entries(one) if not action.isEnabled() and action.toolTip()):
+            assert any(reason in gray.toolTip() for reason in reasons), gray.text()
+
+
+def test_gray_entries_of_a_vm_that_is_off_give_their_own_reasons(window: MainWindow) -> None:
+    reasons = [one.reason for one in _menu(window, _vm(window, VmState.OFF)).actions() if isinstance(one, ReasonRow)]
+    assert [" ".join(one.split()[:3]) for one in reasons[:2]] == ["Can't live migrate", "Can't quick migrate"]
+
+
+def test_opposites_are_one_entry_unless_several_objects_need_both(window: MainWindow, stand_in: StandInSession) -> None:
+    running, off, pair = _vm(window), _vm(window, VmState.OFF), {"vm.start", "vm.shut-down"}
+    assert _ids(_menu(window, running)) & pair == {"vm.shut-down"}
+    assert _ids(_menu(window, off)) & pair == {"vm.start"}
+    assert _ids(_menu(window, running, off)) & pair == pair
+    window.context.cluster.put(replace(window.context.cluster.nodes[NodeId(0)], state=NodeState.PAUSED))
+    menu = _menu(window, node_ref(0))
+    assert _entries(menu)[0].objectName() == "node.resume"
+    assert "node.drain" in _ids(menu), "a node that was only paused can still be drained"
+
+
+@pytest.mark.parametrize("office", ["2008 R2"], indirect=True)
+def test_unsupported_commands_are_hidden_and_found_with_their_required_release(window: MainWindow) -> None:
+    assert _ids(_menu(window, _vm(window))).isdisjoint({"vm.memory", "vm.affinity", "vm.resiliency"})
+    window.context.refs = (_CLUSTER,)
+    model = PaletteModel(entries(window.registry), window.context.cluster_view)
+    for typed, first in (("balloon", "2008 R2 SP1"), ("Affinity rule", "2022"), ("GPUs for VMs", "2016")):
+        model.search(typed)
+        assert model.entry(0).reason == f"Needs Windows Server {first} or later. This cluster runs 2008 R2."
+
+
+@pytest.mark.parametrize("office", ["2008 R2", "2025"], indirect=True)
+def test_palette_finds_every_command_by_its_title(window: MainWindow) -> None:
+    window.context.refs = (_CLUSTER,)
+    model = PaletteModel(entries(window.registry), window.context.cluster_view)
+    for command in COMMANDS:
+        model.search(f"{without_mnemonic(command.menu)}: {command.named(window.context).rstrip('.')}")
+        found = (model.entry(row) for row in range(model.rowCount()))
+        assert any(isinstance(one, Entry) and one.command is command for one in found), command.id
+
+
+def test_shortcuts_work_before_any_menu_was_opened(window: MainWindow) -> None:
+    assert {one.id for one in COMMANDS if one.shortcut} <= {action.objectName() for action in window.actions()}
+
+
+def test_second_level_opens_as_a_list_that_runs_its_entry(
+    qtbot: QtBot, window: MainWindow, stand_in: StandInSession
+) -> None:
+    simulate = _menu(window, node_ref(1)).findChild(QMenu, "menu simulate")
+    next(one for one in simulate.actions() if one.text() == "Misconfiguration...").trigger()
+    palette = window.findChild(CommandPalette)
+    assert palette._model.rowCount() == len(Misconfiguration)
+    line = palette.findChild(QLineEdit, "palette line")
+    qtbot.keyClicks(line, "unsigned")
+    qtbot.keyClick(line, Qt.Key.Key_Return)
+    assert [(one.node, one.wrong) for one in stand_in.submitted] == [(1, Misconfiguration.DRIVER)]
+
+
+def test_long_submenu_ends_with_an_entry_that_lists_all(window: MainWindow) -> None:
+    nothing: Callable[[object], None] = lambda _: None  # noqa: E731
+    many = Command("many", "Many", "&Node", choices=lambda _: tuple(MenuEntry(f"N{one}", nothing) for one in range(64)))
+    menu = ChoiceMenu(many, window.registry, window)
+    menu.fill()
+    assert [one.text() for one in menu.actions()][-2:] == ["N12", "All 64..."]
+    menu.actions()[-1].trigger()
+    palette = window.findChild(CommandPalette)
+    assert palette._model.rowCount() == 64
+    palette.close()

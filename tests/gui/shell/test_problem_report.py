@@ -1,0 +1,136 @@
+"""What is written down of a run, and the report of a fault that a person may copy."""
+
+from __future__ import annotations
+
+import logging
+import sys
+from collections.abc import Callable, Iterator
+from contextlib import AbstractContextManager
+from pathlib import Path
+
+import pytest
+from PySide6.QtCore import QEvent
+from PySide6.QtWidgets import QApplication, QPlainTextEdit, QPushButton
+from pytestqt.qtbot import QtBot
+
+import hvgui
+from hvgui.cluster.records.events import Event, Level
+from hvgui.gui.shell import error_handling
+from hvgui.gui.shell.application import Application, prepare
+from hvgui.gui.shell.error_handling import Log
+from hvgui.gui.shell.help.problem_report import ProblemReportDialog, report_text
+
+pytestmark = pytest.mark.usefixtures("first_sample")
+
+Expectation = Callable[..., AbstractContextManager[object]]
+
+
+@pytest.fixture
+def log(tmp_path: Path) -> Iterator[Log]:
+    made = Log(tmp_path / "logs")
+    yield made
+    made.close()
+
+
+@pytest.fixture
+def app(qtbot: QtBot, qapp: QApplication, log: Log) -> Iterator[Application]:
+    prepare(qapp)
+    made = Application(qapp, log)
+    qtbot.addWidget(made.window)
+    made.window.show_welcome()
+    made.window.show()
+    yield made
+    made.window.close()
+    made.close()
+    made.deleteLater()
+    QApplication.sendPostedEvents(None, QEvent.Type.DeferredDelete.value)
+
+
+def test_log_is_rotated_when_it_gets_long(log: Log, monkeypatch: pytest.MonkeyPatch) -> None:
+    log.close()
+    monkeypatch.setattr(error_handling, "FILE_BYTES", 2_000)
+    small = Log(log.path.parent)
+    for number in range(300):
+        logging.getLogger("hvgui.lab.file.autosave").info("line %d of many", number)
+    small.close()
+    names = sorted(path.name for path in log.path.parent.iterdir())
+    assert names == ["hvgui.log", "hvgui.log.1", "hvgui.log.2", "hvgui.log.3"]
+    assert all(path.stat().st_size <= 2_000 for path in log.path.parent.iterdir())
+    assert "line 299 of many" in log.path.read_text(encoding="utf-8")
+    assert small.lately[-1].endswith("line 299 of many")
+    assert len(small.lately) == 40
+
+
+def test_last_lines_are_kept_when_the_log_is_unwritable(tmp_path: Path) -> None:
+    (tmp_path / "file").write_text("in the way")
+    log = Log(tmp_path / "file" / "logs")
+    logging.getLogger("hvgui.gui").info("still told")
+    log.close()
+    assert not log.is_written
+    assert log.lately[-1].endswith("still told")
+
+
+def test_the_log_leaves_the_loggers_as_they_were(tmp_path: Path) -> None:
+    ours = logging.getLogger("hvgui")
+    before = (ours.level, list(ours.handlers))
+    Log(tmp_path).close()
+    assert (ours.level, list(ours.handlers)) == before
+
+
+def test_a_report_has_all_four_parts() -> None:
+    told = report_text(("Traceback: one",), ("00:00:01 crash: NODE1 crashed",), ("INFO began",))
+    places = [
+        told.index(part) for part in ("Traceback: one", f"hvgui {hvgui.__version__}", "NODE1 crashed", "INFO began")
+    ]
+    assert places == sorted(places)
+    assert "No problems were detected." in report_text((), (), ())
+
+
+def test_a_fault_opens_its_report_once_and_nothing_is_sent(app: Application, expect_log: Expectation) -> None:
+    with expect_log("Uncaught error"):
+        for kind in (ZeroDivisionError, KeyError):
+            try:
+                raise kind("in a slot")
+            except (ZeroDivisionError, KeyError) as error:
+                sys.excepthook(type(error), error, error.__traceback__)
+        app.faults.tell()
+    dialogs = app.window.findChildren(ProblemReportDialog)
+    assert len(dialogs) == 1
+    text = dialogs[0].findChild(QPlainTextEdit)
+    assert text is not None
+    told = text.toPlainText()
+    assert "ZeroDivisionError: in a slot" in told and "KeyError: 'in a slot'" in told
+    assert f"hvgui {hvgui.__version__} started" in told
+    copy = dialogs[0].findChild(QPushButton, "copy report")
+    folder = dialogs[0].findChild(QPushButton, "open log folder")
+    assert copy is not None and folder is not None and folder.isEnabled()
+    copy.click()
+    assert QApplication.clipboard().text() == told
+    dialogs[0].close()
+
+
+def test_engine_failure_is_reported_with_the_last_events(qtbot: QtBot, app: Application) -> None:
+    app.open_first("article-lab")
+    qtbot.waitUntil(lambda: app.window.panes is not None, timeout=20_000)
+    bridge = app.bridge
+    assert bridge is not None
+    happened = Event(1, 3_000_000_000, Level.WARNING, "node-lost", "NODE2 is lost")
+    crash = Event(-1, 4_000_000_000, Level.ERROR, "engine-crash", "The engine has stopped. A report is in crash.txt.")
+    bridge.events_arrived.emit((happened, crash))
+    dialog = app.window.findChild(ProblemReportDialog)
+    assert dialog is not None
+    text = dialog.findChild(QPlainTextEdit)
+    assert text is not None
+    assert "A report is in crash.txt." in text.toPlainText()
+    assert "node-lost: NODE2 is lost" in text.toPlainText()
+    assert app.window.notice.text == crash.message
+    dialog.close()
+
+
+def test_help_shows_a_report_before_anything_went_wrong(app: Application) -> None:
+    app.window.registry.actions["help.report"].trigger()
+    dialog = app.window.findChild(ProblemReportDialog)
+    assert dialog is not None
+    text = dialog.findChild(QPlainTextEdit)
+    assert text is not None and "No problems were detected." in text.toPlainText()
+    dialog.close()

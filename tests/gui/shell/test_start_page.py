@@ -1,0 +1,62 @@
+"""The page of a window without a lab: it offers what can be opened."""
+
+from __future__ import annotations
+
+from PySide6.QtCore import Qt
+from PySide6.QtWidgets import QPushButton
+from pytestqt.qtbot import QtBot
+
+from hvgui.exchange.building.samples import sample_names
+from hvgui.gui.shell.start_page import OpeningPage
+
+
+def _button(page: OpeningPage, name: str) -> QPushButton:
+    found = page.findChild(QPushButton, name)
+    assert found is not None
+    return found
+
+
+def test_without_a_lab_every_sample_and_a_file_are_one_click_away(qtbot: QtBot) -> None:
+    page = OpeningPage()
+    qtbot.addWidget(page)
+    page.show()
+    assert [card.sample for card in page.first.cards if card.isVisible()] == [
+        "todays-business",
+        "article-lab",
+        "small-business",
+    ]
+    _button(page, "welcome more").click()
+    for name in sample_names():
+        with qtbot.waitSignal(page.first.sample_wanted) as asked:
+            qtbot.mouseClick(_button(page, f"welcome {name}"), Qt.MouseButton.LeftButton)
+        assert asked.args == [name]
+    with qtbot.waitSignal(page.first.open_wanted):
+        qtbot.mouseClick(_button(page, "welcome open"), Qt.MouseButton.LeftButton)
+
+
+def test_card_previews_its_sample_after_the_first_paint(qtbot: QtBot) -> None:
+    page = OpeningPage()
+    qtbot.addWidget(page)
+    page.show()
+    medium = page.first.cards[0]
+    assert not medium.nodes
+    qtbot.waitUntil(lambda: all(card.nodes for card in page.first.cards[:3]))
+    assert medium.facts == "Windows Server 2022, 4 nodes, 80 VMs"
+    assert [len(node.tiles) for node in medium.nodes] == [18, 18, 21, 21]
+    assert page.first.cards[1].facts == "Windows Server 2008 R2, 2 nodes, 7 VMs"
+    assert not page.first.cards[-1].nodes, "a hidden sample isn't built"
+
+
+def test_while_something_opens_only_cancel_is_offered(qtbot: QtBot) -> None:
+    page = OpeningPage()
+    qtbot.addWidget(page)
+    page.begin("our-cluster.json")
+    page.show()
+    assert not _button(page, "welcome open").isVisible()
+    assert _button(page, "cancel opening").isVisible()
+    page.welcome()
+    qtbot.waitUntil(lambda: _button(page, "welcome open").isVisible())
+    assert not _button(page, "cancel opening").isVisible()
+    page.begin("our-cluster.json")
+    assert not _button(page, "welcome open").isVisible()
+    page.rest()

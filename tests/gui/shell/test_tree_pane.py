@@ -1,0 +1,218 @@
+"""The left side of the window: what the filter finds, what New VM offers, how wide it is, and whose menu opens."""
+
+from __future__ import annotations
+
+import msgspec
+import pytest
+from PySide6.QtCore import QPoint, QPointF, Qt
+from PySide6.QtGui import QContextMenuEvent, QMouseEvent
+from PySide6.QtWidgets import QApplication, QLabel, QPushButton, QSplitter
+from pytestqt.qtbot import QtBot
+
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.events import Event, Level
+from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
+from hvgui.gui.shell.main_window import MainWindow
+from hvgui.gui.shell.panes.tree_pane import TreePane
+from hvgui.gui.style.theme import Theme
+from stand_in import StandInSession
+
+LONG = "ERP production database: accounting and payroll, Amsterdam 2"
+
+
+@pytest.fixture
+def inventory(window: MainWindow) -> TreePane:
+    assert window.panes is not None
+    return window.panes.inventory
+
+
+def _names(inventory: TreePane, ref: Ref) -> list[str]:
+    model = inventory.tree.model()
+    above = inventory._model.index_of_ref(ref)
+    return [str(model.index(row, 0, above).data()) for row in range(model.rowCount(above))]
+
+
+def _state(inventory: TreePane, ref: Ref) -> tuple[str, str]:
+    """The words at the right edge of a row, and their color."""
+    cells = inventory._model.row_cells(inventory._model.index_of_ref(ref))
+    assert cells is not None
+    return cells[1].text, cells[1].tint
+
+
+def _put(window: MainWindow, *records: object) -> None:
+    bridge, panes = window.context.bridge, window.panes
+    assert bridge is not None
+    assert panes is not None
+    bridge.session.put(*records)  # type: ignore[attr-defined]  # the stand-in's
+    bridge.tick()
+    panes.cluster_view.flush()
+
+
+@pytest.mark.parametrize(
+    ("text", "passes"),
+    [
+        ("state:off", lambda vm, _: vm.state is VmState.OFF),
+        ("node:hv02", lambda _, node: node == "HV02"),
+        ("tag:database", lambda vm, _: "database" in vm.tags),
+        ("state:running node:HV01 sql", lambda vm, node: vm.is_running and node == "HV01" and "SQL" in vm.name),
+        ('name:"web0"', lambda vm, _: vm.name.startswith("WEB0")),
+    ],
+)
+def test_filter_looks_in_the_field_that_is_named(
+    inventory: TreePane, office_bridge: Bridge, text: str, passes: object
+) -> None:
+    cluster = office_bridge.cluster
+    assert callable(passes)
+    inventory.line.setText(text)
+    wanted = {vm.name for vm in cluster.vms.values() if passes(vm, cluster.nodes[vm.owner].name)}
+    assert set(_names(inventory, Ref(Kind.SERVICES))) == wanted
+    assert 0 < len(wanted) < len(cluster.vms)
+    assert _state(inventory, Ref(Kind.SERVICES))[0] == f"{len(wanted)}"
+
+
+def test_filter_explains_its_fields_and_shortens_its_hint(window: MainWindow, inventory: TreePane) -> None:
+    assert "state:off" in inventory.line.toolTip()
+    inventory.line.resize(400, 28)
+    assert inventory.line.placeholderText() == "Filter by name, node, state or tag"
+    inventory.line.resize(90, 28)
+    assert inventory.line.placeholderText() == "Filter"
+
+
+def test_new_vm_offers_every_way_to_make_one(window: MainWindow, inventory: TreePane) -> None:
+    menu = inventory.new_vm.menu()
+    titles = [action.text() for action in menu.actions()]
+    assert titles[:3] == [
+        "New virtual machine...",
+        "New virtual machine from template...",
+        "Import with new ID...",
+    ]
+    assert menu.actions()[0] is window.registry.actions["new-vm.create"]
+    assert inventory.new_vm.isVisible()
+
+
+def test_tree_opens_wide_enough_for_its_names_and_keeps_its_width(
+    qtbot: QtBot, window: MainWindow, inventory: TreePane, stand_in: StandInSession
+) -> None:
+    assert window.panes is not None
+    splitter = window.panes.area.findChild(QSplitter, "tree and page")
+    assert splitter is not None
+    assert 240 <= inventory.width() < 320
+    _put(window, msgspec.structs.replace(stand_in.cluster.vms[VmId(0)], name=LONG))
+    assert inventory.width() < 320  # nothing moves by itself
+    edge = splitter.handle(1)
+    place = QPointF(edge.rect().center())
+    left, none = Qt.MouseButton.LeftButton, Qt.KeyboardModifier.NoModifier
+    QApplication.sendEvent(edge, QMouseEvent(QMouseEvent.Type.MouseButtonDblClick, place, place, left, left, none))
+    assert 400 < inventory.width() <= 480
+    splitter.moveSplitter(300, 1)
+    window.panes.keep_settings()
+    bridge = window.context.bridge
+    assert bridge is not None
+    window.show_lab(bridge)
+    qtbot.waitUntil(lambda: window.panes is not None and window.panes.inventory.width() == 300)
+
+
+def test_groups_show_their_count_and_worst_color(
+    window: MainWindow, inventory: TreePane, stand_in: StandInSession
+) -> None:
+    assert _state(inventory, Ref(Kind.SERVICES)) == ("25", "muted")
+    assert _state(inventory, Ref(Kind.NODES)) == ("3 up", "muted")
+    assert _state(inventory, Ref(Kind.STORAGE)) == ("1", "muted")
+    cluster = inventory._model.cluster_view.cluster
+    assert _state(inventory, node_ref(0)) == (str(sum(vm.owner == 0 for vm in cluster.vms.values())), "muted")
+    volume = next(iter(cluster.volumes.values()))
+    assert (
+        _state(inventory, Ref(Kind.VOLUME, volume.id))[0][:-2] == f"{100 * volume.used_bytes / volume.size_bytes:.0f}"
+    )
+    node, vm = stand_in.cluster.nodes[NodeId(1)], stand_in.cluster.vms[VmId(0)]
+    _put(window, msgspec.structs.replace(node, state=NodeState.DOWN))
+    _put(window, msgspec.structs.replace(vm, state=VmState.CRITICAL, assigned_bytes=0))
+    assert _state(inventory, Ref(Kind.NODES)) == ("2 of 3 up", "bad")
+    assert _state(inventory, Ref(Kind.SERVICES)) == ("25", "bad")
+
+
+def test_cluster_events_show_the_unread_count(
+    window: MainWindow, inventory: TreePane, office_bridge: Bridge, stand_in: StandInSession
+) -> None:
+    assert _state(inventory, Ref(Kind.EVENTS))[0] == ""
+    stand_in.show_message(events=(Event(1, 0, Level.ERROR, "test", "one"),))
+    office_bridge.tick()
+    assert _state(inventory, Ref(Kind.EVENTS)) == ("1 error", "bad")
+
+
+def test_tree_without_a_cluster_says_so_and_offers_to_begin(qtbot: QtBot, qapp: QApplication) -> None:
+    window = MainWindow(Theme(qapp))
+    qtbot.addWidget(window)
+    bridge = Bridge(StandInSession(ClusterRecord()))  # type: ignore[arg-type]  # same interface
+    window.show_lab(bridge)
+    window.show()
+    said = window.findChild(QLabel, "nothing in the tree")
+    new_lab = window.findChild(QPushButton, "begin file.create-lab")
+    assert said is not None
+    assert new_lab is not None
+    assert (said.text(), said.isVisible(), new_lab.isVisible()) == ("No cluster yet", True, True)
+    bridge.stop()
+
+
+def _right_click(inventory: TreePane, place: QPoint) -> None:
+    """As Qt does it: a press, then the wish for a menu."""
+    tree, wanted = inventory.tree, QContextMenuEvent.Reason.Mouse
+    right, none = Qt.MouseButton.RightButton, Qt.KeyboardModifier.NoModifier
+    where = QPointF(place)
+    QApplication.sendEvent(
+        tree.viewport(), QMouseEvent(QMouseEvent.Type.MouseButtonPress, where, where, right, right, none)
+    )
+    QApplication.sendEvent(tree.viewport(), QContextMenuEvent(wanted, place, tree.viewport().mapToGlobal(place), none))
+
+
+def test_menu_belongs_to_the_row_that_was_clicked(
+    window: MainWindow, inventory: TreePane, office_bridge: Bridge
+) -> None:
+    assert window.panes is not None
+    tree, model = inventory.tree, inventory._model
+    window.panes.reveal(vm_ref(3))
+    for ref in (Ref(Kind.NODES), node_ref(1), Ref(Kind.SERVICES)):
+        tree.scrollTo(model.index_of_ref(ref))
+        row = tree.visualRect(model.index_of_ref(ref))
+        _right_click(inventory, QPoint(row.left() - 6, row.center().y()))  # at its arrow
+        assert window.context.refs == (ref,)
+    tree.collapseAll()
+    _right_click(inventory, QPoint(60, tree.viewport().height() - 4))  # below the last row
+    assert window.context.refs == (Ref(Kind.CLUSTER),)
+
+
+def test_menu_of_a_selected_row_is_not_that_of_a_row_in_a_table(window: MainWindow, inventory: TreePane) -> None:
+    assert window.panes is not None
+    window.panes.reveal(node_ref(1))
+    window.panes.details.open_tab("table vms")
+    table = window.panes.details.tables["vms"]
+    table.setCurrentIndex(table.model().index(0, 0))
+    assert window.context.refs[0].kind is Kind.VM
+    inventory.tree.scrollTo(inventory._model.index_of_ref(node_ref(1)))
+    row = inventory.tree.visualRect(inventory._model.index_of_ref(node_ref(1)))
+    _right_click(inventory, row.center())
+    assert window.context.refs == (node_ref(1),)
+    assert not table.selectionModel().hasSelection()
+
+
+def test_long_states_of_nodes_have_short_words_in_the_tree(
+    window: MainWindow, inventory: TreePane, stand_in: StandInSession
+) -> None:
+    node = stand_in.cluster.nodes[NodeId(1)]
+    _put(window, msgspec.structs.replace(node, state=NodeState.ISOLATED))
+    assert _state(inventory, node_ref(1)) == ("Waiting for quorum", "warning")
+
+
+def test_tree_begins_right_below_the_filter(window: MainWindow, inventory: TreePane) -> None:
+    top = inventory.tree.y()
+    assert 32 <= top <= 44
+    inventory.line.setText("no such name")
+    QApplication.processEvents()
+    assert inventory.tree.y() > top
+    inventory.line.clear()
+    QApplication.processEvents()
+    assert inventory.tree.y() == top

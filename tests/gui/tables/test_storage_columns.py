@@ -1,0 +1,16 @@
+"""A shared disk says in the table of a VM's disks that it is shared, and that it was detached."""
+
+from __future__ import annotations
+
+from msgspec.structs import replace
+
+from hvgui.cluster.cluster import Cluster
+from hvgui.gui.model.labels.storage import disk_text
+from storage_labs import busy_guest, storage_record
+
+
+def test_a_lost_shared_disk_is_called_detached() -> None:
+    vm = busy_guest(0)
+    cluster = Cluster(storage_record(vm))
+    assert disk_text(cluster, vm.owner, vm.disks[0]) == ("Direct", "good")
+    assert disk_text(cluster, vm.owner, replace(vm.disks[0], shared=True, away=True)) == ("Detached", "bad")

@@ -1,0 +1,231 @@
+"""Tables: sorted by any column, filtered, following the cluster while they are in sight."""
+
+from __future__ import annotations
+
+import msgspec
+import numpy as np
+import pytest
+from PySide6.QtCore import QPersistentModelIndex, Qt
+from PySide6.QtTest import QAbstractItemModelTester
+from PySide6.QtWidgets import QApplication
+from pytestqt.qtbot import QtBot
+
+from hvgui.cluster.records.storage import DetachedDisk, VirtualDisk
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.results.metrics import MetricsSample
+from hvgui.cluster.rules.quorum import FaultDomain
+from hvgui.cluster.values.ids import NodeId, SanId, VmId, VolumeId
+from hvgui.cluster.values.units import GIB
+from hvgui.gui.details.pane import PAGES, scope
+from hvgui.gui.details.properties import properties
+from hvgui.gui.details.state_line import state_line
+from hvgui.gui.details.tiles import tiles
+from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.objects import OF_PEOPLE, Kind, Ref, link_ref, node_ref, place_ref, switch_ref, vm_ref
+from hvgui.gui.tables.node_columns import NODE_TABLE
+from hvgui.gui.tables.record_table import RecordTable
+from hvgui.gui.tables.table_model import Column, TableKind, TableModel
+from hvgui.gui.tables.table_view import TableView
+from hvgui.gui.tables.vm_columns import VM_TABLE
+from stand_in import StandInSession
+
+TABLES = [(kind, table, rows) for kind, page in PAGES.items() if kind not in OF_PEOPLE for table, rows in page.tables]
+ONE_OF_EACH = [
+    *(Ref(kind) for kind in Kind if kind <= Kind.EVENTS),
+    vm_ref(0),
+    node_ref(1),
+    Ref(Kind.SAN, 0),
+    Ref(Kind.LUN, 0),
+    Ref(Kind.VOLUME, 0),
+    Ref(Kind.NETWORK, 0),
+    Ref(Kind.SWITCHES),
+    switch_ref("Client"),
+    link_ref(1, 0),
+]
+
+
+def _sample(time_ns: int, cpu: list[float], nodes: int = 3) -> MetricsSample:
+    vms = np.array(cpu)
+    node = np.full(nodes, 0.25)
+    return MetricsSample(time_ns, node, node * 1e9, node * 1e6, node * 2e6, vms, vms, vms * 1e9, vms * 1e9)
+
+
+def _vm_table(cluster_view: ClusterView) -> RecordTable:
+    table = RecordTable(VM_TABLE, cluster_view)
+    QAbstractItemModelTester(table, QAbstractItemModelTester.FailureReportingMode.Fatal, table)
+    kind = Ref(Kind.SERVICES)
+    table.show_scope(scope(PAGES[Kind.SERVICES].tables[0][1], kind))
+    table.set_shown(True)
+    return table
+
+
+def _column(table: RecordTable, name: str) -> int:
+    return [column.id for column in table.columns].index(name)
+
+
+def _texts(table: RecordTable, name: str) -> list[str]:
+    column = _column(table, name)
+    return [str(table.index(row, column).data()) for row in range(table.rowCount())]
+
+
+@pytest.mark.parametrize(("kind", "table", "rows"), TABLES, ids=[f"{k.name}-{t.id}" for k, t, _ in TABLES])
+def test_every_table_shows_and_sorts_every_column(office_facts, kind, table, rows) -> None:  # type: ignore[no-untyped-def]
+    for number in range(3):
+        path = f"C:\\ClusterStorage\\Volume1\\loose{number}.vhd"
+        loose = VirtualDisk(f"loose{number}.vhd", 10 * GIB, file_bytes=GIB, path=path, volume=VolumeId(0))
+        office_facts.cluster.put(DetachedDisk(loose, "SQL01"))
+    cluster = office_facts.cluster
+    for record in (cluster.nodes[NodeId(0)], cluster.sans[SanId(0)]):
+        cluster.put(msgspec.structs.replace(record, site="North"))
+    made = RecordTable(table, office_facts)
+    QAbstractItemModelTester(made, QAbstractItemModelTester.FailureReportingMode.Fatal, made)
+    refs = {Kind.SWITCH: switch_ref("Client"), Kind.PLACE: place_ref(FaultDomain("North"))}
+    made.show_scope(scope(rows, refs.get(kind, Ref(kind))))
+    made.set_shown(True)
+    assert made.rowCount() > 0
+    before = set(made.rows)
+    for number in range(made.columnCount()):
+        for order in Qt.SortOrder:
+            made.sort(number, order)
+            assert set(made.rows) == before
+        assert all(made.index(row, number).data() is not None for row in range(made.rowCount()))
+
+
+def test_sorting_by_cpu_puts_the_busiest_first(
+    office_facts: ClusterView, office_bridge: Bridge, stand_in: StandInSession
+) -> None:
+    table = _vm_table(office_facts)
+    stand_in.show_message(samples=(_sample(1, [number / 100 for number in range(25)]),))
+    office_bridge.tick()
+    table.sort(_column(table, "cpu"), Qt.SortOrder.DescendingOrder)
+    numbers = [int(text.rstrip(" %")) for text in _texts(table, "cpu") if text]
+    assert numbers == sorted(numbers, reverse=True)
+    assert numbers[0] >= 23  # the one with 24 % is off
+
+
+def test_selection_survives_reordering(office_facts: ClusterView) -> None:
+    table = _vm_table(office_facts)
+    index = QPersistentModelIndex(table.index_of(vm_ref(7)))
+    name = index.data()
+    table.sort(0, Qt.SortOrder.DescendingOrder)
+    assert index.data() == name
+    table.set_filter("")
+    assert table.nothing == "No virtual machines."
+    table.set_filter(str(name).lower())
+    assert index.data() == name
+    table.set_filter("nothing has this name")
+    assert table.nothing == "No items match the filter above the tree."
+    assert not index.isValid()
+
+
+def test_node_table_follows_its_vms(office_facts: ClusterView, office_bridge: Bridge, stand_in: StandInSession) -> None:
+    table = RecordTable(VM_TABLE, office_facts)
+    table.show_scope(scope(PAGES[Kind.NODE].tables[0][1], node_ref(0)))
+    table.set_shown(True)
+    vm = stand_in.cluster.vms[stand_in.cluster.vms_on(NodeId(1))[0]]
+    stand_in.put(msgspec.structs.replace(vm, owner=NodeId(0)))
+    office_bridge.tick()
+    office_facts.flush()
+    assert vm.name in _texts(table, "name")
+    stand_in.remove(vm.id)
+    office_bridge.tick()
+    office_facts.flush()
+    assert vm.name not in _texts(table, "name")
+
+
+def test_states_have_text_and_an_icon(
+    office_facts: ClusterView, office_bridge: Bridge, stand_in: StandInSession
+) -> None:
+    table = _vm_table(office_facts)
+    vm = stand_in.cluster.vms[VmId(0)]
+    stand_in.put(msgspec.structs.replace(vm, state=VmState.CRITICAL))
+    office_bridge.tick()
+    office_facts.flush()
+    row = table.index_of(vm_ref(0))
+    assert row.siblingAtColumn(_column(table, "state")).data() == "Critical"
+    assert not row.data(Qt.ItemDataRole.DecorationRole).isNull()
+    assert office_facts.states[VmState.CRITICAL] == 1
+
+
+@pytest.mark.parametrize("ref", ONE_OF_EACH, ids=[ref.kind.name for ref in ONE_OF_EACH])
+def test_every_kind_of_object_has_a_header_and_properties(office_facts: ClusterView, ref: Ref) -> None:
+    shown = tiles(office_facts, ref)
+    assert len(shown) <= 5
+    assert all(tile.caption and tile.figure for tile in shown)
+    assert state_line(office_facts, ref).rest
+    for heading, rows in properties(office_facts, ref):
+        assert heading
+        assert all(caption and value for caption, value in rows)
+
+
+def test_columns_and_sort_are_remembered(qtbot: QtBot, office_facts: ClusterView) -> None:
+    view = TableView(RecordTable(NODE_TABLE, office_facts))
+    qtbot.addWidget(view)
+    view.setColumnHidden(1, True)
+    view.setColumnHidden(9, False)
+    view.sortByColumn(2, Qt.SortOrder.DescendingOrder)
+    view.setColumnWidth(0, 222)
+    view.keep_settings()
+    again = TableView(RecordTable(NODE_TABLE, office_facts))
+    qtbot.addWidget(again)
+    assert again.isColumnHidden(1)
+    assert not again.isColumnHidden(9)
+    assert again.columnWidth(0) == 222
+    assert again.header().sortIndicatorSection() == 2
+
+
+def test_nothing_acts_on_rows_that_a_filter_hides(qtbot: QtBot, office_facts: ClusterView) -> None:
+    table = _vm_table(office_facts)
+    view = TableView(table)
+    qtbot.addWidget(view)
+    view.selectAll()
+    assert len(view.chosen_rows()) == 25
+    with qtbot.waitSignal(view.chosen) as told:
+        table.set_filter(office_facts.cluster.vms[VmId(3)].name)
+    assert told.args is not None
+    assert vm_ref(3) in told.args[0]
+    assert set(told.args[0]) == set(table.rows)
+
+
+def test_filter_keeps_a_node_that_has_a_matching_vm(office_facts: ClusterView) -> None:
+    """As in the tree: where one looks for a VM, one finds the node that it is on, and no other."""
+    table = RecordTable(NODE_TABLE, office_facts)
+    table.show_scope(scope(PAGES[Kind.NODES].tables[0][1], Ref(Kind.NODES)))
+    table.set_shown(True)
+    vm = office_facts.cluster.vms[VmId(3)]
+    assert table.rowCount() == len(office_facts.cluster.nodes) > 1
+    table.set_filter(vm.name.upper())
+    assert _texts(table, "name") == [office_facts.cluster.nodes[vm.owner].name]
+
+
+def test_selected_rows_are_copied_as_shown(qtbot: QtBot, office_facts: ClusterView) -> None:
+    table = RecordTable(NODE_TABLE, office_facts)
+    view = TableView(table)
+    qtbot.addWidget(view)
+    table.show_scope(scope(PAGES[Kind.NODES].tables[0][1], Ref(Kind.NODES)))
+    table.set_shown(True)
+    for number in range(2, table.columnCount()):
+        view.setColumnHidden(number, True)
+    view.header().moveSection(1, 0)
+    view.choose((node_ref(1), node_ref(0)))
+    view.copy()
+    first, second = (office_facts.cluster.nodes[NodeId(number)].name for number in (0, 1))
+    assert QApplication.clipboard().text() == f"Up\t{first}\nUp\t{second}"
+
+
+def test_empty_values_sort_first() -> None:
+    column = Column("size", "Size", lambda _, row: row[1], text="{} MB".format, order=lambda size: -size)
+    table = TableModel(TableKind("sizes", "Sizes", (column,), key=lambda row: row[0]))
+    QAbstractItemModelTester(table, QAbstractItemModelTester.FailureReportingMode.Fatal, table)
+    table.show_rows([("a", 1), ("b", None), ("c", 3)])
+    assert [name for name, _ in table.rows] == ["b", "c", "a"]
+    assert table.index_of("b").data() == ""
+    kept = QPersistentModelIndex(table.index_of("a"))
+    table.sort(0, Qt.SortOrder.DescendingOrder)
+    assert [name for name, _ in table.rows] == ["a", "c", "b"]
+    table.put([("a", None)])
+    assert [name for name, _ in table.rows] == ["c", "a", "b"]
+    assert kept.row() == 1
+    table.sort(-1)
+    assert [name for name, _ in table.rows] == ["a", "b", "c"]

@@ -1,0 +1,247 @@
+"""The tree follows the cluster: rows move, come and go, and what is chosen stays chosen."""
+
+from __future__ import annotations
+
+import msgspec
+import pytest
+from PySide6.QtCore import QObject, QPersistentModelIndex, Qt
+from PySide6.QtTest import QAbstractItemModelTester
+from pytestqt.qtbot import QtBot
+
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.rules.quorum import FaultDomain
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.gui.features.failover.quorum.tab import QuorumTab
+from hvgui.gui.features.network.map_tab import NetworkMap
+from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.model.cluster_view import ClusterView
+from hvgui.gui.model.objects import Kind, Ref, node_ref, place_ref, ref_of, tree_key, vm_ref
+from hvgui.gui.model.tree import name_key
+from hvgui.gui.model.tree_text import cell_icon, state_text
+from hvgui.gui.shell.panes.tree_view import Tree
+from hvgui.gui.tables.tree_model import TreeModel, vms_of_mime
+from hvgui.requests.nodes.servers import NewServer
+from stand_in import StandInSession
+
+
+@pytest.fixture
+def model(office_facts: ClusterView) -> TreeModel:
+    made = TreeModel(office_facts)
+    QAbstractItemModelTester(made, QAbstractItemModelTester.FailureReportingMode.Fatal, made)
+    return made
+
+
+def _below(model: TreeModel, ref: Ref) -> list[str]:
+    parent = model.index_of_ref(ref)
+    return [str(model.index(row, 0, parent).data()) for row in range(model.rowCount(parent))]
+
+
+def _catch_up(bridge: Bridge, cluster_view: ClusterView) -> None:
+    bridge.tick()
+    cluster_view.flush()
+
+
+def test_the_branches_begin_with_the_nodes(model: TreeModel, office_facts: ClusterView) -> None:
+    assert _below(model, Ref(Kind.CLUSTER)) == [
+        "Nodes",
+        "Services and applications",
+        "Cluster Shared Volumes",
+        "Storage",
+        "Networks",
+        "Virtual switches",
+        "Cluster Events",
+    ]
+    assert _below(model, Ref(Kind.SWITCHES)) == ["Client"]
+    names = _below(model, Ref(Kind.SERVICES))
+    assert len(names) == 25
+    assert names == sorted(names, key=name_key)
+    owners = [_below(model, node_ref(node)) for node in office_facts.cluster.nodes]
+    assert sorted(name for ones in owners for name in ones) == sorted(names)
+
+
+def test_names_sort_in_natural_order() -> None:
+    assert sorted(["NODE10", "node2", "NODE1"], key=name_key) == ["NODE1", "node2", "NODE10"]
+
+
+@pytest.mark.parametrize("number", [1, 3, 20])
+def test_moved_vms_appear_under_their_new_owner_and_stay_selected(
+    model: TreeModel, office_bridge: Bridge, office_facts: ClusterView, stand_in: StandInSession, number: int
+) -> None:
+    vms = list(stand_in.cluster.vms.values())[:number]
+    keys = [tree_key(vm_ref(vm), on_node=True) for vm in stand_in.cluster.vms]
+    chosen = [QPersistentModelIndex(model.index_of(key)) for key in keys]
+    names = [index.data() for index in chosen]
+    stand_in.put(*(msgspec.structs.replace(vm, owner=NodeId((vm.owner + 1) % 3)) for vm in vms))
+    _catch_up(office_bridge, office_facts)
+    for vm in vms:
+        assert vm.name in _below(model, node_ref((vm.owner + 1) % 3))
+        assert vm.name not in _below(model, node_ref(vm.owner))
+    assert [index.data() for index in chosen] == names
+    for node in stand_in.cluster.nodes:
+        below = _below(model, node_ref(node))
+        assert below == sorted(below, key=name_key)
+
+
+def test_new_renamed_and_removed_vms(
+    model: TreeModel, office_bridge: Bridge, office_facts: ClusterView, stand_in: StandInSession
+) -> None:
+    first = stand_in.cluster.vms[VmId(0)]
+    stand_in.put(msgspec.structs.replace(first, id=VmId(99), name="AAA"))
+    _catch_up(office_bridge, office_facts)
+    assert _below(model, Ref(Kind.SERVICES))[0] == "AAA"
+    stand_in.put(msgspec.structs.replace(stand_in.cluster.vms[VmId(99)], name="ZZZ"))
+    _catch_up(office_bridge, office_facts)
+    assert _below(model, Ref(Kind.SERVICES))[-1] == "ZZZ"
+    stand_in.remove(VmId(99))
+    _catch_up(office_bridge, office_facts)
+    assert "ZZZ" not in _below(model, Ref(Kind.SERVICES))
+    assert not model.index_of_ref(vm_ref(99)).isValid()
+
+
+def test_a_vm_that_comes_and_goes_within_one_refresh(
+    model: TreeModel, office_bridge: Bridge, office_facts: ClusterView, stand_in: StandInSession
+) -> None:
+    stand_in.put(msgspec.structs.replace(stand_in.cluster.vms[VmId(0)], id=VmId(99), name="AAA"))
+    office_bridge.tick()
+    stand_in.remove(VmId(99))
+    _catch_up(office_bridge, office_facts)
+    assert len(_below(model, Ref(Kind.SERVICES))) == 25
+
+
+def test_the_filter_looks_at_name_owner_state_and_tags(
+    model: TreeModel, office_bridge: Bridge, office_facts: ClusterView, stand_in: StandInSession
+) -> None:
+    vm = stand_in.cluster.vms[VmId(0)]
+    stand_in.put(msgspec.structs.replace(vm, tags=("payroll",)))
+    _catch_up(office_bridge, office_facts)
+    cluster = office_facts.cluster
+    node = cluster.nodes[NodeId(0)]
+    expected = {
+        vm.name.lower(): {one.name for one in cluster.vms.values() if vm.name.lower() in one.name.lower()},
+        "PAYR": {vm.name},
+        node.name: {cluster.vms[one].name for one in cluster.vms_on(NodeId(0))},
+        "off": {one.name for one in cluster.vms.values() if one.state is VmState.OFF},
+    }
+    for text, names in expected.items():
+        model.set_filter(text)
+        assert names <= set(_below(model, Ref(Kind.SERVICES))), text
+        if text == "PAYR":
+            assert set(_below(model, Ref(Kind.SERVICES))) == names
+    model.set_filter("no such thing")
+    assert model.vms_shown == 0
+    assert _below(model, Ref(Kind.NODES)) == []
+    model.set_filter("")
+    assert model.vms_shown == 25
+
+
+def test_a_filter_on_the_state_follows_the_state(
+    model: TreeModel, office_bridge: Bridge, office_facts: ClusterView, stand_in: StandInSession
+) -> None:
+    model.set_filter("paused")
+    assert model.vms_shown == 0
+    vm = stand_in.cluster.vms[VmId(0)]
+    stand_in.put(msgspec.structs.replace(vm, state=VmState.PAUSED))
+    _catch_up(office_bridge, office_facts)
+    assert _below(model, Ref(Kind.SERVICES)) == [vm.name]
+
+
+def test_vms_are_dragged_onto_nodes_only(model: TreeModel) -> None:
+    dropped: list[tuple[object, object]] = []
+
+    class Ear(QObject):
+        def hear(self, vms: object, node: object) -> None:
+            dropped.append((vms, node))
+
+    ear = Ear()
+    model.vms_dropped.connect(ear.hear)
+    vm = model.index_of_ref(vm_ref(3))
+    node, services = model.index_of_ref(node_ref(1)), model.index_of_ref(Ref(Kind.SERVICES))
+    data = model.mimeData([vm, vm.siblingAtColumn(1)])
+    assert vms_of_mime(data) == (VmId(3),)
+    move = Qt.DropAction.MoveAction
+    assert model.canDropMimeData(data, move, -1, -1, node)
+    assert not model.canDropMimeData(data, move, -1, -1, services)
+    assert not model.dropMimeData(data, move, -1, -1, node)  # nothing is taken out of the tree
+    assert dropped == [((VmId(3),), NodeId(1))]
+
+
+def test_keys_map_one_to_one_to_objects() -> None:
+    refs = [Ref(kind, number) for kind in Kind for number in (0, 7, 2**40)]
+    keys = {tree_key(ref): ref for ref in refs}
+    assert len(keys) == len(refs)
+    assert all(ref_of(key) == ref for key, ref in keys.items())
+    assert ref_of(tree_key(vm_ref(5), on_node=True)) == vm_ref(5)
+
+
+def test_names_have_the_whole_width_of_the_tree(qtbot: QtBot, model: TreeModel) -> None:
+    tree = Tree(model)
+    qtbot.addWidget(tree)
+    for width in (400, 100):
+        tree.resize(width, 300)
+        tree.show()
+        assert tree.columnWidth(0) == tree.viewport().width()
+
+
+def test_server_is_added_and_removed(
+    model: TreeModel, office_bridge: Bridge, office_facts: ClusterView, stand_in: StandInSession
+) -> None:
+    chosen = QPersistentModelIndex(model.index_of_ref(node_ref(1)))
+    request = NewServer("HV00", links=(), paths=())
+    stand_in.put(*request.records(stand_in.cluster))
+    _catch_up(office_bridge, office_facts)
+    assert _below(model, Ref(Kind.NODES)) == ["HV00", "HV01", "HV02", "HV03"]
+    assert _below(model, node_ref(3)) == []
+    assert chosen.data() == "HV02"
+    stand_in.put(*NewServer("HV04").records(stand_in.cluster))
+    _catch_up(office_bridge, office_facts)
+    network = Ref(Kind.NETWORK, 0)
+    assert _below(model, network)[-1].startswith("HV04")
+    for node in (3, 4):
+        stand_in.remove_node(NodeId(node))
+    _catch_up(office_bridge, office_facts)
+    assert _below(model, Ref(Kind.NODES)) == ["HV01", "HV02", "HV03"]
+    assert len(_below(model, network)) == 3
+    assert chosen.data() == "HV02"
+
+
+def test_node_icons_never_refer_to_a_removed_node(
+    qtbot: QtBot, office_bridge: Bridge, office_facts: ClusterView, stand_in: StandInSession
+) -> None:
+    picture, tab = NetworkMap(office_facts), QuorumTab(office_facts)
+    for widget in (picture, tab):
+        qtbot.addWidget(widget)
+        office_facts.refreshed.connect(widget.refresh)
+        widget.show()
+        qtbot.waitExposed(widget)
+    stand_in.put(*NewServer("HV04").records(stand_in.cluster))
+    _catch_up(office_bridge, office_facts)
+    assert NodeId(3) in picture.places.nodes
+    stand_in.remove_node(NodeId(3))
+    office_bridge.tick()
+    for widget in (picture, tab):
+        assert not widget.grab().isNull()
+    assert NodeId(3) not in picture.places.nodes
+
+
+def test_nodes_are_below_their_site_and_rack(model: TreeModel, office_bridge: Bridge, qtbot: QtBot) -> None:
+    cluster, view = office_bridge.cluster, model.cluster_view
+    before = _below(model, Ref(Kind.NODES))
+    for node, (site, rack) in enumerate((("South", "R2"), ("North", ""))):
+        record = msgspec.structs.replace(cluster.nodes[NodeId(node)], site=site, rack=rack)
+        office_bridge.session.put(record)  # type: ignore[attr-defined]  # a stand-in
+    _catch_up(office_bridge, view)
+    assert _below(model, Ref(Kind.NODES)) == ["North", "South", before[2]]
+    assert _below(model, place_ref(FaultDomain("South"))) == ["R2"]
+    assert _below(model, place_ref(FaultDomain("South", "R2"))) == [before[0]]
+    assert state_text(view, place_ref(FaultDomain("North"))) == "1 up"
+    assert cell_icon(view, place_ref(FaultDomain("North")))[1] == "muted"
+    # A site with nothing but an evicted server isn't one of the cluster.
+    evicted = msgspec.structs.replace(cluster.nodes[NodeId(1)], is_member=False)
+    office_bridge.session.put(evicted)  # type: ignore[attr-defined]  # a stand-in
+    _catch_up(office_bridge, view)
+    assert _below(model, Ref(Kind.NODES)) == ["South", before[1], before[2]]
+    model.set_filter("site:r2")
+    found = {view.cluster.vms[vm].owner for vm in view.cluster.vms if "south, r2" in view.haystack(vm)}
+    assert found == {NodeId(0)}
+    assert _below(model, Ref(Kind.NODES)) == ["South"]
+    assert model.vms_shown == len(view.cluster.vms_on(NodeId(0)))

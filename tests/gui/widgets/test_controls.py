@@ -1,0 +1,29 @@
+"""Wrapped lines are as high as their text needs, whichever way their room changes."""
+
+from __future__ import annotations
+
+from PySide6.QtWidgets import QApplication, QVBoxLayout, QWidget
+from pytestqt.qtbot import QtBot
+
+from hvgui.gui.widgets.controls import WrappedLabel
+
+TEXT = "All scenarios are simulated on a copy of the lab. The lab itself isn't affected."
+
+
+def test_wrapped_label_shrinks_again_when_widened(qtbot: QtBot) -> None:
+    window = QWidget()
+    qtbot.addWidget(window)
+    label = WrappedLabel(TEXT)
+    layout = QVBoxLayout(window)
+    layout.addWidget(label)
+    layout.addStretch(1)
+    window.resize(1200, 300)
+    window.show()
+    QApplication.processEvents()
+    one_line = label.height()
+    window.resize(200, 300)
+    QApplication.processEvents()
+    assert label.height() > 2 * one_line  # Three lines, which overlap by a pixel in some fonts.
+    window.resize(1200, 300)
+    QApplication.processEvents()
+    assert label.height() == one_line

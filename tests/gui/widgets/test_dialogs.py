@@ -1,0 +1,226 @@
+"""The small dialogs: forms over draft requests, and things to read."""
+
+from __future__ import annotations
+
+import pytest
+from msgspec.structs import replace
+from PySide6.QtCore import Qt
+from PySide6.QtWidgets import (
+    QApplication,
+    QDialog,
+    QLabel,
+    QLineEdit,
+    QListWidget,
+    QPushButton,
+    QTreeWidget,
+    QWidget,
+)
+from pytestqt.qtbot import QtBot
+
+from hvgui.cluster.records.balancing import LoadWatch
+from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.failover import UNTIL_CLEARED_SECONDS, ResiliencySettings
+from hvgui.cluster.records.settings import Chaos
+from hvgui.cluster.records.vm_settings import Clients, CurveKind, VideoStream
+from hvgui.cluster.records.vms import FailoverPolicy
+from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
+from hvgui.exchange.findings import Finding
+from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.features.balancing.settings_dialog import LoadBalancingFields
+from hvgui.gui.features.failover.resiliency_dialogs import resiliency_settings
+from hvgui.gui.features.network.link_dialogs import link_speed
+from hvgui.gui.features.nodes.gpu_dialog import node_gpus
+from hvgui.gui.features.nodes.random_failure_dialog import chaos_mode
+from hvgui.gui.features.vms.load_dialog import vm_load
+from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.model.objects import link_ref
+from hvgui.gui.shell.help.about_dialog import AboutDialog
+from hvgui.gui.shell.help.text_dialogs import FindingsDialog, ShortcutsDialog
+from hvgui.gui.shell.menus.all_commands import COMMANDS
+from hvgui.gui.vm_settings.window import SettingsWindow
+from hvgui.gui.widgets.dialogs import BottomRow
+from hvgui.gui.widgets.forms.request_page import UnchangedError
+from hvgui.requests.failover.resiliency import SetResiliency
+from hvgui.requests.network.cluster_networks import SetLinkSpeed
+from hvgui.requests.nodes.random_failures import StartChaos
+from hvgui.requests.vms.gpus import SetGpus
+from hvgui.requests.vms.memory_and_processors import SetClients, SetLoad
+from stand_in import StandInSession
+
+
+@pytest.fixture
+def context(qtbot: QtBot, office_bridge: Bridge) -> CommandContext:
+    parent = QWidget()
+    qtbot.addWidget(parent)
+    made = CommandContext(None, parent)  # type: ignore[arg-type]  # these dialogs ask nothing of the window
+    made.bridge = office_bridge
+    return made
+
+
+def _apply(dialog: QWidget) -> QPushButton:
+    button = dialog.findChild(QPushButton, "apply")
+    assert isinstance(button, QPushButton)
+    return button
+
+
+def test_load_is_set_for_several_guests(context: CommandContext, stand_in: StandInSession) -> None:
+    page = vm_load((VmId(0), VmId(1)), context)
+    dialog = page.open()
+    page["cpu level"].value = 0.75
+    page["cpu shape"].value = CurveKind.CONSTANT
+    assert not page["cpu swing"].isEnabled()
+    page["cpu shape"].value = CurveKind.BURSTY
+    page["cpu swing"].value = 0.2
+    _apply(dialog).click()
+    assert [type(one) for one in stand_in.submitted] == [SetLoad, SetLoad]
+    request = stand_in.submitted[0]
+    assert isinstance(request, SetLoad)
+    assert request.load.cpu.kind is CurveKind.BURSTY
+    assert request.load.cpu.level == pytest.approx(0.75)
+    assert request.load.cpu.swing == pytest.approx(0.2)
+    before, other = (context.cluster.vms[VmId(number)].load for number in (0, 1))
+    assert request.load.cpu.period_seconds == before.cpu.period_seconds
+    assert before.memory != other.memory
+    kept = stand_in.submitted[1]
+    assert isinstance(kept, SetLoad)
+    assert kept.load == replace(other, cpu=replace(other.cpu, kind=CurveKind.BURSTY, level=0.75, swing=0.2))
+
+
+def test_an_untouched_load_stays_as_it_is(context: CommandContext, stand_in: StandInSession) -> None:
+    for vm in context.cluster.vms.values():
+        page = vm_load((vm.id,), context)
+        (request,) = page.requests()
+        assert isinstance(request, SetLoad)
+        assert request.load == vm.load
+
+
+@pytest.mark.parametrize(("typed", "seconds"), [("", UNTIL_CLEARED_SECONDS), ("0 s", 0.0), ("2 h", 7200.0)])
+def test_only_an_empty_duration_quarantines_until_it_is_cleared(
+    context: CommandContext, typed: str, seconds: float
+) -> None:
+    context.cluster.put(ResiliencySettings(quarantine_seconds=seconds))
+    page = resiliency_settings(context)
+    (request,) = page.requests()
+    assert isinstance(request, SetResiliency)
+    assert request.resiliency == context.cluster.resiliency, "what isn't changed stays"
+    line = page["quarantine"].control
+    assert isinstance(line, QLineEdit)
+    line.setText("1 h")
+    line.setText(typed)
+    (request,) = page.requests()
+    assert isinstance(request, SetResiliency)
+    assert request.resiliency.quarantine_seconds == seconds
+
+
+def test_gpus_of_several_nodes_keep_what_is_not_changed(context: CommandContext) -> None:
+    cluster = context.cluster
+    one, other = (cluster.nodes[NodeId(number)] for number in (0, 1))
+    cluster.put(replace(one, gpu_count=2, gpu_name="NVIDIA L4", gpu_partitions=4))
+    page = node_gpus((one.id, other.id), context)
+    with pytest.raises(UnchangedError):
+        page.requests()
+    page["gpu partitions"].value = 8
+    assert page.requests() == (SetGpus(one.id, 2, "NVIDIA L4", 8),), "the other one has no GPU to divide"
+    cluster.put(replace(other, gpu_count=1, gpu_name="NVIDIA A2"))
+    page = node_gpus((one.id, other.id), context)
+    page["gpu count"].value = 3
+    assert page.requests() == (SetGpus(one.id, 3, "NVIDIA L4", 4), SetGpus(other.id, 3, "NVIDIA A2", 0))
+    cluster.put(other)
+    assert page.requests()[1] == SetGpus(other.id, 3, "NVIDIA L4", 0), "its first GPUs are those that are shown"
+    page["gpu count"].value = 0
+    assert not page["gpu name"].isEnabled()
+    assert page["gpu name"].toolTip() == "Enter the number of GPUs first."
+    assert page.requests() == (SetGpus(one.id, 0, "NVIDIA L4", 4),)
+
+
+def test_video_stream_is_set_for_a_vm(context: CommandContext, stand_in: StandInSession) -> None:
+    dialog = SettingsWindow((VmId(2),), context, "clients")
+    page = dialog.pages["clients"]
+    page["video"].value = False
+    assert not page["bit rate"].isEnabled()
+    page["video"].value = True
+    page["connections"].value = 120
+    page["bit rate"].value = 1_000_000.0
+    _apply(dialog).click()
+    (request,) = stand_in.submitted
+    assert isinstance(request, SetClients)
+    assert request.clients.connections == 120
+    assert request.clients.video is not None
+    assert request.clients.video.bytes_per_second == pytest.approx(1_000_000)
+
+
+def test_invalid_speed_is_reported_and_cannot_be_applied(context: CommandContext, stand_in: StandInSession) -> None:
+    dialog = link_speed((link_ref(1, 0),), context).open()
+    line, problem = dialog.findChild(QLineEdit, "link speed"), dialog.findChild(QLabel, "link speed problem")
+    assert line is not None
+    assert problem is not None
+    line.setText("fast")
+    assert not _apply(dialog).isEnabled()
+    assert "'fast' isn't a rate" in problem.text()
+    line.setText("1 bit/s")
+    assert not _apply(dialog).isEnabled()
+    line.setText("100 Mbit/s")
+    assert problem.isHidden()
+    _apply(dialog).click()
+    assert stand_in.submitted == [SetLinkSpeed(NodeId(1), NetworkId(0), 12_500_000.0)]
+
+
+def test_findings_are_listed_and_copied(qtbot: QtBot, context: CommandContext) -> None:
+    findings = (Finding(Level.ERROR, "row 7", "left out"), Finding(Level.WARNING, "WEB1", "assumed something"))
+    dialog = FindingsDialog("cluster.json", findings, context.parent)
+    dialog.open()
+    listed = dialog.findChild(QListWidget)
+    assert listed is not None
+    assert listed.count() == 2
+    copy = dialog.findChild(QPushButton, "copy findings")
+    assert copy is not None
+    copy.click()
+    assert QApplication.clipboard().text() == "row 7: left out\nWEB1: assumed something"
+    dialog.reject()
+
+
+def test_every_shortcut_is_listed(context: CommandContext) -> None:
+    dialog = ShortcutsDialog(context.parent)
+    table = dialog.findChild(QTreeWidget)
+    assert table is not None
+    assert table.topLevelItemCount() == sum(bool(command.shortcut) for command in COMMANDS)
+    dialog.deleteLater()
+    about = AboutDialog(context.parent)
+    assert any("MIT" in label.text() for label in about.findChildren(QLabel))
+    about.deleteLater()
+
+
+def test_untouched_values_stay_exact(context: CommandContext, stand_in: StandInSession) -> None:
+    """Each of these figures is finer than its field shows."""
+    vm, cluster = context.cluster.vms[VmId(0)], context.cluster
+    policy = FailoverPolicy(most_failures=3, period_hours=6.25)
+    clients = Clients(5, video=VideoStream(156_789.0, 4.04))
+    cluster.put(replace(vm, failover=policy, start_delay_seconds=12.5, clients=clients, anti_affinity=("a, b",)))
+    cluster.put(LoadWatch(processors_limit=0.8765, hysteresis=0.0512, window_seconds=601))
+    cluster.put(Chaos(faults_per_hour=1.234, mended_after_seconds=100.0))
+    settings = SettingsWindow((vm.id,), context)
+    for name in settings.kinds:
+        settings.show_page(name)
+    assert settings.changes == (), "what nobody touches stays exact"
+    assert not settings.buttons.main.isEnabled()
+    settings.pages["clients"]["connections"].value = 6
+    assert settings.pages["clients"].requests() == (SetClients(vm.id, replace(clients, connections=6)),)
+    assert LoadBalancingFields(cluster).watch == cluster.load_watch
+    page = chaos_mode(context)
+    (chaos,) = page.requests()
+    assert isinstance(chaos, StartChaos)
+    assert (chaos.faults_per_hour, chaos.mended_after_seconds) == (1.234, 100.0)
+
+
+def test_enter_presses_the_button_with_the_focus_or_else_the_main_one(qtbot: QtBot) -> None:
+    dialog = QDialog()
+    pressed: list[str] = []
+    qtbot.addWidget(dialog)
+    row, line = BottomRow(dialog), QLineEdit(dialog)
+    row.main.clicked.connect(lambda: pressed.append("main"))
+    dialog.rejected.connect(lambda: pressed.append("cancel"))
+    dialog.show()
+    for widget in (line, row.cancel):
+        widget.setFocus()
+        qtbot.keyClick(widget, Qt.Key.Key_Return)
+    assert pressed == ["main", "cancel"]

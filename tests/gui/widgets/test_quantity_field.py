@@ -1,0 +1,132 @@
+"""Sizes, rates and durations as people write them, with and without a unit."""
+
+from __future__ import annotations
+
+import ast
+from pathlib import Path
+
+import pytest
+from PySide6.QtCore import Qt
+from PySide6.QtWidgets import QLabel
+from pytestqt.qtbot import QtBot
+
+import hvgui
+from hvgui.cluster.values.units import GIB, MIB, TIB, parse_bytes
+from hvgui.gui.widgets.forms.quantity_field import LATENCY, LINK_SPEED, MEMORY, RATE, SIZE, Measure, QuantityField
+
+
+def _field(qtbot: QtBot, measure: Measure, amount: float | None = None) -> QuantityField:
+    field = QuantityField(measure, None, amount)
+    qtbot.addWidget(field)
+    field.resize(200, 24)
+    field.show()
+    return field
+
+
+def _type(qtbot: QtBot, field: QuantityField, text: str) -> None:
+    field.selectAll()
+    qtbot.keyClicks(field, text)
+
+
+@pytest.mark.parametrize(
+    ("measure", "before", "typed", "amount", "text"),
+    [
+        (SIZE, None, "40", 40 * GIB, "40 GB"),
+        (SIZE, 512 * MIB, "40", 40 * MIB, "40 MB"),
+        (SIZE, 64 * GIB, "1.5", 1.5 * GIB, "1.5 GB"),
+        (SIZE, 64 * GIB, "2 TB", 2 * TIB, "2 TB"),
+        (LINK_SPEED, 1.25e8, "10", 1.25e9, "10 Gbit/s"),
+        (LINK_SPEED, 12.5e6, "10", 1.25e6, "10 Mbit/s"),
+        (RATE, 125e6, "400", 400e6, "400 MB/s"),
+        (LATENCY, 0.005, "20", 0.02, "20 ms"),
+    ],
+)
+def test_bare_number_uses_the_displayed_unit(
+    qtbot: QtBot, measure: Measure, before: float | None, typed: str, amount: float, text: str
+) -> None:
+    field = _field(qtbot, measure, before)
+    _type(qtbot, field, typed)
+    assert field.amount == pytest.approx(amount)
+    understood = field.findChild(QLabel)
+    assert understood is not None
+    assert understood.text() == ("" if typed == text else f"= {text}")
+    qtbot.keyClick(field, Qt.Key.Key_Return)
+    assert (field.text(), understood.text()) == (text, "")
+    assert field.amount == pytest.approx(amount)
+
+
+def test_unit_is_taken_from_the_previous_text(qtbot: QtBot) -> None:
+    field = _field(qtbot, SIZE, 64 * GIB)
+    _type(qtbot, field, "2 TB")
+    qtbot.keyClick(field, Qt.Key.Key_Return)
+    _type(qtbot, field, "3")
+    assert field.amount == 3 * TIB
+    field.blockSignals(True)
+    field.setText("100 GB")
+    field.blockSignals(False)
+    _type(qtbot, field, "3")
+    assert field.amount == 3 * GIB
+
+
+def test_untouched_value_stays_exact(qtbot: QtBot) -> None:
+    field = _field(qtbot, SIZE, 12_345_678_901)
+    assert field.text() == "11.5 GB"
+    assert field.amount == 12_345_678_901
+    _type(qtbot, field, "12 GB")
+    assert field.amount == 12 * GIB
+
+
+@pytest.mark.parametrize("typed", ["", "much", "40 apples", "9" * 30])
+def test_invalid_quantity_gives_a_clear_error(qtbot: QtBot, typed: str) -> None:
+    field = _field(qtbot, SIZE)
+    field.clear()
+    qtbot.keyClicks(field, typed)
+    with pytest.raises(ValueError, match=r"isn.t a size|is out of range"):
+        _ = field.amount
+
+
+def test_commands_and_files_still_mean_bytes() -> None:
+    assert parse_bytes("40") == 40
+
+
+def test_no_form_parses_quantities_itself() -> None:
+    """`draft_disk` reads the whole text that such a field gives it, and `demand_trial` defines such a field."""
+    readers = {"parse_bytes", "parse_rate", "parse_duration"}
+    found = set()
+    for path in (Path(hvgui.__file__).parent / "gui").rglob("*.py"):
+        for node in ast.walk(ast.parse(path.read_text(encoding="utf-8"))):
+            if isinstance(node, ast.ImportFrom) and readers & {one.name for one in node.names}:
+                found.add(path.name)
+    assert found == {"quantity_field.py", "disk_draft.py", "simulated_demand.py"}
+
+
+@pytest.mark.parametrize(
+    ("typed", "megabytes", "understood"),
+    [
+        ("24 GB", 24_576, "= 24,576 MB"),
+        ("3gb", 3_072, "= 3,072 MB"),
+        ("1.3 GB", 1_331, "= 1,331 MB"),
+        ("6,144", 6_144, "= 6 GB"),
+        ("6,144 MB", 6_144, "= 6 GB"),
+        ("24", 24, "= 24 MB"),
+        ("512 MB", 512, ""),
+    ],
+)
+def test_memory_takes_any_unit_and_a_bare_number_is_megabytes(
+    qtbot: QtBot, typed: str, megabytes: int, understood: str
+) -> None:
+    field = _field(qtbot, MEMORY, 4 * GIB)
+    assert field.text() == "4,096 MB"
+    _type(qtbot, field, "8 GB")
+    qtbot.keyClick(field, Qt.Key.Key_Return)
+    _type(qtbot, field, typed)
+    assert (field.amount, field.accessibleDescription()) == (megabytes * MIB, understood)
+
+
+@pytest.mark.parametrize("measure", [SIZE, MEMORY])
+@pytest.mark.parametrize("typed", ["1,5 GB", "1,5000 MB", "0,500 GB", "3 apples"])
+def test_size_is_refused_when_it_could_be_misread(qtbot: QtBot, measure: Measure, typed: str) -> None:
+    field = _field(qtbot, measure, GIB)
+    _type(qtbot, field, typed)
+    with pytest.raises(ValueError, match="isn't a size such as"):
+        _ = field.amount

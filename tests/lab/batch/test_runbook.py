@@ -1,0 +1,179 @@
+"""A rehearsal becomes a script that runs in a real PowerShell against a cluster that behaves like one."""
+
+from __future__ import annotations
+
+import json
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+from msgspec.structs import replace
+
+from engine_world import NODE1, NODE2, VM, guest, lab_record
+from hvgui.cli import main
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.vm_settings import Clients, Load
+from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.exchange.reports.runbook_report import runbook_html
+from hvgui.exchange.runbook.plan import Runbook
+from hvgui.exchange.runbook.script import MARK, runbook_script
+from hvgui.exchange.runbook.steps import maintenance_steps, step_of
+from hvgui.lab.batch.rehearsal import Rehearsal, rehearse
+from hvgui.lab.batch.runbook import runbook_of
+from hvgui.lab.messages.errors import LabError
+from hvgui.lab.scenarios.requests import TimedRequest
+from hvgui.lab.scenarios.scenario import End, Scenario
+from hvgui.requests.core.request import Request
+from hvgui.requests.failover.resiliency import ClearQuarantine
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.nodes.maintenance import PatchNodes, UpdateFunctionalLevel, UpgradeNodes
+from hvgui.requests.nodes.membership import EvictNode
+from hvgui.requests.vms.lifecycle import SaveVm
+from hvgui.requests.vms.memory_and_processors import SetLoad
+from hvgui.requests.vms.settings import SetNotes
+from powershell_judge import judge
+
+NAME = "Anna\u2019s [1]"
+"""Of the VM that moves."""
+
+
+def kept(folder: Path, *requests: Request) -> tuple[Path, Rehearsal]:
+    """A lab in which that was asked, two minutes apart."""
+    vm = replace(guest(clients=Clients(connections=3)), name=NAME)
+    record = replace(lab_record(vm, guest(1, 1), profile=PROFILES["2019"]), collected="2026-12-20T10:00+00:00")
+    timed = tuple(
+        TimedRequest((1 + 120 * number) * NANOSECONDS, type(one).__struct_config__.tag or "", one)  # type: ignore[arg-type]
+        for number, one in enumerate(requests)
+    )
+    path = folder / "night.hvlab"
+    return path, rehearse(Scenario("Night", 1, record, timed, End.REQUESTS, 7_200 * NANOSECONDS), lab=path)
+
+
+@pytest.fixture(scope="module")
+def night(tmp_path_factory: pytest.TempPathFactory) -> tuple[Path, Rehearsal]:
+    """A migration, more load, then both nodes restarted one after the other."""
+    asked = (LiveMigrate(VM, NODE2), SetLoad(VM, Load()), PatchNodes((NODE2, NODE1), offline_seconds=60.0))
+    return kept(tmp_path_factory.mktemp("runbook"), *asked)
+
+
+@pytest.fixture(scope="module")
+def found(night: tuple[Path, Rehearsal]) -> Runbook:
+    """The runbook of that."""
+    return runbook_of(night[0])
+
+
+def test_maintenance_becomes_steps_for_each_node(found: Runbook, night: tuple[Path, Rehearsal]) -> None:
+    assert [(step.number, step.title) for step in found.steps] == [
+        (1, f"Live migrate {NAME} to NODE2"),
+        (2, "Drain NODE2"),
+        (3, "Restart NODE2 for its updates"),
+        (4, "Resume NODE2 and fail roles back"),
+        (5, "Drain NODE1"),
+        (6, "Restart NODE1 for its updates"),
+        (7, "Resume NODE1 and fail roles back"),
+    ]
+    migration, _, maintenance = night[1].requests
+    assert found.steps[0].forecast.seconds == pytest.approx(migration.duration_seconds, abs=0.01)
+    assert found.steps[0].forecast.clients == 3
+    assert sum(step.forecast.seconds for step in found.steps[1:]) == pytest.approx(
+        maintenance.duration_seconds, abs=0.01
+    )
+    assert found.steps[1].forecast.moves
+    assert ["Load" in sentence or "load" in sentence for sentence in found.left_out] == [True]
+    assert (found.inventory, found.lab) == ("2026-12-20", "night.hvlab")
+
+
+def test_selected_steps_keep_their_numbers(
+    night: tuple[Path, Rehearsal], tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    script = tmp_path / "some.ps1"
+    assert main(["runbook", str(night[0]), "--steps", "2,5-5", "-o", str(script), "--json"]) == 0
+    assert [step["number"] for step in json.loads(capsys.readouterr().out)["steps"]] == [2, 5]
+    text = script.read_text("utf-8-sig")
+    assert "Invoke-Step 5 'Drain NODE1'" in text and "Invoke-Step 3" not in text
+    assert script.with_suffix(".html").exists()
+    assert main(["runbook", str(night[0]), "--steps", "99"]) == 2
+    assert "doesn't contain this step" in capsys.readouterr().err
+
+
+def test_lab_without_changes_has_no_runbook(tmp_path: Path) -> None:
+    path, _ = kept(tmp_path, SetLoad(VM, Load()))
+    with pytest.raises(LabError, match="has no steps"):
+        runbook_of(path)
+
+
+def test_step_that_failed_in_the_rehearsal_is_left_out(tmp_path: Path) -> None:
+    path, _ = kept(tmp_path, SaveVm(VM), LiveMigrate(VM, NODE2))
+    assert [step.title for step in runbook_of(path).steps] == [f"Save {NAME}"]
+
+
+def test_vm_is_looked_up_where_the_cluster_placed_it(tmp_path: Path) -> None:
+    path, _ = kept(tmp_path, SetNotes(VM, "before"), PatchNodes((NODE1,), restarts=False), SetNotes(VM, "after"))
+    steps = runbook_of(path).steps
+    assert (steps[0].before[0][-11:], steps[-1].before[0][-6:]) == ("-On 'NODE1'", "Online")
+    assert "-ComputerName 'NODE1' | Confirm-One | Set-VM" in steps[0].run[0]
+    assert ").OwnerNode | Confirm-One | Set-VM" in steps[-1].run[0]
+
+
+def test_report_shows_plan_clients_and_final_state(found: Runbook) -> None:
+    page = "".join(runbook_html(found))
+    assert all(f"<h2>{title}</h2>" in page for title in ("Plan", "Not in the runbook", "Final state"))
+    assert "Drain NODE1" in page and "2026-12-20" in page
+
+
+@pytest.fixture
+def script(found: Runbook, tmp_path: Path) -> Iterator[Path]:
+    """The script as a file."""
+    path = tmp_path / "night.ps1"
+    path.write_bytes((MARK + runbook_script(found, path.name)).encode())
+    yield path
+
+
+def test_script_parameters_bind(script: Path) -> None:
+    text = script.read_text("utf-8-sig")
+    judge(text, "2019")
+    assert "Anna\u2019\u2019s [1]" in text
+    assert "'*-Cluster*:CimSession' = $Cluster" in text, "or sets and rules of this computer's cluster would change"
+
+
+def test_transcript_is_compared_with_the_forecast(
+    night: tuple[Path, Rehearsal], tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    transcript = tmp_path / "transcript.txt"
+    transcript.write_text("2026-12-24T22:00:00  Step 1 done after 31 s: Migrate\n", encoding="utf-8")
+    assert main(["runbook", str(night[0]), "--compare", str(transcript)]) == 0
+    assert "They took 31" in capsys.readouterr().out
+
+
+def test_no_node_is_evicted_with_vms_on_it() -> None:
+    cluster = Cluster(lab_record(guest(), profile=PROFILES["2019"]))
+    installs = [step for *_, step in maintenance_steps(UpgradeNodes(), cluster) if step.title.startswith("Install")]
+    assert [f"Assert-Drained 'NODE{row}'" in step.before[0] for row, step in enumerate(installs, 1)] == [True, True]
+    assert "Assert-Drained 'NODE2'" in step_of(EvictNode(NODE2), cluster).before
+
+
+def test_no_state_is_expected_of_a_quarantined_node() -> None:
+    """Sources disagree about the state that it shows: a check for one could stop the script wrongly."""
+    step = step_of(ClearQuarantine(NODE2), Cluster(lab_record(profile=PROFILES["2019"])))
+    assert step.before == ()
+    assert "-ClearQuarantine" in step.run[0]
+    assert "Up" in step.after[0]
+
+
+def test_an_upgrade_installs_the_next_release_instead_of_restarting_nodes(tmp_path: Path) -> None:
+    waits = (SetNotes(VM, f"{number}") for number in range(4))
+    path, _ = kept(tmp_path, UpgradeNodes(offline_seconds=1.0), *waits, UpdateFunctionalLevel())
+    found = runbook_of(path)
+    assert [step.title for step in found.steps[:4]] == [
+        "Drain NODE1",
+        "Install Windows Server 2022 on NODE1",
+        "Drain NODE2",
+        "Install Windows Server 2022 on NODE2",
+    ]
+    evict, _, what, by_hand, add = found.steps[1].run
+    assert "Remove-ClusterNode -Name 'NODE1' -Force" in evict
+    assert add == "Add-ClusterNode -Name 'NODE1' -NoStorage"
+    assert what.startswith("# Install Windows Server 2022 on NODE1, with the domain")
+    assert by_hand == "Wait-ByHand"
+    assert (found.steps[-1].title, found.platform) == ("Update the cluster functional level", "2019")

@@ -1,0 +1,44 @@
+"""A night whose course is known: whoever gives it another one raises the generation of the engine."""
+
+from __future__ import annotations
+
+import hashlib
+
+from first_lab import first_lab
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.engine import run
+from hvgui.engine.generation import GENERATION
+from hvgui.engine.new_world import new_world
+from hvgui.engine.state.world import Recorder
+from hvgui.exchange.building.samples import sample
+from hvgui.requests.core.request import Request
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
+from hvgui.requests.nodes.random_failures import StartChaos
+
+KNOWN = {3: "9e1d75518bedb7c1"}
+"""By generation, the digest of what happens in the night below."""
+
+
+def _night(record: ClusterRecord, *requests: Request) -> list[str]:
+    """What happens when these are asked in the first minutes, and faults come by themselves after that."""
+    world, told = new_world(record, seed=3), Recorder()
+    for minute, request in enumerate((*requests, StartChaos(60.0, chaos_seed=3, mended_after_seconds=90.0))):
+        run.advance_to(world, minute * 60 * NANOSECONDS, told)
+        run.apply(world, request, told)
+    run.advance_to(world, 2400 * NANOSECONDS, told)
+    # To the thousandth of a second: another numpy may round the last digits otherwise.
+    return [f"{event.time_ns // 1_000_000} {event.code} {event.vm} {event.node}" for event in told.events]
+
+
+def test_changed_results_require_a_higher_generation() -> None:
+    """If this fails because the engine has changed on purpose: raise GENERATION, if it has not been raised since the
+    last release, and put what the message says here. Labs of before then say that their past can't be replayed."""
+    vms = [VmId(number) for number in range(3)]
+    asked = (LiveMigrate(vms[0], NodeId(1)), QuickMigrate(vms[1], NodeId(1)), MoveVm(vms[2], NodeId(1)))
+    happened = _night(sample("small-business"), *asked) + _night(first_lab(), asked[0])
+    assert len(happened) > 100
+    digest = hashlib.sha256("\n".join(happened).encode()).hexdigest()[:16]
+    assert KNOWN.get(GENERATION) == digest, f"KNOWN = {{{GENERATION}: {digest!r}}}"

@@ -1,0 +1,49 @@
+"""Forecasts of memory: who gives, who gets, and when; and they come true."""
+
+from __future__ import annotations
+
+import numpy as np
+from msgspec.structs import replace
+
+from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.units import MIB
+from hvgui.lab.forecasts.forecast import forecast_of, reduced_state
+from hvgui.lab.forecasts.vms import memory_forecast_text
+from hvgui.requests.vms.lifecycle import PauseVm
+from hvgui.requests.vms.memory_and_processors import SetLoad, SetMemory
+from memory_labs import assigned_mib, breathing, memory_lab
+
+
+def test_memory_forecast_shows_who_gains_and_loses_and_comes_true() -> None:
+    lab = memory_lab(breathing(0, 3000, weight=9000), breathing(1, 3000, weight=1000), gigabytes=5)
+    lab.run(60)
+    settings = lab.world.cluster.vms[VmId(1)].memory.settings
+    request = SetMemory(VmId(1), replace(settings, weight=9500))
+    told = forecast_of(reduced_state(lab.world, request), request)
+    course = told.memory
+    assert course is not None
+    moves = memory_forecast_text(lab.world.cluster, course)
+    assert {(vm, change > 0) for vm, change, _ in moves} == {(VmId(0), False), (VmId(1), True)}
+    lab.ask(request)
+    lab.run(60)
+    for column, vm in enumerate(course.vms):
+        assert course.assigned_bytes[-1, column] == assigned_mib(lab, vm) * MIB
+    end = max(moment for _, _, moment in moves)
+    assert 60 < end < 90
+
+
+def test_memory_forecast_includes_demand() -> None:
+    lab = memory_lab(breathing(0, 1000))
+    lab.run(30)
+    load = lab.world.cluster.vms[VmId(0)].load
+    request = SetLoad(VmId(0), replace(load, memory=replace(load.memory, level=2.0)))
+    course = forecast_of(reduced_state(lab.world, request), request).memory
+    assert course is not None
+    assert np.allclose(course.demand_bytes[1:] / MIB, 2048)
+    assert course.times_seconds[0] == 31
+
+
+def test_other_requests_have_no_memory_forecast() -> None:
+    lab = memory_lab(breathing(0, 1000))
+    request = PauseVm(VmId(0))
+    assert forecast_of(reduced_state(lab.world, request), request).memory is None

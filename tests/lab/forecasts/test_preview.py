@@ -1,0 +1,70 @@
+"""A preview is what the lab itself then does."""
+
+from __future__ import annotations
+
+import itertools
+
+import numpy as np
+import pytest
+
+from engine_world import NODE2, VM, guest, lab_record
+from hvgui.cluster.records.vm_settings import MemorySettings
+from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.units import GIB
+from hvgui.engine import run
+from hvgui.engine.metrics import metrics_sample
+from hvgui.engine.new_world import new_world
+from hvgui.engine.state.world import Recorder
+from hvgui.lab.forecasts.preview import PreviewQuestion, preview
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
+from hvgui.requests.vms.memory_and_processors import SetMemory
+
+RECEIVED, NO_SUCH_VM = ("node_received_bytes_per_second", NODE2), ("vm_memory_bytes", 99)
+MIGRATION = LiveMigrate(VM, NODE2)
+
+
+def test_preview_has_the_values_and_the_duration_that_the_lab_reaches():
+    world = new_world(lab_record(guest(gigabytes=8)), 1)
+    found = preview(world.fork(), PreviewQuestion((MIGRATION,), (RECEIVED, NO_SUCH_VM), (VM,)))
+    told, values = Recorder(), []
+    run.apply(world, MIGRATION, told)
+    for second in found.seconds[1:]:
+        run.advance_to(world, round(second * 1e9), told)
+        values.append(metrics_sample(world).node_received_bytes_per_second[NODE2])
+    assert max(values) > 1e8
+    assert found.values[RECEIVED][1:].tolist() == values
+    assert not found.values[NO_SUCH_VM].any()
+    assert found.tasks == tuple(told.tasks)
+    assert found.duration_seconds == pytest.approx(told.tasks[0].ended_ns / 1e9)
+    assert [vm.owner for vm in found.vms] == [NODE2]
+
+
+def test_long_preview_keeps_few_points_from_beginning_to_end():
+    found = preview(new_world(lab_record(guest()), 1), PreviewQuestion((), (RECEIVED,), min_seconds=1500))
+    assert len(found.seconds) <= 600
+    assert found.seconds[0] == 0
+    assert found.seconds[-1] >= 1496
+    assert np.diff(found.seconds).max() <= 4
+
+
+def test_preview_has_no_duration_when_its_time_runs_out():
+    question = PreviewQuestion((MIGRATION,), (RECEIVED,))
+    found = preview(new_world(lab_record(guest()), 1), question, clock=itertools.count().__next__)
+    assert found.duration_seconds is None
+
+
+def test_preview_of_a_refused_request_says_why():
+    found = preview(new_world(lab_record(guest()), 1), PreviewQuestion((LiveMigrate(VmId(7), NODE2),), (RECEIVED,)))
+    assert found.refusals
+    assert not len(found.values[RECEIVED])
+
+
+def test_later_requests_are_made_when_the_first_ones_are_complete():
+    world, memory = new_world(lab_record(guest(gigabytes=2)), 1), ("vm_memory_bytes", VM)
+    change = SetMemory(VM, MemorySettings(3 * GIB))
+    found = preview(world.fork(), PreviewQuestion((ShutDownVm(VM),), (memory,), then=(change, StartVm(VM))))
+    timings = world.cluster.profile.timings
+    assert found.duration_seconds == pytest.approx(timings.shutdown_seconds + timings.boot_seconds, abs=2)
+    assert found.values[memory][[0, -1]].tolist() == [2 * GIB, 3 * GIB]
+    assert preview(world, PreviewQuestion((), (memory,), then=(StartVm(VM),))).refusals

@@ -1,0 +1,65 @@
+"""With and without SLAT or drivers: two courses of the same world, which stays as it was."""
+
+from __future__ import annotations
+
+import pytest
+
+from hvgui.cluster.results.what_if import SideQuestion, SideSubject
+from hvgui.cluster.rules.switches import switch_table
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import MIB, NANOSECONDS
+from hvgui.engine import run
+from hvgui.engine.new_world import new_world
+from hvgui.engine.saving import saved_world
+from hvgui.engine.state.world import Recorder, World
+from hvgui.exchange.building.samples import sample
+from hvgui.lab.forecasts.comparisons import side_by_side
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.migration.quick_migration import QuickMigrate
+
+LINUX = VmId(3)
+
+
+@pytest.fixture(scope="module")
+def world() -> World:
+    made = new_world(sample("article-lab"), seed=1)
+    run.advance_to(made, 5 * NANOSECONDS, Recorder())
+    return made
+
+
+def test_slat_saves_time_and_memory(world: World) -> None:
+    before = saved_world.snapshot(world)
+    answer = side_by_side(world, SideQuestion(SideSubject.SLAT, NodeId(0)))
+    assert answer.has.overhead_share == pytest.approx(0.02)
+    assert answer.lacks.overhead_share == pytest.approx(0.10)
+    assert (answer.has.shadow_bytes, answer.lacks.shadow_bytes) == (0.0, 3 * MIB)
+    assert answer.has.guest_share > answer.lacks.guest_share
+    assert saved_world.snapshot(world) == before
+
+
+def test_emulated_devices_are_slower_and_cost_the_host_time(world: World) -> None:
+    answer = side_by_side(world, SideQuestion(SideSubject.DRIVERS, NodeId(1), LINUX))
+    assert answer.lacks.vm_network_bytes_per_second == 12.5e6 < answer.has.vm_network_bytes_per_second
+    assert answer.lacks.vm_iops < answer.has.vm_iops
+    assert answer.lacks.overhead_share > answer.has.overhead_share
+
+
+def test_switch_learns_the_port_once_the_vm_has_sent_its_packet(world: World) -> None:
+    fork, told = world.fork(), Recorder()
+    ports = {row.vm: row.port for row in switch_table(fork.cluster)}
+    assert (ports[VmId(0)], ports[LINUX]) == (1, 3)
+    run.apply(fork, LiveMigrate(VmId(0), NodeId(1)), told)
+    while not any(event.code == "resumed" for event in told.events):
+        run.step(fork, told)
+    assert {row.vm: row.port for row in switch_table(fork.cluster)}[VmId(0)] == 1, "the packet is on its way"
+    run.step(fork, told)
+    assert {row.vm: row.port for row in switch_table(fork.cluster)}[VmId(0)] == 3
+    assert "from port 1 to port 3" in next(event.message for event in told.events if event.code == "switch-learned")
+
+
+def test_switch_learns_the_port_after_a_quick_migration(world: World) -> None:
+    fork, told = world.fork(), Recorder()
+    run.apply(fork, QuickMigrate(VmId(0), NodeId(1)), told)
+    while not told.tasks:
+        run.step(fork, told)
+    assert "from port 1 to port 3" in next(event.message for event in told.events if event.code == "switch-learned")

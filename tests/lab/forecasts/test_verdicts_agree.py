@@ -1,0 +1,387 @@
+"""Forecasts, the overview, What if, plans, the report, sizing and JSON rest on one assessment, and hide no trouble."""
+
+from __future__ import annotations
+
+import json
+import random
+from html import escape
+from pathlib import Path
+
+import pytest
+from msgspec.structs import replace
+
+from drawn_clusters import drawn_cluster
+from hvgui import Lab
+from hvgui.cli import main
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.balancing import AutoBalancer, BalancerMode
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.failover import AffinityKind, AffinityRule, AffinityRules
+from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings
+from hvgui.cluster.records.storage import POOL_NOT_SIMULATED
+from hvgui.cluster.records.vms import Priority
+from hvgui.cluster.releases.profiles import profile_named
+from hvgui.cluster.results.assessment import Aspect, Assessment, Rating
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import GIB
+from hvgui.engine.balancing.planner import Wish
+from hvgui.engine.metrics import metrics_sample
+from hvgui.engine.new_world import new_world
+from hvgui.engine.saving import saved_world
+from hvgui.exchange.building.samples import sample
+from hvgui.exchange.reports.cluster_report import cluster_html
+from hvgui.exchange.tables.sizing import NewNodes, SizingPlan, build_sized_lab, calculate_sizing, propose_node_count
+from hvgui.exchange.tables.table import ListedInventory, ListedVm
+from hvgui.gui.details.summary_tab import failure_forecast_of
+from hvgui.gui.features.analysis.what_if.outcomes import Grade, grade_of
+from hvgui.gui.features.analysis.what_if.results import verdict_of
+from hvgui.gui.features.balancing.optimize.plan_labels import verdict as plan_verdict
+from hvgui.gui.features.overview.top_line import assess as overview_verdicts
+from hvgui.gui.features.vms.import_export.import_plan import CopyDraft, CopyPlanning, Guids
+from hvgui.gui.features.vms.import_export.import_progress import forecast_verdict, question_of, watched_of
+from hvgui.gui.widgets.forecast_panel import forecast_tone
+from hvgui.lab.forecasts.balancing import plan_balance, request_for_move
+from hvgui.lab.forecasts.forecast import forecast, forecast_of, reduced_state
+from hvgui.lab.forecasts.preview import preview
+from hvgui.lab.what_if.analysis import crashes_of, fault_domain_cases, up_nodes
+from hvgui.lab.what_if.trial import run_trial
+from hvgui.requests.balancing.host_rating import HostRatings, rate_targets
+from hvgui.requests.checks import n_minus_1
+from hvgui.requests.checks.assessment import assess
+from hvgui.requests.checks.n_minus_1 import SpareCapacity
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.nodes.pause_and_drain import DrainNode
+from small_cluster import small_record, small_vm
+
+MEDIUM, SMALL = "todays-business", "small-business"
+
+
+def _troubles(assessment: Assessment) -> set[tuple[Aspect, str]]:
+    return {(one.aspect, one.subject) for one in assessment.troubles}
+
+
+def _drained(name: str, node: str) -> Lab:
+    lab = Lab.sample(name)
+    lab.drain(node)
+    lab.run_until_idle()
+    return lab
+
+
+def _small(*sizes: tuple[int, int], nodes: int = 3) -> ClusterRecord:
+    """VMs by node and gigabytes, on nodes with 30 GB for them."""
+    return small_record(tuple(small_vm(vm, node, gigabytes=size) for vm, (node, size) in enumerate(sizes)), nodes)
+
+
+@pytest.mark.parametrize(("name", "node", "full"), [(MEDIUM, "HOST1", "HOST2"), (SMALL, "HV01", "HV03")])
+def test_forecast_what_if_overview_and_report_agree_on_a_drain(name: str, node: str, full: str) -> None:
+    lab = Lab.sample(name)
+    foretold = lab.forecast("drain-node", node=node)
+    assert (foretold.result, forecast_tone(foretold)) == ("succeeded", "warning")
+    assert f"{full} will be low on memory" in foretold.message
+    assert "DC01 and DC02 will run together" in foretold.message
+    assert "Assumed: nothing else changes" in foretold.consequences.basis
+
+    outcome = next(one for one in lab.what_if().outcomes if one.case.kind.value == "drain")
+    placement = foretold.consequences.without(Aspect.N_MINUS_1, Aspect.CLIENTS)
+    assert _troubles(Assessment(outcome.troubles)) == _troubles(placement)
+    assert grade_of(outcome) is Grade.FALLS_SHORT
+
+    after = _drained(name, node)
+    cluster, real = after.world.cluster, after.assess()
+    assert _troubles(foretold.consequences.without(Aspect.CLIENTS)) <= _troubles(real)
+    shown = overview_verdicts(cluster, metrics_sample(after.world))
+    assert sorted(one.tone for one in shown) == sorted(one.rating.value for one in real.statements)
+    page = "".join(cluster_html(cluster, 0, forecast=after.what_if(crashes_only=True)))
+    for one in real.without(Aspect.NODE_STATE).troubles:
+        assert escape(one.sentence) in page
+        assert any(verdict.why.startswith(one.sentence) for verdict in shown)
+
+
+def test_report_names_a_busy_node_and_a_site_that_cannot_fail() -> None:
+    cluster = Cluster(sample(MEDIUM))
+    page = "".join(cluster_html(cluster, 0, cpu_shares={NodeId(1): 1.0}))
+    assert "Nothing needs attention" not in page
+    assert "HOST2 is overloaded: its CPU usage is 100 %" in page
+    assert "sustain the loss of the site North or South" in page
+    assert "Not checked: " in page
+
+
+def test_what_if_is_not_green_when_a_failure_overloads_a_node(capsys: pytest.CaptureFixture[str]) -> None:
+    report = Lab.sample(SMALL).what_if(crashes_only=True)
+    assert verdict_of(report) == ("N-1 capacity available, with warnings", "warning")
+    assert "Nothing needs attention" not in "".join(cluster_html(Cluster(sample(SMALL)), 0, forecast=report))
+    main(["whatif", SMALL, "--crashes-only", "--workers", "0", "--json"])
+    told = json.loads(capsys.readouterr().out)
+    assert told["assessment"] == json.loads(json.dumps(report.assessment.for_programs()))
+    assert told["warnings"] == list(report.warnings)
+    assert told["outcomes"][0]["troubles"][0]["subject"] == told["outcomes"][0]["overloaded"][0] == "HV03"
+    cluster = Cluster(sample(SMALL))
+    in_summary = failure_forecast_of(
+        cluster, next(vm for vm in cluster.vms.values() if vm.name == "DC01"), report.outcomes[0]
+    )
+    assert (in_summary.tone, in_summary.why[:31]) == ("warning", "DC01 and DC02 will run together")
+    assert verdict_of(Lab(_small((0, 4), (1, 4))).what_if())[1] == "good"
+
+
+def test_failure_and_maintenance_report_intermediate_effects() -> None:
+    lab = Lab.sample(SMALL)
+    crash = lab.forecast("crash-node", node="HV01")
+    assert {Aspect.QUORUM, Aspect.MEMORY, Aspect.RULES, Aspect.CLIENTS} <= {
+        one.aspect for one in crash.consequences.troubles
+    }
+    maintenance = Lab(_small((0, 15), (1, 14), nodes=2)).forecast("patch-nodes", restarts=False)
+    assert (maintenance.result, forecast_tone(maintenance)) == ("succeeded", "warning")
+    assert any(one.forecast.startswith("While NODE1 is in maintenance") for one in maintenance.consequences.troubles)
+
+
+def test_drains_of_two_nodes_are_forecast_together() -> None:
+    world = new_world(_small((0, 14), (1, 14), (2, 14)), 1)
+    drains = (DrainNode(NodeId(0)), DrainNode(NodeId(1)))
+    assert [forecast(world, one).result for one in drains] == ["succeeded", "succeeded"]
+    assert forecast(world, drains).result != "succeeded"
+
+
+def test_migration_is_only_blamed_for_what_it_makes_worse() -> None:
+    lab = Lab.sample(SMALL)
+    request = LiveMigrate(lab.vms["DC01"].id, NodeId(1))
+    in_window = forecast_of(reduced_state(lab.world, request), request)
+    assert _troubles(in_window.consequences) == {(Aspect.RULES, "class domain controllers")}
+    assert "N-1 capacity" in in_window.consequences.not_checked
+    lab.live_migrate("DC01", "HV02")
+    lab.run_until_idle()
+    assert forecast_tone(lab.forecast("live-migrate", vm="WEB03", to="HV01")) == "good"
+
+
+def test_copy_that_costs_n_minus_1_is_not_green() -> None:
+    world = new_world(replace(_small((0, 12), (1, 12), nodes=2), profile=profile_named("2022")), 1)
+    cluster = world.cluster
+    planning = CopyPlanning(
+        CopyDraft(sources=(cluster.vms[VmId(0)],), names=("NEW",), then_start=True), cluster, Guids()
+    )
+    list(planning.steps())
+    plan = planning.plan
+    watched = watched_of(cluster, CopyDraft(), plan)
+    answer = preview(saved_world.restore(saved_world.snapshot(world)), question_of(plan, watched))
+    words, tone = forecast_verdict(cluster, plan, answer, watched)
+    assert tone == "warning"
+    assert "will have no N-1 capacity" in words
+
+
+@pytest.mark.parametrize("name", [SMALL, MEDIUM])
+def test_best_node_has_the_most_stars(name: str) -> None:
+    cluster = Cluster(sample(name))
+    for vm in list(cluster.vms.values())[:6]:
+        planning = CopyPlanning(CopyDraft(sources=(vm,), names=("NEW",)), cluster, Guids())
+        list(planning.steps())
+        stars = {one.node: one.stars for one in planning.plan.targets}
+        (copy,) = planning.plan.copies
+        assert copy.after is not None
+        assert stars[copy.after.owner] == max(stars.values())
+
+
+def test_best_node_for_several_migrations_keeps_a_class_apart() -> None:
+    lab = Lab.sample(SMALL)
+    # HV02 has more memory available, but the other domain controller.
+    assert HostRatings(lab.world.cluster).ranked(lab.world.cluster.vms[lab.vms["DC01"].id]) == [2, 1]
+
+
+def test_plan_does_not_work_against_the_cluster_balancer() -> None:
+    lab = _drained(MEDIUM, "HOST1")
+    lab.resume_node("HOST1")
+    lab.run(minutes=11)
+    cluster = lab.world.cluster
+    assert [cluster.assigned_bytes_on(NodeId(node)) // GIB for node in (0, 1)] == [64, 688]
+    plan = plan_balance(lab.world, Wish())
+    assert all(move.target != 1 for move in plan.moves)
+    assert not plan.assessment.troubles
+    for number in range(1, plan.rounds + 1):
+        for move in plan.round_of(number):
+            lab.ask(request_for_move(move))
+        lab.run_until_idle()
+    owners = {vm.id: vm.owner for vm in lab.world.cluster.vms.values()}
+    lab.run(minutes=31)
+    assert {vm.id: vm.owner for vm in lab.world.cluster.vms.values()} == owners
+    assert not lab.assess().about(Aspect.RULES, Aspect.MEMORY)
+
+
+def test_plan_says_when_the_balancer_will_undo_it() -> None:
+    record = replace(_small((0, 9), (0, 9), (1, 8), nodes=2), profile=profile_named("2022"))
+    empties = Wish(emptied=frozenset({NodeId(1)}))
+    world = new_world(record, 1)
+    words, tone = plan_verdict(world.cluster, plan_balance(world, empties))
+    assert "will move VMs off NODE1" in words
+    assert tone == "warning"
+    world.cluster.put(AutoBalancer(BalancerMode.OFF))
+    assert not plan_balance(world, empties).assessment.about(Aspect.BALANCER)
+
+
+def test_plan_knows_that_a_failure_costs_quorum() -> None:
+    lab = Lab(replace(_small((0, 2), (1, 2), nodes=2), quorum=QuorumSettings(QuorumModel.NODE_MAJORITY)))
+    plan = lab.balance_plan()
+    assert [one.covered_after for one in plan.nodes] == [False, False]
+    assert plan.assessment.n_minus_1 == lab.what_if().assessment.n_minus_1 == "no"
+
+
+def _with_obstacles(seed: int) -> ClusterRecord:
+    """A small cluster that is nearly too full, with what else can keep a VM from restarting."""
+    dice = random.Random(seed)
+    nodes = dice.randint(2, 4)
+    record = _small(*((vm % nodes, dice.randint(1, 9)) for vm in range(3 * nodes)), nodes=nodes)
+    vms = list(record.vms)
+    vms[0] = replace(vms[0], priority=dice.choice([Priority.HIGH, Priority.LOW]))
+    vms[1] = replace(vms[1], possible_owners=dice.choice([None, None, (NodeId(0), NodeId(1)), (NodeId(1),)]))
+    vms[2] = replace(vms[2], priority=dice.choice([Priority.MEDIUM] * 4 + [Priority.NO_AUTO_START]))
+    rules = (AffinityRule("apart", AffinityKind.DIFFERENT_NODE, (VmId(3), VmId(4))),) * dice.randint(0, 1)
+    return replace(
+        record,
+        vms=tuple(vms),
+        nodes=tuple(replace(node, site="AB"[node.id % 2] * (seed % 2)) for node in record.nodes),
+        profile=profile_named(dice.choice(["2012 R2", "2022"] if not rules else ["2022"])),
+        affinity=AffinityRules(rules),
+        quorum=dice.choice([record.quorum, QuorumSettings(QuorumModel.NODE_MAJORITY)]),
+    )
+
+
+def test_answers_without_simulation_match_what_if() -> None:
+    answers = []
+    for record in (*map(_with_obstacles, range(24)), *map(drawn_cluster, range(3)), sample(MEDIUM)):
+        world = new_world(record, 1)
+        spare = SpareCapacity(world.cluster)
+        for case in (*crashes_of(up_nodes(world.cluster), 1), *fault_domain_cases(world.cluster)):
+            said = spare.without(case.nodes, case.sans)
+            assert said.answer in ("unknown", "yes" if run_trial(world, case).is_survived else "no"), (case, said)
+            answers.append(said.answer)
+    assert min(answers.count("yes"), answers.count("no")) > 4 * answers.count("unknown")
+
+
+def _not_sustained(cluster: Cluster) -> set[NodeId]:
+    spare = SpareCapacity(cluster)
+    return {node.id for node in cluster.nodes.values() if node.is_up and spare.without((node.id,)).answer == "no"}
+
+
+def test_stars_tell_of_n_minus_1_what_the_assessment_tells_afterwards() -> None:
+    costs = []
+    for record in (*map(_with_obstacles, range(24)), *map(drawn_cluster, range(12))):
+        cluster = Cluster(record)
+        before = _not_sustained(cluster)
+        for vm in [one for one in cluster.vms.values() if one.is_running][:8]:
+            for target in (one for one in rate_targets(cluster, vm.id) if one.is_suitable):
+                after = cluster.fork()
+                after.put(replace(vm, owner=target.node))
+                assert set(target.uncovered) == _not_sustained(after) - before, (vm.name, target)
+                if target.is_cover_known and assess(cluster).n_minus_1 == "yes":
+                    assert assess(after).n_minus_1 == ("no" if target.uncovered else "yes")
+                costs.append(bool(target.uncovered))
+    assert min(costs.count(True), costs.count(False)) > 20
+
+
+def test_stars_say_when_they_have_not_checked_n_minus_1(monkeypatch: pytest.MonkeyPatch) -> None:
+    cluster = Cluster(_small((0, 12), (1, 14), (2, 14), (0, 14)))
+    assert all(one.is_cover_known for one in rate_targets(cluster, VmId(0)))
+    monkeypatch.setattr(n_minus_1, "MAX_LOOKED_AT", 0)
+    assert not any(one.is_cover_known for one in rate_targets(cluster, VmId(0)))
+
+
+@pytest.mark.parametrize("seed", range(12))
+def test_sizing_and_its_proposal_never_promise_more_than_the_assessment(seed: int) -> None:
+    """Without a planned overcommitment, the platform's own limits on virtual processors decide."""
+    dice = random.Random(seed)
+    vms = tuple(
+        ListedVm(
+            f"VM{row}", vcpus=dice.choice([2, 4]), memory_bytes=dice.choice([1, 1, 2] if seed % 2 else [1, 20]) * GIB
+        )
+        for row in range(dice.randint(20, 40))
+    )
+    nodes = NewNodes(dice.randint(2, 6), "xeon-e5540", 1, 128 * GIB)
+    listed = ListedInventory("table", vms)
+    plan = SizingPlan(profile=dice.choice(["2008 R2", "2022"]), new_nodes=nodes, vcpus_per_core=0)
+    enough = replace(plan, new_nodes=replace(nodes, count=propose_node_count(listed, plan).count))
+    assert calculate_sizing(listed, enough).n_minus_1 == "yes"
+    for one in (plan, enough):
+        if calculate_sizing(listed, one).n_minus_1 == "yes":
+            assert assess(Cluster(build_sized_lab(listed, one).record)).n_minus_1 == "yes"
+
+
+def test_json_of_a_table_has_one_answer_on_n_minus_1(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+    table = tmp_path / "vms.csv"
+    table.write_text("Name,Memory GB,Disk GB\nAPP,4,500\n")
+    for storage, answer in (("100GB", "no"), ("1TB", "yes")):
+        main(["inventory", str(table), "-o", str(tmp_path / f"{storage}.hvlab"), "--storage", storage, "--json"])
+        told = json.loads(capsys.readouterr().out)
+        assert told["plan"]["n_minus_1"] == told["assessment"]["n_minus_1"] == answer
+
+
+def test_plan_says_why_each_vm_stays_on_a_node_that_was_to_be_emptied() -> None:
+    world = Lab.sample(MEDIUM).world
+    plan = plan_balance(world, Wish(emptied=frozenset({NodeId(3)})))
+    assert {world.cluster.vms[one.vm].name: one.reason for one in plan.left_out} == {
+        "DC04": "every node that could host it has a virtual machine that it is kept apart from",
+        "TEST12": "it isn't running, and a plan only has live migrations",
+    }
+    words, tone = plan_verdict(world.cluster, plan)
+    assert words.endswith("HOST4 won't be empty: DC04 will still run there.")
+    assert tone == "warning"
+    full = plan_balance(new_world(_small((0, 20), (1, 20), nodes=2), 1), Wish(emptied=frozenset({NodeId(1)})))
+    assert [one.reason for one in full.left_out] == ["no node that could host it has enough memory left"]
+
+
+def test_n_minus_1_is_unknown_rather_than_slow(monkeypatch: pytest.MonkeyPatch) -> None:
+    lab = Lab(_small((0, 20), (1, 12), (2, 12)))
+    assert lab.assess().n_minus_1 == "no"
+    monkeypatch.setattr(n_minus_1, "MAX_PLACED", 0)
+    assert (lab.assess().n_minus_1, lab.assess().rating) == ("unknown", Rating.UNKNOWN)
+    assert lab.what_if(crashes_only=True).assessment.n_minus_1 == "no"
+
+
+def test_8000_vms_are_assessed_without_placing_any(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(n_minus_1, "MAX_PLACED", 0)
+    assert assess(Cluster(sample("todays-maximum"))).n_minus_1 == "yes"
+
+
+@pytest.mark.parametrize(
+    ("sizes", "answer"),
+    [
+        # These two only fit if the largest VMs restart first, which the cluster doesn't arrange.
+        ((20, 28, 8, 20, 8, 20), "no"),
+        ((4, 4, 28, 20, 20, 8, 8), "no"),
+        ((20, 20, 8, 8, 8, 4), "yes"),
+        ((28, 28, 28, 28, 28), "no"),
+    ],
+)
+def test_sizing_agrees_with_the_planned_cluster(sizes: tuple[int, ...], answer: str) -> None:
+    vms = tuple(ListedVm(f"VM{row}", vcpus=1, memory_bytes=size * GIB) for row, size in enumerate(sizes))
+    listed, plan = ListedInventory("table", vms), SizingPlan(new_nodes=NewNodes(3, memory_bytes=64 * GIB))
+    lab = Lab(build_sized_lab(listed, plan).record)
+    assert calculate_sizing(listed, plan).n_minus_1 == lab.assess().n_minus_1 == answer
+    assert bool(lab.what_if(crashes_only=True).survives) is (answer == "yes")
+
+
+@pytest.mark.parametrize("kind", list(AffinityKind))
+def test_every_kind_of_broken_rule_is_found(kind: AffinityKind) -> None:
+    for second_node in (0, 1):
+        record = _small((0, 2), (second_node, 2))
+        rules = AffinityRules((AffinityRule("{pair} [a|b]", kind, (VmId(0), VmId(1))),))
+        broken = assess(Cluster(replace(record, affinity=rules))).about(Aspect.RULES)
+        assert bool(broken) is (kind.keeps_apart is (second_node == 0))
+        assert all(one.sentence.endswith("rule {pair} [a|b].") for one in broken)
+
+
+def test_every_verdict_says_that_a_pool_is_not_simulated() -> None:
+    record = _small((0, 2), (1, 2))
+    lab = Lab(replace(record, sans=(replace(record.sans[0], is_pool=True),)))
+    cluster, report = lab.world.cluster, lab.what_if()
+    forecasts = (
+        lab.forecast("drain-node", node="NODE1"),
+        lab.forecast("crash-node", node="NODE1"),
+        lab.forecast("patch-nodes"),
+        lab.forecast("live-migrate", vm="VM00", to="NODE3"),
+    )
+    verdicts = (
+        *((one.message, forecast_tone(one)) for one in forecasts),
+        (report.conclusion, verdict_of(report)[1]),
+        plan_verdict(cluster, lab.balance_plan()),
+        failure_forecast_of(cluster, cluster.vms[VmId(0)], report.outcomes[0])[::-2],
+        *((one.why, one.tone) for one in overview_verdicts(cluster, None)[:1]),
+    )
+    assert [(words.count(POOL_NOT_SIMULATED), tone) for words, tone in verdicts] == [(1, "warning")] * 8
+    assert escape(POOL_NOT_SIMULATED) in "".join(cluster_html(cluster, 0))

@@ -1,0 +1,198 @@
+"""Tasks that have ended are there again, as they were, wherever one comes to: by undo and redo, by looking back, by
+opening the lab, and after it was killed."""
+
+from __future__ import annotations
+
+import shutil
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import Any
+
+import msgspec
+import pytest
+from msgspec.structs import replace
+
+from first_lab import first_lab
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.tasks import Task, TaskState
+from hvgui.cluster.values.ids import NodeId, TaskId, VmId
+from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.engine import run
+from hvgui.engine.new_world import new_world
+from hvgui.engine.saving import saved_world
+from hvgui.engine.state import operations
+from hvgui.engine.state.world import Recorder
+from hvgui.lab.batch.verification import verify
+from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE, Opening
+from hvgui.lab.running.session import Session
+from hvgui.requests.core.request import Request
+from hvgui.requests.migration.live_migration import CancelMigration, LiveMigrate
+from hvgui.requests.migration.quick_migration import QuickMigrate
+from hvgui.requests.vms.lifecycle import PauseVm, SaveVm, StartVm
+
+PATIENCE_SECONDS = 20.0
+WEB = VmId(1)
+
+
+class Lived:
+    """A lab in which migrations succeed and are called off, and what was told of them."""
+
+    def __init__(self, path: Path, record: ClusterRecord) -> None:
+        self.path = path
+        self.told: dict[TaskId, Task] = {}
+        self.session = Session.new(record, seed=2, path=path)
+        self.session.start()
+        self.session.set_speed(AS_FAST_AS_POSSIBLE)
+
+    def ask(self, request: Request) -> int | None:
+        receipt = self.session.submit(request).result(PATIENCE_SECONDS)
+        assert receipt.accepted, receipt.problems
+        if receipt.task is not None:
+            self.told.pop(TaskId(receipt.task), None)  # of another line of history
+        return receipt.task
+
+    def go_on_until_ended(self, task: int | None) -> None:
+        while task not in self.told:
+            self.session.step()
+            self.look()
+
+    def look(self) -> Opening | None:
+        """Takes what was told since the last call; gives the moment that is shown, where that is another one."""
+        opening = None
+        for frame in self.session.drain():
+            opening = frame.opening or opening
+            self.told |= {task.id: task for task in frame.ended_tasks}
+        return opening
+
+
+@pytest.fixture
+def lived(tmp_path: Path, record: ClusterRecord) -> Iterator[Lived]:
+    """A live migration, a quick one, one that was cancelled; then a pause, which can be undone."""
+    lived = Lived(tmp_path / "lab.hvlab", record)
+    for request in (LiveMigrate(WEB, NodeId(0)), QuickMigrate(VmId(0), NodeId(1))):
+        lived.go_on_until_ended(lived.ask(request))
+    task = lived.ask(LiveMigrate(WEB, NodeId(1)))
+    assert task is not None
+    lived.ask(CancelMigration(TaskId(task)))
+    lived.go_on_until_ended(task)
+    lived.ask(PauseVm(WEB))
+    lived.look()
+    yield lived
+    lived.session.close()
+
+
+def tasks_of(opening: Opening | None) -> dict[TaskId, Task]:
+    assert opening is not None
+    return {one.task.id: one.task for one in opening.ended}
+
+
+def without_stalls(task: Task) -> Task:
+    """A stream may still stall when its VM's migration has ended: how long is told later."""
+    result = task.result
+    return replace(task, result=result and replace(result, streams_stalled=0, stall_seconds=0.0))
+
+
+def test_ended_tasks_survive_undo_and_redo(lived: Lived) -> None:
+    told = dict(lived.told)
+    assert sorted(task.state.value for task in told.values()) == ["cancelled", "succeeded", "succeeded"]
+    assert any(task.result is not None and task.result.memory_passes for task in told.values())
+    seen = []
+    for step in (lived.session.undo, lived.session.undo, lived.session.redo, lived.session.redo):
+        assert step().result(PATIENCE_SECONDS).accepted
+        seen.append(tasks_of(lived.look()))
+    cancelled = next(one for one, task in told.items() if task.state is TaskState.CANCELLED)
+    before_it_was_cancelled = {one: task for one, task in told.items() if one != cancelled}
+    assert seen == [told, before_it_was_cancelled, told, told]
+
+
+def test_past_moment_lists_tasks_ended_by_then(lived: Lived) -> None:
+    told = dict(lived.told)
+    ends = sorted(task.ended_ns or 0 for task in told.values())
+    # The last end may be the present moment itself: looking there ends the look at the past, so it isn't the last one.
+    for moment in (ends[0] - 1, ends[0], ends[1], ends[2], ends[1] - 1):
+        lived.session.look_at(moment).result(PATIENCE_SECONDS)
+        by_then = {one: without_stalls(task) for one, task in told.items() if (task.ended_ns or 0) <= moment}
+        assert {one: without_stalls(task) for one, task in tasks_of(lived.look()).items()} == by_then
+    lived.session.return_to_present().result(PATIENCE_SECONDS)
+    assert tasks_of(lived.look()) == told
+
+
+def test_ended_tasks_survive_reopening_and_a_kill(lived: Lived, tmp_path: Path) -> None:
+    told = dict(lived.told)
+    killed = tmp_path / "killed.hvlab"
+    for ending in ("", "-wal"):  # what a killed process leaves behind: the file and its log, as they lie
+        shutil.copyfile(f"{lived.path}{ending}", f"{killed}{ending}")
+    lived.session.close()
+    for path in (lived.path, killed):
+        session = Session.open(path)
+        opening = session.opening()
+        session.close()
+        assert tasks_of(opening) == told
+        assert {one.vm_name for one in opening.ended} == {"FS01", "WEB01"}
+        assert verify(path).agrees
+
+
+def test_each_branch_has_its_own_ended_tasks(lived: Lived) -> None:
+    told = dict(lived.told)
+    first = min(task.ended_ns or 0 for task in told.values())
+    lived.session.look_at(first).result(PATIENCE_SECONDS)
+    assert lived.session.go_on_from_here("otherwise").result(PATIENCE_SECONDS).accepted
+    assert len(tasks_of(lived.look())) == 1
+    lived.go_on_until_ended(lived.ask(SaveVm(WEB)))
+    lived.go_on_until_ended(lived.ask(StartVm(WEB)))
+    assert lived.session.switch_to(1).result(PATIENCE_SECONDS).accepted
+    assert tasks_of(lived.look()) == told
+
+
+def test_only_recent_tasks_are_kept(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(operations, "MAX_ENDED", 3)
+    world, told = new_world(first_lab(), seed=1), Recorder()
+    for turn in range(5):
+        run.apply(world, LiveMigrate(WEB, NodeId(turn % 2)), told)
+        run.advance_to(world, world.now_ns + 300 * NANOSECONDS, told)
+    assert len(told.tasks) == 5
+    assert [one.task for one in world.ended.values()] == told.tasks[-3:]
+    again = saved_world.restore(saved_world.snapshot(world))
+    assert (again.ended, again.drawn) == (world.ended, world.drawn)
+    assert world.drawn == {WEB: tuple(one.id for one in told.tasks[-3:])}
+    assert world.fork().ended == world.ended
+
+
+def test_only_recent_migrations_of_each_vm_keep_their_passes() -> None:
+    world, told = new_world(first_lab(), seed=1), Recorder()
+    for turn in range(operations.WITH_PASSES + 2):
+        run.apply(world, LiveMigrate(WEB, NodeId(turn % 2)), told)
+        run.advance_to(world, world.now_ns + 300 * NANOSECONDS, told)
+    remembered = [one.task for one in world.ended.values()]
+    assert remembered[2:] == told.tasks[2:]
+    for task, before in zip(remembered[:2], told.tasks[:2], strict=True):
+        assert task.result is not None
+        assert before.result is not None
+        assert task == replace(before, result=replace(before.result, memory_passes=()))
+    assert world.drawn == {WEB: tuple(one.id for one in told.tasks[2:])}
+    assert saved_world.restore(saved_world.snapshot(world)).drawn == world.drawn
+
+
+def bent(change: Callable[[dict[str, Any]], object]) -> bytes:
+    world = new_world(first_lab(), seed=1)
+    run.apply(world, LiveMigrate(WEB, NodeId(0)), told := Recorder())
+    run.advance_to(world, 300 * NANOSECONDS, told)
+    plain = msgspec.msgpack.decode(saved_world.snapshot(world))
+    change(plain["ended"])
+    return msgspec.msgpack.encode(plain)
+
+
+@pytest.mark.parametrize(
+    "change",
+    [
+        lambda ended: ended.append(ended[0]),
+        lambda ended: ended[0]["task"].update(id=99),
+        lambda ended: ended[0]["task"].update(state=TaskState.RUNNING.value),
+        lambda ended: ended[0]["task"].update(ended_ns=2**63 - 1),
+        lambda ended: ended[0]["task"]["result"].update(duration_seconds=float("inf")),
+    ],
+)
+def test_checkpoint_with_invalid_ended_tasks_is_damaged(change: Callable[[Any], object]) -> None:
+    assert len(saved_world.restore(bent(lambda _: None)).ended) == 1
+    with pytest.raises(ValueError, match="a finished task isn't valid"):
+        saved_world.restore(bent(change))

@@ -1,0 +1,81 @@
+"""Processes beside the window, as Windows wants them: not too many in one pool, and behind the window."""
+
+from __future__ import annotations
+
+import ctypes
+import sys
+from collections.abc import Callable
+from ctypes import wintypes
+from typing import Any
+
+import pytest
+
+from hvgui.lab.workers import process_pool
+from hvgui.lab.workers.process_pool import lower_priority, pool_size
+
+OURSELVES = 2**64 - 1
+"""The handle that stands for the present process: -1, as wide as a pointer."""
+BELOW_NORMAL = 0x4000
+
+
+class Foreign:
+    """A function of a library as ctypes calls it: what has no type is an int of 32 bits."""
+
+    def __init__(self, does: Callable[..., int]) -> None:
+        self.argtypes: tuple[Any, ...] | None = None
+        self.restype: Any = ctypes.c_int
+        self._does = does
+
+    def __call__(self, *values: int | None) -> Any:
+        types = self.argtypes if self.argtypes is not None else (ctypes.c_uint32,) * len(values)
+        seen = [kind(value).value for kind, value in zip(types, values, strict=True)]
+        return self.restype(self._does(*seen)).value
+
+
+class Kernel:
+    """As much of kernel32 as is asked of it. A wrong handle sets nothing, and nobody hears of it."""
+
+    def __init__(self) -> None:
+        self.priority = 0
+        self.GetCurrentProcess = Foreign(lambda: OURSELVES)
+        self.SetPriorityClass = Foreign(self._set)
+
+    def _set(self, process: int, priority: int) -> int:
+        if process == OURSELVES:
+            self.priority = priority
+        return process == OURSELVES
+
+
+def test_worker_has_low_priority_on_windows(monkeypatch: pytest.MonkeyPatch) -> None:
+    kernel = Kernel()
+    monkeypatch.setattr(sys, "platform", "win32")
+    monkeypatch.setattr(ctypes, "WinDLL", lambda _name: kernel, raising=False)
+    monkeypatch.setattr(ctypes, "windll", type("Libraries", (), {"kernel32": kernel}), raising=False)
+    lower_priority()
+    assert kernel.priority == BELOW_NORMAL
+    assert kernel.SetPriorityClass.argtypes == (wintypes.HANDLE, wintypes.DWORD)
+
+
+@pytest.mark.parametrize(("platform", "most"), [("win32", 61), ("linux", 200)])
+def test_a_pool_has_no_more_processes_than_the_system_allows(
+    monkeypatch: pytest.MonkeyPatch, platform: str, most: int
+) -> None:
+    asked: list[int] = []
+
+    class Pool:
+        """Counts, and starts nothing."""
+
+        def __init__(self, size: int, **_: object) -> None:
+            asked.append(size)
+
+        def shutdown(self, **_: object) -> None:
+            """Nothing was begun."""
+
+    monkeypatch.setattr(sys, "platform", platform)
+    monkeypatch.setattr(process_pool, "ProcessPoolExecutor", Pool)
+    monkeypatch.setattr(process_pool.os, "cpu_count", lambda: 200)
+    for wanted in (None, 200, 3):
+        with process_pool.open_executor(wanted):
+            pass
+    assert asked == [most, most, 3]
+    assert pool_size(0) == 1

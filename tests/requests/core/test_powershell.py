@@ -1,0 +1,122 @@
+"""Names come from strangers' inventories, and the PowerShell that hvgui shows is pasted: no name in it is ever code."""
+
+from __future__ import annotations
+
+import enum
+import random
+from typing import Any
+
+import msgspec
+import pytest
+
+from every_request import ONE_OF_EACH
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.snapshots import Snapshot
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.values.ids import NodeId, VolumeId
+from hvgui.requests.core.powershell import comment, quoted
+from hvgui.requests.core.request import Request
+from hvgui.requests.vms.create_and_delete import NewVm
+from powershell_tokens import LINE_ENDS, SINGLE, Token, UnfinishedError, tokens
+from small_cluster import small_record
+
+MARK = "Invoke-Harm"
+"""Stands in every hostile name; as code it would be a command."""
+HOSTILE = (
+    *(f"a{quote}; {MARK}; {quote}b" for quote in SINGLE),
+    *(f"a{one}{other}; {MARK} {one}" for one in SINGLE for other in SINGLE),
+    *(f"a{end}{MARK}{end}b" for end in (*LINE_ENDS, "\r\n")),
+    f'"; {MARK}; "',
+    f"$({MARK})",
+    f"`'; {MARK} #",
+    f"#> {MARK}",
+    f"@'\n{MARK}\n'@",
+    f"{MARK}{{0}}",
+    MARK,
+)
+
+
+def named(record: Any, name: str) -> Any:
+    """A record with that in place of every text in it, and in whatever belongs to it."""
+    if isinstance(record, str) and not isinstance(record, enum.Enum):
+        return name
+    if isinstance(record, tuple):
+        return tuple(named(one, name) for one in record)
+    if not isinstance(record, msgspec.Struct):
+        return record
+    return msgspec.structs.replace(
+        record, **{field: named(getattr(record, field), name) for field in record.__struct_fields__}
+    )
+
+
+def clusters(name: str) -> list[Cluster]:
+    """The small cluster under that name, with a snapshot, on every platform."""
+    record: ClusterRecord = small_record()
+    vms = tuple(msgspec.structs.replace(vm, snapshots=(_snapshot(vm),)) for vm in record.vms)
+    hostile = named(msgspec.structs.replace(record, domain="lab.example", vms=vms), name)
+    return [Cluster(msgspec.structs.replace(hostile, profile=profile)) for profile in PROFILES.values()]
+
+
+def _snapshot(vm: VirtualMachine) -> Snapshot:
+    return Snapshot(1, "before", 0, vm.disks, vm.vcpus, vm.memory)
+
+
+def harmless(text: str) -> list[Token]:
+    """The text's tokens, once no name has been found outside of strings and comments."""
+    found = tokens(text)
+    for token in found:
+        assert token.kind in ("string", "comment") or MARK not in token.text, (token, text)
+    return found
+
+
+@pytest.mark.parametrize("name", HOSTILE, ids=repr)
+def test_no_name_runs_as_code_in_any_request(name: str) -> None:
+    for cluster in clusters(name):
+        for one in ONE_OF_EACH:
+            request: Request = named(one, name)
+            harmless(request.powershell(cluster))
+
+
+@pytest.mark.parametrize("seed", range(20))
+def test_a_quoted_text_is_read_back_as_it_was(seed: int) -> None:
+    draw = random.Random(seed)
+    letters = (*SINGLE, *LINE_ENDS, '"', "`", "$", "#", " ", ";", "a", "\u00e4", "\u4e2d")
+    for _ in range(200):
+        text = "".join(draw.choices(letters, k=draw.randrange(12)))
+        assert tokens(f"Get-VM -Name {quoted(text)}; next")[2:] == [
+            Token("string", text),
+            Token("code", ";"),
+            Token("code", "next"),
+        ]
+        assert [one.kind for one in tokens(comment(text))] == ["comment"]
+
+
+def test_a_new_vm_is_made_on_its_node_and_its_files_beside_its_disk() -> None:
+    cluster = Cluster(small_record(profile=PROFILES["2012 R2"]))
+    wish = NewVm(name="WEB09", guid="", node=NodeId(0), volume=VolumeId(0), vcpus=2, is_fixed=True, then_start=True)
+    assert wish.powershell(cluster).splitlines() == [
+        r"New-VHD -Path 'C:\ClusterStorage\Volume1\WEB09\WEB09.vhdx' -SizeBytes 64424509440 -Fixed"
+        " -ComputerName 'NODE1'",
+        r"New-VM -Name 'WEB09' -MemoryStartupBytes 1073741824 -Generation 1 -Path 'C:\ClusterStorage\Volume1'"
+        r" -VHDPath 'C:\ClusterStorage\Volume1\WEB09\WEB09.vhdx' -ComputerName 'NODE1'",
+        "Get-VM -Name 'WEB09' -ComputerName 'NODE1' | Set-VMProcessor -Count 2",
+        "Add-ClusterVirtualMachineRole -VMName 'WEB09'",
+        "Get-VM -Name 'WEB09' -ComputerName 'NODE1' | Start-VM",
+    ]
+
+
+def test_tokenizer_tells_code_from_text() -> None:
+    assert tokens("Get-VM 'a''b' # c") == [Token("code", "Get-VM"), Token("string", "a'b"), Token("comment", "# c")]
+    assert tokens("x#y 'a\u2019; z") == [
+        Token("code", "x#y"),
+        Token("string", "a"),
+        Token("code", ";"),
+        Token("code", "z"),
+    ]
+    assert tokens("# a\nb")[1] == Token("code", "b")
+    with pytest.raises(UnfinishedError):
+        tokens("'a\u2019\u2018")
+    with pytest.raises(AssertionError):
+        harmless(f"Get-VM -Name {MARK}")

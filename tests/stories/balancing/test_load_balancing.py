@@ -1,0 +1,273 @@
+"""The load watch through the window: switched on, a node loaded, its tip shown, carried out or dismissed; by itself."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import TypeVar
+
+from msgspec.structs import replace
+from PySide6.QtCore import Qt
+from PySide6.QtWidgets import QDialog, QLabel, QWidget
+from pytestqt.qtbot import QtBot
+
+from by_hand import choose, cluster_of, give, in_sight, main_button, page_in_sight, press, words
+from hvgui.cluster.records.balancing import LoadWatch, TipState, WatchedResource, WatchMode
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.values.ids import NodeId
+from hvgui.gui.features.balancing.tip_card import TipCard
+from hvgui.gui.features.balancing.tips_tab import TipsTab
+from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
+from hvgui.gui.shell.application import Application
+from hvgui.gui.shell.menus.all_commands import BY_ID
+from hvgui.gui.shell.menus.command_menus import ChoiceMenu
+from hvgui.gui.shell.menus.time_commands import set_speed
+from hvgui.gui.widgets.forms.request_page import RequestPage
+from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
+from hvgui.requests.balancing.load_balancing import SetLoadWatch
+from small_cluster import small_record, small_vm
+
+_LONG_MS = 40_000
+WATCH = LoadWatch(WatchMode.MANUAL, window_seconds=60, aggressiveness=5)
+Furnish = Callable[[ClusterRecord], Application]
+W = TypeVar("W", bound=QWidget)
+
+
+def _record(watch: LoadWatch = LoadWatch()) -> ClusterRecord:  # noqa: B008  a frozen record
+    """Eight VMs of 1 GB and four virtual processors on the first of three nodes of sixteen."""
+    vms = tuple(replace(small_vm(number, owner=0, gigabytes=1), vcpus=4) for number in range(8))
+    return replace(small_record(vms=vms, nodes=3), load_watch=watch)
+
+
+def _play(app: Application, speed: float = AS_FAST_AS_POSSIBLE) -> None:
+    set_speed(app.window.context, speed)
+    assert app.bridge is not None
+    app.bridge.session.play()
+
+
+def _pause(qtbot: QtBot, app: Application) -> None:
+    app.window.registry.actions["time.play"].trigger()
+    qtbot.waitUntil(lambda: app.bridge is not None and not app.bridge.pace.playing, timeout=_LONG_MS)
+
+
+def _overload(qtbot: QtBot, app: Application, percent: int = 95) -> None:
+    """The guests of the first node want so much of its processors, by the command on the node."""
+    choose(app, node_ref(0))
+    give(app, "node.overload")
+    page = page_in_sight(app, "overload")
+    page["wanted"].value = percent
+    press(qtbot, page)
+    level = percent / 100 * 16 / 32
+    vms = cluster_of(app).vms
+    qtbot.waitUntil(lambda: all(abs(vm.load.cpu.level - level) < 1e-9 for vm in vms.values()), timeout=_LONG_MS)
+
+
+def _tips_tab(app: Application) -> TipsTab:
+    choose(app, Ref(Kind.CLUSTER))
+    give(app, "cluster.tips")
+    return in_sight(app, TipsTab)
+
+
+def _card(qtbot: QtBot, app: Application, speed: float = AS_FAST_AS_POSSIBLE) -> TipCard:
+    """The card of the tip that comes; time stands again by then."""
+    tab = _tips_tab(app)
+    _play(app, speed)
+    qtbot.waitUntil(lambda: bool(tab.cards), timeout=_LONG_MS)
+    _pause(qtbot, app)
+    (card,) = tab.cards.values()
+    return card
+
+
+def test_overloaded_node_raises_a_tip_that_is_shown_and_implemented(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(_record())
+    cluster = cluster_of(app)
+    tab = _tips_tab(app)
+    assert tab.sentence.text() == "Load balancing is off. No recommendations are created."
+    qtbot.waitUntil(lambda: len(tab.bars.rows) == 3, timeout=_LONG_MS)
+    menu = ChoiceMenu(BY_ID["cluster.watch-mode"], app.window.registry, app.window)
+    menu.fill()
+    assert [(one.text(), one.isChecked()) for one in menu.actions()] == [
+        ("Off", True),
+        ("Manual", False),
+        ("Automatic", False),
+    ]
+    menu.actions()[1].trigger()
+    qtbot.waitUntil(lambda: cluster.load_watch.mode is WatchMode.MANUAL, timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: "is manual" in tab.sentence.text(), timeout=_LONG_MS)
+    _overload(qtbot, app)
+    card = _card(qtbot, app)
+    assert card.reason.text() == "NODE1 has used 95% of its processor time over the last 5 minutes, which exceeds 85%."
+    assert card.title.text().startswith("NODE1: processors at 9")
+    assert len(card.graph.evidence.samples if card.graph.evidence is not None else ()) == 30
+    panes = app.window.panes
+    assert panes is not None
+    qtbot.waitUntil(lambda: panes.badge.isVisible() and panes.badge.text() == "1 recommendation", timeout=_LONG_MS)
+    assert panes.details.tabs.tabText(panes.details.tabs.currentIndex()) == "Recommendations (1)"
+    assert panes.model.index_of_ref(node_ref(0)).siblingAtColumn(1).data() == "Overloaded"
+    assert "overloaded (" in str(panes.model.index_of_ref(node_ref(0)).data(Qt.ItemDataRole.ToolTipRole))
+    (tip,) = cluster.tips.all
+    assert tip.vm is not None
+    card.show_button.menu().aboutToShow.emit()
+    shown = {one.objectName(): one for one in card.show_button.menu().actions()}
+    shown["show-node"].trigger()
+    assert (panes.details.ref, panes.details.tabs.tabText(panes.details.tabs.currentIndex())) == (
+        node_ref(0),
+        "Graphs",
+    )
+    shown["show-vm"].trigger()
+    assert panes.details.ref == vm_ref(tip.vm)
+    qtbot.mouseClick(panes.badge, Qt.MouseButton.LeftButton)
+    assert in_sight(app, TipsTab) is tab
+    press(qtbot, card, "implement")
+    qtbot.waitUntil(lambda: card.state.text().startswith("In progress"), timeout=_LONG_MS)
+    assert not card.implement.isEnabled()
+    assert card.implement.toolTip() == "The migration is already in progress."
+    _play(app)
+    qtbot.waitUntil(lambda: not tab.cards, timeout=_LONG_MS)
+    assert cluster.vms[tip.vm].owner == tip.target
+    qtbot.waitUntil(panes.badge.isHidden, timeout=_LONG_MS)
+
+
+def test_dismissed_tip_stays_on_its_card_and_needs_no_action(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(_record(WATCH))
+    cluster = cluster_of(app)
+    _overload(qtbot, app)
+    card = _card(qtbot, app)
+    card.dismiss.setFocus()
+    qtbot.keyClick(card.dismiss, Qt.Key.Key_Space)
+    qtbot.waitUntil(lambda: card.state.text().startswith("Dismissed"), timeout=_LONG_MS)
+    assert card.state.text() == "Dismissed until the average load falls below 75 %"
+    assert [tip.state for tip in cluster.tips.all] == [TipState.DISMISSED]
+    assert card.implement.isHidden()
+    panes = app.window.panes
+    assert panes is not None
+    qtbot.waitUntil(panes.badge.isHidden, timeout=_LONG_MS)
+    choose(app, node_ref(0))
+    assert "NODE1 has no open recommendation" in app.window.registry.actions["node.implement-tip"].toolTip()
+    _overload(qtbot, app, percent=40)
+    _play(app)
+    qtbot.waitUntil(lambda: cluster.tips.all == (), timeout=_LONG_MS)
+
+
+def test_tip_is_implemented_from_the_node_menu(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(_record(WATCH))
+    choose(app, node_ref(0))
+    assert "has no open recommendation" in app.window.registry.actions["node.implement-tip"].toolTip()
+    _overload(qtbot, app)
+    _card(qtbot, app)
+    panes = app.window.panes
+    assert panes is not None
+    panes.show_tab(node_ref(0), "summary")
+    texts = [one.text() for one in panes.details.tabs.currentWidget().findChildren(QLabel)]
+    assert "Live migrate" in next(texts[place + 1] for place, one in enumerate(texts) if one == "Recommended migration")
+    choose(app, node_ref(0))
+    give(app, "node.implement-tip")
+    qtbot.waitUntil(lambda: any(task.kind.is_migration for task in cluster_of(app).tasks.values()), timeout=_LONG_MS)
+
+
+def test_automatic_mode_respects_quiet_hours(qtbot: QtBot, furnished: Furnish) -> None:
+    quiet = replace(WATCH, mode=WatchMode.AUTOMATIC, quiet_from_hour=0.1, quiet_until_hour=0.5)
+    app = furnished(_record(quiet))
+    cluster = cluster_of(app)
+    _overload(qtbot, app)
+    # Slowly enough that even on a crowded machine the hours don't come before the clock stands.
+    card = _card(qtbot, app, speed=20.0)
+    assert app.bridge is not None
+    assert app.bridge.time_ns < 360 * 10**9
+    assert card.state.text() == "Waiting for the migration hours, which begin at 00:06"
+    (tip,) = cluster.tips.all
+    _play(app)
+    qtbot.waitUntil(lambda: any(vm.owner != NodeId(0) for vm in cluster.vms.values()), timeout=_LONG_MS)
+    assert app.bridge.time_ns >= 360 * 10**9
+    assert tip.vm is not None
+
+
+def _settings(app: Application) -> RequestPage:
+    choose(app, Ref(Kind.CLUSTER))
+    give(app, "cluster.load-watch")
+    return page_in_sight(app, "load watch")
+
+
+def test_settings_explain_themselves_and_preview_their_effect(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(replace(_record(), profile=_record().profile))
+    cluster = cluster_of(app)
+    _overload(qtbot, app)
+    page = _settings(app)
+    assert "when the average load has exceeded its limit for 1 min." in words(page, "patience")
+    page["aggressiveness"].value = 1
+    assert "for 5 min. A VM is only moved to a node that stays 25 % below every limit" in words(page, "patience")
+    assert words(page, "patience").startswith("1 (very conservative)")
+    _play(app)
+    said = "These limits are exceeded at the moment by NODE1 (processors: 95 %)."
+    qtbot.waitUntil(lambda: words(page, "preview") == said, timeout=_LONG_MS)
+    _pause(qtbot, app)
+    page["limit processors"].value = 0.97
+    assert words(page, "preview").endswith("Highest load: NODE1 (processors: 95 %), limit 97 %.")
+    assert not page["quiet hours"].isEnabled()
+    assert page["quiet hours"].toolTip() == "Requires automatic mode."
+    page["mode"].value, page["quiet hours"].value = WatchMode.AUTOMATIC, True
+    assert any(label.text().startswith("Ends on the following day") for label in page.findChildren(QLabel))
+    page["quiet from"].value = 23.5
+    page["limit disk"].value = 0.05
+    assert not main_button(page).isEnabled()
+    assert words(page, "problems") == "5% isn't a valid limit for disk throughput. Enter 10 % to 100 %."
+    page["limit disk"].value = 0.7
+    assert page.commands is not None
+    assert page.commands.text.startswith("# PRO tips of System Center do this")
+    press(qtbot, page)
+    qtbot.waitUntil(lambda: cluster.load_watch.mode is WatchMode.AUTOMATIC, timeout=_LONG_MS)
+    assert cluster.load_watch == LoadWatch(
+        WatchMode.AUTOMATIC, 1, quiet_from_hour=23.5, quiet_until_hour=6.0, processors_limit=0.97, disk_limit=0.7
+    )
+
+
+def test_untouched_settings_stay_exact(qtbot: QtBot, furnished: Furnish) -> None:
+    odd = LoadWatch(
+        WatchMode.AUTOMATIC, 2, 61, quiet_from_hour=0.001, quiet_until_hour=24.0, processors_limit=0.85, hysteresis=0.07
+    )
+    app = furnished(_record(odd))
+    assert _settings(app).requests() == (SetLoadWatch(odd),)
+
+
+def test_hours_with_equal_start_and_end_give_a_warning(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(_record(replace(WATCH, mode=WatchMode.AUTOMATIC)))
+    page = _settings(app)
+    page["quiet hours"].value = True
+    page["quiet until"].value = page["quiet from"].value
+    assert "no virtual machines are ever moved" in words(page, "advice")
+
+
+def test_node_whose_guests_have_too_few_processors_cannot_be_overloaded(qtbot: QtBot, furnished: Furnish) -> None:
+    record = _record()
+    app = furnished(replace(record, vms=record.vms[:2]))
+    choose(app, node_ref(0))
+    give(app, "node.overload")
+    page = page_in_sight(app, "overload")
+    assert page["what"].value is WatchedResource.DISK, "what the watch would see"
+    page["what"].value, page["wanted"].value = WatchedResource.PROCESSORS, 50
+    assert words(page, "unseen").startswith("This load doesn't exceed the limit of load balancing (85 %)")
+    page["wanted"].value = 90
+    said = "The VMs on NODE1 have 8 virtual processors for 16 logical processors"
+    assert words(page, "problems").startswith(said)
+    press(qtbot, page, "cancel")
+    choose(app, node_ref(1))
+    assert "No VMs are running on NODE2." in app.window.registry.actions["node.overload"].toolTip()
+
+
+def test_tip_in_the_past_is_visible_but_cannot_be_implemented(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(_record(WATCH))
+    _overload(qtbot, app)
+    card = _card(qtbot, app)
+    (tip,) = cluster_of(app).tips.all
+    past = app.window.context.past
+    assert past is not None
+    seen_ns = tip.raised_ns + 1_000_000
+    # Time may stand at the very second of the tip, and nothing can be looked at that has not been.
+    _play(app)
+    qtbot.waitUntil(lambda: app.bridge is not None and app.bridge.time_ns > seen_ns, timeout=_LONG_MS)
+    _pause(qtbot, app)
+    past.look_at(seen_ns)
+    qtbot.waitUntil(lambda: past.is_looking, timeout=_LONG_MS)
+    tab = _tips_tab(app)
+    qtbot.waitUntil(lambda: tip.id in tab.cards and not tab.cards[tip.id].implement.isEnabled(), timeout=_LONG_MS)
+    assert "the past can't be changed" in tab.cards[tip.id].implement.toolTip()
+    assert not isinstance(card, QDialog)

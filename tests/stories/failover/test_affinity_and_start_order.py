@@ -1,0 +1,90 @@
+"""Affinity rules and start order, as a person sees, changes and ignores them in the window."""
+
+from __future__ import annotations
+
+from pytestqt.qtbot import QtBot
+
+from by_hand import cluster_of, in_sight, main_button, page_in_sight, press
+from hvgui.cluster.records.failover import AffinityKind, AffinityRule, GroupSet, StartupSetting
+from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.values.ids import VmId, VolumeId
+from hvgui.gui.details.properties import properties
+from hvgui.gui.features.migration.live_migration_dialog import MigrateDialog
+from hvgui.gui.model.objects import Kind, Ref, vm_ref
+from hvgui.gui.shell.application import Application
+from hvgui.gui.shell.menus.all_commands import BY_ID
+from hvgui.requests.migration.live_migration import LiveMigrate
+
+SAMPLE = "todays-business"
+_LONG_MS = 20_000
+
+
+def entry(app: Application, command: str, title: str) -> None:
+    """Selects an entry of a submenu that is available."""
+    choices = BY_ID[command].choices
+    assert choices is not None
+    found = next(one for one in choices(app.window.context) if one.title == title)
+    assert not found.reason
+    found.run(app.window.context)
+
+
+def test_rules_and_start_order_are_seen_changed_and_ignored(qtbot: QtBot, app: Application) -> None:
+    first, second = VmId(0), VmId(1)
+    app.window.context.refs = (vm_ref(first), vm_ref(second))
+    entry(app, "vm.affinity", "New rule...")
+    page = page_in_sight(app, "affinity rule")
+    page["rule name"].value, page["rule type"].value = "Apart", AffinityKind.DIFFERENT_NODE
+    page["rule volumes"].value = (VolumeId(1),)
+    qtbot.waitUntil(lambda: main_button(page).isEnabled(), timeout=_LONG_MS)
+    press(qtbot, page)
+    qtbot.waitUntil(lambda: bool(cluster_of(app).affinity.rules), timeout=_LONG_MS)
+    rule = AffinityRule("Apart", AffinityKind.DIFFERENT_NODE, (first, second), (VolumeId(1),))
+    assert cluster_of(app).affinity.rules == (rule,)
+    view = app.window.context.cluster_view
+    assert view is not None
+    general = dict(properties(view, Ref(Kind.VOLUME, 1))[0][1])
+    assert general["Affinity rule"] == "Apart. On different nodes: DC01, DC02 and the coordinator of Volume2"
+
+    entry(app, "cluster.affinity-rules", "Apart...")
+    page = page_in_sight(app, "affinity rule")
+    assert not main_button(page).isEnabled()
+    page["rule volumes"].value = ()
+    qtbot.waitUntil(lambda: main_button(page).isEnabled(), timeout=_LONG_MS)
+    press(qtbot, page)
+    qtbot.waitUntil(lambda: not cluster_of(app).affinity.rules[0].volumes, timeout=_LONG_MS)
+
+    for name, vm in (("Base", first), ("Web", second)):
+        entry(app, "cluster.start-order", "New set...")
+        page = page_in_sight(app, "group set")
+        page["set name"].value, page["set vms"].value = name, (vm,)
+        if name == "Web":
+            page["sets before"].value, page["set startup"].value = ("Base",), StartupSetting.ONLINE
+            page["set delay"].value = 60.0
+        qtbot.waitUntil(main_button(page).isEnabled, timeout=_LONG_MS)
+        press(qtbot, page)
+        qtbot.waitUntil(lambda name=name: cluster_of(app).group_sets.named(name) is not None, timeout=_LONG_MS)
+    assert cluster_of(app).group_sets.sets[1] == GroupSet("Web", (second,), ("Base",), StartupSetting.ONLINE, 0, 60.0)
+    told = dict(properties(view, Ref(Kind.CLUSTER, 0)))
+    assert told["Affinity rules"][0][0] == "Apart"
+    assert told["Start order"][1][1].endswith("The next sets start 1 min after all its VMs are running.")
+    entry(app, "cluster.start-order", "Base...")
+    press(qtbot, page_in_sight(app, "group set"), "delete")
+    qtbot.waitUntil(lambda: len(cluster_of(app).group_sets.sets) == 1, timeout=_LONG_MS)
+
+    app.window.context.refs = (vm_ref(second),)
+    entry(app, "vm.affinity", "Keep on the node that coordinates their volumes")
+    qtbot.waitUntil(lambda: len(cluster_of(app).affinity.rules) == 2, timeout=_LONG_MS)
+    assert cluster_of(app).affinity.rules[1].volumes == (cluster_of(app).vms[second].disks[0].volume,)
+
+    target = cluster_of(app).vms[second].owner
+    app.window.context.window.ask_migration((first,), TaskKind.LIVE_MIGRATION, target)
+    dialog = in_sight(app, MigrateDialog)
+    qtbot.waitUntil(lambda: bool(dialog.page.planned), timeout=_LONG_MS)
+    assert not dialog.migrate_button.isEnabled()
+    assert "ignore affinity rules for this move" in str(dialog.page.planned[0].problems[0])
+    dialog.page.form["ignore rules"].value = True
+    qtbot.waitUntil(dialog.migrate_button.isEnabled, timeout=_LONG_MS)
+    request = dialog.page.planned[0].request
+    assert isinstance(request, LiveMigrate)
+    assert (request.to, request.ignore_affinity_rules) == (target, True)
+    dialog.close()

@@ -1,0 +1,341 @@
+"""A cluster fails and is brought back through the window: votes, models, partitions, force, drains, services."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import TypeVar
+
+import pytest
+from msgspec.structs import replace
+from PySide6.QtCore import QPoint, Qt
+from PySide6.QtWidgets import QDialog, QLabel, QMenu, QPushButton, QSpinBox
+from pytestqt.qtbot import QtBot
+
+from by_hand import choose, cluster_of, give, in_sight, main_button, page_in_sight, press, words
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.nodes import DrainState, NodeState, ServiceState
+from hvgui.cluster.records.quorum import QuorumModel
+from hvgui.cluster.records.storage import Lun, LunUse
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId
+from hvgui.cluster.values.units import GIB, NANOSECONDS
+from hvgui.gui.features.failover.quorum.tab import QuorumTab
+from hvgui.gui.features.network.partition_dialog import SidesList
+from hvgui.gui.features.nodes.add_node_wizard import AddNodeWizard
+from hvgui.gui.features.nodes.drain_dialog import DrainForecast
+from hvgui.gui.model.labels.failover import heartbeat_rows
+from hvgui.gui.model.objects import Kind, Ref, node_ref
+from hvgui.gui.shell.application import Application
+from hvgui.gui.shell.menus.time_commands import set_speed
+from hvgui.gui.shell.opening import WhatToOpen
+from hvgui.gui.widgets.dialogs import ConfirmDialog, SecondaryWindow
+from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
+from small_cluster import MIGRATION, small_record, small_vm
+
+_LONG_MS = 40_000
+Furnish = Callable[[ClusterRecord], Application]
+D = TypeVar("D", bound=QDialog)
+
+
+def _record(nodes: int = 3) -> ClusterRecord:
+    record = small_record(vms=tuple(small_vm(number, owner=number % nodes) for number in range(nodes)), nodes=nodes)
+    return replace(record, luns=(*record.luns, Lun(LunId(1), "Spare", SanId(0), GIB, LunUse.AVAILABLE, NodeId(0))))
+
+
+def _play(app: Application) -> None:
+    """As fast as it goes."""
+    set_speed(app.window.context, AS_FAST_AS_POSSIBLE)
+    assert app.bridge is not None
+    app.bridge.session.play()
+
+
+def _pause(qtbot: QtBot, app: Application) -> None:
+    app.window.registry.actions["time.play"].trigger()
+    qtbot.waitUntil(lambda: app.bridge is not None and not app.bridge.pace.playing, timeout=_LONG_MS)
+
+
+def _quorum_tab(app: Application) -> QuorumTab:
+    panes = app.window.panes
+    assert panes is not None
+    panes.reveal(Ref(Kind.CLUSTER))
+    tab = panes.details.findChild(QuorumTab)
+    assert tab is not None
+    panes.details.tabs.setCurrentWidget(tab)
+    return tab
+
+
+def _crash(qtbot: QtBot, app: Application, node: int) -> None:
+    choose(app, node_ref(node))
+    give(app, "node.crash")
+    press(qtbot, in_sight(app, ConfirmDialog), "confirm go")
+    qtbot.waitUntil(lambda: cluster_of(app).nodes[NodeId(node)].state is NodeState.DOWN, timeout=_LONG_MS)
+
+
+def test_a_crash_is_seen_in_the_votes_and_its_vm_starts_elsewhere(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(_record())
+    cluster, tab = cluster_of(app), _quorum_tab(app)
+    assert tab.sentence.text() == "3 of 3 votes, and 1 more vote can be lost."
+    tab.diagram.setFocus()
+    for _ in range(3):
+        qtbot.keyClick(tab.diagram, Qt.Key.Key_Right)
+    assert tab.diagram.current is not None
+    assert tab.diagram.ballots[tab.diagram.current].name == "NODE3"
+    assert app.window.context.refs == (node_ref(2),)
+    give(app, "node.crash")
+    asked = in_sight(app, ConfirmDialog)
+    label = asked.findChild(QLabel, "consequences")
+    assert label is not None
+    assert "2 of 3 votes, and the cluster stops if one more is lost" in label.text()
+    press(qtbot, asked, "confirm go")
+    qtbot.waitUntil(lambda: "if one more is lost" in tab.sentence.text(), timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: tab.diagram.ballots[2].state == "Down, not detected yet", timeout=_LONG_MS)
+    _play(app)
+    qtbot.waitUntil(lambda: cluster.vms[VmId(2)].state is VmState.RUNNING, timeout=_LONG_MS)
+    assert cluster.vms[VmId(2)].owner != NodeId(2)
+    qtbot.waitUntil(lambda: tab.diagram.ballots[2].state == "Down", timeout=_LONG_MS)
+
+
+def test_quorum_is_lost_and_forced(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(_record())
+    cluster, tab = cluster_of(app), _quorum_tab(app)
+    choose(app, node_ref(0))
+    assert "has quorum" in app.window.registry.actions["node.force-quorum"].toolTip()
+    _crash(qtbot, app, 2)
+    _play(app)
+    qtbot.waitUntil(lambda: not cluster.nodes[NodeId(2)].is_unnoticed, timeout=_LONG_MS)
+    _crash(qtbot, app, 1)
+    qtbot.waitUntil(lambda: cluster.nodes[NodeId(0)].state is NodeState.ISOLATED, timeout=_LONG_MS)
+    assert cluster.vms[VmId(0)].state is VmState.CRITICAL
+    tab = _quorum_tab(app)
+    qtbot.waitUntil(lambda: tab.sentence.text().startswith("TEST has stopped: 1 of 3 votes"), timeout=_LONG_MS)
+    assert not app.window.registry.actions["cluster.quorum"].isEnabled()
+    assert "no quorum" in app.window.registry.actions["cluster.quorum"].toolTip()
+    choose(app, node_ref(0))
+    give(app, "node.force-quorum")
+    press(qtbot, in_sight(app, ConfirmDialog), "confirm go")
+    qtbot.waitUntil(lambda: cluster.vms[VmId(0)].state is VmState.RUNNING, timeout=_LONG_MS)
+    tab = _quorum_tab(app)
+    qtbot.waitUntil(lambda: tab.sentence.text().startswith("Running without quorum"), timeout=_LONG_MS)
+
+
+def test_quorum_model_choice_shows_what_it_survives(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(_record(nodes=2))
+    cluster = cluster_of(app)
+    choose(app, Ref(Kind.CLUSTER))
+    give(app, "cluster.quorum")
+    page = page_in_sight(app, "quorum settings")
+    model, disk = page["quorum model"], page["disk witness"]
+    button = model.control.buttons[QuorumModel.NODE_AND_DISK]  # type: ignore[attr-defined]  # ChoiceButtons
+    assert button.text().endswith("(recommended)")
+    model.value = QuorumModel.NODE_MAJORITY
+    assert not disk.isEnabled()
+    assert "doesn't use a disk witness" in disk.toolTip()
+    assert "is recommended" in words(page, "advice")
+    model.value = QuorumModel.NODE_AND_SHARE
+    assert not main_button(page).isEnabled(), "without a share"
+    page["share witness"].value = "\\\\files\\witness"
+    assert main_button(page).isEnabled()
+    qtbot.mouseClick(button, Qt.MouseButton.LeftButton)
+    assert disk.value == LunId(1), "the one that nobody uses stands first"
+    assert words(page, "outcome") == "With these settings: 3 of 3 votes, and 1 more vote can be lost."
+    press(qtbot, page)
+    qtbot.waitUntil(lambda: cluster.quorum.model is QuorumModel.NODE_AND_DISK, timeout=_LONG_MS)
+    assert cluster.quorum.witness_lun == LunId(1)
+
+
+def test_heartbeats_are_set_and_the_node_page_shows_the_detection_time(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(_record())
+    choose(app, Ref(Kind.CLUSTER))
+    give(app, "cluster.heartbeat")
+    page = page_in_sight(app, "heartbeat settings")
+    delay = page["same delay"].control
+    assert isinstance(delay, QSpinBox)
+    assert (delay.minimum(), delay.maximum()) == (250, 2000)
+    delay.setValue(250)
+    page["same threshold"].value = 3
+    assert words(page, "noticed") == "A failed node is detected after 750 ms to 1.0 s."
+    press(qtbot, page)
+    qtbot.waitUntil(lambda: cluster_of(app).heartbeat.same_subnet_threshold == 3, timeout=_LONG_MS)
+
+
+def _missed(app: Application, node: int) -> str:
+    """What the node's page says of the heartbeats that are missed."""
+    assert app.window.panes is not None
+    cluster_view = app.window.panes.cluster_view
+    return dict(heartbeat_rows(cluster_view, NodeId(node)))["Missed heartbeats"]
+
+
+def test_missed_heartbeats_are_right_after_the_lab_is_opened_again(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(_record())
+    assert app.bridge is not None
+    assert app.session is not None
+    path, before = app.session.path, app.bridge
+    _crash(qtbot, app, 2)
+    before.session.play()
+    qtbot.waitUntil(lambda: before.time_ns >= 2 * NANOSECONDS, timeout=_LONG_MS)
+    _pause(qtbot, app)
+    said = _missed(app, 2)
+    assert said in (
+        "2 of 5 until the node counts as down",
+        "3 of 5 until the node counts as down",
+        "4 of 5 until the node counts as down",
+    )
+    app.open(WhatToOpen(path=path))
+    qtbot.waitUntil(lambda: app.bridge is not None and app.bridge is not before, timeout=_LONG_MS)
+    assert _missed(app, 2) == said
+    assert _missed(app, 1) == "None"
+
+
+def test_a_network_is_partitioned_and_healed(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(_record())
+    cluster = cluster_of(app)
+    choose(app, Ref(Kind.NETWORKS))
+    give(app, "network.partition")
+    page, sides = page_in_sight(app, "partition network"), in_sight(app, SidesList)
+    sides.topLevelItem(1).setSelected(True)  # type: ignore[union-attr]
+    qtbot.keyClick(sides, Qt.Key.Key_B)
+    assert [len(group) for group in sides.groups] == [1, 2]
+    assert "The cluster will keep running on NODE2 and NODE3 (2 of 3 votes" in words(page, "outlook")
+    press(qtbot, page)
+    qtbot.waitUntil(lambda: all(one.partition for one in cluster.networks.values()), timeout=_LONG_MS)
+    _play(app)
+    qtbot.waitUntil(lambda: cluster.nodes[NodeId(0)].state is NodeState.ISOLATED, timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: cluster.vms[VmId(0)].owner != NodeId(0), timeout=_LONG_MS)
+    choose(app, Ref(Kind.NETWORK, MIGRATION))
+    give(app, "network.heal")
+    qtbot.waitUntil(lambda: not cluster.networks[MIGRATION].partition, timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: cluster.nodes[NodeId(0)].state is NodeState.UP, timeout=_LONG_MS)
+    give(app, "network.heal-all")
+    qtbot.waitUntil(lambda: not any(one.partition for one in cluster.networks.values()), timeout=_LONG_MS)
+    heal = app.window.registry.actions["network.heal-all"]
+    qtbot.waitUntil(lambda: "No network is partitioned" in heal.toolTip(), timeout=_LONG_MS)
+
+
+def test_heartbeats_are_lost_and_restored(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(_record())
+    cluster = cluster_of(app)
+    choose(app, Ref(Kind.NETWORK, MIGRATION))
+    assert not app.window.registry.actions["network.keep-heartbeats"].isEnabled()
+    give(app, "network.lose-heartbeats")
+    page = page_in_sight(app, "loss")
+    page["heartbeat loss"].value = 0.8
+    assert "5 heartbeats in a row are lost" in words(page, "meaning")
+    press(qtbot, page)
+    qtbot.waitUntil(lambda: cluster.networks[MIGRATION].heartbeat_loss == 0.8, timeout=_LONG_MS)
+    choose(app, Ref(Kind.NETWORK, MIGRATION))
+    qtbot.waitUntil(app.window.registry.actions["network.keep-heartbeats"].isEnabled, timeout=_LONG_MS)
+    give(app, "network.keep-heartbeats")
+    qtbot.waitUntil(lambda: cluster.networks[MIGRATION].heartbeat_loss == 0.0, timeout=_LONG_MS)
+
+
+@pytest.mark.parametrize(("command", "verb"), [("node.drain", "Drain"), ("node.crash", "Simulate node failure")])
+def test_enter_presses_the_main_button_and_starts_a_paused_clock(
+    qtbot: QtBot, furnished: Furnish, command: str, verb: str
+) -> None:
+    app = furnished(_record())
+    bridge = app.bridge
+    assert bridge is not None
+    choose(app, node_ref(0))
+    give(app, command)
+    dialog = in_sight(app, SecondaryWindow)
+    dialog.activateWindow()
+    qtbot.waitUntil(dialog.hasFocus, timeout=_LONG_MS)
+    cancel = dialog.findChild(QPushButton, "cancel")
+    assert cancel is not None
+    qtbot.keyClick(dialog, Qt.Key.Key_Space)
+    assert dialog.isVisible()
+    cancel.setFocus()
+    assert [one.text() for one in dialog.findChildren(QPushButton) if one.isDefault()] == [verb]
+    qtbot.keyClick(cancel, Qt.Key.Key_Return)
+    assert dialog.result() == QDialog.DialogCode.Rejected
+    assert not dialog.isVisible()
+    assert not bridge.pace.playing
+
+    give(app, command)
+    qtbot.keyClick(in_sight(app, SecondaryWindow), Qt.Key.Key_Return)
+    qtbot.waitUntil(lambda: bridge.pace.playing, timeout=_LONG_MS)
+    assert bridge.timeline is not None
+    assert len(bridge.timeline.commands) == 1
+
+
+def test_a_node_is_drained_with_a_forecast_and_resumed(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(_record())
+    cluster = cluster_of(app)
+    choose(app, node_ref(0))
+    assert app.window.registry.actions["node.drain"].text() == "Drain... (added by hvgui)"
+    give(app, "node.drain")
+    page, forecast = page_in_sight(app, "drain"), in_sight(app, DrainForecast)
+    qtbot.waitUntil(lambda: forecast.list.topLevelItemCount() == 1, timeout=_LONG_MS)
+    assert words(page, "forecast").startswith("Will take about")
+    head = forecast.list.topLevelItem(0)
+    assert head is not None
+    assert (head.text(2), head.child(0).text(0)) == ("1 VM will move", "VM00")
+    assert cluster.nodes[NodeId(0)].state is NodeState.UP, "a forecast changes nothing"
+    press(qtbot, page)
+    qtbot.waitUntil(lambda: cluster.nodes[NodeId(0)].drain is DrainState.IN_PROGRESS, timeout=_LONG_MS)
+    _play(app)
+    qtbot.waitUntil(lambda: cluster.nodes[NodeId(0)].drain is DrainState.COMPLETED, timeout=_LONG_MS)
+    assert cluster.vms[VmId(0)].owner != NodeId(0)
+    choose(app, node_ref(0))
+    give(app, "node.resume")
+    qtbot.waitUntil(lambda: cluster.nodes[NodeId(0)].state is NodeState.UP, timeout=_LONG_MS)
+
+
+def test_forecast_names_vms_that_cannot_leave(qtbot: QtBot, furnished: Furnish) -> None:
+    record = _record(nodes=2)
+    bound = replace(record.vms[0], possible_owners=(NodeId(0),))
+    app = furnished(replace(record, vms=(bound, *record.vms[1:])))
+    choose(app, node_ref(0))
+    give(app, "node.drain")
+    page = page_in_sight(app, "drain")
+    qtbot.waitUntil(lambda: "can't leave" in words(page, "forecast"), timeout=_LONG_MS)
+    assert "VM00" in words(page, "forecast")
+
+
+def test_a_service_is_stopped_started_hung_and_a_node_evicted_and_added(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(_record())
+    cluster, node = cluster_of(app), NodeId(2)
+    choose(app, node_ref(2))
+    give(app, "node.stop-service")
+    press(qtbot, in_sight(app, ConfirmDialog), "confirm go")
+    _play(app)
+    qtbot.waitUntil(lambda: cluster.nodes[node].service is ServiceState.STOPPED, timeout=_LONG_MS)
+    choose(app, node_ref(2))
+    give(app, "node.evict")
+    press(qtbot, in_sight(app, ConfirmDialog), "confirm go")
+    qtbot.waitUntil(lambda: not cluster.nodes[node].is_member, timeout=_LONG_MS)
+    choose(app, Ref(Kind.CLUSTER))
+    app.window.registry.actions["cluster.add-node"].trigger()
+    wizard = app.window.findChild(AddNodeWizard)
+    assert wizard is not None
+    wizard.offer.validates.value = False
+    for page in (wizard.offer, wizard.confirmation, wizard.progress):
+        qtbot.mouseClick(wizard.next, Qt.MouseButton.LeftButton)
+        assert wizard.page is page
+    wizard.accept()
+    qtbot.waitUntil(lambda: cluster.nodes[node].state is NodeState.UP, timeout=_LONG_MS)
+    _pause(qtbot, app)
+    set_speed(app.window.context, 0.01)  # The dialog starts the clock, and a service doesn't hang for long.
+    choose(app, node_ref(2))
+    give(app, "node.hang")
+    press(qtbot, in_sight(app, ConfirmDialog), "confirm go")
+    qtbot.waitUntil(lambda: cluster.nodes[node].service is ServiceState.HUNG, timeout=_LONG_MS)
+    panes = app.window.panes
+    assert panes is not None
+    index = panes.model.index_of_ref(node_ref(2)).siblingAtColumn(1)
+    qtbot.waitUntil(lambda: index.data() == "Not responding", timeout=_LONG_MS)
+
+
+def test_a_right_click_in_the_votes_opens_the_commands_of_the_node(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(_record())
+    tab = _quorum_tab(app)
+    box = tab.diagram.boxes.places[1].center().toPoint()
+    qtbot.mouseClick(tab.diagram, Qt.MouseButton.LeftButton, pos=box)
+    tab.diagram.menu_wanted.emit(tab.diagram.mapToGlobal(QPoint(box)))
+    menu = app.window.findChildren(QMenu, "context menu")[-1]
+    assert "What if it fails" in [one.text() for one in menu.actions()]
+    menu.close()
+    qtbot.mouseDClick(tab.diagram, Qt.MouseButton.LeftButton, pos=box)
+    panes = app.window.panes
+    assert panes is not None
+    assert panes.details.ref == node_ref(1)

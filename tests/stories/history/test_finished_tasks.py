@@ -1,0 +1,210 @@
+"""Finished tasks through the window: rows and graphs outlast undo and redo, a look back, and closing the lab."""
+
+from __future__ import annotations
+
+import shutil
+from collections.abc import Callable, Iterator
+from pathlib import Path
+
+import numpy as np
+import pytest
+from PySide6.QtCore import Qt
+from PySide6.QtWidgets import QApplication, QTreeWidget
+from pytestqt.qtbot import QtBot
+
+from by_hand import press
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import in_seconds
+from hvgui.gui.graphs.live_migration_panel import LiveMigrationPanel
+from hvgui.gui.graphs.migration_series import MigrationSeries
+from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.model.objects import vm_ref
+from hvgui.gui.shell.application import Application, prepare
+from hvgui.gui.shell.opening import WhatToOpen
+from hvgui.gui.widgets.controls import WrappedLabel
+from hvgui.gui.widgets.dialogs import PageDialog
+from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
+from hvgui.requests.core.request import Request
+from hvgui.requests.migration.live_migration import CancelMigration, LiveMigrate
+from hvgui.requests.migration.quick_migration import QuickMigrate
+from hvgui.requests.vms.lifecycle import PauseVm
+
+pytestmark = pytest.mark.usefixtures("first_sample")
+
+PATIENCE_MS = 40_000
+FS, WEB = VmId(0), VmId(1)
+
+
+class Desk:
+    """The window on the article's lab, and what can be read off it."""
+
+    def __init__(self, qtbot: QtBot, app: Application) -> None:
+        self.qtbot, self.app = qtbot, app
+
+    @property
+    def bridge(self) -> Bridge:
+        assert self.app.bridge is not None
+        return self.app.bridge
+
+    def until(self, condition: Callable[[], bool]) -> None:
+        self.qtbot.waitUntil(condition, timeout=PATIENCE_MS)
+
+    def rows(self) -> list[tuple[str, ...]]:
+        """The list of tasks as it is read: all columns, the newest task first."""
+        assert self.app.window.panes is not None
+        model = self.app.window.panes.task_model
+        return [
+            tuple(str(model.index(row, column).data() or "") for column in range(model.columnCount()))
+            for row in range(model.rowCount())
+        ]
+
+    def ask(self, request: Request) -> None:
+        """Asks, and lets time go until it is done."""
+        asked = self.bridge.ask(request)
+        self.until(asked.done)
+        assert asked.result().accepted, asked.result().problems
+        if asked.result().task is not None and not isinstance(request, CancelMigration):
+            self.bridge.session.play()
+
+    def ask_and_wait(self, request: Request) -> None:
+        before = len(self.rows())
+        self.ask(request)
+        self.until(lambda: len(self.rows()) > before and not self.bridge.cluster.tasks)
+        self.bridge.session.pause()
+        self.until(lambda: not self.bridge.pace.playing and bool(self.rows()[0][8]))
+
+    def course(self, vm: VmId) -> MigrationSeries | None:
+        """The graph of the last migration of a VM."""
+        panel = LiveMigrationPanel(self.bridge, vm, self.app.window)
+        task = panel.shown_task()
+        course = None if task is None else panel.course_of(task)
+        panel.deleteLater()
+        return course
+
+
+@pytest.fixture
+def context(qtbot: QtBot, qapp: QApplication) -> Iterator[Desk]:
+    prepare(qapp)
+    app = Application(qapp)
+    qtbot.addWidget(app.window)
+    app.open_first("article-lab")
+    app.window.show()
+    qtbot.waitUntil(lambda: app.window.panes is not None, timeout=PATIENCE_MS)
+    context = Desk(qtbot, app)
+    context.bridge.session.pause()
+    context.bridge.session.set_speed(AS_FAST_AS_POSSIBLE)
+    context.until(lambda: context.bridge.timeline is not None and not context.bridge.pace.playing)
+    yield context
+    app.window.close()
+    app.close()
+    app.deleteLater()
+
+
+def same_graph(one: MigrationSeries | None, other: MigrationSeries | None) -> bool:
+    assert one is not None
+    assert other is not None
+    drawn = zip((*one.rest, *one.sent), (*other.rest, *other.sent), strict=True)
+    return (one.passes, one.blackout, one.result) == (other.passes, other.blackout, other.result) and all(
+        np.array_equal(*pair) for pair in drawn
+    )
+
+
+def test_finished_migrations_keep_their_rows_and_graphs(context: Desk, tmp_path: Path) -> None:
+    context.ask_and_wait(LiveMigrate(WEB, NodeId(0)))
+    first, first_end_ns = context.rows(), context.bridge.time_ns
+    context.ask_and_wait(QuickMigrate(FS, NodeId(1)))
+    rows, graphs = context.rows(), (context.course(WEB), context.course(FS))
+    assert [(row[0], row[1]) for row in rows] == [
+        ("FS01", "Quick migration to NODE2"),
+        ("WEB01", "Live migration to NODE1"),
+    ]
+    assert graphs[0] is not None
+    assert len(graphs[0].passes) >= 1
+    assert graphs[1] is not None
+    assert len(graphs[1].sent[0]) == 3
+
+    def all_is_there() -> None:
+        context.until(lambda: context.rows() == rows)
+        assert same_graph(context.course(WEB), graphs[0])
+        assert same_graph(context.course(FS), graphs[1])
+
+    context.ask(PauseVm(WEB))
+    for step in (context.bridge.session.undo, context.bridge.session.undo, context.bridge.session.redo):
+        done = step()
+        context.until(done.done)
+        assert done.result().accepted
+    all_is_there()
+
+    look = context.bridge.session.look_at(first_end_ns - 1)
+    context.until(look.done)
+    context.until(lambda: context.rows() == first)
+    assert same_graph(context.course(WEB), graphs[0])
+    assert context.course(FS) is None, "it has not happened yet"
+    back = context.bridge.session.return_to_present()
+    context.until(back.done)
+    all_is_there()
+
+    path = tmp_path / "kept.hvlab"
+    context.app._save_as(path)
+    context.until(lambda: context.bridge.session.path == path)
+    before = context.bridge
+    context.app.window.services.open_sample("small-business")
+    context.until(lambda: context.app.bridge is not None and context.app.bridge is not before)
+    assert context.rows() == []
+    context.app.open(WhatToOpen(path=path))
+    context.until(lambda: context.app.session is not None and context.app.session.path == path)
+    all_is_there()
+
+
+def test_enter_opens_the_task_details(context: Desk) -> None:
+    context.ask_and_wait(LiveMigrate(WEB, NodeId(0)))
+    panes = context.app.window.panes
+    assert panes is not None
+    panes.reveal(vm_ref(FS))
+    panes.tasks.setCurrentIndex(panes.task_model.index(0, 0))
+    context.qtbot.keyClick(panes.tasks, Qt.Key.Key_Return)
+    (dialog,) = (one for one in context.app.window.findChildren(PageDialog) if one.isVisible())
+    told = {label.accessibleName(): label.text() for label in dialog.findChildren(WrappedLabel)}
+    assert told["Task"] == "Live migration to NODE1"
+    assert "paused" in told["Result"]
+    lists = {tree.objectName(): tree for tree in dialog.findChildren(QTreeWidget)}
+    assert lists["passes"].topLevelItemCount() >= 1
+    last = lists["task events"].topLevelItem(lists["task events"].topLevelItemCount() - 1)
+    assert last is not None
+    assert "succeeded" in last.text(1)
+    press(context.qtbot, dialog, "show object")
+    assert panes.details.ref == vm_ref(WEB)
+    assert not dialog.isVisible()
+
+
+def test_undone_migration_disappears_from_its_open_graph(context: Desk) -> None:
+    panel = LiveMigrationPanel(context.bridge, WEB, context.app.window)
+    context.ask(LiveMigrate(WEB, NodeId(0)))
+    context.until(lambda: panel.shown_task() is not None)
+    panel.refresh()
+    undone = context.bridge.session.undo()
+    context.until(undone.done)
+
+    def is_gone() -> bool:
+        panel.refresh()
+        return panel.shown_task() is None and context.rows() == []
+
+    # The window hears of it a moment after the session.
+    context.until(is_gone)
+    assert in_seconds(context.bridge.time_ns) < 60.0
+    panel.deleteLater()
+
+
+def test_released_lab_lists_tasks_from_its_events(context: Desk, tmp_path: Path) -> None:
+    released = Path(__file__).resolve().parents[2] / "data" / "labs" / "1-r2-article.hvlab"
+    path = Path(shutil.copyfile(released, tmp_path / "released.hvlab"))
+    context.app.open(WhatToOpen(path=path))
+    context.until(lambda: context.app.session is not None and context.app.session.path == path)
+    context.until(lambda: len(context.rows()) == 4)
+    newest = context.rows()[0]
+    assert newest[:2] == ("FS01", "Live migration")
+    assert newest[2] == "Live migration of FS01 to NODE2 succeeded in 21 s: 2 passes, blackout 192 ms"
+    panel = LiveMigrationPanel(context.bridge, FS, context.app.window)
+    panel.refresh()
+    assert "Live migration" in panel.status.text()
+    panel.deleteLater()

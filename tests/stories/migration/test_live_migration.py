@@ -1,0 +1,387 @@
+"""Whole tales through the migrate dialog, on a real session: what is forecast is what happens, and who notices."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from pathlib import Path
+
+import msgspec
+import pytest
+from PySide6.QtCore import QEvent
+from PySide6.QtWidgets import QApplication, QWidget
+from pytestqt.qtbot import QtBot
+
+from by_hand import cluster_of, in_sight, press
+from first_lab import first_lab
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.network import Link
+from hvgui.cluster.records.tasks import TaskKind, TaskState
+from hvgui.cluster.records.vm_settings import (
+    Clients,
+    GuestMemory,
+    MemoryRegion,
+    MemorySettings,
+    VideoStream,
+    WritePattern,
+)
+from hvgui.cluster.releases.profiles import Profile
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import GIB, MIB, nanoseconds
+from hvgui.exchange.building.samples import sample
+from hvgui.gui.features.migration.comparison import ComparisonDialog, open_comparison
+from hvgui.gui.features.migration.live_migration_dialog import MigrateDialog, open_migrate_dialog
+from hvgui.gui.graphs.colors import ColorRole
+from hvgui.gui.graphs.history import history_of
+from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.model.objects import vm_ref
+from hvgui.gui.shell.application import Application
+from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
+from hvgui.lab.running.session import Session
+from hvgui.requests.network.cluster_networks import CutLink, SetLinkSpeed
+from hvgui.requests.nodes.failures import CrashNode
+from live_dialogs import LONG_MS, assert_in_view, assert_moves, last_value, pause, right_click
+from small_cluster import small_record, small_vm
+
+FAST = 60.0
+PATIENCE_MS = 40_000
+"""For what takes a moment on a quiet machine and some on a busy one."""
+
+
+class Office:
+    """A window with a lab of its own that runs; and someone who migrates."""
+
+    def __init__(self, qtbot: QtBot, record: ClusterRecord, path: Path) -> None:
+        self.qtbot = qtbot
+        self.session = Session.new(record, path=path)
+        self.bridge = Bridge(self.session)
+        history_of(self.bridge)
+        self.window = QWidget()
+        self.window.show()
+        self.session.start()
+        self.bridge.start()
+
+    def open(self, vms: int = 1, kind: TaskKind = TaskKind.LIVE_MIGRATION) -> MigrateDialog:
+        chosen = tuple(VmId(n) for n in range(vms))
+        dialog = open_migrate_dialog(self.window, self.bridge, chosen, kind, None)
+        assert isinstance(dialog, MigrateDialog)
+        return dialog
+
+    def until(self, condition: Callable[[], bool]) -> None:
+        self.qtbot.waitUntil(condition, timeout=PATIENCE_MS)
+
+    def forecast(self, dialog: MigrateDialog) -> None:
+        """Waits for the forecast of what the form says."""
+        self.until(lambda: dialog.page.forecast is not None and dialog.forecast.is_current)
+        dialog.redraw()
+
+    def play(self, speed: float = FAST) -> None:
+        self.session.set_speed(speed)
+        self.session.play()
+
+    def go(self, dialog: MigrateDialog, speed: float = FAST) -> None:
+        """Presses Migrate and waits for every result."""
+        dialog.migrate_button.click()
+        self.play(speed)
+        self.until(lambda: dialog.runs is not None and dialog.runs.are_over)
+        dialog.redraw()
+
+    def leave(self) -> None:
+        self.window.close()
+        self.window.deleteLater()
+        self.bridge.stop()
+        self.session.close()
+        self.bridge.deleteLater()
+        QApplication.sendPostedEvents(None, QEvent.Type.DeferredDelete.value)
+
+
+@pytest.fixture
+def office(qtbot: QtBot, tmp_path: Path) -> Iterator[Callable[[ClusterRecord], Office]]:
+    made: list[Office] = []
+
+    def furnish(record: ClusterRecord) -> Office:
+        made.append(Office(qtbot, record, tmp_path / f"{len(made)}.hvlab"))
+        return made[-1]
+
+    yield furnish
+    for one in made:
+        one.leave()
+
+
+def _verdict(dialog: MigrateDialog) -> str:
+    dialog.redraw()
+    return dialog.verdict.words.text()
+
+
+def writing_vm(working_set_bytes: int, bytes_per_second: float) -> ClusterRecord:
+    """A VM of 2 GB that writes at random in a working set, watched by one viewer."""
+    region = MemoryRegion("heap", working_set_bytes, bytes_per_second, WritePattern.RANDOM)
+    memory = GuestMemory(MemorySettings(startup_bytes=2 * GIB), (region,))
+    clients = Clients(connections=6, video=VideoStream())
+    vm = msgspec.structs.replace(small_vm(gigabytes=2), memory=memory, clients=clients)
+    return small_record((vm,))
+
+
+@pytest.mark.parametrize(("lab", "name"), [("article-lab", "FS01"), ("todays-business", "APP02")])
+def test_migration_from_right_click_to_result(
+    qtbot: QtBot, furnished: Callable[[ClusterRecord], Application], lab: str, name: str
+) -> None:
+    app = furnished(sample(lab))
+    vm = next(one for one in cluster_of(app).vms.values() if one.name == name)
+    right_click(qtbot, app, vm_ref(vm.id), "Live migrate...")
+    dialog = in_sight(app, MigrateDialog)
+    graphs, session = dialog.graphs, dialog.bridge.session
+
+    def assert_all_in_view() -> None:
+        assert_in_view(qtbot, dialog, graphs.memory)
+        for chart in (graphs.network, graphs.buffer) if vm.clients.video else (graphs.network,):
+            assert_in_view(qtbot, dialog, chart, 100)
+        assert graphs.passes.height() >= 100
+        assert dialog.page.form.targets.visibleRegion().boundingRect() == dialog.page.form.targets.rect()
+
+    # Before the click, the graph moves and the forecast is dashed.
+    qtbot.waitUntil(lambda: graphs.memory.is_open, timeout=LONG_MS)
+    session.play()
+    assert_moves(qtbot, graphs.memory)
+    pause(qtbot, dialog)
+    qtbot.waitUntil(lambda: dialog.page.forecast is not None and dialog.forecast.is_current, timeout=LONG_MS)
+    assert " will pause for " in _verdict(dialog)
+    assert_all_in_view()
+    assert last_value(graphs.memory, "Remaining") == vm.assigned_bytes == graphs.passes.bars[0].to_send_bytes
+    assert not any(bar.sent for bar in graphs.passes.bars)
+    assert ("compresses" in graphs.shrinking.text()) == (lab == "todays-business")
+    assert "zero pages" in graphs.shrinking.text()
+    # The click starts the clock. The end that the verdict names is that of the dashed line.
+    session.set_speed(2.0)
+    press(qtbot, dialog)
+    qtbot.waitUntil(lambda: any(bar.sent for bar in graphs.passes.bars), timeout=LONG_MS)
+    assert_moves(qtbot, graphs.memory)
+    pause(qtbot, dialog)
+    qtbot.waitUntil(lambda: dialog.forecast.is_current, timeout=LONG_MS)
+    during, end_seconds = _verdict(dialog), float(graphs.memory.curve("Remaining").forecast[0][-1])
+    assert f" in about {round(end_seconds - dialog.now_seconds)} s, " in during
+    assert_all_in_view()
+    session.set_speed(FAST)
+    session.play()
+    qtbot.waitUntil(lambda: dialog.runs is not None and dialog.runs.are_over, timeout=LONG_MS)
+    pause(qtbot, dialog)
+    # The result is the engine's.
+    assert dialog.run is not None
+    task = dialog.run.last
+    assert task is not None
+    assert task.result is not None
+    assert task.ended_ns == pytest.approx(nanoseconds(end_seconds), abs=1000)
+    assert last_value(graphs.memory, "Remaining") == 0
+    assert last_value(graphs.memory, "Sent") == task.result.sent_bytes
+    *passes, paused = graphs.passes.bars
+    assert [bar.to_send_bytes for bar in passes] == [one.memory_bytes for one in task.result.memory_passes]
+    assert all(bar.to_send_bytes >= bar.threshold_bytes > 0 for bar in passes)
+    assert paused.to_send_bytes < paused.threshold_bytes
+    assert _verdict(dialog).endswith("Clients didn't notice.")
+    assert dialog.page.figures.line("Duration").inside
+    assert_all_in_view()
+    # And back again.
+    press(qtbot, dialog)
+    qtbot.waitUntil(lambda: " will pause for " in _verdict(dialog), timeout=LONG_MS)
+    assert dialog.page.form.draft.target != cluster_of(app).vms[vm.id].owner != vm.owner
+
+
+def test_estimated_end_follows_a_link_that_slows_down(office: Callable[[ClusterRecord], Office]) -> None:
+    room = office(writing_vm(8 * MIB, 1e6))
+    dialog = room.open()
+    room.forecast(dialog)
+    dialog.migrate_button.click()
+    room.until(lambda: " will run on NODE2 in about 2" in _verdict(dialog) and dialog.forecast.is_current)
+    for link in room.bridge.cluster.links.values():
+        room.bridge.submit(SetLinkSpeed(link.node, link.network, 12.5e6))
+    room.until(lambda: " will run on NODE2 in about " in _verdict(dialog) and " min" in _verdict(dialog))
+
+
+def test_move_shows_its_steps_and_the_memory_on_both_nodes(office: Callable[[ClusterRecord], Office]) -> None:
+    room = office(first_lab())
+    dialog = room.open(kind=TaskKind.MOVE)
+    room.forecast(dialog)
+    graphs = dialog.graphs
+    assert graphs.route.isVisible()
+    assert not graphs.passes.isVisible()
+    assert graphs.steps.steps[0].seconds == pytest.approx(room.bridge.cluster.profile.timings.shutdown_seconds)
+    room.go(dialog)
+    assert [last_value(graphs.memory, f"On NODE{n}") for n in (1, 2)] == [0, 2 * GIB]
+    assert [station.share for station in graphs.route.stations] == [0, 1, 1]
+
+
+def test_quick_migration_of_the_same_vm_affects_clients(office: Callable[[ClusterRecord], Office]) -> None:
+    room = office(first_lab())
+    dialog = room.open(kind=TaskKind.QUICK_MIGRATION)
+    room.forecast(dialog)
+    assert _verdict(dialog).startswith("Clients will notice")
+    room.go(dialog)
+    lost = dialog.page.figures.line("Connections")
+    assert (lost.happened, lost.loss_happened, dialog.verdict.property("tone")) == ("4 lost", True, "warning")
+    assert all(line.inside for line in dialog.page.figures.lines)
+    assert [station.share for station in dialog.graphs.route.stations] == [0, 0, 1]
+    assert not dialog.graphs.passes.isVisible()
+    drawing = dialog.graphs.buffer.drawing
+    assert drawing is not None
+    assert {band.role for band in drawing.bands} == {ColorRole.STALL}
+
+
+def test_working_set_that_outruns_the_link_is_forecast_with_its_blackout(
+    office: Callable[[ClusterRecord], Office],
+) -> None:
+    room = office(writing_vm(1 * GIB, 4e9))
+    dialog = room.open()
+    room.forecast(dialog)
+    assert _verdict(dialog).startswith("The passes won't get below the threshold: VM00 will be paused for 9")
+    assert dialog.migrate_button.isEnabled()
+    room.go(dialog)
+    assert dialog.page.figures.line("Blackout").inside
+    pause = dialog.graphs.passes.bars[-1]
+    assert pause.to_send_bytes > pause.threshold_bytes
+    assert "didn't get below the threshold" in _verdict(dialog)
+
+
+def test_dialog_warns_about_a_100_mbit_link_beforehand(office: Callable[[ClusterRecord], Office]) -> None:
+    record = writing_vm(8 * MIB, 1e6)
+    slow = tuple(Link(link.node, link.network, bytes_per_second=12.5e6) for link in record.links)
+    room = office(msgspec.structs.replace(record, links=slow))
+    dialog = room.open()
+    assert any("100 Mbit/s" in sentence for sentence in dialog.page.notices.sentences())
+    room.forecast(dialog)
+
+
+def test_no_migration_is_lost_between_frames_at_maximum_speed(office: Callable[[ClusterRecord], Office]) -> None:
+    room = office(writing_vm(64 * MIB, 20e6))
+    dialog = room.open()
+    room.go(dialog, AS_FAST_AS_POSSIBLE)
+    drawing, task = dialog.graphs.memory.drawing, dialog.run and dialog.run.last
+    assert drawing is not None
+    assert task is not None
+    assert task.result is not None
+    assert len(dialog.graphs.passes.bars) == task.result.passes + 1
+    assert any(band.role is ColorRole.BLACKOUT for band in drawing.bands)
+
+
+def test_canceled_migration_leaves_the_vm_running_on_its_source(office: Callable[[ClusterRecord], Office]) -> None:
+    room = office(writing_vm(64 * MIB, 20e6))
+    dialog = room.open()
+    dialog.migrate_button.click()
+    room.play(4.0)
+    room.until(lambda: any(bar.sent for bar in dialog.graphs.passes.bars))
+    dialog.cancel_button.click()
+    room.until(lambda: dialog.runs is not None and dialog.runs.are_over)
+    assert dialog.runs is not None
+    last = dialog.runs.runs[0].last
+    assert last is not None
+    assert last.state is TaskState.CANCELLED
+    assert room.bridge.cluster.vms[VmId(0)].owner == NodeId(0)
+    assert "was canceled" in _verdict(dialog)
+    assert last.result is not None
+    assert last_value(dialog.graphs.memory, "Sent") == last.result.sent_bytes > 0
+    assert 0 < dialog.graphs.passes.bars[0].sent < 1
+
+
+@pytest.mark.parametrize("fault", ["link", "node"])
+def test_fault_during_migration_ends_with_a_message(office: Callable[[ClusterRecord], Office], fault: str) -> None:
+    room = office(writing_vm(64 * MIB, 20e6))
+    dialog = room.open()
+    dialog.migrate_button.click()
+    room.play(4.0)
+    room.until(lambda: dialog.runs is not None and dialog.runs.runs[0].last is not None)
+    if fault == "node":
+        room.bridge.submit(CrashNode(node=NodeId(1)))
+    else:
+        for network in room.bridge.cluster.networks:
+            room.bridge.submit(CutLink(node=NodeId(1), network=network))
+    room.until(lambda: dialog.runs is not None and dialog.runs.are_over)
+    assert " failed: " in _verdict(dialog)
+    assert dialog.verdict.property("tone") == "bad"
+
+
+def test_several_vms_queue_and_each_gets_its_result(
+    office: Callable[[ClusterRecord], Office],
+) -> None:
+    room = office(small_record(tuple(small_vm(n, gigabytes=1) for n in range(3)), nodes=3))
+    dialog = room.open(vms=3)
+    room.forecast(dialog)
+    assert dialog.page.list is not None
+    model = dialog.page.list.model()
+    before, rows = _verdict(dialog), [model.index(n, 2).data() for n in range(3)]
+    assert before.startswith("3 of 3 VMs will move in ")
+    room.session.set_speed(0.01)  # The requests are made one after the other.
+    dialog.migrate_button.click()
+    room.until(lambda: dialog.runs is not None and all(run.last is not None for run in dialog.runs.runs))
+    room.play(200.0)
+    room.until(lambda: dialog.runs is not None and dialog.runs.are_over)
+    assert _verdict(dialog) == before.replace("will move", "moved").replace("will be", "was")
+    assert [f"Forecast: {model.index(n, 2).data()}" for n in range(3)] == rows
+    assert not room.bridge.cluster.vms_on(NodeId(0))
+
+
+def test_all_migrations_can_be_canceled_at_once(office: Callable[[ClusterRecord], Office]) -> None:
+    room = office(small_record(tuple(small_vm(n, gigabytes=2) for n in range(3)), nodes=3))
+    dialog = room.open(vms=3)
+    dialog.migrate_button.click()
+    room.play(2.0)
+    room.until(lambda: dialog.runs is not None and all(run.last is not None for run in dialog.runs.runs))
+    dialog.cancel_all_button.click()
+    room.until(lambda: dialog.runs is not None and dialog.runs.are_over)
+    assert len(room.bridge.cluster.vms_on(NodeId(0))) == 3
+    assert dialog.cancel_all_button.isHidden()
+
+
+def test_live_and_quick_are_compared_as_forecast_and_as_they_happened(
+    office: Callable[[ClusterRecord], Office],
+) -> None:
+    room = office(first_lab())
+    dialog = open_comparison(room.window, room.bridge, VmId(0))
+    assert isinstance(dialog, ComparisonDialog)
+    live, quick = dialog.sides
+    room.until(lambda: live.forecast is not None and quick.forecast is not None)
+    assert live.verdict.text() == "Clients aren't affected."
+    assert quick.verdict.text() == "Clients are affected."
+    assert "no connections lost" in live.figures.text()
+    assert "the video stalls" in quick.figures.text()
+    first, second = live.memory.drawing, quick.memory.drawing
+    assert first is not None
+    assert second is not None
+    assert first.end_seconds == second.end_seconds, "one scale of time"
+    assert room.bridge.cluster.vms[VmId(0)].owner == NodeId(0), "nothing has happened"
+    migrating = room.open()
+    room.go(migrating)
+    room.until(lambda: live.source.count() == 2)
+    live.source.setCurrentIndex(1)
+    assert "recorded at" in live.source.currentText()
+    assert live.verdict.text() == "Clients aren't affected."
+    drawing = live.stream.drawing
+    assert drawing is not None
+    assert len(drawing.lines[0][0]) > 0, "the client's buffer as it was seen"
+
+
+def test_after_a_migration_both_kinds_are_compared_from_the_node_that_it_left(
+    office: Callable[[ClusterRecord], Office],
+) -> None:
+    room = office(small_record((small_vm(0, gigabytes=1),), nodes=3))
+    dialog = open_migrate_dialog(room.window, room.bridge, (VmId(0),), TaskKind.LIVE_MIGRATION, NodeId(1))
+    assert isinstance(dialog, MigrateDialog)
+    room.forecast(dialog)
+    room.go(dialog)
+    room.until(lambda: room.bridge.cluster.vms[VmId(0)].owner == 1 and not room.bridge.cluster.tasks)
+    dialog.compare()
+    (comparison,) = room.window.findChildren(ComparisonDialog)
+    room.until(lambda: all(side.forecast is not None for side in comparison.sides))
+    assert comparison.subtitle.text().startswith("From NODE1 to NODE2. ")
+    assert "recorded at" in comparison.sides[0].source.currentText()
+    for side in comparison.sides:
+        assert side.figures.text().startswith("duration ")
+        assert "video" not in side.figures.text()
+        assert side.stream.isHidden()
+
+
+def test_native_queue_is_not_labeled_as_an_hvgui_feature(office: Callable[[ClusterRecord], Office]) -> None:
+    record = writing_vm(8 * MIB, 1e6)
+    features = msgspec.structs.replace(record.profile.features, queues_live_migrations=True)
+    profile: Profile = msgspec.structs.replace(record.profile, features=features)
+    room = office(msgspec.structs.replace(record, profile=profile))
+    dialog = room.open()
+    assert dialog.page.form.queue.value
+    assert "hvgui" not in dialog.page.form.queue.caption

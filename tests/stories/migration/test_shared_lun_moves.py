@@ -1,0 +1,86 @@
+"""Who shares a LUN goes along, and the dialog says so beforehand; volumes are enabled once their notice is read."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from msgspec.structs import replace
+from PySide6.QtWidgets import QLabel
+from pytestqt.qtbot import QtBot
+
+from by_hand import main_button, page_in_sight, press
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.storage import LunUse
+from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.values.ids import LunId, VmId
+from hvgui.gui.features.migration.live_migration_dialog import MigrateDialog, open_migrate_dialog
+from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.model.objects import Kind, Ref
+from hvgui.gui.shell.application import Application
+from storage_labs import OWN, busy_guest, storage_record
+
+_LONG_MS = 20_000
+Furnish = Callable[[ClusterRecord], Application]
+
+
+def _bridge(app: Application) -> Bridge:
+    assert app.bridge is not None
+    return app.bridge
+
+
+def _migrate(app: Application, kind: TaskKind) -> MigrateDialog:
+    dialog = open_migrate_dialog(app.window, _bridge(app), (VmId(0),), kind, None)
+    assert isinstance(dialog, MigrateDialog)
+    return dialog
+
+
+def test_vms_that_share_a_lun_are_named_and_move_along(qtbot: QtBot, furnished: Furnish) -> None:
+    made = furnished(storage_record(busy_guest(lun=OWN), busy_guest(1, lun=OWN), busy_guest(2)))
+    dialog = _migrate(made, TaskKind.LIVE_MIGRATION)
+    said = " ".join(dialog.page.notices.sentences())
+    assert "OWN also contains disks of VM01" in said
+    assert not dialog.migrate_button.isEnabled()
+    dialog.reject()
+    dialog = _migrate(made, TaskKind.QUICK_MIGRATION)
+    said = " ".join(dialog.page.notices.sentences())
+    assert "VM01 uses the same LUN and will also be moved. VM01 will be saved and restored" in said
+    qtbot.waitUntil(dialog.migrate_button.isEnabled, timeout=_LONG_MS)
+    dialog.migrate_button.click()
+    bridge = _bridge(made)
+    bridge.session.set_speed(600.0)
+    bridge.session.play()
+    qtbot.waitUntil(lambda: dialog.runs is not None and dialog.runs.are_over, timeout=_LONG_MS)
+    vms, lun = bridge.cluster.vms, bridge.cluster.luns[OWN]
+    qtbot.waitUntil(lambda: vms[VmId(1)].state is VmState.RUNNING, timeout=_LONG_MS)
+    assert vms[VmId(0)].owner == vms[VmId(1)].owner == lun.owner != 0
+    assert vms[VmId(2)].owner == 0
+    dialog.reject()
+
+
+def _without_volumes() -> ClusterRecord:
+    record = storage_record(busy_guest(lun=OWN))
+    luns = tuple(replace(lun, use=LunUse.AVAILABLE) if lun.use is LunUse.SHARED_VOLUME else lun for lun in record.luns)
+    return replace(record, volumes=(), luns=luns, shared_volumes_enabled=False)
+
+
+def test_volumes_are_enabled_once_their_notice_is_read(qtbot: QtBot, furnished: Furnish) -> None:
+    made = furnished(_without_volumes())
+    registry, panes = made.window.registry, made.window.panes
+    assert panes is not None
+    assert not panes.model.index_of_ref(Ref(Kind.VOLUMES)).isValid()
+    panes.reveal(Ref(Kind.CLUSTER))
+    assert not registry.actions["csv.add"].isEnabled()
+    registry.actions["csv.enable"].trigger()
+    page = page_in_sight(made, "enable csv")
+    assert not main_button(page).isEnabled()
+    assert "can't disable Cluster Shared Volumes later" in " ".join(label.text() for label in page.findChildren(QLabel))
+    page["read notice"].value = True
+    press(qtbot, page)
+    bridge = _bridge(made)
+    qtbot.waitUntil(lambda: bridge.cluster.shared_volumes_enabled, timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: panes.model.index_of_ref(Ref(Kind.VOLUMES)).isValid(), timeout=_LONG_MS)
+    panes.reveal(Ref(Kind.VOLUMES))
+    qtbot.waitUntil(registry.actions["csv.add"].isEnabled, timeout=_LONG_MS)
+    assert "already" in registry.actions["csv.enable"].toolTip()
+    assert bridge.cluster.luns[LunId(0)].use is LunUse.AVAILABLE

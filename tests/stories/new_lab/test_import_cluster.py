@@ -1,0 +1,122 @@
+"""Somebody reads the cluster at work, and again a week later; a stand-in for PowerShell answers."""
+
+from __future__ import annotations
+
+import json
+import sys
+from collections.abc import Callable
+from pathlib import Path
+from typing import Any
+
+import pytest
+from msgspec.structs import replace
+from PySide6.QtWidgets import QDialog, QLabel, QPlainTextEdit
+from pytestqt.qtbot import QtBot
+
+from by_hand import cluster_of, give, in_sight, page_in_sight, press
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.exchange.inventory.writing import inventory_of
+from hvgui.gui.features.new_lab.import_cluster import ChangesPage, ReadBy, ReadClusterPage
+from hvgui.gui.shell.application import Application
+from hvgui.gui.widgets.dialogs import PageDialog
+from small_cluster import small_record
+
+pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="the stand-in is a script of a Unix shell")
+_LONG_MS = 30_000
+
+
+@pytest.fixture
+def answers(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Callable[..., None]:
+    """Says what PowerShell does when it is started: lines of a shell script, `$out` the file to write."""
+    stand_in = tmp_path / "bin" / "powershell"
+    stand_in.parent.mkdir()
+    monkeypatch.setenv("PATH", f"{stand_in.parent}:/usr/bin:/bin")
+
+    def answer(*lines: str) -> None:
+        find = 'while [ "$1" != -OutFile ]; do shift; done; out="$2"'
+        stand_in.write_text("\n".join(["#!/bin/sh", find, *lines, ""]), encoding="utf-8")
+        stand_in.chmod(0o755)
+
+    answer("exit 4")
+    return answer
+
+
+def told(page: ReadClusterPage) -> str:
+    label = page.findChild(QLabel, "told")
+    assert label is not None
+    return label.text()
+
+
+def test_cluster_is_read_again_and_lab_notes_are_kept(
+    qtbot: QtBot, furnished: Callable[[ClusterRecord], Application], answers: Callable[..., None], tmp_path: Path
+) -> None:
+    record = small_record()
+    first, *others = record.vms
+    app = furnished(replace(record, vms=(replace(first, notes="Ask Anna"), *others)))
+    give(app, "file.read-again")
+    page = page_in_sight(app, "read cluster")
+    assert isinstance(page, ReadClusterPage)
+    dialog = page.window()
+    assert isinstance(dialog, PageDialog)
+    assert page["cluster"].value == record.name
+    page["kept file"].value = tmp_path / "newer.json"
+
+    # Nobody answers: a sentence, and the dialog stays.
+    press(qtbot, dialog)
+    qtbot.waitUntil(lambda: "no cluster with this name responds" in told(page), timeout=_LONG_MS)
+
+    # One node has answered; cancelled, nothing is written.
+    answers("echo '  NODE1 (1 of 2): 3 VMs'", "sleep 60")
+    press(qtbot, dialog)
+    qtbot.waitUntil(lambda: told(page) == "NODE1 (1 of 2): 3 VMs", timeout=_LONG_MS)
+    dialog.reject()
+    qtbot.waitUntil(lambda: told(page).startswith("Canceled"), timeout=_LONG_MS)
+    assert not (tmp_path / "newer.json").exists()
+
+    newer: Any = inventory_of(record)
+    newer["vms"][0]["ProcessorCount"] = 3
+    (tmp_path / "answer").write_text(json.dumps(newer), encoding="utf-8")
+    answers(f'cp "{tmp_path}/answer" "$out"')
+    press(qtbot, dialog)
+    qtbot.waitUntil(lambda: bool(app.window.findChildren(ChangesPage)), timeout=_LONG_MS)
+    changes = in_sight(app, ChangesPage)
+    row = changes.list.topLevelItem(0)
+    assert row is not None
+    assert [row.text(column) for column in range(4)] == ["Changed", f"VM {first.name}", "2 processors", "3 processors"]
+    view = app.window.context.cluster_view
+    assert view is not None
+    view.folders.add_folder("Shop")
+    bridge, window = app.bridge, changes.window()
+    assert isinstance(window, PageDialog)
+    press(qtbot, window)
+    qtbot.waitUntil(lambda: app.bridge is not bridge and app.bridge is not None, timeout=_LONG_MS)
+    vm = cluster_of(app).vms[first.id]
+    assert (vm.vcpus, vm.notes) == (3, "Ask Anna")
+    assert "Shop" in app.bridge.session.arrangement
+    for one in app.window.findChildren(QDialog):
+        one.close()
+
+
+def test_dialog_shows_the_command_and_accepts_a_file_without_powershell(
+    qtbot: QtBot, monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    monkeypatch.setenv("PATH", str(tmp_path))
+    page = ReadClusterPage()
+    qtbot.addWidget(page)
+    page.show()
+    assert page.source.value is ReadBy.FILE
+    page.cluster.value = "OFFICE"
+    line = page.findChild(QPlainTextEdit)
+    assert line is not None
+    assert line.toPlainText().endswith("-File Collect-HvguiInventory.ps1 -Cluster OFFICE")
+    assert page.why_not() == "Select the file that the collector wrote."
+    (tmp_path / "office.json").write_text(json.dumps(inventory_of(small_record())), encoding="utf-8")
+    page.file.value = tmp_path / "office.json"
+    assert page.why_not() == ""
+    page.replaces.value = True
+    page.kept.value = tmp_path / "shared.json"
+    with qtbot.waitSignal(page.was_read, timeout=_LONG_MS):
+        page.pressed()
+    assert small_record().vms[0].name not in (tmp_path / "shared.json").read_text(encoding="utf-8")
+    assert small_record().vms[0].name in (tmp_path / "shared.key.json").read_text(encoding="utf-8")
+    page.rest()

@@ -1,0 +1,150 @@
+"""An RVTools export, and a list of one's own, become a lab: opened, looked at, planned for, created."""
+
+from __future__ import annotations
+
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+from PySide6.QtCore import QEvent, Qt
+from PySide6.QtWidgets import QApplication
+from pytestqt.qtbot import QtBot
+
+from hvgui.cluster.values.units import GIB
+from hvgui.exchange.tables.any_table import ColumnMeaning
+from hvgui.exchange.vhd.errors import StoppedError
+from hvgui.gui.features.new_lab.import_table import TableWizard
+from hvgui.gui.shell.application import Application, prepare
+from hvgui.gui.shell.opening import OpeningProgress, TableFound, WhatToOpen, open_lab
+from hvgui.gui.shell.window_services import describes_vms
+from rvtools_export import rvtools_sheets
+from workbook_writing import write_workbook
+
+_LONG_MS = 20_000
+
+
+@pytest.fixture
+def empty_house(qtbot: QtBot, qapp: QApplication) -> Iterator[Application]:
+    """The whole program without a lab."""
+    prepare(qapp)
+    app = Application(qapp)
+    qtbot.addWidget(app.window)
+    app.window.show_welcome()
+    app.window.show()
+    yield app
+    app.window.close()
+    app.close()
+    app.deleteLater()
+    QApplication.sendPostedEvents(None, QEvent.Type.DeferredDelete.value)
+
+
+def opened(qtbot: QtBot, app: Application, path: Path) -> TableWizard:
+    app.window.services.open_path(str(path))
+    qtbot.waitUntil(lambda: app.window.findChild(TableWizard) is not None, timeout=_LONG_MS)
+    wizard = app.window.findChild(TableWizard)
+    assert wizard is not None
+    return wizard
+
+
+def click_next(qtbot: QtBot, wizard: TableWizard) -> None:
+    assert wizard.next.isEnabled(), wizard.why.text()
+    qtbot.mouseClick(wizard.next, Qt.MouseButton.LeftButton)
+
+
+def test_rvtools_export_becomes_a_lab_of_new_nodes(qtbot: QtBot, empty_house: Application, tmp_path: Path) -> None:
+    wizard = opened(qtbot, empty_house, write_workbook(tmp_path / "export.xlsx", rvtools_sheets(60, 2)))
+    machines, target = wizard.machines, wizard.target
+    assert wizard.page is machines  # an export names its columns itself
+    group = machines.tree.topLevelItem(0)
+    assert group is not None
+    assert [group.child(row).isHidden() for row in (0, 7, 50)] == [False, True, True]  # on, off, a template
+    qtbot.mouseClick(machines.with_off.control, Qt.MouseButton.LeftButton)
+    assert not group.child(7).isHidden()
+    group.child(0).setCheckState(0, Qt.CheckState.Unchecked)
+    click_next(qtbot, wizard)
+    assert target.source.value == "hosts"
+    assert "58 VMs on 2 nodes" in target.answer.figures.text()
+    target.source.value = "new"
+    target.count.value, target.memory.value = 3, 200 * GIB
+    qtbot.waitUntil(lambda: "58 VMs on 3 nodes" in target.answer.figures.text())
+    assert target.answer.n_minus_1.text() == "N-1 capacity: No. See which VMs don't fit"
+    qtbot.mouseClick(target.answer.n_minus_1, Qt.MouseButton.LeftButton)
+    failed = target.answer.losses.topLevelItem(0)
+    assert failed is not None
+    assert failed.text(0) == "NODE1"
+    assert failed.child(0).text(0).startswith("vm000")
+    assert target.answer.take.text() == "&Use 4 nodes"
+    target.memory.value = 512 * GIB
+    qtbot.waitUntil(lambda: target.answer.n_minus_1.text() == "N-1 capacity: Yes")
+    click_next(qtbot, wizard)
+    qtbot.waitUntil(lambda: empty_house.bridge is not None, timeout=_LONG_MS)
+    assert empty_house.bridge is not None
+    cluster = empty_house.bridge.cluster
+    assert [node.name for node in cluster.nodes.values()] == ["NODE1", "NODE2", "NODE3"]
+    assert len(cluster.vms) == 58
+
+
+def test_columns_chosen_by_hand_are_remembered(qtbot: QtBot, empty_house: Application, tmp_path: Path) -> None:
+    path = tmp_path / "servers.csv"
+    path.write_text("Maschine;Kerne;Speicher GB\nA;2;4,5\nB;4;16\n")
+    wizard = opened(qtbot, empty_house, path)
+    columns = wizard.columns
+    assert wizard.page is columns
+    assert "no column with the names of the VMs" in wizard.why.text()
+    columns.meanings[ColumnMeaning.NAME].value = "Maschine"
+    columns.meanings[ColumnMeaning.VCPUS].value = "Kerne"
+    columns.meanings[ColumnMeaning.MEMORY].value = "Speicher GB"
+    assert "A: 2 processors, 4.5 GB of memory" in columns.reading.understood.text()
+    click_next(qtbot, wizard)
+    click_next(qtbot, wizard)
+    click_next(qtbot, wizard)
+    qtbot.waitUntil(lambda: empty_house.bridge is not None, timeout=_LONG_MS)
+    again = opened(qtbot, empty_house, path)
+    assert again.columns.columns[ColumnMeaning.MEMORY] == "Speicher GB"
+    again.reject()
+
+
+def test_questions_are_answered_and_the_number_of_nodes_is_proposed(
+    qtbot: QtBot, empty_house: Application, tmp_path: Path
+) -> None:
+    path = tmp_path / "servers.csv"
+    path.write_text("Name;CPUs;Memory;Owner\n" + "".join(f"V{number};2;204.800;Ann\n" for number in range(9)))
+    wizard = opened(qtbot, empty_house, path)
+    reading, target = wizard.columns.reading, wizard.target
+    assert (wizard.why.text(), wizard.next.isEnabled()) == ("Answer the question about the numbers.", False)
+    reading.questions["numbers"].value = "thousands"
+    assert "V0: 2 processors, 200 GB of memory" in reading.understood.text()
+    reading.questions["Memory"].value = "KB"
+    assert "V0: 2 processors, 200 MB of memory" in reading.understood.text()
+    reading.questions["Memory"].value = "MB"
+    unused = reading.uses.topLevelItem(0)
+    assert unused is not None
+    assert (unused.text(0), unused.child(0).text(0)) == ("Not used (1)", "Owner")
+    click_next(qtbot, wizard)
+    click_next(qtbot, wizard)
+    assert (target.count.value, target.answer.n_minus_1.text()) == (6, "N-1 capacity: Yes")
+    target.count.value = 5
+    qtbot.waitUntil(target.answer.take.isVisible)
+    assert target.answer.n_minus_1.text().startswith("N-1 capacity: No")
+    qtbot.mouseClick(target.answer.take, Qt.MouseButton.LeftButton)
+    assert target.count.value == 6
+    wizard.reject()
+
+
+def test_only_descriptions_of_vms_are_imported_when_dropped(tmp_path: Path) -> None:
+    (tmp_path / "RVTools_tabvInfo.csv").write_text("VM,Host\nA,B\nC,D\n")
+    (tmp_path / "vm.txt").write_text("<Envelope/>")
+    assert not describes_vms(str(tmp_path))
+    assert not describes_vms(str(tmp_path / "RVTools_tabvInfo.csv"))
+    assert not describes_vms(str(tmp_path / "missing"))
+    assert describes_vms(str(tmp_path / "vm.txt"))
+
+
+def test_reading_a_table_reports_its_sheets_and_can_be_canceled(tmp_path: Path) -> None:
+    wish = WhatToOpen(path=write_workbook(tmp_path / "export.xlsx", rvtools_sheets(5, 1)))
+    reading = OpeningProgress()
+    assert isinstance(open_lab(wish, reading), TableFound)
+    assert reading.part == "vDatastore"
+    reading.is_unwanted = True
+    with pytest.raises(StoppedError):
+        open_lab(wish, reading)

@@ -1,0 +1,337 @@
+"""A server is brought in through the window, becomes a node, takes a VM, and all of it is taken back."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+import numpy as np
+from msgspec.structs import replace
+from PySide6.QtCore import Qt
+from PySide6.QtWidgets import QPushButton, QRadioButton, QWidget
+from pytestqt.qtbot import QtBot
+
+from by_hand import words
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.releases.profiles import PROFILES
+from hvgui.cluster.rules.quorum import quorum_status
+from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
+from hvgui.cluster.values.units import GIB, NANOSECONDS
+from hvgui.gui.commands.command import verdict
+from hvgui.gui.features.nodes.add_node_wizard import AddNodeWizard
+from hvgui.gui.graphs.history import history_of
+from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
+from hvgui.gui.shell.application import Application
+from hvgui.gui.shell.menus.all_commands import BY_ID
+from hvgui.gui.widgets.dialogs import ConfirmDialog, Page
+from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.nodes.membership import AddNode, EvictNode
+from hvgui.requests.nodes.servers import NewServer, RemoveServer
+from small_cluster import CLIENTS, MIGRATION, small_record, small_vm
+
+_LONG_MS = 40_000
+NEW = NodeId(2)
+Furnish = Callable[[ClusterRecord], Application]
+
+
+def _furnish(furnished: Furnish, record: ClusterRecord | None = None) -> tuple[Application, Callable[[], Cluster]]:
+    record = record or small_record(vms=tuple(small_vm(number, owner=number % 2) for number in range(3)))
+    domain = "lab.example"
+    nodes = tuple(replace(node, domain=domain) for node in record.nodes)
+    app = furnished(replace(record, domain=domain, nodes=nodes, profile=PROFILES["2012 R2"]))
+    assert app.bridge is not None
+    assert app.window.panes is not None
+    app.window.panes.reveal(Ref(Kind.CLUSTER))
+    bridge = app.bridge
+    return app, lambda: bridge.cluster
+
+
+def _open(app: Application) -> AddNodeWizard:
+    app.window.registry.actions["cluster.add-node"].trigger()
+    wizard = app.window.findChild(AddNodeWizard)
+    assert wizard is not None
+    return wizard
+
+
+def _next(qtbot: QtBot, wizard: AddNodeWizard, expected: Page) -> None:
+    assert wizard.next.isEnabled(), wizard.why.text()
+    qtbot.mouseClick(wizard.next, Qt.MouseButton.LeftButton)
+    assert wizard.page is expected
+
+
+def _type(qtbot: QtBot, field: QWidget, text: str) -> None:
+    qtbot.keyClick(field, Qt.Key.Key_A, Qt.KeyboardModifier.ControlModifier)
+    qtbot.keyClicks(field, text)
+
+
+def _blocked(wizard: AddNodeWizard, says: str) -> bool:
+    assert not wizard.next.isEnabled()
+    return says in wizard.why.text()
+
+
+def _play(app: Application) -> None:
+    assert app.bridge is not None
+    app.bridge.session.set_speed(AS_FAST_AS_POSSIBLE)
+    app.bridge.session.play()
+
+
+def _pause(qtbot: QtBot, app: Application) -> None:
+    app.window.registry.actions["time.play"].trigger()
+    qtbot.waitUntil(lambda: app.bridge is not None and not app.bridge.pace.playing, timeout=_LONG_MS)
+
+
+def test_new_server_becomes_a_node_hosts_a_vm_and_is_undone(qtbot: QtBot, furnished: Furnish) -> None:
+    app, cluster = _furnish(furnished)
+    bridge, panes = app.bridge, app.window.panes
+    assert bridge is not None
+    assert panes is not None
+    _play(app)
+    qtbot.waitUntil(lambda: history_of(bridge).now_seconds > 60.0, timeout=_LONG_MS)
+    _pause(qtbot, app)
+    came_at = history_of(bridge).now_seconds
+    wizard = _open(app)
+    assert not wizard.servers.findChildren(QRadioButton)[0].isEnabled()
+    _next(qtbot, wizard, wizard.hardware)
+    assert wizard.hardware["server name"].value == "NODE3"
+    for name, says in (
+        ("node2", "A server named NODE2 already exists"),
+        ("A" * 16, "isn't a valid computer name"),
+        ("12", "only of digits"),
+    ):
+        _type(qtbot, wizard.hardware["server name"].control, name)
+        assert _blocked(wizard, says)
+    _type(qtbot, wizard.hardware["server name"].control, "BIGBOX")
+    _type(qtbot, wizard.hardware["server memory"].control, "lots")
+    assert _blocked(wizard, "'lots' isn't a size")
+    wizard.hardware["processor"].value = "xeon-e5-2650"
+    wizard.hardware["sockets"].value = 1
+    _type(qtbot, wizard.hardware["server memory"].control, "96 GB")
+    assert "16 logical processors" in words(wizard.hardware, "server in words")
+    _next(qtbot, wizard, wizard.cables)
+    wizard.cables.networks[MIGRATION][1].value = 1.25e9
+    _next(qtbot, wizard, wizard.offer)
+    _next(qtbot, wizard, wizard.validation)
+    qtbot.waitUntil(lambda: wizard.validation.done is not None, timeout=_LONG_MS)
+    report = wizard.validation.done
+    assert report is not None
+    assert report.report.nodes == ("NODE1", "NODE2", "BIGBOX")
+    _next(qtbot, wizard, wizard.confirmation)
+    said = [wizard.confirmation.list.item(row).text() for row in range(wizard.confirmation.list.count())]
+    assert said[0] == "New server BIGBOX: 1 × Intel Xeon E5-2650 (16 logical processors), 96 GB."
+    assert "Migration (10 Gbit/s)" in said[1]
+    assert "TEST will have 3 nodes. Windows Server 2012 R2 supports up to 64." in said
+    assert "features that NODE1, NODE2 lack" in wizard.confirmation.advice.text()
+    assert wizard.confirmation.commands.text.endswith("Add-ClusterNode -Name 'BIGBOX' -NoStorage")
+    assert NEW not in cluster().nodes, "nothing has been asked for yet"
+    _next(qtbot, wizard, wizard.progress)
+    qtbot.waitUntil(lambda: app.bridge is not None and app.bridge.pace.playing, timeout=_LONG_MS)
+    _play(app)
+    qtbot.waitUntil(lambda: wizard.progress.words.text() == "BIGBOX is a node of TEST.", timeout=_LONG_MS)
+    assert not wizard.cancel.isVisible()
+    qtbot.mouseClick(wizard.next, Qt.MouseButton.LeftButton)
+    _pause(qtbot, app)
+    node = cluster().nodes[NEW]
+    assert (node.state, node.is_member, node.memory_bytes, node.domain) == (NodeState.UP, True, 96 * GIB, "lab.example")
+    assert panes.details.ref == node_ref(NEW)
+    assert [panes.model.index_of_ref(node_ref(one)).data() for one in (0, 1, 2)] == ["NODE1", "NODE2", "BIGBOX"]
+    assert cluster().links[(NEW, MIGRATION)].bytes_per_second == 1.25e9
+    assert quorum_status(cluster()).active == (0, 1, 2)
+    _migrate_and_look(qtbot, app, cluster, came_at)
+    _undo_all(qtbot, app, cluster)
+
+
+def _migrate_and_look(qtbot: QtBot, app: Application, cluster: Callable[[], Cluster], came_at: float) -> None:
+    bridge = app.bridge
+    assert bridge is not None
+    bridge.submit(LiveMigrate(VmId(0), NEW))
+    _play(app)
+    qtbot.waitUntil(lambda: cluster().vms[VmId(0)].owner == NEW, timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: history_of(bridge).node_series(NEW, 0.0)[1][-1] > 0.0, timeout=_LONG_MS)
+    _pause(qtbot, app)
+    times, cpu, *_ = history_of(bridge).node_series(NEW, 0.0)
+    assert times[0] >= came_at, "nothing is drawn of the time before it came"
+    assert not np.isnan(cpu).any()
+    assert cpu[-1] > 0.0
+    older = history_of(bridge).node_series(NodeId(1), 0.0)[0]
+    assert older[0] < came_at
+    assert np.diff(older).max() <= 60.0, "the others' figures have no gap"
+
+
+def _undo_all(qtbot: QtBot, app: Application, cluster: Callable[[], Cluster]) -> None:
+    panes = app.window.panes
+    assert panes is not None
+    for expected in ("Undo Live migrate", "Undo Create the server BIGBOX and 1 more"):
+        undo = app.window.registry.actions["edit.undo"]
+        qtbot.waitUntil(lambda undo=undo, expected=expected: undo.text().startswith(expected), timeout=_LONG_MS)
+        undo.trigger()
+    qtbot.waitUntil(lambda: NEW not in cluster().nodes, timeout=_LONG_MS)
+    assert not panes.model.index_of_ref(node_ref(NEW)).isValid()
+    assert panes.details.ref == Ref(Kind.CLUSTER)
+    app.window.registry.actions["edit.redo"].trigger()
+    qtbot.waitUntil(lambda: NEW in cluster().nodes, timeout=_LONG_MS)
+    assert cluster().nodes[NEW].is_member
+
+
+def test_an_evicted_server_is_added_again_or_removed_for_good(qtbot: QtBot, furnished: Furnish) -> None:
+    app, cluster = _furnish(furnished, small_record(nodes=3, vms=(small_vm(),)))
+    bridge, panes = app.bridge, app.window.panes
+    assert bridge is not None
+    assert panes is not None
+    assert not verdict(BY_ID["node.remove"], app.window.context).enabled
+    bridge.submit(EvictNode(NEW))
+    qtbot.waitUntil(lambda: not cluster().nodes[NEW].is_member, timeout=_LONG_MS)
+    wizard = _open(app)
+    assert wizard.servers.is_known.value
+    assert wizard.servers.servers.control.currentText() == "NODE3 (not in the cluster)"
+    _next(qtbot, wizard, wizard.offer)
+    wizard.offer.validates.value = False
+    _next(qtbot, wizard, wizard.confirmation)
+    assert wizard.confirmation.commands.text == "Add-ClusterNode -Name 'NODE3' -NoStorage"
+    qtbot.mouseClick(wizard.back, Qt.MouseButton.LeftButton)
+    wizard.reject()
+    panes.reveal(node_ref(NEW))
+    wizard = _open(app)
+    assert wizard.draft.known == NEW, "what is chosen in the tree"
+    wizard.reject()
+    app.window.registry.actions["node.remove"].trigger()
+    dialog = app.window.findChild(ConfirmDialog)
+    assert dialog is not None
+    go = dialog.findChild(QPushButton, "confirm go")
+    assert go is not None
+    assert go.text() == "Remove server from lab"
+    qtbot.mouseClick(go, Qt.MouseButton.LeftButton)
+    qtbot.waitUntil(lambda: NEW not in cluster().nodes, timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: panes.details.ref == Ref(Kind.CLUSTER), timeout=_LONG_MS)
+    assert not panes.model.index_of_ref(node_ref(NEW)).isValid()
+    app.window.registry.actions["edit.undo"].trigger()
+    qtbot.waitUntil(lambda: NEW in cluster().nodes, timeout=_LONG_MS)
+
+
+def test_server_that_is_off_or_unsuitable_is_added_but_not_joined(qtbot: QtBot, furnished: Furnish) -> None:
+    app, cluster = _furnish(furnished)
+    wizard = _open(app)
+    _next(qtbot, wizard, wizard.hardware)
+    wizard.hardware["in domain"].value = False
+    assert _blocked(wizard, "isn't joined to a domain")
+    wizard.hardware["in domain"].value = True
+    wizard.hardware["hardware virtualisation"].value = False
+    assert _blocked(wizard, "ardware virtualization")
+    wizard.hardware["processor"].value = "opteron-270"
+    assert not wizard.hardware["hardware virtualisation"].isEnabled()
+    assert _blocked(wizard, "ardware virtualization")
+    wizard.hardware["processor"].value = ""
+    wizard.hardware["hardware virtualisation"].value = True
+    wizard.hardware["switched on"].value = False
+    _next(qtbot, wizard, wizard.cables)
+    wizard.cables.networks[CLIENTS][0].value = False
+    assert not wizard.cables.networks[CLIENTS][1].isEnabled()
+    _next(qtbot, wizard, wizard.confirmation)
+    last = wizard.confirmation.list.item(wizard.confirmation.list.count() - 1).text()
+    assert last == "It is powered off. Power it on before you add it to the cluster."
+    _next(qtbot, wizard, wizard.progress)
+    qtbot.waitUntil(
+        lambda: wizard.progress.words.text() == "NODE3 has been created and is powered off.", timeout=_LONG_MS
+    )
+    wizard.accept()
+    assert not cluster().nodes[NEW].has_power
+    assert [key for key in cluster().links if key[0] == NEW] == [(NEW, MIGRATION)]
+    assert verdict(BY_ID["node.power-on"], app.window.context).enabled
+
+
+def test_wizard_works_by_keyboard_and_can_be_closed_while_busy(qtbot: QtBot, furnished: Furnish) -> None:
+    app, cluster = _furnish(furnished)
+    wizard = _open(app)
+    qtbot.waitUntil(wizard.isActiveWindow, timeout=_LONG_MS)
+    for page in (wizard.hardware, wizard.cables, wizard.offer):
+        qtbot.keyClick(wizard, Qt.Key.Key_N, Qt.KeyboardModifier.AltModifier)
+        qtbot.waitUntil(lambda page=page: wizard.page is page, timeout=_LONG_MS)
+    yes = wizard.offer.findChild(QRadioButton, "validate first true")
+    assert yes is not None
+    qtbot.keyClick(yes, Qt.Key.Key_Down)
+    assert not wizard.offer.validates.value
+    qtbot.keyClick(wizard, Qt.Key.Key_N, Qt.KeyboardModifier.AltModifier)
+    qtbot.waitUntil(lambda: wizard.page is wizard.confirmation, timeout=_LONG_MS)
+    qtbot.keyClick(wizard, Qt.Key.Key_A, Qt.KeyboardModifier.AltModifier)
+    qtbot.waitUntil(lambda: wizard.page is wizard.progress, timeout=_LONG_MS)
+    qtbot.keyClick(wizard, Qt.Key.Key_Escape)
+    qtbot.waitUntil(lambda: NEW in cluster().nodes and cluster().nodes[NEW].is_member, timeout=_LONG_MS)
+
+
+def test_a_full_cluster_says_so(qtbot: QtBot, furnished: Furnish) -> None:
+    app, _ = _furnish(furnished, small_record(nodes=64, vms=()))
+    wizard = _open(app)
+    _next(qtbot, wizard, wizard.hardware)
+    assert _blocked(wizard, "already has 64 nodes")
+    wizard.reject()
+
+
+def test_no_node_is_added_in_the_past_and_the_wizard_closes_with_its_lab(qtbot: QtBot, furnished: Furnish) -> None:
+    app, _ = _furnish(furnished)
+    bridge = app.bridge
+    assert bridge is not None
+    _play(app)
+    qtbot.waitUntil(lambda: history_of(bridge).now_seconds > 20.0, timeout=_LONG_MS)
+    _pause(qtbot, app)
+    wizard = _open(app)
+    _next(qtbot, wizard, wizard.hardware)
+    bridge.session.look_at(5 * NANOSECONDS)
+    qtbot.waitUntil(lambda: bool(app.window.context.past_reason), timeout=_LONG_MS)
+    _type(qtbot, wizard.hardware["server name"].control, "LATER")
+    assert _blocked(wizard, app.window.context.past_reason)
+    bridge.session.return_to_present()
+    qtbot.waitUntil(lambda: not app.window.context.past_reason, timeout=_LONG_MS)
+    _type(qtbot, wizard.hardware["server name"].control, "NOW")
+    assert wizard.next.isEnabled()
+    app.window.drop_lab()
+    assert not wizard.isVisible()
+
+
+def test_undo_while_the_wizard_is_open_is_reported(qtbot: QtBot, furnished: Furnish) -> None:
+    app, cluster = _furnish(furnished)
+    wizard = _open(app)
+    wizard.offer.validates.value = False
+    for page in (wizard.hardware, wizard.cables, wizard.offer, wizard.confirmation, wizard.progress):
+        _next(qtbot, wizard, page)
+    qtbot.waitUntil(lambda: NEW in cluster().nodes and cluster().nodes[NEW].is_member, timeout=_LONG_MS)
+    undo = app.window.registry.actions["edit.undo"]
+    qtbot.waitUntil(lambda: undo.text() == "Undo Create the server NODE3 and 1 more", timeout=_LONG_MS)
+    undo.trigger()
+    qtbot.waitUntil(lambda: NEW not in cluster().nodes, timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: wizard.progress.words.text() == "NODE3 is no longer in the lab.", timeout=_LONG_MS)
+    wizard.accept()
+
+
+def test_every_page_works_after_the_first_node_is_removed(qtbot: QtBot, furnished: Furnish) -> None:
+    """Numbers have a gap then; columns by node still have a place for what is not there."""
+    app, cluster = _furnish(furnished, small_record(nodes=3, vms=(small_vm(owner=1),)))
+    bridge, panes, first = app.bridge, app.window.panes, NodeId(0)
+    assert bridge is not None
+    assert panes is not None
+    bridge.submit(EvictNode(first))
+    _play(app)
+    qtbot.waitUntil(lambda: cluster().volumes[VolumeId(0)].coordinator != first, timeout=_LONG_MS)
+    _pause(qtbot, app)
+    bridge.submit(RemoveServer(first))
+    bridge.submit(NewServer("NODE4"))
+    bridge.submit(AddNode(NodeId(3)))
+    _play(app)
+    qtbot.waitUntil(
+        lambda: NodeId(3) in cluster().nodes and cluster().nodes[NodeId(3)].state is NodeState.UP, timeout=_LONG_MS
+    )
+    assert sorted(cluster().nodes) == [1, 2, 3]
+    pages = (*(node_ref(one) for one in cluster().nodes), *(Ref(kind) for kind in (Kind.CLUSTER, Kind.NODES)))
+    others = (Ref(Kind.NETWORKS), Ref(Kind.NETWORK, 0), Ref(Kind.VOLUME, 0), Ref(Kind.LUN, 0), Ref(Kind.SAN, 0))
+    tabs = panes.details.tabs
+    for ref in (*pages, *others, vm_ref(0)):
+        panes.reveal(ref)
+        for tab in range(tabs.count()):
+            tabs.setCurrentIndex(tab)
+            moment = bridge.time_ns
+            qtbot.waitUntil(lambda moment=moment: bridge.time_ns > moment, timeout=_LONG_MS)
+    bridge.submit(LiveMigrate(VmId(0), NodeId(3)))
+    qtbot.waitUntil(lambda: cluster().vms[VmId(0)].owner == 3, timeout=_LONG_MS)
+    # The graphs' next sample comes a moment after the VM does.
+    qtbot.waitUntil(lambda: history_of(bridge).node_series(NodeId(3), 0.0)[1][-1] > 0.0, timeout=_LONG_MS)
+    _pause(qtbot, app)

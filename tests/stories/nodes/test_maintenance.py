@@ -1,0 +1,147 @@
+"""Rolling maintenance through the window: forecast, begun, followed node by node, cancelled; and a crash foretold."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from msgspec.structs import replace
+from PySide6.QtCore import Qt
+from pytestqt.qtbot import QtBot
+
+from by_hand import main_button, page_in_sight, press, words
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.records.settings import PlanState, PlanStep
+from hvgui.cluster.values.ids import NodeId
+from hvgui.gui.features.nodes.maintenance_dialogs import MaintenanceProgress
+from hvgui.gui.model.cluster_view import Refresh
+from hvgui.gui.model.objects import Kind, Ref, node_ref
+from hvgui.gui.shell.application import Application
+from hvgui.gui.widgets.dialogs import ConfirmDialog
+from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
+from hvgui.requests.nodes.pause_and_drain import DrainNode
+from small_cluster import small_record, small_vm
+
+_LONG_MS = 40_000
+Furnish = Callable[[ClusterRecord], Application]
+
+
+def _furnish(furnished: Furnish) -> tuple[Application, Cluster]:
+    app = furnished(small_record(vms=tuple(small_vm(number, owner=number) for number in range(3)), nodes=3))
+    assert app.bridge is not None
+    assert app.window.panes is not None
+    app.window.panes.reveal(Ref(Kind.CLUSTER))
+    return app, app.bridge.cluster
+
+
+def _begin(qtbot: QtBot, app: Application, *, restarts: bool) -> MaintenanceProgress:
+    app.window.registry.actions["cluster.maintenance"].trigger()
+    page = page_in_sight(app, "maintenance")
+    page["restarts"].value = restarts
+    page["offline"].value = 60.0
+    qtbot.waitUntil(lambda: words(page, "forecast").startswith("3 nodes will take about"), timeout=_LONG_MS)
+    press(qtbot, page)
+    progress = app.window.findChild(MaintenanceProgress)
+    assert progress is not None
+    qtbot.waitUntil(lambda: progress.list.topLevelItemCount() == 3, timeout=_LONG_MS)
+    return progress
+
+
+def _play(app: Application) -> None:
+    assert app.bridge is not None
+    app.bridge.session.set_speed(AS_FAST_AS_POSSIBLE)
+    app.bridge.session.play()
+
+
+def _said(progress: MaintenanceProgress, row: int) -> str:
+    item = progress.list.topLevelItem(row)
+    assert item is not None
+    return item.text(1)
+
+
+def test_every_node_is_maintained_in_its_turn(qtbot: QtBot, furnished: Furnish) -> None:
+    app, cluster = _furnish(furnished)
+    progress = _begin(qtbot, app, restarts=True)
+    assert _said(progress, 0).startswith("Draining for")
+    assert [_said(progress, row) for row in (1, 2)] == ["Pending", "Pending"]
+    assert app.window.panes is not None
+    band = app.window.panes.page.band
+    qtbot.waitUntil(
+        lambda: band.text.startswith("Rolling maintenance: NODE1 is draining. 0 of 3 nodes are done."), timeout=_LONG_MS
+    )
+    _play(app)
+    qtbot.waitUntil(lambda: cluster.maintenance.state is PlanState.COMPLETED, timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: progress.words.text() == "All nodes are done.", timeout=_LONG_MS)
+    assert progress.bar.value() == 3
+    assert not progress.cancel.isEnabled()
+    assert "No maintenance is in progress" in progress.cancel.toolTip()
+    qtbot.waitUntil(lambda: band.text.startswith("Rolling maintenance succeeded in "), timeout=_LONG_MS)
+    assert "3 of 3 nodes are done." in band.text
+    qtbot.waitUntil(lambda: app.window.panes is not None and app.window.panes.task_model.under_way == 0)
+    panes = app.window.panes
+    assert panes is not None
+    assert panes.activity._titles[0] == "Tasks"
+    # Maintenance may be the last to end: then only the record of operations changes.
+    panes.activity.show_titles("Tasks (1)", panes.activity._titles[1])
+    cluster.put(replace(cluster.operations))
+    panes._count_tasks(Refresh(metrics=True))
+    assert panes.activity._titles[0] == "Tasks"
+    assert all(node.state is NodeState.UP for node in cluster.nodes.values())
+    progress.close()
+
+
+def test_a_drained_node_gets_its_roles_back_and_the_cluster_stops_and_starts(qtbot: QtBot, furnished: Furnish) -> None:
+    app, cluster = _furnish(furnished)
+    actions, first = app.window.registry.actions, NodeId(0)
+    assert app.window.panes is not None
+    app.window.panes.reveal(node_ref(first))
+    app.window.context.submit((DrainNode(first),))
+    _play(app)
+    qtbot.waitUntil(lambda: not cluster.vms_on(first) and actions["node.fail-back"].isEnabled(), timeout=_LONG_MS)
+    actions["node.fail-back"].trigger()
+    qtbot.waitUntil(lambda: bool(cluster.vms_on(first)) and not cluster.operations.running, timeout=_LONG_MS)
+    actions["cluster.shut-down"].trigger()
+    page = page_in_sight(app, "shut down cluster")
+    qtbot.waitUntil(lambda: "3 virtual machines will be offline" in words(page, "forecast"), timeout=_LONG_MS)
+    press(qtbot, page)
+    _play(app)
+    qtbot.waitUntil(lambda: not any(node.has_power for node in cluster.nodes.values()), timeout=_LONG_MS)
+    qtbot.waitUntil(actions["cluster.start"].isEnabled, timeout=_LONG_MS)
+    actions["cluster.start"].trigger()
+    qtbot.waitUntil(lambda: all(vm.is_running for vm in cluster.vms.values()), timeout=_LONG_MS)
+
+
+def test_a_plan_is_cancelled_and_its_node_resumed(qtbot: QtBot, furnished: Furnish) -> None:
+    app, cluster = _furnish(furnished)
+    progress = _begin(qtbot, app, restarts=False)
+    assert cluster.maintenance.step is PlanStep.DRAINING
+    qtbot.mouseClick(progress.cancel, Qt.MouseButton.LeftButton)
+    qtbot.waitUntil(lambda: cluster.maintenance.state is PlanState.CANCELLED, timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: progress.words.text().startswith("Canceled"), timeout=_LONG_MS)
+    assert cluster.nodes[NodeId(0)].state is NodeState.UP
+    progress.close()
+
+
+def test_plan_needs_at_least_one_node(qtbot: QtBot, furnished: Furnish) -> None:
+    app, _ = _furnish(furnished)
+    app.window.registry.actions["cluster.maintenance"].trigger()
+    page = page_in_sight(app, "maintenance")
+    page["maintained nodes"].value = ()
+    assert not main_button(page).isEnabled()
+    assert words(page, "problems") == "Select at least one node."
+    assert not app.window.registry.actions["cluster.maintenance-cancel"].isEnabled()
+
+
+def test_crash_is_forecast_before_it_is_confirmed(qtbot: QtBot, furnished: Furnish) -> None:
+    app, cluster = _furnish(furnished)
+    assert app.window.panes is not None
+    app.window.panes.reveal(node_ref(1))
+    app.window.registry.actions["node.crash"].trigger()
+    dialog = app.window.findChild(ConfirmDialog)
+    assert dialog is not None
+    line = dialog.forecast
+    assert line is not None
+    qtbot.waitUntil(lambda: "1 virtual machine will be restarted within" in line.text, timeout=_LONG_MS)
+    assert cluster.nodes[NodeId(1)].state is NodeState.UP, "a forecast changes nothing"
+    dialog.reject()

@@ -1,0 +1,108 @@
+"""Nodes set up wrongly through the window: by right click, seen in the tree and on the page, found by validation,
+undone, and set right."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from msgspec.structs import replace
+from PySide6.QtCore import Qt
+from PySide6.QtWidgets import QPushButton
+from pytestqt.qtbot import QtBot
+
+from by_hand import cluster_of
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.nodes import NodeState
+from hvgui.cluster.results.validation import Verdict
+from hvgui.cluster.values.ids import NodeId
+from hvgui.gui.model.labels.nodes import misconfiguration_text, node_look, node_state, virtualization_text
+from hvgui.gui.model.objects import node_ref
+from hvgui.gui.shell.application import Application
+from hvgui.gui.shell.menus.time_commands import set_speed
+from hvgui.gui.widgets.dialogs import ConfirmDialog
+from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
+from hvgui.lab.validation.running import BY_ID, ValidationPlan, validate
+from small_cluster import small_record, small_vm
+
+_LONG_MS = 40_000
+Furnish = Callable[[ClusterRecord], Application]
+
+
+def _record() -> ClusterRecord:
+    record = small_record(tuple(small_vm(number, owner=number) for number in range(3)), nodes=3)
+    nodes = tuple(replace(node, domain="lab.example") for node in record.nodes)
+    return replace(record, domain="lab.example", nodes=nodes)
+
+
+def _choose(app: Application, node: int) -> None:
+    assert app.window.panes is not None
+    app.window.panes.reveal(node_ref(node))
+    app.window.context.refs = (node_ref(node),)
+    app.window.registry.refresh()
+
+
+def _give(app: Application, command: str) -> None:
+    app.window.registry.refresh()
+    action = app.window.registry.actions[command]
+    assert action.isEnabled(), action.toolTip()
+    action.trigger()
+
+
+def _verdict(app: Application, test: str) -> Verdict:
+    (result,) = validate(cluster_of(app), ValidationPlan((BY_ID[test],))).results
+    return result.verdict
+
+
+def test_a_firewall_cuts_a_node_off_and_is_opened_again(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(_record())
+    cluster = cluster_of(app)
+    _choose(app, 1)
+    _give(app, "node.firewall")
+    asked = next(one for one in app.window.findChildren(ConfirmDialog) if one.isVisible())
+    button = asked.findChild(QPushButton, "confirm go")
+    assert button is not None
+    qtbot.mouseClick(button, Qt.MouseButton.LeftButton)
+    qtbot.waitUntil(lambda: cluster.nodes[NodeId(1)].blocks_cluster_traffic, timeout=_LONG_MS)
+    assert node_state(cluster.nodes[NodeId(1)]) == "Up, firewall blocks cluster traffic"
+    assert _verdict(app, "network.firewall") is Verdict.FAILED
+    set_speed(app.window.context, AS_FAST_AS_POSSIBLE)
+    qtbot.waitUntil(lambda: cluster.nodes[NodeId(1)].state is NodeState.ISOLATED, timeout=_LONG_MS)
+    assert node_state(cluster.nodes[NodeId(1)]) == "Isolated by its firewall"
+    _choose(app, 1)
+    action = app.window.registry.actions["node.firewall"]
+    assert action.text() == "Allow cluster traffic in firewall"
+    action.trigger()
+    qtbot.waitUntil(lambda: cluster.nodes[NodeId(1)].state is NodeState.UP, timeout=_LONG_MS)
+    assert _verdict(app, "network.firewall") is Verdict.SUCCESS
+
+
+def test_validation_only_misconfiguration_is_shown_in_the_tree_and_undone(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(_record())
+    cluster = cluster_of(app)
+    _choose(app, 2)
+    _give(app, "node.driver")
+    qtbot.waitUntil(lambda: bool(cluster.nodes[NodeId(2)].set_up_wrongly), timeout=_LONG_MS)
+    node = cluster.nodes[NodeId(2)]
+    assert (node_state(node), node_look(node)[0]) == ("Up, misconfigured", "adjustments")
+    assert misconfiguration_text(cluster, node) == "driver"
+    assert _verdict(app, "system.drivers") is Verdict.WARNING
+    panes = app.window.panes
+    assert panes is not None
+    told = "NODE3 uses an unsigned driver: oldnic.sys"
+    qtbot.waitUntil(lambda: told in [one.message for one in panes.events.model.events], timeout=_LONG_MS)
+    undo = app.window.registry.actions["edit.undo"]
+    qtbot.waitUntil(undo.isEnabled, timeout=_LONG_MS)
+    undo.trigger()
+    qtbot.waitUntil(lambda: not cluster_of(app).nodes[NodeId(2)].set_up_wrongly, timeout=_LONG_MS)
+    assert _verdict(app, "system.drivers") is Verdict.SUCCESS
+
+
+def test_firmware_change_says_when_it_takes_effect(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(_record())
+    cluster = cluster_of(app)
+    _choose(app, 0)
+    _give(app, "node.virtualisation")
+    qtbot.waitUntil(lambda: cluster.nodes[NodeId(0)].virtualisation_at_start is False, timeout=_LONG_MS)
+    assert virtualization_text(cluster.nodes[NodeId(0)]) == "on (off after the next start)"
+    _choose(app, 0)
+    assert app.window.registry.actions["node.virtualisation"].text() == "Turn on hardware virtualization"

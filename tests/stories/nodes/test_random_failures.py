@@ -1,0 +1,64 @@
+"""Chaos mode through the window: faults are chosen, come by themselves, are seen, and are stopped."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from PySide6.QtCore import Qt
+from PySide6.QtWidgets import QPushButton
+from pytestqt.qtbot import QtBot
+
+from by_hand import main_button, page_in_sight, press, words
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.settings import Chaos, FaultKind
+from hvgui.gui.features.nodes.random_failure_commands import band_text
+from hvgui.gui.model.objects import Kind, Ref
+from hvgui.gui.shell.application import Application
+from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
+from small_cluster import small_record, small_vm
+
+_LONG_MS = 40_000
+Furnish = Callable[[ClusterRecord], Application]
+
+
+def test_random_failures_are_shown_in_a_band_and_stopped(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(small_record(vms=tuple(small_vm(number, owner=number) for number in range(3)), nodes=3))
+    assert app.bridge is not None
+    cluster, actions, band = app.bridge.cluster, app.window.registry.actions, app.window.band.chaos
+    assert app.window.panes is not None
+    app.window.panes.reveal(Ref(Kind.CLUSTER))
+    assert not actions["cluster.chaos-stop"].isEnabled()
+    assert "Random failures are already off" in actions["cluster.chaos-stop"].toolTip()
+    actions["cluster.chaos"].trigger()
+    page = page_in_sight(app, "chaos")
+    page["chaos kinds"].value = ()
+    assert not main_button(page).isEnabled(), "without any kind"
+    page["chaos kinds"].value = (FaultKind.LINK,)
+    page["chaos rate"].value = 360.0
+    page["chaos mending"].value = 60.0
+    press(qtbot, page, "another seed")
+    page["chaos seed"].value = 7
+    assert words(page, "meaning") == "On average one every 10 s, and 6.0 active at the same time."
+    press(qtbot, page)
+    qtbot.waitUntil(lambda: "link failures, seed 7" in band.text, timeout=_LONG_MS)
+    assert cluster.chaos == Chaos(360.0, (FaultKind.LINK,), 7, 60.0, since_ns=cluster.chaos.since_ns)
+    app.bridge.session.set_speed(AS_FAST_AS_POSSIBLE)
+    qtbot.waitUntil(lambda: cluster.chaos.last_fault >= 5, timeout=_LONG_MS)
+    shown = app.window.panes.events.model
+    qtbot.waitUntil(lambda: any(one.message.startswith("Random failure: ") for one in shown.rows), timeout=_LONG_MS)
+    stop = band.findChild(QPushButton, "band cluster.chaos-stop")
+    assert stop is not None
+    qtbot.mouseClick(stop, Qt.MouseButton.LeftButton)
+    qtbot.waitUntil(lambda: not band.text, timeout=_LONG_MS)
+    assert cluster.chaos.faults_per_hour == 0.0
+    assert not app.window.band.isVisible()
+
+
+def test_band_names_a_few_kinds_and_counts_many() -> None:
+    cluster = Cluster(small_record())
+    assert band_text(cluster) == ""
+    cluster.put(Chaos(12.0, (), 3, last_fault=2))
+    assert "one every 5 min on average (all types, seed 3). 2 so far." in band_text(cluster)
+    cluster.put(Chaos(12.0, tuple(FaultKind)[:4], 3))
+    assert "(4 types, seed 3)" in band_text(cluster)

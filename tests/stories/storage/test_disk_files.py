@@ -1,0 +1,171 @@
+"""Disk files through the window: made, inspected, edited with progress, called off."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+from pathlib import Path
+from typing import TypeVar
+
+import pytest
+from msgspec.structs import replace
+from PySide6.QtCore import QEvent
+from PySide6.QtWidgets import QApplication
+from pytestqt.qtbot import QtBot
+
+from by_hand import main_button, press, words
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.values.units import GIB, MIB
+from hvgui.exchange.vhd.image import describe_disk
+from hvgui.exchange.vhd.vhd_format import VhdType
+from hvgui.exchange.vhd.writing import create_disk, footer_of, new_file, writer_for
+from hvgui.gui.features.storage.vhd_dialogs import InspectDiskPage
+from hvgui.gui.features.vms.import_export.export_dialog import ExportPage
+from hvgui.gui.model.objects import vm_ref
+from hvgui.gui.shell.application import Application
+from hvgui.gui.shell.main_window import MainWindow
+from hvgui.gui.style.theme import Theme
+from hvgui.gui.widgets.forms.file_forms import WorkPage
+from hvgui.gui.widgets.forms.form_page import FormPage
+from storage_labs import busy_guest, storage_record
+
+_LONG_MS = 20_000
+Furnish = Callable[[ClusterRecord], Application]
+P = TypeVar("P", bound=FormPage)
+
+
+@pytest.fixture
+def window(qtbot: QtBot, qapp: QApplication) -> Iterator[MainWindow]:
+    """The window without a lab."""
+    made = MainWindow(Theme(qapp))
+    qtbot.addWidget(made)
+    made.show()
+    yield made
+    made.close()
+    QApplication.sendPostedEvents(None, QEvent.Type.DeferredDelete.value)
+
+
+def _open(window: MainWindow, command: str, kind: type[P]) -> P:
+    window.registry.actions[command].trigger()
+    return next(one for one in window.findChildren(kind) if one.isVisible())
+
+
+def _do(qtbot: QtBot, page: WorkPage, what: object) -> str:
+    page["type" if isinstance(what, VhdType) else "doing"].value = what
+    press(qtbot, page)
+    qtbot.waitUntil(lambda: not page.work.is_busy, timeout=_LONG_MS)
+    return page.told.text()
+
+
+def test_disk_file_is_created_inspected_and_edited(qtbot: QtBot, window: MainWindow, tmp_path: Path) -> None:
+    base, child = tmp_path / "base.vhd", tmp_path / "child.avhd"
+    new = _open(window, "disk-file.new", WorkPage)
+    new["disk file"].value = base
+    assert not main_button(new).isEnabled()
+    new["size"].value = 100 * GIB
+    assert "was created with 100 GB" in _do(qtbot, new, VhdType.DYNAMIC)
+    new["disk file"].value = child
+    new["parent file"].value = base
+    assert "was created with 100 GB" in _do(qtbot, new, VhdType.DIFFERENCING)
+    press(qtbot, new, "cancel")
+    look = _open(window, "disk-file.inspect", InspectDiskPage)
+    look["disk file"].value = child
+    names = [look.chain.topLevelItem(row).text(0) for row in range(2)]  # type: ignore[union-attr]
+    assert names == ["child.avhd", "base.vhd"]
+    assert "No errors were found." in look.told.toPlainText()
+    press(qtbot, look, "cancel")
+    edit = _open(window, "disk-file.edit", WorkPage)
+    edit["disk file"].value = child
+    edit["doing"].value = "expand"
+    assert "has the size of its parent" in words(edit, "problems")
+    edit["new file"].value = tmp_path / "merged.vhd"
+    assert _do(qtbot, edit, "merge-new") == "Merged into merged.vhd."
+    assert _do(qtbot, edit, "merge-parent") == "Merged into base.vhd."
+    edit["disk file"].value = tmp_path / "merged.vhd"
+    edit["size"].value = 200 * GIB
+    assert _do(qtbot, edit, "expand") == "Done."
+    assert describe_disk(tmp_path / "merged.vhd").size_bytes == 200 * GIB
+    assert "freed" in _do(qtbot, edit, "compact")
+    press(qtbot, edit, "cancel")
+
+
+def test_name_without_an_extension_becomes_a_vhdx(qtbot: QtBot, window: MainWindow, tmp_path: Path) -> None:
+    new = _open(window, "disk-file.new", WorkPage)
+    new["disk file"].value = tmp_path / "disk"
+    new["size"].value = GIB
+    assert "disk.vhdx was created" in _do(qtbot, new, VhdType.DYNAMIC)
+    press(qtbot, new, "cancel")
+    edit = _open(window, "disk-file.edit", WorkPage)
+    edit["disk file"].value = tmp_path / "disk.vhdx"
+    edit["new file"].value = tmp_path / "old.vhd"
+    assert _do(qtbot, edit, "convert-dynamic") == "Done."
+    press(qtbot, edit, "cancel")
+    look = _open(window, "disk-file.inspect", InspectDiskPage)
+    look["disk file"].value = tmp_path / "disk.vhdx"
+    told = look.told.toPlainText()
+    assert "VHDX, unique ID" in told
+    assert "No errors were found." in told
+    look["disk file"].value = tmp_path / "old.vhd"
+    assert "VHD, unique ID" in look.told.toPlainText()
+    press(qtbot, look, "cancel")
+
+
+def test_long_conversion_is_canceled(qtbot: QtBot, window: MainWindow, tmp_path: Path) -> None:
+    path = tmp_path / "big.vhd"
+    with new_file(path) as file:
+        writer = writer_for(file, footer_of(VhdType.DYNAMIC, 100 * GIB), path)
+        for number in range(400):
+            writer.write(number * 64 * MIB, b"\1" * 2 * MIB)
+        writer.finish()
+    edit = _open(window, "disk-file.edit", WorkPage)
+    edit["disk file"].value = path
+    edit["new file"].value = tmp_path / "fixed.vhd"
+    edit["doing"].value = "convert-fixed"
+    press(qtbot, edit)
+    qtbot.waitUntil(lambda: edit.bar.value() > 0 or not edit.work.is_busy, timeout=_LONG_MS)
+    press(qtbot, edit, "cancel")
+    qtbot.waitUntil(lambda: not edit.work.is_busy, timeout=_LONG_MS)
+    assert edit.told.text() == "Canceled. Nothing was changed."
+    assert [one.name for one in tmp_path.iterdir()] == ["big.vhd"]
+    press(qtbot, edit, "cancel")
+
+
+def test_damage_is_shown_and_a_lost_parent_is_reconnected(qtbot: QtBot, window: MainWindow, tmp_path: Path) -> None:
+    base, child = tmp_path / "base.vhd", tmp_path / "child.avhd"
+    create_disk(base, VhdType.DYNAMIC, GIB)
+    create_disk(child, VhdType.DIFFERENCING, parent=base)
+    (tmp_path / "away").mkdir()
+    moved = base.rename(tmp_path / "away" / "moved.vhd")
+    look = _open(window, "disk-file.inspect", InspectDiskPage)
+    look["disk file"].value = child
+    assert "its parent base.vhd is missing" in look.told.toPlainText()
+    press(qtbot, look, "cancel")
+    edit = _open(window, "disk-file.edit", WorkPage)
+    edit["disk file"].value = child
+    assert "is missing" in words(edit, "problems")
+    edit["parent file"].value = moved
+    assert _do(qtbot, edit, "reconnect") == "Done."
+    assert describe_disk(child).parents == (str(moved),)
+    edit["disk file"].value = tmp_path / "none.vhd"
+    assert "doesn't exist" in words(edit, "problems")
+    press(qtbot, edit, "cancel")
+
+
+def test_a_vm_is_exported_to_a_real_folder(qtbot: QtBot, furnished: Furnish, tmp_path: Path) -> None:
+    app = furnished(storage_record(replace(busy_guest(), state=VmState.OFF, assigned_bytes=0), busy_guest(1)))
+    registry, panes = app.window.registry, app.window.panes
+    assert panes is not None
+    panes.reveal(vm_ref(1))
+    assert "Shut it down or save it first" in registry.actions["vm.export"].toolTip()
+    panes.reveal(vm_ref(0))
+    registry.actions["vm.export"].trigger()
+    page = next(one for one in app.window.findChildren(ExportPage) if one.isVisible())
+    page["export folder"].value = tmp_path / "none"
+    assert not main_button(page).isEnabled()
+    page["export folder"].value = tmp_path
+    assert "appears as 10 GB" in words(page, "export about")
+    press(qtbot, page)
+    qtbot.waitUntil(lambda: not page.work.is_busy, timeout=_LONG_MS)
+    assert page.told.text() == f"Exported to {tmp_path / 'VM00'}."
+    assert describe_disk(tmp_path / "VM00" / "Virtual Hard Disks" / "system0.vhd").size_bytes == 40 * GIB
+    assert words(page, "problems") == "The export is complete."

@@ -1,0 +1,239 @@
+"""Storage as a person works with it: disks hot-added and found again, volumes made, paths cut, a volume in maintenance,
+four migrations compared; on the small business with the engine running."""
+
+from __future__ import annotations
+
+from typing import TypeVar
+
+from PySide6.QtCore import Qt
+from PySide6.QtWidgets import QDialog, QMenu, QTreeWidget
+from pytestqt.qtbot import QtBot
+
+from by_hand import choose, give, in_sight, page_in_sight, press, words
+from hvgui.cluster.records.storage import Controller, DiskKind, LunUse, Slot, VolumeState
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.rules.guests import guest_disks
+from hvgui.cluster.rules.storage_access import volume_state
+from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId, VolumeId
+from hvgui.cluster.values.units import TIB
+from hvgui.gui.features.migration.storage_migration import StorageComparisonDialog
+from hvgui.gui.features.storage.disks.add_disk_form import AddDisksPage
+from hvgui.gui.features.storage.disks.disk_draft import DiskSource
+from hvgui.gui.features.storage.disks.disk_management import DiskManagement
+from hvgui.gui.features.storage.disks.partition_bars import DiskSelection
+from hvgui.gui.model.objects import Kind, Ref, disk_ref, node_ref, vm_ref
+from hvgui.gui.shell.application import Application
+from hvgui.gui.shell.menus.all_commands import BY_ID
+from hvgui.gui.shell.menus.command_menus import ChoiceMenu
+from hvgui.requests.migration.quick_migration import MoveVm
+
+_LONG_MS = 20_000
+SAMPLE = "small-business"
+"""What the fixture `app` opens."""
+FIRST_FREE: Slot = (Controller.SCSI, 0, 1)
+
+
+def _sql(app: Application) -> VmId:
+    assert app.bridge is not None
+    return next(vm.id for vm in app.bridge.cluster.vms.values() if vm.name == "SQL01")
+
+
+D = TypeVar("D", bound=QDialog)
+
+
+def _guest_menu(dialog: DiskManagement, chosen: DiskSelection, title: str) -> None:
+    dialog.bars.choose(chosen)
+    menu = dialog.menu_for(chosen)
+    action = next(one for one in menu.actions() if one.text().startswith(title))
+    assert action.isEnabled(), action.toolTip()
+    action.trigger()
+    menu.deleteLater()
+
+
+def test_a_disk_is_added_used_removed_and_found_again(qtbot: QtBot, app: Application) -> None:
+    assert app.bridge is not None
+    cluster, vm = app.bridge.cluster, _sql(app)
+    choose(app, vm_ref(vm))
+    give(app, "vm.add-disk")
+    page = in_sight(app, AddDisksPage)
+    page["disk name"].value = "journal"
+    page["disk size"].value = "20 GB"
+    page["format disk"].value = False
+    press(qtbot, page)
+    qtbot.waitUntil(lambda: len(cluster.vms[vm].disks) == 3, timeout=_LONG_MS)
+    press(qtbot, page, "cancel")
+    assert cluster.vms[vm].state is VmState.RUNNING
+    assert cluster.vms[vm].disks[-1].slot == FIRST_FREE
+    # In the guest: not initialised, then a volume of its own.
+    give(app, "vm.disk-management")
+    management = in_sight(app, DiskManagement)
+    qtbot.waitUntil(lambda: management.bars.disk(2) is not None, timeout=_LONG_MS)
+    _guest_menu(management, DiskSelection(2), "Initialize disk")
+    press(qtbot, page_in_sight(app, "initialise disk"))
+    qtbot.waitUntil(lambda: guest_disks(cluster.vms[vm])[2].contents.style is not None, timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: _shows(management, 2, initialised=True), timeout=_LONG_MS)
+    _guest_menu(management, DiskSelection(2, 0), "New simple volume")
+    volume = page_in_sight(app, "new volume")
+    volume["volume label"].value, volume["access"].value = "Journal", "J"
+    press(qtbot, volume)
+    qtbot.waitUntil(lambda: _letters(app, vm) == ["C", "E", "J"], timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: management.volumes.topLevelItemCount() == 4, timeout=_LONG_MS)
+    # Out and in again.
+    app.window.context.refs = (disk_ref(vm, FIRST_FREE),)
+    app.window.registry.refresh()
+    give(app, "disk.remove")
+    press(qtbot, page_in_sight(app, "remove disk"))
+    qtbot.waitUntil(lambda: len(cluster.detached_disks) == 1, timeout=_LONG_MS)
+    assert _letters(app, vm) == ["C", "E"]
+    app.window.context.refs = (vm_ref(vm),)
+    app.window.registry.refresh()
+    give(app, "vm.add-disk")
+    page = in_sight(app, AddDisksPage)
+    page["disk source"].value = DiskSource.EXISTING
+    page["disk slot"].value = (Controller.SCSI, 0, 9)
+    press(qtbot, page)
+    qtbot.waitUntil(lambda: _letters(app, vm) == ["C", "E", "J"], timeout=_LONG_MS)
+    assert cluster.vms[vm].disks[-1].slot == (Controller.SCSI, 0, 9)
+    management.close()
+
+
+def _shows(management: DiskManagement, number: int, *, initialised: bool) -> bool:
+    disk = management.bars.disk(number)
+    return disk is not None and (disk.contents.style is not None) == initialised
+
+
+def _letters(app: Application, vm: VmId) -> list[str]:
+    assert app.bridge is not None
+    disks = guest_disks(app.bridge.cluster.vms[vm])
+    return sorted(part.letter for disk in disks for part in disk.contents.partitions if part.letter)
+
+
+def test_a_new_lun_becomes_a_volume(qtbot: QtBot, app: Application) -> None:
+    assert app.bridge is not None
+    cluster = app.bridge.cluster
+    choose(app, Ref(Kind.STORAGE))
+    give(app, "lun.create")
+    page = page_in_sight(app, "new lun")
+    page["lun name"].value, page["lun size"].value = "ARCHIVE", 2 * TIB
+    press(qtbot, page)
+    qtbot.waitUntil(lambda: len(cluster.luns) == 4, timeout=_LONG_MS)
+    choose(app, Ref(Kind.VOLUMES))
+    give(app, "csv.add")
+    storage = page_in_sight(app, "add storage")
+    listed = storage.findChild(QTreeWidget)
+    assert listed is not None
+    first, last = listed.topLevelItem(0), listed.topLevelItem(3)
+    assert first is not None
+    assert last is not None
+    assert (first.text(0), bool(first.flags() & Qt.ItemFlag.ItemIsEnabled)) == ("ARCHIVE", True)
+    assert "already" in last.text(3)
+    first.setCheckState(0, Qt.CheckState.Checked)
+    press(qtbot, storage, "apply")
+    qtbot.waitUntil(lambda: len(cluster.volumes) == 4, timeout=_LONG_MS)
+    assert cluster.luns[LunId(3)].use is LunUse.SHARED_VOLUME
+    panes = app.window.panes
+    assert panes is not None
+    qtbot.waitUntil(lambda: panes.model.index_of_ref(Ref(Kind.VOLUME, 3)).isValid(), timeout=_LONG_MS)
+
+
+def _submenu(app: Application, ref: Ref, command: str) -> QMenu:
+    """The choices of a command for an object of the tree."""
+    choose(app, ref)
+    submenu = ChoiceMenu(BY_ID[command], app.window.registry, app.window)
+    submenu.aboutToShow.emit()
+    return submenu
+
+
+def test_a_path_fails_and_the_volume_is_seen_as_redirected(qtbot: QtBot, app: Application) -> None:
+    assert app.bridge is not None
+    cluster = app.bridge.cluster
+    volume = cluster.volumes[VolumeId(0)]
+    node = next(one for one in cluster.nodes if one != volume.coordinator)
+    menu = _submenu(app, node_ref(node), "path.fail")
+    menu.actions()[0].trigger()
+    menu.window().close()
+    qtbot.waitUntil(lambda: (node, SanId(0)) in cluster.paths, timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: volume_state(cluster, volume) is VolumeState.REDIRECTED, timeout=_LONG_MS)
+    panes = app.window.panes
+    assert panes is not None
+    index = panes.model.index_of_ref(Ref(Kind.VOLUME, 0))
+    assert panes.model.index(index.row(), 1, index.parent()).data() == "Redirected"
+    # What goes over the network is seen in the volume's figures.
+    give(app, "time.play")
+    app.window.time_row.speed_wanted.emit(60.0)
+    qtbot.waitUntil(lambda: _redirected(app) > 0, timeout=_LONG_MS)
+    choose(app, Ref(Kind.VOLUME, 0))
+    menu = _submenu(app, Ref(Kind.VOLUME, 0), "volume.move")
+    assert [action.isEnabled() for action in menu.actions()].count(True) == 1, "not there, and not without a path"
+    menu.window().close()
+
+
+def _redirected(app: Application) -> float:
+    assert app.bridge is not None
+    sample = app.bridge.latest
+    return 0.0 if sample is None else float(sample.volume_redirected_bytes_per_second.sum())
+
+
+def test_maintenance_saves_the_vms_and_brings_the_volume_back(qtbot: QtBot, app: Application) -> None:
+    assert app.bridge is not None
+    cluster = app.bridge.cluster
+    choose(app, Ref(Kind.VOLUME, 2))
+    give(app, "volume.maintenance-on")
+    confirm = app.window.findChild(QDialog, "confirm")
+    assert isinstance(confirm, QDialog)
+    press(qtbot, confirm, "confirm go")
+    app.window.time_row.speed_wanted.emit(600.0)
+    qtbot.waitUntil(lambda: cluster.volumes[VolumeId(2)].state is VolumeState.MAINTENANCE, timeout=_LONG_MS)
+    users = [cluster.vms[vm].state for vm in cluster.vms_on_volume(VolumeId(2))]
+    assert set(users) <= {VmState.SAVED, VmState.OFF}
+    assert VmState.SAVED in users
+    qtbot.waitUntil(app.window.registry.actions["volume.maintenance-off"].isEnabled, timeout=_LONG_MS)
+    give(app, "volume.maintenance-off")
+    qtbot.waitUntil(lambda: cluster.volumes[VolumeId(2)].state is VolumeState.DIRECT, timeout=_LONG_MS)
+
+
+def test_removing_a_disk_asks_about_its_file(qtbot: QtBot, app: Application) -> None:
+    assert app.bridge is not None
+    cluster, vm = app.bridge.cluster, _sql(app)
+    data = next(disk for disk in cluster.vms[vm].disks if disk.controller is Controller.SCSI)
+    used = cluster.volumes[data.volume].used_bytes if data.volume is not None else 0
+    app.window.context.refs = (disk_ref(vm, data.slot),)
+    app.window.registry.refresh()
+    give(app, "disk.remove")
+    page = page_in_sight(app, "remove disk")
+    page["delete file"].value = True
+    assert "permanently deleted" in words(page, "advice")
+    press(qtbot, page)
+    qtbot.waitUntil(lambda: len(cluster.vms[vm].disks) == 1, timeout=_LONG_MS)
+    assert not cluster.detached_disks
+    assert data.volume is not None
+    assert cluster.volumes[data.volume].used_bytes == used - data.file_bytes
+    assert data.kind is DiskKind.DYNAMIC
+
+
+def test_four_migrations_show_the_benefit_of_a_shared_volume(qtbot: QtBot, app: Application) -> None:
+    vm = _sql(app)
+    choose(app, vm_ref(vm))
+    give(app, "vm.compare-storage")
+    dialog = in_sight(app, StorageComparisonDialog)
+    qtbot.waitUntil(lambda: all(way.seconds is not None for way in dialog.ways), timeout=60_000)
+    live, live_lun, quick, quick_lun = (way.seconds for way in dialog.ways)
+    assert live is not None
+    assert live_lun is not None
+    assert quick is not None
+    assert quick_lun is not None
+    assert live_lun[1] - live[1] > 1.0, "the LUN's own way is part of the blackout"
+    assert quick_lun[1] - quick[1] > 1.0
+    assert quick[1] > live[1]
+    assert "saves" in dialog.gain.text()
+    assert "(current)" not in dialog.bars.accessibleDescription()
+    bridge = app.bridge
+    assert bridge is not None
+    to = NodeId(int(dialog.target.currentData()))
+    bridge.submit(MoveVm(vm, to))
+    bridge.session.set_speed(100.0)
+    bridge.session.play()
+    qtbot.waitUntil(lambda: bridge.cluster.vms[vm].owner == to, timeout=_LONG_MS)
+    dialog.ask()
+    assert dialog.target.findData(int(to)) == -1, "it is there already"
+    dialog.close()

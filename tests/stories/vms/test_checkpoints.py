@@ -1,0 +1,344 @@
+"""Snapshots through the window: taken, gone back to, renamed, deleted; the tree with Now, and what is to be merged."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+import pytest
+from msgspec.structs import replace
+from PySide6.QtCore import Qt
+from PySide6.QtWidgets import QLabel, QTreeWidgetItem, QWidget
+from pytestqt.qtbot import QtBot
+
+from by_hand import choose, give, in_sight, main_button, page_in_sight, press, words
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.snapshots import shown
+from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.records.vm_settings import Clients, VideoStream
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.releases.profiles import PROFILES, Profile
+from hvgui.cluster.values.ids import TaskId, VmId
+from hvgui.cluster.values.units import GIB
+from hvgui.gui.features.history.task_list import TaskModel
+from hvgui.gui.features.vms.checkpoints.dialogs import ApplyPage
+from hvgui.gui.features.vms.checkpoints.tab import SnapshotsTab
+from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.model.objects import vm_ref
+from hvgui.gui.shell.application import Application
+from hvgui.gui.shell.menus.all_commands import BY_ID
+from hvgui.gui.widgets.forms.form_page import ReadingPage
+from hvgui.requests.vms.lifecycle import TurnOffVm
+from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, TakeSnapshot
+from snapshot_labs import R2, machine, snapshot_lab
+from storage_labs import busy_guest, storage_record
+
+_LONG_MS = 20_000
+VM = VmId(0)
+Furnish = Callable[[ClusterRecord], Application]
+
+
+def _bridge(app: Application) -> Bridge:
+    assert app.bridge is not None
+    return app.bridge
+
+
+def _tab(app: Application) -> SnapshotsTab:
+    panes = app.window.panes
+    assert panes is not None
+    panes.reveal(vm_ref(VM))
+    panes.details.open_tab("snapshots")
+    return panes.details.findChildren(SnapshotsTab)[0]
+
+
+def _rows(tab: SnapshotsTab) -> list[str]:
+    """The tree, each name indented by its depth."""
+
+    def below(item: QTreeWidgetItem, depth: int) -> list[str]:
+        found = ["  " * depth + item.text(0)]
+        for row in range(item.childCount()):
+            found += below(item.child(row), depth + 1)
+        return found
+
+    tops = [tab.tree.topLevelItem(row) for row in range(tab.tree.topLevelItemCount())]
+    return [line for top in tops if top is not None for line in below(top, 0)]
+
+
+def _take(qtbot: QtBot, app: Application, tab: SnapshotsTab, name: str) -> None:
+    count = len(_bridge(app).cluster.vms[VM].snapshots)
+    qtbot.mouseClick(tab.buttons["take"], Qt.MouseButton.LeftButton)
+    page = page_in_sight(app, "name snapshot")
+    page["snapshot name"].value = name
+    press(qtbot, page)
+    vms = _bridge(app).cluster.vms
+    qtbot.waitUntil(lambda: len(vms[VM].snapshots) == count + 1 and vms[VM].task is None, timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: any(name in row for row in _rows(tab)), timeout=_LONG_MS)
+
+
+def _choose(tab: SnapshotsTab, name: str) -> None:
+    found = tab.tree.findItems(name, Qt.MatchFlag.MatchExactly | Qt.MatchFlag.MatchRecursive)
+    tab.tree.setCurrentItem(found[0])
+
+
+def test_a_tree_grows_branches_and_is_pruned(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(storage_record(busy_guest()))
+    bridge = _bridge(app)
+    bridge.session.set_speed(600.0)
+    bridge.session.play()
+    tab = _tab(app)
+    vms = bridge.cluster.vms
+    assert not tab.empty.isHidden()
+    assert "no snapshot to return to" in tab.buttons["revert"].toolTip()
+    _take(qtbot, app, tab, "clean")
+    _take(qtbot, app, tab, "patched")
+    assert _rows(tab) == ["clean", "  patched", "    Now"]
+    files = tab.chain.texts()
+    assert [row[:3] for row in files[1:4]] == [
+        ["system0.vhd", "clean", "dynamically expanding"],
+        ["system0_0001.avhd", "patched", "differencing"],
+        ["system0_0002.avhd", "Now", "differencing"],
+    ]
+    # Back, and on in another branch.
+    _choose(tab, "clean")
+    qtbot.mouseClick(tab.buttons["apply"], Qt.MouseButton.LeftButton)
+    dialog = in_sight(app, ApplyPage)
+    assert "will return to its state in 'clean'" in _text(dialog)
+    assert "will lose all changes since its last" in _text(dialog)
+    qtbot.waitUntil(lambda: "Will take effect immediately" in _text(dialog), timeout=_LONG_MS)
+    press(qtbot, dialog)
+    qtbot.waitUntil(lambda: vms[VM].state is VmState.SAVED, timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: _rows(tab) == ["clean", "  patched", "  Now"], timeout=_LONG_MS)
+    _choose(tab, "patched")
+    qtbot.keyClick(tab, Qt.Key.Key_F2)
+    rename = page_in_sight(app, "rename snapshot")
+    rename["snapshot name"].value = "July patches"
+    press(qtbot, rename)
+    qtbot.waitUntil(lambda: "  July patches" in _rows(tab), timeout=_LONG_MS)
+    qtbot.mouseClick(tab.buttons["settings"], Qt.MouseButton.LeftButton)
+    settings = in_sight(app, ReadingPage)
+    said = [label.text() for label in settings.findChildren(QLabel)]
+    assert said[said.index("Startup memory") + 1] == "2 GB"
+    press(qtbot, settings, "cancel")
+    # Deleted: at once where nobody builds on it.
+    _choose(tab, "July patches")
+    qtbot.keyClick(tab, Qt.Key.Key_Delete)
+    press(qtbot, page_in_sight(app, "delete snapshot"))
+    qtbot.waitUntil(lambda: _rows(tab) == ["clean", "  Now"], timeout=_LONG_MS)
+    assert len(vms[VM].snapshots) == 1
+
+
+def test_a_merge_waits_until_the_vm_is_off(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(storage_record(busy_guest(growth=5e6)))
+    bridge = _bridge(app)
+    bridge.session.set_speed(600.0)
+    bridge.session.play()
+    tab = _tab(app)
+    vms = bridge.cluster.vms
+    _take(qtbot, app, tab, "before")
+    _choose(tab, "before")
+    qtbot.mouseClick(tab.buttons["delete"], Qt.MouseButton.LeftButton)
+    page = page_in_sight(app, "delete snapshot")
+    qtbot.waitUntil(lambda: "Its files will be merged later" in words(page, "forecast"), timeout=_LONG_MS)
+    assert "Merging will copy" in words(page, "forecast")
+    press(qtbot, page)
+    qtbot.waitUntil(lambda: "Merge pending for 1 deleted snapshot" in tab.chain.total.text(), timeout=_LONG_MS)
+    assert _rows(tab) == ["before (deleted, merge pending)", "  Now"]
+    _choose(tab, "before (deleted, merge pending)")
+    assert not tab.buttons["apply"].isEnabled()
+    assert "'before' has been deleted" in tab.buttons["apply"].toolTip()
+    app.window.registry.actions["vm.shut-down"].trigger()
+    qtbot.waitUntil(lambda: not vms[VM].snapshots, timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: not tab.empty.isHidden(), timeout=_LONG_MS)
+    assert vms[VM].disks[0].path.endswith("system0.vhd")
+
+
+def test_revert_takes_a_snapshot_of_the_current_state_first(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(storage_record(busy_guest()))
+    bridge = _bridge(app)
+    vms = bridge.cluster.vms
+    panes = app.window.panes
+    assert panes is not None
+    panes.reveal(vm_ref(VM))
+    bridge.session.set_speed(600.0)
+    bridge.session.play()
+    app.window.registry.actions["vm.shut-down"].trigger()
+    qtbot.waitUntil(lambda: vms[VM].state is VmState.OFF, timeout=_LONG_MS)
+    tab = _tab(app)
+    _take(qtbot, app, tab, "one")
+    qtbot.waitUntil(app.window.registry.actions["vm.revert"].isEnabled, timeout=_LONG_MS)
+    app.window.registry.actions["vm.revert"].trigger()
+    dialog = in_sight(app, ApplyPage)
+    dialog.takes_first.value = True
+    press(qtbot, dialog)
+    qtbot.waitUntil(lambda: len(vms[VM].snapshots) == 2 and vms[VM].current_snapshot == 1, timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: len(_rows(tab)) == 3 and _rows(tab)[-1] == "  Now", timeout=_LONG_MS)
+
+
+def _text(page: QWidget) -> str:
+    return "\n".join(label.text() for label in page.findChildren(QLabel) if label.isVisible())
+
+
+@pytest.mark.parametrize("profile", [R2, PROFILES["2019"]], ids=["standard", "production"])
+def test_dialogs_say_once_what_is_kept_and_who_is_affected(qtbot: QtBot, furnished: Furnish, profile: Profile) -> None:
+    guest = replace(busy_guest(), clients=Clients(connections=120, video=VideoStream()))
+    app = furnished(replace(storage_record(guest), profile=profile))
+    bridge = _bridge(app)
+    bridge.session.set_speed(600.0)
+    choose(app, vm_ref(VM))
+    give(app, "vm.snapshot")
+    page = page_in_sight(app, "name snapshot")
+    assert ("Saves its memory (2 GB)" in _text(page)) == (profile is R2)
+    assert ("its memory isn't saved" in _text(page)) == (profile is not R2)
+    press(qtbot, page)
+    # Only saving the memory takes time, and so starts the clock.
+    qtbot.waitUntil(lambda: bool(bridge.cluster.vms[VM].snapshots), timeout=_LONG_MS)
+    assert bridge.pace.playing == (profile is R2)
+    qtbot.waitUntil(app.window.registry.actions["vm.revert"].isEnabled, timeout=_LONG_MS)
+    give(app, "vm.revert")
+    page = in_sight(app, ApplyPage)
+    clients = "120 client connections will be lost, and its video stream will stop."
+    qtbot.waitUntil(lambda: clients in _text(page), timeout=_LONG_MS)
+    assert _text(page).count("Start it to continue") == 1
+    assert (main_button(page).text(), main_button(page).isDefault()) == ("Revert", True)
+    press(qtbot, page)
+    assert app.window.panes is not None
+    tasks = app.window.findChildren(TaskModel)[0]
+    taking = "Take snapshot" if profile is R2 else "Take checkpoint"
+    qtbot.waitUntil(lambda: [row[1] for row in tasks.written()] == ["Revert", taking], timeout=_LONG_MS)
+
+
+def _played(app: Application, speed: float = 600.0) -> None:
+    session = _bridge(app).session
+    session.set_speed(speed)
+    session.play()
+
+
+def test_snapshots_of_a_running_vm_are_taken_applied_and_canceled(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(storage_record(busy_guest()))
+    _played(app)
+    tab, vms, tasks = _tab(app), _bridge(app).cluster.vms, _bridge(app).cluster.tasks
+    _take(qtbot, app, tab, "clean")
+    _choose(tab, "clean")
+    # Slowly now: the memory is on its way for 17 seconds.
+    _played(app, 2.0)
+    qtbot.keyClick(tab, Qt.Key.Key_Return)
+    dialog = in_sight(app, ApplyPage)
+    dialog.takes_first.value = True
+    qtbot.waitUntil(lambda: "2 GB of memory will be saved" in _text(dialog), timeout=_LONG_MS)
+    press(qtbot, dialog)
+    qtbot.waitUntil(lambda: vms[VM].task is not None, timeout=_LONG_MS)
+    task = tasks[vms[VM].task]
+    assert task.kind is TaskKind.APPLY_SNAPSHOT
+    app.window.registry.refresh()
+    app.window.registry.actions["vm.cancel-snapshot"].trigger()
+    qtbot.waitUntil(lambda: vms[VM].task is None, timeout=_LONG_MS)
+    assert (len(vms[VM].snapshots), vms[VM].state) == (1, VmState.RUNNING)
+    # Once more, to the end.
+    _choose(tab, "clean")
+    qtbot.waitUntil(tab.buttons["apply"].isEnabled, timeout=_LONG_MS)
+    qtbot.mouseClick(tab.buttons["apply"], Qt.MouseButton.LeftButton)
+    in_sight(app, ApplyPage).takes_first.value = True
+    press(qtbot, in_sight(app, ApplyPage))
+    _played(app)
+    qtbot.waitUntil(lambda: vms[VM].state is VmState.SAVED, timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: len(_rows(tab)) == 3, timeout=_LONG_MS)
+    assert _rows(tab)[0] == "clean"
+    assert _rows(tab)[2] == "  Now"
+
+
+def test_merge_yields_to_a_start_and_is_canceled_and_requested_again(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(storage_record(busy_guest(growth=20e6)))
+    _played(app)
+    tab, vms, registry = _tab(app), _bridge(app).cluster.vms, app.window.registry
+    _take(qtbot, app, tab, "before")
+    qtbot.waitUntil(lambda: vms[VM].disks[0].file_bytes > 4 * GIB, timeout=_LONG_MS)
+    _bridge(app).session.submit(DeleteSnapshot(VM, 1)).result(20)
+    _played(app, 2.0)
+    _bridge(app).session.submit(TurnOffVm(VM)).result(20)
+    qtbot.waitUntil(lambda: _merges(app), timeout=_LONG_MS)
+    model = app.window.panes.tasks.model() if app.window.panes is not None else None
+    assert model is not None
+    texts = lambda: " ".join(str(model.index(0, column).data()) for column in range(model.columnCount()))  # noqa: E731
+    qtbot.waitUntil(lambda: "Merging snapshots: " in texts() and " %" in texts(), timeout=_LONG_MS)
+    assert "Cancel" in texts()
+    qtbot.waitUntil(registry.actions["vm.start"].isEnabled, timeout=_LONG_MS)
+    registry.actions["vm.start"].trigger()
+    qtbot.waitUntil(lambda: vms[VM].state is VmState.STARTING, timeout=_LONG_MS)
+    assert vms[VM].snapshots
+    _played(app)
+    qtbot.waitUntil(lambda: vms[VM].state is VmState.RUNNING, timeout=_LONG_MS)
+    _played(app, 2.0)
+    _bridge(app).session.submit(TurnOffVm(VM)).result(20)
+    qtbot.waitUntil(lambda: _merges(app), timeout=_LONG_MS)
+    registry.refresh()
+    registry.actions["vm.cancel-snapshot"].trigger()
+    qtbot.waitUntil(lambda: vms[VM].task is None, timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: "was canceled" in tab.chain.total.text(), timeout=_LONG_MS)
+    registry.refresh()
+    registry.actions["vm.merge-snapshots"].trigger()
+    _played(app)
+    qtbot.waitUntil(lambda: not vms[VM].snapshots, timeout=_LONG_MS)
+
+
+def _merges(app: Application) -> bool:
+    cluster = _bridge(app).cluster
+    task = cluster.tasks.get(cluster.vms[VM].task or TaskId(-1))
+    return task is not None and task.kind is TaskKind.MERGE
+
+
+def _orchard() -> ClusterRecord:
+    """A VM that is off with 50 snapshots in ten branches."""
+    lab = snapshot_lab()
+    for branch in range(10):
+        if branch:
+            lab.ask(ApplySnapshot(VM, machine(lab).snapshots[branch * 3 - 1].id))
+        for number in range(5):
+            lab.ask(TakeSnapshot(VM, f"branch {branch}, {number}"))
+    return lab.world.cluster.record()
+
+
+def test_fifty_snapshots_in_ten_branches_show_chains_and_work_by_keyboard(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(_orchard())
+    app.window.resize(1280, 800)
+    tab, vms = _tab(app), _bridge(app).cluster.vms
+    assert len(_rows(tab)) == 51
+    assert "has 50 snapshots" in tab.buttons["take"].toolTip()
+    tree = tab.tree
+    deepest = max(len(row) - len(row.lstrip()) for row in _rows(tab)) // 2
+    assert tree.indentation() * deepest <= 200
+    # The chain of what is chosen is strong.
+    _choose(tab, "branch 1, 0")
+    strong = [item.text(1) for item, _ in tab.chain._rows if item.font(0).bold()]
+    assert strong == ["branch 0, 0", "branch 0, 1", "branch 0, 2", "branch 1, 0"]
+    frees = {row[1]: row[5] for row in tab.chain.texts()}
+    assert frees["branch 0, 2"] == "2 branches"
+    assert frees["Now"] == ""
+    assert tab.grab().toImage().width() > 0
+    # The command palette and the menu know which one is chosen.
+    registry = app.window.registry
+    assert registry.context.snapshot is not None
+    choices = {one.title: one.reason for one in BY_ID["vm.snapshots"].choices(registry.context)}  # type: ignore[misc]
+    assert choices["Delete 'branch 1, 0'..."] == ""
+    qtbot.keyClick(tab.tree, Qt.Key.Key_Delete)
+    press(qtbot, page_in_sight(app, "delete snapshot"))
+    _played(app)
+    qtbot.waitUntil(lambda: len(shown(vms[VM].snapshots)) == 49, timeout=_LONG_MS)
+    _choose(tab, "Now")
+    choices = {one.title: one.reason for one in BY_ID["vm.snapshots"].choices(registry.context)}  # type: ignore[misc]
+    assert "Select a snapshot on the Snapshots tab" in choices["Apply..."]
+
+
+def test_snapshots_of_several_vms_are_taken_at_once(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(storage_record(busy_guest(), busy_guest(1)))
+    bridge, panes = _bridge(app), app.window.panes
+    assert panes is not None
+    bridge.session.set_speed(600.0)
+    bridge.session.play()
+    vms = bridge.cluster.vms
+    panes.reveal(vm_ref(VM))
+    app.window.context.refs = tuple(map(vm_ref, vms))
+    app.window.registry.refresh()
+    app.window.registry.actions["vm.snapshot"].trigger()
+    page = page_in_sight(app, "name snapshot")
+    page["snapshot name"].value = "before the patch"
+    press(qtbot, page)
+    qtbot.waitUntil(lambda: all([one.name for one in vm.snapshots] == ["before the patch"] for vm in vms.values()))

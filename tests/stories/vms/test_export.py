@@ -1,0 +1,206 @@
+"""Exports through the window: several at once a result each, room, configuration only, a snapshot, called off."""
+
+from __future__ import annotations
+
+import threading
+from collections.abc import Callable
+from pathlib import Path
+
+import pytest
+from msgspec.structs import replace
+from PySide6.QtCore import Qt
+from pytestqt.qtbot import QtBot
+
+from by_hand import main_button, press, words
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.values.ids import VmId
+from hvgui.cluster.values.units import GIB
+from hvgui.exchange.files import sparse_files
+from hvgui.exchange.vhd.image import describe_disk
+from hvgui.gui.features.vms.checkpoints.tab import SnapshotsTab
+from hvgui.gui.features.vms.import_export import export_dialog
+from hvgui.gui.features.vms.import_export.export_dialog import ExportPage
+from hvgui.gui.model.objects import vm_ref
+from hvgui.gui.shell.application import Application
+from hvgui.gui.shell.menus.all_commands import BY_ID
+from hvgui.requests.vms.snapshots import TakeSnapshot
+from storage_labs import busy_guest, storage_record
+
+_LONG_MS = 20_000
+Furnish = Callable[[ClusterRecord], Application]
+
+
+@pytest.fixture
+def into(tmp_path: Path) -> Path:
+    """Beside the lab's own file."""
+    folder = tmp_path / "exports"
+    folder.mkdir()
+    return folder
+
+
+def _off(number: int) -> VirtualMachine:
+    return replace(busy_guest(number), state=VmState.OFF, assigned_bytes=0)
+
+
+def _open(qtbot: QtBot, app: Application, *vms: int) -> ExportPage:
+    app.window.panes.inventory.tree.choose(vm_ref(vms[0]))  # type: ignore[union-attr]  # a lab is open
+    app.window._take_chosen(tuple(vm_ref(one) for one in vms))
+    action = app.window.registry.actions["vm.export"]
+    qtbot.waitUntil(action.isEnabled, timeout=_LONG_MS)
+    action.trigger()
+    return next(one for one in app.window.findChildren(ExportPage) if one.isVisible())
+
+
+def _rows(page: ExportPage) -> list[tuple[str, str]]:
+    items = [page.list.topLevelItem(row) for row in range(page.list.topLevelItemCount())]
+    return [(item.text(0), item.text(3)) for item in items if item is not None]
+
+
+def _go(qtbot: QtBot, page: ExportPage) -> None:
+    press(qtbot, page)
+    qtbot.waitUntil(lambda: not page.work.is_busy, timeout=_LONG_MS)
+
+
+def test_several_vms_are_exported_each_with_a_result(qtbot: QtBot, furnished: Furnish, into: Path) -> None:
+    app = furnished(storage_record(_off(0), busy_guest(1), _off(2)))
+    page = _open(qtbot, app, 0, 1, 2)
+    page.folder.value = into
+    assert dict(_rows(page))["VM01"].startswith("Can't export VM01 because it is running. Shut it down or save it")
+    assert dict(_rows(page))["VM00"] == dict(_rows(page))["VM02"] == "Ready"
+    assert "1 virtual machine can't be exported now" in words(page, "export about")
+    assert "is available there" in words(page, "export about")
+    _go(qtbot, page)
+    assert page.told.text() == "2 virtual machines exported."
+    assert dict(_rows(page))["VM02"] == f"Exported to {into / 'VM02'}."
+    assert {one.name for one in into.iterdir()} == {"VM00", "VM02"}
+    # Everything is there now: nothing more to do, and why.
+    assert not main_button(page).isEnabled()
+    assert words(page, "problems") == "The export is complete."
+    model = app.window.panes.task_model  # type: ignore[union-attr]  # a lab is open
+    qtbot.waitUntil(lambda: model.rowCount() == 2, timeout=_LONG_MS)
+    assert {model.index(row, 2).data() for row in range(2)} == {f"VM0{n} was exported to {into}." for n in (0, 2)}
+    press(qtbot, page, "cancel")
+    # The folder is remembered.
+    again = _open(qtbot, app, 2)
+    assert again.folder.value == into
+    assert "already exists" in words(again, "problems")
+    press(qtbot, again, "cancel")
+
+
+def test_configuration_only_export_is_small(qtbot: QtBot, furnished: Furnish, into: Path) -> None:
+    app = furnished(storage_record(_off(0)))
+    page = _open(qtbot, app, 0)
+    page.folder.value = into
+    assert "appears as 10 GB" in words(page, "export about")
+    page.configuration_only.value = True
+    assert "Exports the configuration to" in words(page, "export about")
+    _go(qtbot, page)
+    assert not list((into / "VM00" / "Virtual Hard Disks").iterdir())
+    assert list((into / "VM00" / "Virtual Machines").glob("*.xml"))
+    press(qtbot, page, "cancel")
+
+
+def test_insufficient_space_is_reported_beforehand(
+    qtbot: QtBot, furnished: Furnish, into: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    app = furnished(storage_record(_off(0)))
+    monkeypatch.setattr(export_dialog, "_free_bytes", lambda _folder: 1000)
+    page = _open(qtbot, app, 0)
+    page.folder.value = into
+    assert "0.98 KB is available, and about" in words(page, "problems")
+    assert not main_button(page).isEnabled()
+    press(qtbot, page, "cancel")
+
+
+def test_cancel_keeps_finished_exports_and_removes_the_rest(
+    qtbot: QtBot, furnished: Furnish, into: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    app = furnished(storage_record(_off(0), _off(1)))
+    page = _open(qtbot, app, 0, 1)
+    page.folder.value = into
+    second, go_on = threading.Event(), threading.Event()
+    write = export_dialog.export_vm
+
+    def waiting(plan, into, *, watch):  # type: ignore[no-untyped-def]  # stands in for export_vm
+        if plan.vm.name == "VM01":
+            second.set()
+            assert go_on.wait(20)
+        return write(plan, into, watch=watch)
+
+    monkeypatch.setattr(export_dialog, "export_vm", waiting)
+    press(qtbot, page)
+    qtbot.waitUntil(second.is_set, timeout=_LONG_MS)
+    # Half of it is written: how long the other half will take is known.
+    qtbot.waitUntil(lambda: "left" in page.bar.format(), timeout=_LONG_MS)
+    press(qtbot, page, "cancel")
+    go_on.set()
+    qtbot.waitUntil(lambda: not page.work.is_busy, timeout=_LONG_MS)
+    assert dict(_rows(page)) == {
+        "VM00": f"Exported to {into / 'VM00'}.",
+        "VM01": "Canceled. All exported files were deleted.",
+    }
+    assert [one.name for one in into.iterdir()] == ["VM00"]
+    press(qtbot, page, "cancel")
+
+
+def test_snapshot_of_a_running_vm_is_exported(qtbot: QtBot, furnished: Furnish, into: Path) -> None:
+    app = furnished(storage_record(busy_guest(0)))
+    bridge = app.bridge
+    assert bridge is not None
+    bridge.session.set_speed(600.0)
+    bridge.session.play()
+    vms = bridge.cluster.vms
+    for number, name in enumerate(("clean", "patched"), start=1):
+        bridge.submit(TakeSnapshot(VmId(0), name))
+        qtbot.waitUntil(
+            lambda number=number: len(vms[VmId(0)].snapshots) == number and vms[VmId(0)].task is None,  # type: ignore[misc]  # bound early
+            timeout=_LONG_MS,
+        )
+    panes = app.window.panes
+    assert panes is not None
+    panes.reveal(vm_ref(VmId(0)))
+    tab = panes.details.findChild(SnapshotsTab)
+    assert tab is not None
+    panes.details.tabs.setCurrentWidget(tab)
+    anywhere = Qt.MatchFlag.MatchExactly | Qt.MatchFlag.MatchRecursive
+    tab.tree.setCurrentItem(tab.tree.findItems("Now", anywhere)[0])
+    assert tab.buttons["export"].toolTip() == "Select a snapshot on the Snapshots tab of VM00 first."
+    assert not tab.buttons["export"].isEnabled()
+    tab.tree.setCurrentItem(tab.tree.findItems("patched", anywhere)[0])
+    choices = BY_ID["vm.snapshots"].choices
+    assert choices is not None
+    assert "Export 'patched'..." in [one.title for one in choices(app.window.context) if not one.reason]
+    qtbot.mouseClick(tab.buttons["export"], Qt.MouseButton.LeftButton)
+    page = next(one for one in app.window.findChildren(ExportPage) if one.isVisible())
+    page.folder.value = into
+    assert page.window().windowTitle() == "Export VM00 - patched"
+    _go(qtbot, page)
+    assert page.told.text() == f"Exported to {into / 'VM00 - patched'}."
+    disks = sorted(one.name for one in (into / "VM00 - patched").rglob("*.*vhd"))
+    assert disks == ["system0.vhd", "system0_0001.avhd"]
+    chain = describe_disk(into / "VM00 - patched" / "Snapshots" / "system0_0001.avhd")
+    assert chain.size_bytes == 40 * GIB
+    assert vms[VmId(0)].state is VmState.RUNNING
+    press(qtbot, page, "cancel")
+
+
+def test_drive_without_holes_gets_the_true_size_and_dynamic_disks_are_offered(
+    qtbot: QtBot, furnished: Furnish, into: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(sparse_files, "can_have_holes", lambda folder: folder != into)
+    monkeypatch.setattr(export_dialog, "_free_bytes", lambda _folder: 50 * GIB)
+    page = _open(qtbot, furnished(storage_record(_off(0))), 0)
+    assert not page.dynamic_disks.isVisible()
+    page.folder.value = into
+    assert page.dynamic_disks.isVisible()
+    assert "takes about 10 GB. This drive can't store sparse files" in words(page, "export about")
+    monkeypatch.setattr(export_dialog, "_free_bytes", lambda _folder: GIB)
+    page.recheck()
+    assert "about 10 GB is needed" in words(page, "problems")
+    assert "select Empty dynamic disks" in words(page, "problems")
+    assert not main_button(page).isEnabled()
+    page.dynamic_disks.value = True
+    _go(qtbot, page)
+    assert 0 < sum(path.stat().st_size for path in into.rglob("*.vhd*")) < GIB / 100
+    press(qtbot, page, "cancel")

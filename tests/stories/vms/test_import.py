@@ -1,0 +1,405 @@
+"""Import with new ID and Copy with new ID, from the right-click to the result: copied, restored, canceled, refused."""
+
+from __future__ import annotations
+
+import threading
+from collections.abc import Callable
+from pathlib import Path
+
+import numpy as np
+import pytest
+from msgspec.structs import replace
+from PySide6.QtCore import QMimeData, QPoint, Qt, QUrl
+from PySide6.QtGui import QDropEvent, QGuiApplication
+from PySide6.QtWidgets import QTreeWidget
+from pytestqt.qtbot import QtBot
+
+from by_hand import choose, give, in_sight, press, words
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.vm_settings import NetworkAdapter
+from hvgui.cluster.records.vms import VirtualMachine, VmState, identity_of, sid_of
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.exchange.building.samples import sample
+from hvgui.exchange.export.plan import plan_export
+from hvgui.exchange.export.writing import export_vm
+from hvgui.gui.features.vms.import_export import import_source
+from hvgui.gui.features.vms.import_export.export_dialog import ExportPage
+from hvgui.gui.features.vms.import_export.import_dialog import ImportDialog
+from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
+from hvgui.gui.shell.application import Application
+from hvgui.gui.shell.menus.menu_layout import CONTEXT_MENUS
+from hvgui.requests.checks.migration_checks import alone_problems
+from hvgui.requests.vms.create_and_delete import DeleteVm
+from live_dialogs import LONG_MS, assert_in_view, assert_moves, assert_working, last_value, pause, right_click
+from small_cluster import CLIENTS
+from snapshot_labs import snapshot_lab, taken
+from storage_labs import VOLUME2, busy_guest, storage_record
+
+Furnish = Callable[[ClusterRecord], Application]
+IMPORT, COPY = "Import with new ID...", "Copy with new ID..."
+
+
+def _bridge(app: Application) -> Bridge:
+    assert app.bridge is not None
+    return app.bridge
+
+
+def _off(number: int, size: int = 2**20, *, is_template: bool = False) -> VirtualMachine:
+    vm = replace(busy_guest(number), state=VmState.OFF, assigned_bytes=0)
+    adapter = NetworkAdapter("Network Adapter", f"00-15-5D-FF-00-{number:02X}", CLIENTS)
+    return replace(vm, disks=(replace(vm.disks[0], file_bytes=size),), adapters=(adapter,), is_template=is_template)
+
+
+@pytest.fixture
+def exports(tmp_path: Path) -> Path:
+    """A folder with exports of VM00 and VM01, beside the lab's own file."""
+    into = tmp_path / "exports"
+    into.mkdir()
+    cluster = Cluster(storage_record(_off(0), _off(1)))
+    for vm in cluster.vms:
+        export_vm(plan_export(cluster, vm), into)
+    return into
+
+
+def _drop(app: Application, path: Path) -> None:
+    data = QMimeData()
+    data.setUrls([QUrl.fromLocalFile(str(path))])
+    copy, left, none = Qt.DropAction.CopyAction, Qt.MouseButton.LeftButton, Qt.KeyboardModifier.NoModifier
+    app.window.dropEvent(QDropEvent(QPoint(50, 50).toPointF(), copy, data, left, none))
+
+
+def _open(qtbot: QtBot, app: Application, path: Path, ref: Ref | None = None) -> ImportDialog:
+    right_click(qtbot, app, ref or Ref(Kind.CLUSTER), IMPORT)
+    dialog = in_sight(app, ImportDialog)
+    dialog.form.source.open(path)
+    return dialog
+
+
+def _says(qtbot: QtBot, dialog: ImportDialog, text: str) -> None:
+    def check() -> None:
+        assert text in words(dialog, "verdict")
+
+    qtbot.waitUntil(check, timeout=LONG_MS)
+
+
+def _refuses(qtbot: QtBot, dialog: ImportDialog, text: str) -> None:
+    _says(qtbot, dialog, text)
+    assert not dialog.buttons.main.isEnabled()
+    assert dialog.buttons.reason.text()
+
+
+def _go(qtbot: QtBot, dialog: ImportDialog, speed: float = 600.0) -> None:
+    qtbot.waitUntil(dialog.buttons.main.isEnabled, timeout=LONG_MS)
+    dialog.bridge.session.set_speed(speed)
+    press(qtbot, dialog)
+
+
+def _until_complete(qtbot: QtBot, dialog: ImportDialog) -> None:
+    qtbot.waitUntil(lambda: dialog.runs.are_complete, timeout=LONG_MS)
+    pause(qtbot, dialog)
+
+
+def _named(app: Application, name: str) -> VirtualMachine:
+    return next(vm for vm in _bridge(app).cluster.vms.values() if vm.name == name)
+
+
+def _lines(tree: QTreeWidget) -> list[list[str]]:
+    items = [tree.topLevelItem(row) for row in range(tree.topLevelItemCount())]
+    return [[item.text(column) for column in range(tree.columnCount())] for item in items if item is not None]
+
+
+@pytest.mark.parametrize("entry", [IMPORT, COPY])
+@pytest.mark.parametrize(
+    ("lab", "name", "new_name"), [("article-lab", "TEST01", "TEST02"), ("todays-business", "DC01", "DC05")]
+)
+def test_import_from_right_click_to_running_copy(
+    qtbot: QtBot, furnished: Furnish, tmp_path: Path, *, lab: str, name: str, new_name: str, entry: str
+) -> None:
+    app = furnished(sample(lab))
+    bridge, original = _bridge(app), _named(app, name)
+    if entry == IMPORT:
+        choose(app, vm_ref(original.id))
+        give(app, "vm.export")
+        export = in_sight(app, ExportPage)
+        export.folder.value, export.configuration_only.value = tmp_path, True
+        press(qtbot, export)
+        qtbot.waitUntil(export.import_button.isVisible, timeout=LONG_MS)
+        press(qtbot, export, "cancel")
+    right_click(qtbot, app, Ref(Kind.CLUSTER) if entry == IMPORT else vm_ref(original.id), entry)
+    dialog = in_sight(app, ImportDialog)
+    _says(qtbot, dialog, f"{new_name} will run on")
+    assert_in_view(qtbot, dialog, dialog.chart)
+    shown, forecast = dict(dialog.identity.rows), dialog.forecast.preview
+    assert dialog.form.plan.copies[0].size_bytes >= sum(disk.file_bytes for disk in original.disks) > 0
+
+    _go(qtbot, dialog, speed=4.0)
+    assert_moves(qtbot, dialog.chart)
+    qtbot.waitUntil(lambda: dialog.runs.runs[0].copied_share > 0.0, timeout=LONG_MS)
+    bridge.session.set_speed(100.0)
+    _until_complete(qtbot, dialog)
+
+    made, run = _named(app, new_name), dialog.runs.runs[0]
+    assert made.state is VmState.RUNNING
+    assert words(dialog, "verdict").startswith(f"{new_name} started on {bridge.cluster.nodes[made.owner].name} after")
+    assert [step.done_share for step in dialog.steps.steps] == [1.0] * 4
+    for column, vm in enumerate((original, made)):
+        values = [shown[caption][column] for caption in ("Name", "Unique ID", "MAC address", "Windows SID")]
+        assert values == [vm.name, vm.guid, vm.adapters[0].mac, sid_of(vm)]
+    assert all(old != new for old, new in shown.values())
+    assert (run.start.ended_ns - run.last.asked_ns) / 1e9 == pytest.approx(forecast.duration_seconds, rel=0.02)
+    traffic, copying = dialog.chart.curves
+    disk = made.disks[0]
+    luns = [bridge.cluster.volumes[disk.volume].lun] if disk.volume is not None else list(bridge.cluster.luns)
+    assert last_value(dialog.chart, traffic.name) == pytest.approx(bridge.latest.lun_bytes_per_second[luns].sum())
+    assert last_value(dialog.chart, copying.name) == bridge.latest.vm_copy_bytes_per_second[made.id] == 0.0
+    assert copying.measured[1].max() == pytest.approx(np.max(copying.forecast[1]), rel=0.05)
+    assert_in_view(qtbot, dialog, dialog.chart)
+    assert not alone_problems(bridge.cluster, bridge.cluster.vms[original.id])
+    assert bridge.cluster.vms[original.id].state is original.state
+    model = app.window.panes.task_model
+    wanted = {f"{new_name} was added to the cluster", *([f"{name} was exported to {tmp_path}."] * (entry == IMPORT))}
+    qtbot.waitUntil(lambda: wanted <= {model.index(row, 2).data() for row in range(model.rowCount())}, timeout=LONG_MS)
+    press(qtbot, dialog, "show new vm")
+    assert app.window.context.one_vm == made.id
+
+
+def test_a_dropped_export_is_copied_twice_and_then_once_more(qtbot: QtBot, furnished: Furnish, exports: Path) -> None:
+    app = furnished(storage_record(_off(0), _off(1)))
+    choose(app, Ref(Kind.VOLUME, VOLUME2))
+    _drop(app, exports / "VM00")
+    dialog = in_sight(app, ImportDialog)
+    form = dialog.form
+    _says(qtbot, dialog, "VM02 will run on")
+    assert not dialog.tabs.isVisible()
+    form.name.value, form.count.value = "COPY#", 2
+    form.generalised.value = form.then_start.value = False
+    _says(qtbot, dialog, "2 virtual machines will be on 2 nodes in about")
+    assert "is a copy of VM00" in words(dialog, "verdict")
+    assert words(form, "copy names") == "COPY1, COPY2"
+    assert words(form, "copy room").startswith("Volume2: 1 TB free, 2 MB needed")
+    assert dialog.command.commands.count("Copy the virtual machine") == 2
+    _go(qtbot, dialog)
+    _until_complete(qtbot, dialog)
+    assert [line[3] for line in _lines(dialog.list.tree)] == ["Added", "Added"]
+    made = [_named(app, name) for name in ("COPY1", "COPY2")]
+    assert {(vm.disks[0].volume, vm.adapters[0].network, vm.state) for vm in made} == {(VOLUME2, CLIENTS, VmState.OFF)}
+    assert {identity_of(vm) for vm in made} == {_named(app, "VM00").guid}
+    assert any("Copy the virtual machine" in line for line in app.window.context.sent_powershell)
+    press(qtbot, dialog)
+    _says(qtbot, dialog, "will be on")
+    assert words(form, "copy names") == "COPY3, COPY4"
+
+
+def test_empty_disk_of_an_ovf_file_is_not_called_missing(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(storage_record(_off(0)))
+    dialog = _open(qtbot, app, Path(__file__).parents[2] / "data/tables/13-empty-disk-twice.ovf")
+    assert dialog.form.source is not None
+    tree, anywhere = dialog.form.source.contents, Qt.MatchFlag.MatchRecursive
+    qtbot.waitUntil(lambda: bool(tree.findItems("Empty, so it has no file", anywhere, 3)), timeout=LONG_MS)
+    assert not tree.findItems("The file is missing", anywhere, 3)
+
+
+def test_restoring_is_offered_once_the_id_is_free(qtbot: QtBot, furnished: Furnish, exports: Path) -> None:
+    app = furnished(storage_record(_off(0), _off(1)))
+    before = _named(app, "VM00")
+    dialog = _open(qtbot, app, exports / "VM00")
+    form = dialog.form
+    _says(qtbot, dialog, "will run on")
+    assert not form.restore.isEnabled()
+    assert words(form, "about restoring") == "VM00 is in this cluster already"
+    dialog.bridge.submit(DeleteVm(vm=before.id, delete_files=True))
+    qtbot.waitUntil(form.restore.isEnabled, timeout=LONG_MS)
+    form.restore.click()
+    form.duplicates.value = form.then_start.value = False
+    _says(qtbot, dialog, "immediately, because no files are copied")
+    assert not any(field.isEnabled() for field in (form.name, form.count, form.generalised))
+    _go(qtbot, dialog)
+    _until_complete(qtbot, dialog)
+    back = _named(app, "VM00")
+    assert (back.guid, back.adapters, sid_of(back)) == (before.guid, before.adapters, sid_of(before))
+
+
+def test_two_vms_go_to_the_selected_node_without_a_network(qtbot: QtBot, furnished: Furnish, exports: Path) -> None:
+    app = furnished(storage_record(_off(2)))
+    dialog = _open(qtbot, app, exports, node_ref(1))
+    _says(qtbot, dialog, "2 virtual machines will run on NODE2")
+    assert dialog.form.source.contents.isVisible()
+    assert_in_view(qtbot, dialog, dialog.chart)
+    dialog.form.switch.value = None
+    _go(qtbot, dialog)
+    _until_complete(qtbot, dialog)
+    made = [_named(app, name) for name in ("VM00", "VM01")]
+    assert {(vm.owner, vm.adapters[0].network, vm.state) for vm in made} == {(NodeId(1), None, VmState.RUNNING)}
+
+
+def test_each_of_several_switches_is_mapped(qtbot: QtBot, furnished: Furnish, tmp_path: Path) -> None:
+    record = storage_record(_off(0))
+    other = next(one for one in record.networks if one.id != CLIENTS)
+    vm = replace(record.vms[0], adapters=(*record.vms[0].adapters, NetworkAdapter("Second", "", other.id)))
+    folder = export_vm(plan_export(Cluster(replace(record, vms=(vm,))), vm.id), tmp_path)
+    app = furnished(record)
+    dialog = _open(qtbot, app, folder)
+    _says(qtbot, dialog, "VM01 will")
+    assert dialog.form.by_switch[other.name].isVisible()
+    dialog.form.by_switch[other.name].value = CLIENTS
+    _go(qtbot, dialog)
+    _until_complete(qtbot, dialog)
+    assert [one.network for one in _named(app, "VM01").adapters] == [CLIENTS, CLIENTS]
+
+
+def test_size_includes_the_files_of_checkpoints(qtbot: QtBot, furnished: Furnish, tmp_path: Path) -> None:
+    lab = snapshot_lab(_off(0, 2**28))
+    taken(lab, "first")
+    folder = export_vm(plan_export(lab.world.cluster, VmId(0)), tmp_path)
+    dialog = _open(qtbot, furnished(storage_record(_off(5))), folder)
+    _says(qtbot, dialog, "VM00 will")
+    assert words(dialog, "reading told").endswith("1 disk of 256 MB")
+    assert dialog.steps.steps[2].title == "Copy 256 MB"
+
+
+def test_copies_are_canceled_one_by_one_and_all(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(storage_record(_off(0, 2**35)))
+    right_click(qtbot, app, vm_ref(0), COPY)
+    dialog = in_sight(app, ImportDialog)
+    dialog.form.count.value = 3
+    _go(qtbot, dialog, speed=1.0)
+    qtbot.waitUntil(dialog.list.cancel_some.isVisible, timeout=LONG_MS)
+    assert_working(qtbot, dialog)
+    dialog.list.tree.setCurrentItem(dialog.list.tree.topLevelItem(0))
+    qtbot.waitUntil(dialog.list.cancel_some.isEnabled, timeout=LONG_MS)
+    press(qtbot, dialog, "cancel chosen")
+    qtbot.waitUntil(lambda: "All copied files were deleted" in _lines(dialog.list.tree)[0][3], timeout=LONG_MS)
+    assert _lines(dialog.list.tree)[1][3].startswith("Copying: ")
+    press(qtbot, dialog, "cancel all")
+    _says(qtbot, dialog, "0 of 3 succeeded.")
+    assert [vm.name for vm in dialog.bridge.cluster.vms.values()] == ["VM00"]
+
+
+def test_undo_returns_the_dialog_to_its_forecast(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(storage_record(_off(0)))
+    right_click(qtbot, app, vm_ref(0), COPY)
+    dialog = in_sight(app, ImportDialog)
+    _go(qtbot, dialog)
+    _until_complete(qtbot, dialog)
+    shown = dialog.identity.rows
+    qtbot.waitUntil(app.window.registry.actions["edit.undo"].isEnabled, timeout=LONG_MS)
+    give(app, "edit.undo")
+    _says(qtbot, dialog, "VM01 will run on")
+    assert dialog.form.isEnabled()
+    assert dialog.identity.rows["Unique ID"] == shown["Unique ID"]
+
+
+def test_copy_that_cannot_start_says_so_before_and_after(qtbot: QtBot, furnished: Furnish) -> None:
+    record = storage_record(_off(0))
+    vm = record.vms[0]
+    settings = replace(vm.memory.settings, startup_bytes=record.nodes[0].memory_bytes)
+    app = furnished(replace(record, vms=(replace(vm, memory=replace(vm.memory, settings=settings)),)))
+    right_click(qtbot, app, vm_ref(0), COPY)
+    dialog = in_sight(app, ImportDialog)
+    _says(qtbot, dialog, "It won't start: VM01 needs")
+    _go(qtbot, dialog)
+    _says(qtbot, dialog, "VM01 was added, but not started. VM01 needs")
+
+
+def test_new_vm_from_a_template_on_a_node(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(storage_record(_off(0), _off(1, is_template=True), _off(2, is_template=True)))
+    choose(app, node_ref(1))
+    give(app, "new-vm.from-template")
+    dialog = in_sight(app, ImportDialog)
+    assert [one.title for one in dialog.form.original.control.choices] == ["VM01", "VM02"]
+    dialog.form.original.value = VmId(2)
+    dialog.form.name.value = "DESK##"
+    qtbot.waitUntil(dialog.buttons.main.isEnabled, timeout=LONG_MS)
+    dialog.bridge.session.set_speed(600.0)
+    qtbot.keyClick(dialog.form.name.control, Qt.Key.Key_Return)
+    _until_complete(qtbot, dialog)
+    made = _named(app, "DESK01")
+    assert (made.owner, made.is_template, made.state) == (NodeId(1), False, VmState.RUNNING)
+
+
+def test_running_vm_of_2008_r2_is_shut_down_from_the_dialog(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(storage_record(busy_guest(0)))
+    right_click(qtbot, app, vm_ref(0), COPY)
+    dialog = in_sight(app, ImportDialog)
+    _refuses(qtbot, dialog, "Can't copy VM00 because it is running.")
+    dialog.bridge.session.set_speed(100.0)
+    press(qtbot, dialog, "shut down original")
+    _says(qtbot, dialog, "VM01 will run on")
+    assert not dialog.form.shut_down.isVisible()
+
+
+def test_dialog_says_why_it_cannot_import(qtbot: QtBot, furnished: Furnish, exports: Path, tmp_path: Path) -> None:
+    app = furnished(storage_record(_off(0), _off(1)))
+    right_click(qtbot, app, Ref(Kind.VOLUME, VOLUME2), IMPORT)
+    dialog = in_sight(app, ImportDialog)
+    form, source = dialog.form, dialog.form.source
+    assert form.place.value == (VOLUME2, None)
+    _refuses(qtbot, dialog, "Select an export of hvgui or Hyper-V")
+    source.box.setEditText(str(tmp_path / "nowhere"))
+    _refuses(qtbot, dialog, "doesn't exist")
+    (tmp_path / "empty").mkdir()
+    source.open(tmp_path / "empty")
+    _refuses(qtbot, dialog, "doesn't contain a virtual machine")
+    source.open(Path(__file__).parents[2] / "data" / "files" / "18-export-of-2016")
+    _refuses(qtbot, dialog, "Click Copy PowerShell")
+    dialog.command.click()
+    assert QGuiApplication.clipboard().text().startswith("$vm = (Compare-VM")
+    (exports / "VM01" / "Virtual Hard Disks" / "system1.vhd").write_bytes(b"no disk at all" * 100)
+    source.open(exports)
+    _says(qtbot, dialog, "VM02 will run on")
+    whole, spoilt = source.contents.topLevelItem(0), source.contents.topLevelItem(1)
+    assert not spoilt.flags() & Qt.ItemFlag.ItemIsUserCheckable
+    assert "system1.vhd" in spoilt.child(0).text(0)
+    whole.setCheckState(0, Qt.CheckState.Unchecked)
+    _refuses(qtbot, dialog, "Select at least one virtual machine")
+    whole.setCheckState(0, Qt.CheckState.Checked)
+    for name, said in (("VM01", "named VM01 already exists"), ("A:B", "Can't use 'A:B'"), ("", "Can't use ''")):
+        form.name.value = name
+        _refuses(qtbot, dialog, said)
+        assert words(form, "copy name problem").startswith("Enter ")
+    form.name.value, form.count.value, form.node.value = "MANY###", 300, NodeId(0)
+    _refuses(qtbot, dialog, "44 of 300 can't be added. All 256 MAC addresses of NODE1")
+    dialog.reject()
+    assert len(_bridge(app).cluster.vms) == 2
+
+
+def test_reading_is_stopped(qtbot: QtBot, furnished: Furnish, exports: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    app = furnished(storage_record(_off(0)))
+    read = import_source.scan_for_vms
+    begun, go_on = threading.Event(), threading.Event()
+
+    def slow(path, cluster, told):  # type: ignore[no-untyped-def]  # stands in for look_into
+        begun.set()
+        assert go_on.wait(20)
+        return read(path, cluster, told)
+
+    monkeypatch.setattr(import_source, "scan_for_vms", slow)
+    dialog = _open(qtbot, app, exports)
+    qtbot.waitUntil(begun.is_set, timeout=LONG_MS)
+    _refuses(qtbot, dialog, "Reading the files")
+    press(qtbot, dialog, "stop reading")
+    go_on.set()
+    _refuses(qtbot, dialog, "Reading was canceled")
+    dialog.form.source.read()
+    _says(qtbot, dialog, "will run on")
+
+
+def test_nothing_is_imported_without_a_lab_or_into_the_past(qtbot: QtBot, furnished: Furnish, exports: Path) -> None:
+    app = furnished(storage_record(_off(0)))
+    bridge = _bridge(app)
+    bridge.session.set_speed(60.0)
+    bridge.session.play()
+    qtbot.waitUntil(lambda: bridge.time_ns > 10**9, timeout=LONG_MS)
+    past = app.window.context.past
+    assert past is not None
+    past.look_at(0)
+    action = app.window.registry.actions["file.import-vm"]
+    qtbot.waitUntil(lambda: bool(app.window.context.past_reason), timeout=LONG_MS)
+    app.window.registry.refresh()
+    assert not action.isEnabled()
+    _drop(app, exports)
+    assert app.window.notice.text == app.window.context.past_reason
+    assert not [one for one in app.window.findChildren(ImportDialog) if one.isVisible()]
+    assert "file.import-vm" in CONTEXT_MENUS[Kind.CLUSTER]

@@ -1,0 +1,215 @@
+"""Memory and processors as a person works with them: demand pushed and watched, limits dragged, a host stacked, SLAT
+taken away, drivers installed."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from typing import TypeVar
+
+import pytest
+from msgspec.structs import replace
+from PySide6.QtCore import Qt
+from PySide6.QtWidgets import QDialog, QLineEdit, QTreeWidget
+from pytestqt.qtbot import QtBot
+
+from by_hand import choose, give, in_sight, main_button, page_in_sight, press, words
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.vm_settings import Guest
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.units import GIB, MIB
+from hvgui.gui.features.vms.memory.node_memory import HostMemoryPanel
+from hvgui.gui.model.bridge import Bridge
+from hvgui.gui.model.objects import node_ref, vm_ref
+from hvgui.gui.shell.application import Application
+from hvgui.gui.vm_settings.memory_page import MemoryPage
+from hvgui.requests.migration.live_migration import LiveMigrate
+from memory_labs import breathing, memory_record
+from small_cluster import small_vm
+
+_LONG_MS = 20_000
+D = TypeVar("D", bound=QDialog)
+Furnish = Callable[[ClusterRecord], Application]
+
+
+def _bridge(app: Application) -> Bridge:
+    assert app.bridge is not None
+    return app.bridge
+
+
+def _memory(app: Application, vm: int = 0) -> MemoryPage:
+    choose(app, vm_ref(vm))
+    give(app, "vm.settings")
+    return in_sight(app, MemoryPage)
+
+
+def test_settings_page_forecasts_what_save_would_do(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(memory_record([breathing(0, 1000), breathing(1, 3000)], gigabytes=8))
+    bridge = _bridge(app)
+    bridge.session.set_speed(10.0)
+    bridge.session.play()
+    vms = bridge.cluster.vms
+    qtbot.waitUntil(lambda: vms[VmId(0)].assigned_bytes == 1200 * MIB, timeout=_LONG_MS)
+    page = _memory(app)
+    assert page.forecast is not None
+    qtbot.waitUntil(lambda: "VM00 has what it needs" in words(page, "verdict"), timeout=_LONG_MS)
+    assert page.forecast.pressure.curves[0].measured[1][-1] == pytest.approx(1000 / 1200)
+    page["buffer"].value = 50
+    qtbot.waitUntil(lambda: "it will take 1.46\N{NO-BREAK SPACE}GB" in words(page, "verdict"), timeout=_LONG_MS)
+    assert "After Save" in page.forecast.outlook.chart.legend_figures()
+    page["maximum"].control.setText("much")
+    assert "'much' isn't a size" in words(page, "maximum note")
+    assert not main_button(page).isEnabled()
+    page["maximum"].control.setText("24 GB")
+    press(qtbot, page)
+    qtbot.waitUntil(lambda: vms[VmId(0)].assigned_bytes == 1500 * MIB, timeout=_LONG_MS)
+    assert vms[VmId(0)].memory.settings.maximum_bytes == 24 * GIB
+
+
+def _type(qtbot: QtBot, field: QLineEdit, text: str) -> None:
+    """As a person does it: into the field, over what stands there."""
+    field.setFocus()
+    field.selectAll()
+    qtbot.keyClicks(field, text)
+
+
+def test_typing_a_number_changes_no_other_field(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(memory_record([breathing(0, state=VmState.OFF)]))
+    page = _memory(app)
+    vm, maximum = _bridge(app).cluster.vms[VmId(0)], page["maximum"].control
+    assert isinstance(maximum, QLineEdit)
+    before = vm.memory.settings
+    _type(qtbot, maximum, "6144")
+    assert page.wanted(vm) == replace(before, maximum_bytes=6 * GIB)
+    _type(qtbot, maximum, "100")
+    qtbot.keyClick(maximum, Qt.Key.Key_Tab)
+    assert page.wanted(vm) == replace(before, maximum_bytes=100 * MIB)
+    assert "The maximum memory of VM00 can't be 100 MB because its startup memory is" in words(page, "problems")
+    assert not main_button(page).isEnabled()
+    _type(qtbot, maximum, "4 GB")
+    qtbot.keyClick(maximum, Qt.Key.Key_Return)
+    vms = _bridge(app).cluster.vms
+    qtbot.waitUntil(lambda: vms[VmId(0)].memory.settings.maximum_bytes == 4 * GIB, timeout=_LONG_MS)
+    assert vms[VmId(0)].memory.settings == replace(before, maximum_bytes=4 * GIB)
+
+
+def test_disabled_fields_give_a_reason(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(memory_record([breathing(0, state=VmState.OFF), breathing(1)]))
+    page = _memory(app)
+    page["dynamic"].value = False
+    assert "Enable Dynamic Memory" in page["weight"].toolTip()
+    page["dynamic"].value = True
+    page["startup"].value = 2 * GIB
+    press(qtbot, page)
+    vms = _bridge(app).cluster.vms
+    qtbot.waitUntil(lambda: vms[VmId(0)].memory.settings.startup_bytes == 2 * GIB, timeout=_LONG_MS)
+    running = _memory(app, 1)
+    assert "This can't be changed while" in running["startup"].toolTip()
+    running["minimum"].value = 800 * MIB
+    assert "can only be decreased" in words(running, "problems")
+    assert not main_button(running).isEnabled()
+    press(qtbot, running, "cancel")
+
+
+def test_without_components_nothing_moves_and_the_reason_is_shown(qtbot: QtBot, furnished: Furnish) -> None:
+    linux = replace(breathing(0, 3000), guest=Guest("Linux (Debian 6)", integration_components=False))
+    app = furnished(memory_record([linux]))
+    page = _memory(app)
+    qtbot.waitUntil(lambda: "integration services" in words(page, "verdict"), timeout=_LONG_MS)
+    press(qtbot, page, "cancel")
+    bridge = _bridge(app)
+    assert not app.window.registry.actions["vm.shut-down"].isEnabled()
+    give(app, "vm.install-components")
+    qtbot.waitUntil(lambda: bridge.cluster.vms[VmId(0)].guest.components_at_restart, timeout=_LONG_MS)
+    choose(app, vm_ref(0))
+    give(app, "vm.reset")
+    confirm = app.window.findChild(QDialog, "confirm")
+    assert isinstance(confirm, QDialog)
+    press(qtbot, confirm, "confirm go")
+    qtbot.waitUntil(lambda: bridge.cluster.vms[VmId(0)].guest.integration_components, timeout=_LONG_MS)
+    bridge.session.set_speed(10.0)
+    bridge.session.play()
+    qtbot.waitUntil(lambda: bridge.cluster.vms[VmId(0)].assigned_bytes == 3600 * MIB, timeout=_LONG_MS)
+
+
+def test_host_shows_a_stack_of_its_vms_and_how_many_more_fit(qtbot: QtBot, furnished: Furnish) -> None:
+    vms = [breathing(number, 500 + 100 * number) for number in range(12)]
+    app = furnished(memory_record(vms, gigabytes=16))
+    bridge = _bridge(app)
+    bridge.session.set_speed(60.0)
+    bridge.session.play()
+    choose(app, node_ref(0))
+    panes = app.window.panes
+    assert panes is not None
+    tabs = panes.details.tabs
+    names = [tabs.tabText(number) for number in range(tabs.count())]
+    tabs.setCurrentIndex(names.index("Memory"))
+    qtbot.waitUntil(lambda: bool(panes.details.findChildren(HostMemoryPanel)), timeout=_LONG_MS)
+    panel = panes.details.findChildren(HostMemoryPanel)[0]
+    qtbot.waitUntil(lambda: panel.stack.stack is not None and len(panel.stack.stack.times) > 5, timeout=_LONG_MS)
+    stack = panel.stack.stack
+    assert stack is not None
+    assert [layer.is_rest for layer in stack.layers] == [False] * 8 + [True]
+    total = sum(float(layer.values[-1]) for layer in stack.layers)
+    assert total == pytest.approx(sum(vm.assigned_bytes for vm in bridge.cluster.vms.values()), rel=0.02)
+    assert "6.00 × the memory for VMs" in panel.figures.text()
+    assert "with Dynamic Memory" in panel.counter.text()
+    assert "is reserved for the host." in panel.figures.text()
+
+
+def test_processor_reserves_and_compatibility_are_set(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(memory_record([small_vm(0), small_vm(1, state=VmState.OFF)]))
+    choose(app, vm_ref(0))
+    give(app, "vm.processors")
+    dialog = page_in_sight(app, "vm processors")
+    assert "Shut it down first" in dialog["compatibility"].toolTip()
+    assert "logical processors: " in words(dialog, "ratio")
+    dialog["weight"].value = 300
+    dialog["reserve"].value = 50
+    dialog["limit"].value = 40
+    assert not main_button(dialog).isEnabled()
+    dialog["limit"].value = 90
+    press(qtbot, dialog)
+    vms = _bridge(app).cluster.vms
+    qtbot.waitUntil(lambda: vms[VmId(0)].scheduling.weight == 300, timeout=_LONG_MS)
+    choose(app, vm_ref(1))
+    give(app, "vm.processors")
+    dialog = page_in_sight(app, "vm processors")
+    dialog["compatibility"].value = True
+    assert "ssse3, sse4.1, sse4.2, popcnt" in words(dialog, "hidden")
+    press(qtbot, dialog)
+    qtbot.waitUntil(lambda: vms[VmId(1)].processor_compatibility, timeout=_LONG_MS)
+
+
+def test_a_node_gets_processors_without_slat(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(memory_record([small_vm(0)]))
+    bridge = _bridge(app)
+    choose(app, node_ref(0))
+    give(app, "node.processors")
+    dialog = page_in_sight(app, "node processors")
+    assert not main_button(dialog).isEnabled(), "a VM runs there"
+    dialog.window().close()
+    choose(app, node_ref(1))
+    give(app, "node.processors")
+    dialog = page_in_sight(app, "node processors")
+    models = dialog.findChild(QTreeWidget, "processor models")
+    assert models is not None
+    found = models.findItems("Intel Xeon E5440", Qt.MatchFlag.MatchExactly)
+    models.setCurrentItem(found[0])
+    assert "about 10 % of processor time and 1 MB per VM" in words(dialog, "cost")
+    dialog["sockets"].value = 3
+    models.setCurrentItem(models.topLevelItem(models.indexOfTopLevelItem(found[0]) + 1))
+    assert dialog["sockets"].value == 3, "what was entered stays"
+    models.setCurrentItem(found[0])
+    assert not dialog["uses slat"].isEnabled()
+    press(qtbot, dialog)
+    qtbot.waitUntil(lambda: not bridge.cluster.nodes[NodeId(1)].processor.slat, timeout=_LONG_MS)
+    assert "sse4.2, popcnt" in _refusal(app)
+
+
+def _refusal(app: Application) -> str:
+    cluster = _bridge(app).cluster
+    vm = replace(cluster.vms[VmId(0)], seen_features=cluster.nodes[NodeId(0)].processor.features)
+    cluster = cluster.fork()
+    cluster.put(vm)
+    return " ".join(str(problem) for problem in LiveMigrate(VmId(0), NodeId(1)).check(cluster))

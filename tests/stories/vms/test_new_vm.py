@@ -1,0 +1,94 @@
+"""A new virtual machine is created through the window, and what can't be says why."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from PySide6.QtCore import Qt
+from pytestqt.qtbot import QtBot
+
+from by_hand import choose, cluster_of, give, in_sight, main_button
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.exchange.building.samples import sample
+from hvgui.gui.features.vms.import_export.new_vm_dialog import NewVmPage
+from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
+from hvgui.gui.shell.application import Application
+
+SAMPLE = "small-business"
+_LONG_MS = 20_000
+
+
+def _named(cluster: Cluster, name: str) -> VirtualMachine | None:
+    return next((vm for vm in cluster.vms.values() if vm.name == name), None)
+
+
+def test_name_and_enter_are_enough(qtbot: QtBot, app: Application) -> None:
+    choose(app, Ref(Kind.SERVICES))
+    give(app, "new-vm.create")
+    page = in_sight(app, NewVmPage)
+    qtbot.waitUntil(lambda: main_button(page).isEnabled(), timeout=_LONG_MS)
+    assert page.name.control.hasFocus() or not page.window().isActiveWindow()
+    page.name.value = "PAYROLL"
+    qtbot.waitUntil(lambda: main_button(page).isEnabled(), timeout=_LONG_MS)
+    qtbot.keyClick(page.name.control, Qt.Key.Key_Return)
+    qtbot.waitUntil(lambda: _named(cluster_of(app), "PAYROLL") is not None, timeout=_LONG_MS)
+    vm = _named(cluster_of(app), "PAYROLL")
+    assert vm is not None
+    assert vm.highly_available
+    assert vm.task is not None, "it starts as soon as time passes"
+    qtbot.waitUntil(lambda: app.window.context.refs == (vm_ref(vm.id),), timeout=_LONG_MS)
+
+
+def test_generation_2_is_proposed_while_the_guest_can_start_in_it(
+    furnished: Callable[[ClusterRecord], Application],
+) -> None:
+    app = furnished(sample("todays-business"))
+    give(app, "new-vm.create")
+    page = in_sight(app, NewVmPage)
+    proposed = [page.generation.value]
+    for system in ("Windows 7", "Windows 11"):
+        page.system.value = system
+        proposed.append(page.generation.value)
+    assert proposed == [2, 1, 2]
+    page.generation.value = 1
+    page.system.value = "Linux"
+    assert page.generation.value == 1
+    page.window().close()
+
+
+def test_new_vm_is_proposed_for_the_selected_node_and_shows_errors(qtbot: QtBot, app: Application) -> None:
+    node = list(cluster_of(app).nodes)[1]
+    choose(app, node_ref(node))
+    give(app, "new-vm.create")
+    page = in_sight(app, NewVmPage)
+    qtbot.waitUntil(lambda: main_button(page).isEnabled(), timeout=_LONG_MS)
+    assert page.request().node == node
+    page.name.value = "SQL01"
+    qtbot.waitUntil(lambda: not main_button(page).isEnabled() and "SQL01" in page.why_not(), timeout=_LONG_MS)
+    page.name.value, page.disk.value = "OWN", 0
+    qtbot.waitUntil(lambda: main_button(page).isEnabled(), timeout=_LONG_MS)
+    assert not page.place.isEnabled()
+    assert page.request().size_bytes == 0
+
+
+def test_new_vm_is_installed_from_a_disc_and_shows_free_resources(qtbot: QtBot, app: Application) -> None:
+    choose(app, Ref(Kind.SERVICES))
+    give(app, "new-vm.create")
+    page = in_sight(app, NewVmPage)
+    qtbot.waitUntil(lambda: main_button(page).isEnabled(), timeout=_LONG_MS)
+    memory, disk = page.rooms
+    assert "new 2 GB" in memory.words.text()
+    assert "new 60 GB" in disk.words.text()
+    page.disc.value = "setup"
+    qtbot.waitUntil(lambda: "isn't complete" in page.why_not(), timeout=_LONG_MS)
+    page.disc.value = f"{next(iter(cluster_of(app).volumes.values())).path}\\setup.iso"
+    page.name.value = "FROMDISC"
+    qtbot.waitUntil(lambda: main_button(page).isEnabled(), timeout=_LONG_MS)
+    main_button(page).click()
+    qtbot.waitUntil(lambda: _named(cluster_of(app), "FROMDISC") is not None, timeout=_LONG_MS)
+    vm = _named(cluster_of(app), "FROMDISC")
+    assert vm is not None
+    assert vm.dvd is not None
+    assert (vm.dvd.file_name, vm.dvd.node) == ("setup.iso", None)

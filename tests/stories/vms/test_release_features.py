@@ -1,0 +1,122 @@
+"""What later releases added is used through the window: storage moves, settings of migrations, rules and devices."""
+
+from __future__ import annotations
+
+from pytestqt.qtbot import QtBot
+
+from by_hand import choose, cluster_of, give, in_sight, main_button
+from hvgui.cluster.records.failover import AffinityKind
+from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.records.vm_settings import CheckpointType
+from hvgui.cluster.releases.profiles import Transport
+from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
+from hvgui.gui.features.analysis.what_if.release_comparison import ReleaseWindow
+from hvgui.gui.features.storage.disks.disk_draft import DiskSource
+from hvgui.gui.model.objects import node_ref, vm_ref
+from hvgui.gui.shell.application import Application
+from hvgui.gui.shell.menus.all_commands import BY_ID
+from hvgui.gui.vm_settings.checkpoints_page import SnapshotsPage
+from hvgui.gui.vm_settings.window import open_settings
+from hvgui.gui.widgets.forms.lists import CheckList
+from hvgui.gui.widgets.forms.request_page import RequestPage
+from hvgui.requests.vms.settings import SetCheckpointType
+
+SAMPLE = "todays-business"
+_LONG_MS = 20_000
+
+
+def opened(qtbot: QtBot, app: Application, command: str) -> RequestPage:
+    """Opens a dialog and waits until its main button can be pressed."""
+    give(app, command)
+    page = in_sight(app, RequestPage)
+    qtbot.waitUntil(lambda: main_button(page).isEnabled(), timeout=_LONG_MS)
+    return page
+
+
+def test_two_vms_share_a_disk(qtbot: QtBot, app: Application) -> None:
+    choose(app, vm_ref(VmId(0)))
+    page = opened(qtbot, app, "vm.add-disk")
+    page["shared disk"].value = True
+    main_button(page).click()
+    qtbot.waitUntil(lambda: cluster_of(app).vms[VmId(0)].disks[-1].shared, timeout=_LONG_MS)
+    choose(app, vm_ref(VmId(1)))
+    page = opened(qtbot, app, "vm.add-disk")
+    page["disk source"].value = DiskSource.EXISTING
+    main_button(page).click()
+    qtbot.waitUntil(lambda: cluster_of(app).vms[VmId(1)].disks[-1].shared, timeout=_LONG_MS)
+    first, second = (cluster_of(app).vms[VmId(number)].disks[-1] for number in (0, 1))
+    assert first.key == second.key
+
+
+def test_storage_moves_and_rules_are_set_from_the_menus(qtbot: QtBot, app: Application) -> None:
+    cluster = cluster_of(app)
+    vm = next(one for one in cluster.vms.values() if one.name == "WEB01")
+    choose(app, vm_ref(vm.id))
+    page = opened(qtbot, app, "vm.move-storage")
+    main_button(page).click()
+    qtbot.waitUntil(lambda: bool(cluster_of(app).tasks), timeout=_LONG_MS)
+    (task,) = cluster_of(app).tasks.values()
+    assert (task.kind, task.vm) == (TaskKind.STORAGE_MIGRATION, vm.id)
+    cancel = app.window.registry.actions["vm.cancel-storage"]
+    qtbot.waitUntil(cancel.isEnabled, timeout=_LONG_MS)
+    cancel.trigger()
+    qtbot.waitUntil(lambda: not cluster_of(app).tasks, timeout=_LONG_MS)
+    assert cluster_of(app).vms[vm.id].disks == vm.disks
+
+    app.window.context.refs = tuple(vm_ref(one.id) for one in cluster.vms.values() if one.name in ("WEB01", "WEB02"))
+    move = BY_ID["vm.move-storage"].run
+    assert move is not None
+    move(app.window.context)
+    page = in_sight(app, RequestPage)
+    assert page.forecast is not None
+    forecast = page.forecast
+    qtbot.waitUntil(lambda: forecast.text.startswith("All 2 together will take about"), timeout=_LONG_MS)
+    page.window().close()
+
+    page = opened(qtbot, app, "cluster.migration-settings")
+    page.fields[0].value = Transport.SMB
+    order = page.findChild(CheckList)
+    assert order is not None
+    assert [cluster.networks[NetworkId(one)].name for one in order.chosen()] == ["Live Migration", "Cluster", "Client"]
+    order.tick(order.chosen()[2], ticked=False)
+    order.down.click()
+    main_button(page).click()
+    qtbot.waitUntil(lambda: cluster_of(app).migration.transport is Transport.SMB, timeout=_LONG_MS)
+    assert [cluster.networks[one].name for one in cluster_of(app).migration.networks] == ["Cluster", "Live Migration"]
+    assert cluster_of(app).migration.simultaneous is None, "what nobody has changed stays"
+
+    choose(app, node_ref(NodeId(0)))
+    give(app, "node.gpus")
+    page = in_sight(app, RequestPage)
+    assert not main_button(page).isEnabled(), "nothing has been changed"
+    page.fields[0].value = 2
+    qtbot.waitUntil(lambda: main_button(page).isEnabled(), timeout=_LONG_MS)
+    main_button(page).click()
+    qtbot.waitUntil(lambda: cluster_of(app).nodes[NodeId(0)].gpu_count == 2, timeout=_LONG_MS)
+
+    settings = open_settings((vm.id,), app.window.context, "snapshots")
+    checkpoints = settings.pages["snapshots"]
+    assert isinstance(checkpoints, SnapshotsPage)
+    checkpoints.kind.field.value = CheckpointType.PRODUCTION_ONLY
+    assert [type(one) for one in checkpoints.requests()] == [SetCheckpointType]
+    app.window.context.submit(checkpoints.requests())
+    qtbot.waitUntil(lambda: cluster_of(app).vms[vm.id].checkpoints is CheckpointType.PRODUCTION_ONLY, timeout=_LONG_MS)
+    settings.close_for_good()
+
+    app.window.context.refs = (vm_ref(VmId(0)), vm_ref(VmId(1)))
+    choices = BY_ID["vm.affinity"].choices
+    assert choices is not None
+    apart = choices(app.window.context)[1]
+    apart.run(app.window.context)
+    qtbot.waitUntil(lambda: bool(cluster_of(app).affinity.rules), timeout=_LONG_MS)
+    (rule,) = cluster_of(app).affinity.rules
+    assert (rule.kind, rule.vms) == (AffinityKind.DIFFERENT_NODE, (VmId(0), VmId(1)))
+
+    choose(app, node_ref(NodeId(0)))
+    give(app, "node.compare-releases")
+    releases = in_sight(app, ReleaseWindow)
+    qtbot.waitUntil(lambda: bool(releases.bars.courses), timeout=2 * _LONG_MS)
+    seconds = {one.release: one.interruptions.longest_seconds for one in releases.bars.courses}
+    assert seconds["2012 R2"] < 60, "the node is missed, and its VMs boot"
+    assert seconds["2025"] > 300, "it is isolated first"
+    assert "5 min" in releases.bars.accessibleDescription()

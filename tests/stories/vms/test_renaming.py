@@ -1,0 +1,44 @@
+"""A VM is renamed in the window, and called by its old name again after an undo."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from pytestqt.qtbot import QtBot
+
+from by_hand import main_button, page_in_sight, press, words
+from first_lab import first_lab
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.values.ids import VmId
+from hvgui.gui.model.objects import vm_ref
+from hvgui.gui.shell.application import Application
+
+_LONG_MS = 20_000
+VM = VmId(0)
+
+
+def test_vm_is_renamed_and_the_name_comes_back_with_an_undo(
+    qtbot: QtBot, furnished: Callable[[ClusterRecord], Application]
+) -> None:
+    app = furnished(first_lab())
+    bridge = app.bridge
+    assert bridge is not None
+    assert app.window.panes is not None
+    cluster = bridge.cluster
+    before, other = cluster.vms[VM].name, cluster.vms[VmId(1)].name
+    app.window.panes.reveal(vm_ref(VM))
+    app.window.registry.actions["vm.rename"].trigger()
+    page = page_in_sight(app, "vm name and notes")
+    button = main_button(page)
+    assert not button.isEnabled()
+    page["vm name"].value = other
+    qtbot.waitUntil(lambda: other in words(page, "problems"), timeout=_LONG_MS)
+    assert not button.isEnabled()
+    page["vm name"].value = "Mail"
+    qtbot.waitUntil(button.isEnabled, timeout=_LONG_MS)
+    press(qtbot, page)
+    qtbot.waitUntil(lambda: bridge.cluster.vms[VM].name == "Mail", timeout=_LONG_MS)
+    undo = app.window.registry.actions["edit.undo"]
+    qtbot.waitUntil(lambda: f"Rename {before} to Mail" in undo.text(), timeout=_LONG_MS)
+    undo.trigger()
+    qtbot.waitUntil(lambda: bridge.cluster.vms[VM].name == before, timeout=_LONG_MS)

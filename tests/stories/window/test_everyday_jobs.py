@@ -1,0 +1,105 @@
+"""The jobs of an ordinary day, one after the other in a window of 1280 x 800: nothing that they show is cut off."""
+
+from __future__ import annotations
+
+import contextlib
+from collections.abc import Callable
+
+import pytest
+from PySide6.QtWidgets import QApplication, QPushButton, QWidget
+from pytestqt.exceptions import TimeoutError as StillSo
+from pytestqt.qtbot import QtBot
+from shiboken6 import isValid
+
+from by_hand import choose, cluster_of, give
+from cut_text import cut_texts
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.values.ids import NodeId
+from hvgui.exchange.building.samples import sample
+from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
+from hvgui.gui.shell.application import Application
+
+_LONG_MS = 60_000
+_LAID_OUT_MS = 1_000
+
+
+class Day:
+    """The window, and what a person does in it."""
+
+    def __init__(self, qtbot: QtBot, app: Application) -> None:
+        self.qtbot, self.app = qtbot, app
+        self.cut: list[tuple[str, str]] = []
+        app.window.resize(1280, 772)
+        assert app.bridge is not None
+        app.bridge.session.set_speed(200.0)
+        app.bridge.session.play()
+
+    def vm(self, state: VmState) -> VirtualMachine:
+        """The first one in that state that nothing has hold of."""
+        return next(vm for vm in cluster_of(self.app).vms.values() if vm.state is state and vm.task is None)
+
+    def look(self, job: str, *widgets: QWidget) -> None:
+        """Notes what is cut off in the window and in these dialogs, and stays so once all is laid out."""
+
+        def cut() -> list[tuple[str, str]]:
+            return [(job, text) for one in filter(isValid, (self.app.window, *widgets)) for text in cut_texts(one)]
+
+        with contextlib.suppress(StillSo):
+            self.qtbot.waitUntil(lambda: not cut(), timeout=_LAID_OUT_MS)
+        self.cut += cut()
+
+    def do(self, job: str, ref: Ref, command: str, *, until: Callable[[], bool] | None = None) -> None:
+        """Gives a command on an object, reads what opens, goes on with it or closes it, and looks again."""
+        choose(self.app, ref)
+        self.qtbot.waitUntil(self.app.window.registry.actions[command].isEnabled, timeout=_LONG_MS)
+        before = [one for one in QApplication.topLevelWidgets() if one.isVisible()]
+        give(self.app, command)
+        opened = [one for one in QApplication.topLevelWidgets() if one.isVisible() and one not in before]
+        self.look(job, *opened)
+        for window in opened:
+            main = window.findChild(QPushButton, "apply") or window.findChild(QPushButton, "confirm go")
+            if until is not None and main is not None:
+                self.qtbot.waitUntil(main.isEnabled, timeout=_LONG_MS)
+                self.look(job, window)
+                main.click()
+        if until is not None:
+            self.qtbot.waitUntil(until, timeout=_LONG_MS)
+        for window in filter(isValid, opened):
+            window.close()
+        self.look(job)
+
+
+@pytest.fixture
+def day(qtbot: QtBot, furnished: Callable[[ClusterRecord], Application]) -> Day:
+    return Day(qtbot, furnished(sample("small-business")))
+
+
+def test_an_ordinary_day_shows_no_text_cut_off(day: Day) -> None:
+    cluster = cluster_of(day.app)
+    running, off = day.vm(VmState.RUNNING), day.vm(VmState.OFF)
+
+    def now(vm: VirtualMachine) -> VirtualMachine:
+        return cluster.vms[vm.id]
+
+    day.do("migrate", vm_ref(running.id), "vm.live-migrate-ask", until=lambda: now(running).owner != running.owner)
+    day.do("add a disk", vm_ref(off.id), "vm.add-disk")
+    day.do("change memory", vm_ref(off.id), "vm.memory")
+    day.do("export", vm_ref(off.id), "vm.export")
+    day.do("import", Ref(Kind.SERVICES), "file.import-vm")
+    day.do("clone", vm_ref(off.id), "vm.clone", until=lambda: len(cluster.vms) > 25)
+    day.do("snapshot", vm_ref(off.id), "vm.snapshot", until=lambda: bool(now(off).snapshots))
+    day.do("new disk on the SAN", Ref(Kind.STORAGE), "lun.create")
+    day.do("what-if", Ref(Kind.CLUSTER), "cluster.what-if")
+    day.do("drain", node_ref(0), "node.drain", until=lambda: not cluster.vms_on(NodeId(0)) or bool(cluster.tasks))
+    day.do("crash", node_ref(2), "node.crash", until=lambda: not cluster.nodes[NodeId(2)].is_up)
+    day.do("quorum loss", node_ref(1), "node.crash", until=lambda: not cluster.nodes[NodeId(1)].is_up)
+    choose(day.app, Ref(Kind.CLUSTER))
+    panes = day.app.window.panes
+    assert panes is not None
+    day.qtbot.waitUntil(lambda: "lost quorum" in panes.page.band.text, timeout=_LONG_MS)
+    for tab in ("summary", "quorum"):
+        panes.details.open_tab(tab)
+        day.look(f"quorum loss, {tab}")
+    day.do("undo", Ref(Kind.CLUSTER), "edit.undo", until=lambda: cluster_of(day.app).nodes[NodeId(1)].is_up)
+    assert day.cut == []

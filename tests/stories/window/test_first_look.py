@@ -1,0 +1,134 @@
+"""What the window begins with, and the dialogs behind Settings and Balance."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+from PySide6.QtWidgets import QApplication, QTabBar
+from pytestqt.qtbot import QtBot
+
+from by_hand import choose, cluster_of, give, in_sight, main_button, page_in_sight, press, words
+from cut_text import cut_texts
+from hvgui.cluster.records.balancing import BalancerLevel, WatchMode
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.storage import VolumeState
+from hvgui.cluster.records.tasks import TaskKind
+from hvgui.cluster.values.ids import NodeId, VolumeId
+from hvgui.cluster.values.units import in_seconds
+from hvgui.exchange.building.samples import sample
+from hvgui.gui.details.summary_tab import FailureForecast
+from hvgui.gui.features.balancing.optimize.window import PlanWindow
+from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
+from hvgui.gui.shell.application import Application
+from hvgui.gui.widgets.forms.paged_form import PagedForm
+from hvgui.requests.nodes.failures import CrashNode
+from hvgui.requests.nodes.pause_and_drain import PauseNode
+
+Furnish = Callable[[ClusterRecord], Application]
+_LONG_MS = 40_000
+
+
+def _medium(furnished: Furnish) -> Application:
+    app = furnished(sample("todays-business"))
+    app.window.resize(1280, 772)
+    QApplication.processEvents()
+    return app
+
+
+def test_lab_opens_with_nodes_vms_and_volumes_in_view_and_no_text_cut(furnished: Furnish) -> None:
+    app = _medium(furnished)
+    panes, cluster = app.window.panes, cluster_of(app)
+    tree = panes.inventory.tree
+    refs = [*map(node_ref, cluster.nodes), Ref(Kind.SERVICES), *(Ref(Kind.VOLUME, one) for one in cluster.volumes)]
+    rows = [tree.visualRect(panes.model.index_of_ref(ref)) for ref in refs]
+    assert all(row.isValid() and row.bottom() < tree.viewport().height() for row in rows)
+    assert rows[0].top() < rows[len(cluster.nodes)].top()
+    assert panes.activity.is_folded
+    tabs = panes.activity.findChild(QTabBar, "tasks tabs")
+    assert tabs.visibleRegion().boundingRect().contains(tabs.tabRect(1))
+    for ref in (Ref(Kind.CLUSTER), node_ref(0), vm_ref(0), Ref(Kind.VOLUME, 0), Ref(Kind.LUN, 0)):
+        choose(app, ref)
+        QApplication.processEvents()
+        header = panes.page.header
+        assert header.height() == 48
+        assert words(header, "header line").endswith(".")
+        assert cut_texts(header) == []
+
+
+def test_summary_forecast_matches_the_failover(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(sample("small-business"))
+    cluster = cluster_of(app)
+    vm = next(one for one in cluster.vms.values() if one.is_running and one.highly_available)
+    choose(app, vm_ref(vm.id))
+    outlook = in_sight(app, FailureForecast)
+    qtbot.waitUntil(lambda: "restarts" in outlook.said.verdict, timeout=_LONG_MS)
+    first = outlook.said.verdict
+    target = next(node for node in cluster.nodes.values() if f"restarts on {node.name} " in first)
+    app.window.context.submit((PauseNode(target.id),))
+    qtbot.waitUntil(lambda: outlook.said.verdict != first and outlook.said.tone != "muted", timeout=_LONG_MS)
+    assert target.name not in outlook.said.verdict
+    app.session.undo().result(timeout=20)
+    qtbot.waitUntil(lambda: outlook.said.verdict == first, timeout=_LONG_MS)
+    cluster, began_ns = cluster_of(app), app.bridge.time_ns
+    ended = []
+    app.window.panes.cluster_view.refreshed.connect(lambda refresh: ended.extend(refresh.ended_tasks))
+    app.window.context.submit((CrashNode(vm.owner),))
+    app.session.set_speed(60.0)
+    app.session.play()
+    qtbot.waitUntil(lambda: any(one.vm == vm.id and one.kind is TaskKind.FAILOVER for one in ended), timeout=_LONG_MS)
+    task = next(one for one in ended if one.vm == vm.id and one.kind is TaskKind.FAILOVER)
+    seconds = round(in_seconds(task.ended_ns - began_ns))
+    assert (
+        first
+        == f"If {cluster.nodes[vm.owner].name} fails: restarts on {cluster.nodes[task.target].name} in {seconds} s"
+    )
+
+
+def test_settings_save_the_changes_of_several_pages_and_no_others(qtbot: QtBot, furnished: Furnish) -> None:
+    app = _medium(furnished)
+    cluster = cluster_of(app)
+    choose(app, node_ref(1))
+    give(app, "node.settings")
+    paged = in_sight(app, PagedForm)
+    assert not main_button(paged).isEnabled()
+    paged.forms["fault domain"].page["site"].value = "West"
+    paged.rows.choose("node gpus")
+    paged.forms["node gpus"].page["gpu count"].value = 2
+    assert [paged.rows.is_marked(key) for key in paged.forms] == [True, False, True]
+    press(qtbot, paged)
+    qtbot.waitUntil(lambda: cluster.nodes[NodeId(1)].gpu_count == 2, timeout=_LONG_MS)
+    assert cluster.nodes[NodeId(1)].site == "West"
+    give(app, "cluster.settings")
+    paged = in_sight(app, PagedForm)
+    assert not main_button(paged).isEnabled()
+    for key in paged.forms:
+        paged.rows.choose(key)
+        QApplication.processEvents()
+        assert cut_texts(paged) == [], key
+    paged.window().close()
+    choose(app, Ref(Kind.VOLUME, 0))
+    give(app, "volume.settings")
+    page = page_in_sight(app, "volume settings")
+    page["volume state"].value = VolumeState.REDIRECTED
+    press(qtbot, page)
+    qtbot.waitUntil(lambda: cluster.volumes[VolumeId(0)].state is VolumeState.REDIRECTED, timeout=_LONG_MS)
+
+
+def test_balance_says_which_kind_is_on(qtbot: QtBot, furnished: Furnish) -> None:
+    app = _medium(furnished)
+    cluster = cluster_of(app)
+    give(app, "cluster.balance")
+    paged = in_sight(app, PagedForm)
+    assert paged.heading.text().startswith("The cluster's own balancing is on.")
+    paged.forms["auto balancer"].page["balancer level"].value = BalancerLevel.HIGH
+    paged.forms["load watch"].page["mode"].value = WatchMode.MANUAL
+    press(qtbot, paged)
+    qtbot.waitUntil(lambda: cluster.load_watch.mode is WatchMode.MANUAL, timeout=_LONG_MS)
+    assert cluster.auto_balancer.level is BalancerLevel.HIGH
+    give(app, "cluster.balance")
+    paged = in_sight(app, PagedForm)
+    assert paged.heading.text().startswith("Recommendations are on.")
+    assert paged.rows.line("auto balancer") == "Replaced by recommendations"
+    paged.rows.choose("balance plan")
+    press(qtbot, paged, "open plan")
+    in_sight(app, PlanWindow).close()

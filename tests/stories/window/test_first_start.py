@@ -1,0 +1,249 @@
+"""Starting without a lab: the first page, what is begun from it, and what it remembers."""
+
+from __future__ import annotations
+
+import os
+import subprocess
+import sys
+from collections.abc import Callable, Iterator
+from pathlib import Path
+
+import pytest
+from PySide6.QtCore import QEvent, Qt
+from PySide6.QtWidgets import QApplication, QCheckBox, QDialog, QListWidget, QPushButton, QToolButton, QWidget
+from pytestqt.qtbot import QtBot
+
+from hvgui.cluster.values.ids import NodeId
+from hvgui.exchange.building.samples import sample
+from hvgui.gui.features.migration.live_migration_dialog import MigrateDialog
+from hvgui.gui.model.objects import Kind, Ref, vm_ref
+from hvgui.gui.shell.application import Application, prepare
+from hvgui.gui.shell.help.context_help import topic_of_dialog
+from hvgui.gui.shell.help.guide import GuideWindow
+from hvgui.gui.shell.menus.all_commands import BY_ID
+from hvgui.gui.shell.opening import recent_labs
+from hvgui.gui.style.settings import recent_files, remember_file
+from hvgui.gui.widgets.dialogs import ConfirmDialog
+from hvgui.lab.running.session import Session
+
+_LONG_MS = 20_000
+Start = Callable[[], Application]
+
+
+@pytest.fixture
+def start(qtbot: QtBot, qapp: QApplication) -> Iterator[Start]:
+    """Starts the program without anything on its command line, as often as wished."""
+    made: list[Application] = []
+
+    def begin() -> Application:
+        prepare(qapp)
+        app = Application(qapp)
+        made.append(app)
+        qtbot.addWidget(app.window)
+        app.open_first(None)
+        app.window.show()
+        return app
+
+    yield begin
+    for app in made:
+        app.window.close()
+        app.close()
+        app.deleteLater()
+    QApplication.sendPostedEvents(None, QEvent.Type.DeferredDelete.value)
+
+
+def _click(qtbot: QtBot, app: Application, name: str) -> None:
+    def seen() -> bool:
+        found = app.window.findChild(QPushButton, name)
+        return found is not None and found.isVisible()
+
+    qtbot.waitUntil(seen, timeout=_LONG_MS)
+    button = app.window.findChild(QPushButton, name)
+    assert button is not None
+    qtbot.mouseClick(button, Qt.MouseButton.LeftButton)
+
+
+def _opens(qtbot: QtBot, app: Application, name: str) -> None:
+    qtbot.waitUntil(lambda: app.bridge is not None and app.bridge.name == name, timeout=_LONG_MS)
+
+
+def test_first_page_fills_the_window_and_then_restores_it(qtbot: QtBot, start: Start) -> None:
+    app = start()
+    window = app.window
+    assert window.opening_page.first.isVisible()
+    assert not window.time_row.isVisible()
+    _click(qtbot, app, "welcome article-lab")
+    _opens(qtbot, app, "Two-node test lab")
+    panes = window.panes
+    assert panes is not None
+    assert all(pane.isVisible() for pane in (panes.inventory, panes.page, panes.activity, window.time_row))
+    assert app.session is not None
+    assert recent_files() == [str(app.session.path)]
+
+
+def test_panes_are_remembered_when_closed_on_the_first_page(qtbot: QtBot, start: Start) -> None:
+    first = start()
+    first.window.close()
+    second = start()
+    _click(qtbot, second, "welcome article-lab")
+    _opens(qtbot, second, "Two-node test lab")
+    panes = second.window.panes
+    assert panes is not None
+    assert panes.inventory.isVisible()
+    assert panes.activity.isVisible()
+
+
+def test_a_recent_lab_is_one_click_away_and_a_lost_one_says_so(qtbot: QtBot, start: Start, tmp_path: Path) -> None:
+    kept, lost = tmp_path / "kept.hvlab", tmp_path / "lost.hvlab"
+    Session.new(sample("small-business"), path=kept, name="small-business").close()
+    for path in (kept, lost):
+        remember_file(str(path))
+    app = start()
+    rows = app.window.findChild(QListWidget, "welcome recent")
+    assert rows is not None and rows.count() == 2
+    gone, there = rows.item(0), rows.item(1)
+    assert not gone.flags() & Qt.ItemFlag.ItemIsEnabled
+    assert gone.text() == "lost\nNo longer exists"
+    assert gone.toolTip() == f"{lost} no longer exists."
+    assert there.text() == "kept\njust now"
+    assert there.toolTip() == str(kept)
+    qtbot.mouseClick(rows.viewport(), Qt.MouseButton.LeftButton, pos=rows.visualItemRect(there).center())
+    _opens(qtbot, app, "small-business")
+
+
+def test_without_the_first_page_the_last_lab_opens(qtbot: QtBot, start: Start, tmp_path: Path) -> None:
+    kept = tmp_path / "kept.hvlab"
+    Session.new(sample("article-lab"), path=kept, name="article-lab").close()
+    app = start()
+    box = app.window.findChild(QCheckBox, "welcome at start")
+    assert box is not None and box.isChecked()
+    box.setFocus()
+    qtbot.keyClick(box, Qt.Key.Key_Space)
+    assert not box.isChecked()
+    app.window.close()
+    assert start().window.opening_page.first.isVisible()  # nothing was open yet
+    remember_file(str(kept))
+    _opens(qtbot, start(), "article-lab")
+
+
+def test_the_guide_opens_from_the_first_page(qtbot: QtBot, start: Start) -> None:
+    app = start()
+    _click(qtbot, app, "welcome news")
+    guide = app.window.findChild(GuideWindow)
+    assert guide is not None
+    pages = guide.findChild(QListWidget)
+    assert pages is not None and pages.currentItem().text() == "What's new"
+    guide.close()
+
+
+def test_three_suggestions_work_and_the_strip_stays_closed(qtbot: QtBot, start: Start) -> None:
+    app = start()
+    _click(qtbot, app, "welcome todays-business")
+    _opens(qtbot, app, "Medium business")
+    strip, bridge = app.window.things_to_try, app.bridge
+    assert bridge is not None
+    assert recent_labs()[0].size == "4 nodes, 80 VMs"
+    assert strip.migrate.text() == "Live migrate FILE01 while its video plays"
+    assert (strip.undo.isEnabled(), strip.undo.toolTip()) == (False, "There is nothing to undo.")
+    _click(qtbot, app, "try migrate")
+    dialog = app.window.findChild(MigrateDialog)
+    assert dialog is not None
+    qtbot.waitUntil(dialog.migrate_button.isEnabled, timeout=_LONG_MS)
+    dialog.migrate_button.click()
+    qtbot.waitUntil(lambda: strip.tried == {strip.migrate}, timeout=_LONG_MS)
+    dialog.close()
+    _click(qtbot, app, "try failure")
+    qtbot.waitUntil(lambda: app.window.findChild(ConfirmDialog) is not None, timeout=_LONG_MS)
+    confirm = app.window.findChild(ConfirmDialog)
+    assert confirm is not None
+    assert topic_of_dialog(confirm) == "10-failures"
+    confirm.accept()
+    qtbot.waitUntil(
+        lambda: not bridge.cluster.nodes[NodeId(0)].is_up and "HOST1" in strip.undo.toolTip(), timeout=_LONG_MS
+    )
+    assert (strip.fail.text(), strip.fail.toolTip()) == ("Simulate a failure of HOST1", "HOST1 isn't up.")
+    _click(qtbot, app, "try undo")
+    qtbot.waitUntil(lambda: bridge.cluster.nodes[NodeId(0)].is_up and len(strip.tried) == 3, timeout=_LONG_MS)
+    close = strip.findChild(QToolButton)
+    assert close is not None
+    close.click()
+    app.window.services.open_sample("article-lab")
+    _opens(qtbot, app, "Two-node test lab")
+    assert strip.isHidden()
+
+
+def _page_of_guide(qtbot: QtBot, over: QWidget) -> str:
+    """Press F1, and return the title of the page that opens."""
+    over.activateWindow()
+    qtbot.waitUntil(over.isActiveWindow, timeout=_LONG_MS)
+    qtbot.keyClick(over, Qt.Key.Key_F1)
+    guide = over.findChild(GuideWindow) or over.parent().findChild(GuideWindow)
+    assert guide is not None
+    assert not over.isModal() or guide.parent() is over, "a modal dialog would block it"
+    pages = guide.findChild(QListWidget)
+    assert pages is not None
+    title = pages.currentItem().text()
+    guide.close()
+    QApplication.sendPostedEvents(None, QEvent.Type.DeferredDelete.value)
+    return title
+
+
+def test_f1_opens_the_page_for_what_is_on_screen(qtbot: QtBot, start: Start) -> None:
+    app = start()
+    window = app.window
+    assert _page_of_guide(qtbot, window) == "The first five minutes"
+    _click(qtbot, app, "welcome article-lab")
+    _opens(qtbot, app, "Two-node test lab")
+    assert _page_of_guide(qtbot, window) == "The window and its keys"
+    window.services.reveal(Ref(Kind.NETWORKS))
+    assert _page_of_guide(qtbot, window) == "Networks and virtual switches"
+    window.services.reveal(vm_ref(0))
+    for command, title in (
+        ("vm.add-disk", "Storage and disks"),
+        ("vm.snapshot", "Checkpoints"),
+        ("cluster.heartbeat", "Quorum and failover"),
+        ("new-vm.create", "Create, import, export and copy VMs"),
+    ):
+        window.registry.give(BY_ID[command])
+        dialog = next(one for one in window.findChildren(QDialog) if one.isVisible())
+        assert _page_of_guide(qtbot, dialog) == title
+        dialog.close()
+
+
+def test_a_lab_that_the_system_hands_over_is_opened(tmp_path: Path) -> None:
+    """As macOS does at a double click: no argument, but an event to the application."""
+    kept = tmp_path / "kept.hvlab"
+    Session.new(sample("article-lab"), path=kept, name="article-lab").close()
+    script = (
+        "import sys\n"
+        "from PySide6.QtCore import QTimer, QUrl\n"
+        "from PySide6.QtGui import QFileOpenEvent\n"
+        "from PySide6.QtWidgets import QApplication\n"
+        "from hvgui.gui.shell.application import Application, run_window\n"
+        "taken = Application._take\n"
+        "def told(app, opened):\n"
+        "    taken(app, opened)\n"
+        "    print(app.window.windowTitle(), flush=True)\n"
+        "    QTimer.singleShot(0, app.window.close)\n"
+        "Application._take = told\n"
+        f"event = QFileOpenEvent(QUrl.fromLocalFile({str(kept)!r}))\n"
+        "shown = Application.open_first\n"
+        "def open_first(app, argument):\n"
+        "    shown(app, argument)\n"
+        "    QTimer.singleShot(0, lambda: QApplication.sendEvent(QApplication.instance(), event))\n"
+        "Application.open_first = open_first\n"
+        "sys.exit(run_window(None))\n"
+    )
+    names = ("XDG_DATA_HOME", "XDG_CONFIG_HOME", "XDG_STATE_HOME", "HOME")
+    home = {name: str(tmp_path / name) for name in names}
+    ended = subprocess.run(
+        [sys.executable, "-c", script],
+        env={**os.environ, **home},
+        capture_output=True,
+        text=True,
+        timeout=120,
+        check=False,
+    )
+    assert (ended.returncode, ended.stdout) == (0, "article-lab - hvgui\n"), ended.stderr
+    log = tmp_path / "XDG_STATE_HOME" / "hvgui" / "log" / "hvgui.log"
+    assert sys.platform != "linux" or "started" in log.read_text(encoding="utf-8")

@@ -1,0 +1,122 @@
+"""The frame of the four main dialogs, with a small dialog of its own."""
+
+from __future__ import annotations
+
+import numpy as np
+import pytest
+from msgspec.structs import replace
+from PySide6.QtWidgets import QLabel, QStyleOptionComboBox
+
+from by_hand import press
+from hvgui.cluster.records.vm_settings import LoadCurve
+from hvgui.gui.graphs.axes import Quantity
+from hvgui.gui.graphs.colors import ColorRole
+from hvgui.gui.graphs.history import history_of
+from hvgui.gui.graphs.live_chart import Curve, LimitLine, LiveChart
+from hvgui.gui.style.icons import pixmap
+from hvgui.gui.widgets.forms.choices import Choice, ChoiceBox
+from hvgui.gui.widgets.forms.fields import check_box, number
+from hvgui.gui.widgets.forms.request_page import RequestPage
+from hvgui.gui.widgets.live_dialog import LiveDialog, Section
+from hvgui.gui.widgets.progress import BarStep, StepBar
+from hvgui.lab.forecasts.preview import PreviewQuestion
+from hvgui.requests.vms.memory_and_processors import SetLoad
+from live_dialogs import LONG_MS, assert_in_view, assert_moves, last_value, pause
+
+SAMPLE = "small-business"
+
+
+class LoadDialog(LiveDialog):
+    def __init__(self, context):
+        self.vm = vm = next(one for one in context.cluster.vms.values() if one.is_running)
+        self.level = number("level", "Load", 90, (0, 100))
+        self.section = Section("More options", "more", (check_box("seldom", "Seldom needed", False),))
+
+        def requests():
+            return (SetLoad(vm.id, replace(vm.load, cpu=LoadCurve(level=self.level.value / 100))),)
+
+        page = RequestPage(context, "Set load", (self.level, self.section), requests, name="load", verb="&Apply")
+        super().__init__(context.parent, context.bridge, page)
+        self.wanted = ("vm_cpu_wanted_share", vm.id)
+        self.chart, self.steps = LiveChart("Load", Quantity.SHARE), StepBar()
+        self.pictures.addWidget(self.steps)
+        self.pictures.addWidget(self.chart, 1)
+
+    def redraw(self):
+        self.forecast.ask(PreviewQuestion(self.page.requests(), (self.wanted,)))
+        times, _, wanted, *_ = history_of(self.bridge).vm_series(self.vm.id, self.now_seconds - 180)
+        curve = Curve("Load", ColorRole.MAIN, (times, wanted), self.forecast.line(self.wanted), filled=True)
+        limits = (LimitLine(1.0, "Maximum"),)
+        self.chart.show_curves((curve,), self.now_seconds, began_seconds=self.began_seconds, limits=limits)
+        self.steps.show_steps((BarStep("Check", 1, 1.0), BarStep("Copy", 100, 0.4, "18 GB"), BarStep("Start", 20)))
+        self.verdict.show_message("The load will change.", "good")
+
+
+@pytest.fixture
+def dialog(qtbot, app):
+    made = LoadDialog(app.window.context)
+    made.show()
+    qtbot.waitUntil(lambda: made.forecast.is_current, timeout=LONG_MS)
+    yield made
+    made.reject()
+
+
+def test_main_button_starts_the_clock_and_the_solid_line_grows_over_the_forecast(qtbot, dialog):
+    assert_in_view(qtbot, dialog, dialog.chart)
+    assert "paused" in dialog.buttons.reason.text()
+    times, forecast = dialog.forecast.line(dialog.wanted)
+    dialog.bridge.session.set_speed(10)
+    press(qtbot, dialog)
+    assert_moves(qtbot, dialog.chart)
+    qtbot.waitUntil(lambda: dialog.now_seconds > dialog.began_seconds + 2, timeout=LONG_MS)
+    pause(qtbot, dialog)
+    assert dialog.isVisible()
+    assert np.array_equal(dialog.forecast.line(dialog.wanted)[0], times)
+    assert last_value(dialog.chart, "Load") == pytest.approx(forecast[-1]) == pytest.approx(0.9)
+    assert all(at >= dialog.now_seconds for at in dialog.chart.drawing.lines[1][0])
+
+
+def test_forecast_of_other_values_is_dropped_when_the_main_button_comes_first(qtbot, dialog):
+    dialog.level.value = 20
+    dialog.redraw()
+    assert not dialog.forecast.is_current
+    assert dialog.forecast.is_coming
+    press(qtbot, dialog)
+    assert dialog.forecast.preview is None
+    assert not dialog.forecast.is_coming
+
+
+def test_section_hides_its_rows_until_it_is_opened(dialog):
+    assert not dialog.page["seldom"].isVisible()
+    dialog.section.button.click()
+    assert dialog.page["seldom"].isVisible()
+
+
+def test_fields_keep_their_width_when_an_opened_section_is_scrolled_into_view(qtbot, dialog):
+    width, row = dialog.level.width(), dialog.page["seldom"]
+    dialog.level.setMinimumHeight(dialog.form_area.height())
+    qtbot.waitUntil(dialog.form_area.verticalScrollBar().isVisible, timeout=LONG_MS)
+    dialog.section.button.click()
+    qtbot.waitUntil(lambda: row.visibleRegion().boundingRect() == row.rect(), timeout=LONG_MS)
+    qtbot.waitUntil(lambda: dialog.level.width() == width, timeout=LONG_MS)
+
+
+def test_icon_of_the_verdict_follows_the_theme(qtbot, app, dialog):
+    sign = next(one for one in dialog.verdict.findChildren(QLabel) if not one.pixmap().isNull())
+    light = sign.pixmap().toImage()
+    app.theme.apply("dark")
+    try:
+        qtbot.waitUntil(lambda: sign.pixmap().toImage() != light, timeout=LONG_MS)
+        assert sign.pixmap().toImage() == pixmap("circle-check", "good", 16).toImage()
+    finally:
+        app.theme.apply("light")
+
+
+def test_narrow_list_shortens_the_name_and_not_the_size(qtbot):
+    box = ChoiceBox((Choice(0, "LUN with a very long name, 250 GB free"),), 0)
+    qtbot.addWidget(box)
+    box.resize(box.fontMetrics().horizontalAdvance("LUN wi, 250 GB free") + 40, 30)
+    option = QStyleOptionComboBox()
+    box.initStyleOption(option)
+    assert "…" in box._shortened(option)
+    assert box._shortened(option).endswith(", 250 GB free")

@@ -1,0 +1,228 @@
+"""Every view, menu, question and tooltip shows names as they are written, even if they look like markup."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Iterator
+
+import pytest
+from msgspec.structs import replace
+from PySide6.QtWidgets import QApplication, QLineEdit, QMenu, QPushButton, QTabWidget, QWidget
+from pytestqt.qtbot import QtBot
+from shiboken6 import isValid
+
+from by_hand import choose, cluster_of
+from cut_text import cut_texts
+from drawn_text import HARM, drawn_text, harmful, harms, hints
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.storage import Lun, LunUse
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId
+from hvgui.cluster.values.units import TIB
+from hvgui.exchange.building.samples import sample
+from hvgui.gui.commands.command import Command, verdict
+from hvgui.gui.model.objects import Kind, Ref, disk_ref, link_ref, node_ref, vm_ref
+from hvgui.gui.shell.application import Application
+from hvgui.gui.shell.menus.all_commands import COMMANDS
+from hvgui.gui.vm_settings.window import SettingsWindow
+from hvgui.gui.widgets.wizard import Wizard
+from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.vms.snapshots import TakeSnapshot
+
+_LONG_MS = 60_000
+_BRANCH = f"{HARM}branch"
+_LEFT_OUT = {"file.quit", "file.save-as", "file.create-lab", "help.about", "cluster.report"}
+"""What would end the story, shows nothing of the cluster, or opens in the browser."""
+_WRITTEN_OTHERWISE = ("P&Q<B>", "P&Q_b_")
+"""A computer name in capitals; a folder's name, in which Windows allows no angle brackets."""
+
+
+@pytest.fixture
+def app(furnished: Callable[[ClusterRecord], Application], qtbot: QtBot) -> Application:
+    """The small business with harmful names, a spare LUN, a snapshot, a migration and a second branch."""
+    record = sample("small-business")
+    spare = Lun(LunId(90), "Spare", SanId(0), TIB, LunUse.AVAILABLE, NodeId(0))
+    made = furnished(harmful(replace(record, luns=(*record.luns, spare))))
+    bridge = made.bridge
+    assert bridge is not None
+    off = next(vm.id for vm in bridge.cluster.vms.values() if vm.state is VmState.OFF)
+    bridge.submit(TakeSnapshot(off, f"{HARM}snapshot"))
+    qtbot.waitUntil(lambda: bool(bridge.cluster.vms[off].snapshots), timeout=_LONG_MS)
+    bridge.session.set_speed(10.0)
+    bridge.session.play()
+    qtbot.waitUntil(lambda: bridge.time_ns > 10**9, timeout=_LONG_MS)
+    bridge.session.pause()
+    bridge.session.look_at(bridge.time_ns // 2)
+    bridge.session.go_on_from_here(_BRANCH)
+    qtbot.waitUntil(lambda: bridge.timeline is not None and bridge.timeline.branch_name == _BRANCH, timeout=_LONG_MS)
+    bridge.submit(LiveMigrate(VmId(0), NodeId(1)))
+    qtbot.waitUntil(lambda: bool(bridge.cluster.tasks), timeout=_LONG_MS)
+    return made
+
+
+def _objects(cluster: Cluster) -> Iterator[Ref]:
+    """One of each kind; a VM that runs and one that is off."""
+    yield from (Ref(kind) for kind in Kind if kind < Kind.VM)
+    for state in (VmState.RUNNING, VmState.OFF):
+        vm = next(vm for vm in cluster.vms.values() if vm.state is state and vm.id != VmId(0))
+        yield vm_ref(vm.id)
+        yield disk_ref(vm.id, vm.disks[0].slot)
+    yield from (node_ref(NodeId(0)), link_ref(0, 0), Ref(Kind.LUN, 90))
+    yield from (Ref(kind, 0) for kind in (Kind.SAN, Kind.VOLUME, Kind.NETWORK, Kind.TASK))
+
+
+def _wrong(widget: QWidget) -> set[str]:
+    """Names that a window, its tabs and its tooltips show otherwise than they are written."""
+    texts = [drawn_text(widget), widget.windowTitle(), *hints(widget)]
+    for tabs in widget.findChildren(QTabWidget):
+        for number in range(tabs.count()):
+            if tabs.isVisible():
+                tabs.setCurrentIndex(number)
+                QApplication.processEvents()
+                texts += [drawn_text(widget), *hints(tabs)]
+    return {harm for text in texts for harm in harms(text) if not any(one in harm for one in _WRITTEN_OTHERWISE)}
+
+
+def _menus(menu: QMenu) -> Iterator[QMenu]:
+    """A menu with its submenus, filled as if they were opened."""
+    menu.aboutToShow.emit()
+    menu.adjustSize()
+    yield menu
+    for action in menu.actions():
+        submenu = action.menu()
+        if isinstance(submenu, QMenu):
+            yield from _menus(submenu)
+
+
+def test_views_and_menus_show_names_as_they_are_written(app: Application) -> None:
+    window = app.window
+    window.resize(1500, 900)
+    seen = ""
+    for ref in _objects(cluster_of(app)):
+        choose(app, ref)
+        QApplication.processEvents()
+        assert _wrong(window) == set(), ref
+        seen += drawn_text(window)
+        menu = window.registry.context_menu(window)
+        for one in () if menu is None else _menus(menu):
+            assert _wrong(one) == set(), (ref, one.objectName())
+            seen += drawn_text(one)
+        if menu is not None:
+            menu.deleteLater()
+    for action in window.menuBar().actions():
+        top = action.menu()
+        assert isinstance(top, QMenu)
+        for one in _menus(top):
+            assert _wrong(one) == set(), (action.text(), one.objectName())
+            seen += drawn_text(one)
+    seen += window.time_row.branch.toolTip()
+    cluster = cluster_of(app)
+    records = (cluster.nodes, cluster.vms, cluster.sans, cluster.luns, cluster.volumes, cluster.networks)
+    names = [next(iter(kind.values())).name for kind in records]
+    assert [name for name in (cluster.name, _BRANCH, f"{HARM}snapshot", *names) if name not in seen] == []
+
+
+def _opened(command: Command, app: Application, qtbot: QtBot) -> list[QWidget]:
+    """The windows that a command opens."""
+    before = {id(one) for one in _windows()}
+    app.window.registry.actions[command.id].trigger()
+    qtbot.wait(20)
+    return [one for one in _windows() if id(one) not in before]
+
+
+def _windows() -> list[QWidget]:
+    return [one for one in QApplication.topLevelWidgets() if one.isVisible()]
+
+
+def _pages(window: QWidget) -> Iterator[None]:
+    """Once for each page of a wizard that can be reached by Next alone, and of settings; once for any other window."""
+    yield
+    for name in window.kinds if isinstance(window, SettingsWindow) else ():
+        window.show_page(name)
+        QApplication.processEvents()
+        yield
+    while isinstance(window, Wizard) and window.next.isEnabled():
+        before = window.page
+        window.next.click()
+        QApplication.processEvents()
+        if not isValid(window) or not window.isVisible() or window.page is before:
+            return
+        yield
+
+
+def test_dialogs_and_questions_show_names_as_they_are_written_and_whole(app: Application, qtbot: QtBot) -> None:
+    left = [one for one in COMMANDS if one.id not in _LEFT_OUT and one.choices is None]
+    left = [one for one in left if one.request is None or one.asks]
+    opened, cut = 0, []
+    for ref in _objects(cluster_of(app)):
+        choose(app, ref)
+        for command in tuple(left):
+            if not verdict(command, app.window.context).enabled:
+                continue
+            left.remove(command)
+            for window in _opened(command, app, qtbot):
+                opened += 1
+                focus, acts = window.focusWidget(), window.findChild(QPushButton, "apply")
+                assert focus is None or focus is not acts, f"{command.id}: a stray Space would act"
+                if acts is not None and acts.isVisible() and acts.text():
+                    assert acts.isDefault(), f"{command.id}: the verb isn't the main button"
+                for _ in _pages(window):
+                    assert _wrong(window) == set(), command.id
+                    cut += [(command.id, text) for text in cut_texts(window)]
+                if isValid(window):
+                    window.close()
+            choose(app, ref)
+    assert opened > 50
+    assert cut == []
+
+
+_HALF_TYPED = (
+    "",
+    "/",
+    ".",
+    "~nobody-",
+    "\\\\",
+    "-",
+    "1e",
+    "1e999",
+    "nan",
+    "0",
+    "\u00b2",
+    "9" * 30,
+    "[(*",
+    "{",
+    "x" * 300,
+)
+
+
+def test_no_field_raises_on_half_typed_text(app: Application, qtbot: QtBot) -> None:
+    """An exception in a slot fails the test."""
+    left = [one for one in COMMANDS if one.id not in _LEFT_OUT - {"file.create-lab"} and one.choices is None]
+    left = [one for one in left if one.request is None or one.asks]
+    typed_into = _type_into(app.window, set())
+    for ref in _objects(cluster_of(app)):
+        choose(app, ref)
+        for command in tuple(left):
+            if not verdict(command, app.window.context).enabled:
+                continue
+            left.remove(command)
+            for window in _opened(command, app, qtbot):
+                seen: set[QLineEdit] = set()
+                for _ in _pages(window):
+                    typed_into += _type_into(window, seen)
+                if isValid(window):
+                    window.close()
+            choose(app, ref)
+    assert typed_into > 100
+
+
+def _type_into(window: QWidget, seen: set[QLineEdit]) -> int:
+    """Type each text into each field, put back what was there, and return the number of fields."""
+    lines = [one for one in window.findChildren(QLineEdit) if one not in seen and not one.isReadOnly()]
+    seen.update(lines)
+    for line in lines:
+        for text in (*_HALF_TYPED, line.text() if isValid(line) else ""):
+            if isValid(line):
+                line.selectAll()
+                line.insert(text)
+    return len(lines)

@@ -1,0 +1,269 @@
+"""One band tells an outage or a drain from its cause to its result, and its figures agree with the engine."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+
+import pytest
+from msgspec.structs import replace
+from PySide6.QtCore import Qt
+from PySide6.QtWidgets import QAbstractButton, QScrollArea
+from pytestqt.qtbot import QtBot
+
+from by_hand import choose, cluster_of, give, words
+from cut_text import cut_texts
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.events import Event
+from hvgui.cluster.records.vm_settings import Clients
+from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VmId
+from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.gui.details.status import span
+from hvgui.gui.details.status_band import StatusBand, StepMeter
+from hvgui.gui.features.history.event_model import EventGroup
+from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
+from hvgui.gui.model.tree_text import state_text
+from hvgui.gui.shell.application import Application
+from hvgui.gui.shell.panes.lab_panes import LabPanes
+from hvgui.requests.core.request import Request
+from hvgui.requests.failover.fault_domains import FailPlace
+from hvgui.requests.failover.quorum import FailWitnessShare
+from hvgui.requests.network.cluster_networks import CutLink, PartitionNetwork
+from hvgui.requests.nodes.failures import CrashNode, HangClusterService
+from hvgui.requests.nodes.pause_and_drain import DrainNode
+from hvgui.requests.nodes.shutdown import ShutDownCluster
+from hvgui.requests.storage.sans import FailLun, FailPath, FailSan
+from site_labs import NORTH, stored, two_sites
+
+_LONG_MS = 60_000
+CLUSTER = Ref(Kind.CLUSTER)
+Furnish = Callable[[ClusterRecord], Application]
+
+
+class Story:
+    """Four nodes. NODE1 has six VMs with 10 clients each on the SAN FLASH-N, and NODE2 one on another SAN."""
+
+    def __init__(self, qtbot: QtBot, furnished: Furnish) -> None:
+        vms = (*(stored(number, 0, NORTH) for number in range(6)), stored(6, 1))
+        self.qtbot = qtbot
+        self.app = furnished(two_sites(*(replace(vm, clients=Clients(connections=10)) for vm in vms)))
+        self.app.window.resize(1280, 772)
+        choose(self.app, CLUSTER)
+
+    @property
+    def panes(self) -> LabPanes:
+        assert self.app.window.panes is not None
+        return self.app.window.panes
+
+    @property
+    def band(self) -> StatusBand:
+        return self.panes.page.band
+
+    @property
+    def now_ns(self) -> int:
+        return self.panes.cluster_view.time_ns
+
+    def until(self, come: Callable[[], object]) -> None:
+        self.qtbot.waitUntil(lambda: bool(come()), timeout=_LONG_MS)
+
+    def says(self, text: str) -> None:
+        def check() -> None:
+            assert text in self.band.text
+            assert cut_texts(self.band) == []
+
+        self.qtbot.waitUntil(check, timeout=_LONG_MS)
+
+    def offers(self, command: str, *, is_there: bool = True) -> None:
+        self.until(lambda: (f"band {command}" in [one.objectName() for one in self.band.buttons]) is is_there)
+
+    def ask(self, request: Request) -> None:
+        self.panes.cluster_view.bridge.submit(request)
+
+    def press(self, name: str) -> None:
+        button = next(one for one in self.band.findChildren(QAbstractButton, name) if one.isVisible())
+        assert button.isEnabled()
+        self.qtbot.mouseClick(button, Qt.MouseButton.LeftButton)
+
+    def on(self, ref: Ref) -> str:
+        choose(self.app, ref)
+        text = self.band.text
+        choose(self.app, CLUSTER)
+        return text
+
+    def events(self, code: str) -> list[Event]:
+        return [event for event in self.panes.events.model.events if event.code == code]
+
+    def reopen(self) -> None:
+        assert self.app.session is not None
+        path, panes = self.app.session.path, self.panes
+        self.app.open_first("small-business")
+        self.until(lambda: self.app.window.panes not in (None, panes))
+        panes = self.panes
+        self.app.open_first(str(path))
+        self.until(lambda: self.app.window.panes not in (None, panes))
+        choose(self.app, CLUSTER)
+
+
+@pytest.fixture
+def story(qtbot: QtBot, furnished: Furnish) -> Story:
+    return Story(qtbot, furnished)
+
+
+def test_node_failure_is_shown_from_cause_to_result(story: Story) -> None:
+    story.ask(CrashNode(NodeId(0)))
+    story.says("NODE1 failed at 00:00:00. Its 6 virtual machines are unavailable. 60 clients are cut off.")
+    story.says("and reacts in")
+    assert [button.text() for button in story.band.buttons] == ["Skip ahead", "Power on NODE1", "Undo"]
+    story.press("band time.skip")
+    story.says(" for NODE1, then fails over 6 VMs.")
+    assert story.now_ns == story.events("node-isolated")[0].time_ns
+    isolated, isolated_ns = story.band.text, story.now_ns
+    assert state_text(story.panes.cluster_view, vm_ref(0)) == "Unmonitored"
+    assert story.on(node_ref(0)) == isolated
+    assert "is unavailable. 10 clients are cut off." in story.on(vm_ref(0))
+    assert story.on(node_ref(1)) == story.on(vm_ref(6)) == ""
+
+    give(story.app, "time.skip")
+    story.says("6 VMs are restarting. The last restart ends in")
+    assert f"waits {span(story.events('isolation-over')[0].time_ns - isolated_ns)} for NODE1" in isolated
+    story.press("band time.skip")
+    story.says("6 VMs restarted on")
+    assert story.app.window.focusWidget() is story.panes.page, "not Undo, which the space bar would press"
+    vms = [cluster_of(story.app).vms[VmId(one)] for one in range(6)]
+    assert all(vm.is_running for vm in vms)
+    assert story.now_ns == story.events("failover-succeeded")[0].time_ns
+    assert {vm.owner for vm in vms} == {1}
+    result = (
+        f"6 VMs restarted on NODE2 after {span(story.now_ns)}. "
+        "60 connections were lost. NODE1 failed at 00:00:00. NODE1 is still down."
+    )
+    assert story.band.text == story.on(node_ref(0)) == result
+    assert "10 connections were lost." in story.on(vm_ref(0))
+
+    past = story.app.window.context.past
+    assert past is not None
+    past.look_at(isolated_ns)
+    story.says(isolated)
+    story.until(lambda: not any(button.isEnabled() for button in story.band.buttons))
+    past.return_to_present()
+    story.says(result)
+    story.reopen()
+    story.says(result)
+    story.press("band node.power-on")
+    story.says("NODE1 joins the cluster again in 3 min.")
+    story.press("close band")
+    assert story.band.isHidden()
+    assert story.on(vm_ref(0)) == ""
+
+
+def test_failed_san_is_named_and_its_events_are_one_row_until_it_is_undone(story: Story) -> None:
+    story.ask(FailSan(SanId(1)))
+    told = (
+        "FLASH-N failed at 00:00:00. 6 virtual machines are paused. 60 clients are cut off. "
+        "6 VMs fail in 30 min unless they can access their disks again."
+    )
+    story.says(told)
+    assert story.on(Ref(Kind.VOLUME, NORTH)) == story.on(Ref(Kind.SAN, 1)) == story.on(node_ref(0)) == told
+    assert story.on(Ref(Kind.SAN, 0)) == ""
+    story.until(lambda: story.panes.activity._titles[1] == "Events (8 errors)")
+    story.press("band edit.undo")
+    story.until(lambda: story.app.window.notice.text.startswith("Undone: ") and story.band.isHidden())
+    assert "FLASH-N" in story.app.window.notice.text
+    assert story.panes.activity._titles[1] == "Events"
+    story.until(story.app.window.registry.actions["edit.redo"].isEnabled)
+    give(story.app, "edit.redo")
+    story.says(told)
+    assert story.panes.activity._titles[1] == "Events (8 errors)"
+
+    story.panes.activity.open_at("events")
+    model, view = story.panes.events.model, story.panes.events.view
+    (group,) = model.rows
+    assert isinstance(group, EventGroup)
+    assert view.written()[1][1] == "FLASH-N has failed (8 events, 8 errors)"
+    story.until(lambda: view.viewport().width() > view.visualRect(model.index(0, 1)).right())
+    story.qtbot.mouseClick(view.viewport(), Qt.MouseButton.LeftButton, pos=view.visualRect(model.index(0, 1)).center())
+    assert model.rows == (group, *model.events)
+    scroll = story.panes.event_area.details.findChild(QScrollArea)
+    assert scroll is not None
+    story.until(lambda: scroll.isVisible() and scroll.verticalScrollBar().maximum() == 0)
+    story.qtbot.keyClick(view, Qt.Key.Key_Return)
+    assert model.rows == (group,)
+
+    story.panes.cluster_view.bridge.session.skip_to(10 * NANOSECONDS)
+    story.says("fail in 29 min 50 s")
+    story.press("band san.restore")
+    story.says("6 VMs resumed after 10 s. No connection was lost. FLASH-N failed at 00:00:00.")
+    assert len(story.events("runs-on")) == 6
+
+
+def test_drain_shows_progress_and_time_left_and_then_its_result(story: Story) -> None:
+    story.ask(DrainNode(NodeId(0)))
+    story.says("NODE1 is draining. 0 of 6 virtual machines have moved.")
+    story.says("The remaining VMs have 60 clients.")
+    story.until(lambda: words(story.band, "band aside"))
+    forecast, meter = words(story.band, "band aside"), story.band.findChild(StepMeter)
+    assert meter is not None
+    assert meter.isVisible()
+    story.press("band time.skip")
+    story.says("NODE1 was drained in")
+    took = span(story.events("drain-completed")[0].time_ns)
+    assert forecast == f"About {took} left"
+    story.says(f"NODE1 was drained in {took}. 6 VMs moved to ")
+    story.says("No connection was lost.")
+    assert not cluster_of(story.app).vms_on(NodeId(0))
+    assert [type(row) for row in story.panes.events.model.rows] == [EventGroup]
+    story.press("band node.resume")
+    story.until(story.band.isHidden)
+
+
+def test_failing_roles_back_has_a_band_until_they_are_back(story: Story) -> None:
+    story.ask(DrainNode(NodeId(0)))
+    story.until(lambda: words(story.band, "band aside"))
+    story.press("band time.skip")
+    story.offers("node.fail-back")
+    story.press("band node.fail-back")
+    story.says("NODE1 gets its VMs back. 0 virtual machines are on it.")
+    story.until(lambda: words(story.band, "band aside"))
+    forecast, began_ns = words(story.band, "band aside"), story.now_ns
+    story.press("band time.skip")
+    story.says("failed back to it.")
+    assert forecast == f"About {span(story.events('failed-back')[0].time_ns - began_ns)} left"
+    assert len(cluster_of(story.app).vms_on(NodeId(0))) == 6
+    story.press("close band")
+    story.until(story.band.isHidden)
+
+
+def test_every_kind_of_failure_is_named_and_has_a_remedy(story: Story) -> None:
+    network = cluster_of(story.app).networks[NetworkId(0)].name
+    failures: tuple[tuple[Request, str, str], ...] = (
+        (FailLun(LunId(1)), "LUN1 failed at 00:00:00. 6 virtual machines are paused.", "lun.restore"),
+        (FailPath(NodeId(2), SanId(1)), "The path from NODE3 to FLASH-N failed at 00:00:00.", "path.restore"),
+        (CutLink(NodeId(3), NetworkId(0)), f"The link from NODE4 to {network} failed at 00:00:00.", "link.restore"),
+        (PartitionNetwork(groups=((NodeId(0),),)), "All networks were partitioned at 00:00:00.", "network.heal-all"),
+        (FailWitnessShare(), "The file share witness failed at 00:00:00.", "cluster.restore-share"),
+        (FailPlace(site="North"), "The site North failed at 00:00:00. 7 virtual machines are", "place.restore"),
+    )
+    past = story.app.window.context.past
+    assert past is not None
+    for request, told, way in failures:
+        story.ask(request)
+        story.says(told)
+        story.offers(way)
+        story.press(f"band {way}")
+        story.offers(way, is_there=False)
+        past.undo()
+        past.undo()
+        story.until(story.band.isHidden)
+    story.ask(HangClusterService(NodeId(0)))
+    story.says("stopped responding at 00:00:00. Windows stops and restarts NODE1 in 1 min.")
+
+
+def test_cluster_that_was_shut_down_has_not_lost_quorum(story: Story) -> None:
+    story.ask(ShutDownCluster())
+    story.until(lambda: cluster_of(story.app).tasks)
+    story.panes.cluster_view.bridge.session.skip_to(300 * NANOSECONDS)
+    story.until(lambda: story.now_ns == 300 * NANOSECONDS)
+    story.says("The cluster was shut down at ")
+    story.press("band cluster.start")
+    story.says("It starts again in ")
+    story.press("band time.skip")
+    story.until(lambda: story.panes.cluster_view.standing.active and "shut down" not in story.band.text)

@@ -1,0 +1,358 @@
+"""The window as a person uses it, on the article's lab with the engine running."""
+
+from __future__ import annotations
+
+import json
+from pathlib import Path
+
+import pytest
+from PySide6.QtCore import QMimeData, QPoint, QPointF, Qt, QUrl
+from PySide6.QtGui import QAccessible, QDragEnterEvent, QDropEvent
+from PySide6.QtWidgets import (
+    QAbstractButton,
+    QAbstractItemView,
+    QApplication,
+    QComboBox,
+    QDialog,
+    QLineEdit,
+    QListWidget,
+    QMenu,
+    QPushButton,
+    QToolButton,
+)
+from pytestqt.qtbot import QtBot
+
+from hvgui.cluster.records.vms import VmState
+from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.gui.model.objects import Kind, Ref, link_ref, node_ref, vm_ref
+from hvgui.gui.shell.application import Application
+from hvgui.gui.shell.help.text_dialogs import FindingsDialog
+from hvgui.gui.shell.menus.all_commands import BY_ID
+from hvgui.gui.shell.menus.command_menus import ChoiceMenu
+from hvgui.gui.shell.menus.command_palette import CommandPalette
+from hvgui.gui.shell.opening import WhatToOpen
+from hvgui.gui.style.settings import recent_files
+from hvgui.gui.style.theme import CONTRAST, DARK, LIGHT
+from hvgui.gui.tables.tree_model import vms_as_mime
+from hvgui.gui.widgets.dialogs import ConfirmDialog
+
+pytestmark = pytest.mark.usefixtures("first_sample")
+
+_LONG_MS = 20_000
+SAMPLE = "article-lab"
+"""What the fixture `app` opens."""
+
+
+def _vm_named(app: Application, name: str) -> VmId:
+    assert app.bridge is not None
+    return next(vm.id for vm in app.bridge.cluster.vms.values() if vm.name == name)
+
+
+def _running(app: Application) -> VmId:
+    assert app.bridge is not None
+    vms = app.bridge.cluster.vms.values()
+    return next(vm.id for vm in vms if vm.state is VmState.RUNNING and vm.highly_available)
+
+
+def _menu_of(app: Application, ref: Ref) -> QMenu:
+    """Right-click on the object in the tree."""
+    assert app.window.panes is not None
+    app.window.panes.reveal(ref)
+    tree = app.window.panes.inventory.tree
+    tree.menu_wanted.emit(tree.viewport().mapToGlobal(QPoint(20, 20)))
+    menu = app.window.findChild(QMenu, "context menu")
+    assert isinstance(menu, QMenu)
+    return menu
+
+
+def _give(app: Application, command: str) -> None:
+    app.window.registry.actions[command].trigger()
+
+
+def test_new_lab_starts_running_and_saved_lab_opens_paused(qtbot: QtBot, app: Application, tmp_path: Path) -> None:
+    assert app.bridge is not None
+    app.open(WhatToOpen(sample="small-business"))
+    qtbot.waitUntil(lambda: app.bridge is not None and app.bridge.name == "Small business", timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: app.bridge is not None and app.bridge.time_ns > 0, timeout=_LONG_MS)
+    left = app.session
+    assert left is not None
+    app.open(WhatToOpen(path=left.save_as(tmp_path / "kept.hvlab").result(timeout=20)))
+    qtbot.waitUntil(lambda: app.session is not left and app.session is not None, timeout=_LONG_MS)
+    assert not app.bridge.pace.playing
+    assert app.bridge.time_ns > 0
+
+
+def test_right_click_live_migrate_and_watch_it(qtbot: QtBot, app: Application) -> None:
+    assert app.bridge is not None
+    panes = app.window.panes
+    assert panes is not None
+    vm = _running(app)
+    source = app.bridge.cluster.vms[vm].owner
+    menu = _menu_of(app, vm_ref(vm))
+    assert panes.activity.is_folded
+    submenu = ChoiceMenu(BY_ID["vm.live-migrate"], app.window.registry, menu)
+    submenu.aboutToShow.emit()
+    target = next(action for action in submenu.actions() if action.isEnabled() and "★" in action.text())
+    target.trigger()
+    menu.close()
+    _give(app, "time.play")
+    qtbot.waitUntil(lambda: panes.task_model.rowCount() == 1, timeout=_LONG_MS)
+    qtbot.waitUntil(panes.tasks.isVisible, timeout=_LONG_MS)
+    app.window.time_row.speed_wanted.emit(600.0)
+    qtbot.waitUntil(lambda: panes.task_model.under_way == 0, timeout=_LONG_MS)
+    assert app.bridge.cluster.vms[vm].owner != source
+    words = [str(panes.task_model.index(0, column).data()) for column in range(panes.task_model.columnCount())]
+    assert words[2].startswith("Succeeded, paused ")
+    moved = panes.model.index_of_ref(node_ref(app.bridge.cluster.vms[vm].owner))
+    below = [panes.model.index(row, 0, moved).data() for row in range(panes.model.rowCount(moved))]
+    assert app.bridge.cluster.vms[vm].name in below
+    assert any("started" in event.message for event in panes.events.model.events)
+
+
+def test_a_vm_is_dropped_on_a_node_and_the_dialog_asks(qtbot: QtBot, app: Application) -> None:
+    panes = app.window.panes
+    assert panes is not None
+    assert app.bridge is not None
+    vm = _running(app)
+    other = next(node for node in app.bridge.cluster.nodes if node != app.bridge.cluster.vms[vm].owner)
+    tree = panes.inventory.tree
+    index = panes.model.index_of_ref(node_ref(other))
+    tree.scrollTo(index)
+    place = QPointF(tree.visualRect(index).center())
+    data = vms_as_mime((vm,))
+    move, left, none = Qt.DropAction.MoveAction, Qt.MouseButton.LeftButton, Qt.KeyboardModifier.NoModifier
+    QApplication.sendEvent(tree.viewport(), QDragEnterEvent(place.toPoint(), move, data, left, none))
+    QApplication.sendEvent(tree.viewport(), QDropEvent(place, move, data, left, none))
+    dialogs = [child for child in app.window.findChildren(QDialog) if child.isVisible()]
+    assert len(dialogs) == 1
+    assert app.bridge.cluster.vms[vm].owner != other  # asked, not done
+    dialogs[0].reject()
+
+
+def test_space_bar_plays_and_pauses_except_while_typing(qtbot: QtBot, app: Application) -> None:
+    panes = app.window.panes
+    assert panes is not None
+    assert app.bridge is not None
+    app.window.activateWindow()
+    panes.inventory.tree.setFocus()
+    qtbot.keyClick(panes.inventory.tree, Qt.Key.Key_Space)
+    qtbot.waitUntil(lambda: app.bridge is not None and app.bridge.pace.playing, timeout=_LONG_MS)
+    qtbot.keyClick(panes.inventory.tree, Qt.Key.Key_Space)
+    qtbot.waitUntil(lambda: app.bridge is not None and not app.bridge.pace.playing, timeout=_LONG_MS)
+    panes.inventory.line.setFocus()
+    qtbot.keyClick(panes.inventory.line, Qt.Key.Key_A)
+    qtbot.keyClick(panes.inventory.line, Qt.Key.Key_Space)
+    assert panes.inventory.line.text() == "a "
+    assert not app.bridge.pace.playing
+
+
+def test_palette_works_by_keyboard_alone(qtbot: QtBot, app: Application) -> None:
+    assert app.window.panes is not None
+    assert app.bridge is not None
+    vm = _running(app)
+    app.window.panes.reveal(vm_ref(vm))
+    _give(app, "edit.palette")
+    palette = app.window.findChild(CommandPalette)
+    assert isinstance(palette, CommandPalette)
+    line = palette.findChild(QLineEdit)
+    assert line is not None
+    qtbot.keyClicks(line, "vm pause")
+    qtbot.keyClick(line, Qt.Key.Key_Return)
+    qtbot.waitUntil(lambda: _state(app, vm) is VmState.PAUSED, timeout=_LONG_MS)
+
+
+def _state(app: Application, vm: VmId) -> VmState | None:
+    return app.bridge.cluster.vms[vm].state if app.bridge is not None else None
+
+
+def test_turning_off_asks_first(qtbot: QtBot, app: Application) -> None:
+    assert app.window.panes is not None
+    vm = _running(app)
+    app.window.panes.reveal(vm_ref(vm))
+    _give(app, "vm.turn-off")
+    dialog = app.window.findChild(ConfirmDialog)
+    assert isinstance(dialog, ConfirmDialog)
+    go = dialog.findChild(QPushButton, "confirm go")
+    assert go is not None
+    qtbot.mouseClick(go, Qt.MouseButton.LeftButton)
+    qtbot.waitUntil(lambda: _state(app, vm) is VmState.OFF, timeout=_LONG_MS)
+
+
+def test_cut_link_is_shown_in_the_tree_and_restored(qtbot: QtBot, app: Application) -> None:
+    panes = app.window.panes
+    assert panes is not None
+    panes.reveal(link_ref(0, 0))
+    index = panes.model.index_of_ref(link_ref(0, 0))
+    assert index.siblingAtColumn(1).data() != "Down"
+    _give(app, "link.cut")
+    qtbot.waitUntil(lambda: panes.model.index_of_ref(link_ref(0, 0)).siblingAtColumn(1).data() == "Down")
+    qtbot.waitUntil(app.window.registry.actions["link.restore"].isEnabled)
+    _give(app, "link.restore")
+    qtbot.waitUntil(lambda: panes.model.index_of_ref(link_ref(0, 0)).siblingAtColumn(1).data() != "Down")
+
+
+def test_a_crashed_node_is_seen_and_powered_on(qtbot: QtBot, app: Application) -> None:
+    panes = app.window.panes
+    assert panes is not None
+    panes.reveal(node_ref(0))
+    _give(app, "node.crash")
+    dialog = app.window.findChild(ConfirmDialog)
+    assert isinstance(dialog, ConfirmDialog)
+    dialog.accept()
+    state = lambda: str(panes.model.index_of_ref(node_ref(0)).siblingAtColumn(1).data())  # noqa: E731
+    qtbot.waitUntil(lambda: state() == "Down", timeout=_LONG_MS)
+    qtbot.waitUntil(app.window.registry.actions["node.power-on"].isEnabled)
+    _give(app, "node.power-on")
+    qtbot.waitUntil(lambda: state() in ("Joining", "Up"), timeout=_LONG_MS)
+
+
+def test_every_branch_and_tab_can_be_opened(qtbot: QtBot, app: Application) -> None:
+    panes = app.window.panes
+    assert panes is not None
+    refs = [Ref(kind) for kind in Kind if kind <= Kind.EVENTS]
+    refs += [vm_ref(0), node_ref(0), Ref(Kind.SAN, 0), Ref(Kind.LUN, 0), Ref(Kind.VOLUME, 0), Ref(Kind.NETWORK, 0)]
+    for ref in [*refs, link_ref(0, 0)]:
+        panes.reveal(ref)
+        assert panes.details.ref == ref
+        for tab in range(panes.details.tabs.count()):
+            panes.details.tabs.setCurrentIndex(tab)
+            QApplication.processEvents()
+
+
+def test_the_window_fits_a_small_screen_and_names_stay_readable(qtbot: QtBot, app: Application) -> None:
+    window = app.window
+    assert window.panes is not None
+    for ref in (Ref(Kind.CLUSTER), node_ref(0), vm_ref(0)):
+        window.panes.reveal(ref)
+        assert window.minimumSizeHint().width() <= 1024
+        assert window.minimumSizeHint().height() <= 640
+    window.resize(1024, 660)
+    buttons = window.findChildren(QToolButton, "snapshot take")
+    details = window.panes.details
+    details.open_tab("snapshots")
+    qtbot.waitUntil(lambda: any(one.isVisible() for one in buttons))
+    take = next(one for one in buttons if one.isVisible())
+    assert take.mapTo(details, take.rect().topRight()).x() < details.width()
+    assert window.panes.inventory.tree.columnWidth(0) >= 220
+
+
+def test_an_inventory_dropped_on_the_window_is_opened_and_its_findings_shown(
+    qtbot: QtBot, app: Application, tmp_path: Path
+) -> None:
+    file = tmp_path / "vms.json"
+    vms = [{"Name": f"WEB{n}", "State": "Running", "MemoryStartup": 2**30, "ProcessorCount": 2} for n in range(3)]
+    file.write_text(json.dumps(vms), encoding="utf-8")
+    data = QMimeData()
+    data.setUrls([QUrl.fromLocalFile(str(file))])
+    copy, left, none = Qt.DropAction.CopyAction, Qt.MouseButton.LeftButton, Qt.KeyboardModifier.NoModifier
+    before = app.bridge
+    enter = QDragEnterEvent(QPoint(300, 300), copy, data, left, none)
+    app.window.dragEnterEvent(enter)
+    assert enter.isAccepted()
+    app.window.dropEvent(QDropEvent(QPointF(300, 300), copy, data, left, none))
+    qtbot.waitUntil(lambda: app.bridge is not None and app.bridge is not before, timeout=_LONG_MS)
+    assert app.bridge is not None
+    assert {vm.name for vm in app.bridge.cluster.vms.values()} == {"WEB0", "WEB1", "WEB2"}
+    # What is done in the lab is found there again, not in the inventory.
+    assert app.session is not None
+    assert recent_files()[0] == str(app.session.path) != str(file)
+    dialog = app.window.findChild(FindingsDialog)
+    assert isinstance(dialog, FindingsDialog)
+    listed = dialog.findChild(QListWidget)
+    assert listed is not None
+    copy_all = dialog.findChild(QPushButton, "copy findings")
+    assert copy_all is not None
+    copy_all.click()
+    assert len(QApplication.clipboard().text().splitlines()) >= listed.count()
+    dialog.reject()
+
+
+def test_invalid_file_gives_an_error_and_keeps_the_lab_open(qtbot: QtBot, app: Application, tmp_path: Path) -> None:
+    file = tmp_path / "broken.json"
+    file.write_text("{", encoding="utf-8")
+    before = app.bridge
+    app.window.services.open_path(str(file))
+    qtbot.waitUntil(lambda: "broken.json" in app.window.notice.text, timeout=_LONG_MS)
+    assert app.bridge is before
+    assert app.window.panes is not None
+    assert app.window.panes.details.isVisible()
+    close = app.window.notice.findChild(QToolButton, "notice close")
+    assert close is not None
+    close.click()
+    assert app.window.notice.text == ""
+
+
+def test_a_lab_is_saved_under_a_name_and_opened_again(qtbot: QtBot, app: Application, tmp_path: Path) -> None:
+    assert app.bridge is not None
+    vm = _running(app)
+    assert app.window.panes is not None
+    app.window.panes.reveal(vm_ref(vm))
+    _give(app, "vm.save")
+    app.window.services.save_wished.emit(tmp_path / "mine")
+    qtbot.waitUntil((tmp_path / "mine.hvlab").is_file, timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: "mine.hvlab" in app.window.notice.text, timeout=_LONG_MS)
+    before = app.bridge
+    app.window.services.open_sample("small-business")
+    qtbot.waitUntil(lambda: app.bridge is not None and app.bridge is not before, timeout=_LONG_MS)
+    assert len(app.bridge.cluster.vms) == 25
+    second = app.bridge
+    app.window.services.open_path(str(tmp_path / "mine.hvlab"))
+    qtbot.waitUntil(lambda: app.bridge is not None and app.bridge is not second, timeout=_LONG_MS)
+    assert _state(app, vm) in (VmState.SAVING, VmState.SAVED)
+
+
+def test_opening_can_be_cancelled(qtbot: QtBot, app: Application) -> None:
+    before = app.bridge
+    app.window.services.open_sample("r2-maximum")
+    cancel = app.window.opening_page.findChild(QPushButton, "cancel opening")
+    assert cancel is not None
+    qtbot.mouseClick(cancel, Qt.MouseButton.LeftButton)
+    assert app.bridge is before
+    assert app.window.panes is not None
+    assert app.window.panes.details.isVisible()
+
+
+def test_light_dark_and_high_contrast(app: Application) -> None:
+    assert app.window.panes is not None
+    for name, colours in (("dark", DARK), ("contrast", CONTRAST), ("light", LIGHT)):
+        app.theme.choose(name)
+        assert app.window.palette().window().color().name() == colours.window
+        picture = app.window.grab().toImage()
+        assert not picture.isNull()
+        assert picture.pixelColor(2, picture.height() // 2).lightness() < 128 or not colours.is_dark
+
+
+def test_expanded_selected_and_hidden_items_are_remembered(qtbot: QtBot, qapp: QApplication, app: Application) -> None:
+    panes = app.window.panes
+    assert panes is not None
+    panes.reveal(node_ref(1))
+    panes.area.toggle_tree()
+    app.window.close()
+    again = Application(qapp)
+    qtbot.addWidget(again.window)
+    again.open_first("article-lab")
+    again.window.show()
+    qtbot.waitUntil(lambda: again.window.panes is not None, timeout=_LONG_MS)
+    assert again.window.panes is not None
+    assert again.window.panes.details.ref == node_ref(NodeId(1))
+    assert not again.window.panes.inventory.isVisible()
+    again.window.close()
+    again.deleteLater()
+
+
+def test_every_focusable_control_has_an_accessible_name(app: Application) -> None:
+    """For screen readers: every control that takes the focus says what it is."""
+    kinds = (QAbstractButton, QLineEdit, QComboBox, QAbstractItemView)
+    reached = [
+        widget
+        for kind in kinds
+        for widget in app.window.findChildren(kind)
+        if widget.isVisible() and widget.focusPolicy() & Qt.FocusPolicy.TabFocus
+    ]
+    assert len(reached) > 10
+    nameless = [
+        f"{type(widget).__name__} {widget.objectName()}"
+        for widget in reached
+        if not QAccessible.queryAccessibleInterface(widget).text(QAccessible.Text.Name)
+    ]
+    assert nameless == []

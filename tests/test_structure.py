@@ -1,0 +1,40 @@
+"""The layout of the source: matching names for requests and their handlers, and no import circles."""
+
+from __future__ import annotations
+
+import graphlib
+
+import grimp
+import pytest
+
+import hvgui.engine.run  # noqa: F401 - registers the handlers
+from hvgui.engine.state.agenda import HANDLERS
+from hvgui.requests.catalogue import REQUEST_TYPES
+
+
+@pytest.fixture(scope="module")
+def imports() -> dict[str, set[str]]:
+    """What each module imports at run time, also inside functions."""
+    graph = grimp.build_graph("hvgui", exclude_type_checking_imports=True, cache_dir=None)
+    return {module: graph.find_modules_directly_imported_by(module) for module in graph.modules}
+
+
+def test_each_request_is_handled_in_the_file_of_the_same_name() -> None:
+    misplaced = {}
+    for request in REQUEST_TYPES.values():
+        handled = next(kind for kind in request.__mro__ if kind in HANDLERS)
+        if HANDLERS[handled].__module__ != handled.__module__.replace(".requests.", ".engine.procedures."):
+            misplaced[request.__name__] = HANDLERS[handled].__module__
+    assert misplaced == {}
+
+
+def test_catalogue_imports_every_module_of_a_subject(imports: dict[str, set[str]]) -> None:
+    """A module that it missed would define requests that a saved lab can't be decoded with."""
+    defining = {request.__module__ for request in REQUEST_TYPES.values()}
+    assert defining <= imports["hvgui.requests.catalogue"]
+
+
+def test_no_files_import_each_other_in_a_circle(imports: dict[str, set[str]]) -> None:
+    # `hvgui.Lab` is imported on first use, after the package itself is complete.
+    order = graphlib.TopologicalSorter(imports | {"hvgui": imports["hvgui"] - {"hvgui.simulation"}})
+    assert len(list(order.static_order())) == len(imports)
