@@ -3,12 +3,16 @@
     PYTHON packaging/write_reference.py        with a Python that has hvgui
 
 Each table is between `<!-- NAME -->` and `<!-- end of NAME -->` in a page of resources/guide; the rest of the page is
-written by hand. A test fails while a page differs from what this writes.
+written by hand. A mark also selects what its table contains: `<!-- commands ask verify -->` names commands, and
+`<!-- requests vms.lifecycle migration -->` files or folders of hvgui/requests. A test fails while a page differs from
+what this writes.
 """
 
 from __future__ import annotations
 
+import re
 import sys
+from collections.abc import Callable
 from pathlib import Path
 
 from reference.commands import command_options
@@ -16,28 +20,31 @@ from reference.platforms import platform_features, platform_keys, platform_limit
 from reference.requests import request_keys
 
 GUIDE = Path(__file__).resolve().parents[1] / "resources" / "guide"
-TABLES = {
+TABLES: dict[str, Callable[..., str]] = {
     "commands": command_options,
     "requests": request_keys,
     "platform keys": platform_keys,
     "limits": platform_limits,
     "features": platform_features,
 }
+MARKED = re.compile(
+    rf"<!-- (?P<mark>(?P<name>{'|'.join(TABLES)})(?P<words>.*?)) -->\n.*?<!-- end of (?P=mark) -->", re.DOTALL
+)
 
 
 def with_tables(page: str) -> str:
     """Return the text of a page with its generated tables up to date."""
-    for name, write in TABLES.items():
-        begin, end = f"<!-- {name} -->\n", f"<!-- end of {name} -->"
-        if begin in page:
-            before, _, rest = page.partition(begin)
-            page = f"{before}{begin}\n{write()}\n{end}{rest.partition(end)[2]}"
-    return page
+    return MARKED.sub(_table, page)
+
+
+def _table(found: re.Match[str]) -> str:
+    table = TABLES[found["name"]](*found["words"].split())
+    return f"<!-- {found['mark']} -->\n\n{table}\n<!-- end of {found['mark']} -->"
 
 
 def main() -> int:
     """Regenerate every page."""
-    for path in sorted(GUIDE.glob("*.md")):
+    for path in sorted(GUIDE.glob("*/*.md")):
         written = path.read_text(encoding="utf-8")
         page = with_tables(written)
         if page != written:

@@ -163,7 +163,7 @@ def test_the_readme_fits_on_a_screen_and_names_every_page_of_the_guide() -> None
     assert readme.count("\n") <= 85
     linked = set(re.findall(r"\]\((resources/[^)]+)\)", readme))
     assert all((TOP / name).is_file() for name in linked)
-    pages = {path.relative_to(TOP).as_posix() for path in (TOP / "resources" / "guide").glob("[0-9]*.md")}
+    pages = {path.relative_to(TOP).as_posix() for path in (TOP / "resources" / "guide").rglob("*.md")}
     assert {name for name in linked if name.endswith(".md")} == pages
     assert any(name.endswith(".png") for name in linked)
 

@@ -27,7 +27,7 @@ sh "$prefix/lib/hvgui/uninstall.sh" --refresh-only
 if ! "$prefix/bin/hvgui" --smoke >"$here/smoke.log" 2>&1; then
     echo "hvgui is installed, but does not start on this system:" >&2
     sed 's/^/  /' "$here/smoke.log" >&2
-    echo "Qt's system libraries may be missing; see 'Installing' in hvgui's README." >&2
+    echo "Qt's system libraries may be missing. Install those that the messages above name." >&2
     exit 1
 fi
 echo "hvgui is installed: it is in the menu of programs, and starts with $prefix/bin/hvgui."

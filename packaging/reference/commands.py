@@ -6,15 +6,15 @@ import argparse
 import re
 import textwrap
 
-from hvgui.cli.arguments import COMMANDS, parser_of
+from hvgui.cli.arguments import parser_of
 from hvgui.cli.terminal import EXIT_CODES
 from hvgui.shipped import shipped_folder
 from reference.table import markdown_table
 
 
-def command_options() -> str:
-    """Return a section for each command that works without a window."""
-    return "\n".join(_section(parser_of(command)) for command in COMMANDS)
+def command_options(*commands: str) -> str:
+    """Return a section for each of the commands."""
+    return "\n".join(_section(parser_of(command)) for command in commands)
 
 
 def _section(parser: argparse.ArgumentParser) -> str:
@@ -44,10 +44,13 @@ def _row(action: argparse.Action) -> tuple[str, str] | None:
 
 
 def _sentences(text: str | None) -> str:
-    return "" if not text else "\n".join(textwrap.wrap(" ".join(text.split()), 120)) + "\n"
+    if not text:
+        return ""
+    words = " ".join(text.split()).removesuffix(".")
+    return textwrap.fill(f"{words[0].upper()}{words[1:]}.", 120) + "\n"
 
 
 def _notes(epilog: str | None) -> str:
-    """Return the help text other than options and exit codes, without this machine's paths."""
-    notes = (epilog or "").replace(EXIT_CODES, "").strip("\n")
+    """Return the help text without this machine's paths. Exit codes and examples are on other pages."""
+    notes = re.sub(r"^examples:\n(  .*\n)+", "", (epilog or "").replace(EXIT_CODES, ""), flags=re.MULTILINE).strip("\n")
     return re.sub(rf",? in {re.escape(str(shipped_folder()))}\S*", "", notes)

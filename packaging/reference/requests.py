@@ -1,4 +1,4 @@
-"""The guide's table of requests: the keys that each takes, found by asking the very functions that read them."""
+"""The guide's tables of requests: the keys that each takes, found by asking the very functions that read them."""
 
 from __future__ import annotations
 
@@ -189,13 +189,15 @@ def _list_of(kind: Any) -> str:
     return f"a list of {_one_of(list(choice_names(kind)))}" if kind is not str else "a list of texts"
 
 
-def request_keys() -> str:
-    """Return the table of all requests."""
+def request_keys(*subjects: str) -> str:
+    """Return the table of the requests in these files or folders of hvgui/requests, such as `vms.lifecycle`."""
+    modules = tuple(f"hvgui.requests.{subject}." for subject in subjects)
     return markdown_table(
         ("`do`", "What it does", "Keys"),
         (
             (f"`{do}`", _first_sentence(kind), "; ".join(_key(key, *rest) for key, rest in keys_of(kind).items()))
             for do, kind in sorted(REQUEST_TYPES.items())
+            if f"{kind.__module__}.".startswith(modules)
         ),
     )
 

@@ -111,7 +111,7 @@ def _documents(share: Path) -> None:
     day = datetime.datetime.fromisoformat(f"{linux_tree.released()}T12:00:00+00:00")
     changes = [
         f"hvgui ({project.version()}) unstable; urgency=medium",
-        f"  * Release {project.version()}; see Help, What's new.",
+        f"  * Release {project.version()}.",
         f" -- {project.MAINTAINER}  {day:%a, %d %b %Y %H:%M:%S %z}\n",
     ]
     (doc / "changelog.gz").write_bytes(gzip.compress("\n\n".join(changes).encode("utf-8"), 9, mtime=0))

@@ -20,7 +20,7 @@ from rvtools_export import rvtools_sheets
 from workbook_writing import write_workbook
 
 TOP = Path(__file__).resolve().parents[2]
-PAGES = [TOP / "README.md", *sorted((TOP / "resources" / "guide").glob("*.md"))]
+PAGES = [TOP / "README.md", *sorted((TOP / "resources" / "guide").glob("*/*.md"))]
 BLOCK = re.compile(r"^```(\w*)\n(.*?)^```", re.DOTALL | re.MULTILINE)
 NOT_HERE = ("--scheduler", "--compare", "--help", "hvgui collect OFFICE")
 """A scheduler of other machines, a transcript of a real cluster, and a cluster to read; all have tests of their own."""

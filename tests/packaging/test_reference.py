@@ -6,11 +6,13 @@ import re
 
 import pytest
 from reference.requests import keys_of
-from write_reference import GUIDE, TABLES, with_tables
+from write_reference import GUIDE, MARKED, TABLES, with_tables
 
+from hvgui.cli.arguments import COMMANDS
 from hvgui.requests.catalogue import REQUEST_TYPES
 
-PAGES = sorted(GUIDE.glob("*.md"))
+PAGES = sorted(GUIDE.glob("*/*.md"))
+TEXT = "".join(path.read_text(encoding="utf-8") for path in PAGES)
 
 
 @pytest.mark.parametrize("path", PAGES, ids=lambda path: path.name)
@@ -20,8 +22,15 @@ def test_page_has_todays_tables(path):
 
 
 def test_every_table_is_on_one_page():
-    found = [name for path in PAGES for name in re.findall(r"<!-- end of (.+?) -->", path.read_text(encoding="utf-8"))]
-    assert sorted(found) == sorted(TABLES)
+    found = list(MARKED.finditer(TEXT))
+    assert {one["name"] for one in found} == TABLES.keys()
+    assert len({one["mark"] for one in found}) == len(found) == TEXT.count("<!-- end of ")
+
+
+def test_every_command_and_request_is_described_once():
+    assert sorted(re.findall(r"^### hvgui (\S+)$", TEXT, re.MULTILINE)) == sorted(COMMANDS)
+    tables = "".join(one[0] for one in MARKED.finditer(TEXT) if one["name"] == "requests")
+    assert sorted(re.findall(r"^\| `(?!do`)([\w-]+)`", tables, re.MULTILINE)) == sorted(REQUEST_TYPES)
 
 
 def test_every_request_key_documents_its_format():

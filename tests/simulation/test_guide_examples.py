@@ -15,7 +15,8 @@ from hvgui.exchange.building.samples import sample
 from hvgui.exchange.inventory.writing import write_inventory
 from hvgui.shipped import shipped_file
 
-EXAMPLES = re.findall(r"```python\n(.*?)```", shipped_file("guide/36-python.md").read_text(encoding="utf-8"), re.DOTALL)
+(PAGE,) = shipped_file("guide").glob("*/*-python.md")
+EXAMPLES = re.findall(r"```python\n(.*?)```", PAGE.read_text(encoding="utf-8"), re.DOTALL)
 MODULES = [one.name for one in pkgutil.iter_modules(hvgui.simulation.__path__, "hvgui.simulation.")]
 
 

@@ -71,9 +71,6 @@ class Window(Protocol):
     def show_guide(self) -> None:
         """Open the user guide."""
 
-    def show_news(self) -> None:
-        """Show what's new in this version."""
-
     def show_report(self) -> None:
         """Show the contents of a problem report."""
 

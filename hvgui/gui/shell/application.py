@@ -139,7 +139,6 @@ class Application(QObject):
         page.cluster_wanted.connect(services.read_cluster)
         page.recent_wanted.connect(services.open_path)
         page.guide_wanted.connect(services.show_guide)
-        page.news_wanted.connect(services.show_news)
 
     def open_first(self, argument: str | None) -> None:
         """Open what the command line names after the window was painted. Otherwise show the start page, or the last

@@ -39,7 +39,6 @@ from PySide6.QtWidgets import (
     QWidget,
 )
 
-from hvgui import __version__
 from hvgui.cluster.values.units import format_seconds
 from hvgui.exchange.building.samples import SampleInfo, sample, sample_infos
 from hvgui.gui.cards.packing import miniature_of, paint_miniature
@@ -89,7 +88,6 @@ class StartPage(QScrollArea):
     recent_wanted = Signal(str)
     """Emitted with the path of a recent file."""
     guide_wanted = Signal()
-    news_wanted = Signal()
 
     def __init__(self, parent: QWidget | None = None) -> None:
         super().__init__(parent)
@@ -188,12 +186,10 @@ class StartPage(QScrollArea):
     def _foot(self) -> QHBoxLayout:
         guide = self._link(tr("User guide"), "welcome guide")
         guide.clicked.connect(self.guide_wanted)
-        news = self._link(tr("What's new in {version}", version=__version__), "welcome news")
-        news.clicked.connect(self.news_wanted)
         self._suggests = self._option(tr("Suggest things to try in samples"), "welcome suggests", SHOWN_IN_SAMPLES)
         at_start = self._option(tr("Show this page at startup"), "welcome at start", SHOWN_AT_START)
         at_start.setToolTip(tr("Otherwise, hvgui opens the last lab."))
-        return hbox(guide, news, spring(), self._suggests, at_start, spacing=20)
+        return hbox(guide, spring(), self._suggests, at_start, spacing=20)
 
     def _link(self, words: str, name: str) -> QPushButton:
         button = push_button(words, name, parent=self)

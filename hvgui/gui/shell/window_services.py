@@ -32,9 +32,6 @@ if TYPE_CHECKING:
     from hvgui.gui.shell.main_window import MainWindow
     from hvgui.gui.tables.table_view import TableView
 
-NEWS = "whats-new"
-"""The guide page about new features."""
-
 
 class WindowServices(QObject):
     """Belongs to the main window."""
@@ -204,10 +201,6 @@ class WindowServices(QObject):
     def _explain_dialog(self, dialog: QWidget) -> None:
         # A modal dialog blocks all windows but its own.
         self._read_guide(topic_of_dialog(dialog), dialog if dialog.isModal() else None)
-
-    def show_news(self) -> None:
-        """Show what's new in this version."""
-        self._read_guide(NEWS)
 
     def _read_guide(self, topic: str, over: QWidget | None = None) -> None:
         from hvgui.gui.shell.help.guide import GuideWindow  # noqa: PLC0415  not before it is wanted

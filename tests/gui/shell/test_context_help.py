@@ -15,7 +15,7 @@ _GUI = Path(hvgui.gui.__file__).parent
 
 
 def test_every_topic_is_in_the_guide() -> None:
-    pages = {path.stem: path.read_text(encoding="utf-8") for path, _ in guide_pages()}
+    pages = {page.name: page.path.read_text(encoding="utf-8") for page in guide_pages()}
     tables = (TOPIC_OF_CODE, TOPIC_OF_COMMAND, TOPIC_OF_FORM, TOPIC_OF_KIND)
     for topic in (topic for table in tables for topic in table.values()):
         page, _, heading = topic.partition("#")
@@ -37,8 +37,8 @@ def test_a_heading_is_scrolled_to_the_top(qtbot: QtBot) -> None:
     qtbot.addWidget(page)
     page.resize(600, 200)
     page.show()
-    page.read(next(path for path, _ in guide_pages() if path.stem == "06-storage"))
-    page.go_to("Cluster Shared Volumes")
-    assert page.cursorForPosition(QPoint(10, 8)).block().text() == "Cluster Shared Volumes"
+    page.read(next(one.path for one in guide_pages() if one.name == "storage"))
+    page.go_to("Memory files")
+    assert page.cursorForPosition(QPoint(10, 8)).block().text() == "Memory files"
     qtbot.waitUntil(lambda: not any(timer.isActive() for timer in page.findChildren(QTimer, "guide page")))
-    assert page.cursorForPosition(QPoint(10, 8)).block().text() == "Cluster Shared Volumes"
+    assert page.cursorForPosition(QPoint(10, 8)).block().text() == "Memory files"

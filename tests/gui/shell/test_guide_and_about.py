@@ -1,4 +1,4 @@
-"""What can be read in the window: the guide and its truth, what is new, and what hvgui is made of."""
+"""What can be read in the window: the guide and its truth, and what hvgui is made of."""
 
 from __future__ import annotations
 
@@ -9,16 +9,16 @@ from importlib import metadata
 from pathlib import Path
 
 import pytest
-from PySide6.QtCore import Qt, QUrl
+from PySide6.QtCore import QPoint, Qt, QUrl
 from PySide6.QtGui import QImage, QTextDocument
 from PySide6.QtWidgets import (
     QApplication,
     QLineEdit,
-    QListWidget,
     QPlainTextEdit,
     QPushButton,
     QTextBrowser,
     QTreeWidget,
+    QTreeWidgetItem,
     QWidget,
 )
 from pytestqt.qtbot import QtBot
@@ -27,21 +27,22 @@ import hvgui
 import hvgui.gui
 from hvgui.exchange.building.samples import sample_infos
 from hvgui.gui.shell.help.about_dialog import AboutDialog, bundled_parts, version_of
-from hvgui.gui.shell.help.guide import GuideWindow, guide_pages
+from hvgui.gui.shell.help.guide import GuideWindow, anchor_of, guide_pages
 from hvgui.gui.shell.menus.all_commands import BY_ID, COMMANDS
 from hvgui.gui.shell.menus.menu_layout import MENU_BAR, Layout, Submenu
 from hvgui.shipped import shipped_file, shipped_folder
 
 PAGES = guide_pages()
+README = Path(__file__).resolve().parents[3] / "README.md"
 SEARCHED = {
     "report": "Validate a cluster",
     "N-1": "What a verdict checks",
-    "quorum": "Quorum and failover",
+    "quorum": "Quorum",
     "drain": "Nodes and maintenance",
-    "snapshot": "Checkpoints",
+    "snapshot": "Checkpoints (snapshots)",
     "vlan": "Networks and virtual switches",
-    "add disk": "Storage and disks",
-    "witness lost votes": "Quorum and failover",
+    "add disk": "Disks of a VM",
+    "witness lost votes": "Quorum",
 }
 """What readers look for, and the page that opens."""
 WRITTEN_OTHERWISE = re.compile(r"<!-- (.+?) -->.*<!-- end of \1 -->|```.*?```|`[^`]*`", re.DOTALL)
@@ -60,24 +61,40 @@ def guide(qtbot: QtBot) -> Iterator[GuideWindow]:
     made.close()
 
 
-def test_every_page_has_a_title_and_what_is_new_comes_last() -> None:
-    titles = [title for _, title in PAGES]
+def test_every_page_has_its_own_title_and_name() -> None:
+    titles = [page.title for page in PAGES]
     assert titles[:2] == ["The first five minutes", "Install hvgui"]
-    assert titles[-1] == "What's new"
-    assert len(set(titles)) == len(titles) >= 8
+    assert len(set(titles)) == len({page.name for page in PAGES}) == len(PAGES)
     assert all(title and not title.startswith("#") for title in titles)
+    assert {page.path for page in PAGES} == set(shipped_file("guide").resolve().rglob("*.md"))
 
 
-def test_pictures_and_links_resolve_and_every_picture_is_used() -> None:
-    shown: set[str] = set()
-    for path, _ in PAGES:
-        text = path.read_text(encoding="utf-8")
-        for target in re.findall(r"\]\(([^)]+)\)", text):
-            assert (path.parent / target).is_file(), f"{path.name}: {target}"
-            shown.add(target)
-    pictures = {f"images/{path.name}" for path in (shipped_folder() / "guide" / "images").iterdir()}
-    assert pictures == {name for name in shown if name.startswith("images/")}
-    sizes = {path.name: path.stat().st_size for path in (guide_pages()[0][0].parent / "images").iterdir()}
+def test_the_readme_and_the_window_list_the_same_parts_and_pages(guide: GuideWindow) -> None:
+    tree = guide.findChild(QTreeWidget)
+    parts = [tree.topLevelItem(row) for row in range(tree.topLevelItemCount())]
+    shown = [(part.text(0), part.child(row).text(0)) for part in parts for row in range(part.childCount())]
+    rows = re.findall(
+        r"^\| (.+?) \| (.+) \|$", README.read_text(encoding="utf-8").partition("## Guide")[2], re.MULTILINE
+    )
+    listed = [(part, *link) for part, links in rows for link in re.findall(r"\[(.+?)\]\((.+?)\)", links)]
+    assert [(part, title) for part, title, _ in listed] == shown
+    assert [README.parent / target for _, _, target in listed] == [page.path for page in PAGES]
+
+
+def test_links_anchors_and_pictures_resolve_and_every_picture_is_used() -> None:
+    linked: set[Path] = set()
+    for path in (README, *(page.path for page in PAGES)):
+        for target in re.findall(r"\]\((?!https?:)([^)]+)\)", path.read_text(encoding="utf-8")):
+            name, _, anchor = target.partition("#")
+            file = (path.parent / name).resolve() if name else path
+            assert file.is_file(), f"{path.name}: {target}"
+            if anchor:
+                headings = re.findall(r"^#+ (.+)$", file.read_text(encoding="utf-8"), re.MULTILINE)
+                assert anchor in map(anchor_of, headings), f"{path.name}: {target}"
+            linked.add(file)
+    pictures = set((shipped_folder() / "guide" / "images").resolve().iterdir())
+    assert pictures <= linked
+    sizes = {path.name: path.stat().st_size for path in pictures}
     assert sizes.pop("overview.png") < 2_000_000, "the animation"
     assert sum(sizes.values()) < 1_000_000
 
@@ -97,7 +114,7 @@ _LISTS = {title for layout in MENU_BAR.values() for title in _list_titles(layout
 def test_the_guide_names_commands_as_the_window_does() -> None:
     """What it prints in bold or slanted with dots at its end is a command; so are the keys that follow one."""
     titles = {command.title: command.shortcut for command in COMMANDS}
-    for path, _ in PAGES:
+    for path in (page.path for page in PAGES):
         text = path.read_text(encoding="utf-8").replace("\n", " ")
         for name in re.findall(r"\*+([A-Z][^*]+\.\.\.)\*+", text):
             assert name in titles or name in _LISTS, f"{path.name}: {name}"
@@ -111,61 +128,78 @@ def test_the_guide_writes_labels_as_they_are_on_screen() -> None:
     for path in Path(hvgui.gui.__file__).parent.rglob("*.py"):
         constants = (node for node in ast.walk(ast.parse(path.read_bytes())) if isinstance(node, ast.Constant))
         texts |= {node.value.replace("&", "") for node in constants if isinstance(node.value, str)}
-    for path, _ in PAGES:
+    for path in (page.path for page in PAGES):
         text = WRITTEN_OTHERWISE.sub("", path.read_text(encoding="utf-8"))
         labels = {" ".join(label.split()) for label in re.findall(r"\*\*([^*]+)\*\*", text)} - ELSEWHERE
         assert labels <= texts, f"{path.name}: {sorted(labels - texts)}"
 
 
-def test_whats_new_describes_this_version() -> None:
-    assert f"## {hvgui.__version__}\n" in shipped_file("guide/whats-new.md").read_text(encoding="utf-8")
-
-
 def test_pages_are_turned_and_links_followed(qtbot: QtBot, guide: GuideWindow) -> None:
-    text, pages = guide.findChild(QTextBrowser), guide.findChild(QListWidget)
+    text, pages = guide.findChild(QTextBrowser), guide.findChild(QTreeWidget)
     assert text is not None and pages is not None
-    guide.read("02-window-and-keys")
-    assert "a cluster manager with the cluster inside" in text.toPlainText()
+    guide.read("window")
+    assert "Parts of the window" in text.toPlainText()
     kind = QTextDocument.ResourceType.ImageResource
     for width in (1080, 640):
         guide.resize(width, 700)
 
         def fits() -> bool:
-            picture = text.document().resource(kind.value, QUrl("images/window.png"))
+            picture = text.document().resource(kind.value, QUrl("../images/window.png"))
             return isinstance(picture, QImage) and 100 < picture.width() <= text.viewport().width()
 
         qtbot.waitUntil(fits)
         second = text.document().findBlockByNumber(1)
         assert second.charFormat().fontWeight() < 600 and second.blockFormat().headingLevel() == 0
-    text.anchorClicked.emit(QUrl("05-migration.md"))
-    assert pages.currentItem().text() == "Migrate virtual machines"
-    assert "blackout" in text.toPlainText()
-    guide.read("whats-new")
-    assert pages.currentItem().text() == "What's new"
+    text.anchorClicked.emit(QUrl("../2-virtual-machines/2-migration.md#which-type"))
+    assert pages.currentItem().text(0) == "Migrate virtual machines"
+    assert text.cursorForPosition(QPoint(10, 8)).block().text() == "Which type?"
+    text.anchorClicked.emit(QUrl("#when-a-live-migration-takes-long"))
+    assert text.cursorForPosition(QPoint(10, 8)).block().text() == "When a live migration takes long"
     guide.read("")
-    assert pages.currentItem().text() == "What's new"
+    assert pages.currentItem().text(0) == "Migrate virtual machines"
+
+
+def test_only_the_current_part_is_expanded_until_another_is_clicked(qtbot: QtBot, guide: GuideWindow) -> None:
+    text, tree = guide.findChild(QTextBrowser), guide.findChild(QTreeWidget)
+    parts = [tree.topLevelItem(row) for row in range(tree.topLevelItemCount())]
+
+    def click(item: QTreeWidgetItem) -> list[str]:
+        qtbot.mouseClick(tree.viewport(), Qt.MouseButton.LeftButton, pos=tree.visualItemRect(item).center())
+        return [part.text(0) for part in parts if part.isExpanded()]
+
+    guide.read("quorum")
+    quorum = tree.currentItem()
+    text.anchorClicked.emit(QUrl("../../collector/FORMAT.md"))
+    assert not text.toPlainText().startswith("Quorum")
+    assert click(quorum) == ["Failures"]
+    assert text.toPlainText().startswith("Quorum")
+    assert click(parts[0]) == ["Get started", "Failures"]
+    assert text.toPlainText().startswith("Quorum")
 
 
 def test_search_keeps_only_matching_pages(qtbot: QtBot, guide: GuideWindow) -> None:
-    search, text, pages = guide.findChild(QLineEdit), guide.findChild(QTextBrowser), guide.findChild(QListWidget)
+    search, text, pages = guide.findChild(QLineEdit), guide.findChild(QTextBrowser), guide.findChild(QTreeWidget)
     assert search is not None and text is not None and pages is not None
 
     def shown() -> list[str]:
-        return [pages.item(row).text() for row in range(pages.count()) if not pages.item(row).isHidden()]
+        parts = (pages.topLevelItem(row) for row in range(pages.topLevelItemCount()))
+        items = [part.child(row) for part in parts for row in range(part.childCount())]
+        return [item.text(0) for item in items if not pages.visualItemRect(item).isEmpty()]
 
     qtbot.keyClicks(search, "coordinator")
-    assert "Storage and disks" in shown()
-    assert len(shown()) < pages.count() / 2
+    assert "Cluster storage" in shown()
+    assert len(shown()) < len(PAGES) / 2
     assert text.textCursor().selectedText() == "coordinator"
     search.setText("disk")
     first = text.textCursor().position()
     qtbot.keyClick(search, Qt.Key.Key_Return)
     assert text.textCursor().position() > first
     search.clear()
-    assert len(shown()) == pages.count()
+    part = pages.currentItem().parent().text(0)
+    assert shown() == [page.title for page in PAGES if page.part == part]
     for word, title in SEARCHED.items():
         search.setText(word)
-        assert pages.currentItem().text() == title, word
+        assert pages.currentItem().text(0) == title, word
         assert text.textCursor().selectedText().casefold() in (word.casefold(), word.split()[0].casefold())
 
 

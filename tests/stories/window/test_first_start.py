@@ -10,7 +10,16 @@ from pathlib import Path
 
 import pytest
 from PySide6.QtCore import QEvent, Qt
-from PySide6.QtWidgets import QApplication, QCheckBox, QDialog, QListWidget, QPushButton, QToolButton, QWidget
+from PySide6.QtWidgets import (
+    QApplication,
+    QCheckBox,
+    QDialog,
+    QListWidget,
+    QPushButton,
+    QToolButton,
+    QTreeWidget,
+    QWidget,
+)
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.values.ids import NodeId
@@ -128,11 +137,11 @@ def test_without_the_first_page_the_last_lab_opens(qtbot: QtBot, start: Start, t
 
 def test_the_guide_opens_from_the_first_page(qtbot: QtBot, start: Start) -> None:
     app = start()
-    _click(qtbot, app, "welcome news")
+    _click(qtbot, app, "welcome guide")
     guide = app.window.findChild(GuideWindow)
     assert guide is not None
-    pages = guide.findChild(QListWidget)
-    assert pages is not None and pages.currentItem().text() == "What's new"
+    pages = guide.findChild(QTreeWidget)
+    assert pages is not None and pages.currentItem().text(0) == "The first five minutes"
     guide.close()
 
 
@@ -156,7 +165,7 @@ def test_three_suggestions_work_and_the_strip_stays_closed(qtbot: QtBot, start: 
     qtbot.waitUntil(lambda: app.window.findChild(ConfirmDialog) is not None, timeout=_LONG_MS)
     confirm = app.window.findChild(ConfirmDialog)
     assert confirm is not None
-    assert topic_of_dialog(confirm) == "10-failures"
+    assert topic_of_dialog(confirm) == "simulate-failures"
     confirm.accept()
     qtbot.waitUntil(
         lambda: not bridge.cluster.nodes[NodeId(0)].is_up and "HOST1" in strip.undo.toolTip(), timeout=_LONG_MS
@@ -180,9 +189,9 @@ def _page_of_guide(qtbot: QtBot, over: QWidget) -> str:
     guide = over.findChild(GuideWindow) or over.parent().findChild(GuideWindow)
     assert guide is not None
     assert not over.isModal() or guide.parent() is over, "a modal dialog would block it"
-    pages = guide.findChild(QListWidget)
+    pages = guide.findChild(QTreeWidget)
     assert pages is not None
-    title = pages.currentItem().text()
+    title = pages.currentItem().text(0)
     guide.close()
     QApplication.sendPostedEvents(None, QEvent.Type.DeferredDelete.value)
     return title
@@ -194,14 +203,14 @@ def test_f1_opens_the_page_for_what_is_on_screen(qtbot: QtBot, start: Start) -> 
     assert _page_of_guide(qtbot, window) == "The first five minutes"
     _click(qtbot, app, "welcome article-lab")
     _opens(qtbot, app, "Two-node test lab")
-    assert _page_of_guide(qtbot, window) == "The window and its keys"
+    assert _page_of_guide(qtbot, window) == "The overview"
     window.services.reveal(Ref(Kind.NETWORKS))
     assert _page_of_guide(qtbot, window) == "Networks and virtual switches"
     window.services.reveal(vm_ref(0))
     for command, title in (
-        ("vm.add-disk", "Storage and disks"),
-        ("vm.snapshot", "Checkpoints"),
-        ("cluster.heartbeat", "Quorum and failover"),
+        ("vm.add-disk", "Disks of a VM"),
+        ("vm.snapshot", "Checkpoints (snapshots)"),
+        ("cluster.heartbeat", "Quorum"),
         ("new-vm.create", "Create, import, export and copy VMs"),
     ):
         window.registry.give(BY_ID[command])

@@ -12,22 +12,20 @@ from PySide6.QtWidgets import QApplication, QDialog, QWidget
 from hvgui.gui.model.objects import Kind
 from hvgui.gui.widgets.dialogs import Page
 
-_WINDOW, _LAB, _MIGRATION, _STORAGE = "02-window-and-keys", "03-create-a-lab", "05-migration", "06-storage"
-_MEMORY, _VMS, _FAILURES = "07-memory-and-processors", "09-import-export-clone", "10-failures"
-_QUORUM, _NODES, _BALANCE = "11-quorum-and-failover", "12-nodes-and-maintenance", "13-load-balancing"
-_NETWORKS, _TIMELINE = "21-networks", "20-timeline-and-labs"
+_WINDOW, _MIGRATION, _STORAGE, _MEMORY = "window", "migration", "storage", "memory-and-processors"
+_VMS, _FAILURES, _QUORUM, _NODES, _NETWORKS = "create-and-copy", "simulate-failures", "quorum", "nodes", "networks"
 
 TOPIC_OF_CODE = {
-    "features.analysis": "19-validation",
+    "features.analysis": "validation",
     "features.analysis.report_dialog": f"{_WINDOW}#Lists",
-    "features.analysis.runbook_dialog": "16-runbook",
-    "features.analysis.what_if": "18-what-if",
-    "features.analysis.what_if.release_comparison": "15-releases",
-    "features.balancing": _BALANCE,
-    "features.failover": f"{_QUORUM}#Failover of a virtual machine",
+    "features.analysis.runbook_dialog": "runbook",
+    "features.analysis.what_if": "what-if",
+    "features.analysis.what_if.release_comparison": "differences",
+    "features.balancing": "load-balancing",
+    "features.failover": "failover",
     "features.failover.quorum": _QUORUM,
-    "features.failover.resiliency_dialogs": "24-isolated-nodes",
-    "features.history": _TIMELINE,
+    "features.failover.resiliency_dialogs": "isolated-nodes",
+    "features.history": "timeline",
     "features.history.event_log": _WINDOW,
     "features.history.task_details": _WINDOW,
     "features.history.task_list": _WINDOW,
@@ -35,21 +33,21 @@ TOPIC_OF_CODE = {
     "features.migration.storage_migration": f"{_MIGRATION}#Move the files of a running VM",
     "features.network": _NETWORKS,
     "features.network.switch_dialogs": f"{_NETWORKS}#Virtual switches",
-    "features.new_lab": f"{_LAB}#Create your own",
-    "features.new_lab.import_cluster": "04-import-your-cluster",
-    "features.new_lab.import_table": "17-files",
-    "features.new_lab.import_table_columns": "17-files",
+    "features.new_lab": "create-a-lab#Create your own",
+    "features.new_lab.import_cluster": "import-your-cluster",
+    "features.new_lab.import_table": "size-a-cluster",
+    "features.new_lab.import_table_columns": "size-a-cluster",
     "features.nodes": _NODES,
     "features.nodes.add_node_pages": f"{_NODES}#Add and remove nodes",
     "features.nodes.add_node_wizard": f"{_NODES}#Add and remove nodes",
-    "features.nodes.gpu_dialog": "23-gpus",
+    "features.nodes.gpu_dialog": "gpus",
     "features.nodes.random_failure_dialog": f"{_FAILURES}#Random failures",
-    "features.overview": f"{_WINDOW}#The overview",
-    "features.storage": f"{_STORAGE}#Cluster Shared Volumes",
-    "features.storage.disks": _STORAGE,
-    "features.storage.vhd_dialogs": f"{_STORAGE}#Virtual hard disk files",
+    "features.overview": "overview",
+    "features.storage": _STORAGE,
+    "features.storage.disks": "disks",
+    "features.storage.vhd_dialogs": "disk-files",
     "features.vms": _VMS,
-    "features.vms.checkpoints": "08-checkpoints",
+    "features.vms.checkpoints": "checkpoints",
     "features.vms.console": f"{_VMS}#Use and delete a virtual machine",
     "features.vms.console_screen": f"{_VMS}#Use and delete a virtual machine",
     "features.vms.folder_dialogs": f"{_WINDOW}#Find things",
@@ -58,22 +56,22 @@ TOPIC_OF_CODE = {
     "features.vms.import_export.new_vm_dialog": _VMS,
     "features.vms.memory": _MEMORY,
     "features.vms.processor_dialogs": f"{_MEMORY}#Processors",
-    "shell.help.about_dialog": "01-install",
-    "shell.help.problem_report": "35-troubleshooting",
-    "shell.start_page": "00-first-five-minutes",
+    "shell.help.about_dialog": "install",
+    "shell.help.problem_report": "troubleshooting",
+    "shell.start_page": "first-five-minutes",
     "vm_settings": _VMS,
-    "vm_settings.checkpoints_page": "08-checkpoints",
-    "vm_settings.disks_page": _STORAGE,
-    "vm_settings.failover_page": f"{_QUORUM}#Failover of a virtual machine",
+    "vm_settings.checkpoints_page": "checkpoints",
+    "vm_settings.disks_page": "disks",
+    "vm_settings.failover_page": "failover",
     "vm_settings.memory_page": _MEMORY,
     "vm_settings.network_page": f"{_NETWORKS}#Virtual switches",
     "vm_settings.processor_page": f"{_MEMORY}#Processors",
 }
 """`page#heading` for the widgets of a feature, or of one of its files."""
 TOPIC_OF_FORM = {
-    "fault domain": "22-sites",
-    "san fault domain": "22-sites",
-    "preferred site": "22-sites#Where virtual machines start",
+    "fault domain": "sites",
+    "san fault domain": "sites",
+    "preferred site": "sites#Where virtual machines start",
 }
 """Topics by form name, for forms whose topic differs from that of their file."""
 TOPIC_OF_COMMAND = {
@@ -83,7 +81,7 @@ TOPIC_OF_COMMAND = {
     "node.force-quorum": _QUORUM,
     "lun.fail": _FAILURES,
     "san.fail": _FAILURES,
-    "place": "22-sites",
+    "place": "sites",
     "node": _NODES,
     "vm": f"{_VMS}#Use and delete a virtual machine",
     **dict.fromkeys(("link", "network", "switch"), _NETWORKS),
@@ -91,11 +89,12 @@ TOPIC_OF_COMMAND = {
 }
 """Topics for confirmation dialogs, by command ID or its first word."""
 TOPIC_OF_KIND = {
-    Kind.PLACE: "22-sites",
+    Kind.PLACE: "sites",
     Kind.TASK: _MIGRATION,
     **dict.fromkeys((Kind.VM, Kind.SERVICES), _VMS),
     **dict.fromkeys((Kind.NODE, Kind.NODES), _NODES),
-    **dict.fromkeys((Kind.STORAGE, Kind.VOLUMES, Kind.VOLUME, Kind.SAN, Kind.LUN, Kind.DISK, Kind.FILE), _STORAGE),
+    **dict.fromkeys((Kind.STORAGE, Kind.VOLUMES, Kind.VOLUME, Kind.SAN, Kind.LUN), _STORAGE),
+    **dict.fromkeys((Kind.DISK, Kind.FILE), "disks"),
     **dict.fromkeys((Kind.NETWORKS, Kind.NETWORK, Kind.LINK, Kind.SWITCHES, Kind.SWITCH), _NETWORKS),
 }
 """Topics for tabs that belong to no feature, by the kind of object shown."""

@@ -195,7 +195,7 @@ MENU_BAR: dict[str, Layout] = {
         *("time.play", "time.step", "time.skip", LINE, "time.faster", "time.slower", "time.speed", LINE),
         *("time.previous-mark", "time.next-mark", "time.present", "time.go-on", LINE, "time.branches"),
     ),
-    command.HELP_MENU: ("help.guide", "help.shortcuts", "help.news", LINE, "help.report", "help.about"),
+    command.HELP_MENU: ("help.guide", "help.shortcuts", LINE, "help.report", "help.about"),
 }
 """From left to right."""
 

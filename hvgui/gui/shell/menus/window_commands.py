@@ -306,7 +306,6 @@ HELP_COMMANDS = (
         shortcut="Ctrl+F1",
         run=lambda context: context.window.show_shortcuts(),
     ),
-    Command("help.news", "What's new", HELP_MENU, icon="tag", run=lambda context: context.window.show_news()),
     Command(
         "help.report",
         "Problem report...",
