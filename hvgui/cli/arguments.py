@@ -294,6 +294,7 @@ def inventory_parser() -> CommandParser:
     table.add_argument(
         "--column",
         dest="columns",
+        action="extend",
         nargs="+",
         metavar="FIELD=HEADING",
         help="the meaning of a column that wasn't recognized: name, processors, memory, assigned, disk, used, "

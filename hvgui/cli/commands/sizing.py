@@ -25,9 +25,10 @@ from hvgui.exchange.tables.sizing import (
     SizingPlan,
     build_sized_lab,
     calculate_sizing,
+    chosen_vms,
     propose_node_count,
 )
-from hvgui.exchange.tables.table import ColumnUse, ListedInventory, TableError, TableQuestion, VmLimit
+from hvgui.exchange.tables.table import ColumnUse, ListedInventory, SourceTable, TableError, TableQuestion, VmLimit
 
 _MAX_NAMED = 5
 _MAX_UNUSED = 12
@@ -43,6 +44,8 @@ class TablePlan(NamedTuple):
     lab: SizedLab
     are_nodes_assumed: bool
     """Neither the table nor the options say how large the nodes are."""
+    left_out_off: tuple[str, ...] = ()
+    """Names of the VMs that aren't planned because they are off."""
 
 
 def planned_lab(options: Options) -> TablePlan:
@@ -65,13 +68,15 @@ def planned_lab(options: Options) -> TablePlan:
         text = f"The plan assumes {nodes}. Describe yours with --nodes, --memory, --processor and --sockets."
         lab = replace(lab, findings=(Finding(Level.WARNING, "nodes", text), *lab.findings))
         lab = replace(lab, findings=tuple(sorted(lab.findings, key=lambda one: -one.severity)))
-    return TablePlan(listed, sizing, proposal, lab, plan.new_nodes is not None and options.memory is None)
+    off = sorted({*chosen_vms(listed, replace(plan, with_off=True))} - {*chosen_vms(listed, plan)})
+    are_nodes_assumed = plan.new_nodes is not None and options.memory is None
+    return TablePlan(listed, sizing, proposal, lab, are_nodes_assumed, tuple(listed.vms[vm].name for vm in off))
 
 
 def _machines(options: Options) -> ListedInventory:
     with progress("Reading") as shown:
         opened = open_table(Path(options.file), lambda what: shown.reached(0, 1, what), _limit(options))
-    columns = dict(opened.columns)
+    columns, disks = dict(opened.columns), []
     for text in options.columns or ():
         name, equals, heading = text.partition("=")
         field = next((one for one in ColumnMeaning if one.value == name.strip().lower()), None)
@@ -79,6 +84,9 @@ def _machines(options: Options) -> ListedInventory:
             fields = ", ".join(one.value for one in ColumnMeaning)
             raise ValueError(f"--column: '{text[:60]}' isn't valid. Use memory='RAM GB', with one of {fields}")
         columns = {one: told for one, told in columns.items() if told != heading}
+        if field is ColumnMeaning.DISK and heading:
+            disks.append(heading)
+            heading = disks[0]
         columns[field] = heading
     columns = {meaning: heading for meaning, heading in columns.items() if heading}
     if opened.table is not None and ColumnMeaning.NAME not in columns:
@@ -90,7 +98,8 @@ def _machines(options: Options) -> ListedInventory:
     answers = {
         subject.strip(): answer.strip() for subject, _, answer in (one.rpartition("=") for one in options.answers or ())
     }
-    listed = opened.read(columns, answers)
+    further = dict.fromkeys(_headings_in(opened.table, disks)[1:], "disk")
+    listed = opened.read(columns, answers | further)
     asked = [one.subject for one in listed.questions]
     for subject in answers:
         if subject.casefold() not in map(str.casefold, asked):
@@ -98,6 +107,20 @@ def _machines(options: Options) -> ListedInventory:
                 f"--answer: there is no question about '{subject[:60]}'. Questions: {', '.join(asked) or 'none'}"
             )
     return listed
+
+
+def _headings_in(table: SourceTable | None, names: Sequence[str]) -> list[str]:
+    """Return headings as the table spells them. Raises ValueError for one that it doesn't have."""
+    if table is None:
+        return []
+    found = []
+    for name in names:
+        place = table.headings.index(name) if name in table.headings else table.place(name)
+        if place is None:
+            headings = ", ".join(heading for heading in table.headings if heading)[:300]
+            raise ValueError(f"--column: the table has no column '{name[:60]}'. Its columns are: {headings}")
+        found.append(table.headings[place])
+    return found
 
 
 def _limit(options: Options) -> VmLimit | None:
@@ -170,6 +193,8 @@ def sizing_lines(plan: TablePlan) -> Iterator[str]:
     for one in plan.listed.questions:
         if not one.is_answered:
             yield f"Question: {one.sentence} Assumed: {one.answer}. Use {_how_to_answer(one)}."
+    if plan.left_out_off:
+        yield f"VMs that are off aren't counted: {_some(plan.left_out_off)}. To count them, add --include-off."
     yield from _verdict(plan.sizing, are_nodes_assumed=plan.are_nodes_assumed)
     yield from (one.forecast for one in plan.sizing.overloads[:1])
     yield "Not checked: the load of processors, disks and networks."
@@ -216,22 +241,25 @@ def _verdict(sizing: Sizing, *, are_nodes_assumed: bool) -> Iterator[str]:
         elif sizing.lacks_processors:
             most = f"{sizing.most_vcpus:,.0f}"
             yield f"They have {sizing.vcpus:,} virtual processors, and --vcpus-per-core allows {most}."
-    if not sizing.fits_storage:
-        needed, there = format_bytes(sizing.needed_storage_bytes), format_bytes(sizing.storage_bytes)
-        yield f"The storage has {there}, and the disks may grow to {needed}."
+    needed, there = format_bytes(sizing.needed_storage_bytes), format_bytes(sizing.storage_bytes)
+    if sizing.storage_doubt:
+        yield f"Enough storage: unknown. It wasn't checked, because {sizing.storage_doubt}."
+    else:
+        yield f"Enough storage: {sizing.enough_storage}. The storage has {there}, and the disks may grow to {needed}."
     if len(sizing.nodes) < 2:
         yield "N-1 capacity: no. There is no other node that could host the VMs."
     elif sizing.losses:
         yield "N-1 capacity: no. If one of these nodes fails, the others can't host all of its VMs:"
         yield from (f"  {sizing.nodes[one.node].name}: {_names(sizing, one.vms)}" for one in sizing.losses)
     elif sizing.n_minus_1 == "no":
-        yield f"N-1 capacity: no. The {'VMs' if sizing.homeless else 'disks'} don't fit even without a failure."
+        yield "N-1 capacity: no. The VMs don't fit even without a failure."
     elif sizing.n_minus_1 == "unknown":
         yield f"N-1 capacity: unknown. The table doesn't tell the memory of {_names(sizing, sizing.unknown)}."
-    elif are_nodes_assumed:
-        yield "N-1 capacity: yes for the assumed nodes, which aren't from the table."
     else:
-        yield "N-1 capacity: yes. If any one node fails, the others can host all of its VMs."
+        said = "yes. If any one node fails, the others can host all of its VMs."
+        if are_nodes_assumed:
+            said = "yes for the assumed nodes, which aren't from the table."
+        yield f"N-1 capacity: {said}" + ("" if sizing.fits_storage else " But the storage is too small.")
 
 
 def _names(sizing: Sizing, vms: Sequence[int]) -> str:
@@ -259,6 +287,9 @@ def sizing_json(plan: TablePlan) -> dict[str, object]:
         "used_storage_bytes": sizing.used_storage_bytes,
         "nodes_assumed": plan.are_nodes_assumed,
         "storage_assumed": sizing.is_storage_assumed,
+        "used_storage_estimated": sizing.is_use_estimated,
+        "enough_storage": sizing.enough_storage,
+        "left_out_off": plan.left_out_off,
         "n_minus_1": sizing.n_minus_1,
         "unknown_memory": [sizing.vms[vm].name for vm in sizing.unknown],
         "proposed_nodes": plan.proposal.count,

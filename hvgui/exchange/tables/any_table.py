@@ -62,6 +62,7 @@ _ONE_DISK = re.compile(
     rf"{_OF}*(?:{_DISK}{_OF}*#?(?:\d+|[c-z]){_OF}*|(?:os|system|boot|data|logs?|additional|second|[c-z]){_DISK}\d*{_OF}*)"
 )
 """`Disk 2 size`, `OS disk`, `D: drive`."""
+_DRIVE_LETTER = re.compile(r"([c-z])(?::\\?)?(?:\s*(?:size|capacity|total))?", re.IGNORECASE)
 
 
 class OpenQuestionError(TableError):
@@ -132,6 +133,7 @@ class _ListedRows:
         self._answers = {subject.casefold(): answer.casefold() for subject, answer in answers.items()}
         self._findings = Findings()
         self._questions: dict[str, TableQuestion] = {}
+        self._possible_disks: list[str] = []
         self._uses = {place: meaning.value for meaning, place in places.items()}
         self._rows = [row for row in table.rows if self._is_vm(row)]
         self._dynamic = table.place("DynamicMemoryEnabled", "Dynamic Memory", "DynamicMemory Enabled")
@@ -179,6 +181,7 @@ class _ListedRows:
             findings=self._findings.gathered(),
             columns=tuple(one for one in uses if one.heading),
             questions=tuple(self._questions.values()),
+            possible_disks=tuple(self._possible_disks),
         )
 
     def _ask(self, subject: str, sentence: str, options: Sequence[str], assumed: str) -> str:
@@ -270,16 +273,19 @@ class _ListedRows:
         places = [first]
         is_total_size = not is_one_disk(headings[first]) and re.search("total|provisioned", headings[first].lower())
         has_first = any(is_one_disk(one) and re.search(r"(?<!\d)[01](?!\d)", one) for one in headings)
+        has_first = has_first or "c" in map(_drive_letter, headings)
         for place, heading in enumerate(headings):
-            if place in self._uses or is_total_size:
+            is_chosen = self._answers.get(heading.casefold()) == "disk"
+            if place in self._uses or (is_total_size and not is_chosen):
                 continue
-            if is_one_disk(heading):
+            if is_one_disk(heading) and not is_chosen:
                 # `Disk` next to `Disk 2` is the first disk, and next to `Disk 1` it's their sum.
                 counts = is_one_disk(headings[first]) or not has_first
-            elif may_be_disk(heading):
+            elif is_chosen or may_be_disk(heading):
                 asked = f"Is the column '{heading}' the size of another disk?"
                 counts = self._ask(heading, asked, ("disk", "unused"), "unused") == "disk"
                 if not self._questions[heading].is_answered:
+                    self._possible_disks.append(heading)
                     self._findings.doubt(heading, "The column may have the size of another disk. It wasn't used.")
             else:
                 continue
@@ -364,7 +370,7 @@ def _disk_unit(usual: float, largest: float) -> int:
 def _disks(sizes: Sequence[int], used_bytes: int) -> tuple[ListedDisk, ...]:
     """Return disks that share what the VM uses, or half full if that isn't given."""
     share = min(1.0, used_bytes / sum(sizes)) if used_bytes and sizes else 0.5
-    return tuple(ListedDisk(size, round(size * share)) for size in sizes)
+    return tuple(ListedDisk(size, round(size * share), is_use_estimated=not used_bytes) for size in sizes)
 
 
 class ColumnMeaning(enum.Enum):
@@ -463,7 +469,15 @@ def guess_columns(headings: Sequence[str]) -> dict[ColumnMeaning, str]:
 def is_one_disk(heading: str) -> bool:
     """Return whether a column has the size of one of several disks."""
     key = _key(heading)
-    return _ONE_DISK.fullmatch(key) is not None and not _FORMS[ColumnMeaning.DISK].fullmatch(key)
+    is_named = _ONE_DISK.fullmatch(key) is not None and not _FORMS[ColumnMeaning.DISK].fullmatch(key)
+    return is_named or bool(_drive_letter(heading))
+
+
+def _drive_letter(heading: str) -> str:
+    """Return the letter of `C: (GB)`, `D:` or `E (GB)` in lowercase, and an empty text for other headings."""
+    name, unit = unit_of(heading)
+    match = _DRIVE_LETTER.fullmatch(name.strip())
+    return match[1].lower() if match is not None and (unit is not None or ":" in name) else ""
 
 
 def may_be_disk(heading: str) -> bool:

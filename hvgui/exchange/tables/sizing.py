@@ -25,7 +25,7 @@ from hvgui.cluster.records.vm_settings import Guest, GuestMemory, Load, MemorySe
 from hvgui.cluster.records.vms import VirtualMachine, VmState, is_computer_name
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS, Processor
 from hvgui.cluster.releases.profiles import PROFILES, profile_named
-from hvgui.cluster.results.assessment import Aspect, Assessment, Rating, Statement
+from hvgui.cluster.results.assessment import UNKNOWN_MEMORY_NOTE, Aspect, Assessment, Rating, Statement
 from hvgui.cluster.rules.consistency import beyond_limits
 from hvgui.cluster.rules.guests import system_of
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId, VolumeId
@@ -151,6 +151,8 @@ class Sizing(msgspec.Struct, frozen=True):
     """Virtual processors that the overcommitment allows on all nodes."""
     is_storage_assumed: bool = False
     """Neither the plan nor the table gives the storage, so it's as large as needed."""
+    possible_disks: tuple[str, ...] = ()
+    """Headings of columns that may be sizes of further disks, and aren't counted."""
 
     @property
     def needed_memory_bytes(self) -> int:
@@ -193,6 +195,35 @@ class Sizing(msgspec.Struct, frozen=True):
         return self.needed_storage_bytes <= self.storage_bytes
 
     @property
+    def without_disks(self) -> int:
+        """Return for how many VMs the table gives no disk size."""
+        return sum(not vm.disks for vm in self.vms)
+
+    @property
+    def is_use_estimated(self) -> bool:
+        """Whether `used_storage_bytes` counts disks as half full because the table doesn't say."""
+        return any(disk.is_use_estimated for vm in self.vms for disk in vm.disks)
+
+    @property
+    def storage_doubt(self) -> str:
+        """Return why it isn't known whether the storage is enough, as a clause. Empty: it is known."""
+        if not self.fits_storage:
+            return ""
+        if self.without_disks == len(self.vms):
+            return "the table gives no disk sizes"
+        if self.is_storage_assumed:
+            return "its capacity isn't given"
+        if self.possible_disks:
+            return f"the column '{self.possible_disks[0]}' may be the size of another disk"
+        count = self.without_disks
+        return f"the table gives no disk size for {count:,} {'VM' if count == 1 else 'VMs'}" if count else ""
+
+    @property
+    def enough_storage(self) -> Literal["yes", "no", "unknown"]:
+        """Return the verdict on the storage. It is separate from N-1, since a failed node doesn't change it."""
+        return "no" if not self.fits_storage else "unknown" if self.storage_doubt else "yes"
+
+    @property
     def fits(self) -> bool:
         """Return whether every VM fits on a node."""
         return not self.homeless and self.fits_storage
@@ -210,7 +241,7 @@ class Sizing(msgspec.Struct, frozen=True):
     @property
     def n_minus_1(self) -> Literal["yes", "no", "unknown"]:
         """Return whether all VMs restart after any one node fails (N-1). The window, the text and JSON all use this."""
-        if not self.has_spare_node or not self.fits_storage:
+        if not self.has_spare_node:
             return "no"
         return "unknown" if self.unknown else "yes"
 
@@ -232,15 +263,24 @@ class Sizing(msgspec.Struct, frozen=True):
         return self.n_minus_1 == "yes"
 
     def applied_to(self, assessment: Assessment) -> Assessment:
-        """Return the assessment of the planned cluster with no better N-1 capacity than the sizing has, which also
-        counts growing disks, VMs that are off and the overcommitment."""
+        """Return the assessment of the planned cluster with the verdict on the storage, and with no better N-1 capacity
+        than the sizing has, which also counts VMs that are off and the overcommitment."""
+        if not self.fits_storage:
+            needed, there = format_bytes(self.needed_storage_bytes), format_bytes(self.storage_bytes)
+            text = f"The storage has {there}, and the disks may grow to {needed}."
+            small = Statement(Aspect.SPACE, Rating.WARNING, "The storage is too small", text)
+            assessment = with_statements(assessment, (small,))
+        elif self.storage_doubt:
+            text = f"The storage wasn't checked, because {self.storage_doubt}."
+            unsure = Statement(Aspect.SPACE, Rating.UNKNOWN, "The storage wasn't checked", text)
+            assessment = with_statements(assessment, () if self.is_storage_assumed else (unsure,))
+            assessment = msgspec.structs.replace(assessment, not_checked=(*assessment.not_checked, "storage capacity"))
         if self.n_minus_1 in ("yes", assessment.n_minus_1) or assessment.n_minus_1 == "no":
             return assessment
         if self.n_minus_1 == "unknown":
             rating, title, why = Rating.UNKNOWN, "N-1 capacity is unknown", "the memory of some VMs isn't given"
         else:
-            why = "the storage is too small" if self.has_spare_node else "the nodes can't host all VMs of the plan"
-            rating, title = Rating.WARNING, "No N-1 capacity"
+            rating, title, why = Rating.WARNING, "No N-1 capacity", "the nodes can't host all VMs of the plan"
         rest = msgspec.structs.replace(assessment.without(Aspect.N_MINUS_1), n_minus_1=self.n_minus_1)
         return with_statements(rest, (Statement(Aspect.N_MINUS_1, rating, title, f"{title}: {why}."),))
 
@@ -310,7 +350,8 @@ def calculate_sizing(listed: ListedInventory, plan: SizingPlan) -> Sizing:
     if problem:
         raise ValueError(problem)
     storage_bytes = plan.storage_bytes or _storage_of_today(listed, plan)
-    return _assessed(_sized_on(planned_nodes(listed, plan), _moving(listed, plan), plan, storage_bytes), plan)
+    sizing = _sized_on(planned_nodes(listed, plan), _moving(listed, plan), plan, storage_bytes)
+    return _assessed(msgspec.structs.replace(sizing, possible_disks=listed.possible_disks), plan)
 
 
 def propose_node_count(listed: ListedInventory, plan: SizingPlan) -> Proposal:
@@ -619,6 +660,8 @@ class _PlannedCluster:
             self._findings.doubt(
                 "storage", "Its capacity isn't given, so it wasn't checked. As much as the disks need was assumed."
             )
+        if self._sizing.is_use_estimated:
+            self._findings.note("disks", "Where the table doesn't give the used space, disks count as half full.")
         self._findings.note(
             "guests",
             "Tables don't contain memory activity or clients of VMs. They were assumed from the memory and "
@@ -671,6 +714,7 @@ class _PlannedCluster:
             booted_vendor=node.processor.vendor if runs else "",
             generation=generation,
             is_template=vm.is_template,
+            notes="" if vm.is_memory_known or vm.is_template else UNKNOWN_MEMORY_NOTE,
         )
 
     def _guid(self, place: int, vm: ListedVm) -> str:

@@ -48,7 +48,9 @@ _GLUED_UNIT = re.compile(
 _WITH_UNIT = re.compile(r"\s*([\d.,][\d.,\s'\u2019]*?)\s*(bytes|B|[KMGTP](?:i?B|i|o|Bytes?)?)\s*", re.IGNORECASE)
 _TOTAL = r"(?:(?:grand |sub-?)?totals?|(?:gesamt|zwischen)?summe|(?:gesamt|teil)?ergebnis|gesamt|totale|totaal)"
 _TOTALS = re.compile(
-    rf"{_TOTAL}(?:[ :(].*)?|.* {_TOTAL}:?|(?:grandtotal|sum|somme|suma|average|count):?|[\W_]+", re.IGNORECASE
+    rf"{_TOTAL}(?:[ :(].*)?|.* {_TOTAL}:?|(?:grandtotal|sum|somme|suma|average|count|overall)(?::.*| (?:of |all|\().*)?"
+    r"|all (?:\d+ )?(?:vms|servers|machines):?|[\W_]+",
+    re.IGNORECASE,
 )
 
 PLAUSIBLE_MEMORY_BYTES = range(32 * MIB, 2 * TIB + 1)
@@ -248,6 +250,8 @@ class ListedDisk(msgspec.Struct, frozen=True, gc=False):
     size_bytes: int
     used_bytes: int
     is_thin: bool = True
+    is_use_estimated: bool = False
+    """The table doesn't give `used_bytes`."""
 
 
 class ListedVm(msgspec.Struct, frozen=True, gc=False):
@@ -352,6 +356,8 @@ class ListedInventory(msgspec.Struct, frozen=True):
     datastores: tuple[ListedDatastore, ...] = ()
     columns: tuple[ColumnUse, ...] = ()
     questions: tuple[TableQuestion, ...] = ()
+    possible_disks: tuple[str, ...] = ()
+    """Headings of unused columns that may be sizes of disks, while the question about them is open."""
 
     @property
     def clusters(self) -> tuple[str, ...]:

@@ -17,7 +17,15 @@ from hvgui.cluster.records.nodes import DrainState, Node, NodeState, ServiceStat
 from hvgui.cluster.records.storage import POOL_NOT_SIMULATED, Volume, VolumeState
 from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.records.vms import VmState
-from hvgui.cluster.results.assessment import Answer, Aspect, Assessment, Rating, Statement, most_serious_first
+from hvgui.cluster.results.assessment import (
+    UNKNOWN_MEMORY_NOTE,
+    Answer,
+    Aspect,
+    Assessment,
+    Rating,
+    Statement,
+    most_serious_first,
+)
 from hvgui.cluster.results.metrics import MetricsSample
 from hvgui.cluster.rules.quorum import (
     fault_domains,
@@ -68,6 +76,8 @@ def assess(cluster: Cluster, cpu_shares: CpuShares | None = None, *, failures: b
         n_minus_1, found = _of_failures(cluster)
         statements += found
         assumed.append("VMs that are off stay off")
+        if unsure := [vm.id for vm in cluster.vms.values() if UNKNOWN_MEMORY_NOTE in vm.notes]:
+            assumed.append(f"the memory of {vm_names(cluster, unsure)} is enough, although the table didn't tell it")
         if any(vm.memory.settings.dynamic for vm in cluster.vms.values()):
             assumed.append("after a failure, VMs restart with their startup memory")
         if has_witness_without_site(cluster) and any(node.site for node in cluster.nodes.values()):
@@ -361,7 +371,8 @@ def _of_volume(cluster: Cluster, volume: Volume) -> Iterator[Statement]:
             Aspect.SPACE,
             fullness(volume),
             f"{volume.name} is {_percent(share)} full",
-            "{volume} [is|will be] nearly full: {free} free.",
+            "{volume} [is|will be] {full}: {free} free.",
+            full="full" if share >= 1 else "nearly full",
             volume=volume.name,
             free=format_bytes(max(0, volume.size_bytes - volume.used_bytes)),
         )

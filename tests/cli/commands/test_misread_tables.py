@@ -17,6 +17,7 @@ from hvgui.exchange.imports.scanning import scan_for_vms
 TABLES = Path(__file__).parents[2] / "data" / "tables"
 SMALL = "--nodes 2 --memory 32GB"
 NO = {"fits": False, "n_minus_1": "no"}
+NO_STORAGE = {"fits": False, "enough_storage": "no", "storage_bytes": 1_000 * GIB}
 
 
 def file(number: str) -> Path:
@@ -32,9 +33,9 @@ def file(number: str) -> Path:
         ("03", "", {"disks": [100, 900], "nodes_assumed": True, "storage_assumed": True}),
         ("04", "", {"names": ["ALDER"]}),
         ("05", "", {"needed_storage_bytes": 40 * GIB + 8 * MIB}),
-        ("06", "--cluster North", {**NO, "storage_bytes": 1_000 * GIB}),
-        ("06", "", {**NO, "storage_bytes": 1_000 * GIB}),
-        ("07", "", {**NO, "storage_bytes": 1_000 * GIB}),
+        ("06", "--cluster North", NO_STORAGE),
+        ("06", "", NO_STORAGE),
+        ("07", "", NO_STORAGE),
         ("08", "", {"vcpus": [2], "memory": [4], "disks": [100], "hosts": [(16, 64)] * 2}),
         ("09", "", {"vcpus": [16], "memory": [8], "hosts": [(16, 64)] * 2}),
         ("10", "", {"hosts": [(16, 64)] * 2, "n_minus_1": "no", "proposed_nodes": 3, "nodes_assumed": False}),
@@ -62,6 +63,7 @@ def test_table_is_read_right_and_text_and_json_agree(
     assert cli.main(command) == 0
     said = capsys.readouterr().out
     assert f"N-1 capacity: {plan['n_minus_1']}" in said
+    assert f"Enough storage: {plan['enough_storage']}" in said
     assert plan["survives_one"] == (plan["n_minus_1"] == "yes")
     assert ("for the assumed nodes" in said) == (plan["nodes_assumed"] and plan["survives_one"])
 

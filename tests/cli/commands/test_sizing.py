@@ -63,3 +63,40 @@ def test_unknown_headings_are_chosen_by_option(tmp_path: Path, capsys: pytest.Ca
     assert "--column name=HEADING; the headings are: Maschine, Kerne." in capsys.readouterr().err
     assert cli.main(["inventory", str(table), "-o", str(out), "--column", "name=Maschine", "processors=Kerne"]) == 0
     assert [(vm.name, vm.vcpus) for vm in record_of(out).vms] == [("A", 2), ("B", 3)]
+
+
+@pytest.mark.parametrize(
+    ("headings", "more", "answer"),
+    [
+        ("C: (GB),D: (GB)", [], "no"),
+        ("First,Second", [], "unknown"),
+        ("First,Second", ["--column", "disk=First", "disk=second"], "no"),
+        ("First,Second", ["--column", "disk=First", "--column", "disk=Second"], "no"),
+        ("C: (GB),D: (GB)", ["--column", "disk=C: (GB)", "disk=D: (GB)"], "no"),
+        ("Disk (GB),Data (GB)", [], "unknown"),
+        ("Disk (GB),Data (GB)", ["--answer", "Data (GB)=unused"], "yes"),
+        ("Disk (GB),Data (GB)", ["--answer", "Data (GB)=disk"], "no"),
+    ],
+)
+def test_storage_is_only_enough_if_all_disks_were_read(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str], headings: str, more: list[str], answer: str
+) -> None:
+    (tmp_path / "a.csv").write_text(f"Name,CPU,Memory (GB),{headings}\nA,2,4,600,700\n")
+    command = ["inventory", str(tmp_path / "a.csv"), "-o", str(tmp_path / "plan.hvlab"), "--storage", "1TB", "--json"]
+    assert cli.main([*command, *more]) == 0
+    told = json.loads(capsys.readouterr().out)
+    assert told["plan"]["enough_storage"] == answer
+    assert (told["assessment"]["rating"] == "good") is (answer == "yes")
+
+
+def test_what_was_left_out_or_assumed_is_said_and_reaches_what_if(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    table, out = tmp_path / "a.csv", tmp_path / "plan.hvlab"
+    table.write_text("Name,State,Dynamic Memory,Startup RAM,Disk GB\nRDS,Running,Yes,4 GB,80\nOLD,Off,No,4 GB,80\n")
+    assert cli.main(["inventory", str(table), "-o", str(out)]) == 0
+    said = capsys.readouterr().out
+    assert "VMs that are off aren't counted: OLD." in said
+    assert "disks count as half full" in said
+    assert cli.main(["whatif", str(out), "--crashes-only", "--workers", "1"]) == 0
+    assert "the memory of RDS is enough, although the table didn't tell it" in capsys.readouterr().out

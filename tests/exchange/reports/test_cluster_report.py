@@ -32,7 +32,7 @@ def test_problems_are_listed_first() -> None:
     cluster.put(replace(volume, used_bytes=volume.size_bytes))
     told = attention_items(cluster)
     assert told[:2] == (f"{node.name} is down.", f"{vm.name} is unavailable.")
-    assert f"{volume.name} is nearly full: 0 B free." in told
+    assert f"{volume.name} is full: 0 B free." in told
     page = "".join(cluster_html(cluster, 0))
     assert page.index(told[0]) < page.index("<h2>")
 

@@ -148,6 +148,9 @@ def test_invalid_sizes_are_tolerated(tmp_path: Path, cell: str) -> None:
         ("VM,RAMGB,Disk1GB,Disk2GB,Disk3GB\nA,8,100,,50\n", 8, [100, 50]),
         ("VM,RAM GB,OS disk (GB),Data disk (TB)\nA,8,100,1\n", 8, [100, 1024]),
         ("VM,RAM GB,C: drive GB,D: drive GB\nA,8,100,200\n", 8, [100, 200]),
+        ('VM,RAM GB,C: (GB),D: (GB),D: free (GB)\nA,8,120,"2,048 GB",5\n', 8, [120, 2048]),
+        ("VM,RAM GB,C:\\,E (TB),F\nA,8,100,1,7\n", 8, [100, 1024]),
+        ("VM,RAM GB,Disk GB,C: GB,D: GB\nA,8,300,100,200\n", 8, [300]),
         ("VM,RAM GB,Disk GB,Disk 2 GB\nA,8,100,200\n", 8, [100, 200]),
         ("VM,RAM GB,Disk 1 GB,Disk 2 GB,Total disk GB\nA,8,100,200,300\n", 8, [300]),
         ("VM,memory_kb,Disks,StorageGB\nA,8388608,2,300\n", 8, [300]),
@@ -179,7 +182,10 @@ def test_missing_or_implausible_memory_is_unknown(tmp_path: Path, text: str) -> 
     assert any(one.where == "A" and "memory" in one.sentence for one in listed.findings)
 
 
-@pytest.mark.parametrize("name", ["Total:", "TOTAL (2 VMs)", "North Total", "Subtotal", "Gesamtergebnis", "---", "VM"])
+@pytest.mark.parametrize(
+    "name",
+    ["Total:", "TOTAL (2 VMs)", "North Total", "Subtotal", "Gesamtergebnis", "Sum of all", "All VMs", "---", "VM"],
+)
 def test_totals_and_repeated_headings_are_not_vms(tmp_path: Path, name: str) -> None:
     listed = read(tmp_path, f"VM,State,RAM GB\nTOTAL-SRV01,,4\nTotal Commander,Running,4\n{name},,8\n")
     assert [vm.name for vm in listed.vms] == ["TOTAL-SRV01", "Total Commander"]

@@ -59,8 +59,7 @@ def test_growth_and_overcommitment_count() -> None:
 
 def test_insufficient_storage_is_reported() -> None:
     sizing = calculate_sizing(machines(3), SizingPlan(new_nodes=NODES, storage_bytes=200 * GIB))
-    assert not sizing.fits_storage
-    assert not sizing.survives_one
+    assert (sizing.fits, sizing.enough_storage, sizing.n_minus_1) == (False, "no", "yes")
     lab = build_sized_lab(machines(3), SizingPlan(new_nodes=NODES, storage_bytes=200 * GIB))
     assert any("The disks can grow to more than the capacity of the storage" in str(one) for one in lab.findings)
 

@@ -308,7 +308,9 @@ def test_json_of_a_table_has_one_answer_on_n_minus_1(tmp_path: Path, capsys: pyt
     for storage, answer in (("100GB", "no"), ("1TB", "yes")):
         main(["inventory", str(table), "-o", str(tmp_path / f"{storage}.hvlab"), "--storage", storage, "--json"])
         told = json.loads(capsys.readouterr().out)
-        assert told["plan"]["n_minus_1"] == told["assessment"]["n_minus_1"] == answer
+        assert told["plan"]["n_minus_1"] == told["assessment"]["n_minus_1"] == "yes"
+        assert told["plan"]["enough_storage"] == answer
+        assert (told["assessment"]["rating"] == "good") is (answer == "yes")
 
 
 def test_plan_says_why_each_vm_stays_on_a_node_that_was_to_be_emptied() -> None:

@@ -148,3 +148,17 @@ def test_reading_a_table_reports_its_sheets_and_can_be_canceled(tmp_path: Path) 
     reading.is_unwanted = True
     with pytest.raises(StoppedError):
         open_lab(wish, reading)
+
+
+def test_storage_is_not_called_enough_without_disks(qtbot: QtBot, empty_house: Application, tmp_path: Path) -> None:
+    path = tmp_path / "servers.csv"
+    path.write_text("Name,CPUs,Memory GB\nA,2,4\nB,2,8\n")
+    wizard = opened(qtbot, empty_house, path)
+    click_next(qtbot, wizard)
+    click_next(qtbot, wizard)
+    answer = wizard.target.answer
+    wizard.target.storage.value = 1024 * GIB
+    qtbot.waitUntil(lambda: "wasn't checked, because the table gives no disk sizes" in answer.verdict.text())
+    assert "All VMs fit" not in answer.verdict.text()
+    assert "Storage: disk sizes aren't known" in answer.figures.text()
+    wizard.reject()

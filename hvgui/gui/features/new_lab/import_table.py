@@ -316,7 +316,7 @@ class AnswerPanel(QWidget):
             self.losses.hide()
             return
         self.verdict.setText(_verdict(sizing))
-        is_good = sizing.survives_one and not sizing.overloads
+        is_good = sizing.survives_one and sizing.fits and not sizing.overloads and not _lacks_disk_sizes(sizing)
         set_tone(self.verdict, "good" if is_good else "warning" if sizing.fits else "bad")
         self.figures.setText("\n".join(_figures(sizing)))
         self.n_minus_1.setText(_answer(sizing))
@@ -364,6 +364,15 @@ def _row(name: str, sizing: Sizing, vms: Sequence[int]) -> QTreeWidgetItem:
     return row
 
 
+def _lacks_disk_sizes(sizing: Sizing) -> bool:
+    """Return whether the capacity of the storage is given, but not all that it has to hold."""
+    return sizing.enough_storage == "unknown" and not sizing.is_storage_assumed
+
+
+def _storage_doubt(sizing: Sizing) -> str:
+    return tr("The storage wasn't checked, because {why}.", why=sizing.storage_doubt)
+
+
 def _verdict(sizing: Sizing) -> str:
     if sizing.homeless:
         said = counted(len(sizing.homeless), "{count} VM doesn't fit.", "{count} VMs don't fit.")
@@ -378,7 +387,11 @@ def _verdict(sizing: Sizing) -> str:
         )
     if sizing.survives_one:
         fit = tr("All VMs fit, even if any one node fails.")
+        if _lacks_disk_sizes(sizing):
+            fit = f"{tr('The nodes can host all VMs, even if any one fails.')} {_storage_doubt(sizing)}"
         return " ".join((fit, *(one.forecast for one in sizing.overloads[:1])))
+    if _lacks_disk_sizes(sizing):
+        return f"{tr('The nodes can host all VMs, but not if one fails.')} {_storage_doubt(sizing)}"
     return tr("All VMs fit, but not if a node fails.")
 
 
@@ -396,8 +409,6 @@ def _answer(sizing: Sizing) -> str:
         return tr("N-1 capacity: No. The cluster has only one node")
     if sizing.n_minus_1 == "unknown":
         return tr("N-1 capacity: Unknown. See which VMs lack values")
-    if sizing.has_spare_node and not sizing.fits_storage:
-        return tr("N-1 capacity: No. The storage is too small")
     return tr("N-1 capacity: Yes") if sizing.survives_one else tr("N-1 capacity: No. See which VMs don't fit")
 
 
@@ -419,7 +430,9 @@ def _assumptions(sizing: Sizing, *, is_new: bool) -> Iterator[str]:
     if any(not vm.is_on and not vm.is_template for vm in sizing.vms):
         yield tr("VMs that are off count as if they were running.")
     if sizing.is_storage_assumed:
-        yield tr("The storage wasn't checked, because its capacity isn't given.")
+        yield _storage_doubt(sizing)
+    if sizing.is_use_estimated:
+        yield tr("Where the table doesn't give the used space, disks count as half full.")
     yield tr("The load of processors, disks and networks isn't checked.")
 
 
@@ -441,12 +454,19 @@ def _figures(sizing: Sizing) -> list[str]:
             cores=f"{sizing.cores:,}",
             ratio=f"{sizing.vcpus / max(1, sizing.cores):.1f}",
         ),
-        tr(
-            "Storage: disks of up to {needed}, {used} used"
-            if sizing.is_storage_assumed
-            else "Storage: disks of up to {needed} on {all}, {used} used",
-            needed=format_bytes(sizing.needed_storage_bytes),
-            all=format_bytes(sizing.storage_bytes),
-            used=format_bytes(sizing.used_storage_bytes),
-        ),
+        _storage_figures(sizing),
     ]
+
+
+def _storage_figures(sizing: Sizing) -> str:
+    if sizing.without_disks == len(sizing.vms):
+        return tr("Storage: disk sizes aren't known")
+    used = format_bytes(sizing.used_storage_bytes)
+    return tr(
+        "Storage: disks of up to {needed}, {used} used"
+        if sizing.is_storage_assumed
+        else "Storage: disks of up to {needed} on {all}, {used} used",
+        needed=format_bytes(sizing.needed_storage_bytes),
+        all=format_bytes(sizing.storage_bytes),
+        used=tr("an estimated {size}", size=used) if sizing.is_use_estimated else used,
+    )
