@@ -1,6 +1,7 @@
 """hvgui: a desktop cluster manager for Hyper-V failover clusters, with a simulated cluster inside.
 
-Programs use it through `Lab`; `hvgui.simulation` describes it.
+The API is `hvgui`, `hvgui.simulation` and the records that they return. Begin with `Lab`, which `hvgui.simulation`
+describes. All other modules are internal, but names that were released keep working.
 """
 
 from __future__ import annotations

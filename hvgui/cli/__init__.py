@@ -1,5 +1,8 @@
 """The command line of hvgui. Without a command, it opens the window.
 
+`arguments` defines all commands and options, and `commands` has a module for each command. `terminal` prints results
+and errors, `files` opens and checks their files, and `window` starts the window.
+
 Qt, numpy and the other packages aren't imported until a command needs them, so `hvgui --help` responds immediately and
 works without them.
 """

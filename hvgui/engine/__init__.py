@@ -1,15 +1,21 @@
 """The simulation itself: a running cluster as a value that can be copied, with its clock, physics and procedures.
 
-For callers: `run` (apply, advance_to, step, next_notable_ns, is_quiet), `settling` (a world from a cluster),
-`state/world` (fork), `state/sink` (who is notified), `figures`, `saving/checkpoint` (bytes and back).
+For callers: `run` (apply, advance_to, step, next_notable_ns, is_quiet), `new_world` (a world from a cluster),
+`state/world` (copies, and the sinks that receive events), `metrics`, and `saving/saved_world` (to bytes and back).
 `hvgui.simulation` wraps all of it.
 
-The folders, from the ground up: `physics` (formulas) - `state` (the world as a value) - `storage` - `cluster_service`
-(membership, quorum, failover) - `procedures` (what happens in which order) - `handlers` (what each request sets in
-motion) - `balancing`, `figures`, `saving` - `upkeep` (what goes on by itself). Each uses only those before it.
+The layers, from the bottom up. Each uses only those before it:
 
-To follow a request: `run.apply` -> `handlers` -> `procedures` -> `state/register` (records, columns and streams kept
-consistent) -> `run.advance_to` (agenda and flows advance it) -> the sink.
+- `physics`: the formulas.
+- `state`: the world as a value.
+- `storage` and `dynamic_memory`: the disks and memory of running guests.
+- `cluster_service` (membership, quorum, failover) and `balancing` (scores and plans).
+- `procedures`: what each request does, step by step.
+- `automation` (the moves that a cluster makes by itself) and `metrics`.
+- `run` and `new_world`, and then `saving`.
+
+To follow a request: `run.apply` -> `procedures/dispatch` -> its handler in `procedures/<subject>` -> `state/register`
+(keeps records, columns and streams consistent) -> `run.advance_to` (the agenda and the flows advance it) -> the sink.
 
 Codes of events; they never change their meaning
 ------------------------------------------------

@@ -1,20 +1,15 @@
 """Labs: running simulations that are saved to a file, with their history, branches, forecasts and scenarios.
 
-Where to begin reading
-----------------------
-- **The running lab** (`running`): `session` (what the window and the doors speak to) -> `engine_loop` (turn by turn)
-  with `pacing` (how time goes), `outbox` and `frames` (what is told), `keeper` (what is kept, and when).
-- **The file** (`file`): `lab_file` (its one writer) over `lab_writer`, `lab_reading` (checked and bounded) over
-  `lab_connection`, `lab_schema`, `lab_claim` and `lab_lock` (who may write), `lab_drafts` (written beside its place),
-  `log_marks` (whose log it is), `lab_address` and `network_drives` (where it lies), `lab_migration`, `older_rows`,
-  `row_checks`, `packed_world`, `salvage`; `verification` with `state_comparison`; figures in `history`, `vm_history`
-  (over `moments`) and `figures`.
-- **The past** (`past`, `running`): `time_travel` (undo, rewind, branches) over `lines`, `lab_branches`, `replay`,
-  `checkpoint_thinning`; what is on its way in `journeys`, what the timeline shows in `chronicle`; questions in
-  `past_questions`, `branch_comparison`.
-- **Looking ahead** (`forecasts`): `forecasters` (who works them out) -> `forecast` (runs on forks) -> `forecast_words`.
-- **Validation**: `validation/all_tests` (which tests there are) -> `validation/running` -> `validation/kept_reports`.
-- **Without a window** (`scenarios`, `batch`, `measurements`): `scenario` (its format; `scenario_*` read the tables)
-  -> `rehearsal` -> `request_outcome`; `measured` -> `measured_model` -> `measured_comparison`; `unattended` asks
-  things of a kept lab and waits for them.
+Begin with `running/session`. The folders, from the top down:
+
+- `batch`: work without a window, such as `rehearsal`, `verification` and `unattended`.
+- `running`: `session` (what the window and the command line use) -> `engine_loop` (turn by turn) -> `outbox` (what the
+  window is told). `undo` goes to other moments, and `questions` passes long questions to other processes.
+- `what_if` (failures on copies of the simulation) and `past` (the timeline, and how branches differ).
+- `forecasts`: `forecast_pool` (the processes) -> `forecast` (runs on copies) -> `forecast_text`. Beside it are
+  `scenarios` (`scenario` has their format) and `validation` (`running` lists the tests).
+- `file`: `schema` (the format), `opening`, `autosave` (what is saved, and when) -> `lab_file` (the one writer),
+  `reading`, `locking`, `upgrade` and `salvage`.
+- `workers`: `pacing` (how fast time passes), `process_pool` and `progress`.
+- `messages`: the `frames` that the window receives, `incidents` and `errors`.
 """

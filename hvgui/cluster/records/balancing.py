@@ -2,9 +2,9 @@
 
 The meaning of each aggressiveness level is our own, because Microsoft publishes no values for its five levels.
 
-Modeled on System Center's power optimization (VMM 2012): it requires automatic load balancing, keeps quorum, and leaves
-clusters of up to four nodes alone. It turns off at most one of five or six nodes, two of seven or eight, and so on,
-unless `least_nodes` says otherwise. A node's power consumption is our assumption.
+Power optimization is modeled on that of System Center (VMM 2012): it requires automatic load balancing, keeps quorum,
+and leaves clusters of up to four nodes alone. It turns off at most one of five or six nodes, two of seven or eight, and
+so on, unless `least_nodes` says otherwise. A node's power consumption is our assumption.
 """
 
 from __future__ import annotations

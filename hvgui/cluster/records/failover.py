@@ -1,6 +1,6 @@
 """Failover settings of a cluster: affinity rules, group sets for the start order, and compute resiliency.
 
-A rule can also name Cluster Shared Volumes, in which case it applies to their coordinator nodes.
+An affinity rule can also name Cluster Shared Volumes, in which case it applies to their coordinator nodes.
 
 From 2016 on a node that loses communication with the others is first *isolated*. Its VMs start elsewhere only when
 `default_period_seconds` have passed, after a power loss too, because the others can't tell the two apart. A node that
@@ -34,7 +34,7 @@ class AffinityKind(enum.Enum):
     DIFFERENT_NODE = "different node"
     """A VM that finds no other node stays off."""
     SAME_FAULT_DOMAIN = "same fault domain"
-    """They stay in one site, or in one rack: see `fault_domains`."""
+    """They stay in one site, or in one rack: see `rules.quorum`."""
     DIFFERENT_FAULT_DOMAIN = "different fault domain"
 
     @property

@@ -1,7 +1,7 @@
 """Cluster networks, the links of nodes, virtual switches, and the machines around the cluster.
 
-They aren't simulated. They are shown on the network map, and a lab that names its switch also reports how that switch
-learns where a VM is.
+The physical switch, the domain controller and the clients aren't simulated. They are shown on the network map, and a
+lab that names its switch also reports how that switch learns where a VM is.
 """
 
 from __future__ import annotations

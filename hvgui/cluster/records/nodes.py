@@ -135,7 +135,7 @@ class Node(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     saving_since_ns: int | None = None
     """Since when it has been off to save power. None: it is on, or off for another reason."""
     isolated_since_ns: int | None = None
-    """Since when the cluster has considered it isolated, so that its VMs stay on it (see `resiliency`).
+    """Since when the cluster has considered it isolated, so that its VMs stay on it (see `failover`).
 
     None: it isn't isolated. Its state is then ISOLATED, or DOWN if it has no power, which the other nodes can't tell
     apart.

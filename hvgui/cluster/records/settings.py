@@ -1,7 +1,7 @@
 """Settings of the whole cluster for migrations, rolling maintenance and random failures.
 
-Each failure's kind and time depend only on the seed and the failure's number, so forks, replays and other labs with the
-same seed get the same sequence.
+Each random failure's kind and time depend only on the seed and the failure's number, so forks, replays and other labs
+with the same seed get the same sequence.
 """
 
 from __future__ import annotations

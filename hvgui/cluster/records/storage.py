@@ -1,7 +1,7 @@
 """Storage: SANs, LUNs, Cluster Shared Volumes, virtual disks with their partitions, and differencing disks.
 
-The contents travel with the disk. If it is removed from a running VM and attached again, the guest finds its
-partitions, restores their drive letters, and doesn't treat the disk as foreign.
+Partitions and drive letters travel with their disk. If it is removed from a running VM and attached again, the guest
+finds its partitions, restores their drive letters, and doesn't treat the disk as foreign.
 
 A differencing disk holds whole blocks, so the first write into a block allocates all of it. A guest overwrites old data
 only in the hot part, which is the same in every file of a chain. If two files hold u and l bytes of a hot part of H
@@ -85,16 +85,16 @@ class VirtualDisk(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     contents: DiskContents | None = None
     """What the guest has written to it.
 
-    None: the contents aren't recorded, and `guests` says what a guest would show.
+    None: the contents aren't recorded, and `rules.guests` says what a guest would show.
     """
     parent: str = ""
     """Path of the disk that a differencing disk builds on."""
     origin: str = ""
     """The mark of the disk that this one's data was copied from; empty: its own. See `content_mark`."""
     rewritten_bytes: int = 0
-    """The part of a differencing disk's file that overwrites data of its parents: see `differencing`."""
+    """The part of a differencing disk's file that overwrites data of its parents: see the top of this file."""
     shared: bool = False
-    """Other VMs may have the same file attached: see `shared_disks`."""
+    """Other VMs may have the same file attached: see `rules.storage_access`."""
     away: bool = False
     """A shared disk that is detached from its running VM because its storage was lost."""
 

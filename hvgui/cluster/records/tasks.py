@@ -1,8 +1,8 @@
 """Work that takes time: tasks on a VM, such as a migration, and operations on a node, a volume or a LUN.
 
-Examples are a drain, a rolling restart of nodes, or a Cluster service that stops. The request is accepted immediately,
-and its work finishes later. The latest finished operations are kept, so that every observer of the cluster sees their
-results. So is work on a VM that took no time and therefore had no task, such as a revert.
+Examples of operations are a drain, a rolling restart of nodes, or a Cluster service that stops. The request is accepted
+immediately, and its work finishes later. The latest finished operations are kept, so that every observer of the cluster
+sees their results. So is work on a VM that took no time and therefore had no task, such as a revert.
 """
 
 from __future__ import annotations

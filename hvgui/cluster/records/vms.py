@@ -3,9 +3,10 @@
 A copy of a VM has the same name and SID as its original until its guest is generalized (sysprep) and runs setup again.
 Two guests with the same identity conflict if they run in the same network.
 
-A running VM reserves it so that it can be saved at any time: up to 2008 R2 always, from 2012 on only if its automatic
-stop action is Save. A saved VM has its memory in it. A volume's `used_bytes` and `Cluster.lun_used_bytes` include
-these files. A node's own disk has no size in hvgui, so there is always room on it.
+The memory file (`.bin`, from 2016 on `.vmrs`) is kept beside the disks. A running VM reserves it so that it can be
+saved at any time: up to 2008 R2 always, from 2012 on only if its automatic stop action is Save. A saved VM has its
+memory in it. A volume's `used_bytes` and `Cluster.lun_used_bytes` include these files. A node's own disk has no size in
+hvgui, so there is always room on it.
 """
 
 from __future__ import annotations

@@ -183,7 +183,7 @@ class Features(msgspec.Struct, frozen=True):
     prefers_faster_networks: bool = False
     """Among networks with the same metric, live migration uses the fastest."""
     auto_balancing: bool = False
-    """The cluster itself moves VMs away from nodes that are under pressure; see `auto_balancer`."""
+    """The cluster itself moves VMs away from nodes that are under pressure; see `records.balancing`."""
     resizes_running_memory: bool = False
     """The startup memory of a running VM without dynamic memory can be changed."""
     production_checkpoints: bool = False

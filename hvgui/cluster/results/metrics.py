@@ -1,7 +1,7 @@
 """Metrics: performance data of nodes, VMs, disks and migrations, for graphs and the lab's history.
 
-A guest's load says how many operations it needs in all. They are spread evenly over the disks that it can use, which is
-an estimate: hvgui doesn't know which files a guest opens.
+A guest's load says how many disk operations it needs in all. They are spread evenly over the disks that it can use,
+which is an estimate: hvgui doesn't know which files a guest opens.
 """
 
 from __future__ import annotations

@@ -14,11 +14,12 @@ it is an SMB 3 share               direct, also for a node that is isolated or o
 
 A LUN that isn't a Cluster Shared Volume can only be accessed by its owner, over the owner's path.
 
-From 2016 on, a VM isn't paused when it loses such a disk: the disk is detached from it, so that the cluster inside can
-use the VM that still has it.
+From 2016 on, a VM isn't paused when it loses a disk that it shares with other VMs: the disk is detached from it, so
+that the cluster inside can use the VM that still has it.
 
-A client with a limited number of outstanding operations completes that many per latency period (Little's law). Up to
-`USUAL_LATENCY_SECONDS`, the platform's durations and the SAN's bandwidth already include the latency.
+A slow SAN delays starts, saves and copies (all figures are estimates). A client with a limited number of outstanding
+operations completes that many per latency period (Little's law). Up to `USUAL_LATENCY_SECONDS`, the platform's
+durations and the SAN's bandwidth already include the latency.
 """
 
 from __future__ import annotations

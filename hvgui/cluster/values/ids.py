@@ -1,6 +1,7 @@
 """How records are identified: their IDs, the words of their states, and the tags of their classes.
 
-They start at 0 and are handed out in order, so that a VM's or node's id is also its row in the engine's columns.
+IDs are small integers that are never used twice. They start at 0 and are handed out in order, so that a VM's or node's
+id is also its row in the engine's columns.
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
 """Migrates VMs away from a node whose protected network is down, and to the site of their storage.
 
-The check runs once a minute (an estimate), so a short interruption moves nothing. VMs leave by priority, as many at a
-time as the platform allows, to nodes that have all their protected networks. VMs that are still waiting stay if the
-link comes back.
+Protected networks are checked once a minute (an estimate), so a short interruption moves nothing. VMs leave by
+priority, as many at a time as the platform allows, to nodes that have all their protected networks. VMs that are still
+waiting stay if the link comes back.
 """
 
 from __future__ import annotations

@@ -5,8 +5,8 @@ from it, and only once. A VM that is moved on purpose, by a user or by load bala
 stays. Failback is checked when a node joins or accepts VMs again. While a VM is still waiting to return, it is checked
 again when its failback window opens or after a delay. The lab's day begins when the lab starts.
 
-VMs return by priority, by the same method that they left with, as many at a time as the platform allows. Each is tried
-once: one that can't return stays where it is, and an event says why.
+After a drain, VMs return by priority, by the same method that they left with, as many at a time as the platform allows.
+Each is tried once: one that can't return stays where it is, and an event says why.
 """
 
 from __future__ import annotations

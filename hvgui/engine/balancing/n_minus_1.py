@@ -2,8 +2,9 @@
 
 A quick test that is never too optimistic decides almost every case: the other nodes can host at least as many VMs of
 the node's largest size as it has VMs. If that test fails, or if a VM can't run on every node, the VMs are placed one by
-one as the cluster does after a crash (see `requests.placement`): by priority, then in the order of their ids, each on
-the first of its preferred owners with room, or on the node with the fewest VMs. What-if trials give the same result.
+one as the cluster does after a crash (see `requests.checks.failover_placement`): by priority, then in the order of
+their ids, each on the first of its preferred owners with room, or on the node with the fewest VMs. What-if trials give
+the same result.
 """
 
 from __future__ import annotations

@@ -4,8 +4,9 @@ While a move runs, its VM counts on both nodes: the target reserves memory for i
 keeps it to the end. If VMs wait for each other's memory, one of them moves to a third node first. If that isn't
 possible either, moves are left out.
 
-After receiving a VM, a target must stay below every limit by a margin. At steady load, targets therefore never become
-overloaded, no VM is moved back, and each move reduces the number of overloaded nodes or the load of one of them.
+When a single move relieves a node, its target must stay below every limit by a margin. At steady load, targets
+therefore never become overloaded, no VM is moved back, and each move reduces the number of overloaded nodes or the load
+of one of them.
 """
 
 from __future__ import annotations

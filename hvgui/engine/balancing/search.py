@@ -3,9 +3,10 @@
 Large clusters are balanced in groups. Nodes are sorted by load and dealt out like cards, so that each group has both
 busy and idle nodes. Every group is balanced separately, and then the nodes are dealt again.
 
-Only two nodes change with a move, so the table changes in two columns and in the rows of the VMs there. For one measure
-of which a VM takes m, its node s and a target t with shares x of mean mu, n nodes and scales a, n times the variance
-changes by 2 m (a_t (x_t - mu) - a_s (x_s - mu)) + m^2 (a_s^2 + a_t^2 - (a_t - a_s)^2 / n).
+A table holds the score after every possible move. Only two nodes change with a move, so the table changes in two
+columns and in the rows of the VMs there. For one measure of which a VM takes m, its node s and a target t with shares x
+of mean mu, n nodes and scales a, n times the variance changes by 2 m (a_t (x_t - mu) - a_s (x_s - mu)) + m^2 (a_s^2 +
+a_t^2 - (a_t - a_s)^2 / n).
 
 The table is kept in single precision, which is enough to find the few moves that can be the best; among those, double
 precision decides.

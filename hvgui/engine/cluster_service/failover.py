@@ -22,10 +22,12 @@ STARTING   the VM boots                           fails, VM lost, and placed aga
 A VM that restarts on the same node doesn't have to move. It isn't affected by what happens to its old node, or by a
 failed link.
 
-They are saved, start again as soon as a node can host them, and never make a VM of their own priority wait. A VM waits
-until the VMs that make room for it are saved; then it is placed like any other.
+From 2012 on, VMs of a lower priority make room for a VM that no node can host (preemption). They are saved, start again
+as soon as a node can host them, and never make a VM of their own priority wait. A VM waits until the VMs that make room
+for it are saved; then it is placed like any other.
 
-This module remembers which VMs do that and when. `upkeep.following` migrates them.
+A VM that has started away from the site of its storage follows it there after a minute. This module remembers which VMs
+do that and when. `automation.automatic_moves` migrates them.
 """
 
 from __future__ import annotations

@@ -11,8 +11,9 @@ without power                          they are lost, but the others can't know 
 If a node returns in time, its VMs continue as they were. Otherwise they start on other nodes, and any that the isolated
 node still has are turned off at that moment, so that no VM runs twice.
 
-As soon as it can communicate with the others again, it live migrates its running VMs away, and then its Cluster service
-stops. The service restarts automatically when the period is over, or when a user clears the quarantine.
+A node that the others have lost too often within an hour is quarantined. As soon as it can communicate with them again,
+it live migrates its running VMs away, and then its Cluster service stops. The service restarts automatically when the
+period is over, or when a user clears the quarantine.
 """
 
 from __future__ import annotations

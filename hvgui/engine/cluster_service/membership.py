@@ -16,7 +16,7 @@ heartbeats resume before detection     nothing
 isolated nodes hear the cluster, or    each joins again `REJOIN_SECONDS` later
 one another with quorum
 heartbeats get lost at random          occasionally enough in a row for a node to be removed
-a cluster service crashes              the others learn of it at once; see `service_faults`
+a cluster service crashes              the others learn of it at once; see `procedures.nodes.failures`
 =====================================  ============================================================================
 """
 

@@ -5,9 +5,9 @@ the buffer changes by delivered / bit rate. A full buffer takes no more than the
 buffer is empty and ends when it is a quarter full again, as real players do to avoid stuttering. Between two edges,
 everything is linear.
 
-Eleven measured migrations with blackouts up to 0.75 s lost none; the longest gap that a client saw was the blackout
-and 6 to 75 ms more. TCP gives up after its time-out (about 20 s), the heartbeat between members of a guest cluster
-after about 5 s: both are the profile's.
+Eleven measured migrations with blackouts up to 0.75 s lost no TCP connection; the longest gap that a client saw was the
+blackout and 6 to 75 ms more. TCP gives up after its time-out (about 20 s), the heartbeat between members of a guest
+cluster after about 5 s: both are the profile's.
 """
 
 from __future__ import annotations

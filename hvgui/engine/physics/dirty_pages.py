@@ -1,8 +1,9 @@
 """Dirty pages: how fast a guest changes its memory, and which pages a live migration still has to send.
 
-A span says: of the pages from `first_page` to `end_page`, this share is dirty, evenly spread. For a writer that goes
-through a region page after page the share is 1 and the spans are exact; for one that writes anywhere the share is the
-expected one. Four to ten spans do the work of a bitmap of a million pages.
+Pages that are still to be sent are kept as spans. A span says: of the pages from `first_page` to `end_page`, this share
+is dirty, evenly spread. For a writer that goes through a region page after page the share is 1 and the spans are exact;
+for one that writes anywhere the share is the expected one. Four to ten spans do the work of a bitmap of a million
+pages.
 
 Sets are tuples of spans in address order that do not overlap. A *walk* is the same set in the order in which the
 sender meets it: from its cursor to the end of memory, then from address 0 up to the cursor.

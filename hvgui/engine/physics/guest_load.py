@@ -3,8 +3,9 @@
 A curve's value is a pure function of (curve, VM id, seed, whole second), so a block of seconds can be calculated ahead
 and discarded.
 
-Reserves come first: each guest gets its demand up to its reserve. What is left is shared by relative weight, as memory
-is (see `balloon.water_fill`); with equal weights that is in proportion to demand. Limits cap the demand.
+When guests need more processor time than their node has, reserves come first: each guest gets its demand up to its
+reserve. What is left is shared by relative weight, as memory is (see `balloon.water_fill`); with equal weights that is
+in proportion to demand. Limits cap the demand.
 
 Second level address translation costs about 2 % of the processors' time; without it the hypervisor keeps shadow page
 tables, which costs about 10 % (figures of the article and of Microsoft's R2 material).

@@ -1,14 +1,14 @@
 """Estimates how long live migrations and quick migrations take, without simulating them.
 
-This is the pre-copy of `precopy` without page positions. Each pass sends what was dirtied during the previous one: the
-distinct pages of that much work (`dirtying`: min(W, r t) or W (1 - exp(-r t / W))). With the HYPER_V rule, a pass sends
-its whole set, so the result is exactly that of `precopy`. With the THRESHOLD rule, where the rest of a walk joins the
-next set, the two are assumed to overlap randomly.
+A live migration is the pre-copy of `precopy` without page positions. Each pass sends what was dirtied during the
+previous one: the distinct pages of that much work (`dirty_pages`: min(W, r t) or W (1 - exp(-r t / W))). With the
+HYPER_V rule, a pass sends its whole set, so the result is exactly that of `precopy`. With the THRESHOLD rule, where the
+rest of a walk joins the next set, the two are assumed to overlap randomly.
 
-All of it is blackout. Measured on eight runs (`measured_quick_migrations.csv`): bytes / write rate + flush + bytes /
-read rate + about 0.1 s. The two rates are those of the storage path, which others may use at the same time; so the
-engine takes `state_bytes` and the fixed parts from here and lets flows decide the rest, and `blackout_seconds` is for
-an unshared path.
+A quick migration saves the memory to the shared disk and restores it on the target. All of it is blackout. Measured on
+eight runs (`measured_quick_migrations.csv`): bytes / write rate + flush + bytes / read rate + about 0.1 s. The two
+rates are those of the storage path, which others may use at the same time; so the engine takes `state_bytes` and the
+fixed parts from here and lets flows decide the rest, and `blackout_seconds` is for an unshared path.
 """
 
 from __future__ import annotations

@@ -4,10 +4,11 @@ Disks serve their queues first come, first served, so under contention every gue
 The time of one operation is L = base / (1 - u), the mean time in an M/M/1 queue at utilization u (Kleinrock, *Queueing
 Systems*, vol. 1, 3.2). It is capped at the point where a real queue is full and its initiators hold back.
 
-The guest's writes go anywhere into the hot part of that data (`cluster.differencing`), a write touches one block, and
-the first one into a block takes the whole block of the file. Of N blocks n writes leave N exp(-n / N) untouched: the
-chance that one stays so is (1 - 1/N)^n (the saturation of `dirtying.unique_random`, in blocks). So the file grows fast
-at first and then ever more slowly, and rewriting never makes it larger than the hot part.
+A differencing disk grows when its guest replaces data of the parent. The writes go anywhere into the hot part of that
+data (`cluster.records.storage`), a write touches one block, and the first one into a block takes the whole block of the
+file. Of N blocks n writes leave N exp(-n / N) untouched: the chance that one stays so is (1 - 1/N)^n (the saturation of
+`dirty_pages.unique_random`, in blocks). So the file grows fast at first and then ever more slowly, and rewriting never
+makes it larger than the hot part.
 """
 
 from __future__ import annotations

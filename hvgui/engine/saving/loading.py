@@ -6,7 +6,7 @@ existing labs would no longer open:
 
 1. Raise `FORMAT` by one.
 2. Write what turns a checkpoint of the format before into one of the new. It gets the whole checkpoint as plain data:
-   dictionaries by the fields' names, lists, numbers, text and bytes, just as `checkpoint.py` and the records of
+   dictionaries by the fields' names, lists, numbers, text and bytes, just as `saved_world.py` and the records of
    `hvgui/cluster` were written then. It changes that in place, and uses none of today's types: they will change again.
 3. Enter it in `STEPS` under the format that it begins with. Steps that are there already stay as they are.
 4. `tests/lab/compatibility/test_released_labs.py` opens labs of the formats before. Put one of the format that you

@@ -1,7 +1,7 @@
 """Saves a simulation as bytes (MessagePack) and restores it. Damaged data is refused.
 
 Numpy columns are stored as little-endian bytes whose length is checked against the records that they belong to.
-Anything that can be recalculated (look-ahead seconds, curves, sums) isn't stored. Read `checkpoint_formats` before you
+Anything that can be recalculated (look-ahead seconds, curves, sums) isn't stored. Read `loading` before you
 change what is stored, because existing labs must always remain readable.
 """
 
@@ -38,7 +38,7 @@ from hvgui.engine.state.world import PlainState, World
 from hvgui.requests.balancing.load_balancing import impossible
 
 FORMAT = loading.FORMAT
-"""The checkpoint format that this hvgui writes. `checkpoint_formats` says when and how to raise it."""
+"""The checkpoint format that this hvgui writes. `loading` says when and how to raise it."""
 MAX_BYTES = 2**30
 """A larger checkpoint can't have been written by hvgui."""
 

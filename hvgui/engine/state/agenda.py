@@ -35,7 +35,7 @@ class Class(enum.IntEnum):
 
 
 class AgendaEntry(msgspec.Struct, frozen=True, gc=False):
-    """A planned event. `handlers` has the function for each kind."""
+    """A planned event. `handles` registers the function for each kind."""
 
     def counts(self, world: World) -> bool:
         """Return whether the event still matters, because things may have changed since it was planned."""

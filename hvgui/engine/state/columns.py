@@ -1,6 +1,7 @@
 """Tables for all VMs at once: the state of dynamic memory, and the measurements of load balancing.
 
-It only saves time: each second alone would have the same result. It is discarded at every change, and never saved.
+The seconds in which no VM's memory will change are calculated ahead. That result only saves time: each second alone
+would have the same result. It is discarded at every change, and never saved.
 """
 
 from __future__ import annotations

@@ -1,8 +1,8 @@
 """Data transfers (flows) and their links: how much each still has to send, how fast, and which finishes first.
 
 A flow's row holds (remaining, rate, since) and is only updated when its rate changes. In between, the remainder falls
-linearly. Rates come from `physics.sharing`. A flow may be *parked*: it keeps its share of the links but has no specific
-amount to send (a migration between two passes, a video stream).
+linearly. Rates come from `physics.bandwidth`. A flow may be *parked*: it keeps its share of the links but has no
+specific amount to send (a migration between two passes, a video stream).
 """
 
 from __future__ import annotations

@@ -44,7 +44,7 @@ class DrainKind(enum.Enum):
     STOP_SERVICE = "stop service"
     """Quick migration; then the cluster service stops."""
     SAVE_POWER = "save power"
-    """Live migration, each VM to the node that has been planned for it; then `power_saving` switches the node off."""
+    """Live migration, each VM to its planned node; then `power_optimization` turns the node off."""
     QUARANTINE = "quarantine"
     """Live migration; then the cluster service stops, until the quarantine is over."""
 
@@ -68,7 +68,7 @@ class Return(msgspec.Struct, frozen=True, gc=False):
 
 
 class ShutdownStep(enum.Enum):
-    """See the table in `shutdowns`."""
+    """See the table in `procedures.nodes.shutdown`."""
 
     VMS = "vms"
     DRAIN = "drain"

@@ -17,7 +17,7 @@ add-node, force-quorum                   waits for the others is still at it
 delete-snapshot                          its files are merged, or wait for what only a person can do
 =======================================  ==============================================================================
 
-Operations are checked at the end of every instant. `drains` reports why a drain has failed.
+Operations are checked at the end of every instant. `automation.drain` reports why a drain has failed.
 
 The requests in `AT_ONCE` leave an operation that has already ended, so that the task list shows them even if they took
 no time.
@@ -170,7 +170,7 @@ def _failed_back(world: World, operation: Operation) -> End | None:
 
 
 def _shut_down(_world: World, _operation: Operation) -> End | None:
-    """Leave the operation running. `shutdowns` ends it, because it knows the result."""
+    """Leave the operation running. `procedures.nodes.shutdown` ends it, because it knows the result."""
     return None
 
 

@@ -54,7 +54,7 @@ class PlainState(msgspec.Struct, kw_only=True, eq=False):
     suspects: dict[VmId, None] = {}
     """Further VMs to examine in the same way."""
     background: dict[SanId, float] = {}
-    """Disk traffic (bytes per second) of guests that were removed from this world; see `narrowing`."""
+    """Disk traffic (bytes per second) of guests that were removed from this world; see `new_world`."""
     missing: dict[NodeId, int] = {}
     """Nodes whose heartbeats are being missed, with the start time; see `membership`."""
     lossy: dict[NodeId, tuple[float, int]] = {}
@@ -76,9 +76,9 @@ class PlainState(msgspec.Struct, kw_only=True, eq=False):
     boots_from: dict[SanId, int] = {}
     """The number of VMs that are booting from each SAN."""
     preempted: dict[VmId, VmId] = {}
-    """VMs that are being saved to make room, each with the VM that needs it; see `preemption`."""
+    """VMs that are being saved to make room, each with the VM that needs it; see `cluster_service.failover`."""
     balanced: dict[NodeId, None] = {}
-    """Nodes that accepted VMs at the last check of `auto_balancer`."""
+    """Nodes that accepted VMs at the last check of the cluster's own load balancing."""
     failback_ns: int = -1
     """The scheduled time of the next failback check. -1: no VM is waiting for one. See `failback`."""
     uncounted_bytes: dict[VmId, int] = {}
@@ -99,9 +99,9 @@ class World(PlainState, kw_only=True, eq=False):
     """A running cluster. It only contains data, and other modules change it.
 
     Read `cluster` (records by id; `drain_changes()` gives the net change), `now_ns` (the clock), `seed`.
-    Change it only through `run.apply` and `run.advance_to`. Figures come from `observe`.
+    Change it only through `run.apply` and `run.advance_to`. Figures come from `metrics`.
 
-    The fields declared here are saved by `checkpoint` in a special form, or recalculated.
+    The fields declared here are saved by `saving.saved_world` in a special form, or recalculated.
     """
 
     cluster: Cluster = msgspec.field(default_factory=lambda: Cluster(ClusterRecord()))
@@ -114,7 +114,7 @@ class World(PlainState, kw_only=True, eq=False):
     """The measurements of load balancing. Empty while it is off."""
     procedures: dict[TaskId, Procedure] = {}
     ended: dict[TaskId, EndedTask] = {}
-    """The last tasks that have ended, oldest first; see `ended_tasks`."""
+    """The last tasks that have ended, oldest first; see `operations`."""
     drawn: dict[VmId, tuple[TaskId, ...]] = {}
     """The ended tasks that still have their memory passes, from which graphs are drawn."""
     waiting: dict[TaskId, None] = {}

@@ -1,7 +1,7 @@
 """Space on volumes: virtual disks grow as their guests write, and files that move reserve their new place.
 
 A file never grows larger than its disk. A nearly full volume causes a warning. Before it is full, the VMs whose disks
-grow on it are paused (see `storage_watch`), so that no write is lost.
+grow on it are paused (see `lost_access`), so that no write is lost.
 """
 
 from __future__ import annotations

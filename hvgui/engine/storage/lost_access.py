@@ -7,8 +7,8 @@ a disk inaccessible (SAN, LUN, path,   paused-critical at once; back within 60 s
 volume gone)                           later: its guest has given up its disk, the VM is lost (critical). From 2016 on
                                        it waits for 30 minutes, or as long as it is set to; or it isn't paused, and
                                        fails after a minute
-a disk that it shares with other VMs   as above; from 2016 on the disk is detached, and the VM runs on: see
-`lost_access` inaccessible
+a disk that it shares with other VMs   as above; from 2016 on the disk is detached, and the VM runs on
+is inaccessible
 its volume or LUN is nearly full, and  paused-critical; it runs on as soon as there is room again, however long that
 it has a disk that grows               takes. From 2016 on see `growth`: a VM that finds no room waits to be resumed
 coordinator or owner just changing     it runs on; reads and writes wait for that moment
@@ -16,7 +16,8 @@ coordinator or owner just changing     it runs on; reads and writes wait for tha
 
 The tables of the procedures describe the effect on a VM with a task in progress.
 
-A shared disk is looked for again every 10 minutes, as Hyper-V does from 2016 on. A VM that starts has all of its disks.
+A detached shared disk is looked for again every 10 minutes, as Hyper-V does from 2016 on. A VM that starts has all of
+its disks.
 """
 
 from __future__ import annotations

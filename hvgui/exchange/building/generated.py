@@ -3,9 +3,9 @@
 Nodes are made large enough to hold all VMs with one node down (N + 1), each VM goes to the node with the most memory
 left, and Cluster Shared Volumes, their coordinators and the MAC addresses are spread evenly.
 
-A Hyper-V host's pool is 00-15-5D, the last two octets of its own address, and 00..FF: 256 addresses (KB2804678).
-Virtual Machine Manager has a pool of its own, 00-1D-D8-B7-1C-00 to 00-1D-D8-F4-1F-FF, which is used when the hosts'
-pools are used up.
+A Hyper-V host's pool of MAC addresses is 00-15-5D, the last two octets of its own address, and 00..FF: 256 addresses
+(KB2804678). Virtual Machine Manager has a pool of its own, 00-1D-D8-B7-1C-00 to 00-1D-D8-F4-1F-FF, which is used when
+the hosts' pools are used up.
 """
 
 from __future__ import annotations

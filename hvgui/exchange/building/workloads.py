@@ -7,9 +7,9 @@ the number of full rewrites per second, so that a kind scales with the size of a
 The clock of a sample starts at nine in the morning, so a daily load that is highest at two in the afternoon has its
 peak 18,000 seconds into the lab.
 
-The assumptions are based on what is known (size, memory demand, processor use, uptime). The demand counts as memory in
-use, and a small part of it as the hot working set. Busier guests write faster. Memory beyond the demand is cold, and
-the shorter the uptime, the more of it is still zero.
+For the VMs of an inventory, the assumptions are based on what is known (size, memory demand, processor use, uptime).
+The demand counts as memory in use, and a small part of it as the hot working set. Busier guests write faster. Memory
+beyond the demand is cold, and the shorter the uptime, the more of it is still zero.
 """
 
 from __future__ import annotations

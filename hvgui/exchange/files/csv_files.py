@@ -3,9 +3,9 @@
 Columns are separated by commas, semicolons, tabs or bars, with or without a `sep=;` line. Titles may appear above the
 headings, and empty lines anywhere. `NumberStyle` detects the decimal separator of the file.
 
-Spreadsheets treat a cell as a formula based on its first character, even if it is quoted, and names in a lab come from
-untrusted inventories. Such text gets a leading apostrophe, which marks it as text. Without a byte order mark,
-spreadsheets assume the wrong encoding.
+Writing needs care. Spreadsheets treat a cell as a formula based on its first character, even if it is quoted, and names
+in a lab come from untrusted inventories. Such text gets a leading apostrophe, which marks it as text. Without a byte
+order mark, spreadsheets assume the wrong encoding.
 """
 
 from __future__ import annotations

@@ -186,7 +186,7 @@ def _compare(
 
 
 def _expected_id(disk: VirtualDisk, disks: dict[str, VirtualDisk], guid: str) -> str:
-    """Return the ID that the disk's file was exported with: see `export.content.disk_id`."""
+    """Return the ID that the disk's file was exported with: see `export.plan.disk_id`."""
     chain = [disk]
     while chain[-1].kind is DiskKind.DIFFERENCING and len(chain) <= len(disks):
         below = disks.get(chain[-1].parent.lower())

@@ -3,7 +3,8 @@
 hvgui takes only the size, type and chain of a foreign disk, not the guest's data. The disk's mark is derived from its
 unique ID, so two imports of one file have the same content.
 
-The structure is that of `export.configuration`. These files don't describe the guest's workload, so it is assumed.
+The structure of a configuration is that of `export.configuration`. These files don't describe the guest's workload, so
+it is assumed.
 """
 
 from __future__ import annotations

@@ -1,7 +1,8 @@
 """Converts Hyper-V's other configuration formats to its XML: `.vmcx`, `.exp` and the JSON of `Compare-VM`.
 
-The format is described by Microsoft in `support/hvs_file/FORMAT.md` of microsoft/openvmm. All numbers are
-little-endian, and records aren't aligned. Headers and entries have a CRC-32; long values have none.
+The binary `.vmcx` format (2016 and later) is described by Microsoft in `support/hvs_file/FORMAT.md` of
+microsoft/openvmm. All numbers are little-endian, and records aren't aligned. Headers and entries have a CRC-32; long
+values have none.
 
 ==============  =========================================================================================
 Header          at 0 and 4,096; of those that are whole, the one with the higher number counts
@@ -10,8 +11,9 @@ Object table    at 8,192: where the key tables and long values are. Its last ent
 Key table       entries one after the other: kind, size, where the parent is, name, value
 ==============  =========================================================================================
 
-Values are found by WMI class (such as Msvm_MemorySettingData) and by instance ID, which ends in
-`\\controller\\place\\L` for a disk. No real file was available for testing, so missing values are assumed and reported.
+An `.exp` file (2008 and 2008 R2) holds WMI instances as CIM-XML (DMTF DSP0201). Values are found by WMI class (such as
+Msvm_MemorySettingData) and by instance ID, which ends in `\\controller\\place\\L` for a disk. No real file was
+available for testing, so missing values are assumed and reported.
 
 `Compare-VM` reads a configuration without importing it. The `ConvertTo-Json` output for its VM is converted to the
 structure of older configurations. `Get-VM` returns the same object.

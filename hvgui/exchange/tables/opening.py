@@ -1,8 +1,8 @@
 """Opens Excel workbooks, JSON lists, CSV files and folders of them as tables of VMs.
 
-The library that reads sheets stores each as a block from its first used cell to its last, so a single stray cell in the
-last row would exhaust memory. Formatted cells without a value don't count, since many sheets have them all the way
-down.
+The extent of an Excel sheet is measured before it is read. The library that reads sheets stores each as a block from
+its first used cell to its last, so a single stray cell in the last row would exhaust memory. Formatted cells without a
+value don't count, since many sheets have them all the way down.
 """
 
 from __future__ import annotations

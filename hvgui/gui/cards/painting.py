@@ -45,7 +45,7 @@ _CORNER = 14.0
 
 
 def paint_cards(painter: QPainter, layout: CardsLayout, inks: CardStyle) -> None:
-    """Paint a whole picture except for its migrations: see `lines`."""
+    """Paint a whole picture except for its migrations: see `paint_routes`."""
     for placed in layout.cards.values():
         painter.save()
         painter.translate(placed.rect.topLeft())

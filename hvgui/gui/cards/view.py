@@ -1,7 +1,8 @@
 """A picture of cards that can be used with mouse, keyboard and screen reader: select, open, drag, right-click.
 
-Each is represented by an invisible widget at its position, so that Qt's own interfaces do the work. There are widgets
-only while a screen reader is active. Among thousands of small squares, only the focused one has a widget.
+For screen readers, each card, tile and volume is represented by an invisible widget at its position, so that Qt's own
+interfaces do the work. There are widgets only while a screen reader is active. Among thousands of small squares, only
+the focused one has a widget.
 """
 
 from __future__ import annotations

@@ -90,7 +90,7 @@ class Command:
     id: str
     title: str
     menu: str
-    """The menu name under which the palette lists it. Its position in the menus is set in `shell.menu_layout`."""
+    """The menu name under which the palette lists it. Its position in the menus is set in `menu_layout`."""
     on: frozenset[Kind] = frozenset()
     """Kinds of objects that it acts on. Empty if it acts on the window or the lab as a whole."""
     icon: str = ""
@@ -147,7 +147,7 @@ class CommandPlan:
 
 def verdict(command: Command, context: CommandContext) -> Availability:
     """Return whether the command is available, with the reason as a sentence if not. This can take long; the window
-    uses `Judge`, which works in slices."""
+    uses `AvailabilityChecker`, which works in slices."""
     said = first_verdict(command, context)
     if said is not None:
         return said

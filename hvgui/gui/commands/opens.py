@@ -61,7 +61,7 @@ class Opens:
 
 
 def opens(dialog: str, *subjects: SubjectOf, place: OpenMode = OpenMode.OVER) -> Opens:
-    """Return a `run` function that opens a dialog: `run=opens("memory.page:vm_memory", the_vm)`."""
+    """Return a `run` function that opens a dialog: `opens("features.network.link_dialogs:link_speed", ...)`."""
     return Opens(dialog, subjects, place)
 
 
@@ -77,7 +77,7 @@ class Calls:
 
 
 def calls(function: str) -> Calls:
-    """Return a `run` function that calls a function by name: `run=calls("balance_plan.window:open_plan")`."""
+    """Return a `run` function that calls one by name: `calls("features.balancing.optimize.window:open_plan")`."""
     return Calls(function)
 
 

@@ -14,7 +14,7 @@ from hvgui.lab.messages.incidents import Incident
 from hvgui.requests.core.request import Request
 
 SKIP = "time.skip"
-"""The command of the button that skips to `Happening.next_ns`."""
+"""The command of the button that skips to `Status.next_ns`."""
 ALERT = "alert-triangle"
 
 

@@ -52,7 +52,7 @@ class Curve:
     filled: bool = False
     stepped: bool = False
     stacked: bool = False
-    """An area on top of the stacked curves before it. `ColourRole.MAIN` stands out, `LIMIT` is gray, others are
+    """An area on top of the stacked curves before it. `ColorRole.MAIN` stands out, `LIMIT` is gray, others are
     pale."""
     hatched: bool = False
     """A hatched area of this height on top of the first curve, such as a memory balloon."""

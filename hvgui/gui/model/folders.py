@@ -1,7 +1,7 @@
 """Folders, saved searches and the search filter for VMs in the tree.
 
-They belong to the lab, not to the cluster: they are stored in its file and are the same on every branch and at every
-moment. VMs are identified by their unique IDs.
+Folders and saved searches belong to the lab, not to the cluster: they are stored in its file and are the same on every
+branch and at every moment. VMs are identified by their unique IDs.
 """
 
 from __future__ import annotations

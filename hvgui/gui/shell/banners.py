@@ -1,6 +1,6 @@
 """Banners of the main window: notices, conditions of the whole lab, and things to try in a sample.
 
-Unlike a notice, a band stays as long as the condition lasts.
+Unlike a notice, the banner of a condition (read-only, not saved, random failures) stays as long as it lasts.
 """
 
 from __future__ import annotations

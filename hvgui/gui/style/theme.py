@@ -320,7 +320,7 @@ class Theme(QObject):
     """Applies the selected scheme to the application and signals when it changes."""
 
     changed = Signal(object)
-    """Emitted with the new `Colours`."""
+    """Emitted with the new `Colors`."""
 
     def __init__(self, application: QApplication) -> None:
         super().__init__(application)

@@ -2,5 +2,5 @@
 
 A page (`page.SettingsPage`) declares its values as `Setting`s in cards, and the requests that change them. The window
 keeps the changes of all pages until Save and then sends the requests. Unchanged values follow the cluster.
-`pages.PAGES` lists the pages in their order.
+`window.PAGES` lists the pages in their order.
 """

@@ -7,9 +7,10 @@ produce::
         speed = quantity("link speed", tr("Speed"), now, LINK_SPEED)
         return RequestPage(context, tr("Set speed"), (speed,), lambda: (SetLinkSpeed(..., speed.value),), ...)
 
-and a command opens it by its name: `run=opens("network.link_pages:link_speed", the_links)`. The page checks the
-requests after every change, shows any problems, and disables its main button if necessary. Fields are in `fields`,
-lists in `listing`, files in `file_forms`, tabs and rows of several fields in `form_page`. A form that works on files is
-a `WorkPage`, and a wizard step is a `FormPage` in a `Wizard`. All queries from a window to the lab go through
-`LabQuestions`.
+A command opens it by its name: `run=opens("features.network.link_dialogs:link_speed", ...)`. The page checks the
+requests after every change, shows any problems, and disables its main button if necessary.
+
+The parts are in `forms`: `fields`, `lists`, `file_forms`, `request_page`, and `form_page` for tabs and rows of several
+fields. A form that works on files is a `WorkPage`, and a wizard step is a `FormPage` in a `Wizard`. Slow questions to
+the lab go through `background_work.LabQuestions`.
 """

@@ -1,6 +1,6 @@
 """Host rating: lists and menus of target nodes with their stars, and the reasons for each rating.
 
-Available as a table for the tooltip, and as sentences for keyboard users and screen readers.
+The reasons are available as a table for the tooltip, and as sentences for keyboard users and screen readers.
 """
 
 from __future__ import annotations

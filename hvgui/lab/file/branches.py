@@ -1,7 +1,7 @@
 """Branches in a lab file: the path of branches that leads to a moment, and creating and deleting them.
 
-A branch shares its parent's history up to the point where it forks. A line is therefore a chain of stretches, the
-branch's own first. Command numbers increase along every line.
+A branch shares its parent's history up to the point where it forks. The path to a moment (its line) is therefore a
+chain of stretches, the branch's own first. Command numbers increase along every line.
 """
 
 from __future__ import annotations

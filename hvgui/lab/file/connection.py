@@ -7,9 +7,9 @@ from a copy of both: in a read-only folder (a backup, a DVD) and on a network dr
 request survives a power failure and not only a crash. NORMAL would be quicker, but commits are rare here: one per
 request (or for all requests that came at once) and one per second for data that results from passing time.
 
-A mark is therefore stored in both the lab and its log. Each time the log restarts, its first transaction writes a new
-mark together with the previous one. The file without its log has one of these two. If it has another, the log belongs
-to a different file.
+SQLite applies any `-wal` file that it finds beside a database, even the log of another lab. A mark is therefore stored
+in both the lab and its log. Each time the log restarts, its first transaction writes a new mark together with the
+previous one. The file without its log has one of these two. If it has another, the log belongs to a different file.
 """
 
 from __future__ import annotations

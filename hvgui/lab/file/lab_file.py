@@ -107,7 +107,7 @@ class LabFile:
 
     @classmethod
     def attach(cls, path: Path, *, branch: int) -> LabFile:
-        """Open an existing lab file that `lab_reading` has checked. Raises sqlite3.Error."""
+        """Open an existing lab file that `reading` has checked. Raises sqlite3.Error."""
         writer = LabWriter(path)
         try:
             writer.begin()
@@ -205,7 +205,7 @@ class LabFile:
         """Reduce old performance data step by step."""
         return thin_metrics(self.connection, self._begin, self.branch, now_ns)
 
-    # Branches: see `lab_branches`. The caller has to commit.
+    # Branches: see `branches`. The caller has to commit.
 
     def go_to(self, branch: int) -> None:
         """Continue at the end of a branch."""

@@ -1,16 +1,18 @@
 """Performance data of nodes and VMs, compressed in chunks for the lab file.
 
 There are two sets of rows. Fine rows are a few seconds apart and are discarded after an hour. Coarse rows are a minute
-apart, and are kept for a day and then thinned (see `figure_thinning`). Each row has its own time stamp.
+apart, and are kept for a day and then thinned (see `metric_history`). Each row has its own time stamp.
 
-A chunk is two zlib streams: the nodes, and then `MORE_QUANTITIES`. Chunks of older versions have only the first.
+A chunk of nodes is two zlib streams: the nodes, and then `MORE_QUANTITIES`. Chunks of older versions have only the
+first.
 
-A value is stored as a whole number of steps (a thousandth of a share, a mebibyte), which is finer than any graph shows.
-Each VM's rows are stored consecutively as differences from row to row, with bytes of the same significance grouped
-together, so nearly constant values compress to almost nothing. VMs are packed in groups of `GROUP_VMS`.
+One VM can be read without the others. Its values are each stored as a whole number of steps (a thousandth of a share, a
+mebibyte), which is finer than any graph shows. Each VM's rows are stored consecutively as differences from row to row,
+with bytes of the same significance grouped together, so nearly constant values compress to almost nothing. VMs are
+packed in groups of `GROUP_VMS`.
 
-A chunk is: the header (below), the moments, and the groups with their sizes. A quantity that a chunk does not have,
-because it was written before that quantity existed, reads as unknown.
+A chunk of VMs is: the header (below), the moments, and the groups with their sizes. A quantity that a chunk does not
+have, because it was written before that quantity existed, reads as unknown.
 """
 
 from __future__ import annotations

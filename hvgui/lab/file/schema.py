@@ -8,11 +8,11 @@
 - `checkpoint`: the world as of a moment, behind the last command that it contains; `work_seconds` is what the engine
   had worked since the one before.
 - `sample`: the graphs' history, in chunks: of the nodes, and of all VMs together.
-- `vm_sample`: the same for each VM (see `vm_history`).
+- `vm_sample`: the same for each VM (see `metric_chunks`).
 - `undo_step`: the commands that are undone together with an earlier one, because one click has sent them all.
 
 A past world is the newest checkpoint before that moment on its line, plus the commands after it. Undo, rewind and
-branches therefore need no extra table. Journal and event rows carry a checksum (see `row_checks`).
+branches therefore need no extra table. Journal and event rows carry a checksum.
 
 Checkpoints and samples are packed with zlib, which has a checksum of its own.
 

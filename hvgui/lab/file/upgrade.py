@@ -2,7 +2,7 @@
 
 Before a lab is replaced, a backup is written next to it: `<lab>.before-v2` for a file of version 1.
 
-`lab_migration` updates a whole file and rejects invalid data. Here, each row is converted independently.
+Upgrading a whole file rejects invalid data. For a damaged file of version 1, each row is converted independently.
 """
 
 from __future__ import annotations

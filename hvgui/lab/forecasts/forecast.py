@@ -10,7 +10,8 @@ The world is passed as checkpoint bytes, reduced to what the request can affect:
 nodes involved. Every random value is a function of the object's ID, so leaving out other objects doesn't change the
 result.
 
-They share storage, links and queue slots, so forecasts of the individual requests don't predict the combined result.
+Requests that are made at the same time are tried together. They share storage, links and queue slots, so forecasts of
+the individual requests don't predict the combined result.
 """
 
 from __future__ import annotations
@@ -172,7 +173,7 @@ def forecast(
 ) -> Forecast:
     """Try the request on copies of the simulation, which isn't changed.
 
-    The first run is always finished or followed to the horizon, or to `MOST_SECONDS`; further runs are made only while
+    The first run is always finished or followed to the horizon, or to `MAX_SECONDS`; further runs are made only while
     there is time left. `is_whole`: the simulation has all VMs, so that N-1 capacity can be checked.
     """
     if drains := drains_in(request):

@@ -4,7 +4,7 @@ A table whose name (or pattern) matches an existing object overrides it. With `n
 sample or inventory, the table adds an object. Omitted parts of a cluster get minimal defaults: a network "LAN" at one
 gigabit, and a SAN of 400 MB/s with one Cluster Shared Volume that holds a disk of every VM.
 
-The keys are the fields of the profile's records, so every value of a profile can be overridden.
+The keys of `[profile]` are the fields of the profile's records, so every value of a profile can be overridden.
 """
 
 from __future__ import annotations

@@ -359,7 +359,7 @@ DISK_TESTS = (
         needs_witness,
     ),
 )
-"""In the order of the wizard; those on Cluster Shared Volumes follow in `shared_volumes`."""
+"""In the order of the wizard; those on Cluster Shared Volumes follow in `SHARED_VOLUME_TESTS`."""
 
 
 def _volumes(subject: ValidatedCluster) -> Listing:

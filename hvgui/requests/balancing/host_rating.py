@@ -1,7 +1,7 @@
 """Host rating: rates every node with stars as the host for a start, a migration, an import or new VMs.
 
-A node is blocked by whatever would make the request itself fail. Its stars depend on the capacity that would be left
-(see `targets`). Several VMs are placed in turn, and the earlier ones count as running.
+A node is blocked by whatever would make the request itself fail. Its stars depend on the capacity that would be left.
+Several VMs are placed in turn, and the earlier ones count as running.
 
 This is our own rating, since SCVMM's formula isn't published. It is based on what the node would have left with the VM,
 and the scarcest of memory, processor time, virtual processors, network and disk decides. When spreading, a node with at

@@ -4,7 +4,7 @@ Totals decide almost every case, and are only used if the order of restarts can'
 one by one on a copy, by the function that places them after a real failure. The answer is therefore the same as that of
 What if, or `unknown`.
 
-The answers are those of the assessment (`n_minus_1`) for the cluster with the VM there. Asking it about every pair
+For one more VM, the answers are those of the assessment for the cluster with the VM there. Asking it about every pair
 of target and failing node would take too long, so its own sums first sort out the failures that are surely sustained.
 """
 

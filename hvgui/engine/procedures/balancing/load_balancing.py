@@ -13,9 +13,10 @@ When a VM moves to or from a node, that node's window restarts, because the earl
 window is full again, the node raises no tip and receives no VM. Nothing here is random, and only whole seconds of the
 clock are used.
 
-A node's load is the memory that its VMs have now, or their processor demand over five minutes. The most loaded node
-comes first. In each round, a node live migrates one VM (`balanced_at_once`) to a node that stays below the limit with
-all VMs that it receives.
+From 2016 on, the cluster itself also moves VMs when a node joins, and every half hour. For this, a node's load is the
+memory that its VMs have now, or their processor demand over five minutes. The most loaded node comes first. In each
+round, a node live migrates one VM (`balanced_at_once`) to a node that stays below the limit with all VMs that it
+receives.
 """
 
 from __future__ import annotations

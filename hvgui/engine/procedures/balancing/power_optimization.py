@@ -16,8 +16,9 @@ turned off, or that has failed, is never turned on. After a node was turned on, 
 period. The threshold for turning a node on is above the one for turning it off by the hysteresis and the margin, so
 steady load causes no oscillation.
 
-Each need says how many nodes or which nodes it requires, with the reason as a sentence fragment. The load at the time a
-node has booted is extrapolated from the slope over the window, if that slope clearly exceeds the noise.
+Each need to turn nodes on again says how many nodes or which nodes it requires, with the reason as a sentence fragment.
+The load at the time a node has booted is extrapolated from the slope over the window, if that slope clearly exceeds the
+noise.
 """
 
 from __future__ import annotations

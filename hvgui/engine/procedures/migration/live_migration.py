@@ -82,7 +82,7 @@ REASONS = {
 
 
 class LiveStep(enum.Enum):
-    """See the table in `live`.
+    """See the table at the top of this file.
 
     JOINING is the instant between SETUP and COPYING, when the flow is open but its rate isn't known yet. STUNNED means
     that the target failed during copying, and the guest pauses briefly before it continues on the source.

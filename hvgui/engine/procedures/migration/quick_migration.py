@@ -1,14 +1,14 @@
 """Quick migration and offline move: saves or shuts down a VM, moves it with its LUN, and starts it on the target.
 
-The VM is unavailable from the first byte written until it runs again: blackout = bytes / write rate + flush + owner
-change + bytes / read rate + a fixed overhead (`physics.quick`).
+In a quick migration, the VM is unavailable from the first byte written until it runs again: blackout = bytes / write
+rate + flush + owner change + bytes / read rate + a fixed overhead (`physics.migration_time`).
 
 =========  ========================================  ==========================================================
 Step       What happens                              Source down; target down (no cancel: nothing runs any more)
 =========  ========================================  ==========================================================
 SAVING     VM stopped, memory written to the SAN     fails, VM lost; continues, and fails once the state is saved
 FLUSHING   the written state reaches the disk        fails, VM lost; continues, and fails once the state is saved
-WAITING    for the others on its LUN (`quick_migration`)   continues; fails, VM saved at source
+WAITING    for the others on its LUN (see below)     continues; fails, VM saved at source
 MOVING     the group goes to the target              continues (state is on the SAN); fails, VM saved at source
 READING    the target reads the state                continues; fails: VM saved, owned by the source again
 STARTING   the target starts the processors; an ARP  continues; fails, VM lost
@@ -23,6 +23,8 @@ If the VM loses its disks: in SAVING and FLUSHING the migration fails, and the V
 source. In READING and STARTING it fails, leaving the VM saved at the target. A failed link has no effect, unless the
 state goes over the network to a volume's coordinator. Then another path is used immediately if there is one, and
 otherwise the lost path counts as lost disks.
+
+An offline move has these steps:
 
 =============  =============================  ==============================================================
 Step           What happens                   Source down; target down (no cancel)
@@ -41,9 +43,9 @@ If the move fails and leaves a VM off or saved that should be running, the clust
 
 A guest without integration components can't be asked to shut down and is turned off. A failed link has no effect.
 
-The first VM to be saved (or shut down) waits for the others. When the last one is done, all continue at the same
-instant, so that the LUN moves only once. If one of them can't be stopped, none moves, and the waiting VMs stay where
-they are, saved or off.
+VMs that share a LUN move together. The first VM to be saved (or shut down) waits for the others. When the last one is
+done, all continue at the same instant, so that the LUN moves only once. If one of them can't be stopped, none moves,
+and the waiting VMs stay where they are, saved or off.
 """
 
 from __future__ import annotations

@@ -1,5 +1,7 @@
 """Simulates a failed node, a failed Cluster service or a misconfiguration, and ends them.
 
+A failure of the Cluster service:
+
 =====================================  ============================================================================
 What happens                           What follows
 =====================================  ============================================================================

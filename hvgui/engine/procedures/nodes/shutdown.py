@@ -12,8 +12,8 @@ WINDOWS  Windows shuts down                               as above, unless the s
 A VM that can't be stopped fails with its node. Those that were stopped start again as soon as they can, even if the
 shutdown is abandoned because the node fails or is resumed.
 
-The maintenance plan remembers which VMs to start, even after it has ended. A VM that can't start yet starts as soon as
-it can.
+When rolling maintenance restarts a node, its plan remembers which of the VMs that aren't clustered to start again, even
+after it has ended. A VM that can't start yet starts as soon as it can.
 """
 
 from __future__ import annotations

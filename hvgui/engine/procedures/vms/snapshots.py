@@ -14,6 +14,8 @@ Take and apply  WRITING, as above                              as above; nothing
 Applying a snapshot takes no time: the VM stops, its newest files are deleted, and it gets new ones based on the
 snapshot's. If the space for the memory is gone by the time it has been written, no snapshot is taken.
 
+The files of a deleted snapshot are merged:
+
 =========  =============================================  =====================================================
 Procedure  Step                                           Cancel; node down; VM's disks lost; turned off or
                                                           anything else asked of the VM

@@ -3,7 +3,8 @@
 A reason appears below its entry, or below adjacent entries that share it. A reason that disables entries throughout the
 menu, such as viewing the past, appears once at the top.
 
-If neither is available, the object's state determines which one is shown with its reason.
+Of a pair of opposite commands, only the relevant one is offered. If neither is available, the object's state determines
+which one is shown with its reason.
 """
 
 from __future__ import annotations

@@ -1,7 +1,7 @@
 """Lists the entries of every menu: the right-click menu of each kind of object, and the menus of the menu bar.
 
-No menu or submenu has more than `MOST_ENTRIES`, and there is one level of submenus. What would be a second level opens
-as a list in the command palette. For a pair of opposite commands, only the first is listed (see `opposites`).
+No menu or submenu has more than `MAX_ENTRIES`, and there is one level of submenus. What would be a second level opens
+as a list in the command palette. For a pair of opposite commands, only the first is listed (see `command_menus`).
 """
 
 from __future__ import annotations

@@ -24,7 +24,7 @@ _ONE_LINE = 32
 
 
 class FormPage(Page):
-    """The rows are fields, several fields as `Together` or `on_tabs`, `Words`, or any widget.
+    """The rows are fields, several fields as `FieldRow` or `on_tabs`, an `Explanation`, or any widget.
 
     `changed` is emitted when the user changes a value, not when the form is filled. Fields with `sets` can be filled
     from a record and written back to it.

@@ -51,9 +51,9 @@ class DiskBars(QAbstractScrollArea):
     """Custom-painted, and only the visible rows, because a VM may have 256 disks."""
 
     chosen = Signal(object)
-    """Emitted with a `Chosen`."""
+    """Emitted with a `DiskSelection`."""
     menu_wanted = Signal(QPoint, object)
-    """Emitted with the position on the screen and a `Chosen` or None."""
+    """Emitted with the position on the screen and a `DiskSelection` or None."""
 
     def __init__(self, parent: QWidget | None = None) -> None:
         super().__init__(parent)

@@ -1,7 +1,8 @@
 """Simulated memory demand to test settings with: a slider, typical patterns, and memory pressure on the node.
 
-The balloon only holds memory that the guest once had. So the guest first gets more, unless it has enough already. Then
-the node's other VMs take it away, or, if they can't, the guest's own demand falls again.
+One click inflates the VM's balloon. The balloon only holds memory that the guest once had. So the guest first gets
+more, unless it has enough already. Then the node's other VMs take it away, or, if they can't, the guest's own demand
+falls again.
 """
 
 from __future__ import annotations
