@@ -782,6 +782,7 @@ def whatif_parser(parser_of: ParserOf, exit_codes: str) -> argparse.ArgumentPars
               outcomes: list of kind, nodes, load_factor, place, sans, has_quorum, overloaded, seconds, refused,
                 fates (vm, node, down_seconds: null if it stays offline, why, connections_lost, streams_stalled,
                 is_clustered: false if it waits for its own node, which doesn't affect N-1 capacity;
+                is_cut_off: true if one of its networks is down on its new node, which costs N-1 capacity;
                 is_storage_lost: true if it is stored on one of the sans that fail)
 
             """

@@ -79,7 +79,7 @@ class Statement(msgspec.Struct, frozen=True, gc=False):
     node: NodeId | None = None
     volume: VolumeId | None = None
     vms: tuple[VmId, ...] = ()
-    """The VMs that break a rule."""
+    """The VMs that break a rule, or have no network."""
 
     @property
     def badness(self) -> tuple[int, float]:

@@ -6,8 +6,10 @@ import enum
 
 import msgspec
 
-from hvgui.cluster.results.assessment import Assessment, Statement
+from hvgui.cluster.results.assessment import Aspect, Assessment, Statement
 from hvgui.cluster.values.ids import NodeId, SanId, VmId
+
+_MAX_OF_A_KIND = 2
 
 
 class WhatIfKind(enum.Enum):
@@ -67,11 +69,13 @@ class VmFate(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """A VM that isn't clustered waits for its node, whatever capacity the others have."""
     is_storage_lost: bool = False
     """Whether it doesn't recover because a SAN with its disks has failed too."""
+    is_cut_off: bool = False
+    """Whether it ends on another node, on which one of its networks is down."""
 
     @property
     def clients_notice(self) -> bool:
         """Return whether the clients of the VM notice it."""
-        return bool(self.connections_lost or self.streams_stalled)
+        return bool(self.connections_lost or self.streams_stalled or self.is_cut_off)
 
 
 class WhatIfOutcome(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
@@ -88,7 +92,7 @@ class WhatIfOutcome(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     refused: str = ""
     """Why it could not be tried."""
     troubles: tuple[Statement, ...] = ()
-    """Overload, broken rules and full volumes that are new afterwards, or worse."""
+    """Overload, broken rules, VMs without a network and full volumes that are new afterwards, or worse."""
 
     @property
     def stays_down(self) -> tuple[VmFate, ...]:
@@ -99,6 +103,11 @@ class WhatIfOutcome(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     def left_behind(self) -> tuple[VmFate, ...]:
         """Return the VMs that a drain couldn't move."""
         return tuple(fate for fate in self.fates if fate.why and fate.down_seconds is not None)
+
+    @property
+    def cut_off(self) -> tuple[VmFate, ...]:
+        """Return the VMs that run again, but without one of their networks."""
+        return tuple(fate for fate in self.fates if fate.is_cut_off)
 
     @property
     def longest_down_seconds(self) -> float:
@@ -117,8 +126,8 @@ class WhatIfOutcome(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
 
     @property
     def is_survived(self) -> bool:
-        """Return whether the cluster and all of its clustered VMs are running again. That is N-1 capacity."""
-        return not self.clustered_down and self.has_quorum and not self.refused
+        """Return whether the cluster and its clustered VMs run again, with their networks. That is N-1 capacity."""
+        return not self.clustered_down and not self.cut_off and self.has_quorum and not self.refused
 
     @property
     def clustered_down(self) -> tuple[VmFate, ...]:
@@ -163,6 +172,18 @@ class WhatIfReport(msgspec.Struct, frozen=True):
     def has_trouble(self) -> bool:
         """Return whether anything needs attention, now or after the loss or the drain of one node."""
         return bool(self.assessment.troubles or self.warnings)
+
+    @property
+    def main_warnings(self) -> tuple[str, ...]:
+        """Return the warnings for a place with little room. Only the third and later ones of a kind are left out."""
+        of_kinds = (self.assessment.about(aspect)[_MAX_OF_A_KIND:] for aspect in Aspect)
+        rest = {one.sentence for found in of_kinds for one in found}.intersection(self.warnings)
+        if len(rest) < 2:
+            return self.warnings
+        return (
+            *(one for one in self.warnings if one not in rest),
+            f"The overview lists {len(rest):,} more like these.",
+        )
 
     def of_nodes(self, kind: WhatIfKind, nodes: tuple[NodeId, ...]) -> WhatIfOutcome | None:
         """Return the result of the case with these nodes."""

@@ -120,6 +120,12 @@ def vms_on_switch(cluster: Cluster, name: str) -> tuple[VmId, ...]:
     return tuple(found)
 
 
+def down_network(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> str:
+    """Return the name of a network of the VM whose link is down on a node, protected or not. Empty: there is none."""
+    links = (cluster.links.get((node, one.network)) for one in vm.adapters if one.network is not None)
+    return next((cluster.networks[link.network].name for link in links if link is not None and not link.up), "")
+
+
 def lost_networks(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> tuple[NetworkId, ...]:
     """Return the protected networks of a clustered VM whose link is down on a node."""
     if not vm.highly_available or not protects_networks(cluster.profile):

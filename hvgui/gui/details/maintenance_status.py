@@ -31,9 +31,11 @@ from hvgui.gui.model.migration import ProgressStep, share_done
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.style.translate import counted, tr
 from hvgui.lab.messages.incidents import DrainIncident, Ending, Maintenance
+from hvgui.requests.checks.assessment import cpu_shares_of, placement_troubles
 from hvgui.requests.nodes.pause_and_drain import drained_vms
 
 _EVERYWHERE = (Kind.CLUSTER, Kind.NODES)
+_MAX_TROUBLES = 4
 _MAX_STEPS = 8
 """A plan with more nodes shows a single bar instead of one step per node."""
 _PLAN_TITLES = {
@@ -246,7 +248,7 @@ def maintenance_result(view: ClusterView, ref: Ref) -> Status | None:
     if last is None or last.last is None or view.incidents.is_closed(last):
         return None
     took = span(last.last.time_ns - last.first.time_ns)
-    return _drained(cluster, last, took) if isinstance(last, DrainIncident) else _maintained(cluster, last, took)
+    return _drained(view, last, took) if isinstance(last, DrainIncident) else _maintained(cluster, last, took)
 
 
 def failback_result(view: ClusterView, ref: Ref) -> Status | None:
@@ -270,7 +272,18 @@ def _noticed(moves: list[Task]) -> str:
     return joined(longest, lost_connections(_lost(moves)))
 
 
-def _drained(cluster: Cluster, drain: DrainIncident, took: str) -> Status | None:
+def _troubles(view: ClusterView, moves: list[Task]) -> str:
+    """Return what is wrong now on the nodes that took the VMs, as the overview says it. Each kind is named."""
+    shares = cpu_shares_of(view.cluster, view.sample) or {}
+    found = placement_troubles(view.cluster, (task.target for task in moves), shares)
+    told = found if len(found) <= _MAX_TROUBLES else tuple({one.aspect: one for one in found}.values())
+    more = len(found) - len(told)
+    rest = tr("The overview lists {count} more like these.", count=f"{more:,}") if more else ""
+    return joined(*(f"{one.title}." for one in told), rest)
+
+
+def _drained(view: ClusterView, drain: DrainIncident, took: str) -> Status | None:
+    cluster = view.cluster
     node = cluster.nodes.get(drain.node)
     if node is None or not node.is_member or drain.last is None or drain.ending is Ending.INTERRUPTED:
         return None
@@ -294,9 +307,12 @@ def _drained(cluster: Cluster, drain: DrainIncident, took: str) -> Status | None
     if staying:
         one, many = "{names} is still on it.", "{names} are still on it."
         text = joined(text, counted(len(staying), one, many, names=listed(staying)))
-    tone, icon = ("warning", ALERT) if staying or _lost(moves) else ("good", "circle-check")
+    troubles = _troubles(view, moves)
+    tone, icon = ("warning", ALERT) if staying or troubles or _lost(moves) else ("good", "circle-check")
     title = tr("{name} was drained in {span}.", name=node.name, span=took)
-    text = text or tr("No virtual machine had to be migrated.")
+    if not node.has_power:
+        title = tr("{name} is turned off. It was drained in {span}.", name=node.name, span=took)
+    text = joined(troubles, text) or tr("No virtual machine had to be migrated.")
     return Status(title, text, tone, icon, ways=tuple(ways), result_of=drain)
 
 

@@ -30,6 +30,7 @@ from hvgui.gui.model.labels.vms import is_pending, node_name, shows_unmonitored
 from hvgui.gui.model.objects import Kind, Ref, node_ref, place_at
 from hvgui.gui.style.translate import counted, tr
 from hvgui.lab.messages.incidents import Outage, is_restarting
+from hvgui.requests.checks.assessment import without_network
 from hvgui.requests.checks.storage_checks import storage_pause_seconds
 
 _MAX_REPAIRS = 2
@@ -357,8 +358,13 @@ def outage_result(view: ClusterView, ref: Ref) -> Status | None:
     told = joined(cause.before, cause.words)
     if not title and outage.waiting:
         return None
-    if not title:
-        title, told = joined(cause.words, tr("No virtual machine has stopped.")), cause.before
+    cut_off = sum(ref.kind is not Kind.VM or vm == ref.vm for one in without_network(cluster) for vm in one.vms)
+    one, many = "{count} virtual machine has no network.", "{count} virtual machines have no network."
+    no_network = counted(cut_off, one, many) if cut_off else ""
+    if title:
+        title = joined(title, no_network)
+    else:
+        title, told = joined(cause.words, no_network or tr("No virtual machine has stopped.")), cause.before
     coming, back_ns = _return_wait(view, outage)
     outside = [
         node.name for node in cluster.nodes.values() if node.id in outage.absent and node.state is NodeState.ISOLATED
@@ -367,7 +373,7 @@ def outage_result(view: ClusterView, ref: Ref) -> Status | None:
         coming = counted(
             len(outside), "{names} hasn't joined again.", "{names} haven't joined again.", names=listed(outside)
         )
-    is_good = not (lost or outage.left_off or cause.still or coming)
+    is_good = not (lost or outage.left_off or cause.still or coming or cut_off)
     return Status(
         title,
         joined(told, cause.still, coming) or tr("The failure is over."),

@@ -25,7 +25,7 @@ from hvgui.lab.forecasts.consequences import assess_world
 from hvgui.lab.what_if.trial import remaining_capacity, run_trials
 from hvgui.requests.checks.assessment import FURTHER_OVERLOAD, assess, n_minus_1_of, place_statements, with_statements
 from hvgui.requests.checks.n_minus_1 import LossResult
-from hvgui.requests.core.problems import vm_names
+from hvgui.requests.core.problems import listed_names, vm_names
 
 MORE_LOAD = 1.1
 _PLACES = (
@@ -39,8 +39,6 @@ CHUNK = 4
 
 Watcher = Callable[[int, int], bool]
 """Called with the numbers of finished and total trials. Returning False cancels the study."""
-
-_MAX_TOLD = 3
 
 
 def cases_of(
@@ -249,15 +247,16 @@ def _result(cluster: Cluster, outcome: WhatIfOutcome) -> LossResult:
     if not outcome.has_quorum:
         return LossResult("no", "the cluster loses quorum")
     down = [fate.vm for fate in outcome.clustered_down]
-    return LossResult("no", f"no other node restarts {vm_names(cluster, down)}") if down else LossResult("yes")
+    if down:
+        return LossResult("no", f"no other node restarts {vm_names(cluster, down)}")
+    cut_off = [fate.vm for fate in outcome.cut_off]
+    return LossResult("no", f"the network of {vm_names(cluster, cut_off)} is down") if cut_off else LossResult("yes")
 
 
 def present_warnings(present: Assessment) -> Iterator[str]:
     """Return the cluster's current problems, except those that the conclusion of an analysis mentions."""
     troubles = present.without(Aspect.N_MINUS_1, Aspect.SITES, Aspect.POOL).troubles
-    yield from (one.sentence for one in troubles[:_MAX_TOLD])
-    if len(troubles) > _MAX_TOLD:
-        yield f"The overview lists {len(troubles) - _MAX_TOLD:,} more."
+    return (one.sentence for one in troubles)
 
 
 def tolerated_failures(outcomes: Sequence[WhatIfOutcome], up: int) -> int:
@@ -294,9 +293,16 @@ def conclusion(cluster: str, names: Mapping[NodeId, str], up: int, outcomes: Seq
     if fewest > survives + 1:
         # Not every smaller loss was tried.
         return f"{begins} the simultaneous failure of {lost}, which {_damage(worst)}."
-    if len(_losses(outcomes, fewest)) < math.comb(up, fewest):
+    failed, whole = _losses(bad, fewest), math.comb(up, fewest)
+    if len(failed) == 1 or len(_losses(outcomes, fewest)) < whole:
         return f"{begins} the failure of {lost}, which {_damage(worst)}."
-    return f"{begins} the failure of any {_nodes(fewest)}. For example, the failure of {lost} {_damage(worst)}."
+    if len(failed) == whole:
+        which = f"the failure of any {_nodes(fewest)}"
+    elif fewest == 1:
+        which = f"the failure of {listed_names([names[one.case.nodes[0]] for one in failed], 'or')}"
+    else:
+        which = f"{len(failed):,} of the {whole:,} possible failures of {_nodes(fewest)}"
+    return f"{begins} {which}. For example, the failure of {lost} {_damage(worst)}."
 
 
 def _losses(outcomes: Sequence[WhatIfOutcome], count: int) -> list[WhatIfOutcome]:
@@ -315,13 +321,15 @@ def _all_well(cluster: str, good: str, crashes: Sequence[WhatIfOutcome], survive
     return f"{begins}. Only {tried} of {whole} possible failures of {_nodes(more)} {were} simulated."
 
 
-def _badness(one: WhatIfOutcome) -> tuple[bool, int]:
-    return not one.has_quorum, len(one.clustered_down)
+def _badness(one: WhatIfOutcome) -> tuple[bool, int, int]:
+    return not one.has_quorum, len(one.clustered_down), len(one.cut_off)
 
 
 def _damage(one: WhatIfOutcome) -> str:
     if one.refused:
         return f"couldn't be simulated ({one.refused.rstrip('.')})"
+    if one.has_quorum and not one.clustered_down:
+        return f"leaves {_vms(len(one.cut_off))} without a network"
     return "costs the quorum" if not one.has_quorum else f"leaves {_vms(len(one.clustered_down))} offline"
 
 

@@ -18,6 +18,7 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.what_if import RoomLeft, VmFate, WhatIfCase, WhatIfKind, WhatIfOutcome
 from hvgui.cluster.rules.quorum import quorum_status, sans_of
+from hvgui.cluster.rules.switches import down_network
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS, format_bytes, nanoseconds
 from hvgui.engine import run
@@ -103,9 +104,21 @@ def _assessed(outcome: WhatIfOutcome, before: Cluster, after: World) -> WhatIfOu
     overloads = assess(after.cluster, shares, failures=False).about(Aspect.MEMORY, Aspect.PROCESSORS)
     return replace(
         outcome,
+        fates=tuple(_with_network(fate, before, after.cluster) for fate in outcome.fates),
         overloaded=tuple(sorted({one.node for one in overloads if one.node is not None})),
-        troubles=worse.about(Aspect.MEMORY, Aspect.PROCESSORS, Aspect.RULES, Aspect.SPACE),
+        troubles=worse.about(Aspect.MEMORY, Aspect.PROCESSORS, Aspect.RULES, Aspect.NETWORK, Aspect.SPACE),
     )
+
+
+def _with_network(fate: VmFate, before: Cluster, after: Cluster) -> VmFate:
+    """Return the fate of a VM, which has lost its clients if its network is down on its new node."""
+    was = before.vms.get(fate.vm)
+    if was is None or fate.node is None or fate.node == was.owner or not was.state.holds_memory:
+        return fate
+    if not down_network(after, was, fate.node):
+        return fate
+    streams = int(was.clients.video is not None)
+    return replace(fate, is_cut_off=True, connections_lost=was.clients.connections, streams_stalled=streams)
 
 
 # Crashes

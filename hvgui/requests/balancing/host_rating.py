@@ -12,6 +12,7 @@ stays free.
 from __future__ import annotations
 
 import enum
+import math
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping
 
@@ -22,7 +23,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import Policy
 from hvgui.cluster.records.nodes import Node, NodeState
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.switches import macs_left
+from hvgui.cluster.rules.switches import down_network, macs_left
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_bytes, format_rate
 from hvgui.requests.checks.failover_placement import hosts_anti_affined
@@ -35,6 +36,7 @@ from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate, start_request
 
 _NOBODY = VmId(-1)
+_NETWORK_DOWN = "network-down"
 PlacementQuestion = Callable[[NodeId], Request]
 """The request that would take the VM to a node."""
 
@@ -111,6 +113,8 @@ class HostRatings:
         def rank(node: NodeId) -> tuple[float, float, NodeId]:
             left = min(one.share for one in self._main(machine, node))
             stars = stars_of(left, self.policy) - APART_STARS * hosts_anti_affined(self._cluster, machine, node)
+            if down_network(self._cluster, machine, node):
+                stars = -math.inf
             return -stars, -left if self.policy is Policy.SPREAD else left, node
 
         return sorted(self._cluster.nodes, key=rank)
@@ -142,6 +146,12 @@ class HostRatings:
             stars -= COVER_STARS
             names = ", ".join(node_name(cluster, one) for one in uncovered[:3])
             explanation += f", but the other nodes could no longer host all virtual machines of {names} if it failed"
+        if network := down_network(cluster, machine, node):
+            stars, name = MIN_STARS, node_name(cluster, node)
+            explanation = f"{network} is down on {name}, so the virtual machine would have no connection to it"
+            if not any(one.code == _NETWORK_DOWN for one in problems):
+                remedy = "Restore the link, or select another node."
+                problems = (*problems, warning(_NETWORK_DOWN, f"{explanation}.", remedy))
         stars = max(MIN_STARS, stars)
         return Target(
             node,
@@ -216,6 +226,7 @@ class HostRatings:
     def _best(self, machine: VirtualMachine, able: Iterable[Node]) -> NodeId | None:
         wanted = _macs_of(machine)
         fitting = [node.id for node in able if self.macs[node.id] >= wanted]
+        fitting = [node for node in fitting if not down_network(self._cluster, machine, node)] or fitting
         if self.policy is Policy.SPREAD:
             return self._least_given(machine, fitting)
         left = {node: min(one.share for one in self._main(machine, node)) for node in fitting}
@@ -458,7 +469,12 @@ def stars_of(left: float, policy: Policy) -> float:
 
 def best_first(rated: list[Target]) -> tuple[Target, ...]:
     """Return the sort key for nodes, best first."""
-    return tuple(sorted(rated, key=lambda target: (not target.is_suitable, -target.stars, _place(target), target.node)))
+
+    def rank(target: Target) -> tuple[bool, float, bool, float, NodeId]:
+        is_cut_off = any(one.code == _NETWORK_DOWN for one in target.problems)
+        return not target.is_suitable, -target.stars, is_cut_off, _place(target), target.node
+
+    return tuple(sorted(rated, key=rank))
 
 
 def _place(target: Target) -> float:

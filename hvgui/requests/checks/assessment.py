@@ -37,6 +37,7 @@ from hvgui.cluster.rules.quorum import (
     shown_quorum_status,
 )
 from hvgui.cluster.rules.storage_access import volume_state
+from hvgui.cluster.rules.switches import down_network
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.requests.checks.n_minus_1 import LossResult, SpareCapacity
@@ -123,6 +124,20 @@ def worsened(
     implied = [Aspect.N_MINUS_1] * (Aspect.QUORUM in aspects)
     implied += [Aspect.SITES] * bool(aspects & {Aspect.QUORUM, Aspect.N_MINUS_1})
     return replace(now, statements=tuple(worse)).without(*implied)
+
+
+def placement_troubles(cluster: Cluster, nodes: Iterable[NodeId], cpu_shares: CpuShares) -> tuple[Statement, ...]:
+    """Return what is wrong with the VMs on some nodes: overload, broken rules and missing networks. Unlike `assess`,
+    this is quick enough for every refresh of the window."""
+    there = [cluster.nodes[node] for node in sorted(set(nodes)) if node in cluster.nodes]
+    rules = (*_broken_classes(cluster), *(one for r in cluster.affinity.in_force for one in _broken_rule(cluster, r)))
+    ids = {node.id for node in there}
+    found = (
+        *(one for node in there for one in _of_node(cluster, node, cpu_shares) if one.aspect is not Aspect.NODE_STATE),
+        *(one for one in rules if any(cluster.vms[vm].owner in ids for vm in one.vms)),
+        *(one for one in without_network(cluster) if one.node in ids),
+    )
+    return most_serious_first(found)
 
 
 def with_statements(assessment: Assessment, more: Iterable[Statement]) -> Assessment:
@@ -327,7 +342,27 @@ def _broken_rule(cluster: Cluster, rule: AffinityRule) -> Iterator[Statement]:
 # Networks and storage
 
 
+def without_network(cluster: Cluster) -> Iterator[Statement]:
+    """Return a statement for each node with running VMs whose network is down there."""
+    for node in sorted({link.node for link in cluster.links.values() if not link.up}):
+        running = (vm for vm in map(cluster.vms.__getitem__, sorted(cluster.vms_on(node))) if vm.is_running)
+        vms = {vm.id: network for vm in running if (network := down_network(cluster, vm, node))}
+        if vms:
+            name, has = node_name(cluster, node), "has" if len(vms) == 1 else "have"
+            found = _stated(
+                Aspect.NETWORK,
+                Rating.BAD,
+                f"{len(vms):,} {'VM' if len(vms) == 1 else 'VMs'} on {name} {has} no network",
+                f"{{vms}} [{has}|will have] no connection to {{network}}, because its link is down on {{node}}.",
+                vms=vm_names(cluster, list(vms)),
+                network=" or ".join(dict.fromkeys(vms.values())),
+                node=name,
+            )
+            yield replace(found, subject=f"VMs on {name}", amount=len(vms), node=node, vms=tuple(vms))
+
+
 def _of_networks(cluster: Cluster) -> Iterator[Statement]:
+    yield from without_network(cluster)
     for link in cluster.links.values():
         node, network = cluster.nodes[link.node], cluster.networks[link.network].name
         if not link.up and node.is_member:

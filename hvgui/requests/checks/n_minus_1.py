@@ -26,6 +26,7 @@ from hvgui.cluster.results.assessment import Answer
 from hvgui.cluster.rules.connectivity import is_alive
 from hvgui.cluster.rules.quorum import quorum_status_among, witness_host
 from hvgui.cluster.rules.storage_access import reaches_lun
+from hvgui.cluster.rules.switches import down_network
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId
 from hvgui.requests.checks.failover_placement import Rooms, moving_group, place, refusal
 from hvgui.requests.checks.start_checks import min_vcpus
@@ -41,7 +42,7 @@ MAX_LOOKED_AT = 200
 
 
 class LossResult(msgspec.Struct, frozen=True):
-    """Whether all running clustered VMs would run again after a loss."""
+    """Whether all running clustered VMs would run again after a loss, with their networks."""
 
     answer: Answer
     why: str = ""
@@ -98,6 +99,7 @@ class SpareCapacity:
         """A row for each of the `hosts`: the memory, virtual processors and VMs that it can still take."""
         self._masks: dict[Hashable, int] = {}
         self._ruled = {vm for rule in cluster.affinity.in_force for vm in rule.vms}
+        self._unplugged = {link.node for link in cluster.links.values() if not link.up}.intersection(self.hosts)
         self.placed = placed
 
     @property
@@ -184,6 +186,9 @@ class SpareCapacity:
         is_ruled = vm.id in self._ruled or (vm.anti_affinity and cluster.affinity.enforces_classes)
         if is_ruled or vm.devices or vm.scheduling.reserve_percent:
             return 0
+        # The cluster may restart it on a node where it has no network, although another one has room.
+        if any(node != vm.owner and down_network(cluster, vm, node) for node in self._unplugged):
+            return 0
 
         def accepts(node: NodeId) -> bool:
             bare = replace(vm, disks=(), assigned_bytes=0, state=VmState.CRITICAL)
@@ -248,6 +253,8 @@ def _restarted(cluster: Cluster, vms: Sequence[VirtualMachine], nodes: Collectio
                 return LossResult("unknown", f"VMs of lower priority have to make room for {one.name}")
             return LossResult("no", f"no other node can host {one.name}", one.id)
         for vm in group:
+            if network := down_network(after, vm, node):
+                return LossResult("no", f"{vm.name} restarts on {after.nodes[node].name}, where {network} is down")
             after.put(replace(vm, owner=node, state=VmState.RUNNING, assigned_bytes=vm.memory_bytes))
         rooms.placed(node)
     return _SUSTAINED

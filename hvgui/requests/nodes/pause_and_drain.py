@@ -7,6 +7,7 @@ from collections.abc import Iterable, Iterator
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.nodes import DrainState, NodeState, ServiceState
+from hvgui.cluster.rules.switches import down_network
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.requests.checks.drain_checks import (
     bound_vm_problems,
@@ -65,6 +66,7 @@ class DrainNode(NodeRequest, frozen=True, tag="drain-node"):
             *bound_vm_problems(cluster, self.node, stays),
             *_apart_problems(cluster, self.node),
             *_conflict_problems(cluster, self.node),
+            *_network_problems(cluster, self.node),
             *drain_save_problems(cluster, self.node, stays),
             *drain_restart_problems(cluster, self.node, stays),
             *pool_problems(cluster),
@@ -94,6 +96,17 @@ def _apart_problems(cluster: Cluster, node: NodeId) -> Iterator[Problem]:
             f"{vm_names(cluster, apart)} {'is' if one else 'are'}n't clustered, so {'it stays' if one else 'they stay'}"
         )
         yield warning("not-clustered", f"{text} on {node_name(cluster, node)}.")
+
+
+def _network_problems(cluster: Cluster, node: NodeId) -> Iterator[Problem]:
+    """Warn of nodes that the drain may choose although a network of the VMs is down there."""
+    for other in sorted({link.node for link in cluster.links.values() if not link.up} - {node}):
+        vms = still_there(cluster, node) if cluster.nodes[other].takes_vms else ()
+        network = next(filter(None, (down_network(cluster, vm, other) for vm in vms)), "")
+        if network:
+            name = node_name(cluster, other)
+            text = f"{network} is down on {name}, so virtual machines that move there have no connection to it."
+            yield warning("network-down", text, f"Restore the link, or pause {name} first.")
 
 
 def _conflict_problems(cluster: Cluster, node: NodeId) -> Iterator[Problem]:

@@ -43,13 +43,14 @@ from hvgui.gui.widgets.forecast_panel import forecast_tone
 from hvgui.lab.forecasts.balancing import plan_balance, request_for_move
 from hvgui.lab.forecasts.forecast import forecast, forecast_of, reduced_state
 from hvgui.lab.forecasts.preview import preview
-from hvgui.lab.what_if.analysis import crashes_of, fault_domain_cases, up_nodes
+from hvgui.lab.what_if.analysis import crashes_of, fault_domain_cases, report_of, up_nodes
 from hvgui.lab.what_if.trial import run_trial
 from hvgui.requests.balancing.host_rating import HostRatings, rate_targets
 from hvgui.requests.checks import n_minus_1
 from hvgui.requests.checks.assessment import assess
 from hvgui.requests.checks.n_minus_1 import SpareCapacity
 from hvgui.requests.migration.live_migration import LiveMigrate
+from hvgui.requests.migration.quick_migration import QuickMigrate
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from small_cluster import small_record, small_vm
 
@@ -387,3 +388,48 @@ def test_every_verdict_says_that_a_pool_is_not_simulated() -> None:
     )
     assert [(words.count(POOL_NOT_SIMULATED), tone) for words, tone in verdicts] == [(1, "warning")] * 8
     assert escape(POOL_NOT_SIMULATED) in "".join(cluster_html(cluster, 0))
+
+
+def test_node_without_the_network_of_the_vms_is_no_spare_capacity(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    path = str(tmp_path / "cut.hvlab")
+    assert main(["new", path, "--larger", "--nodes", "2", "--memory", "128GB", "--vms", "6"]) == 0
+    assert main(["ask", path, "cut-link", "node=NODE2", "network=Client"]) == 0
+    assert main(["ask", path, "drain-node", "node=NODE2"]) == 0
+    assert main(["ask", path, "resume-node", "node=NODE2", "failback=false"]) == 0
+    capsys.readouterr()
+    assert main(["whatif", path, "--strict"]) == 1
+    assert "the failure of NODE1, which leaves 6 virtual machines without a network." in capsys.readouterr().out
+
+    lab = Lab.load(path)
+    assert lab.assess().n_minus_1 == "no"
+    assert next(one for one in lab.what_if().outcomes if one.case.kind.value == "drain").clients == 6
+    assert "will have no connection to Client" in lab.forecast("drain-node", node="NODE1").message
+    lab.drain("NODE1")
+    assert "network-down" in [one.code for one in lab.warnings]
+    lab.run_until_idle()
+    assert "6 VMs on NODE2 have no network" in [one.title for one in lab.assess().troubles]
+
+
+def test_node_without_the_network_of_a_vm_is_rated_last() -> None:
+    lab = Lab.sample(MEDIUM)
+    lab.ask("cut-link", node="HOST1", network="Client")
+    lab.run(seconds=120)
+    lab.run_until_idle()
+    cluster = lab.world.cluster
+    assert lab.assess().n_minus_1 == "no"
+    vm = min(cluster.vms.values(), key=lambda one: one.memory_bytes)
+    last = rate_targets(cluster, vm.id, QuickMigrate)[-1]
+    assert (last.node, last.stars) == (0, 0.5)
+    assert last.explanation.startswith("Client is down on HOST1")
+    assert HostRatings(cluster).ranked(vm)[-1] == 0
+
+
+def test_what_if_lists_every_present_trouble() -> None:
+    cluster = _drained(MEDIUM, "HOST1").world.cluster
+    present = assess(cluster, dict.fromkeys(cluster.nodes, 1.0), failures=False)
+    report = report_of(cluster, 0, (), 0, None, present)
+    assert report.warnings == tuple(one.sentence for one in present.troubles)
+    assert len(report.main_warnings) < len(report.warnings)
+    assert any("DC01 and DC02 run together" in one for one in report.main_warnings)

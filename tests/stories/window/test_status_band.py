@@ -17,6 +17,8 @@ from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.vm_settings import Clients
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VmId
 from hvgui.cluster.values.units import NANOSECONDS
+from hvgui.exchange.building.samples import sample
+from hvgui.gui.details.current_status import status_of
 from hvgui.gui.details.status import span
 from hvgui.gui.details.status_band import StatusBand, StepMeter
 from hvgui.gui.features.history.event_model import EventGroup
@@ -30,7 +32,7 @@ from hvgui.requests.failover.quorum import FailWitnessShare
 from hvgui.requests.network.cluster_networks import CutLink, PartitionNetwork
 from hvgui.requests.nodes.failures import CrashNode, HangClusterService
 from hvgui.requests.nodes.pause_and_drain import DrainNode
-from hvgui.requests.nodes.shutdown import ShutDownCluster
+from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode
 from hvgui.requests.storage.sans import FailLun, FailPath, FailSan
 from site_labs import NORTH, stored, two_sites
 
@@ -267,3 +269,25 @@ def test_cluster_that_was_shut_down_has_not_lost_quorum(story: Story) -> None:
     story.says("It starts again in ")
     story.press("band time.skip")
     story.until(lambda: story.panes.cluster_view.standing.active and "shut down" not in story.band.text)
+
+
+def test_band_counts_the_vms_without_a_network(qtbot: QtBot, furnished: Furnish) -> None:
+    story = Story(qtbot, lambda _: furnished(sample("todays-business")))
+    client = next(one.id for one in cluster_of(story.app).networks.values() if one.name == "Client")
+    story.ask(CutLink(NodeId(0), client))
+    story.says("18 virtual machines have no network.")
+    story.press("band link.restore")
+    story.says("No virtual machine has stopped.")
+
+
+def test_shutdown_ends_with_the_node_off_and_names_what_the_drain_left(qtbot: QtBot, furnished: Furnish) -> None:
+    story = Story(qtbot, lambda _: furnished(sample("small-business")))
+    story.ask(ShutDownNode(NodeId(0)))
+    story.says("HV01 is draining.")
+    story.panes.cluster_view.bridge.session.skip_to(900 * NANOSECONDS)
+    story.says("HV01 is turned off. It was drained in")
+    story.says("HV03 is low on memory.")
+    story.says("DC01 and DC02 share a node.")
+    status = status_of(story.panes.cluster_view, CLUSTER)
+    assert status is not None
+    assert status.tone == "warning"

@@ -60,7 +60,7 @@ LOOKS = {
     ),
     Grade.FALLS_SHORT: GradeStyle(
         "Needs attention",
-        "Virtual machines can't be moved, a node is overloaded, or a placement rule is broken.",
+        "Virtual machines can't be moved or have no network, a node is overloaded, or a placement rule is broken.",
         "hand-stop",
         "warning",
     ),
@@ -80,7 +80,7 @@ def grade_of(outcome: WhatIfOutcome) -> Grade:
         return Grade.NO_QUORUM
     if outcome.stays_down:
         return Grade.DOWN
-    if outcome.left_behind or outcome.troubles:
+    if outcome.left_behind or outcome.troubles or outcome.cut_off:
         return Grade.FALLS_SHORT
     return _grade_of_vms(outcome)
 
@@ -335,6 +335,8 @@ def _fate_row(fate: VmFate, kind: WhatIfKind, cluster: Cluster) -> FateRow:
     if fate.why:
         return FateRow(fate, name, fate.why, ("hand-stop", "warning"), 1, clients)
     node = node_name(cluster, fate.node) if fate.node is not None else "–"
+    if fate.is_cut_off:
+        return FateRow(fate, name, tr("Runs on {node} without its network", node=node), ("plug-off", "bad"), 1, clients)
     words = tr("Restarts on {node}", node=node) if kind.is_loss else tr("Moves to {node}", node=node)
     drawn = ("alert-triangle", "warning") if fate.clients_notice else ("circle-check", "good")
     return FateRow(fate, name, words, drawn, 2 if fate.clients_notice else 3, clients)

@@ -222,6 +222,7 @@ def change_of(cluster: Cluster, outcome: WhatIfOutcome, rows: Sequence[FateRow])
     }
     hindered = tr("Short of CPU") if outcome.case.kind is WhatIfKind.LOAD else tr("Not moved")
     troubles = {fate.vm: (hindered, "warning") for fate in outcome.left_behind if fate.vm not in targets}
+    troubles |= {fate.vm: (tr("No network"), "bad") for fate in outcome.cut_off}
     troubles |= {fate.vm: (tr("Offline"), "bad") for fate in outcome.stays_down}
     words = {vm_ref(row.fate.vm): f"{row.words}\n{row.clients}" for row in rows}
     return ClusterChange(cluster.nodes, cluster.vms, targets, partial(_dress, outcome, targets), troubles, words)

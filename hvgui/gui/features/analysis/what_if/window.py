@@ -241,7 +241,7 @@ class WhatIfWindow(SecondaryWindow):
     def _ended(self, report: WhatIfReport) -> None:
         self.report = report
         words, tone = verdict_of(report)
-        said = "\n• ".join((report.conclusion, *report.warnings))
+        said = "\n• ".join((report.conclusion, *report.main_warnings))
         if not report.is_complete:
             said = tr(
                 "Canceled after {tried} of {whole} scenarios. {conclusion}",
