@@ -35,7 +35,7 @@ commands without a window:
   hvgui vhd info|create|convert|check|merge|compact|expand|reconnect FILE ...
                                create, inspect, repair and change virtual hard disks (VHD)
   hvgui export LAB.hvlab VM --into DIR [--configuration-only] [--dynamic-disks] [--json]
-                               export a virtual machine that is off or saved to a folder with VHD files
+                               export a virtual machine to a folder with VHD files
   hvgui import FOLDER|FILE [LAB.hvlab] [--look] [--restore] [--count N] ...
                                import virtual machines from an export, an OVF file or another hypervisor's list
   hvgui ask LAB.hvlab REQUEST [KEY=VALUE ...] [--json]
