@@ -59,9 +59,9 @@ IS_REFUSED = (
     "Session.submit = submit"
 )
 NO_PROCESS = (
-    "from hvgui.lab import forecasters\n"
+    "from hvgui.lab.forecasts import forecast_pool\n"
     "def none(*_, **__):\n    raise OSError('no more processes')\n"
-    "forecasters.ProcessPoolExecutor = type('Pool', (), {'__init__': none})"
+    "forecast_pool.ProcessPoolExecutor = type('Pool', (), {'__init__': none})"
 )
 
 

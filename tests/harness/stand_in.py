@@ -93,19 +93,19 @@ class StandInSession:
         """See Session.play: told, and nothing goes."""
         self.calls.append("play")
         self.pace = Pace(playing=True, wanted_speed=self.pace.wanted_speed, effective_speed=self.pace.wanted_speed)
-        self.show_message()
+        self.say()
 
     def pause(self) -> None:
         """See Session.pause."""
         self.calls.append("pause")
         self.pace = Pace(wanted_speed=self.pace.wanted_speed)
-        self.show_message()
+        self.say()
 
     def set_speed(self, speed: float) -> None:
         """See Session.set_speed."""
         self.calls.append(f"speed {speed:g}")
         self.pace = Pace(self.pace.playing, speed, self.pace.effective_speed)
-        self.show_message()
+        self.say()
 
     def step(self) -> None:
         """See Session.step."""
@@ -122,22 +122,22 @@ class StandInSession:
         """Records become as given."""
         for record in records:
             self.cluster.put(record)
-        self.show_message(changes=self.cluster.drain_changes())
+        self.say(changes=self.cluster.drain_changes())
 
     def remove(self, vm: VmId) -> None:
         """A VM goes."""
         self.cluster.remove_vm(vm)
-        self.show_message(changes=self.cluster.drain_changes())
+        self.say(changes=self.cluster.drain_changes())
 
     def remove_node(self, node: NodeId) -> None:
         """A server goes."""
         self.cluster.remove_node(node)
-        self.show_message(changes=self.cluster.drain_changes())
+        self.say(changes=self.cluster.drain_changes())
 
     def end(self, task: Task) -> None:
         """A task ends as given."""
         self.cluster.end_task(task.id)
-        self.show_message(changes=self.cluster.drain_changes(), ended_tasks=(task,))
+        self.say(changes=self.cluster.drain_changes(), ended_tasks=(task,))
 
     def say(
         self,

@@ -223,10 +223,10 @@ def test_metrics_match_the_tip_window_and_change_nothing() -> None:
 
 
 def test_precomputed_samples_always_match_current_loads(monkeypatch: pytest.MonkeyPatch) -> None:
-    ahead = []
+    ahead, next_sample = [], load_balancing.next_sample
 
     def both_ways(world: World) -> tuple[NDArray[np.float64], NDArray[np.float64]]:
-        found = load_balancing.next_sample(world)
+        found = next_sample(world)
         ahead.append(world.watch.ahead is not None and world.guests.tick != world.watch.ahead.ticks[0])
         for one, other in zip(found, load_balancing.present_shares(world), strict=True):
             assert np.array_equal(one, other)

@@ -166,7 +166,7 @@ def test_quorum_is_checked_once_not_per_node(window: MainWindow, monkeypatch: py
         counted.append(1)
         return quorum_status(cluster)
 
-    monkeypatch.setattr("hvgui.cluster.rules.quorum.quorum_status", counting)
+    monkeypatch.setattr("hvgui.requests.failover.quorum.quorum_status", counting)
     assert "has quorum" in verdict(BY_ID["cluster.force"], window.context).reason
     assert len(counted) == 1
 

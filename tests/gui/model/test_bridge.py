@@ -54,7 +54,7 @@ def test_many_frames_arrive_as_one(office_bridge: Bridge, stand_in: StandInSessi
     for number, state in enumerate((VmState.PAUSED, VmState.RUNNING, VmState.SAVING), start=1):
         stand_in.time_ns = number
         stand_in.put(msgspec.structs.replace(vm, state=state))
-        stand_in.show_message(events=(Event(number, number, Level.INFORMATION, "test", f"event {number}"),))
+        stand_in.say(events=(Event(number, number, Level.INFORMATION, "test", f"event {number}"),))
     office_bridge.tick()
     (frame,) = frames
     assert [record.state for record in frame.changes.records if record.id == 0] == [VmState.SAVING]  # type: ignore[union-attr]

@@ -64,13 +64,13 @@ def test_task_counts_as_ended_once_its_changes_have_arrived(
         office_bridge.tick()
         assert run.last == task
     ended = replace(task, state=TaskState.SUCCEEDED, phase=Phase.ENDED, ended_ns=5 * SECOND)
-    stand_in.show_message(ended_tasks=(ended,))
+    stand_in.say(ended_tasks=(ended,))
     office_bridge.tick()
     assert not run.is_over, "the cluster that is seen is still as of before"
     stand_in.time_ns = 5 * SECOND
     if is_seen:
         stand_in.cluster.end_task(task.id)
-    stand_in.show_message(changes=stand_in.cluster.drain_changes())
+    stand_in.say(changes=stand_in.cluster.drain_changes())
     office_bridge.tick()
     assert run.went_well
     assert runs.are_over

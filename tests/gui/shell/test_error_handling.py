@@ -50,7 +50,7 @@ def test_refusal_shows_a_persistent_notice(window: MainWindow, office_bridge: Br
 
 def test_engine_crash_is_reported(window: MainWindow, office_bridge: Bridge, stand_in: StandInSession) -> None:
     sentence = "The engine stopped; the lab is as of its last request."
-    stand_in.show_message(events=(Event(1, 0, Level.ERROR, "engine-crash", sentence),))
+    stand_in.say(events=(Event(1, 0, Level.ERROR, "engine-crash", sentence),))
     office_bridge.tick()
     assert window.notice.text == sentence
 

@@ -166,12 +166,12 @@ def test_unseen_events_are_counted_on_their_tab(
     assert window.panes is not None
     activity = window.panes.activity
     activity.open_at("tasks")
-    stand_in.show_message(events=(Event(1, 0, Level.WARNING, "test", "one"), Event(2, 0, Level.ERROR, "test", "two")))
+    stand_in.say(events=(Event(1, 0, Level.WARNING, "test", "one"), Event(2, 0, Level.ERROR, "test", "two")))
     office_bridge.tick()
     assert activity._titles[1] == "Events (1 error)"
     activity.open_at("events")
     assert activity._titles[1] == "Events"
-    stand_in.show_message(events=(Event(3, 0, Level.ERROR, "test", "three"),))
+    stand_in.say(events=(Event(3, 0, Level.ERROR, "test", "three"),))
     office_bridge.tick()
     assert activity._titles[1] == "Events"
 

@@ -139,7 +139,7 @@ def test_cluster_events_show_the_unread_count(
     window: MainWindow, inventory: TreePane, office_bridge: Bridge, stand_in: StandInSession
 ) -> None:
     assert _state(inventory, Ref(Kind.EVENTS))[0] == ""
-    stand_in.show_message(events=(Event(1, 0, Level.ERROR, "test", "one"),))
+    stand_in.say(events=(Event(1, 0, Level.ERROR, "test", "one"),))
     office_bridge.tick()
     assert _state(inventory, Ref(Kind.EVENTS)) == ("1 error", "bad")
 

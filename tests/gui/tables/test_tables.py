@@ -96,7 +96,7 @@ def test_sorting_by_cpu_puts_the_busiest_first(
     office_facts: ClusterView, office_bridge: Bridge, stand_in: StandInSession
 ) -> None:
     table = _vm_table(office_facts)
-    stand_in.show_message(samples=(_sample(1, [number / 100 for number in range(25)]),))
+    stand_in.say(samples=(_sample(1, [number / 100 for number in range(25)]),))
     office_bridge.tick()
     table.sort(_column(table, "cpu"), Qt.SortOrder.DescendingOrder)
     numbers = [int(text.rstrip(" %")) for text in _texts(table, "cpu") if text]

@@ -140,16 +140,16 @@ KILLED = """
 import sys
 from pathlib import Path
 from typing import Any
-from hvgui.lab import rehearsal
+from hvgui.lab.file.autosave import Autosave
 from hvgui.cli import main
 
-keep_up = rehearsal.Keeper.keep_up
+keep_up = Autosave.keep_up
 def stop(keeper, world, *, is_idle):
     keep_up(keeper, world, is_idle=is_idle)
     keeper.checkpoint(world)
     print("there", flush=True)
     sys.stdin.readline()
-rehearsal.Keeper.keep_up = stop
+Autosave.keep_up = stop
 main(["rehearse", "chaos-night", "--lab", sys.argv[1]])
 """
 

@@ -289,15 +289,15 @@ if sys.platform == "win32":
     time.time = lambda: time.time_ns() // 15_625_000 / 64
 from distributed import Client, LocalCluster
 sys.path[:0] = {paths!r}
-from test_what_if import everything, study
-from hvgui.lab.workers.process_pool import open_executor as workers
+from test_what_if import everything, run_study
+from hvgui.lab.workers.process_pool import open_executor
 
 if __name__ == "__main__":
     world, cases = everything()
-    here = study(world, cases)
+    here = run_study(world, cases)
     with LocalCluster(n_workers=2, threads_per_worker=1, processes=True, dashboard_address=None) as cluster:
-        with workers(None, cluster.scheduler_address) as executor:
-            there = study(world, cases, executor)
+        with open_executor(None, cluster.scheduler_address) as executor:
+            there = run_study(world, cases, executor)
         with Client(cluster) as client:
             places = set(client.run(lambda: __import__("os").getpid()).values())
     assert len(places) == 2
@@ -306,7 +306,7 @@ if __name__ == "__main__":
 """
 
 
-def test_dask_comes_to_the_same(tmp_path: Path) -> None:
+def test_dask_gives_the_same_result(tmp_path: Path) -> None:
     """A scheduler and two workers in processes of their own."""
     paths = [str(ROOT), str(ROOT / "tests" / "harness"), str(Path(__file__).parent)]
     script = tmp_path / "on_dask.py"

@@ -108,7 +108,7 @@ def _task_of(run: MoveRun) -> Task:
 def test_an_engine_that_stops_ends_the_plan(office_bridge: Bridge, stand_in: StandInSession) -> None:
     run, ear = _begun(office_bridge, stand_in), Ear()
     run.rested.connect(ear.hear)
-    stand_in.show_message(events=(Event(-1, 0, Level.ERROR, "engine-crash", "The engine has stopped."),))
+    stand_in.say(events=(Event(-1, 0, Level.ERROR, "engine-crash", "The engine has stopped."),))
     office_bridge.tick()
     assert (run.standing, run.reason) == (PlanStatus.FAILED, "The engine has stopped.")
     assert ear.heard == [("Cluster plan: The engine has stopped.", "warning")]
@@ -146,7 +146,7 @@ def test_only_load_balancing_may_move_a_vm_in_mid_plan(
     task = _task_of(first)
     stand_in.put(task, replace(moved, owner=NodeId((moved.owner + 2) % 3)))
     if is_balanced:
-        stand_in.show_message(events=(Event(-1, 0, Level.INFORMATION, "vm-balanced", "It moves.", vm=moved.id),))
+        stand_in.say(events=(Event(-1, 0, Level.INFORMATION, "vm-balanced", "It moves.", vm=moved.id),))
     office_bridge.tick()
     stand_in.cluster.put(replace(vms[first.move.vm], owner=first.move.target))
     stand_in.end(replace(task, state=TaskState.SUCCEEDED, phase=Phase.ENDED, ended_ns=0))
@@ -184,6 +184,6 @@ def test_abandoned_run_is_released(office_bridge: Bridge, stand_in: StandInSessi
     assert run_of(office_bridge) is run
     run.leave()
     assert run_of(office_bridge) is None
-    stand_in.show_message(events=(Event(-1, 0, Level.ERROR, "engine-crash", "The engine has stopped."),))
+    stand_in.say(events=(Event(-1, 0, Level.ERROR, "engine-crash", "The engine has stopped."),))
     office_bridge.tick()
     assert run.standing is PlanStatus.RUNNING

@@ -26,7 +26,7 @@ def area(qtbot: QtBot, office_bridge: Bridge, stand_in: StandInSession) -> Event
     qtbot.addWidget(made)
     made.resize(1_400, 400)
     made.show()
-    stand_in.show_message(events=(LOST, NEWER))
+    stand_in.say(events=(LOST, NEWER))
     office_bridge.tick()
     return made
 

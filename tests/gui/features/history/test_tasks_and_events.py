@@ -74,7 +74,7 @@ def test_a_migration_shows_pass_percent_and_time_left(
     stand_in.time_ns = nanoseconds(37)
     vm = stand_in.cluster.vms[VmId(3)]
     stand_in.put(task, msgspec.structs.replace(vm, task=task.id))
-    stand_in.show_message(migrations=(_progress(3),))
+    stand_in.say(migrations=(_progress(3),))
     _catch_up(office_bridge, office_facts)
     words = _row(model, 0)
     assert words[:5] == [
@@ -188,7 +188,7 @@ def test_events_are_filtered_and_copied(qtbot: QtBot, office_bridge: Bridge, sta
         Event(number, nanoseconds(number), level, "test", f"{level.name.lower()} of WEB{number}", vm=VmId(number))
         for number, level in enumerate((Level.INFORMATION, Level.WARNING, Level.ERROR, Level.INFORMATION))
     )
-    stand_in.show_message(events=events)
+    stand_in.say(events=events)
     office_bridge.tick()
     assert pane.model.rowCount() == 4
     pane.model.narrow(Level.WARNING, "")
@@ -202,7 +202,7 @@ def test_events_are_filtered_and_copied(qtbot: QtBot, office_bridge: Bridge, sta
 
 def _a_night(office_bridge: Bridge, stand_in: StandInSession) -> None:
     """Two nodes are removed, a VM is lost, and somebody pauses a node."""
-    stand_in.show_message(
+    stand_in.say(
         events=(
             Event(0, nanoseconds(1), Level.ERROR, "node-removed", "Cluster node 'HV01' was removed", node=NodeId(0)),
             Event(1, nanoseconds(2), Level.ERROR, "vm-lost", "=SUM(A1) was lost with HV01", vm=VmId(3), node=NodeId(0)),
@@ -284,7 +284,7 @@ def test_old_events_make_room(office_bridge: Bridge, monkeypatch: pytest.MonkeyP
 
 
 def _happens(bridge: Bridge, stand_in: StandInSession, *serials: int) -> None:
-    stand_in.show_message(
+    stand_in.say(
         events=tuple(Event(n, nanoseconds(n), Level.INFORMATION, "test", f"event {n}") for n in serials)
     )
     bridge.tick()
