@@ -283,7 +283,7 @@ def test_failing_forecast_does_not_affect_others(record: ClusterRecord, monkeypa
     def fail(*_: object) -> Forecast:
         raise ZeroDivisionError("a bug")
 
-    monkeypatch.setattr("hvgui.lab.forecasts.forecast.forecast_of", fail)
+    monkeypatch.setattr("hvgui.lab.forecasts.forecast_pool.forecast_of", fail)
     forecasters = ForecastPool(Inline())
     broken = forecasters.forecast(seen(at(record, 1.0), MIGRATE), MIGRATE)
     assert isinstance(broken.exception(0), ZeroDivisionError)
