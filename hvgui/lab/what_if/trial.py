@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.balancing import Tips
-from hvgui.cluster.records.nodes import DrainState
+from hvgui.cluster.records.nodes import DrainState, NodeState
 from hvgui.cluster.records.storage import San
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.records.vm_settings import Load, LoadCurve
@@ -305,15 +305,17 @@ def remaining_capacity(cluster: Cluster, like: VmId | None = None) -> RoomLeft |
     like = _most_usual(cluster) if like is None else like
     if like is None or like not in cluster.vms or not any(node.is_up for node in cluster.nodes.values()):
         return None
-    found, size_bytes = more_like(cluster, like), cluster.vms[like].memory_bytes
-    return RoomLeft(
-        like,
-        size_bytes,
-        found.in_all,
-        found.covered,
-        _why(cluster, found, size_bytes),
-        _why_covered(cluster, found),
-    )
+    vm, usable = cluster.vms[like], cluster.fork()
+    unplugged = [node for node in cluster.nodes.values() if node.takes_vms and down_network(cluster, vm, node.id)]
+    for node in unplugged:
+        usable.put(replace(node, state=NodeState.PAUSED))
+    found = more_like(usable, like)
+    room = RoomLeft(like, vm.memory_bytes, found.in_all, found.covered, _why(cluster, found, vm.memory_bytes))
+    # The balancer's check of N-1 capacity knows nothing of networks.
+    if unplugged and assess(cluster).n_minus_1 != "yes":
+        network = down_network(cluster, vm, unplugged[0].id)
+        return replace(room, covered=0, why_covered=f"{network} is down on {unplugged[0].name}.")
+    return replace(room, why_covered=_why_covered(cluster, found))
 
 
 def remaining_capacity_from_state(data: bytes, tell: Callable[[float], None], like: VmId | None) -> RoomLeft | None:

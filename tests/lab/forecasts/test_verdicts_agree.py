@@ -44,7 +44,7 @@ from hvgui.lab.forecasts.balancing import plan_balance, request_for_move
 from hvgui.lab.forecasts.forecast import forecast, forecast_of, reduced_state
 from hvgui.lab.forecasts.preview import preview
 from hvgui.lab.what_if.analysis import crashes_of, fault_domain_cases, report_of, up_nodes
-from hvgui.lab.what_if.trial import run_trial
+from hvgui.lab.what_if.trial import remaining_capacity, run_trial
 from hvgui.requests.balancing.host_rating import HostRatings, rate_targets
 from hvgui.requests.checks import n_minus_1
 from hvgui.requests.checks.assessment import assess
@@ -424,6 +424,19 @@ def test_node_without_the_network_of_a_vm_is_rated_last() -> None:
     assert (last.node, last.stars) == (0, 0.5)
     assert last.explanation.startswith("Client is down on HOST1")
     assert HostRatings(cluster).ranked(vm)[-1] == 0
+
+
+def test_node_without_the_network_of_a_vm_has_no_room_for_more_like_it() -> None:
+    lab = Lab.sample(MEDIUM)
+    before = remaining_capacity(lab.world.cluster)
+    lab.ask("cut-link", node="HOST1", network="Client")
+    lab.run(seconds=120)
+    lab.run_until_idle()
+    after = remaining_capacity(lab.world.cluster)
+    assert before is not None and after is not None
+    assert before.covered > 0
+    assert (after.covered, after.why_covered) == (0, "Client is down on HOST1.")
+    assert after.in_all < before.in_all
 
 
 def test_what_if_lists_every_present_trouble() -> None:

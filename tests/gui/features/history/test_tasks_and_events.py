@@ -284,9 +284,7 @@ def test_old_events_make_room(office_bridge: Bridge, monkeypatch: pytest.MonkeyP
 
 
 def _happens(bridge: Bridge, stand_in: StandInSession, *serials: int) -> None:
-    stand_in.say(
-        events=tuple(Event(n, nanoseconds(n), Level.INFORMATION, "test", f"event {n}") for n in serials)
-    )
+    stand_in.say(events=tuple(Event(n, nanoseconds(n), Level.INFORMATION, "test", f"event {n}") for n in serials))
     bridge.tick()
 
 
