@@ -3,7 +3,7 @@
 `resources/old_names.json` says where everything went, and is read only when a program asks for something old. Under
 each old module it lists today's modules, each with the names that it took over (`Old=New` for one that was renamed).
 Names that aren't listed are in the first of these modules. `hvgui.old_calls` adapts the functions whose arguments
-have changed. Nothing else in hvgui uses the old names.
+have changed, and lists the renamed methods and keyword arguments. Nothing else in hvgui uses the old names.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from importlib.machinery import ModuleSpec
 from types import ModuleType
 from typing import TYPE_CHECKING, Any, cast
 
-from hvgui.old_calls import CALLS, SAME_NAMES, VALUES, SameName
+from hvgui.old_calls import CALLS, OLD_KEYWORDS, OLD_MEMBERS, SAME_NAMES, VALUES, SameName
 
 if TYPE_CHECKING:
     from importlib.abc import Loader
@@ -121,6 +121,33 @@ def _accept_old_arguments(module: ModuleType) -> None:
         setattr(holder, name, (_either_class if isinstance(present, type) else _either_function)(present, same))
 
 
+def _accept_old_keywords(module: ModuleType) -> None:
+    for path, keywords in _adapted(module.__name__, OLD_KEYWORDS).items():
+        owner, _, name = path.rpartition(".")
+        holder = getattr(module, owner) if owner else module
+        present = getattr(holder, name)
+        renaming = SameName(partial(_call_renamed, present, keywords), lambda _, named: bool(named))
+        either = _either_function(present, renaming)
+        setattr(holder, name, staticmethod(either) if isinstance(vars(holder)[name], staticmethod) else either)
+
+
+def _call_renamed(function: Callable[..., Any], keywords: dict[str, str], /, *values: Any, **named: Any) -> Any:
+    return function(*values, **{keywords.get(name, name): value for name, value in named.items()})
+
+
+def _add_old_member(kind: Any, old: str, new: str) -> None:
+    """Let programs use a method or attribute by its old name, and override it by that name."""
+
+    def init_subclass(subclass: Any, /, **named: Any) -> None:
+        super(kind, subclass).__init_subclass__(**named)
+        for written, other in ((old, new), (new, old)):
+            if written in vars(subclass) and other not in vars(subclass):
+                setattr(subclass, other, vars(subclass)[written])
+
+    setattr(kind, old, vars(kind).get(new) or property(lambda self: getattr(self, new)))
+    kind.__init_subclass__ = classmethod(init_subclass)
+
+
 class OldPaths:
     """Creates a stand-in for each old module that is gone, and lets today's modules find the names that they lost.
 
@@ -154,6 +181,9 @@ class OldPaths:
             loader.exec_module(module)
         vars(module).setdefault("__getattr__", partial(_old_attribute, module))
         _accept_old_arguments(module)
+        _accept_old_keywords(module)
+        for owner, (old, new) in _adapted(module.__name__, OLD_MEMBERS).items():
+            _add_old_member(getattr(module, owner), old, new)
 
 
 def keep_old_paths() -> None:

@@ -338,3 +338,45 @@ VALUES: dict[str, Callable[[], Any]] = {
     ),
 }
 """The function that builds each removed table and constant."""
+
+OLD_MEMBERS: dict[str, tuple[str, str]] = {
+    "cluster.records.nodes:Node": ("state_words", "state_text"),
+    "cluster.records.settings:MaintenancePlan": ("called", "title"),
+    "lab.file.autosave:Autosave": ("checkpoint", "save_state"),
+    "lab.file.lab_file:LabFile": ("add_checkpoint", "add_saved_state"),
+    "lab.file.reading:RestorePoint": ("at_checkpoint", "at_saved_state"),
+    "lab.validation.running:PacedProgress": ("breathe", "yield_control"),
+    "lab.validation.running:ValidationProgress": ("breathe", "yield_control"),
+    "lab.workers.progress:SharedProgress": ("tell", "report"),
+    "requests.storage.guest_disks:PartitionRequest": ("called", "partition_text"),
+    "requests.vms.snapshots:OneSnapshot": ("called", "snapshot_text"),
+}
+"""The old and the new name of a renamed method or property, by today's `module:class`."""
+
+OLD_KEYWORDS: dict[str, dict[str, str]] = {
+    "engine.balancing.drain_and_fill:pack": {"tell": "on_progress"},
+    "engine.balancing.planner:arranged": {"tell": "on_progress"},
+    "engine.balancing.planner:plan": {"tell": "on_progress"},
+    "engine.balancing.search:Descent.__init__": {"tell": "on_progress"},
+    "exchange.files.atomic_write:write_text_atomically": {"breathe": "yield_control"},
+    "lab.file.lab_file:superfluous_states": {"checkpoints": "states", "most_work_seconds": "max_work_seconds"},
+    "lab.file.opening:continue_with_this_version": {"keeper": "autosave"},
+    "lab.file.reading:replay": {"tell": "on_progress"},
+    "lab.file.reading:restore_world": {"most_seconds": "max_seconds", "tell": "on_progress"},
+    "lab.file.salvage:salvage": {"tell": "on_progress"},
+    "lab.forecasts.balancing:plan_balance": {"tell": "on_progress"},
+    "lab.forecasts.balancing:plan_balance_from_state": {"tell": "on_progress"},
+    "lab.forecasts.comparisons:releases_from": {"tell": "on_progress"},
+    "lab.forecasts.comparisons:side_by_side_from": {"tell": "on_progress"},
+    "lab.running.engine_loop:EngineLoop.__init__": {"keeper": "autosave"},
+    "lab.running.outbox:OutboxSink.__init__": {"keeper": "autosave"},
+    "lab.running.questions:LongQuestions.__init__": {"forecasters": "pool"},
+    "lab.running.questions:QuestionsOnCopies.__init__": {"forecasters": "pool"},
+    "lab.running.session:Session.__init__": {"keeper": "autosave"},
+    "lab.running.session:Session.salvage": {"tell": "on_progress"},
+    "lab.validation.definitions:ValidatedCluster.__init__": {"breathe": "yield_control"},
+    "lab.validation.running:save_report": {"breathe": "yield_control"},
+    "lab.validation.running:write_report": {"breathe": "yield_control"},
+    "lab.what_if.trial:remaining_capacity_from_state": {"tell": "on_progress"},
+}
+"""The renamed keyword arguments, by today's `module:function` or `module:class.method`."""

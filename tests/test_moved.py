@@ -18,8 +18,9 @@ from hvgui.exchange.inventory.powershell_json import PsObject
 from hvgui.exchange.vhd.vhd_format import VhdType
 from hvgui.exchange.vhd.writing import create_disk
 from hvgui.lab.scenarios.toml_tables import ScenarioText, Table
+from hvgui.lab.validation.running import ValidationPlan, validate
 from hvgui.moved import old_modules, old_names
-from hvgui.old_calls import CALLS, SAME_NAMES, VALUES
+from hvgui.old_calls import CALLS, OLD_MEMBERS, SAME_NAMES, VALUES
 from hvgui.requests.nodes.pause_and_drain import PauseNode
 
 
@@ -142,3 +143,22 @@ def test_old_readers_of_scenarios_read_the_same_keys() -> None:
     assert old("lab.scenario_balance:BALANCE_READERS")["tip"](table, record, None) == 3
     node = old("lab.scenario_installation:read_setting_up")(table, record.nodes[0])
     assert (node.system_drive, node.installation.memory_dump) == ("D:", False)
+
+
+@pytest.mark.parametrize("key", OLD_MEMBERS)
+def test_renamed_member_has_its_old_name(key: str) -> None:
+    before, today = OLD_MEMBERS[key]
+    assert getattr(old(key), before) is getattr(old(key), today)
+
+
+def test_renamed_keyword_is_accepted(tmp_path: Path) -> None:
+    calls: list[int] = []
+    old("exchange.whole_file:write_whole")(["text"], tmp_path / "a.txt", breathe=lambda: calls.append(1))
+    assert ((tmp_path / "a.txt").read_text(encoding="utf-8"), calls) == ("text", [1])
+
+
+def test_method_can_be_overridden_by_its_old_name() -> None:
+    calls: list[int] = []
+    watcher = type("Counting", (old("lab.validation.running:Watcher"),), {"breathe": lambda _: calls.append(1)})()
+    validate(Lab.new(nodes=2, vms=2).world.cluster, ValidationPlan(), watcher)
+    assert calls

@@ -15,7 +15,7 @@ from hvgui.cluster.values.units import format_seconds
 from hvgui.exchange.reports.what_if_report import case_title
 from hvgui.lab.messages.frames import Forecast
 from hvgui.requests.core.request import node_name, vm_name
-from hvgui.simulation.records import MOST_ROWS, as_html, as_text
+from hvgui.simulation.records import MAX_ROWS, as_html, as_text
 
 WHAT_IF_HEADS = ("Scenario", "VMs", "Stay offline", "Longest downtime", "Clients affected", "After", "Overloaded")
 
@@ -36,11 +36,11 @@ class _Summed:
 
     def __repr__(self) -> str:
         conclusion, heads, rows = self.summary
-        return f"{as_text(heads, rows[:MOST_ROWS], len(rows))}\n{conclusion}" if rows else conclusion
+        return f"{as_text(heads, rows[:MAX_ROWS], len(rows))}\n{conclusion}" if rows else conclusion
 
     def _repr_html_(self) -> str:
         conclusion, heads, rows = self.summary
-        return as_html(heads if rows else (), rows[:MOST_ROWS], len(rows), conclusion)
+        return as_html(heads if rows else (), rows[:MAX_ROWS], len(rows), conclusion)
 
 
 class LabAssessment(_Summed, Assessment, frozen=True, kw_only=True):

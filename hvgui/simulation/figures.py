@@ -10,7 +10,7 @@ from hvgui.cluster.results.metrics import MetricsSample
 from hvgui.cluster.values.units import NANOSECONDS
 
 Columns = dict[str, NDArray[np.float64]]
-MOST_VALUES = 4_000_000
+MAX_VALUES = 4_000_000
 """Maximum values stored per lab (32 MB). Beyond that, every other sample is dropped and the interval doubles."""
 _FIRST_STEP_SECONDS = 10
 
@@ -57,16 +57,16 @@ class Figures:
         )
 
 
-class FiguresKeeper:
+class MetricsRecorder:
     """Stores a limited number of samples while a lab runs."""
 
     def __init__(self) -> None:
         self.samples: list[MetricsSample] = []
         self._step_seconds = _FIRST_STEP_SECONDS
 
-    def fork(self) -> FiguresKeeper:
+    def fork(self) -> MetricsRecorder:
         """An independent copy."""
-        copy = FiguresKeeper()
+        copy = MetricsRecorder()
         copy.samples, copy._step_seconds = self.samples.copy(), self._step_seconds
         return copy
 
@@ -77,7 +77,7 @@ class FiguresKeeper:
     def take(self, sample: MetricsSample) -> None:
         """Keep a sample."""
         self.samples.append(msgspec.structs.replace(sample, disks=None))
-        if len(self.samples) * _values_in(sample) > MOST_VALUES and len(self.samples) > 2:
+        if len(self.samples) * _values_in(sample) > MAX_VALUES and len(self.samples) > 2:
             self._step_seconds *= 2
             step_ns = self._step_seconds * NANOSECONDS
             self.samples = [one for one in self.samples if one.time_ns // NANOSECONDS * NANOSECONDS % step_ns == 0]

@@ -35,7 +35,7 @@ from hvgui.lab.scenarios.toml_tables import LONGEST_SECONDS, ScenarioError
 from hvgui.requests.core.problems import Problem
 from hvgui.requests.core.request import Request
 from hvgui.simulation.errors import RefusedError, WrongRequestError
-from hvgui.simulation.figures import Figures, FiguresKeeper
+from hvgui.simulation.figures import Figures, MetricsRecorder
 from hvgui.simulation.linked_records import LabNode, LabVm, LabVolume, lab_node, lab_vm, lab_volume
 from hvgui.simulation.named_requests import requests_named
 from hvgui.simulation.operations import LabOperation
@@ -329,7 +329,7 @@ class _Recorder(Recorder):
     def __init__(self) -> None:
         super().__init__()
         self.ended: dict[TaskId, Task] = {}
-        self.figures = FiguresKeeper()
+        self.figures = MetricsRecorder()
 
     def fork(self) -> _Recorder:
         copy = _Recorder()

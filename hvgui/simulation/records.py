@@ -12,7 +12,7 @@ from hvgui.simulation.errors import WrongRequestError
 
 T = TypeVar("T")
 
-MOST_ROWS = 20
+MAX_ROWS = 20
 """Maximum rows printed for a long list."""
 
 Rows = Sequence[Sequence[str]]
@@ -62,7 +62,7 @@ class Records(Sequence[T], Generic[T]):
         return as_html(tuple(self._columns), self._rows(), len(self))
 
     def _rows(self) -> list[list[str]]:
-        return [[str(tell(one)) for tell in self._columns.values()] for one in self._records[:MOST_ROWS]]
+        return [[str(column(one)) for column in self._columns.values()] for one in self._records[:MAX_ROWS]]
 
     def _named(self, name: str) -> object:
         names = {str(getattr(one, "name", "")): one for one in self._records}

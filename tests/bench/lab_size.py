@@ -45,20 +45,20 @@ def lived(path: Path, name: str, days: float, an_hour: int) -> None:
     """Lives the days, an hour at a time, as the engine's loop does but without rests."""
     dice = random.Random(5)
     world = new_world(sample(name), seed=1)
-    keeper = Autosave(LabFile.create(path, name="A week", seed=1), None, time.monotonic)
-    telling = OutboxSink(Outbox(), keeper, time.monotonic)
-    keeper.checkpoint(world)
+    autosave = Autosave(LabFile.create(path, name="A week", seed=1), None, time.monotonic)
+    telling = OutboxSink(Outbox(), autosave, time.monotonic)
+    autosave.save_state(world)
     for hour in range(round(days * 24)):
         for _ in range(an_hour):
-            ask(world, keeper, telling, dice)
+            ask(world, autosave, telling, dice)
         until_ns = (hour + 1) * 3_600 * NANOSECONDS
         while world.now_ns < until_ns:
             began = time.thread_time()
             run.advance_to(world, until_ns, telling, lambda began=began: time.thread_time() - began > PIECE_SECONDS)
             run.advance_to(world, world.now_ns, telling)
-            keeper.worked(time.thread_time() - began)
-            keeper.keep_up(world, is_idle=False)
-    keeper.close(world)
+            autosave.worked(time.thread_time() - began)
+            autosave.keep_up(world, is_idle=False)
+    autosave.close(world)
 
 
 class Hour(Silent):
@@ -78,12 +78,12 @@ def told_of_figures(path: Path, name: str, days: int) -> None:
     world, hour = new_world(sample(name), seed=1), Hour()
     run.advance_to(world, 3_600 * NANOSECONDS, hour)
     file = LabFile.create(path, name="A year", seed=1)
-    keeper = Autosave(file, None, lambda: 0.0)
+    autosave = Autosave(file, None, lambda: 0.0)
     began = time.thread_time()
     for minute in range(1, days * 1_440 + 1):
         figures = hour.samples[minute % len(hour.samples)]
-        keeper.sample(replace(figures, time_ns=minute * 60 * NANOSECONDS))
-        keeper.keep_up(world, is_idle=False)
+        autosave.sample(replace(figures, time_ns=minute * 60 * NANOSECONDS))
+        autosave.keep_up(world, is_idle=False)
         if minute % 1_440 == 0:
             file.commit()
             day = minute // 1_440
@@ -95,7 +95,7 @@ def told_of_figures(path: Path, name: str, days: int) -> None:
     file.close()
 
 
-def ask(world: World, keeper: Autosave, telling: OutboxSink, dice: random.Random) -> None:
+def ask(world: World, autosave: Autosave, telling: OutboxSink, dice: random.Random) -> None:
     """One live migration of a VM that can be migrated now."""
     running = [vm for vm in world.cluster.vms.values() if vm.state is VmState.RUNNING]
     for _ in range(20):
@@ -105,7 +105,7 @@ def ask(world: World, keeper: Autosave, telling: OutboxSink, dice: random.Random
             continue
         title = request.title(world.cluster)
         run.apply(world, request, telling)
-        keeper.command(world.now_ns, request, title)
+        autosave.command(world.now_ns, request, title)
         run.advance_to(world, world.now_ns, telling)
         return
 

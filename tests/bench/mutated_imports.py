@@ -28,19 +28,19 @@ sys.path.insert(0, str(Path(__file__).parents[1] / "harness"))
 from import_harms import copied, harmed, healthy
 from import_judge import judged, state_of
 
-MOST_SECONDS = 30
-MOST_BYTES = 2_000_000_000
+MAX_SECONDS = 30
+MAX_BYTES = 2_000_000_000
 
 
 def work(pipe: Connection) -> None:
     """The worker: looks into what it is told to, within its limits."""
-    resource.setrlimit(resource.RLIMIT_AS, (MOST_BYTES, MOST_BYTES))
+    resource.setrlimit(resource.RLIMIT_AS, (MAX_BYTES, MAX_BYTES))
     signal.signal(signal.SIGINT, signal.SIG_IGN)
     while True:
         folder = pipe.recv()
         if folder is None:
             return
-        signal.alarm(MOST_SECONDS)  # ends the process: that is how the other side sees it
+        signal.alarm(MAX_SECONDS)  # ends the process: that is how the other side sees it
         try:
             answer = judged(Path(folder))
         except BaseException as error:  # noqa: BLE001 - that there is none is what is looked for

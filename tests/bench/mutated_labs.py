@@ -38,8 +38,8 @@ from hvgui.lab.running.session import Session
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.vms.lifecycle import PauseVm, ResumeVm
 
-MOST_SECONDS = 30
-MOST_BYTES = 1_500_000_000
+MAX_SECONDS = 30
+MAX_BYTES = 1_500_000_000
 PAGE = 4096
 KILLED = "killed"
 """The folder beside the healthy lab with what a kill would have left of it."""
@@ -251,14 +251,14 @@ def left_open(folder: Path) -> bool:
 
 def work(pipe: Connection) -> None:
     """The worker: opens what it is told to, within its limits."""
-    resource.setrlimit(resource.RLIMIT_AS, (MOST_BYTES, MOST_BYTES))
+    resource.setrlimit(resource.RLIMIT_AS, (MAX_BYTES, MAX_BYTES))
     logging.disable(logging.CRITICAL)
     signal.signal(signal.SIGINT, signal.SIG_IGN)
     while True:
         folder = pipe.recv()
         if folder is None:
             return
-        signal.alarm(MOST_SECONDS)  # ends the process: that is how the other side sees it
+        signal.alarm(MAX_SECONDS)  # ends the process: that is how the other side sees it
         try:
             answer = opened(Path(folder))
         except BaseException as error:  # noqa: BLE001 - that there is none is what is looked for

@@ -51,7 +51,7 @@ from hvgui.requests.vms.lifecycle import ResumeVm
 
 AFTERMATH_SECONDS = 3_600
 """After everything is mended: nodes boot, the cluster forms, VMs are placed, one after the other where they must."""
-MOST_RETRIES = 8
+MAX_RETRIES = 8
 """Hours after which every group that was left failed has been tried again with its failures forgotten."""
 SAN = SanId(0)
 
@@ -271,7 +271,7 @@ def settle(world: World, sink: Recorder, seconds: int = AFTERMATH_SECONDS) -> li
     # Nodes that were paused when they left have come back as that.
     _ask_all(world, sink, [ResumeNode(node) for node in world.cluster.nodes])
     advance_to(world, world.now_ns + seconds // 2 * NANOSECONDS, sink)
-    for _ in range(MOST_RETRIES):
+    for _ in range(MAX_RETRIES):
         if any(vm.is_failed for vm in world.cluster.vms.values()):
             advance_to(world, world.now_ns + (AFTERMATH_SECONDS + 120) * NANOSECONDS, sink)
     if world.cluster.tasks:

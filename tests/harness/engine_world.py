@@ -116,9 +116,9 @@ class Lab:
         """Run to a moment of the lab's clock."""
         assert advance_to(self.world, nanoseconds(seconds), self.sink)
 
-    def until_quiet(self, most_seconds: float = 10_000.0) -> None:
+    def until_quiet(self, max_seconds: float = 10_000.0) -> None:
         """Run until nothing is under way, and on to the next whole second, whose balance is then worked out."""
-        self.api.run_until_idle(at_most_hours=most_seconds / 3600.0)
+        self.api.run_until_idle(at_most_hours=max_seconds / 3600.0)
         advance_to(self.world, self.world.next_tick_ns, self.sink)
 
     def until_free(self) -> None:
@@ -126,16 +126,16 @@ class Lab:
         while self.vm.task is not None:
             self.api.step()
 
-    def until_told(self, code: str, most_seconds: float = 1_000.0) -> Event:
+    def until_told(self, code: str, max_seconds: float = 1_000.0) -> Event:
         """Run to the moment of the next event of that code."""
         told = len(self.sink.events)
-        last_ns = self.world.now_ns + nanoseconds(most_seconds)
+        last_ns = self.world.now_ns + nanoseconds(max_seconds)
         while self.world.now_ns < last_ns:
             self.api.step()
             for event in self.sink.events[told:]:
                 if event.code == code:
                     return event
-        raise AssertionError(f"no event '{code}' within {most_seconds} s: {self.codes[told:]}")
+        raise AssertionError(f"no event '{code}' within {max_seconds} s: {self.codes[told:]}")
 
     @property
     def seconds(self) -> float:

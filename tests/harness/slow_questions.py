@@ -7,32 +7,32 @@ import threading
 from pathlib import Path
 
 from hvgui.engine.saving import saved_world
-from hvgui.lab.forecasts.forecast_pool import Tell
+from hvgui.lab.forecasts.forecast_pool import ProgressCallback
 
 
-def nodes_of(data: bytes, tell: Tell) -> int:
+def nodes_of(data: bytes, on_progress: ProgressCallback) -> int:
     """How many nodes there are."""
-    tell(1.0)
+    on_progress(1.0)
     return len(saved_world.restore(data).cluster.nodes)
 
 
-def endless(_: bytes, tell: Tell) -> int:
+def endless(_: bytes, on_progress: ProgressCallback) -> int:
     """Works until nobody waits any more."""
     pause = threading.Event()
     while True:
-        tell(0.25)
+        on_progress(0.25)
         pause.wait(0.002)
 
 
-def dying(data: bytes, tell: Tell, marks: Path) -> int:
+def dying(data: bytes, on_progress: ProgressCallback, marks: Path) -> int:
     """Takes its process with it, the first time."""
     mark = marks / "died"
     if not mark.exists():
         mark.touch()
         os._exit(3)
-    return nodes_of(data, tell)
+    return nodes_of(data, on_progress)
 
 
-def wrong(_: bytes, _tell: Tell) -> int:
+def wrong(_: bytes, _on_progress: ProgressCallback) -> int:
     """Fails."""
     raise ZeroDivisionError("a bug")

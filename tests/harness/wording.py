@@ -15,7 +15,7 @@ from hvgui.requests.network.cluster_networks import PartitionNetwork
 from hvgui.requests.nodes.maintenance import PatchNodes
 from small_cluster import MIGRATION, small_record, small_vm
 
-MOST_LETTERS = 200
+MAX_LETTERS = 200
 NODES = 64
 ALL = tuple(NodeId(number) for number in range(NODES))
 WIDE: tuple[Request, ...] = (
@@ -36,7 +36,7 @@ def largest() -> ClusterRecord:
 
 def badly_said(title: str) -> str:
     """The title, where it does not begin as a sentence does, or is too long for a line; else nothing."""
-    return title if not title[0].isupper() or len(title) > MOST_LETTERS else ""
+    return title if not title[0].isupper() or len(title) > MAX_LETTERS else ""
 
 
 def badly_told(events: list[Event], cluster: Cluster) -> list[str]:
@@ -46,7 +46,7 @@ def badly_told(events: list[Event], cluster: Cluster) -> list[str]:
     found = []
     for event in events:
         first = re.split(r"[\s,']", event.message)[0]
-        is_long = len(event.message) > MOST_LETTERS and event.code != "network-partitioned"
+        is_long = len(event.message) > MAX_LETTERS and event.code != "network-partitioned"
         if is_long or (first[:1].islower() and first not in names):
             found.append(event.message)
     return found

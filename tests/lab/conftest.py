@@ -42,7 +42,7 @@ class Bench:
 
     loop: EngineLoop
     outbox: Outbox
-    keeper: Autosave
+    autosave: Autosave
     clock: HandClock
     frames: list[Frame] = field(default_factory=list)
 
@@ -92,12 +92,12 @@ def bench(tmp_path: Path, record: ClusterRecord) -> Iterator[Callable[..., Bench
         clock = HandClock(reading)
         world = world if world is not None else new_world(cluster, seed=7)
         file = LabFile.create(path, name="Lab", seed=7) if path is not None else None
-        keeper = Autosave(file, LabLock.taken(path) if path is not None else None, clock)
+        autosave = Autosave(file, LabLock.taken(path) if path is not None else None, clock)
         if file is not None:
-            assert keeper.checkpoint(world)
+            assert autosave.save_state(world)
         outbox = Outbox()
-        loop = EngineLoop(world, keeper, outbox, clock, reports=tmp_path)
-        made.append(Bench(loop, outbox, keeper, clock))
+        loop = EngineLoop(world, autosave, outbox, clock, reports=tmp_path)
+        made.append(Bench(loop, outbox, autosave, clock))
         return made[-1]
 
     yield make

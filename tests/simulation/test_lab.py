@@ -21,7 +21,7 @@ from hvgui.lab.batch.verification import verify
 from hvgui.lab.messages.errors import LabError
 from hvgui.requests.catalogue import REQUEST_TYPES
 from hvgui.requests.migration.live_migration import LiveMigrate
-from hvgui.simulation.figures import FiguresKeeper
+from hvgui.simulation.figures import MetricsRecorder
 
 pytestmark = pytest.mark.usefixtures("first_sample")
 
@@ -143,7 +143,7 @@ def test_metrics_are_columns_by_time(lab: Lab) -> None:
 
 
 def test_metrics_stay_within_a_size_limit(monkeypatch: pytest.MonkeyPatch, lab: Lab) -> None:
-    monkeypatch.setattr("hvgui.simulation.figures.MOST_VALUES", 2_000)
+    monkeypatch.setattr("hvgui.simulation.figures.MAX_VALUES", 2_000)
     lab.run(hours=1)
     times = lab.figures.times_seconds
     assert 5 < len(times) < 40
@@ -157,7 +157,7 @@ def test_metrics_of_a_later_vm_begin_with_gaps(lab: Lab) -> None:
     lab.run(seconds=10)
     assert math.isnan(lab.figures.vm("TEST02")["cpu_share"][0])
     assert not math.isnan(lab.figures.vm("TEST02")["cpu_share"][-1])
-    assert FiguresKeeper().fork().samples == []
+    assert MetricsRecorder().fork().samples == []
 
 
 def test_lists_print_as_short_tables_with_escaped_names() -> None:

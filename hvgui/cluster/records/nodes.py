@@ -191,7 +191,7 @@ class Node(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
         return self.state is NodeState.JOINING
 
     @property
-    def state_words(self) -> str:
+    def state_text(self) -> str:
         """Return the node's state for sentences, such as `down`."""
         return "turned off by power optimization" if self.saves_power else STATE_WORDS[self.state]
 

@@ -84,7 +84,7 @@ class MaintenancePlan(msgspec.Struct, frozen=True, omit_defaults=True, gc=False)
         """Return the node that the plan is working on. None: no plan is in progress."""
         return self.nodes[0] if self.nodes and self.state is PlanState.RUNNING else None
 
-    def called(self, nodes: str = "") -> str:
+    def title(self, nodes: str = "") -> str:
         """Return what the plan does, as the start of a sentence. `nodes`: their names, or their number."""
         of = f" of {nodes}" if nodes else ""
         return f"The upgrade{of} to Windows Server {self.release}" if self.release else f"Rolling maintenance{of}"

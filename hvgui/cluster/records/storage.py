@@ -31,10 +31,10 @@ POOL_NOT_SIMULATED = (
 
 LETTERS = "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 """The drive letters for volumes. A and B are only used on request, and Disk Management offers them last."""
-MBR_MOST_BYTES = 2 * TIB
+MAX_MBR_BYTES = 2 * TIB
 """An MBR names sectors with 32 bits: 2^32 x 512 bytes."""
-MBR_MOST_PARTITIONS = 4
-GPT_MOST_PARTITIONS = 128
+MAX_MBR_PARTITIONS = 4
+MAX_GPT_PARTITIONS = 128
 GPT_RESERVED_BYTES = 128 * MIB
 """The Microsoft Reserved partition that Windows makes on a GPT disk above 16 GiB (32 MiB on a smaller one)."""
 METADATA_BYTES = 64 * MIB
@@ -283,7 +283,7 @@ class DiskContents(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
         """Return how much partitions can use of a disk: all except the partition table. MBR disks are limited to 2
         TB."""
         if self.style is PartitionStyle.MBR:
-            return min(size_bytes, MBR_MOST_BYTES) - MIB
+            return min(size_bytes, MAX_MBR_BYTES) - MIB
         reserved = GPT_RESERVED_BYTES if size_bytes > 16 * GIB else 32 * MIB
         return max(0, size_bytes - reserved - MIB)
 
@@ -295,7 +295,7 @@ def metadata_bytes(volume_bytes: int) -> int:
 
 def with_one_volume(size_bytes: int, letter: str) -> DiskContents:
     """Return a disk that is initialized and has one empty NTFS volume. It gets GPT if it is too large for MBR."""
-    empty = DiskContents(PartitionStyle.MBR if size_bytes <= MBR_MOST_BYTES else PartitionStyle.GPT)
+    empty = DiskContents(PartitionStyle.MBR if size_bytes <= MAX_MBR_BYTES else PartitionStyle.GPT)
     room = empty.most_bytes(size_bytes)
     return DiskContents(empty.style, (Partition(room, "NTFS", "New Volume", letter, used_bytes=metadata_bytes(room)),))
 

@@ -100,18 +100,18 @@ def _score_with(placement: ChangingOwners, vm: int, target: int) -> float:
 
 
 def pack(
-    placement: ChangingOwners, least_nodes: int = MIN_NODES, tell: Callable[[float], None] = lambda _: None
+    placement: ChangingOwners, least_nodes: int = MIN_NODES, on_progress: Callable[[float], None] = lambda _: None
 ) -> tuple[list[BalancingMove], list[int]]:
     """Empty as many nodes as possible, the least used first. The others must be able to host their VMs and still have
     N-1 capacity. Empty nodes come first, so that they stay empty.
 
     Returns the moves and the nodes. Changes the placement, whose population has these nodes out of service afterwards.
-    `tell` is called with the share of nodes examined so far (0..1).
+    `on_progress` is called with the share of nodes examined so far (0..1).
     """
     steps: list[BalancingMove] = []
     emptied: list[int] = []
     for looked_at, node in enumerate(_by_use(placement)):
-        tell(looked_at / placement.of.nodes)
+        on_progress(looked_at / placement.of.nodes)
         if int(placement.of.serves.sum()) <= least_nodes:
             break
         if placement.of.serves[node] and placement.of.can_be_emptied[node]:

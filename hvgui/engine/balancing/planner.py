@@ -36,7 +36,7 @@ from hvgui.requests.checks.assessment import assess, with_statements
 from hvgui.requests.checks.n_minus_1 import SpareCapacity
 from hvgui.requests.core.problems import listed_names, vm_names
 
-Tell = Callable[[float], None]
+ProgressCallback = Callable[[float], None]
 """Called often with the progress of a plan (0..1, and 0 while unknown). It may raise an exception to cancel."""
 _DESCENDED, _ARRANGED = 0.7, 0.9
 """Shares of a large plan's time: the descent alone, and together with the exchanges for cheaper moves."""
@@ -70,23 +70,25 @@ class Wish(msgspec.Struct, frozen=True):
     """VMs that must not move."""
 
 
-def _not_told(_: float) -> None:
+def _ignore_progress(_: float) -> None:
     """Ignore the progress."""
 
 
-def plan(cluster: Cluster, loads: Loads, wish: Wish | None = None, tell: Tell = _not_told) -> BalancePlan:
+def plan(
+    cluster: Cluster, loads: Loads, wish: Wish | None = None, on_progress: ProgressCallback = _ignore_progress
+) -> BalancePlan:
     """Return the plan for a cluster with these loads. The cluster isn't changed."""
     wish = wish or Wish()
-    tell(0.0)
+    on_progress(0.0)
     of = population(cluster, loads, wish.emptied, wish.stay)
     of = replace(of, ceiling=ceilings(cluster, ChangingOwners(of)))
     timing = Timing(cluster, of)
-    place, emptied = arranged(of, wish, timing.usual_seconds, tell)
+    place, emptied = arranged(of, wish, timing.usual_seconds, on_progress)
     steps = [
         BalancingMove(vm, int(of.owner[vm]), int(place.owner[vm]))
         for vm in np.flatnonzero(place.owner != of.owner).tolist()
     ]
-    tell(_ARRANGED)
+    on_progress(_ARRANGED)
     order = in_rounds(of, steps, timing.usual_seconds)
     made = _written(cluster, of, wish, order, timing, emptied)
     made = _with_present_cover(made, population(cluster, loads, absent=wish.stay)) if wish.emptied else made
@@ -139,24 +141,26 @@ def _with_present_cover(made: BalancePlan, now: Population) -> BalancePlan:
     return replace(made, nodes=tuple(rows))
 
 
-def arranged(of: Population, wish: Wish, seconds: Column, tell: Tell = _not_told) -> tuple[ChangingOwners, list[int]]:
+def arranged(
+    of: Population, wish: Wish, seconds: Column, on_progress: ProgressCallback = _ignore_progress
+) -> tuple[ChangingOwners, list[int]]:
     """Return the best placement, and the nodes that are empty in it. `seconds`: how long each VM's migration takes."""
 
     def descended(fraction: float) -> None:
-        tell(_DESCENDED * fraction)
+        on_progress(_DESCENDED * fraction)
 
     place = ChangingOwners(of)
     if len(of.vm_ids) == 0:
         return place, []
     drain(place)
     if wish.policy is Policy.PACK:
-        return place, pack(place, wish.least_nodes, tell)[1]
+        return place, pack(place, wish.least_nodes, on_progress)[1]
     guard = NMinus1Capacity(place).keeps if wish.keep_covered else None
     cost = wish.score_per_second * seconds if wish.score_per_second > 0.0 else None
     if wish.most_moves is None:
         _separate(place, guard)
     Descent(place, cost, guard, wish.most_moves, descended).run()
-    tell(_DESCENDED)
+    on_progress(_DESCENDED)
     cheaper(place, seconds, guard)
     return place, []
 

@@ -140,16 +140,16 @@ class Descent:
         cost: Column | None = None,
         guard: Guard | None = None,
         most_moves: int | None = None,
-        tell: Callable[[float], None] = lambda _: None,
+        on_progress: Callable[[float], None] = lambda _: None,
     ) -> None:
-        """`tell` is called before every move with the progress (0..1). It may raise an exception to stop."""
+        """`on_progress` is called before every move with the progress (0..1). It may raise an exception to stop."""
         self.placement = placement
         self.steps: list[BalancingMove] = []
         self._cost = cost
         """By VM: how much the score must fall to justify moving it. None: moves are free."""
         self._guard = guard
         self._most = most_moves
-        self._tell = tell
+        self._on_progress = on_progress
         self._come = 0.0
         self._serving = np.flatnonzero(placement.of.serves)
 
@@ -168,7 +168,7 @@ class Descent:
         table = PossibleMoves(self.placement, nodes, self._cost)
         score = table.score()
         while score >= MIN_SCORE and (self._most is None or len(self.steps) < self._most):
-            self._tell(self._come)
+            self._on_progress(self._come)
             found = table.best(score - NOTHING)
             if found is None or (score < MIN_GAIN_BELOW and score - found[0] < MIN_GAIN):
                 return

@@ -1,18 +1,18 @@
 """Converts saved data of older formats, and checks that its references exist and its numbers are valid.
 
-A field with a default can be added without any of this, because older checkpoints simply get the default. Any other
-change to a checkpoint's contents (a field's name, type or meaning, or a new field without a default) needs a step, or
+A field with a default can be added without any of this, because older saved states simply get the default. Any other
+change to a saved state's contents (a field's name, type or meaning, or a new field without a default) needs a step, or
 existing labs would no longer open:
 
 1. Raise `FORMAT` by one.
-2. Write what turns a checkpoint of the format before into one of the new. It gets the whole checkpoint as plain data:
+2. Write what turns a saved state of the format before into one of the new. It gets the whole saved state as plain data:
    dictionaries by the fields' names, lists, numbers, text and bytes, just as `saved_world.py` and the records of
    `hvgui/cluster` were written then. It changes that in place, and uses none of today's types: they will change again.
 3. Enter it in `STEPS` under the format that it begins with. Steps that are there already stay as they are.
 4. `tests/lab/compatibility/test_released_labs.py` opens labs of the formats before. Put one of the format that you
    leave behind to them.
 
-A checkpoint may come from an untrusted file. Data that passes these checks can be run. Anything else is refused with a
+A saved state may come from an untrusted file. Data that passes these checks can be run. Anything else is refused with a
 message before any object is built from it.
 """
 
@@ -38,10 +38,10 @@ from hvgui.engine.state.streams import StreamDue
 from hvgui.engine.state.world import PlainState
 
 FORMAT = 1
-"""The checkpoint format that this hvgui writes."""
+"""The saved state format that this hvgui writes."""
 
 Plain = dict[str, Any]
-"""A checkpoint as plain data."""
+"""A saved state as plain data."""
 
 STEPS: dict[int, Callable[[Plain], None]] = {}
 """The conversion from each older format to the next."""
@@ -67,17 +67,17 @@ def in_our_format(data: bytes) -> bytes:
         return data
     if number > FORMAT:
         raise ValueError(
-            f"The checkpoint has format {number}, and this version of hvgui supports formats up to {FORMAT}. "
+            f"The saved state has format {number}, and this version of hvgui supports formats up to {FORMAT}. "
             "Update hvgui to open it."
         )
     if any(older not in STEPS for older in range(number, FORMAT)):
-        raise ValueError(f"The checkpoint is damaged: format {number} doesn't exist.")
+        raise ValueError(f"The saved state is damaged: format {number} doesn't exist.")
     plain: Plain = msgspec.msgpack.decode(data)
     for older in range(number, FORMAT):
         try:
             STEPS[older](plain)
         except (LookupError, TypeError, ValueError, AttributeError, ArithmeticError) as error:
-            raise ValueError(f"The checkpoint is damaged: it doesn't match format {older} ({error!r}).") from error
+            raise ValueError(f"The saved state is damaged: it doesn't match format {older} ({error!r}).") from error
         plain["format"] = older + 1
     return msgspec.msgpack.encode(plain)
 
@@ -98,7 +98,7 @@ class ContradictionError(ValueError):
     """Raised for inconsistent data. The message is a sentence."""
 
     def __init__(self, what: str) -> None:
-        super().__init__(f"The checkpoint contradicts itself: {what}.")
+        super().__init__(f"The saved state contradicts itself: {what}.")
 
 
 def check_ids(cluster: ClusterRecord) -> None:

@@ -38,9 +38,9 @@ from hvgui.engine.state.world import PlainState, World
 from hvgui.requests.balancing.load_balancing import impossible
 
 FORMAT = loading.FORMAT
-"""The checkpoint format that this hvgui writes. `loading` says when and how to raise it."""
+"""The saved state format that this hvgui writes. `loading` says when and how to raise it."""
 MAX_BYTES = 2**30
-"""A larger checkpoint can't have been written by hvgui."""
+"""A larger saved state can't have been written by hvgui."""
 
 _ENCODER = msgspec.msgpack.Encoder()
 
@@ -85,7 +85,7 @@ class _Columns(msgspec.Struct, frozen=True, kw_only=True):
     redirected: list[tuple[NodeId, VolumeId, int]] = []
     """Node, volume, row of the flow."""
     memory_average: bytes = b""
-    """Empty in checkpoints from before dynamic memory, as are the next two fields."""
+    """Empty in saved states from before dynamic memory, as are the next two fields."""
     memory_before: bytes = b""
     memory_visible: bytes = b""
     memory_moving: list[VmId] = []
@@ -186,13 +186,13 @@ def _record(world: World, cluster: ClusterRecord) -> _Columns:
 def restore(data: bytes) -> World:
     """Load a simulation. It continues exactly like the saved one. Raises ValueError with a sentence."""
     if len(data) > MAX_BYTES:
-        raise ValueError(f"The checkpoint has {len(data):,} bytes, which is more than hvgui supports.")
+        raise ValueError(f"The saved state has {len(data):,} bytes, which is more than hvgui supports.")
     try:
         return _world(_DECODER.decode(loading.in_our_format(data)))
     except msgspec.DecodeError as error:
-        raise ValueError(f"The checkpoint is damaged: {error}.") from error
+        raise ValueError(f"The saved state is damaged: {error}.") from error
     except (KeyError, IndexError, OverflowError) as error:
-        raise ValueError(f"The checkpoint contradicts itself: it refers to {error!r}, which is missing.") from error
+        raise ValueError(f"The saved state contradicts itself: it refers to {error!r}, which is missing.") from error
 
 
 def record_of(data: bytes) -> msgspec.Struct:
@@ -296,7 +296,7 @@ def _memory(cluster: Cluster, record: _Columns, plain: PlainState) -> MemoryColu
         memory.follow(cluster, cluster.vms[vm], stands_still=True)
     for moving in record.memory_moving:
         if moving not in cluster.vms:
-            raise ValueError(f"The checkpoint is damaged: it moves memory for VM {moving}, which is missing.")
+            raise ValueError(f"The saved state is damaged: it moves memory for VM {moving}, which is missing.")
         memory.moving[moving] = True
     return memory
 
@@ -307,7 +307,7 @@ def _flows(cluster: Cluster, rows: LinkRows, record: _Columns) -> Flows:
     size = len(rate) // 8
     used = {flow.row for flow in record.flows} | set(record.free_rows)
     if used != set(range(len(used))) or len(used) > size or len(used) != len(record.flows) + len(record.free_rows):
-        raise ValueError("The checkpoint is damaged: its flows don't match their rows.")
+        raise ValueError("The saved state is damaged: its flows don't match their rows.")
     flows.restore_rows(
         _floats(remaining, size, "remaining"),
         _floats(rate, size, "rate"),
@@ -319,20 +319,20 @@ def _flows(cluster: Cluster, rows: LinkRows, record: _Columns) -> Flows:
     levels = _levels(cluster, rows, record)
     for flow in record.flows:
         if not 1 <= len(flow.links) <= 2 or not all(0 <= link < len(levels) - 1 for link in flow.links):
-            raise ValueError("The checkpoint is damaged: a flow uses a link that is missing.")
+            raise ValueError("The saved state is damaged: a flow uses a link that is missing.")
         flows.owners[flow.row] = flow.owner
         flows.sharing.open(flow.row, flow.links, np.inf if flow.cap is None else flow.cap)
     taken = {flow.row for flow in record.flows}
     if not taken.issuperset(record.unsettled[1]) or not all(
         0 <= link < len(levels) - 1 for link in record.unsettled[0]
     ):
-        raise ValueError("The checkpoint is damaged: a change refers to a flow or link that is missing.")
+        raise ValueError("The saved state is damaged: a change refers to a flow or link that is missing.")
     rates = {flow.row: float(flows.rate[flow.row]) for flow in record.flows}
     flows.sharing.restore(levels, rates, record.unsettled)
     shared = rows.shared_with_storage(cluster)
     for row, capacity in record.storage_capacities.items():
         if not (row in rows.storage or row in shared) or not 0.0 <= capacity < 2.0**50:
-            raise ValueError("The checkpoint is damaged: the bandwidth of a storage path isn't a number.")
+            raise ValueError("The saved state is damaged: the bandwidth of a storage path isn't a number.")
         flows.sharing.capacities[row] = capacity
     return flows
 
@@ -358,7 +358,7 @@ def _floats(data: bytes, size: int, name: str) -> NDArray[np.float64]:
 def _figures(data: bytes, size: int, name: str) -> NDArray[np.float64]:
     figures = _floats(data, size, name)
     if not ((figures >= 0.0) & (figures < 2.0**50)).all():
-        raise ValueError(f"The checkpoint is damaged: its column '{name}' contains an invalid number.")
+        raise ValueError(f"The saved state is damaged: its column '{name}' contains an invalid number.")
     return figures
 
 
@@ -369,7 +369,9 @@ def _moments(data: bytes, size: int, name: str) -> NDArray[np.int64]:
 
 def _check_size(data: bytes, size: int, name: str) -> None:
     if len(data) != 8 * size:
-        raise ValueError(f"The checkpoint is damaged: its column '{name}' has {len(data)} bytes instead of {8 * size}.")
+        raise ValueError(
+            f"The saved state is damaged: its column '{name}' has {len(data)} bytes instead of {8 * size}."
+        )
 
 
 def watch_record(columns: LoadColumns) -> WatchRecord | None:
@@ -403,7 +405,7 @@ def restored_watch(record: WatchRecord | None, cluster: ClusterRecord) -> LoadCo
         0 <= record.last_tip < _MAX_COUNT,
     )
     if not all(sizes):
-        raise ValueError("The checkpoint is damaged: the measurements of load balancing don't match the cluster.")
+        raise ValueError("The saved state is damaged: the measurements of load balancing don't match the cluster.")
     columns = LoadColumns()
     columns.samples = np.frombuffer(record.samples, "<f8").astype(np.float64).reshape(WINDOW_SAMPLES, RESOURCES, nodes)
     columns.filled = np.frombuffer(record.filled, "<i8").astype(np.int64)
@@ -418,20 +420,20 @@ def _check_figures(columns: LoadColumns) -> None:
     figures = all(((one >= 0.0) & (one < _MAX_FIGURE)).all() for one in (columns.samples, columns.vm_means))
     counts = ((columns.filled >= 0) & (columns.filled <= WINDOW_SAMPLES)).all()
     if not (figures and counts and ((columns.held >= 0) & (columns.held < _MAX_COUNT)).all()):
-        raise ValueError("The checkpoint is damaged: the measurements of load balancing contain an invalid number.")
+        raise ValueError("The saved state is damaged: the measurements of load balancing contain an invalid number.")
 
 
 def _check_settings(cluster: ClusterRecord) -> None:
     if cluster.load_watch != LoadWatch() and impossible(cluster.load_watch):
-        raise ValueError("The checkpoint contradicts itself: the settings of load balancing are out of range.")
+        raise ValueError("The saved state contradicts itself: the settings of load balancing are out of range.")
     nodes = {node.id for node in cluster.nodes}
     tips = cluster.tips.all
     known = all(tip.node in nodes and (tip.target is None or tip.target in nodes) for tip in tips)
     if not (known and len({tip.node for tip in tips}) == len(tips)):
-        raise ValueError("The checkpoint contradicts itself: a recommendation refers to a node that is missing.")
+        raise ValueError("The saved state contradicts itself: a recommendation refers to a node that is missing.")
     course = cluster.power
     named = {*course.serving, *course.woken, *course.kept_on, *(() if course.node is None else (course.node,))}
     moments = [course.changed_ns, course.tried_ns, course.covered_ns, course.saved_ns]
     moments += [0 if node.saving_since_ns is None else node.saving_since_ns for node in cluster.nodes]
     if not named <= nodes or not all(-1 <= moment < _MAX_NS for moment in moments):
-        raise ValueError("The checkpoint contradicts itself: the settings of power optimization are out of range.")
+        raise ValueError("The saved state contradicts itself: the settings of power optimization are out of range.")

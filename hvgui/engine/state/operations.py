@@ -226,12 +226,12 @@ def _maintained(world: World, operation: Operation) -> End | None:
     names = node_names(world.cluster, plan.done)
     match plan.state:
         case PlanState.COMPLETED:
-            return TaskState.SUCCEEDED, f"{plan.called(names)} succeeded in {took}."
+            return TaskState.SUCCEEDED, f"{plan.title(names)} succeeded in {took}."
         case PlanState.FAILED:
             return TaskState.FAILED, plan.message
         case _:
             done = f" after {names}" if plan.done else ""
-            return TaskState.CANCELLED, f"{plan.called()} was canceled{done}."
+            return TaskState.CANCELLED, f"{plan.title()} was canceled{done}."
 
 
 def _node(world: World, operation: Operation) -> Node | None:
@@ -315,7 +315,7 @@ def waits_for(cluster: Cluster, operation: Operation) -> str:
         return f"{vm_names(cluster, left)} {verb} still on {node.name}." if left else ""
     if node.state is NodeState.ISOLATED:
         return why_node_waits(cluster, node.id)
-    return "" if node.has_power else f"{node.name} is {node.state_words}."
+    return "" if node.has_power else f"{node.name} is {node.state_text}."
 
 
 ENDINGS: dict[str, Callable[[World, Operation], End | None]] = {
@@ -396,7 +396,7 @@ def ended_task_by_id(ended: Sequence[EndedTask], last_task: int) -> dict[TaskId,
         or len(found) > MAX_ENDED
         or not all(_makes_sense(one.task, last_task) for one in ended)
     ):
-        raise ValueError("The checkpoint is damaged: a finished task isn't valid.")
+        raise ValueError("The saved state is damaged: a finished task isn't valid.")
     return found
 
 

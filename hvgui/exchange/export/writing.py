@@ -132,7 +132,7 @@ def _fill(plan: ExportPlan, draft: Path, watch: Watch) -> None:
     whole = max(1, sum(one.disk.file_bytes for one in plan.disks))
     done = 0
     for one in plan.disks:
-        _write_disk(plan, one, draft, partial(_tell, watch, done, whole))
+        _write_disk(plan, one, draft, partial(_report_progress, watch, done, whole))
         done += one.disk.file_bytes
     watch(done, whole)
     _write_machine(plan, draft / MACHINES)
@@ -144,7 +144,7 @@ def _fill(plan: ExportPlan, draft: Path, watch: Watch) -> None:
     watch(whole, whole)
 
 
-def _tell(watch: Watch, before: int, whole: int, part: int) -> None:
+def _report_progress(watch: Watch, before: int, whole: int, part: int) -> None:
     watch(before + part, whole)
 
 

@@ -60,16 +60,16 @@ def write_files_atomically(files: Mapping[Path, bytes]) -> None:
             draft.replace(path)
 
 
-def write_text_atomically(pieces: Iterable[str], path: Path, breathe: Callable[[], None] = lambda: None) -> None:
+def write_text_atomically(pieces: Iterable[str], path: Path, yield_control: Callable[[], None] = lambda: None) -> None:
     """Write a text file, creating its folder.
 
-    `breathe` is called between the chunks, as there may be many. Raises OSError.
+    `yield_control` is called between the chunks, as there may be many. Raises OSError.
     """
     path.parent.mkdir(parents=True, exist_ok=True)
     with atomic_write(path) as draft, draft.open("w", encoding="utf-8") as file:
         for piece in pieces:
             file.write(piece)
-            breathe()
+            yield_control()
 
 
 def _remove_dead_drafts(folder: Path) -> None:

@@ -124,7 +124,7 @@ class _System:
         self._kinds = [(envelope.integer(element_text(one, "ResourceType")), one) for one in self._items]
         self._notes = ImportNotes()
         self._found: list[FoundDisk] = []
-        self._name = self._called()
+        self._name = self._vm_name()
 
     def machine(self, drawn_from: str) -> FoundVm:
         """Return the VM that the file describes, with assumptions for everything else."""
@@ -161,7 +161,7 @@ class _System:
             assumed=notes.assumed,
         )
 
-    def _called(self) -> str:
+    def _vm_name(self) -> str:
         told = (
             element_text(self._system, "Name"),
             element_text(self._hardware, "System", "VirtualSystemIdentifier"),

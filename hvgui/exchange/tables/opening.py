@@ -296,7 +296,7 @@ def _last_places(text: bytes) -> Iterator[re.Match[bytes]]:
 
 
 def _is_longer(file: zipfile.ZipFile, member: str, most_bytes: int) -> bool:
-    """Return whether more than `MOST_ROWS` rows end with a value, which is quick to count."""
+    """Return whether more than `MAX_ROWS` rows end with a value, which is quick to count."""
     if file.getinfo(member).file_size < 30 * MAX_ROWS:
         return False
     count = 0

@@ -326,11 +326,11 @@ def _maintained(cluster: Cluster, maintenance: Maintenance, took: str) -> Status
     if maintenance.is_partial:
         text = tr("The task list has the latest migrations.")
     if maintenance.ending is Ending.COMPLETED:
-        title = tr("{plan} succeeded in {span}.", plan=plan.called(), span=took)
+        title = tr("{plan} succeeded in {span}.", plan=plan.title(), span=took)
         tone, icon = ("warning", ALERT) if _lost(moves) else ("good", "circle-check")
     elif maintenance.ending is Ending.CANCELLED:
-        title, tone, icon = tr("{plan} was canceled after {span}.", plan=plan.called(), span=took), "warning", ALERT
+        title, tone, icon = tr("{plan} was canceled after {span}.", plan=plan.title(), span=took), "warning", ALERT
     else:
-        title, tone, icon = tr("{plan} failed after {span}.", plan=plan.called(), span=took), "bad", "circle-x"
+        title, tone, icon = tr("{plan} failed after {span}.", plan=plan.title(), span=took), "bad", "circle-x"
         text = joined(sentence(plan.message), text)
     return Status(joined(title, nodes), text, tone, icon, result_of=maintenance)

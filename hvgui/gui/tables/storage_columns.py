@@ -23,7 +23,7 @@ from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.table_model import Column, LiveNumber, Number, TableKind
-from hvgui.requests.checks.disk_plan import in_words
+from hvgui.requests.checks.disk_plan import slot_text
 from hvgui.requests.core.problems import capitalized
 
 FILE_TABLE = TableKind(
@@ -161,7 +161,7 @@ DISK_TABLE = TableKind(
     rows="Disks",
     columns=(
         Column("name", "Name", lambda _, row: row[1].name, 20, icon=_icon),
-        Column("slot", "Location", lambda _, row: row[1].slot, 11, in_words, bus_order),
+        Column("slot", "Location", lambda _, row: row[1].slot, 11, slot_text, bus_order),
         Column("kind", "Type", _kind),
         Number("size", "Size", lambda _, row: row[1].size_bytes, 9, format_bytes),
         LiveNumber(

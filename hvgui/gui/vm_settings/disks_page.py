@@ -18,7 +18,7 @@ from hvgui.gui.vm_settings.page import CommandButtons, Row, SettingsPage, by_id
 from hvgui.gui.vm_settings.setting import SelectedVms, Setting
 from hvgui.gui.widgets.controls import Explanation
 from hvgui.gui.widgets.forms.fields import check_box, number
-from hvgui.requests.checks.disk_plan import in_words
+from hvgui.requests.checks.disk_plan import slot_text
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request
 from hvgui.requests.storage.disks import AddController, RemoveController, RemoveDisk
@@ -49,7 +49,7 @@ class AttachedDisksPage(SettingsPage):
 
     def build(self) -> None:
         vm = self.subject.first
-        self.removals = {in_words(disk.slot): (disk, self._removal(disk)) for disk in vm.disks}
+        self.removals = {slot_text(disk.slot): (disk, self._removal(disk)) for disk in vm.disks}
         buttons = CommandButtons(self.subject, by_id(COMMANDS, "vm.add-disk", "vm.disk-management"))
         rows: list[Row] = [setting for _, setting in self.removals.values()]
         self.card(tr("Disks"), *(rows or [Explanation(tr("This VM has no disks."))]), buttons)
@@ -81,12 +81,12 @@ class AttachedDisksPage(SettingsPage):
         def note() -> str:
             place = place_text(self.subject.cluster, disk)
             words = tr(
-                "{size} on {place}, {slot}", size=format_bytes(disk.size_bytes), place=place, slot=in_words(slot)
+                "{size} on {place}, {slot}", size=format_bytes(disk.size_bytes), place=place, slot=slot_text(slot)
             )
             return f"{words}. {fixed()}".rstrip(" ")
 
         return Setting(
-            check_box(f"remove {in_words(slot)}".lower(), tr("Remove"), False, disabled_reason=fixed),
+            check_box(f"remove {slot_text(slot)}".lower(), tr("Remove"), False, disabled_reason=fixed),
             tr("{disk} removed", disk=disk.name),
             lambda _: False,
             note=note,

@@ -179,7 +179,7 @@ class _Telling(PacedProgress):
     def rest(self) -> None:
         """Write the report. This can't be canceled."""
         self._channel.is_stopped = False
-        self.breathe()
+        self.yield_control()
 
 
 class ValidationWork(BackgroundWork):

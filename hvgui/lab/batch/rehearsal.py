@@ -74,15 +74,15 @@ def rehearse(scenario: Scenario, watcher: Watcher | None = None, *, lab: Path | 
     With `lab`, the whole run is saved to a new lab file at that path: initial state, requests, events, performance data
     and final state. Raises LabError if the file can't be written.
     """
-    keeper = Autosave(None, None, time.monotonic)
+    autosave = Autosave(None, None, time.monotonic)
     if lab is not None:
         file = LabFile.create(lab, name=scenario.title, seed=scenario.seed)
-        keeper = Autosave(file, None, time.monotonic, goes_on_in_memory=False)
-    rehearsing = _Rehearsing(scenario, watcher, keeper)
+        autosave = Autosave(file, None, time.monotonic, goes_on_in_memory=False)
+    rehearsing = _Rehearsing(scenario, watcher, autosave)
     try:
         return _run(rehearsing, scenario)
     finally:
-        keeper.close(None)
+        autosave.close(None)
 
 
 def _run(rehearsing: _Rehearsing, scenario: Scenario) -> Rehearsal:
@@ -102,15 +102,15 @@ _ALSO_TOLD = frozenset({"tip-carried-out", "tip-withdrawn", "vm-balanced"})
 class _Sink(Recorder):
     """Keeps the events that are reported at the end. A long rehearsal has millions of others."""
 
-    def __init__(self, watcher: Callable[[World], None], keeper: Autosave) -> None:
+    def __init__(self, watcher: Callable[[World], None], autosave: Autosave) -> None:
         super().__init__()
         self._watcher = watcher
-        self._keeper = keeper
+        self._autosave = autosave
         self.waiting: dict[TaskId, SubmittedRequest] = {}
         self.ended: dict[TaskId, Task] = {}
 
     def event(self, event: Event) -> None:
-        self._keeper.event(event)
+        self._autosave.event(event)
         if event.level >= Level.WARNING or event.code in _ALSO_TOLD:
             super().event(event)
 
@@ -122,21 +122,21 @@ class _Sink(Recorder):
             self.ended[task.id] = task
 
     def tick(self, world: World) -> None:
-        if self._keeper.keeps and is_due(world.now_ns):
-            self._keeper.sample(metrics_sample(world))
+        if self._autosave.keeps and is_due(world.now_ns):
+            self._autosave.sample(metrics_sample(world))
         self._watcher(world)
 
 
 class _Rehearsing:
     """A rehearsal in progress."""
 
-    def __init__(self, scenario: Scenario, watcher: Watcher | None, keeper: Autosave) -> None:
-        self._keeper = keeper
-        self._keeps = keeper.keeps
+    def __init__(self, scenario: Scenario, watcher: Watcher | None, autosave: Autosave) -> None:
+        self._autosave = autosave
+        self._keeps = autosave.keeps
         self._scenario = scenario
         self._watcher = watcher
         self._world = new_world(scenario.record, scenario.seed)
-        self._sink = _Sink(self._tick, keeper)
+        self._sink = _Sink(self._tick, autosave)
         self._interruptions = InterruptionWatch(self._world.cluster.record())
         self._asked: list[SubmittedRequest] = []
         self._followed: list[SubmittedRequest] = []
@@ -175,7 +175,7 @@ class _Rehearsing:
         title = request.title(cluster)
         asked.request, asked.concerned = request, affected_vms(cluster, request)
         outcome = run.apply(self._world, request, self._sink)
-        self._keeper.command(self._world.now_ns, request, title)
+        self._autosave.command(self._world.now_ns, request, title)
         self._settle()
         asked.warnings = tuple(str(problem) for problem in outcome.problems)
         if outcome.operation is not None:
@@ -196,13 +196,13 @@ class _Rehearsing:
         """Save the rehearsal as a lab. Raises LabError."""
         self._settle()
         if self._keeps:
-            self._keeper.checkpoint(self._world)
+            self._autosave.save_state(self._world)
             self._check_kept()
 
     def _check_kept(self) -> None:
-        if self._keeper.why_lost:
+        if self._autosave.why_lost:
             raise LabError(
-                f"Can't write {self._keeper.path} because {self._keeper.why_lost}. The rehearsal stopped at "
+                f"Can't write {self._autosave.path} because {self._autosave.why_lost}. The rehearsal stopped at "
                 f"{format_clock(self._world.now_ns)} of the lab's clock."
             )
 
@@ -257,8 +257,8 @@ class _Rehearsing:
 
             over = run.advance_to(self._world, until_ns, self._sink, should_stop) or over
             self._settle()
-            self._keeper.worked(time.thread_time() - began)
-            self._keeper.keep_up(self._world, is_idle=False)
+            self._autosave.worked(time.thread_time() - began)
+            self._autosave.keep_up(self._world, is_idle=False)
             self._check_kept()
 
     def finished(self) -> Rehearsal:

@@ -35,7 +35,7 @@ from hvgui.exchange.runbook.steps import (
 )
 from hvgui.lab.file import branches
 from hvgui.lab.file.reading import LoggedRequest, commands_of, open_for_reading, read_description
-from hvgui.lab.file.schema import decompress_state, older_checkpoints
+from hvgui.lab.file.schema import decompress_state, last_older_state
 from hvgui.lab.messages.errors import LabError
 from hvgui.requests.balancing.load_balancing import ImplementTip
 from hvgui.requests.core.powershell import is_2012, is_2016, quoted
@@ -164,7 +164,7 @@ def _runbook(parts: list[_Part], until_ns: int, watcher: Watcher | None) -> Runb
 
 def _parts(connection: sqlite3.Connection, line: branches.Line) -> list[_Part]:
     """Return the part that another version of hvgui simulated, if any, and this version's part. Raises LabError."""
-    older = older_checkpoints(connection)
+    older = last_older_state(connection)
     starts = [_first_state(connection, line, number) for number in dict.fromkeys((0, older))]
     lasts = (starts[-1][0] if starts[-1][1] is not None else branches.NO_LIMIT, branches.NO_LIMIT)[-len(starts) :]
     parts: list[_Part] = []

@@ -3,8 +3,8 @@
 With the same numpy version, a lab gives bit-identical results on every system. With another version, sums may differ in
 their last digits. Times then agree to the microsecond, and values to one part in a billion.
 
-States are compared by meaning, not by their encoding. A checkpoint may or may not omit default values, and one that was
-saved before a field existed doesn't contain it.
+States are compared by meaning, not by their encoding. A saved state may or may not omit default values, and one that
+was saved before a field existed doesn't contain it.
 """
 
 from __future__ import annotations
@@ -35,7 +35,7 @@ from hvgui.lab.file.reading import (
     restore_point_on_path,
     restore_world,
 )
-from hvgui.lab.file.schema import decompress_state, older_checkpoints, older_commands
+from hvgui.lab.file.schema import decompress_state, last_older_state, older_commands
 from hvgui.lab.messages.errors import DamagedLabError, LabError
 
 Watcher = Callable[[int, int, str], None]
@@ -108,7 +108,7 @@ def verify(path: Path, watcher: Watcher | None = None) -> Verification:
         ]
         if not numbers:
             raise DamagedLabError(f"{path} is damaged: it has no branch.")
-        other, older = _other_numpy(connection), older_checkpoints(connection)
+        other, older = _other_numpy(connection), last_older_state(connection)
         for place, (number, name) in enumerate(numbers):
             if watcher is not None:
                 watcher(place, len(numbers), name)
@@ -137,7 +137,7 @@ class _Replay:
     ) -> None:
         self._connection = connection
         self._older = older
-        """The number of the last checkpoint that another engine has made."""
+        """The number of the last saved state that another engine has made."""
         self._first_event = 0
         self._to_the_bit = to_the_bit
         self._name = name
@@ -148,16 +148,16 @@ class _Replay:
         self._sink = Recorder()
         self._world, self._behind = self._beginning(path)
         self._commands = 0
-        self._checkpoints = 0
+        self._states = 0
         self._older_commands = 0
-        self._older_checkpoints = 0
+        self._older_states = 0
 
     def run(self) -> BranchVerified:
         """Replay the branch. Raises _DifferenceError at the first difference, LabError if a request can't be
         repeated."""
         commands = commands_of(self._connection, (self._own,), self._behind, self._world.now_ns)
         waiting: LoggedRequest | None = next(commands, None)
-        for number, time_ns, command, size_bytes, packed in self._kept_checkpoints():
+        for number, time_ns, command, size_bytes, packed in self._saved_states():
             if self._is_other:
                 while waiting is not None and waiting.number <= command:
                     waiting = next(commands, None)
@@ -182,18 +182,18 @@ class _Replay:
         """Begin at a later state, because an older version of hvgui made everything before it."""
         self._world, self._sink, self._is_other = saved_world.restore(kept), Recorder(), is_other
         self._first_event = self._world.last_event + 1
-        self._older_checkpoints += is_other
+        self._older_states += is_other
 
     def _verified(self) -> BranchVerified:
         return BranchVerified(
             self._own.branch,
             self._name,
             self._commands,
-            self._checkpoints,
+            self._states,
             len(self._sink.events),
             self._world.now_ns,
             self._older_commands,
-            self._older_checkpoints,
+            self._older_states,
             sum(1 for _ in self._events(0, branches.NO_LIMIT if self._is_other else self._first_event)),
         )
 
@@ -205,7 +205,7 @@ class _Replay:
             )
             kept = restore_point_on_path(self._connection, parents, until_ns=self._own.start_ns)
             self._is_other = kept.is_older or self._begins_older()
-            return restore_world(kept.at_checkpoint() if kept.is_older else kept, path), self._own.behind_command
+            return restore_world(kept.at_saved_state() if kept.is_older else kept, path), self._own.behind_command
         row = self._connection.execute(
             "SELECT number, command, size_bytes, world FROM checkpoint WHERE branch = ?"
             " ORDER BY time_ns, command, number LIMIT 1",
@@ -228,7 +228,7 @@ class _Replay:
         is_older_state = state is not None and state <= self._older
         return is_older_state or (command is not None and command <= older_commands(self._connection))
 
-    def _kept_checkpoints(self) -> Iterator[tuple[Any, ...]]:
+    def _saved_states(self) -> Iterator[tuple[Any, ...]]:
         # Read one at a time, because a week's states together would use too much memory.
         numbers = self._connection.execute(
             "SELECT number FROM checkpoint WHERE branch = ? ORDER BY time_ns, command, number", (self._own.branch,)
@@ -262,7 +262,7 @@ class _Replay:
         if not self._to_the_bit:
             # Continue from the saved state, so that rounding differences don't accumulate over a long lab.
             self._world = saved_world.restore(kept)
-        self._checkpoints += 1
+        self._states += 1
 
     def _compare_events(self) -> None:
         for one, other in itertools.zip_longest(self._events(self._first_event, branches.NO_LIMIT), self._sink.events):

@@ -1,7 +1,7 @@
 """Autosave: saves a running lab. If the file can't be written, the lab continues in memory.
 
 A request is committed before it is acknowledged. Data that results from passing time (events, performance data, the
-current time) is committed with the next request or once a second, whichever comes first. A checkpoint is made whenever
+current time) is committed with the next request or once a second, whichever comes first. A saved state is made whenever
 replaying from the last one would take too much work, which limits the time to open a lab after a crash.
 """
 
@@ -32,12 +32,12 @@ from hvgui.lab.messages.errors import LabError
 from hvgui.requests.core.request import Request
 
 COMMIT_SECONDS = 1.0
-CHECKPOINT_WORK_SECONDS = 0.2
-"""Engine time between checkpoints, and so the most work that going back may have to repeat."""
-WORK_FOR_CHECKPOINT = 6.0
-"""Minimum engine time per second spent on making a checkpoint. With 8,000 VMs, one takes a tenth of a second."""
-CHECKPOINT_SECONDS = 60.0
-"""Wall time after which a checkpoint is made if anything has changed."""
+SAVE_STATE_WORK_SECONDS = 0.2
+"""Engine time between saved states, and so the most work that going back may have to repeat."""
+WORK_PER_SAVE_SECOND = 6.0
+"""Minimum engine time per second spent on making a saved state. With 8,000 VMs, one takes a tenth of a second."""
+SAVE_STATE_SECONDS = 60.0
+"""Wall time after which a saved state is made if anything has changed."""
 
 _FAILURES = (sqlite3.Error, OSError, LabError, ValueError, TypeError, OverflowError)
 """Disk errors, and errors from invalid rows in an untrusted file. Neither may stop the engine."""
@@ -94,15 +94,15 @@ class Autosave:
         self._events: list[Event] = []
         self._batch: list[_Asked] = []
         self._fine, self._coarse = _Rows(), _Rows()
-        self._committed_at = self._checkpoint_at = clock()
-        self._kept_ns = self._checkpoint_ns = kept_ns
+        self._committed_at = self._state_saved_at = clock()
+        self._kept_ns = self._saved_state_ns = kept_ns
         self._commands_behind = 0
         self._work_behind = 0.0
         self._making: _Making | None = None
         self._thinning: Iterator[bool] | None = None
         """The thinning of older graph history that is in progress."""
         self._thinned_ns = 0
-        self._checkpoint_cost_seconds = 0.0
+        self._save_cost_seconds = 0.0
         self.failure: str | None = None
         """A sentence on why nothing is saved anymore. The session reports it once."""
         self.goes_on_in_memory = goes_on_in_memory
@@ -203,7 +203,7 @@ class Autosave:
     def keep_present(self, world: World) -> None:
         """Save the present state before going to another moment."""
         if self._has_moved(world):
-            self.checkpoint(world)
+            self.save_state(world)
         else:
             self.commit(world.now_ns)
 
@@ -233,7 +233,7 @@ class Autosave:
         """Write what is due. `is_idle`: nothing will happen for a while."""
         if self._file is None:
             return
-        if self._making is None and self._checkpoint_is_due(world):
+        if self._making is None and self._is_save_due(world):
             self._making = self._made(in_pieces(world), world)
         if self._making is not None:
             self._go_on_making(self._making)
@@ -242,7 +242,7 @@ class Autosave:
         if world.now_ns != self._kept_ns and (is_idle or self._clock() - self._committed_at >= COMMIT_SECONDS):
             self.commit(world.now_ns)
 
-    def checkpoint(self, world: World) -> bool:
+    def save_state(self, world: World) -> bool:
         """Save the present state at once. Returns whether that was possible.
 
         It isn't possible while requests are undone. The present is then on the way to a state that is already saved,
@@ -263,19 +263,19 @@ class Autosave:
         return making
 
     def _begin_behind(self, now_ns: int) -> None:
-        """Restart counting the work since the last checkpoint from this moment."""
-        self._checkpoint_at = self._clock()
-        self._checkpoint_ns, self._commands_behind, self._work_behind = now_ns, 0, 0.0
+        """Restart counting the work since the last saved state from this moment."""
+        self._state_saved_at = self._clock()
+        self._saved_state_ns, self._commands_behind, self._work_behind = now_ns, 0, 0.0
 
     def _go_on_making(self, making: _Making) -> bool:
-        """Encode the next piece, and write the checkpoint after the last one. Returns False if writing fails."""
+        """Encode the next piece, and write the saved state after the last one. Returns False if writing fails."""
         began = time.thread_time()
         data = next(making.pieces)
         if not data:
             return True
         self._making = None
-        is_kept = self._attempt(lambda file: self._write_checkpoint(file, making, data))
-        self._checkpoint_cost_seconds = time.thread_time() - began
+        is_kept = self._attempt(lambda file: self._write_saved_state(file, making, data))
+        self._save_cost_seconds = time.thread_time() - began
         return is_kept
 
     def _begin_thinning(self, now_ns: int) -> None:
@@ -301,7 +301,7 @@ class Autosave:
         Raises LabError, in which case nothing changes.
         """
         if self._file is not None and self._file.lies_at(path):
-            self.checkpoint(world)
+            self.save_state(world)
             return
         lock = LabLock.taken(path)
         if lock is None:
@@ -317,12 +317,12 @@ class Autosave:
     def close(self, world: World | None) -> None:
         """Save the present state and close the file."""
         if world is not None and self._file is not None and self._has_moved(world):
-            self.checkpoint(world)
+            self.save_state(world)
         self._leave()
 
     def _copied(self, path: Path, world: World) -> LabFile:
         # If the file fails during this, the lab is copied from memory.
-        if not (self.checkpoint(world) or self.checkpoint(world)) or self._file is None:
+        if not (self.save_state(world) or self.save_state(world)) or self._file is None:
             raise LabError(self.failure or "Can't save the lab.")
         file = self._file
         file.copy_to(path)
@@ -333,14 +333,14 @@ class Autosave:
             raise LabError(f"Can't save the lab as {path} because {why}.") from error
 
     def _has_moved(self, world: World) -> bool:
-        return world.now_ns != self._checkpoint_ns or self._commands_behind > 0
+        return world.now_ns != self._saved_state_ns or self._commands_behind > 0
 
-    def _checkpoint_is_due(self, world: World) -> bool:
+    def _is_save_due(self, world: World) -> bool:
         if self._file is not None and self._file.undone:
             return False
-        if self._work_behind >= max(CHECKPOINT_WORK_SECONDS, WORK_FOR_CHECKPOINT * self._checkpoint_cost_seconds):
+        if self._work_behind >= max(SAVE_STATE_WORK_SECONDS, WORK_PER_SAVE_SECOND * self._save_cost_seconds):
             return self._has_moved(world)
-        return self._clock() - self._checkpoint_at >= CHECKPOINT_SECONDS and self._has_moved(world)
+        return self._clock() - self._state_saved_at >= SAVE_STATE_SECONDS and self._has_moved(world)
 
     def _write(self, file: LabFile, now_ns: int | None) -> None:
         if self._events:
@@ -351,9 +351,9 @@ class Autosave:
         self._events.clear()
         self._batch.clear()
 
-    def _write_checkpoint(self, file: LabFile, making: _Making, data: bytes) -> None:
+    def _write_saved_state(self, file: LabFile, making: _Making, data: bytes) -> None:
         self.flush_samples()
-        file.add_checkpoint(making.time_ns, data, command=making.command, work_seconds=making.work_seconds)
+        file.add_saved_state(making.time_ns, data, command=making.command, work_seconds=making.work_seconds)
 
     def _attempt(self, write: Callable[[LabFile], object]) -> bool:
         """Try a write at the current location and return whether it succeeded. If not, the lab continues in memory."""
@@ -432,7 +432,7 @@ def create_lab_file(path: Path, world: World, *, name: str, seed: int) -> LabFil
     """Create a lab file for a simulation. Raises LabError without leaving a file."""
     file = LabFile.create(path, name=name, seed=seed, start_ns=world.now_ns)
     try:
-        file.add_checkpoint(world.now_ns, snapshot(world))
+        file.add_saved_state(world.now_ns, snapshot(world))
         # This keeps the start of the lab safe if the log is ever lost or damaged.
         file.commit(into_file=True)
     except (OSError, sqlite3.Error) as error:

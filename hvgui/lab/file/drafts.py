@@ -94,7 +94,7 @@ def finish_draft(draft: Path) -> None:
     if found != ("ok",):
         raise LabError(f"{draft} is damaged: {found[0]}.")
     kept = read_lab(draft)
-    restore_world(kept.at_checkpoint(), draft)
+    restore_world(kept.at_saved_state(), draft)
 
 
 def put_in_place(draft: Path, target: Path) -> None:

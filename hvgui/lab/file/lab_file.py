@@ -1,6 +1,6 @@
 """A lab file that is open for writing: requests, events, performance data, and which saved states to keep.
 
-Going back to a moment costs the engine time needed to replay from the previous checkpoint. A checkpoint is therefore
+Going back to a moment costs the engine time needed to replay from the previous saved state. A saved state is therefore
 only deleted if replaying between its neighbors stays within an acceptable waiting time.
 """
 
@@ -30,7 +30,7 @@ from hvgui.lab.file.schema import (
     compress_state,
     create_tables,
     file_exists,
-    older_checkpoints,
+    last_older_state,
     record_engine_version,
 )
 from hvgui.lab.messages.errors import LabError
@@ -47,18 +47,18 @@ _MAX_ARRANGEMENT_LETTERS = 4 * 1024 * 1024
 NEWEST = 2
 """This many are always kept, so that there is a fallback if the newest is damaged."""
 FINE_AGE_NS = 3_600 * NANOSECONDS
-"""Checkpoints younger than this are kept closer together."""
+"""Saved states younger than this are kept closer together."""
 FINE_GAP_NS = 60 * NANOSECONDS
 MIN_GAP_NS = 600 * NANOSECONDS
 AGE_PER_GAP = 16
-"""The gap between checkpoints is at most a sixteenth of their age, so a week needs about a hundred."""
+"""The gap between saved states is at most a sixteenth of their age, so a week needs about a hundred."""
 MAX_WORK_SECONDS = 0.3
-"""Maximum engine time between two checkpoints, which limits how long a replay takes."""
+"""Maximum engine time between two saved states, which limits how long a replay takes."""
 MAX_BYTES = 120 * 1024 * 1024
-"""If a branch's checkpoints are larger than this in total, they may be further apart."""
+"""If a branch's saved states are larger than this in total, they may be further apart."""
 
 _GIVEN_UP = 60.0
-"""With more work than this between checkpoints, going back would take too long, so a large file is preferred."""
+"""With more work than this between saved states, going back would take too long, so a large file is preferred."""
 
 
 class LabFile:
@@ -170,7 +170,7 @@ class LabFile:
             ((*row, checksum(row)) for row in rows),
         )
 
-    def add_checkpoint(
+    def add_saved_state(
         self, time_ns: int, world: bytes, *, command: int | None = None, work_seconds: float = 0.0
     ) -> None:
         """Save a state of the simulation after a request, and delete old ones that aren't needed anymore.
@@ -379,14 +379,14 @@ class SavedStateMark(NamedTuple):
 
 
 def superfluous_states(
-    checkpoints: list[SavedStateMark], most_work_seconds: float = MAX_WORK_SECONDS
+    states: list[SavedStateMark], max_work_seconds: float = MAX_WORK_SECONDS
 ) -> dict[int, tuple[int, float]]:
     """Return the numbers of saved states that can be deleted, with the next state and the time that replaying up to it
     takes.
 
     The first one, which is the start of the lab, is always kept.
     """
-    kept = list(checkpoints)
+    kept = list(states)
     if not kept:
         return {}
     now_ns = kept[-1].time_ns
@@ -396,7 +396,7 @@ def superfluous_states(
         one, behind = kept[place], kept[place + 1]
         work_seconds = one.work_seconds + behind.work_seconds
         if behind.time_ns - kept[place - 1].time_ns < _gap_ns(now_ns - one.time_ns) and (
-            work_seconds < most_work_seconds
+            work_seconds < max_work_seconds
         ):
             gone[one.number] = (behind.number, work_seconds)
             kept[place + 1] = behind._replace(work_seconds=work_seconds)
@@ -420,7 +420,7 @@ def thin_saved_states(connection: sqlite3.Connection, branch: int) -> None:
     rows = connection.execute(
         "SELECT number, time_ns, work_seconds, length(world) FROM checkpoint WHERE branch = ? AND number > ?"
         " ORDER BY time_ns, command, number",
-        (branch, older_checkpoints(connection)),
+        (branch, last_older_state(connection)),
     )
     marks = [SavedStateMark(*row) for row in rows]
     for number, (behind, work_seconds) in _superfluous_within(marks, MAX_BYTES).items():

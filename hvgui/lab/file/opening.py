@@ -25,7 +25,7 @@ def resume_world(kept: RestorePoint, path: Path) -> tuple[World, RestorePoint]:
     except DamagedLabError:
         if kept.is_exact:
             raise
-        state = kept.at_checkpoint()
+        state = kept.at_saved_state()
         return restore_world(state, path), state
 
 
@@ -34,7 +34,7 @@ def last_saved_world(path: Path) -> World:
     return resume_world(read_lab(path), path)[0]
 
 
-def continue_with_this_version(keeper: Autosave, world: World, before: RestorePoint, kept: RestorePoint) -> str:
+def continue_with_this_version(autosave: Autosave, world: World, before: RestorePoint, kept: RestorePoint) -> str:
     """Continue the lab with this version, and return a notice for the user.
 
     What can't be replayed stays on its branch.
@@ -46,14 +46,14 @@ def continue_with_this_version(keeper: Autosave, world: World, before: RestorePo
         "from there. Earlier moments can be shown if their state was saved, but earlier commands can't be undone."
     )
     if kept != before:
-        parted = keeper.record(lambda file: _part(file, kept))
+        parted = autosave.record(lambda file: _part(file, kept))
         number = len(before.commands)
         asked = "The last command, which" if number == 1 else f"The last {number} commands, which"
         words += f" {asked} this version can't repeat, "
         words += f"{'was' if number == 1 else 'were'} moved to a separate branch."
         if parted:
-            keeper.begin_at(world)
-    keeper.checkpoint(world)
+            autosave.begin_at(world)
+    autosave.save_state(world)
     return words
 
 

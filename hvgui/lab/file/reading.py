@@ -33,7 +33,7 @@ from hvgui.lab.file.schema import (
     check_schema,
     decompress_state,
     has_valid_checksum,
-    older_checkpoints,
+    last_older_state,
     older_commands,
     version_of,
 )
@@ -54,7 +54,7 @@ _MAX_CAUSES = 100
 MAX_SECONDS = 8.0
 """Measured in processor time, so that a busy machine doesn't open a lab at an earlier moment than it was left at.
 
-Checkpoints are a quarter of a second of engine time apart, so a file that needs this much has been tampered with.
+Saved states are a quarter of a second of engine time apart, so a file that needs this much has been tampered with.
 Callers that show progress and can cancel don't need the limit.
 """
 
@@ -91,9 +91,9 @@ class RestorePoint(msgspec.Struct, frozen=True):
     undone: int = 0
     """The first command on the branch's line that is currently undone. 0: none is."""
     checkpoint_command: int = 0
-    """The last command that the checkpoint contains."""
+    """The last command that the saved state contains."""
     is_older: bool = False
-    """Whether another engine version made the checkpoint, so that replaying from it may give different results."""
+    """Whether another engine version made the saved state, so that replaying from it may give different results."""
     earlier: tuple[Event, ...] = ()
     """See `Opening.earlier`. Only read for the end of a lab."""
 
@@ -102,7 +102,7 @@ class RestorePoint(msgspec.Struct, frozen=True):
         """Return whether replaying gives exactly the same state."""
         return not self.is_older or (not self.commands and self.reached_ns == self.checkpoint_ns)
 
-    def at_checkpoint(self) -> RestorePoint:
+    def at_saved_state(self) -> RestorePoint:
         """Return what is needed to restore the saved state itself."""
         last = self.checkpoint_command
         return msgspec.structs.replace(self, commands=(), reached_ns=self.checkpoint_ns, last_command=last)
@@ -187,7 +187,7 @@ def restore_point_at(connection: sqlite3.Connection, place: PathMoment) -> Resto
 
 def restore_point_on_path(connection: sqlite3.Connection, line: Line, *, until_ns: int) -> RestorePoint:
     """Return what is needed to restore the end of a line of history."""
-    number, checkpoint_ns, command, world = _newest_checkpoint(connection, line)
+    number, checkpoint_ns, command, world = _newest_saved_state(connection, line)
     commands = tuple(commands_of(connection, line, command, checkpoint_ns))
     last_ns = commands[-1].time_ns if commands else checkpoint_ns
     return RestorePoint(
@@ -200,13 +200,13 @@ def restore_point_on_path(connection: sqlite3.Connection, line: Line, *, until_n
         events=last_events(connection, line),
         checkpoint_command=command,
         # Undone requests may be on a separate branch, after a state saved by this engine.
-        is_older=number <= older_checkpoints(connection)
+        is_older=number <= last_older_state(connection)
         or any(one.number <= older_commands(connection) for one in commands[:1]),
     )
 
 
-def _newest_checkpoint(connection: sqlite3.Connection, line: Line) -> tuple[int, int, int, bytes]:
-    """Return the newest checkpoint's number, time, last included command, and world as bytes."""
+def _newest_saved_state(connection: sqlite3.Connection, line: Line) -> tuple[int, int, int, bytes]:
+    """Return the newest saved state's number, time, last included command, and world as bytes."""
     for stretch in line:
         row = connection.execute(
             "SELECT number, time_ns, command, size_bytes, world FROM checkpoint"
@@ -304,18 +304,20 @@ def restore_world(
     path: Path,
     clock: Callable[[], float] = time.thread_time,
     *,
-    most_seconds: float = MAX_SECONDS,
-    tell: Callable[[float], None] | None = None,
+    max_seconds: float = MAX_SECONDS,
+    on_progress: Callable[[float], None] | None = None,
 ) -> World:
-    """Return the simulation at the last saved moment. `tell` receives the progress, 0..1.
+    """Return the simulation at the last saved moment. `on_progress` receives the progress, 0..1.
 
-    Raises DamagedLabError if the file's parts are inconsistent, and any LabError that `clock` or `tell` raise.
+    Raises DamagedLabError if the file's parts are inconsistent, and any LabError that `clock` or `on_progress` raise.
     """
     try:
         world = saved_world.restore(kept.world)
         if world.now_ns != kept.checkpoint_ns:
             raise LabError("a state doesn't match the recorded moment.")
-        replay(world, kept.commands, kept.reached_ns, deadline=clock() + most_seconds, clock=clock, tell=tell)
+        replay(
+            world, kept.commands, kept.reached_ns, deadline=clock() + max_seconds, clock=clock, on_progress=on_progress
+        )
     except RestoreCanceledError:
         raise
     except (LabError, ValueError) as error:
@@ -332,7 +334,7 @@ def replay(
     *,
     deadline: float = float("inf"),
     clock: Callable[[], float] = time.thread_time,
-    tell: Callable[[float], None] | None = None,
+    on_progress: Callable[[float], None] | None = None,
 ) -> None:
     """Make the requests in their order, and continue to the end. Raises LabError.
 
@@ -344,8 +346,8 @@ def replay(
     from_ns = world.now_ns
 
     def is_late() -> bool:
-        if tell is not None:
-            tell((world.now_ns - from_ns) / max(1, until_ns - from_ns))
+        if on_progress is not None:
+            on_progress((world.now_ns - from_ns) / max(1, until_ns - from_ns))
         return clock() >= deadline
 
     for command in commands:

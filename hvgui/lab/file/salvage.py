@@ -71,17 +71,17 @@ MAX_SECONDS_A_BRANCH = 2.0
 _SHARE_OF_READING = 0.6
 """The approximate share of reading in the total work. The rest is replaying."""
 Row = tuple[Any, ...]
-Tell = Callable[[float], None]
+ProgressCallback = Callable[[float], None]
 """Called with the progress, 0..1. Raises JourneyCancelledError to cancel."""
 _T = TypeVar("_T")
 _log = logging.getLogger(__name__)
 
 
-def salvage(path: Path, to: Path, tell: Tell = lambda _: None) -> Salvage:
+def salvage(path: Path, to: Path, on_progress: ProgressCallback = lambda _: None) -> Salvage:
     """See Session.salvage.
 
-    Raises LabError if nothing can be read, the new file can't be written, or `tell` raises one to cancel. No file is
-    left behind then.
+    Raises LabError if nothing can be read, the new file can't be written, or `on_progress` raises one to cancel. No
+    file is left behind then.
     """
     path, to = path.absolute(), to.absolute()
     if to.exists():
@@ -100,7 +100,7 @@ def salvage(path: Path, to: Path, tell: Tell = lambda _: None) -> Salvage:
         except OSError as error:
             raise LabError(f"Can't read {path}: {error.strerror or error}.") from error
         with as_lab_errors(path), contextlib.closing(sqlite3.connect(copy, isolation_level=None)) as source:
-            return _salvaged(source, path, to, tell)
+            return _salvaged(source, path, to, on_progress)
 
 
 def _check(path: Path) -> None:
@@ -114,18 +114,18 @@ def _check(path: Path) -> None:
             raise
 
 
-def _salvaged(source: sqlite3.Connection, path: Path, to: Path, tell: Tell) -> Salvage:
+def _salvaged(source: sqlite3.Connection, path: Path, to: Path, on_progress: ProgressCallback) -> Salvage:
     harden(source)
     # Indexes aren't used, because they may be the damaged part.
     with contextlib.suppress(sqlite3.Error):
         source.execute("PRAGMA query_only = ON")
-    found = _Found(source, path, tell)
+    found = _Found(source, path, on_progress)
     found.read()
     try:
         with locked_draft(to) as draft:
             with contextlib.closing(sqlite3.connect(draft, isolation_level=None)) as target:
                 found.write(target)
-            report = _cut_to_what_replays(draft, found, path, to, tell)
+            report = _cut_to_what_replays(draft, found, path, to, on_progress)
             put_in_place(draft, to)
     except (OSError, sqlite3.Error) as error:
         raise LabError(f"Can't write {to} because {write_failure_reason(error, to.parent)}.") from error
@@ -135,17 +135,17 @@ def _salvaged(source: sqlite3.Connection, path: Path, to: Path, tell: Tell) -> S
 class _Found:
     """What could be read, table by table."""
 
-    def __init__(self, source: sqlite3.Connection, path: Path, tell: Tell) -> None:
+    def __init__(self, source: sqlite3.Connection, path: Path, on_progress: ProgressCallback) -> None:
         self._source = source
         self._path = path
-        self._tell = tell
+        self._on_progress = on_progress
         self._read_tables = 0
         self.facts: dict[str, str] = {}
         self.branches: dict[int, tuple[Any, ...]] = {}
         self.commands: dict[int, LoggedRequest] = {}
         self.command_rows: list[tuple[Any, ...]] = []
         self.events: list[tuple[Any, ...]] = []
-        self.checkpoints: list[tuple[Any, ...]] = []
+        self.states: list[tuple[Any, ...]] = []
         self.samples: list[tuple[Any, ...]] = []
         self.vm_samples: list[tuple[Any, ...]] = []
         self.lost: dict[str, int] = {}
@@ -170,10 +170,10 @@ class _Found:
                 "arrangement",
             )
         }
-        self.checkpoints = self._all(ours, "checkpoint", version, None)
-        if not self.checkpoints:
+        self.states = self._all(ours, "checkpoint", version, None)
+        if not self.states:
             raise LabError(f"Can't recover {self._path} because it doesn't contain a readable state of the cluster.")
-        cluster = _cluster_in(self.checkpoints[0]) if version == 1 else None
+        cluster = _cluster_in(self.states[0]) if version == 1 else None
         for row in self._all(ours, "branch", version, cluster):
             self.branches[row[0]] = row
         self.command_rows = self._all(ours, "command", version, cluster)
@@ -214,7 +214,7 @@ class _Found:
             try:
                 question = f"SELECT {columns} FROM {table} ORDER BY {by} LIMIT {MAX_ROWS}"  # noqa: S608 - our own words
                 for row in self._source.execute(question):
-                    self._tell(_SHARE_OF_READING * self._read_tables / (len(_WORDS) + 1))
+                    self._on_progress(_SHARE_OF_READING * self._read_tables / (len(_WORDS) + 1))
                     mark = row[: len(key.split(", "))]
                     if mark in seen:
                         # Backward: the forward pass got this far. Forward: the pages form a cycle.
@@ -234,7 +234,7 @@ class _Found:
 
     def _mend_branches(self) -> None:
         """Recreate lost branches that rows refer to, each starting at its first saved state."""
-        for row in self.checkpoints:
+        for row in self.states:
             branch, time_ns = row[1], row[2]
             if branch not in self.branches:
                 self.lost["branch"] = self.lost.get("branch", 0) + 1
@@ -245,7 +245,7 @@ class _Found:
 
     def lived(self) -> set[int]:
         """Return the branches that have data of their own. The others only repeat their parents up to some moment."""
-        return {row[1] for row in (*self.command_rows, *self.checkpoints)} & self.branches.keys()
+        return {row[1] for row in (*self.command_rows, *self.states)} & self.branches.keys()
 
     def write(self, target: sqlite3.Connection) -> None:
         """Write the recovered data into an empty database."""
@@ -253,13 +253,13 @@ class _Found:
         create_tables(target)
         lived = self.facts.get("branch", "")
         if not (lived.isdigit() and int(lived) in self.branches):
-            self.facts["branch"] = str(max(row[1] for row in self.checkpoints))
+            self.facts["branch"] = str(max(row[1] for row in self.states))
         target.executemany("INSERT INTO lab VALUES (?, ?)", self.facts.items())
         for table, rows in (
             ("branch", list(self.branches.values())),
             ("command", self.command_rows),
             ("event", self.events),
-            ("checkpoint", self.checkpoints),
+            ("checkpoint", self.states),
             ("sample", self.samples),
             ("vm_sample", self.vm_samples),
         ):
@@ -293,7 +293,7 @@ def _event(row: tuple[Any, ...]) -> tuple[Any, ...]:
     return row
 
 
-def _checkpoint(row: tuple[Any, ...]) -> tuple[Any, ...]:
+def _saved_state(row: tuple[Any, ...]) -> tuple[Any, ...]:
     number, branch, time_ns, command, _, work_seconds, size_bytes, world = row
     _check_whole(number, branch, time_ns, command, size_bytes)
     restored = saved_world.restore(decompress_state(world, int(size_bytes)))
@@ -315,7 +315,7 @@ def _vm_samples(row: tuple[Any, ...]) -> tuple[Any, ...]:
 
 
 def _cluster_in(row: Row) -> Cluster:
-    """The cluster of a checkpoint that has been checked."""
+    """The cluster of a saved state that has been checked."""
     return saved_world.restore(decompress_state(row[7], int(row[6]))).cluster
 
 
@@ -323,13 +323,13 @@ _CHECKS: dict[str, Callable[[Row], Row]] = {
     "branch": _branch,
     "command": _command,
     "event": _event,
-    "checkpoint": _checkpoint,
+    "checkpoint": _saved_state,
     "sample": _samples,
     "vm_sample": _vm_samples,
 }
 
 
-def _cut_to_what_replays(draft: Path, found: _Found, path: Path, to: Path, tell: Tell) -> Salvage:
+def _cut_to_what_replays(draft: Path, found: _Found, path: Path, to: Path, on_progress: ProgressCallback) -> Salvage:
     """Replay every branch of the new file, and truncate it where the replay fails."""
     cut: list[str] = []
     with contextlib.closing(sqlite3.connect(draft, isolation_level=None)) as target:
@@ -337,7 +337,9 @@ def _cut_to_what_replays(draft: Path, found: _Found, path: Path, to: Path, tell:
         lived = sorted(found.lived())
         for place, number in enumerate(lived):
             # The user may also cancel in the middle of a replay.
-            still = partial(_tell_still, tell, _SHARE_OF_READING + (1.0 - _SHARE_OF_READING) * place / len(lived))
+            still = partial(
+                _repeat_progress, on_progress, _SHARE_OF_READING + (1.0 - _SHARE_OF_READING) * place / len(lived)
+            )
             still(0.0)
             with contextlib.suppress(DamagedLabError):
                 sentence = _cut(target, number, path, still, is_whole=not lost_commands)
@@ -353,17 +355,19 @@ def _cut_to_what_replays(draft: Path, found: _Found, path: Path, to: Path, tell:
         commands_lost=lost_commands + len(found.command_rows) - commands,
         events_read=len(found.events),
         events_lost=found.lost.get("event", 0),
-        checkpoints_read=len(found.checkpoints),
+        checkpoints_read=len(found.states),
         checkpoints_lost=found.lost.get("checkpoint", 0),
         sentences=(*_sentences(found), *cut),
     )
 
 
-def _tell_still(tell: Tell, fraction: float, _of_replay: float) -> None:
-    tell(fraction)
+def _repeat_progress(on_progress: ProgressCallback, fraction: float, _of_replay: float) -> None:
+    on_progress(fraction)
 
 
-def _cut(target: sqlite3.Connection, branch: int, path: Path, tell: Tell, *, is_whole: bool) -> str | None:
+def _cut(
+    target: sqlite3.Connection, branch: int, path: Path, on_progress: ProgressCallback, *, is_whole: bool
+) -> str | None:
     """Truncate a branch where its replay fails, and return what was lost.
 
     Raises DamagedLabError if the branch can't be reached at all.
@@ -374,7 +378,7 @@ def _cut(target: sqlite3.Connection, branch: int, path: Path, tell: Tell, *, is_
         behind = [command.number for command in kept.commands]
         if not is_whole and behind != list(range(behind[0], behind[0] + len(behind)) if behind else []):
             raise LabError("a command in between is missing")
-        restore_world(kept, path, most_seconds=MAX_SECONDS_A_BRANCH, tell=tell)
+        restore_world(kept, path, max_seconds=MAX_SECONDS_A_BRANCH, on_progress=on_progress)
     except RestoreCanceledError:
         raise
     except (LabError, *_SENSELESS) as error:

@@ -11,14 +11,14 @@
 - `vm_sample`: the same for each VM (see `metric_chunks`).
 - `undo_step`: the commands that are undone together with an earlier one, because one click has sent them all.
 
-A past world is the newest checkpoint before that moment on its line, plus the commands after it. Undo, rewind and
+A past world is the newest saved state before that moment on its line, plus the commands after it. Undo, rewind and
 branches therefore need no extra table. Journal and event rows carry a checksum.
 
-Checkpoints and samples are packed with zlib, which has a checksum of its own.
+Saved states and samples are packed with zlib, which has a checksum of its own.
 
-The lab records which engine generation runs it (`engine`), the newest checkpoint made by another generation
-(`older_until`), and the newest command given to another generation (`older_command`). Replaying from such a checkpoint
-could silently give a different world than it did originally. Only the checkpoint itself is reliable.
+The lab records which engine generation runs it (`engine`), the newest saved state made by another generation
+(`older_until`), and the newest command given to another generation (`older_command`). Replaying from such a saved state
+could silently give a different world than it did originally. Only the saved state itself is reliable.
 """
 
 from __future__ import annotations
@@ -103,7 +103,7 @@ _READ_VERSION_AT, _USER_VERSION_AT, _APPLICATION_ID_AT = 19, 60, 68
 Cell = int | float | str | bytes | None
 
 MAX_WORLD_BYTES = 256 * 1024 * 1024
-"""A checkpoint of 64 nodes and 8,000 VMs takes some ten megabytes."""
+"""A saved state of 64 nodes and 8,000 VMs takes some ten megabytes."""
 
 FACTS = {"engine": str(GENERATION)}
 """The facts of a new lab."""
@@ -233,12 +233,12 @@ def decompress_state(data: bytes, size_bytes: int) -> bytes:
 def record_engine_version(connection: sqlite3.Connection) -> None:
     """Record that this version continues the lab. Raises sqlite3.Error."""
     if _number(connection, "engine") != GENERATION:
-        older = {"older_until": older_checkpoints(connection), "older_command": older_commands(connection)}
+        older = {"older_until": last_older_state(connection), "older_command": older_commands(connection)}
         for key, value in {**FACTS, **{name: str(number) for name, number in older.items()}}.items():
             connection.execute("INSERT OR REPLACE INTO lab VALUES (?, ?)", (key, value))
 
 
-def older_checkpoints(connection: sqlite3.Connection) -> int:
+def last_older_state(connection: sqlite3.Connection) -> int:
     """Return up to which number saved states come from another version. 0: none. Raises ValueError."""
     if _number(connection, "engine") == GENERATION:
         return _number(connection, "older_until")

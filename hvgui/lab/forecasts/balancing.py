@@ -6,7 +6,7 @@ import enum
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.results.balance_plan import BalancePlan, PlannedMove
-from hvgui.engine.balancing.planner import Tell, Wish, plan
+from hvgui.engine.balancing.planner import ProgressCallback, Wish, plan
 from hvgui.engine.balancing.score import present_loads, usual_loads
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import World
@@ -33,16 +33,16 @@ class LoadBasis(enum.Enum):
 
 
 def plan_balance(
-    world: World, wish: Wish, loads: LoadBasis = LoadBasis.USUAL, tell: Tell = lambda _: None
+    world: World, wish: Wish, loads: LoadBasis = LoadBasis.USUAL, on_progress: ProgressCallback = lambda _: None
 ) -> BalancePlan:
-    """Return the plan for a running cluster, without changing it. `tell` receives the progress."""
+    """Return the plan for a running cluster, without changing it. `on_progress` receives the progress."""
     known = present_loads(world) if loads is LoadBasis.NOW else usual_loads(world.cluster)
-    return plan(world.cluster, known, wish, tell)
+    return plan(world.cluster, known, wish, on_progress)
 
 
-def plan_balance_from_state(data: bytes, tell: Tell, wish: Wish, loads: LoadBasis) -> BalancePlan:
+def plan_balance_from_state(data: bytes, on_progress: ProgressCallback, wish: Wish, loads: LoadBasis) -> BalancePlan:
     """Return the plan for a saved state. This runs in a separate process."""
-    return plan_balance(saved_world.restore(data), wish, loads, tell)
+    return plan_balance(saved_world.restore(data), wish, loads, on_progress)
 
 
 def plan_balance_for_cluster(cluster: Cluster, wish: Wish) -> BalancePlan:

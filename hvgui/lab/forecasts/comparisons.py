@@ -57,7 +57,9 @@ def compared_releases() -> tuple[Profile, ...]:
     return tuple(profile for profile in PROFILES.values() if profile.name != TEST_LAB)
 
 
-def releases_from(data: bytes, tell: Callable[[float], None], question: MishapQuestion) -> tuple[ReleaseCourse, ...]:
+def releases_from(
+    data: bytes, on_progress: Callable[[float], None], question: MishapQuestion
+) -> tuple[ReleaseCourse, ...]:
     """Return the comparison for a saved state.
 
     This runs in a separate process. Raises LabError if the failure can't happen to this cluster, because no release
@@ -70,7 +72,7 @@ def releases_from(data: bytes, tell: Callable[[float], None], question: MishapQu
     record, releases = world.cluster.record(), compared_releases()
     found: list[ReleaseCourse] = []
     for profile in releases:
-        tell(len(found) / len(releases))
+        on_progress(len(found) / len(releases))
         found.append(simulate_on_release(record, profile, question, world.seed))
     return tuple(found)
 
@@ -133,10 +135,10 @@ def _ask(world: World, requests: list[Request], told: Recorder) -> None:
             run.apply(world, request, told)
 
 
-def side_by_side_from(data: bytes, tell: Callable[[float], None], question: SideQuestion) -> SideBySide:
+def side_by_side_from(data: bytes, on_progress: Callable[[float], None], question: SideQuestion) -> SideBySide:
     """Return the comparison for a saved state. This runs in a separate process."""
     world = saved_world.restore(data)
-    tell(0.0)
+    on_progress(0.0)
     return side_by_side(world, question)
 
 

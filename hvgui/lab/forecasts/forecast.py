@@ -6,7 +6,7 @@ positions, so a forecast is a range. A handful of runs doesn't reach the ends of
 with measured migrations to within 5 % (blackouts 15 % or 50 ms), so the range is widened by that much. It is valid as
 long as no other request is made in the meantime.
 
-The world is passed as checkpoint bytes, reduced to what the request can affect: out of 8,000 VMs, only those on the
+The world is passed as a saved state, reduced to what the request can affect: out of 8,000 VMs, only those on the
 nodes involved. Every random value is a function of the object's ID, so leaving out other objects doesn't change the
 result.
 

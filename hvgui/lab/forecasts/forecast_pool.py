@@ -36,10 +36,10 @@ WORKERS = 2
 CLOSED = "The lab has been closed."
 
 _T = TypeVar("_T")
-Tell = Callable[[float], None]
+ProgressCallback = Callable[[float], None]
 """Call this often with the progress (0..1). It raises an exception if the result is no longer wanted."""
-Work = Callable[[bytes, Tell], _T]
-"""A question about a world, which it gets as checkpoint bytes."""
+Work = Callable[[bytes, ProgressCallback], _T]
+"""A question about a world, which it gets as a saved state."""
 
 _log = logging.getLogger(__name__)
 
@@ -132,7 +132,7 @@ class ForecastPool:
             if _is_process(executor):
                 answer = executor.submit(_worked, work, data, place)
             else:
-                answer = executor.submit(work, data, _teller(self._courses, place, self._pause_in_thread()))
+                answer = executor.submit(work, data, _progress_callback(self._courses, place, self._pause_in_thread()))
         except (OSError, RuntimeError) as error:
             if self._fall_back(error):
                 return self.beside(work, data)
@@ -317,20 +317,22 @@ def _carried(kept: RestorePoint, path: Path, place: int) -> bytes:
 def _go(courses: SharedProgress, kept: RestorePoint, path: Path, place: int, pause: Callable[[], None]) -> bytes:
     if not kept.commands and kept.reached_ns == kept.checkpoint_ns:
         return kept.world
-    return saved_world.snapshot(restore_world(kept, path, most_seconds=inf, tell=_teller(courses, place, pause)))
+    return saved_world.snapshot(
+        restore_world(kept, path, max_seconds=inf, on_progress=_progress_callback(courses, place, pause))
+    )
 
 
 def _worked(work: Work[_T], data: bytes, place: int) -> _T:
     """Answer a question. Runs in the worker process."""
-    return work(data, _teller(_Process.courses, place, _drop_if_closed))
+    return work(data, _progress_callback(_Process.courses, place, _drop_if_closed))
 
 
-def _teller(courses: SharedProgress, place: int, pause: Callable[[], None]) -> Tell:
-    def tell(fraction: float) -> None:
-        courses.tell(place, fraction)
+def _progress_callback(courses: SharedProgress, place: int, pause: Callable[[], None]) -> ProgressCallback:
+    def on_progress(fraction: float) -> None:
+        courses.report(place, fraction)
         pause()
 
-    return tell
+    return on_progress
 
 
 def _nobody_asks(_: float) -> None:

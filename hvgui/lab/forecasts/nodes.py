@@ -95,7 +95,7 @@ def forecast_drain(
     left = (_left_behind(fork, drain, told.events) for drain in drains)
     return Forecast(
         result,
-        " ".join(filter(None, (_in_words(result, seconds, ended), *left, worse.warning))),
+        " ".join(filter(None, (_result_text(result, seconds, ended), *left, worse.warning))),
         tuple(dict.fromkeys(problem for outcome in outcomes for problem in outcome.problems)),
         duration_seconds=Span(seconds, seconds * (1.0 - SHARE), seconds * (1.0 + SHARE)),
         tasks=ended,
@@ -120,7 +120,7 @@ def _left_behind(fork: World, request: Drain, events: Sequence[Event]) -> str:
     return stay_texts(fork.cluster, still_there(fork.cluster, request.node), fork.missing)
 
 
-def _in_words(result: str, seconds: float, ended: Sequence[Task]) -> str:
+def _result_text(result: str, seconds: float, ended: Sequence[Task]) -> str:
     moved = len({task.vm for task in ended if task.state is TaskState.SUCCEEDED})
     vms = "1 virtual machine will move" if moved == 1 else f"{moved:,} virtual machines will move"
     match result:
@@ -261,7 +261,7 @@ def _vms(count: int) -> str:
     return "1 virtual machine" if count == 1 else f"{count} virtual machines"
 
 
-def forecast_destinations(world: World, tell: Callable[[float], None] = lambda _: None) -> dict[VmId, NodeId]:
+def forecast_destinations(world: World, on_progress: Callable[[float], None] = lambda _: None) -> dict[VmId, NodeId]:
     """Return the next node of each VM that will leave its node if no further request is made. The simulation isn't
     changed."""
     fork, sink, deadline = world.fork(), Silent(), time.process_time() + MAX_DESTINATION_SECONDS
@@ -272,7 +272,7 @@ def forecast_destinations(world: World, tell: Callable[[float], None] = lambda _
     while (
         waiting and fork.now_ns < min(end_ns, busy_ns + nanoseconds(_QUIET_SECONDS)) and time.process_time() < deadline
     ):
-        tell(len(found) / (len(found) + len(waiting)))
+        on_progress(len(found) / (len(found) + len(waiting)))
         run.advance_to(fork, fork.now_ns + NANOSECONDS, sink)
         cluster = fork.cluster
         for vm, node in tuple(waiting.items()):
@@ -285,9 +285,9 @@ def forecast_destinations(world: World, tell: Callable[[float], None] = lambda _
     return found
 
 
-def destinations_from_state(data: bytes, tell: Callable[[float], None]) -> dict[VmId, NodeId]:
+def destinations_from_state(data: bytes, on_progress: Callable[[float], None]) -> dict[VmId, NodeId]:
     """Return the landings for a saved state. This runs in a separate process."""
-    return forecast_destinations(saved_world.restore(data), tell)
+    return forecast_destinations(saved_world.restore(data), on_progress)
 
 
 class _Notes(Silent):
@@ -304,7 +304,7 @@ class _Notes(Silent):
             self.last_failover_ns = event.time_ns
 
 
-def milestones(world: World, tell: Callable[[float], None] = lambda _: None) -> Milestones:
+def milestones(world: World, on_progress: Callable[[float], None] = lambda _: None) -> Milestones:
     """Return when what is in progress will end if no further request is made. The simulation isn't changed."""
     fork, notes, began = world.fork(), _Notes(), time.process_time()
     draining = {node.id for node in fork.cluster.nodes.values() if node.drain is DrainState.IN_PROGRESS}
@@ -314,7 +314,7 @@ def milestones(world: World, tell: Callable[[float], None] = lambda _: None) -> 
         used = time.process_time() - began
         if used > MAX_MILESTONE_SECONDS:
             break
-        tell(used / MAX_MILESTONE_SECONDS)
+        on_progress(used / MAX_MILESTONE_SECONDS)
         run.advance_to(fork, fork.now_ns + NANOSECONDS, notes)
         for node in [one for one in draining if one not in fork.drains]:
             draining.remove(node)
@@ -336,6 +336,6 @@ def _nodes_wait(world: World) -> bool:
     return bool(world.missing or world.joining) or has_trouble or is_patched
 
 
-def milestones_from(data: bytes, tell: Callable[[float], None]) -> Milestones:
+def milestones_from(data: bytes, on_progress: Callable[[float], None]) -> Milestones:
     """Return the milestones for a saved state. This runs in a separate process."""
-    return milestones(saved_world.restore(data), tell)
+    return milestones(saved_world.restore(data), on_progress)

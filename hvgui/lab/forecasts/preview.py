@@ -128,9 +128,9 @@ def _value(sample: MetricsSample, metric: Metric) -> float:
     return float(column[row]) if row < len(column) else 0.0
 
 
-def preview_from(data: bytes, tell: Callable[[float], None], *, question: PreviewQuestion) -> Preview:
+def preview_from(data: bytes, on_progress: Callable[[float], None], *, question: PreviewQuestion) -> Preview:
     """Return the preview for a saved state."""
-    return preview(saved_world.restore(data), question, lambda: tell(0.0))
+    return preview(saved_world.restore(data), question, lambda: on_progress(0.0))
 
 
 def preview(

@@ -17,7 +17,7 @@ from hvgui.lab.file.branches import (
 )
 from hvgui.lab.file.lab_file import LabFile
 from hvgui.lab.file.reading import MAX_REQUEST_BYTES
-from hvgui.lab.file.schema import older_checkpoints
+from hvgui.lab.file.schema import last_older_state
 from hvgui.lab.messages.frames import MAX_COMMANDS, BranchMark, CommandMark, Timeline
 
 MAX_TITLE = 300
@@ -101,7 +101,7 @@ class TimelineRecorder:
 
 def _older_until_ns(lab: LabFile, line: Line) -> int:
     """Return the time of the last state on a line that another engine version saved, or -1 if there is none."""
-    last, found = older_checkpoints(lab.connection), -1
+    last, found = last_older_state(lab.connection), -1
     for stretch in line if last else ():
         row = lab.connection.execute(
             "SELECT max(time_ns) FROM checkpoint WHERE branch = ? AND number <= ? AND command <= ? AND time_ns <= ?",

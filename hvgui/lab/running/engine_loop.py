@@ -48,7 +48,7 @@ class EngineLoop:
     def __init__(
         self,
         world: World,
-        keeper: Autosave,
+        autosave: Autosave,
         outbox: Outbox,
         clock: Callable[[], float],
         *,
@@ -67,7 +67,7 @@ class EngineLoop:
         `carrier` replays the past elsewhere, and `wake` is called (on any thread) when its result makes a turn due.
         """
         self.world = world
-        self.keeper = keeper
+        self.autosave = autosave
         self.is_read_only = is_read_only
         self.name = name
         self.has_crashed = False
@@ -75,7 +75,7 @@ class EngineLoop:
         self._clock = clock
         self._work_clock = work_clock if work_clock is not None else clock
         self._reports = reports
-        self._telling = OutboxSink(outbox, keeper, clock)
+        self._sink = OutboxSink(outbox, autosave, clock)
         self._pacer = Pacer()
         self._inbox: deque[Callable[[], None]] = deque()
         self._batch: list[tuple[Future[Receipt], Receipt]] = []
@@ -135,9 +135,9 @@ class EngineLoop:
         title = request.title(self.world.cluster)
         self.asked_ns = self.world.now_ns
         deadline = self._clock() + SLICE_SECONDS
-        outcome = run.apply(self.world, request, self._telling, lambda: self._clock() >= deadline)
+        outcome = run.apply(self.world, request, self._sink, lambda: self._clock() >= deadline)
         joins, self._undo_step = undo_step is not None and undo_step is self._undo_step, undo_step
-        number = self.keeper.command(self.world.now_ns, request, title, joins=joins)
+        number = self.autosave.command(self.world.now_ns, request, title, joins=joins)
         self.past.asked(number, self.world.now_ns, request, title, joins=joins)
         self._settle_until(deadline)
         goes_on = outcome.task in self.world.cluster.tasks or outcome.operation is not None
@@ -203,9 +203,9 @@ class EngineLoop:
                 self._let_time_pass(began)
             self._catch_up_figures()
             self._acknowledge()
-            self._tell()
+            self._publish()
             if not self.is_amid:
-                self.keeper.keep_up(self.world, is_idle=not (self._pacer.playing or self._stepping))
+                self.autosave.keep_up(self.world, is_idle=not (self._pacer.playing or self._stepping))
         except Exception as error:  # noqa: BLE001 - a failure of the engine, whatever it is, must be told
             self._crash(error)
         self._say_what_failed()
@@ -226,8 +226,8 @@ class EngineLoop:
     def _catch_up_figures(self) -> None:
         """Let the graphs reach the moment at which time stops. At a high speed, most seconds aren't sent."""
         stands = not (self._pacer.playing or self._stepping or self.is_amid)
-        if self._telling.has_skipped and stands:
-            self._telling.has_skipped = False
+        if self._sink.has_skipped and stands:
+            self._sink.has_skipped = False
             self._outbox.sample(metrics.metrics_sample(self._shown))
 
     def _show_figures(self) -> None:
@@ -243,9 +243,9 @@ class EngineLoop:
         try:
             if not self.has_crashed:
                 self.settle()
-                self._tell()
+                self._publish()
         finally:
-            self.keeper.close(None if self.has_crashed else self.world)
+            self.autosave.close(None if self.has_crashed else self.world)
 
     def _hear(self, began: float) -> None:
         if began < self._hear_from:
@@ -273,10 +273,10 @@ class EngineLoop:
     def _advance(self, until_ns: int) -> None:
         clock, work_clock = self._clock, self._work_clock
         deadline, started = clock() + SLICE_SECONDS, work_clock()
-        is_there = run.advance_to(self.world, until_ns, self._telling, lambda: clock() >= deadline)
+        is_there = run.advance_to(self.world, until_ns, self._sink, lambda: clock() >= deadline)
         self._settle_until(deadline)
         worked = work_clock() - started
-        self.keeper.worked(worked)
+        self.autosave.worked(worked)
         self._share.worked(worked, clock(), has_more=not is_there)
 
     def _go_to_next_event(self) -> None:
@@ -288,12 +288,12 @@ class EngineLoop:
             if self.world.now_ns >= self._skip_to_ns:
                 self._end_step()
             return
-        before = self._telling.notable
+        before = self._sink.notable
         target_ns = run.next_notable_ns(self.world)
         if target_ns is None:
             target_ns = (self.world.now_ns // NANOSECONDS + 1) * NANOSECONDS
         self._advance(target_ns)
-        if self.world.now_ns >= target_ns or self._telling.notable > before:
+        if self.world.now_ns >= target_ns or self._sink.notable > before:
             self._end_step()
 
     def _end_step(self) -> None:
@@ -303,20 +303,20 @@ class EngineLoop:
 
     def settle(self) -> None:
         """Finish everything at the present moment, so that the lab can be replayed exactly."""
-        run.advance_to(self.world, self.world.now_ns, self._telling)
+        run.advance_to(self.world, self.world.now_ns, self._sink)
         self.is_amid = False
 
     def _settle_until(self, deadline: float) -> None:
         """Settle the instant until the deadline. The rest follows in the next turns."""
         clock = self._clock
-        self.is_amid = not run.advance_to(self.world, self.world.now_ns, self._telling, lambda: clock() >= deadline)
+        self.is_amid = not run.advance_to(self.world, self.world.now_ns, self._sink, lambda: clock() >= deadline)
 
     def _acknowledge(self) -> None:
         if not self._batch:
             return
         batch, self._batch = self._batch, []
         is_kept = not any(receipt.accepted for _, receipt in batch) or (
-            self.keeper.commit(self.world.now_ns) and self.keeper.is_lasting
+            self.autosave.commit(self.world.now_ns) and self.autosave.is_lasting
         )
         for answer, receipt in batch:
             if receipt.accepted and not is_kept:
@@ -324,7 +324,7 @@ class EngineLoop:
             else:
                 resolve_future(answer, receipt)
 
-    def _tell(self) -> None:
+    def _publish(self) -> None:
         shown = self._shown
         self._outbox.publish(shown.now_ns, self._pacer.pace(), shown.cluster.drain_changes())
         timeline = self.past.news()
@@ -352,8 +352,8 @@ class EngineLoop:
         return max(0.0, self._share.left(now), rest_seconds(0.0) - (now - began))
 
     def _say_what_failed(self) -> None:
-        if self.keeper.failure is not None:
-            sentence, self.keeper.failure = self.keeper.failure, None
+        if self.autosave.failure is not None:
+            sentence, self.autosave.failure = self.autosave.failure, None
             self._own_event("lab-file", sentence)
 
     def _crash(self, error: Exception) -> None:
@@ -361,7 +361,7 @@ class EngineLoop:
         self.has_crashed = True
         self.pause()
         batch, self._batch = self._batch, []
-        self.keeper.forget_batch()
+        self.autosave.forget_batch()
         for answer, _ in batch:
             resolve_future(answer, Receipt(False, (STOPPED,)))
         report = write_crash_report(error, self._reports, time_ns=self.world.now_ns, seed=self.world.seed)

@@ -156,11 +156,11 @@ class Outbox:
 
 
 class OutboxSink:
-    """Passes everything on to the outbox and the keeper."""
+    """Passes everything on to the outbox and to autosave."""
 
-    def __init__(self, outbox: Outbox, keeper: Autosave, clock: Callable[[], float]) -> None:
+    def __init__(self, outbox: Outbox, autosave: Autosave, clock: Callable[[], float]) -> None:
         self._outbox = outbox
-        self._keeper = keeper
+        self._autosave = autosave
         self._clock = clock
         self._sample_at = 0.0
         self.notable = 0
@@ -172,7 +172,7 @@ class OutboxSink:
         """See Sink.event."""
         self.notable += 1
         self._outbox.event(event)
-        self._keeper.event(event)
+        self._autosave.event(event)
 
     def task_ended(self, task: Task) -> None:
         """See Sink.task_ended."""
@@ -181,7 +181,7 @@ class OutboxSink:
 
     def tick(self, world: World) -> None:
         """See Sink.tick."""
-        kept = self._keeper.keeps and is_due(world.now_ns)
+        kept = self._autosave.keeps and is_due(world.now_ns)
         now = self._clock()
         shown = (kept or now >= self._sample_at) and self._outbox.takes_next_sample()
         self.has_skipped = not shown
@@ -190,6 +190,6 @@ class OutboxSink:
         sample = metrics.metrics_sample(world)
         if shown:
             self._outbox.sample(sample)
-        self._keeper.sample(sample)
+        self._autosave.sample(sample)
         cost = self._clock() - now
         self._sample_at = now + max(SAMPLE_SECONDS, cost / SAMPLE_SHARE)

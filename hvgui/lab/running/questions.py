@@ -45,16 +45,16 @@ _T = TypeVar("_T")
 class QuestionsOnCopies(ABC):
     """The part of a session that answers questions which take seconds."""
 
-    def __init__(self, forecasters: ForecastPool, reader: Executor) -> None:
-        self._forecasters, self._reader = forecasters, reader
+    def __init__(self, pool: ForecastPool, reader: Executor) -> None:
+        self._pool, self._reader = pool, reader
         self._studies = StudyRunner()
-        self._plans: LongQuestions[BalancePlan] = LongQuestions(forecasters, reader)
-        self._rooms: LongQuestions[RoomLeft | None] = LongQuestions(forecasters, reader)
-        self._pairs: LongQuestions[SideBySide] = LongQuestions(forecasters, reader)
-        self._releases: LongQuestions[tuple[ReleaseCourse, ...]] = LongQuestions(forecasters, reader)
-        self._landings: LongQuestions[dict[VmId, NodeId]] = LongQuestions(forecasters, reader)
-        self._cases: LongQuestions[WhatIfOutcome] = LongQuestions(forecasters, reader)
-        self._milestones: LongQuestions[Milestones] = LongQuestions(forecasters, reader)
+        self._plans: LongQuestions[BalancePlan] = LongQuestions(pool, reader)
+        self._rooms: LongQuestions[RoomLeft | None] = LongQuestions(pool, reader)
+        self._pairs: LongQuestions[SideBySide] = LongQuestions(pool, reader)
+        self._releases: LongQuestions[tuple[ReleaseCourse, ...]] = LongQuestions(pool, reader)
+        self._landings: LongQuestions[dict[VmId, NodeId]] = LongQuestions(pool, reader)
+        self._cases: LongQuestions[WhatIfOutcome] = LongQuestions(pool, reader)
+        self._milestones: LongQuestions[Milestones] = LongQuestions(pool, reader)
         self._waiting: set[Future[Any]] = set()
         """Answers that callers are waiting for."""
 
@@ -103,7 +103,7 @@ class QuestionsOnCopies(ABC):
     def preview(self, question: PreviewQuestion) -> Future[Preview]:
         """Return the performance data that requests would lead to. Each open dialog has its own preview, so the caller
         cancels the one that it no longer needs."""
-        return self._long(LongQuestions(self._forecasters, self._reader), partial(preview_from, question=question))
+        return self._long(LongQuestions(self._pool, self._reader), partial(preview_from, question=question))
 
     def on_each_release(self, question: MishapQuestion) -> Future[tuple[ReleaseCourse, ...]]:
         """Return what a failure would do to the cluster on each release of Windows Server. A newer call cancels an
@@ -125,9 +125,9 @@ class QuestionsOnCopies(ABC):
 class LongQuestions(Generic[_T]):
     """Questions of one type. A newer one cancels the one before. Any thread may call it."""
 
-    def __init__(self, forecasters: ForecastPool, encoder: Executor) -> None:
+    def __init__(self, pool: ForecastPool, encoder: Executor) -> None:
         """`encoder` is the thread that encodes worlds as bytes."""
-        self._forecasters, self._encoder = forecasters, encoder
+        self._pool, self._encoder = pool, encoder
         self._newest = NewestOnly()
         self._lock = threading.Lock()
         self._carried: tuple[Future[_T], RemoteCalculation[_T]] | None = None
@@ -172,7 +172,7 @@ class LongQuestions(Generic[_T]):
         def begin() -> None:
             if answer.done():
                 return
-            carried = self._forecasters.beside(work, data)
+            carried = self._pool.beside(work, data)
             with self._lock:
                 self._carried = (answer, carried)
             answer.add_done_callback(lambda done: _called_off(carried) if done.cancelled() else None)

@@ -82,7 +82,7 @@ class Session(QuestionsOnCopies):
     def __init__(
         self,
         world: World,
-        keeper: Autosave,
+        autosave: Autosave,
         *,
         path: Path,
         name: str,
@@ -99,12 +99,12 @@ class Session(QuestionsOnCopies):
         self._looks = NewestOnly()
         self._loop = EngineLoop(
             world,
-            keeper,
+            autosave,
             self._outbox,
             time.monotonic,
             is_read_only=is_read_only,
             name=name,
-            carrier=self._forecasters.carry,
+            carrier=self._pool.carry,
             wake=self._wake.set,
             reports=path.parent,
             work_clock=time.thread_time,
@@ -112,7 +112,7 @@ class Session(QuestionsOnCopies):
         )
         ended = finished_tasks(world, events)
         self._opening = Opening(world.cluster.record(), world.now_ns, events, name, ended, earlier)
-        self._arrangement = keeper.lab.arrangement if keeper.lab is not None else ""
+        self._arrangement = autosave.lab.arrangement if autosave.lab is not None else ""
         self._is_arrangement_kept = True
         self._thread: threading.Thread | None = None
         self._is_closed = False
@@ -163,7 +163,7 @@ class Session(QuestionsOnCopies):
         if file is None and lock is not None:
             lock.release()
         is_read_only = file is None
-        keeper = Autosave(
+        autosave = Autosave(
             file if file is not None else copy_into_memory(path),
             None if is_read_only else lock,
             time.monotonic,
@@ -171,14 +171,14 @@ class Session(QuestionsOnCopies):
         )
         session = cls(
             world,
-            keeper,
+            autosave,
             path=path,
             name=kept.name or path.stem,
             is_read_only=is_read_only,
             events=tuple(event for event in kept.events if event.serial <= world.last_event),
             earlier=tuple(event for event in before.earlier if event.serial <= world.last_event),
         )
-        session.notice = " ".join(filter(None, (said, continue_with_this_version(keeper, world, before, kept))))
+        session.notice = " ".join(filter(None, (said, continue_with_this_version(autosave, world, before, kept))))
         return session
 
     def opening(self) -> Opening:
@@ -187,19 +187,19 @@ class Session(QuestionsOnCopies):
 
     def must_be_kept(self) -> None:
         """Make the lab fail if its file can't be written, instead of continuing in memory."""
-        self._loop.keeper.goes_on_in_memory = False
+        self._loop.autosave.goes_on_in_memory = False
 
     @property
     def why_lost(self) -> str:
         """Return why the lab file can't be written anymore, as a clause to follow "because". Empty: it can."""
-        return self._loop.keeper.why_lost
+        return self._loop.autosave.why_lost
 
     def start(self) -> None:
         """Start the simulation's thread. Time doesn't pass until `play`."""
         if self._thread is None and not self._is_closed:
             self._thread = threading.Thread(target=self._run, name="hvgui-engine", daemon=True)
             self._thread.start()
-            self._forecasters.warm_up()
+            self._pool.warm_up()
 
     def work(self) -> bool:
         """Run the simulation on the caller's thread instead of `start`, one step at a time. Returns False if there is
@@ -264,7 +264,7 @@ class Session(QuestionsOnCopies):
         self._post(
             partial(self._loop.answer, partial(reduced_state, request=request, variant=variant, at=at), seen), seen
         )
-        return self._forecasters.forecast(seen, request)
+        return self._pool.forecast(seen, request)
 
     def watch_figures(self) -> Future[BalancingMetrics]:
         """Return the loads that load balancing has measured, or the present ones if it's off."""
@@ -281,7 +281,7 @@ class Session(QuestionsOnCopies):
     @property
     def forecasts_in_processes(self) -> bool:
         """Return whether forecasts come from separate processes. False before the first one."""
-        return self._forecasters.are_in_processes
+        return self._pool.are_in_processes
 
     def save_as(self, path: Path) -> Future[Path]:
         """Copy the lab to another file and continue there. The future may have a LabError."""
@@ -303,7 +303,7 @@ class Session(QuestionsOnCopies):
     def _write_arrangement(self) -> None:
         if not self._is_arrangement_kept:
             text, self._is_arrangement_kept = self._arrangement, True
-            self._loop.keeper.record(lambda file: file.keep_arrangement(text))
+            self._loop.autosave.record(lambda file: file.keep_arrangement(text))
 
     def _close_loop(self) -> None:
         """Close the loop, also saving any arrangement that was made just before."""
@@ -405,13 +405,13 @@ class Session(QuestionsOnCopies):
         return answer
 
     @staticmethod
-    def salvage(path: Path, to: Path, tell: Callable[[float], None] = lambda _: None) -> Salvage:
+    def salvage(path: Path, to: Path, on_progress: Callable[[float], None] = lambda _: None) -> Salvage:
         """Recover the readable parts of a damaged lab file into a new file, and report what was lost.
 
-        This is slow, so call it on a thread. `tell` is called with the progress (0..1) and may raise
+        This is slow, so call it on a thread. `on_progress` is called with the progress (0..1) and may raise
         JourneyCancelledError to cancel. Raises LabError if nothing can be read. The damaged file is never changed.
         """
-        return salvage(path, to, tell)
+        return salvage(path, to, on_progress)
 
     def _asked(self, step: Callable[[Future[_T]], None]) -> Future[_T]:
         answer: Future[_T] = Future()
@@ -429,7 +429,7 @@ class Session(QuestionsOnCopies):
                 answer.set_exception(LabError(CLOSED))
         self._studies.close()
         self._reader.shutdown()
-        self._forecasters.close()
+        self._pool.close()
 
     def _end_thread(self, timeout_seconds: float) -> None:
         if self._thread is None:
@@ -443,7 +443,7 @@ class Session(QuestionsOnCopies):
 
     def _move_to(self, path: Path, _: World) -> Path:
         world = self._loop.world
-        self._loop.keeper.move_to(path, world, name=self.name, seed=world.seed)
+        self._loop.autosave.move_to(path, world, name=self.name, seed=world.seed)
         self._is_arrangement_kept = not self._arrangement
         self._write_arrangement()
         self.path, self.is_read_only = path, False

@@ -1,6 +1,6 @@
 """Undo and redo, branches and viewing the past: restores other moments of an open lab.
 
-Every move in time works the same way. The journal says which checkpoint and commands lead to the target, and a
+Every move in time works the same way. The journal says which saved state and commands lead to the target, and a
 background process replays them. The loop handles no messages in the meantime. It then replaces its own world with the
 result, or keeps both if the past is only being viewed.
 """
@@ -34,7 +34,7 @@ from hvgui.lab.file.reading import (
     restore_point_at,
     restore_world,
 )
-from hvgui.lab.file.schema import older_checkpoints
+from hvgui.lab.file.schema import last_older_state
 from hvgui.lab.messages.errors import (
     BRANCH_IN_USE,
     CANCELLED,
@@ -169,7 +169,7 @@ class UndoHistory:
         if lab is None or not lab.undone:
             return
         world = self._loop.world
-        self._loop.keeper.record(lambda file: file.part(world.last_event))
+        self._loop.autosave.record(lambda file: file.part(world.last_event))
         self._settle_down(world)
 
     # Requests from the user
@@ -177,7 +177,7 @@ class UndoHistory:
     def ask(self, step: Callable[[Future[_T]], None], answer: Future[_T]) -> None:
         """Do one of the steps below, and answer with the reason if it fails."""
         try:
-            with as_lab_errors(self._loop.keeper.path):
+            with as_lab_errors(self._loop.autosave.path):
                 step(answer)
         except LabError as error:
             fail_future(answer, error)
@@ -255,7 +255,7 @@ class UndoHistory:
             send_receipt(answer, Receipt(False, (TOO_DEEP,)))
             return
         wanted = name.strip() or f"from {format_clock(place.time_ns)}"
-        is_noted = self._loop.keeper.record(
+        is_noted = self._loop.autosave.record(
             lambda file: file.add_branch(
                 parent=line[0].branch, parent_command=place.last_command, start_ns=place.time_ns, name=wanted
             )
@@ -281,7 +281,7 @@ class UndoHistory:
             return
         place = branches.present_of(lab.connection, branch)
         # A branch from another version continues like a lab that is being opened: this version replays the last part.
-        is_older = bool(older_checkpoints(lab.connection)) and restore_point_at(lab.connection, place).is_older
+        is_older = bool(last_older_state(lab.connection)) and restore_point_at(lab.connection, place).is_older
         self._leave_present()
         land = partial(self._land_on_branch, branch=branch, is_older=is_older, answer=answer)
         self._travel(place, land, partial(_refuse_older if is_older else _refuse, answer))
@@ -322,7 +322,7 @@ class UndoHistory:
             return
         self._leave_present(pause=False)
         first, second = (_as_kept(lab, comparison_moment(lab, *one)) for one in (asked[:2], asked[2:]))
-        path = self._loop.keeper.path
+        path = self._loop.autosave.path
         worlds = [
             self._carrier(restored_state, restore_point_at(lab.connection, one), path).future for one in (first, second)
         ]
@@ -342,7 +342,7 @@ class UndoHistory:
         if lab is None:
             resolve_future(answer, [])
             return
-        self._loop.keeper.flush_samples()
+        self._loop.autosave.flush_samples()
         if branch is not None:
             check_branch(lab, branch)
             place = PathMoment(branch, NO_LIMIT, NO_LIMIT)
@@ -375,7 +375,7 @@ class UndoHistory:
         if lab is None:
             fail(LabError(str(NOTHING_KEPT)))
             return
-        path = self._loop.keeper.path
+        path = self._loop.autosave.path
         try:
             with as_lab_errors(path):
                 kept = restore_point_at(lab.connection, place)
@@ -396,12 +396,12 @@ class UndoHistory:
         self, world: World, write: Callable[[LabFile], object], answer: Future[Receipt], *, is_older: bool = False
     ) -> None:
         """Make the world the present, if that can be recorded in the lab."""
-        if not self._loop.keeper.record(write):
+        if not self._loop.autosave.record(write):
             send_receipt(answer, Receipt(False, (NOTHING_KEPT,)))
             return
-        self._loop.keeper.begin_at(world)
+        self._loop.autosave.begin_at(world)
         if is_older:  # undo needs a state of this version to begin with
-            self._loop.keeper.checkpoint(world)
+            self._loop.autosave.save_state(world)
         self._become(world)
         self._show(world)
         send_receipt(answer, Receipt(True))
@@ -418,8 +418,8 @@ class UndoHistory:
 
     def _settle_down(self, world: World) -> None:
         """Make the present the point where the lab file has just started a new stretch."""
-        self._loop.keeper.begin_at(world)
-        self._loop.keeper.checkpoint(world)
+        self._loop.autosave.begin_at(world)
+        self._loop.autosave.save_state(world)
         self._become(world)
         self._read()
 
@@ -437,7 +437,7 @@ class UndoHistory:
             return (), ()
         branch = lab.branch if self._looking is None else self._looking.branch
         try:
-            with as_lab_errors(self._loop.keeper.path):
+            with as_lab_errors(self._loop.autosave.path):
                 line = branches.clip_path(branches.branch_path(lab.connection, branch), until_ns=world.now_ns)
                 events = last_events(lab.connection, line, last_serial=world.last_event)
                 return events, earlier_events(lab.connection, line, events)
@@ -449,7 +449,7 @@ class UndoHistory:
 
     @property
     def _lab(self) -> LabFile | None:
-        return self._loop.keeper.lab
+        return self._loop.autosave.lab
 
     def _changeable(self, answer: Future[Receipt]) -> LabFile | None:
         """Return the lab if its history may be changed. Otherwise answer with the reason."""
@@ -469,10 +469,10 @@ class UndoHistory:
         if pause and self._loop.is_amid and self._loop.world.now_ns > self._loop.asked_ns:
             # There is no need to finish an instant that is being left: it is simulated again when time continues from
             # there.
-            self._loop.keeper.commit(self._loop.world.now_ns - 1)
+            self._loop.autosave.commit(self._loop.world.now_ns - 1)
             return
         self._loop.settle()
-        self._loop.keeper.keep_present(self._loop.world)
+        self._loop.autosave.keep_present(self._loop.world)
 
     def _place_at(self, lab: LabFile, time_ns: int, branch: int) -> PathMoment | None:
         """Return the position of a moment on a branch's line, or None for the present."""
@@ -484,7 +484,7 @@ class UndoHistory:
         return PathMoment(branch, branches.last_command_at(lab.connection, line, time_ns), time_ns)
 
     def _rearrange(self, answer: Future[Receipt], problem: Problem | None, write: Callable[[LabFile], object]) -> None:
-        if problem is None and not self._loop.keeper.record(write):
+        if problem is None and not self._loop.autosave.record(write):
             problem = NOTHING_KEPT
         if problem is not None:
             send_receipt(answer, Receipt(False, (problem,)))
@@ -496,7 +496,7 @@ class UndoHistory:
         """Read the history for the timeline. Unreadable parts must not stop the lab."""
         self._is_news = True
         try:
-            with as_lab_errors(self._loop.keeper.path):
+            with as_lab_errors(self._loop.autosave.path):
                 self._chronicle.read(self._lab, self._looking)
         except LabError as error:
             _log.warning("the timeline can't be read: %s", error)
@@ -511,7 +511,7 @@ def _end(lab: LabFile, branch: int) -> PathMoment:
 
 def _as_kept(lab: LabFile, place: PathMoment) -> PathMoment:
     """Return the position itself or, in a part that another engine simulated, the newest saved state up to it."""
-    if not older_checkpoints(lab.connection):
+    if not last_older_state(lab.connection):
         return place
     kept = restore_point_at(lab.connection, place)
     if kept.is_exact:

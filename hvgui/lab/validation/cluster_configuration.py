@@ -70,7 +70,7 @@ def _members(subject: ValidatedCluster) -> Iterator[ValidationFinding]:
                 "Resume it after its maintenance.",
             )
         elif node.saves_power:
-            text = f"{node.name} is {node.state_words}."
+            text = f"{node.name} is {node.state_text}."
             yield warning_finding(
                 node.name, text, "It is powered on when it is needed. You can also power it on yourself."
             )

@@ -33,19 +33,19 @@ class ValidatedCluster:
         take_offline: frozenset[LunId] = frozenset(),
         *,
         is_formed: bool = True,
-        breathe: Callable[[], None] = lambda: None,
+        yield_control: Callable[[], None] = lambda: None,
     ) -> None:
         self.cluster = cluster
         self.take_offline = take_offline
         self.is_formed = is_formed
         """False: the servers aren't a cluster yet."""
-        self._breathe = breathe
+        self._yield_control = yield_control
 
     def each(self, items: Iterable[T]) -> Iterator[T]:
         """Return the items one by one, and pause from time to time."""
         for number, item in enumerate(items):
             if number % _BETWEEN_BREATHS == 0:
-                self._breathe()
+                self._yield_control()
             yield item
 
     @cached_property
@@ -141,7 +141,7 @@ def unreachable_node_findings(subject: ValidatedCluster) -> Iterator[ValidationF
         say = warning_finding if node.saves_power else failure_finding
         yield say(
             node.name,
-            f"{node.name} is {node.state_words} and couldn't be tested.",
+            f"{node.name} is {node.state_text} and couldn't be tested.",
             "Bring the node up and validate again.",
         )
 

@@ -69,19 +69,21 @@ class ValidationProgress:
     def ended(self, result: ValidationResult) -> None:
         """A test has finished."""
 
-    def breathe(self) -> None:
+    def yield_control(self) -> None:
         """Called every few milliseconds, and may wait. Raises ValidationCalledOffError to cancel the validation."""
 
 
 def validate(cluster: Cluster, plan: ValidationPlan, watcher: ValidationProgress | None = None) -> ValidationReport:
     """Run the tests on a cluster that doesn't change meanwhile. Tests that didn't run are canceled."""
     watching = watcher or ValidationProgress()
-    subject = ValidatedCluster(cluster, plan.take_offline, is_formed=plan.is_formed, breathe=watching.breathe)
+    subject = ValidatedCluster(
+        cluster, plan.take_offline, is_formed=plan.is_formed, yield_control=watching.yield_control
+    )
     started, began = wall_time(), time.monotonic()
     results: list[ValidationResult] = []
     try:
         for number, test in enumerate(plan.tests):
-            watching.breathe()
+            watching.yield_control()
             watching.begins(test, number)
             results.append(_run(test, subject))
             watching.ended(results[-1])
@@ -150,7 +152,7 @@ class PacedProgress(ValidationProgress):
         self._work_seconds, self._rest_seconds = work_seconds, rest_seconds
         self._since = time.monotonic()
 
-    def breathe(self) -> None:
+    def yield_control(self) -> None:
         if self._is_stopped():
             raise ValidationCanceledError
         if time.monotonic() - self._since >= self._work_seconds:
@@ -200,13 +202,13 @@ def last_report(lab: Path) -> Path | None:
     return path if path.is_file() else None
 
 
-def save_report(report: ValidationReport, lab: Path, breathe: Callable[[], None] = lambda: None) -> Path:
+def save_report(report: ValidationReport, lab: Path, yield_control: Callable[[], None] = lambda: None) -> Path:
     """Save the report and replace the last one. Raises OSError."""
     path = report_path(lab)
-    write_report(report, path, breathe)
+    write_report(report, path, yield_control)
     return path
 
 
-def write_report(report: ValidationReport, path: Path, breathe: Callable[[], None] = lambda: None) -> None:
+def write_report(report: ValidationReport, path: Path, yield_control: Callable[[], None] = lambda: None) -> None:
     """Write the report as HTML. Raises OSError."""
-    write_text_atomically(validation_html_pieces(report), path, breathe)
+    write_text_atomically(validation_html_pieces(report), path, yield_control)

@@ -1,6 +1,6 @@
 """What-if analysis: chooses the cases, runs them in one or many processes, and summarizes the results.
 
-The world is always passed as checkpoint bytes, so that the results are the same wherever they are calculated.
+The world is always passed as a saved state, so that the results are the same wherever they are calculated.
 """
 
 from __future__ import annotations

@@ -55,9 +55,9 @@ def run_trials(data: bytes, cases: tuple[WhatIfCase, ...]) -> tuple[WhatIfOutcom
     return tuple(run_trial(world, case) for case in cases)
 
 
-def run_trial_from_state(data: bytes, tell: Callable[[float], None], *, case: WhatIfCase) -> WhatIfOutcome:
-    """Return the result of one case for a saved state. `tell` raises if it is no longer wanted."""
-    return run_trial(saved_world.restore(data), case, lambda: tell(0.0))
+def run_trial_from_state(data: bytes, on_progress: Callable[[float], None], *, case: WhatIfCase) -> WhatIfOutcome:
+    """Return the result of one case for a saved state. `on_progress` raises if it is no longer wanted."""
+    return run_trial(saved_world.restore(data), case, lambda: on_progress(0.0))
 
 
 @lru_cache(maxsize=1)
@@ -318,10 +318,12 @@ def remaining_capacity(cluster: Cluster, like: VmId | None = None) -> RoomLeft |
     return replace(room, why_covered=_why_covered(cluster, found))
 
 
-def remaining_capacity_from_state(data: bytes, tell: Callable[[float], None], like: VmId | None) -> RoomLeft | None:
+def remaining_capacity_from_state(
+    data: bytes, on_progress: Callable[[float], None], like: VmId | None
+) -> RoomLeft | None:
     """Return the same for a saved state. This runs in a separate process."""
     world = saved_world.restore(data)
-    tell(0.0)
+    on_progress(0.0)
     return remaining_capacity(world.cluster, like)
 
 

@@ -50,7 +50,7 @@ class SharedProgress:
         """Cancel a calculation."""
         self._cancelled[place] = True
 
-    def tell(self, place: int, fraction: float) -> None:
+    def report(self, place: int, fraction: float) -> None:
         """Report the progress. Raises JourneyCancelledError if the calculation was canceled."""
         if self._cancelled[place]:
             raise RestoreCanceledError("The operation was canceled. Nothing was changed.")

@@ -129,7 +129,7 @@ class HostRatings:
         if stopped_by:
             code, why = stopped_by[0].code, str(stopped_by[0])
             return Target(node, 0.0, problems, why, code, left, lefts, policy=self.policy)
-        stars, explanation = stars_of(scarcest.share, self.policy), _in_words(lefts)
+        stars, explanation = stars_of(scarcest.share, self.policy), _headroom_text(lefts)
         if hosts_anti_affined(cluster, replace(machine, owner=node), node):
             stars -= APART_STARS
             text = f"{machine.name} should be on a different node than a virtual machine on {cluster.nodes[node].name}."
@@ -354,7 +354,7 @@ _WHERE_SCARCE = {
 }
 
 
-def _in_words(lefts: tuple[Left, ...]) -> str:
+def _headroom_text(lefts: tuple[Left, ...]) -> str:
     """Return the free capacity in words: always memory and processors, another resource only if it decides."""
     by_resource = {one.resource: max(0.0, one.share) for one in lefts}
     text = ", ".join(words.format(by_resource[one]) for one, words in _WORDS.items() if one in by_resource)

@@ -33,7 +33,7 @@ from hvgui.cluster.values.units import GIB, MIB, format_bytes, one_line
 from hvgui.requests.core.problems import Problem, lun_name, vm_names, volume_name, warning
 from hvgui.requests.core.request import node_name
 
-VHD_MOST_BYTES = 2040 * GIB
+MAX_VHD_BYTES = 2040 * GIB
 """The largest VHD; platforms that allow more use VHDX."""
 MIN_BYTES = 3 * MIB
 """The smallest VHD that Hyper-V makes."""
@@ -89,7 +89,7 @@ DiskToAdd = NewDisk | ExistingDisk | PassThroughDisk
 
 def extension(cluster: Cluster) -> str:
     """Return the file extension of new disks: `vhdx` if the platform supports it, else `vhd`."""
-    return "vhd" if cluster.profile.limits.vhd_bytes <= VHD_MOST_BYTES else "vhdx"
+    return "vhd" if cluster.profile.limits.vhd_bytes <= MAX_VHD_BYTES else "vhdx"
 
 
 def first_file_bytes(kind: DiskKind, size_bytes: int) -> int:
@@ -313,10 +313,10 @@ class DiskPlan:
             return Problem("no-way", text, "Restore its storage, or select another place.")
         if disk.lun is not None:
             lun = cluster.luns[disk.lun]
-            keeper = (
+            holder_text = (
                 f" (it is owned by {node_name(cluster, lun.owner)})" if lun.owner not in (None, self.vm.owner) else ""
             )
-            text = f"{owner}, the owner of {self.vm.name}, can't access {lun.name}{keeper}."
+            text = f"{owner}, the owner of {self.vm.name}, can't access {lun.name}{holder_text}."
             return Problem("no-way", text, "Move the LUN or the virtual machine, or restore the path.")
         there = node_name(cluster, disk.local_node) if disk.local_node is not None else "another node"
         text = f"Can't store {disk.name} on a local disk of {there} because {self.vm.name} is on {owner}."
@@ -427,7 +427,7 @@ def _home_name(cluster: Cluster, volume: VolumeId | None, lun: LunId | None) -> 
     return lun_name(cluster, lun) if lun is not None else "the node"
 
 
-def in_words(slot: Slot) -> str:
+def slot_text(slot: Slot) -> str:
     """Return a controller location as people write it: `SCSI 0:3`."""
     return f"{label(slot[0])} {slot[1]}:{slot[2]}"
 
@@ -473,7 +473,7 @@ def place_problem(cluster: Cluster, vm: VirtualMachine, slot: Slot, taken: Colle
         return Problem("no-such-place", text, "Select another location.")
     holder = next((disk.name for disk in vm.disks if disk.slot == slot), None)
     if holder is not None or slot in taken:
-        text = f"{in_words(slot)} of {vm.name} is already used by {holder or 'another of these disks'}."
+        text = f"{slot_text(slot)} of {vm.name} is already used by {holder or 'another of these disks'}."
         return Problem("place-taken", text, "Select a free location.")
     return bus_problem(vm, kind)
 
@@ -511,7 +511,7 @@ def _problems(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk, slot: Slo
         text = f"Can't share {disk.name} because it is a {label(disk.kind)} disk."
         yield Problem("shared-kind", text, "Select a disk of a fixed size, or a dynamically expanding one.")
     if slot[0] is not Controller.SCSI:
-        text = f"Can't share {disk.name} at {in_words(slot)} because shared disks need a SCSI controller."
+        text = f"Can't share {disk.name} at {slot_text(slot)} because shared disks need a SCSI controller."
         yield Problem("shared-bus", text, "Select a location on a SCSI controller.")
     if vm.snapshots:
         text = f"Can't attach the shared disk {disk.name} to {vm.name} because it has checkpoints."

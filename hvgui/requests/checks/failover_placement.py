@@ -199,7 +199,7 @@ def _in_cluster(
     tied = _tied(cluster, group)
     known = None if tied else rooms.why_homeless(group)
     if known is not None:
-        return Placement(None, _in_words(group[0], known))
+        return Placement(None, _reasons_text(group[0], known))
     if rooms.is_cut_off(group):
         return Placement(None, f"{group[0].name} can't start because no node can access its disks.")
     wanted = sum(vm.memory_bytes for vm in group)
@@ -226,7 +226,7 @@ def _in_cluster(
         return Placement(found[min(found)])
     if not tied:
         rooms.is_homeless(group, reasons)
-    return Placement(None, _in_words(group[0], reasons))
+    return Placement(None, _reasons_text(group[0], reasons))
 
 
 def _at_home(cluster: Cluster, group: Sequence[VirtualMachine], rooms: Rooms) -> Placement:
@@ -245,7 +245,7 @@ def _at_home(cluster: Cluster, group: Sequence[VirtualMachine], rooms: Rooms) ->
     return Placement(None, f"{vm.name} can't start on {node.name} ({why}).") if why else Placement(vm.owner)
 
 
-def _in_words(vm: VirtualMachine, reasons: dict[str, list[str]]) -> str:
+def _reasons_text(vm: VirtualMachine, reasons: dict[str, list[str]]) -> str:
     if not reasons:
         return f"{vm.name} can't start because there is no node that could host it."
     parts = (f"{_names(names)} ({why})" for why, names in reasons.items())
@@ -321,7 +321,7 @@ def _not_taking(node: Node, *, at_home: bool) -> str:
         (not node.is_member, "not in the cluster"),
         (node.drain is not DrainState.NONE, "being drained"),
         (node.state is NodeState.PAUSED and not at_home, "paused"),
-        (not node.is_up, node.state_words),
+        (not node.is_up, node.state_text),
         (node.service is not ServiceState.RUNNING, "Cluster service not responding"),
     )
     return next((why for applies, why in reasons if applies), "")

@@ -79,7 +79,7 @@ def target_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[P
             Problem("paused", f"{node.name} can't host virtual machines because it is paused.", "Resume the node.")
         )
     elif node.state is not NodeState.UP:
-        found.append(Problem("node-down", f"{node.name} is {node.state_words}.", "Bring the node up first."))
+        found.append(Problem("node-down", f"{node.name} is {node.state_text}.", "Bring the node up first."))
     elif not node.takes_vms:
         text = f"The Cluster service of {node.name} isn't responding."
         found.append(Problem("service-hangs", text, "Wait until the node has restarted, or select another one."))

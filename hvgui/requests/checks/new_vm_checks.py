@@ -124,7 +124,7 @@ def owner_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Proble
             "no-such-node", f"Node {machine.owner}, the owner of {machine.name}, wasn't found in this cluster."
         )
     elif not node.is_up:
-        yield Problem("node-down", f"{node.name} is {node.state_words}.", "Select another node, or bring it up first.")
+        yield Problem("node-down", f"{node.name} is {node.state_text}.", "Select another node, or bring it up first.")
 
 
 def _contradictions(cluster: Cluster, machine: VirtualMachine) -> tuple[str, ...]:

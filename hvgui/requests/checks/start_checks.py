@@ -40,7 +40,7 @@ def start_problems(cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
         return (
             Problem(
                 "node-down",
-                f"{node.name}, the owner of {vm.name}, is {node.state_words}.",
+                f"{node.name}, the owner of {vm.name}, is {node.state_text}.",
                 "Move the virtual machine to another node, or bring the node up.",
             ),
         )

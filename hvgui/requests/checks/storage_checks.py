@@ -244,7 +244,7 @@ def loss_warnings(
     changed, found = changed_access(cluster, vms, *records), []
     if lost := changed.get(Access.NONE):
         text = f"{vm_names(cluster, lost)} will lose access to {'its' if len(lost) == 1 else 'their'} disks."
-        longest = _in_words(min(storage_pause_seconds(cluster, cluster.vms[vm]) for vm in lost))
+        longest = _duration_text(min(storage_pause_seconds(cluster, cluster.vms[vm]) for vm in lost))
         after = (
             "Virtual machines that lose access to a disk pause immediately, and fail if access isn't restored within "
             f"{longest}."
@@ -261,5 +261,5 @@ def loss_warnings(
     return tuple(found)
 
 
-def _in_words(seconds: float) -> str:
+def _duration_text(seconds: float) -> str:
     return f"{seconds:.0f} seconds" if seconds <= DISK_TIMEOUT_SECONDS else format_seconds(seconds)

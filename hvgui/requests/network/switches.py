@@ -85,13 +85,13 @@ class AddSwitch(Request, frozen=True, tag="add-switch"):
             text = f"A virtual switch named {self.name} already exists on {node_names(cluster, there)}."
             yield Problem("name-taken", text, "Enter another name.")
         elif replace(before, nodes=None) != replace(self.made(cluster), nodes=None):
-            text = f"On other nodes, the virtual switch {self.name} is {_kind_in_words(cluster, before)}."
+            text = f"On other nodes, the virtual switch {self.name} is {_kind_text(cluster, before)}."
             yield Problem("name-taken", text, "Enter another name, or use the same settings.")
 
     def powershell(self, cluster: Cluster) -> str:
         make, nodes = f"New-VMSwitch -Name {quoted(self.name)}", self._on(cluster)
         if not is_2012(cluster):
-            step = f"add the virtual network {self.name} ({_kind_in_words(cluster, self.made(cluster))})"
+            step = f"add the virtual network {self.name} ({_kind_text(cluster, self.made(cluster))})"
             return _in_network_manager(cluster, nodes, step)
         if self.kind is not SwitchKind.EXTERNAL:
             vlan = self.host_vlan and self.kind is SwitchKind.INTERNAL
@@ -159,7 +159,7 @@ class SetSwitch(Request, frozen=True, tag="set-switch"):
             return comment(f"There is no virtual switch {self.switch}.")
         made, nodes = self.made(before), [node for node in cluster.nodes if before.is_on(node)]
         if not is_2012(cluster):
-            words = f"change the virtual network {self.switch} to {made.name} ({_kind_in_words(cluster, made)})"
+            words = f"change the virtual network {self.switch} to {made.name} ({_kind_text(cluster, made)})"
             return _in_network_manager(cluster, nodes, words)
         found, switch = list[str](), get_switch(self.switch, "$node")
         if made.kind is not before.kind and made.kind is not SwitchKind.EXTERNAL:
@@ -369,6 +369,6 @@ def _to(cluster: Cluster, nodes: Sequence[NodeId]) -> str:
     return f" to {node_names(cluster, nodes)}" if nodes else ""
 
 
-def _kind_in_words(cluster: Cluster, switch: VirtualSwitch) -> str:
+def _kind_text(cluster: Cluster, switch: VirtualSwitch) -> str:
     network = None if switch.network is None else cluster.networks.get(switch.network)
     return label(switch.kind) if network is None else f"{label(switch.kind)}, on {network.name}"

@@ -50,7 +50,7 @@ class StopClusterService(NodeRequest, frozen=True, tag="stop-cluster-service"):
             return (
                 Problem(
                     "not-up",
-                    f"The Cluster service isn't running on {node.name} because the node is {node.state_words}.",
+                    f"The Cluster service isn't running on {node.name} because the node is {node.state_text}.",
                 ),
             )
         if node.service is not ServiceState.RUNNING:

@@ -47,7 +47,7 @@ class DrainNode(NodeRequest, frozen=True, tag="drain-node"):
         if not node.is_up:
             return (
                 Problem(
-                    "not-up", f"Can't drain {node.name} because it is {node.state_words}.", "Bring the node up first."
+                    "not-up", f"Can't drain {node.name} because it is {node.state_text}.", "Bring the node up first."
                 ),
             )
         if node.service is not ServiceState.RUNNING:

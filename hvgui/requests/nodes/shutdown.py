@@ -35,7 +35,7 @@ class ShutDownNode(NodeRequest, frozen=True, tag="shut-down-node"):
     def node_problems(self, cluster: Cluster, state: NodeState) -> tuple[Problem, ...]:
         node = cluster.nodes[self.node]
         if not node.has_power:
-            return (Problem("not-up", f"Can't shut down {node.name} because it is {node.state_words}."),)
+            return (Problem("not-up", f"Can't shut down {node.name} because it is {node.state_text}."),)
         busy = shutdown_problems(cluster, self.node)
         if busy:
             return busy

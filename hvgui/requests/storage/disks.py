@@ -23,7 +23,7 @@ from hvgui.cluster.rules.guests import GuestDisk, guest_disks
 from hvgui.cluster.rules.storage_access import others_with
 from hvgui.cluster.values.units import format_bytes, one_line
 from hvgui.requests.cancel import CancelRequest
-from hvgui.requests.checks.disk_plan import DiskPlan, DiskToAdd, NewDisk, bus_problem, children_of, in_words
+from hvgui.requests.checks.disk_plan import DiskPlan, DiskToAdd, NewDisk, bus_problem, children_of, slot_text
 from hvgui.requests.core.powershell import (
     REMOVE_FILE,
     comment,
@@ -140,9 +140,9 @@ def _attach(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk, wanted: tup
     add = f"Add-VMHardDiskDrive {place} -ControllerLocation {disk.controller_location}"
     is_new = any(isinstance(one, NewDisk) and disk.name.startswith(f"{one.name}.") for one in wanted)
     what = "a new virtual hard disk" if is_new else "the virtual hard disk"
-    by_hand = f"In its settings, add {what} {disk.path} at {in_words(disk.slot)}."
+    by_hand = f"In its settings, add {what} {disk.path} at {slot_text(disk.slot)}."
     if disk.kind is DiskKind.PHYSICAL:
-        by_hand = f"In its settings, add the physical hard disk {disk.name} at {in_words(disk.slot)}."
+        by_hand = f"In its settings, add the physical hard disk {disk.name} at {slot_text(disk.slot)}."
         if not is_2012(cluster):
             return in_hyper_v_manager(cluster, vm.id, by_hand)
         # LUN names belong to the SAN. Windows identifies a disk by its number on that node.
@@ -150,7 +150,7 @@ def _attach(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk, wanted: tup
         return steps(comment(find), comment(f"{get_vm(cluster, vm.id)} | {add} -DiskNumber N"))
     if disk.lun is not None:
         # The lab doesn't know the drive letter of a LUN.
-        step = f"In its settings, add {what} {disk.name} on {lun_name(cluster, disk.lun)} at {in_words(disk.slot)}."
+        step = f"In its settings, add {what} {disk.name} on {lun_name(cluster, disk.lun)} at {slot_text(disk.slot)}."
         return in_hyper_v_manager(cluster, vm.id, step)
     shares = " -SupportPersistentReservations" if disk.shared else ""
     attach = on_vm(cluster, vm.id, f"{add} -Path {quoted(disk.path)}{shares}", by_hand)
@@ -184,7 +184,7 @@ class RemoveDisk(HardwareRequest, frozen=True, tag="remove-disk"):
 
     def title(self, cluster: Cluster) -> str:
         disk = self.disk(cluster)
-        name = disk.name if disk is not None else f"the disk at {in_words(self.slot)}"
+        name = disk.name if disk is not None else f"the disk at {slot_text(self.slot)}"
         return f"Remove {name} from {vm_name(cluster, self.vm)}{' and delete its file' if self.delete_file else ''}"
 
     def disk(self, cluster: Cluster) -> VirtualDisk | None:
@@ -195,7 +195,7 @@ class RemoveDisk(HardwareRequest, frozen=True, tag="remove-disk"):
     def hardware_problems(self, cluster: Cluster, vm: VirtualMachine) -> tuple[Problem, ...]:
         disk = self.disk(cluster)
         if disk is None:
-            return (Problem("no-such-disk", f"{vm.name} has no disk at {in_words(self.slot)}."),)
+            return (Problem("no-such-disk", f"{vm.name} has no disk at {slot_text(self.slot)}."),)
         if vm.snapshots:
             text = (
                 f"Can't remove {disk.name} because {in_terms_of(cluster.profile, 'snapshots')} of {vm.name} depend on "
@@ -241,7 +241,7 @@ class RemoveDisk(HardwareRequest, frozen=True, tag="remove-disk"):
         if not is_2012(cluster):
             then = " Then delete its file." if deletes else ""
             return in_hyper_v_manager(
-                cluster, self.vm, f"Open its settings and remove the disk at {in_words(self.slot)}.{then}"
+                cluster, self.vm, f"Open its settings and remove the disk at {slot_text(self.slot)}.{then}"
             )
         drive = get_drive(get_vm(cluster, self.vm), self.slot)
         if not deletes or disk is None or vm is None or disk.kind is DiskKind.PHYSICAL:
@@ -254,7 +254,7 @@ class RemoveDisk(HardwareRequest, frozen=True, tag="remove-disk"):
             merged(cluster, self.vm),
             f"$drive = {drive}",
             "$file = $drive.Path",
-            stop_if(is_other, f"The disk at {in_words(self.slot)} isn't {name}.") if name else "",
+            stop_if(is_other, f"The disk at {slot_text(self.slot)} isn't {name}.") if name else "",
             "$drive | Remove-VMHardDiskDrive",
             with_path("$vm.ComputerName", REMOVE_FILE, "$file", is_share=is_on_share(disk.path)),
         )

@@ -7,10 +7,10 @@ import re
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.storage import (
-    GPT_MOST_PARTITIONS,
     LETTERS,
-    MBR_MOST_BYTES,
-    MBR_MOST_PARTITIONS,
+    MAX_GPT_PARTITIONS,
+    MAX_MBR_BYTES,
+    MAX_MBR_PARTITIONS,
     MIN_VOLUME_BYTES,
     Partition,
     PartitionStyle,
@@ -20,13 +20,13 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.rules.guests import GuestDisk, disk_at, guest_disks, mount_points, used_letters
 from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import MIB, format_bytes, one_line
-from hvgui.requests.checks.disk_plan import in_words
+from hvgui.requests.checks.disk_plan import slot_text
 from hvgui.requests.core.powershell import comment, quoted
 from hvgui.requests.core.problems import Problem, warning
 from hvgui.requests.core.request import Request, vm_name
 
 FILE_SYSTEMS = ("NTFS", "FAT32", "exFAT")
-FAT32_MOST_BYTES = 32 * 1024 * MIB
+MAX_FAT32_BYTES = 32 * 1024 * MIB
 """The largest volume that Disk Management formats with FAT32."""
 _FOLDER = re.compile(r'[A-Z]:(\\[^<>:"/\\|?*]+)+', re.IGNORECASE)
 
@@ -46,7 +46,7 @@ class GuestDiskRequest(Request, frozen=True):
             return found
         disk = disk_at(vm, self.slot)
         if disk is None:
-            return (Problem("no-such-disk", f"{vm.name} has no disk at {in_words(self.slot)}."),)
+            return (Problem("no-such-disk", f"{vm.name} has no disk at {slot_text(self.slot)}."),)
         return self.disk_problems(vm, disk)
 
     def disk_problems(self, vm: VirtualMachine, disk: GuestDisk) -> tuple[Problem, ...]:
@@ -57,7 +57,7 @@ class GuestDiskRequest(Request, frozen=True):
         """Return the disk in words: `Disk 2 of WEB01`."""
         vm = cluster.vms.get(self.vm)
         disk = None if vm is None else disk_at(vm, self.slot)
-        number = in_words(self.slot) if disk is None else str(disk.number)
+        number = slot_text(self.slot) if disk is None else str(disk.number)
         return f"Disk {number} of {vm_name(cluster, self.vm)}"
 
     def inside(self, cluster: Cluster) -> str:
@@ -96,7 +96,7 @@ class InitialiseDisk(GuestDiskRequest, frozen=True, tag="initialise-disk"):
         if disk.contents.style is not None:
             text = f"Disk {disk.number} is already initialized as {label(disk.contents.style)}."
             return (Problem("initialised-already", text),)
-        if self.style is PartitionStyle.MBR and disk.disk.size_bytes > MBR_MOST_BYTES:
+        if self.style is PartitionStyle.MBR and disk.disk.size_bytes > MAX_MBR_BYTES:
             text = f"With MBR, only the first 2 TB of {format_bytes(disk.disk.size_bytes)} can be used."
             return (warning("mbr-limit", text, "Select GPT to use the whole disk."),)
         return ()
@@ -130,7 +130,7 @@ class CreatePartition(GuestDiskRequest, frozen=True, tag="create-partition"):
             return (unusable,)
         left = disk.contents.unallocated_bytes(disk.disk.size_bytes)
         mbr = disk.contents.style is PartitionStyle.MBR
-        most = MBR_MOST_PARTITIONS if mbr else GPT_MOST_PARTITIONS
+        most = MAX_MBR_PARTITIONS if mbr else MAX_GPT_PARTITIONS
         if len(disk.contents.partitions) >= most:
             text = f"Disk {disk.number} already has {most} partitions, which is the maximum."
             return (Problem("too-many-partitions", text, "Delete a partition, or use another disk."),)
@@ -172,7 +172,7 @@ class PartitionRequest(GuestDiskRequest, frozen=True):
             return (Problem("no-such-partition", text),)
         part = disk.contents.partitions[self.number_on_disk - 1]
         if part.boot:
-            text = f"Can't change {_called(part)} because {vm.name} is running from it."
+            text = f"Can't change {_partition_name(part)} because {vm.name} is running from it."
             return (Problem("boot-partition", text),)
         return self.partition_problems(vm, part)
 
@@ -180,13 +180,13 @@ class PartitionRequest(GuestDiskRequest, frozen=True):
         """Return the problems that only this request has."""
         raise NotImplementedError
 
-    def called(self, cluster: Cluster) -> str:
+    def partition_text(self, cluster: Cluster) -> str:
         """Return the volume in words."""
         vm = cluster.vms.get(self.vm)
         disk = None if vm is None else disk_at(vm, self.slot)
         if disk is None or not 1 <= self.number_on_disk <= len(disk.contents.partitions):
             return f"partition {self.number_on_disk} of {self.disk_name(cluster)}"
-        return f"{_called(disk.contents.partitions[self.number_on_disk - 1])} of {vm_name(cluster, self.vm)}"
+        return f"{_partition_name(disk.contents.partitions[self.number_on_disk - 1])} of {vm_name(cluster, self.vm)}"
 
 
 class FormatPartition(PartitionRequest, frozen=True, tag="format-partition"):
@@ -196,12 +196,12 @@ class FormatPartition(PartitionRequest, frozen=True, tag="format-partition"):
     file_system: str = "NTFS"
 
     def title(self, cluster: Cluster) -> str:
-        return f"Format {self.called(cluster)}"
+        return f"Format {self.partition_text(cluster)}"
 
     def partition_problems(self, vm: VirtualMachine, part: Partition) -> tuple[Problem, ...]:
         found = list(_format_problems(self.file_system or "?", self.label, part.size_bytes))
         if part.file_system:
-            found.append(warning("data-loss", f"All data on {_called(part)} will be deleted."))
+            found.append(warning("data-loss", f"All data on {_partition_name(part)} will be deleted."))
         return tuple(found)
 
     def powershell(self, cluster: Cluster) -> str:
@@ -220,16 +220,18 @@ class ChangeDriveLetter(PartitionRequest, frozen=True, tag="change-drive-letter"
 
     def title(self, cluster: Cluster) -> str:
         new = f"{self.letter}:" if self.letter else self.mount_path or "no drive letter"
-        return f"Change the drive letter of {self.called(cluster)} to {new}"
+        return f"Change the drive letter of {self.partition_text(cluster)} to {new}"
 
     def partition_problems(self, vm: VirtualMachine, part: Partition) -> tuple[Problem, ...]:
         if (self.letter, self.mount_path) == (part.letter, part.mount_path):
-            return (Problem("same", f"{_called(part)} already has this drive letter or folder."),)
+            return (Problem("same", f"{_partition_name(part)} already has this drive letter or folder."),)
         letter = "" if self.letter == part.letter else self.letter
         path = "" if self.mount_path == part.mount_path else self.mount_path
         found = list(_access_problems(vm, letter, path))
         if not self.letter and not self.mount_path:
-            found.append(warning("no-letter", f"Programs that use {_called(part)} may no longer find their files."))
+            found.append(
+                warning("no-letter", f"Programs that use {_partition_name(part)} may no longer find their files.")
+            )
         return tuple(found)
 
     def powershell(self, cluster: Cluster) -> str:
@@ -249,16 +251,16 @@ class DeletePartition(PartitionRequest, frozen=True, tag="delete-partition"):
     """Delete a volume inside a guest."""
 
     def title(self, cluster: Cluster) -> str:
-        return f"Delete {self.called(cluster)}"
+        return f"Delete {self.partition_text(cluster)}"
 
     def partition_problems(self, vm: VirtualMachine, part: Partition) -> tuple[Problem, ...]:
         mounted = _mounted_on(vm, part)
         if mounted:
-            text = f"{mounted} is mounted in a folder of {_called(part)}."
+            text = f"{mounted} is mounted in a folder of {_partition_name(part)}."
             return (
                 Problem("holds-mount-point", text, "Assign a drive letter to that volume, or remove its folder first."),
             )
-        return (warning("data-loss", f"All data on {_called(part)} will be permanently deleted."),)
+        return (warning("data-loss", f"All data on {_partition_name(part)} will be permanently deleted."),)
 
     def powershell(self, cluster: Cluster) -> str:
         where = f"-DiskNumber {self.number(cluster)} -PartitionNumber {self.number_on_disk}"
@@ -302,7 +304,7 @@ def _unusable(disk: GuestDisk) -> Problem | None:
     return None
 
 
-def _called(part: Partition) -> str:
+def _partition_name(part: Partition) -> str:
     if part.letter:
         return f"{part.label or 'the volume'} ({part.letter}:)"
     return part.label or part.mount_path or "the volume"
@@ -312,7 +314,7 @@ def _format_problems(file_system: str, label: str, size_bytes: int) -> list[Prob
     found: list[Problem] = []
     if file_system and file_system not in FILE_SYSTEMS:
         found.append(Problem("file-system", f"Select one of these file systems: {', '.join(FILE_SYSTEMS)}."))
-    if file_system == "FAT32" and size_bytes > FAT32_MOST_BYTES:
+    if file_system == "FAT32" and size_bytes > MAX_FAT32_BYTES:
         text = f"FAT32 supports up to 32 GB, and this volume has {format_bytes(size_bytes)}."
         found.append(Problem("fat32-size", text, "Select NTFS."))
     longest = 32 if file_system in ("NTFS", "") else 11
@@ -353,5 +355,5 @@ def _mounted_on(vm: VirtualMachine, part: Partition) -> str:
     for disk in guest_disks(vm):
         for other in disk.contents.partitions:
             if other.mount_path.lower().startswith(prefix):
-                return _called(other)
+                return _partition_name(other)
     return ""

@@ -34,7 +34,7 @@ from hvgui.requests.core.problems import Problem, lun_name, san_name, vm_names, 
 from hvgui.requests.core.request import Request, node_name
 from hvgui.requests.storage.sans import LunRequest
 
-LUN_MOST_BYTES = 256 * TIB
+MAX_LUN_BYTES = 256 * TIB
 """The largest NTFS volume of Windows Server 2008 R2 with 64 KiB clusters."""
 
 _SHARE = re.compile(r"\\\\[A-Za-z0-9.-]{1,63}\\[A-Za-z0-9._$-]{1,80}")
@@ -279,9 +279,9 @@ class CreateLun(Request, frozen=True, tag="create-lun"):
         if san is None:
             return (Problem("no-such-san", f"{san_name(cluster, self.san)} wasn't found in this cluster."),)
         found = list(_name_problems(cluster, self.name))
-        if not GIB <= self.size_bytes <= LUN_MOST_BYTES:
+        if not GIB <= self.size_bytes <= MAX_LUN_BYTES:
             text = (
-                f"The size of a LUN must be between 1 GB and {format_bytes(LUN_MOST_BYTES)}, not "
+                f"The size of a LUN must be between 1 GB and {format_bytes(MAX_LUN_BYTES)}, not "
                 f"{format_bytes(self.size_bytes)}."
             )
             found.append(Problem("size", text))

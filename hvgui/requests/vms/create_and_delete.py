@@ -18,7 +18,7 @@ from hvgui.cluster.rules.storage_access import others_with
 from hvgui.cluster.rules.switches import connected, joined_to_switch, switch_name
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VolumeId
 from hvgui.cluster.values.units import GIB, MIB, format_bytes
-from hvgui.requests.checks.disk_plan import MIN_BYTES, VHD_MOST_BYTES, NewDisk, extension, first_file_bytes, folder
+from hvgui.requests.checks.disk_plan import MAX_VHD_BYTES, MIN_BYTES, NewDisk, extension, first_file_bytes, folder
 from hvgui.requests.checks.new_vm_checks import machine_problems, next_id
 from hvgui.requests.checks.start_checks import start_problems
 from hvgui.requests.core.powershell import (
@@ -166,7 +166,7 @@ def _root_of(disk: str) -> str:
 
 def has_generation_2(profile: Profile) -> bool:
     """Return whether a platform has VMs of generation 2: those that have VHDX disks, from 2012 R2 on."""
-    return profile.limits.vhd_bytes > VHD_MOST_BYTES
+    return profile.limits.vhd_bytes > MAX_VHD_BYTES
 
 
 def new_machine(cluster: Cluster, wish: NewVm) -> VirtualMachine:

@@ -328,7 +328,7 @@ def copy_problem(cluster: Cluster, vm: VirtualMachine) -> Problem | None:
     """Return why this VM can't be copied under any name or to any location. None: it can be copied."""
     found, node = original_problem(vm, may_run=exports_running_vms(cluster.profile)), cluster.nodes[vm.owner]
     if found is None and vm.state.holds_memory and not node.is_up:
-        text = f"Can't copy {vm.name} because its owner, {node.name}, is {node.state_words}."
+        text = f"Can't copy {vm.name} because its owner, {node.name}, is {node.state_text}."
         return Problem("node-down", text, "Wait until the virtual machine runs on a node that is up.")
     return found
 

@@ -104,7 +104,7 @@ class RenameVm(FreeVmRequest, frozen=True, tag="rename-vm"):
         if self.name == vm.name:
             yield Problem("nothing-to-do", f"{vm.name} already has this name.")
         elif not owner.has_power:
-            text = f"Can't rename {vm.name} because its owner, {owner.name}, is {owner.state_words}."
+            text = f"Can't rename {vm.name} because its owner, {owner.name}, is {owner.state_text}."
             yield Problem("node-down", text, f"Bring {owner.name} up first.")
         elif self.name.casefold() == vm.name.casefold():
             yield from spelling_problems(self.name)

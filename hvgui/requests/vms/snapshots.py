@@ -60,7 +60,7 @@ class OneSnapshot(FreeVmRequest, frozen=True):
         one = by_id(vm.snapshots).get(self.snapshot) if vm is not None else None
         return None if one is None or one.is_deleted else one
 
-    def called(self, cluster: Cluster) -> str:
+    def snapshot_text(self, cluster: Cluster) -> str:
         """Return the snapshot's name in quotes, or its number if it doesn't exist."""
         one = self.found(cluster)
         return f"'{one.name}'" if one is not None else f"{in_terms_of(cluster.profile, 'snapshot')} {self.snapshot}"
@@ -248,7 +248,7 @@ class ApplySnapshot(OneSnapshot, frozen=True, tag="apply-snapshot"):
 
     def title(self, cluster: Cluster) -> str:
         first = "Take a snapshot and apply" if self.takes_first else "Apply"
-        return f"{first} {self.called(cluster)} to {vm_name(cluster, self.vm)}"
+        return f"{first} {self.snapshot_text(cluster)} to {vm_name(cluster, self.vm)}"
 
     def further_problems(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         one = by_id(vm.snapshots)[self.snapshot]
@@ -363,7 +363,7 @@ class RenameSnapshot(OneSnapshot, frozen=True, tag="rename-snapshot"):
     leaves_files: ClassVar[bool] = True
 
     def title(self, cluster: Cluster) -> str:
-        return f"Rename {self.called(cluster)} of {vm_name(cluster, self.vm)} to '{self.name[:LONGEST_NAME]}'"
+        return f"Rename {self.snapshot_text(cluster)} of {vm_name(cluster, self.vm)} to '{self.name[:LONGEST_NAME]}'"
 
     def further_problems(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         del cluster
@@ -383,7 +383,7 @@ class DeleteSnapshot(OneSnapshot, frozen=True, tag="delete-snapshot"):
 
     def title(self, cluster: Cluster) -> str:
         what = " and its subtree" if self.subtree else ""
-        return f"Delete {self.called(cluster)}{what} of {vm_name(cluster, self.vm)}"
+        return f"Delete {self.snapshot_text(cluster)}{what} of {vm_name(cluster, self.vm)}"
 
     def further_problems(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         yield from _in_reach(cluster, vm, by_id(vm.snapshots)[self.snapshot].disks)

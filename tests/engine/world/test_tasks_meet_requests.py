@@ -117,8 +117,8 @@ def moments_of(kind: TaskKind, requests: tuple[Request, ...]) -> list[World]:
     return found
 
 
-def finish(world: World, most_seconds: int = 30) -> None:
-    run.advance_to(world, world.now_ns + most_seconds * NANOSECONDS, SINK, lambda: not world.procedures)
+def finish(world: World, max_seconds: int = 30) -> None:
+    run.advance_to(world, world.now_ns + max_seconds * NANOSECONDS, SINK, lambda: not world.procedures)
     run.advance_to(world, world.now_ns, SINK)
 
 

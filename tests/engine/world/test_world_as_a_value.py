@@ -254,7 +254,7 @@ def test_stepping_goes_to_the_next_notable_event() -> None:
 @pytest.mark.parametrize("cut", [0, 1, 100, -1])
 def test_damaged_checkpoint_gives_a_clear_error(cut: int) -> None:
     data = snapshot(Lab(busy_record()).world)
-    with pytest.raises(ValueError, match="checkpoint"):
+    with pytest.raises(ValueError, match="saved state"):
         restore(data[:cut])
 
 
@@ -262,7 +262,7 @@ def test_inconsistent_checkpoint_gives_a_clear_error() -> None:
     lab = Lab(busy_record())
     raw = msgspec.msgpack.decode(snapshot(lab.world))
     for key, value in (("work", b"12345678"), ("levels", b""), ("free_rows", [99]), ("format", 77), ("halted", [999])):
-        with pytest.raises(ValueError, match="checkpoint"):
+        with pytest.raises(ValueError, match="saved state"):
             restore(msgspec.msgpack.encode({**raw, key: value}))
 
 
@@ -294,7 +294,7 @@ def test_a_hostile_checkpoint_is_refused_or_runs(which: int, value: object) -> N
     try:
         world = restore(msgspec.msgpack.encode(tree))
     except ValueError as error:
-        assert "checkpoint" in str(error)
+        assert "saved state" in str(error)
         return
     steps = iter(range(500))
     advance_to(world, world.now_ns + 3 * NANOSECONDS, Recorder(), lambda: next(steps, None) is None)
@@ -323,5 +323,5 @@ def test_an_endless_blackout_is_refused() -> None:
 
 
 def test_random_bytes_are_not_a_checkpoint() -> None:
-    with pytest.raises(ValueError, match="checkpoint"):
+    with pytest.raises(ValueError, match="saved state"):
         restore(b"\x00" * 1000)

@@ -37,7 +37,7 @@ from hvgui.requests.core.request import Request
 from hvgui.requests.vms.lifecycle import PauseVm
 from stand_in import StandInSession
 
-MOST_CHECKS = 1_000
+MAX_CHECKS = 1_000
 """At one turn: several pieces of work may each have a slice in it."""
 _LONG_MS = 60_000
 _AT_REST = (VmState.OFF, VmState.SAVED, VmState.PAUSED)
@@ -120,7 +120,7 @@ def test_select_all_and_its_menus_run_few_checks_per_turn(qtbot: QtBot, window: 
     turns.most = 0
     choose_all(window)
     settle(qtbot, window)
-    assert 0 < turns.most <= MOST_CHECKS
+    assert 0 < turns.most <= MAX_CHECKS
     for act in (
         lambda: window._show_menu(QPoint(9, 9)),
         window.services.show_palette,
@@ -133,7 +133,7 @@ def test_select_all_and_its_menus_run_few_checks_per_turn(qtbot: QtBot, window: 
         popup = QApplication.activePopupWidget()
         if popup is not None:
             popup.close()
-    assert turns.most <= MOST_CHECKS
+    assert turns.most <= MAX_CHECKS
 
 
 def test_dialogs_on_all_vms_run_few_checks_per_turn(qtbot: QtBot, window: MainWindow, turns: Turns) -> None:
@@ -146,7 +146,7 @@ def test_dialogs_on_all_vms_run_few_checks_per_turn(qtbot: QtBot, window: MainWi
         settle(qtbot, window)
         (dialog,) = (one for one in window.findChildren(QDialog) if one.isVisible())
         dialog.reject()
-    assert 0 < turns.most <= MOST_CHECKS
+    assert 0 < turns.most <= MAX_CHECKS
 
 
 def test_migrate_dialog_on_all_vms_plans_in_slices(qtbot: QtBot, window: MainWindow, turns: Turns) -> None:
@@ -159,7 +159,7 @@ def test_migrate_dialog_on_all_vms_plans_in_slices(qtbot: QtBot, window: MainWin
     assert dialog is not None
     assert not dialog.migrate_button.isEnabled(), "nothing is planned yet"
     settle(qtbot, window)
-    assert turns.most <= MOST_CHECKS
+    assert turns.most <= MAX_CHECKS
     assert dialog.page.startable_count == len(dialog.page.startable()) > 900
     assert dialog.migrate_button.isEnabled()
     dialog.close()
@@ -179,7 +179,7 @@ def test_command_on_all_vms_is_sent_to_each_eligible_one(
     dialog.accept()
     settle(qtbot, window)
     assert sorted(request.vm for request in session.submitted if isinstance(request, PauseVm)) == running
-    assert turns.most <= MOST_CHECKS
+    assert turns.most <= MAX_CHECKS
 
 
 @pytest.mark.parametrize("seed", range(3))

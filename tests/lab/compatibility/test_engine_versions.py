@@ -41,7 +41,7 @@ def _lived(path: Path, record: ClusterRecord, *commands: tuple[int, Request], en
     for second, request in todo:
         run.advance_to(world, second * NANOSECONDS, told)
         if request is None:
-            file.add_checkpoint(world.now_ns, saved_world.snapshot(world))
+            file.add_saved_state(world.now_ns, saved_world.snapshot(world))
         else:
             file.add_command(world.now_ns, request, request.title(world.cluster))
             if not [one for one in request.check(world.cluster) if one.severity.value == "blocker"]:

@@ -116,7 +116,7 @@ def test_network_lab_has_no_write_ahead_log(lab: Path, monkeypatch: pytest.Monke
         monkeypatch.setattr(module, "is_on_network", lambda _: True)
     Session.open(lab).close()
     session = Session.open(lab)
-    connection = session._loop.keeper._file.connection  # type: ignore[union-attr]
+    connection = session._loop.autosave._file.connection  # type: ignore[union-attr]
     assert connection.execute("PRAGMA journal_mode").fetchone() == ("delete",)
     assert connection.execute("PRAGMA synchronous").fetchone() == (3,)
     ask(session)

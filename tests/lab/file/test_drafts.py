@@ -144,9 +144,9 @@ from hvgui.lab.file.autosave import Autosave
 from hvgui.cli import main
 
 keep_up = Autosave.keep_up
-def stop(keeper, world, *, is_idle):
-    keep_up(keeper, world, is_idle=is_idle)
-    keeper.checkpoint(world)
+def stop(autosave, world, *, is_idle):
+    keep_up(autosave, world, is_idle=is_idle)
+    autosave.save_state(world)
     print("there", flush=True)
     sys.stdin.readline()
 Autosave.keep_up = stop

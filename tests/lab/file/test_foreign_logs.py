@@ -119,7 +119,7 @@ def test_another_lab_of_that_name_gets_no_log(path: Path, record: ClusterRecord)
 
 def test_copy_of_an_open_lab_gets_none_of_its_log(path: Path) -> None:
     session = Session.open(path)
-    file = session._loop.keeper.lab
+    file = session._loop.autosave.lab
     assert file is not None
     file.copy_to(path.with_name("copy.hvlab"))
     ask(session, ResumeVm(VmId(1)))

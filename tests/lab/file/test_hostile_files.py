@@ -32,7 +32,7 @@ def path(tmp_path: Path, record: ClusterRecord) -> Path:
     """A lab with a command and some time behind its checkpoint."""
     path = tmp_path / "lab.hvlab"
     file = LabFile.create(path, name="Lab", seed=1)
-    file.add_checkpoint(0, saved_world.snapshot(new_world(record, seed=1)))
+    file.add_saved_state(0, saved_world.snapshot(new_world(record, seed=1)))
     file.add_command(10**9, LiveMigrate(VmId(0), NodeId(1)), "Live migrate")
     file.reach(5 * 10**9)
     file.commit()

@@ -51,7 +51,7 @@ def path(tmp_path: Path, world: World) -> Path:
     """A lab file with a checkpoint and nothing else."""
     path = tmp_path / "lab.hvlab"
     file = LabFile.create(path, name="The lab", seed=3)
-    file.add_checkpoint(0, saved_world.snapshot(world))
+    file.add_saved_state(0, saved_world.snapshot(world))
     file.commit()
     file.close()
     return path
@@ -85,7 +85,7 @@ def test_reading_begins_at_the_newest_checkpoint(path: Path, world: World) -> No
     file = LabFile.attach(path, branch=1)
     file.add_command(5, PAUSE, "Words")
     file.reach(9)
-    file.add_checkpoint(9, saved_world.snapshot(world))
+    file.add_saved_state(9, saved_world.snapshot(world))
     file.add_command(9, ResumeVm(VmId(1)), "Words")
     file.reach(12)
     file.commit()
@@ -140,7 +140,7 @@ def test_lab_continues_in_memory_when_the_disk_is_full(
     one = bench(path=path)
     one.loop.play()
     one.go_on_until(2)
-    file = one.keeper._file
+    file = one.autosave._file
     assert file is not None
     pages = file.connection.execute("PRAGMA page_count").fetchone()[0]
     file.connection.execute(f"PRAGMA max_page_count = {pages}")
@@ -172,7 +172,7 @@ def test_nothing_is_lost_where_the_first_of_two_writes_fails(
     one.loop.play()
     one.go_on_until(300)
     assert answer.result(0).command == 1
-    file = one.keeper.lab
+    file = one.autosave.lab
     assert file is not None
 
     def judge(action: int, table: str | None, *_: str | None) -> int:
@@ -180,8 +180,8 @@ def test_nothing_is_lost_where_the_first_of_two_writes_fails(
 
     file.connection.set_authorizer(judge)
     with expect_log("goes on in memory"):
-        one.keeper.checkpoint(one.loop.world)
-    one.keeper.move_to(tmp_path / "saved.hvlab", one.loop.world, name="Saved", seed=7)
+        one.autosave.save_state(one.loop.world)
+    one.autosave.move_to(tmp_path / "saved.hvlab", one.loop.world, name="Saved", seed=7)
     one.loop.close()
     with contextlib.closing(sqlite3.connect(tmp_path / "saved.hvlab")) as saved:
         assert saved.execute("SELECT number, title FROM command").fetchall() == [(1, "Pause WEB01")]
@@ -206,7 +206,7 @@ def test_vanished_file_is_reported(
         one.go_on_until(3)
     (event,) = (event for frame in one.frames for event in frame.events if event.code == "lab-file")
     assert str(path) in event.message
-    one.keeper.move_to(tmp_path / "saved.hvlab", one.loop.world, name="Saved", seed=7)
+    one.autosave.move_to(tmp_path / "saved.hvlab", one.loop.world, name="Saved", seed=7)
     assert read_lab(tmp_path / "saved.hvlab").checkpoint_ns == one.loop.world.now_ns
     assert not replaced or path.read_bytes() == b"somebody else's"
 
@@ -215,7 +215,7 @@ def test_copy_of_a_running_lab_is_independent(bench: Callable[..., Bench], tmp_p
     one = bench(path=tmp_path / "old.hvlab")
     one.loop.play()
     one.go_on_until(5)
-    one.keeper.move_to(tmp_path / "new.hvlab", one.loop.world, name="Lab", seed=7)
+    one.autosave.move_to(tmp_path / "new.hvlab", one.loop.world, name="Lab", seed=7)
     moved_ns = one.loop.world.now_ns
     one.go_on_until(10)
     one.loop.close()
@@ -228,7 +228,7 @@ def test_copy_replaces_the_old_file_only_when_complete(bench: Callable[..., Benc
     one = bench(path=tmp_path / "lab.hvlab")
     target = tmp_path / "taken.hvlab"
     target.write_bytes(b"something else")
-    one.keeper.move_to(target, one.loop.world, name="Lab", seed=7)
+    one.autosave.move_to(target, one.loop.world, name="Lab", seed=7)
     one.loop.close()
     assert read_lab(target).reached_ns == one.loop.world.now_ns
 
@@ -237,7 +237,7 @@ def test_a_lab_in_memory_can_be_saved(bench: Callable[..., Bench], tmp_path: Pat
     one = bench()
     one.loop.play()
     one.go_on_until(3)
-    one.keeper.move_to(tmp_path / "saved.hvlab", one.loop.world, name="Saved", seed=7)
+    one.autosave.move_to(tmp_path / "saved.hvlab", one.loop.world, name="Saved", seed=7)
     one.loop.close()
     kept = read_lab(tmp_path / "saved.hvlab")
     assert kept.name == "Saved"
@@ -249,7 +249,7 @@ def test_failed_save_keeps_the_old_file_in_use(bench: Callable[..., Bench], tmp_
     blocked = tmp_path / "file"
     blocked.write_text("not a folder")
     with pytest.raises(LabError, match="Can't save"):
-        one.keeper.move_to(blocked / "x.hvlab", one.loop.world, name="Lab", seed=7)
+        one.autosave.move_to(blocked / "x.hvlab", one.loop.world, name="Lab", seed=7)
     one.loop.play()
     one.go_on_until(5)
     one.loop.close()

@@ -45,14 +45,14 @@ def file(tmp_path: Path) -> Iterator[LabFile]:
 
 def lived(file: LabFile, from_second: int, to_second: int, step: int) -> Autosave:
     """A keeper that was told figures every so many seconds, and kept up meanwhile as the engine's loop lets it."""
-    keeper = Autosave(file, None, lambda: 0.0)
+    autosave = Autosave(file, None, lambda: 0.0)
     world = new_world(first_lab(), seed=1)
     for second in range(from_second, to_second + 1, step):
-        keeper.sample(figures_at(second))
-        keeper.keep_up(world, is_idle=False)
-    keeper.flush_samples()
-    keeper.commit(to_second * NANOSECONDS)
-    return keeper
+        autosave.sample(figures_at(second))
+        autosave.keep_up(world, is_idle=False)
+    autosave.flush_samples()
+    autosave.commit(to_second * NANOSECONDS)
+    return autosave
 
 
 def read(file: LabFile, vm: int = 0) -> tuple[FigureHistory, VmFigures]:
@@ -109,9 +109,9 @@ def test_damaged_chunk_is_skipped(file: LabFile, expect_log: ExpectLog) -> None:
     lived(file, 60, 6 * HOUR, 60)
     file.connection.execute("UPDATE vm_sample SET columns = x'00' WHERE step_seconds = 60 AND start_ns < 4000000000000")
     with expect_log("a part of the measurements was lost"):
-        keeper = lived(file, 6 * HOUR + 60, 2 * DAY, 60)
-    assert keeper.failure is None
-    assert keeper.is_lasting
+        autosave = lived(file, 6 * HOUR + 60, 2 * DAY, 60)
+    assert autosave.failure is None
+    assert autosave.is_lasting
     moments = read(file)[1].time_ns
     assert 2 * HOUR * NANOSECONDS <= moments[0] <= 3 * HOUR * NANOSECONDS
 

@@ -145,6 +145,6 @@ def test_busy_machine_does_not_cut_replay_short(record: ClusterRecord, tmp_path:
             time.sleep(0.05)
             waited.append(fraction)
 
-    world = restore_world(kept, tmp_path, most_seconds=1.0, tell=others_have_the_processor)
+    world = restore_world(kept, tmp_path, max_seconds=1.0, on_progress=others_have_the_processor)
     assert len(waited) == 30
     assert world.now_ns == two_minutes

@@ -32,7 +32,7 @@ def path(bench: Callable[..., Any], tmp_path: Path) -> Path:
         one.go_on_until(20.0 * (number + 1))
         loop.pause()
         if number == 1:
-            one.keeper.checkpoint(loop.world)
+            one.autosave.save_state(loop.world)
         loop.submit(request, answer := Future())
         one.turn()
         assert answer.result(0).accepted
@@ -133,13 +133,13 @@ def test_recovery_reports_progress_and_can_be_canceled_at_any_point(path: Path, 
     for stop_at in range(0, len(heard), max(1, len(heard) // 12)):
         so_far: list[float] = []
 
-        def tell(fraction: float, so_far: list[float] = so_far, stop_at: int = stop_at) -> None:
+        def on_progress(fraction: float, so_far: list[float] = so_far, stop_at: int = stop_at) -> None:
             so_far.append(fraction)
             if len(so_far) > stop_at:
                 raise RestoreCanceledError("called off")
 
         with pytest.raises(RestoreCanceledError):
-            Session.salvage(path, tmp_path / "never.hvlab", tell)
+            Session.salvage(path, tmp_path / "never.hvlab", on_progress)
         assert {one.name for one in tmp_path.iterdir()} == names, "nothing is left behind"
 
 

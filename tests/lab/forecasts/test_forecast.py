@@ -231,11 +231,11 @@ def test_unrelated_migration_is_left_out() -> None:
 
 def test_the_newest_forecast_wins(record: ClusterRecord) -> None:
     later = Later()
-    forecasters = ForecastPool(later)
+    pool = ForecastPool(later)
     world = at(record, 1.0)
-    first = forecasters.forecast(seen(world, MIGRATE), MIGRATE)
-    second = forecasters.forecast(seen(world, MIGRATE), MIGRATE)
-    third = forecasters.forecast(seen(world, MIGRATE), MIGRATE)
+    first = pool.forecast(seen(world, MIGRATE), MIGRATE)
+    second = pool.forecast(seen(world, MIGRATE), MIGRATE)
+    third = pool.forecast(seen(world, MIGRATE), MIGRATE)
     assert len(later.work) == 1, "one is worked on at a time"
     assert second.cancelled()
     later.do_one()
@@ -243,14 +243,14 @@ def test_the_newest_forecast_wins(record: ClusterRecord) -> None:
     later.do_one()
     assert third.result(0).result == "succeeded"
     assert later.work == []
-    forecasters.close()
+    pool.close()
 
 
 def test_any_executor_works(record: ClusterRecord) -> None:
-    forecasters = ForecastPool(Inline())
-    found = forecasters.forecast(seen(at(record, 1.0), MIGRATE), MIGRATE).result(0)
+    pool = ForecastPool(Inline())
+    found = pool.forecast(seen(at(record, 1.0), MIGRATE), MIGRATE).result(0)
     assert replace(found, seconds_of_work=0.0) == replace(forecast(at(record, 1.0), MIGRATE), seconds_of_work=0.0)
-    forecasters.close()
+    pool.close()
 
 
 def test_without_a_process_forecasts_come_from_a_thread(record: ClusterRecord, monkeypatch: pytest.MonkeyPatch) -> None:
@@ -258,11 +258,11 @@ def test_without_a_process_forecasts_come_from_a_thread(record: ClusterRecord, m
         raise OSError("no more processes")
 
     monkeypatch.setattr("hvgui.lab.forecasts.forecast_pool.ProcessPoolExecutor", no_process)
-    forecasters = ForecastPool()
-    found = forecasters.forecast(seen(at(record, 1.0), MIGRATE), MIGRATE).result(PATIENCE_SECONDS)
+    pool = ForecastPool()
+    found = pool.forecast(seen(at(record, 1.0), MIGRATE), MIGRATE).result(PATIENCE_SECONDS)
     assert found.result == "succeeded"
-    assert isinstance(forecasters._executor, ThreadPoolExecutor)
-    forecasters.close()
+    assert isinstance(pool._executor, ThreadPoolExecutor)
+    pool.close()
 
 
 def test_forecast_in_a_thread_respects_the_duty_cycle() -> None:
@@ -284,12 +284,12 @@ def test_failing_forecast_does_not_affect_others(record: ClusterRecord, monkeypa
         raise ZeroDivisionError("a bug")
 
     monkeypatch.setattr("hvgui.lab.forecasts.forecast_pool.forecast_of", fail)
-    forecasters = ForecastPool(Inline())
-    broken = forecasters.forecast(seen(at(record, 1.0), MIGRATE), MIGRATE)
+    pool = ForecastPool(Inline())
+    broken = pool.forecast(seen(at(record, 1.0), MIGRATE), MIGRATE)
     assert isinstance(broken.exception(0), ZeroDivisionError)
     monkeypatch.undo()
-    assert forecasters.forecast(seen(at(record, 1.0), MIGRATE), MIGRATE).result(0).result == "succeeded"
-    forecasters.close()
+    assert pool.forecast(seen(at(record, 1.0), MIGRATE), MIGRATE).result(0).result == "succeeded"
+    pool.close()
 
 
 def test_a_session_forecasts_in_another_process_and_ends_it(record: ClusterRecord, tmp_path: Path) -> None:
@@ -369,19 +369,19 @@ class Breaking(ProcessPoolExecutor):
 
 def test_dead_pool_is_shut_down_from_another_thread(record: ClusterRecord, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setattr("hvgui.lab.forecasts.forecast_pool.ProcessPoolExecutor", Breaking)
-    forecasters = ForecastPool()
-    pool = forecasters._ready()
-    assert isinstance(pool, Breaking)
-    found = forecasters.forecast(seen(at(record, 1.0), MIGRATE), MIGRATE).result(PATIENCE_SECONDS)
+    pool = ForecastPool()
+    executor = pool._ready()
+    assert isinstance(executor, Breaking)
+    found = pool.forecast(seen(at(record, 1.0), MIGRATE), MIGRATE).result(PATIENCE_SECONDS)
     assert found.result == "succeeded"
-    forecasters.close()
-    assert pool.seen_at_shutdown == [True]
+    pool.close()
+    assert executor.seen_at_shutdown == [True]
 
 
 def test_killed_forecast_process_loses_no_answer(
     hard_record: ClusterRecord, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    """On the Python that runs the tests, with its real pool."""
+    """On the Python that runs the tests, with its real executor."""
     # In the thread that takes over; the process has the two seconds to be killed in.
     monkeypatch.setattr("hvgui.lab.forecasts.forecast.MAX_SECONDS", 0.05)
     endless = replace(hard_record.profile.pass_rule, stop=StopRule.THRESHOLD, max_passes=0)

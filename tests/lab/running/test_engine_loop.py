@@ -166,7 +166,7 @@ def test_requests_during_playback_replay_to_the_same_world(bench: Callable[..., 
     one.go_on_until(130)
     one.loop.pause()
     one.turn()
-    one.keeper.commit(one.loop.world.now_ns)
+    one.autosave.commit(one.loop.world.now_ns)
     kept = read_lab(path)
     assert len(kept.commands) == len(script)
     assert kept.checkpoint_ns < kept.reached_ns

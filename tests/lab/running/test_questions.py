@@ -25,16 +25,16 @@ PATIENCE_SECONDS = 30.0
 
 
 @pytest.fixture
-def forecasters() -> Iterator[ForecastPool]:
+def pool() -> Iterator[ForecastPool]:
     made = ForecastPool()
     yield made
     made.close()
 
 
 @pytest.fixture
-def questions(forecasters: ForecastPool) -> Iterator[LongQuestions[int]]:
+def questions(pool: ForecastPool) -> Iterator[LongQuestions[int]]:
     with ThreadPoolExecutor(1, thread_name_prefix="hvgui-figures") as encoder:
-        yield LongQuestions(forecasters, encoder)
+        yield LongQuestions(pool, encoder)
 
 
 def forked(record: ClusterRecord) -> Future[World]:
@@ -69,7 +69,7 @@ def test_running_question_reports_progress_and_yields_to_a_newer_one(
 
 
 def test_canceling_a_running_question_frees_its_process(
-    record: ClusterRecord, questions: LongQuestions[int], forecasters: ForecastPool
+    record: ClusterRecord, questions: LongQuestions[int], pool: ForecastPool
 ) -> None:
     """More are called off than there are processes, so that the last one is answered only if those are free again."""
     for _ in range(3):
@@ -80,15 +80,15 @@ def test_canceling_a_running_question_frees_its_process(
             answer.result(0)
         assert questions.fraction is None
     assert questions.ask(forked(record), nodes_of).result(PATIENCE_SECONDS) == 2
-    assert forecasters.are_in_processes
+    assert pool.are_in_processes
 
 
 def test_thread_takes_over_when_the_process_dies(
-    record: ClusterRecord, questions: LongQuestions[int], forecasters: ForecastPool, tmp_path: Path
+    record: ClusterRecord, questions: LongQuestions[int], pool: ForecastPool, tmp_path: Path
 ) -> None:
     answer = questions.ask(forked(record), partial(dying, marks=tmp_path))
     assert answer.result(PATIENCE_SECONDS) == 2
-    assert not forecasters.are_in_processes
+    assert not pool.are_in_processes
     ended = questions.ask(forked(record), endless)
     until(lambda: questions.fraction == 0.25)
     assert ended.cancel()
@@ -113,11 +113,11 @@ def test_failure_is_delivered_to_the_caller(record: ClusterRecord, questions: Lo
 
 
 def test_nothing_is_computed_after_the_lab_is_closed(
-    record: ClusterRecord, questions: LongQuestions[int], forecasters: ForecastPool
+    record: ClusterRecord, questions: LongQuestions[int], pool: ForecastPool
 ) -> None:
     under_way = questions.ask(forked(record), endless)
     until(lambda: questions.fraction == 0.25)
-    forecasters.close()
+    pool.close()
     assert isinstance(under_way.exception(PATIENCE_SECONDS), LabError)
     refused = questions.ask(forked(record), nodes_of).exception(PATIENCE_SECONDS)
     assert isinstance(refused, LabError)

@@ -51,7 +51,7 @@ REQUESTS: st.SearchStrategy[Request] = st.one_of(
     *(st.builds(kind, NODES, st.integers(0, 1).map(NetworkId)) for kind in (CutLink, RestoreLink)),
     *(st.builds(kind, NODES) for kind in (CrashNode, PowerOnNode)),
 )
-MOST_BRANCHES = 8
+MAX_BRANCHES = 8
 _T = TypeVar("_T")
 
 
@@ -75,14 +75,14 @@ class AnyPast(RuleBasedStateMachine):
         self.path = self.folder / "lab.hvlab"
         self.clock, self.outbox = Clock(), Outbox()
         world = new_world(RECORD, seed=2)
-        keeper = Autosave(LabFile.create(self.path, name="Lab", seed=2), None, self.clock)
-        assert keeper.checkpoint(world)
+        autosave = Autosave(LabFile.create(self.path, name="Lab", seed=2), None, self.clock)
+        assert autosave.save_state(world)
         self.left: dict[int, bytes] = {}
         self.timeline = Timeline(1, "main", 0)
-        self.run(world, keeper)
+        self.run(world, autosave)
 
-    def run(self, world: World, keeper: Autosave) -> None:
-        self.loop = EngineLoop(world, keeper, self.outbox, self.clock, name="Lab")
+    def run(self, world: World, autosave: Autosave) -> None:
+        self.loop = EngineLoop(world, autosave, self.outbox, self.clock, name="Lab")
         self.loop.begin()
         self.turn()
 
@@ -161,7 +161,7 @@ class AnyPast(RuleBasedStateMachine):
         self.ask(self.loop.past.return_to_present)
         assert self.bytes == before
 
-    @precondition(lambda self: len(self.timeline.branches) < MOST_BRANCHES)
+    @precondition(lambda self: len(self.timeline.branches) < MAX_BRANCHES)
     @rule(share=st.floats(0.0, 0.99), data=st.data())
     def go_on_from_the_past(self, share: float, data: st.DataObject) -> None:
         """A branch is opened at a moment of any branch; the one before is left as it is."""
@@ -197,8 +197,8 @@ class AnyPast(RuleBasedStateMachine):
         kept = read_lab(self.path)
         world = restore_world(kept, self.path)
         assert saved_world.snapshot(world) == before
-        keeper = Autosave(LabFile.attach(self.path, branch=kept.branch), None, self.clock, kept_ns=-1)
-        self.run(world, keeper)
+        autosave = Autosave(LabFile.attach(self.path, branch=kept.branch), None, self.clock, kept_ns=-1)
+        self.run(world, autosave)
         assert self.timeline.branch == branch
 
     @invariant()

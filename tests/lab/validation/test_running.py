@@ -125,7 +125,7 @@ def test_impact_of_a_missing_witness_depends_on_the_release(release: str, senten
 
 def test_validation_yields_every_few_dozen_items() -> None:
     breaths: list[int] = []
-    subject = ValidatedCluster(Cluster(healthy_record()), breathe=lambda: breaths.append(1))
+    subject = ValidatedCluster(Cluster(healthy_record()), yield_control=lambda: breaths.append(1))
     assert list(subject.each(range(640))) == list(range(640))
     assert len(breaths) == 10
 
@@ -136,15 +136,15 @@ def test_paced_validation_rests_and_stops_on_request(monkeypatch: pytest.MonkeyP
     monkeypatch.setattr("hvgui.lab.validation.running.time.sleep", rests.append)
     paced = PacedProgress(lambda: stopped[0], work_seconds=0.004, rest_seconds=0.008)
     clock[0] = 0.003
-    paced.breathe()
+    paced.yield_control()
     assert rests == []
     clock[0] = 0.005
-    paced.breathe()
-    paced.breathe()
+    paced.yield_control()
+    paced.yield_control()
     assert rests == [0.008], "the work's few milliseconds begin anew"
     stopped[0] = True
     with pytest.raises(ValidationCanceledError):
-        paced.breathe()
+        paced.yield_control()
 
 
 class _EndsAfter(ValidationProgress):
@@ -156,7 +156,7 @@ class _EndsAfter(ValidationProgress):
     def ended(self, result: ValidationResult) -> None:
         self.seen += 1
 
-    def breathe(self) -> None:
+    def yield_control(self) -> None:
         if self.seen >= self.most:
             raise ValidationCanceledError
 
@@ -174,7 +174,7 @@ def test_test_over_many_vms_can_be_canceled_midway() -> None:
     breaths: list[int] = []
 
     class Breathes(ValidationProgress):
-        def breathe(self) -> None:
+        def yield_control(self) -> None:
             breaths.append(1)
             if len(breaths) == 20:
                 raise ValidationCanceledError

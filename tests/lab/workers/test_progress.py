@@ -127,12 +127,12 @@ def test_external_executor_reports_no_progress(record: ClusterRecord) -> None:
 def test_each_job_has_its_own_progress_slot() -> None:
     courses = SharedProgress()
     one, other = courses.begin(), courses.begin()
-    courses.tell(one, 0.25)
+    courses.report(one, 0.25)
     courses.cancel(other)
     assert (courses.fraction(one), courses.fraction(other)) == (0.25, 0.0)
-    courses.tell(one, 0.5)
+    courses.report(one, 0.5)
     with pytest.raises(RestoreCanceledError):
-        courses.tell(other, 0.1)
+        courses.report(other, 0.1)
 
 
 def test_new_world_and_its_timeline_arrive_in_one_frame(bench: Callable[..., Any], tmp_path: Path) -> None:

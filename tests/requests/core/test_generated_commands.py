@@ -90,16 +90,16 @@ _KEPT = {"guid", "identity", "subnet", "address", "model", "letter", "file_syste
 """Fields that hold no name."""
 
 
-def called(record: Any, name: str) -> Any:
+def with_name(record: Any, name: str) -> Any:
     """A record in which everything is called the same."""
     if isinstance(record, str) and not isinstance(record, enum.Enum):
         return name
     if isinstance(record, tuple):
-        return tuple(called(one, name) for one in record)
+        return tuple(with_name(one, name) for one in record)
     if not isinstance(record, msgspec.Struct):
         return record
     fields = (field for field in record.__struct_fields__ if field not in _KEPT)
-    return replace(record, **{field: called(getattr(record, field), name) for field in fields})
+    return replace(record, **{field: with_name(getattr(record, field), name) for field in fields})
 
 
 @functools.cache
@@ -109,14 +109,14 @@ def clusters(name: str) -> tuple[Cluster, ...]:
     vm = record.vms[0]
     snapshots = tuple(Snapshot(number, "before", number, vm.disks, vm.vcpus, vm.memory) for number in (1, 2))
     record = replace(record, domain="lab.example", vms=(replace(vm, snapshots=snapshots, current_snapshot=2),))
-    there = called(record, name)
+    there = with_name(record, name)
     return tuple(Cluster(replace(there, profile=profile)) for profile in PROFILES.values())
 
 
 @functools.cache
 def texts_of(name: str) -> frozenset[tuple[str, str]]:
     """What every request says on every platform where everything has that name, each with its platform."""
-    requests = [called(one, name) for one in (*ONE_OF_EACH, *_FURTHER)]
+    requests = [with_name(one, name) for one in (*ONE_OF_EACH, *_FURTHER)]
     return frozenset(
         (request.powershell(cluster), profile)
         for cluster, profile in zip(clusters(name), PROFILES, strict=True)
@@ -140,7 +140,7 @@ def test_a_runbook_of_every_request_binds(profile: str) -> None:
     name, part = NAMES["line break"]
     cluster = next(one for one in clusters(name) if one.profile.name == profile)
     steps = tuple(
-        replace(step_of(called(one, name), cluster, is_placed=number % 2 == 0), number=number)
+        replace(step_of(with_name(one, name), cluster, is_placed=number % 2 == 0), number=number)
         for number, one in enumerate((*ONE_OF_EACH, *_FURTHER), start=1)
         if not isinstance(one, ONLY_SIMULATED)
     )

@@ -26,7 +26,7 @@ from hvgui.requests.nodes.maintenance import UpdateFunctionalLevel, UpgradeNodes
 from hvgui.requests.nodes.random_failures import StartChaos
 from hvgui.requests.vms.gpus import SetGpus
 from small_cluster import small_record, small_vm
-from wording import MOST_LETTERS, NODES, badly_told, largest
+from wording import MAX_LETTERS, NODES, badly_told, largest
 
 
 def test_night_of_faults_gives_well_formed_messages() -> None:
@@ -51,7 +51,7 @@ def test_partition_title_names_or_counts_the_separated_nodes(numbers: list[int],
     cut = max(1, len(numbers) // groups)
     parts = tuple(tuple(NodeId(one) for one in numbers[at : at + cut]) for at in range(0, len(numbers), cut))
     title = PartitionNetwork(parts).title(cluster)
-    assert len(title) <= MOST_LETTERS
+    assert len(title) <= MAX_LETTERS
     if len(numbers) <= 6:
         assert all(f"NODE{number + 1}" in title for number in numbers)
         return

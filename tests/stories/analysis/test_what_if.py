@@ -177,7 +177,7 @@ def test_cancel_keeps_finished_trials(qtbot: QtBot, furnished: Furnish) -> None:
     window = _right_click(app, vm_ref(0), "vm.more-like")
     qtbot.waitUntil(lambda: "more in total" in window.room.answer.text(), timeout=_LONG_MS)
     assert not window.run.is_busy, "only the capacity was asked for"
-    forecasters = set(multiprocessing.active_children())
+    pool = set(multiprocessing.active_children())
     assert _right_click(app, Ref(Kind.CLUSTER), "cluster.what-if") is window
     assert window.estimate.text().startswith("153 scenarios, about")
     assert not window.form.isEnabled()
@@ -197,7 +197,7 @@ def test_cancel_keeps_finished_trials(qtbot: QtBot, furnished: Furnish) -> None:
     assert window.form.isEnabled()
     assert window.start.text() == "Run a&gain"
     window.reject()
-    qtbot.waitUntil(lambda: forecasters >= set(multiprocessing.active_children()), timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: pool >= set(multiprocessing.active_children()), timeout=_LONG_MS)
 
 
 def test_node_is_analyzed_from_its_menu_and_crashes_later(qtbot: QtBot, furnished: Furnish) -> None:

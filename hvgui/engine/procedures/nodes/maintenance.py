@@ -55,7 +55,7 @@ def begin(world: World, request: PatchNodes) -> None:
         release=release,
         failback=request.failback,
     )
-    world.tell("maintenance-began", f"{plan.called(names)} started")
+    world.tell("maintenance-began", f"{plan.title(names)} started")
     _begin_node(world, plan)
 
 
@@ -68,7 +68,7 @@ def _release(world: World, request: PatchNodes) -> str:
 def cancel(world: World, _request: CancelMaintenance) -> None:
     """Cancel a plan and resume its present node."""
     plan = world.cluster.maintenance
-    _end(world, plan, PlanState.CANCELLED, f"{plan.called()} was canceled")
+    _end(world, plan, PlanState.CANCELLED, f"{plan.title()} was canceled")
 
 
 def _begin_node(world: World, plan: MaintenancePlan) -> None:
@@ -163,11 +163,11 @@ def _next(world: World, plan: MaintenancePlan, node: NodeId) -> None:
         _begin_node(world, plan)
         return
     took, names = format_seconds((world.now_ns - plan.began_ns) / 1e9), node_names(world.cluster, plan.done)
-    _end(world, plan, PlanState.COMPLETED, f"{plan.called(names)} succeeded in {took}")
+    _end(world, plan, PlanState.COMPLETED, f"{plan.title(names)} succeeded in {took}")
 
 
 def _fail(world: World, plan: MaintenancePlan, why: str) -> None:
-    _end(world, replace(plan, message=why), PlanState.FAILED, f"{plan.called()} stopped. {why}")
+    _end(world, replace(plan, message=why), PlanState.FAILED, f"{plan.title()} stopped. {why}")
 
 
 def _end(world: World, plan: MaintenancePlan, state: PlanState, text: str) -> None:

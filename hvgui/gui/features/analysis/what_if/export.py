@@ -163,6 +163,6 @@ def kept_report_path(lab: Path) -> Path:
     return path.with_name(f"{path.stem} what-if.html")
 
 
-def write_report(report: WhatIfReport, cluster: Cluster, path: Path, breathe: Callable[[], None]) -> None:
+def write_report(report: WhatIfReport, cluster: Cluster, path: Path, yield_control: Callable[[], None]) -> None:
     """Write the report as HTML. Raises OSError."""
-    write_text_atomically(what_if_html(report, cluster), path, breathe)
+    write_text_atomically(what_if_html(report, cluster), path, yield_control)

@@ -14,7 +14,7 @@ from hvgui.cluster.records.storage import Controller, Slot
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
-from hvgui.requests.checks.disk_plan import bus_problem, in_words, places
+from hvgui.requests.checks.disk_plan import bus_problem, places, slot_text
 
 _GAP = 3
 _MIN_COLUMNS = 16
@@ -40,8 +40,8 @@ class SlotCell:
     def words(self) -> str:
         """The cell's text for tooltips and screen readers."""
         if self.holder:
-            return tr("{place}: {disk}", place=in_words(self.slot), disk=self.holder)
-        return tr("{place}: {reason}", place=in_words(self.slot), reason=self.reason or tr("free"))
+            return tr("{place}: {disk}", place=slot_text(self.slot), disk=self.holder)
+        return tr("{place}: {reason}", place=slot_text(self.slot), reason=self.reason or tr("free"))
 
 
 @dataclass(frozen=True)

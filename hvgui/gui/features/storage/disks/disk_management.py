@@ -9,7 +9,7 @@ from functools import partial
 from PySide6.QtCore import QPoint, Qt
 from PySide6.QtWidgets import QMenu, QSplitter, QTreeWidgetItem, QWidget
 
-from hvgui.cluster.records.storage import MBR_MOST_BYTES, Partition, PartitionStyle, Slot
+from hvgui.cluster.records.storage import MAX_MBR_BYTES, Partition, PartitionStyle, Slot
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.guests import GuestDisk, free_letters, guest_disks
 from hvgui.cluster.values.ids import VmId
@@ -248,7 +248,7 @@ class GuestPages:
             Choice(PartitionStyle.MBR, tr("&MBR (master boot record), up to 2 TB and 4 partitions")),
             Choice(PartitionStyle.GPT, tr("&GPT (GUID partition table), larger disks and up to 128 partitions")),
         )
-        is_large = self.disk.disk.size_bytes > MBR_MOST_BYTES
+        is_large = self.disk.disk.size_bytes > MAX_MBR_BYTES
         style = options("partition style", "", PartitionStyle.GPT if is_large else PartitionStyle.MBR, titles)
         about = tr("Disk {number} must be initialized before it can be used.", number=self.disk.number)
         return self._page(
