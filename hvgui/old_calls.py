@@ -159,6 +159,11 @@ def _candidates(child: Any, file: Any, header: Any) -> Any:
     return now("exchange.vhd.vhd_format:parent_candidates")(child, texts, header.parent_name)
 
 
+def _trials_table(report: Any, cluster: Any) -> Any:
+    trials = now("exchange.reports.what_if_report:trial_rows")(cluster, report.outcomes)
+    return now("exchange.reports.rendering:render")("trials.html", trials=trials, links_to_details=True)
+
+
 CALLS: dict[str, Callable[..., Any]] = {
     "engine.balancing.relief:relief": _relief,
     "engine.chaos:due": lambda world: _handle(world, "engine.procedures.nodes.random_failures:ChaosDue", 0, 0),
@@ -209,6 +214,7 @@ CALLS: dict[str, Callable[..., Any]] = {
     "engine.storage_watch:waited_long_enough": lambda world, vm: _handle(
         world, "engine.storage.lost_access:DiskDue", vm, world.stopped[vm]
     ),
+    "exchange.what_if_report:trials_table": _trials_table,
     "lab.request_outcome:outcome_of": _outcome_of,
     "lab.scenario_failover_policy:read_failover": _read_failover,
     "lab.scenario_installation:read_setting_up": _read_setting_up,
@@ -332,6 +338,7 @@ VALUES: dict[str, Callable[[], Any]] = {
     ),
     "exchange.imports.ovf:DISK": lambda: 17,
     "exchange.imports.ovf:SATA": lambda: 20,
+    "exchange.report_style:STYLE": lambda: now("exchange.reports.rendering:template_source")("style.css"),
     "lab.scenario_balance:BALANCE_READERS": lambda: _readers("load_watch", "tip"),
     "lab.scenario_failover_policy:POLICY_READERS": lambda: _readers(
         "policy", "anti_affinity", "start_delay_seconds", "priority", "preferred", "possible"

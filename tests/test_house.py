@@ -35,7 +35,23 @@ NAMES_THAT_SAY_NOTHING = {
     "stuff",
     "base",
 }
-TEXT = {".py", ".toml", ".md", ".txt", ".ps1", ".json", ".csv", ".ts", ".svg", ".yml", ".yaml", ".sh", ""}
+TEXT = {
+    ".py",
+    ".toml",
+    ".md",
+    ".txt",
+    ".ps1",
+    ".json",
+    ".csv",
+    ".ts",
+    ".svg",
+    ".html",
+    ".css",
+    ".yml",
+    ".yaml",
+    ".sh",
+    "",
+}
 # Spelled in pieces, so that this file does not find itself.
 MACHINE_PATH = re.compile(
     "|".join(["/wo" + "rk/", "/ro" + "ot/", "/ho" + r"me/(?!qt/)\w", r"\b[A-Z]:\\\\?Users\\\\?\w"])

@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Iterator, Sequence
-from html import escape
+from collections.abc import Iterator, Sequence
 
-from hvgui.cluster.values.units import format_seconds, one_line
-from hvgui.exchange.reports.style import STYLE
+from hvgui.cluster.values.units import format_seconds
+from hvgui.exchange.reports.rendering import render
 from hvgui.exchange.runbook.plan import Runbook, RunbookStep
 
 _MAX_VMS = 12
@@ -15,27 +14,17 @@ _MAX_VMS = 12
 
 def runbook_html(runbook: Runbook) -> Iterator[str]:
     """Generate the HTML file in chunks."""
-    title = f"Runbook: {_text(runbook.title)}"
-    yield (
-        f'<!DOCTYPE html>\n<html lang="en"><head><meta charset="utf-8"><title>{title}</title><style>{STYLE}</style>'
-        f"</head><body>\n<h1>{title}</h1>\n"
+    return render(
+        "runbook.html",
+        runbook=runbook,
+        facts=_facts(runbook),
+        plan=[_plan_row(step) for step in runbook.steps],
+        risks=_risks(runbook),
+        final_nodes=[(node.name, node.state, len(node.vms), _names(node.vms)) for node in runbook.final_nodes],
     )
-    yield from _facts(runbook)
-    heads = ("Step", "What", "Duration", "VMs move", "Longest interruption", "Connections lost")
-    yield from _table("Plan", heads, [_plan_row(step) for step in runbook.steps])
-    yield from _list("Risks and VMs that can't be moved", _risks(runbook), "The rehearsal had no warnings.")
-    if runbook.left_out:
-        yield from _list("Not in the runbook", runbook.left_out, "")
-    rows = [(node.name, node.state, str(len(node.vms)), _names(node.vms)) for node in runbook.final_nodes]
-    yield from _table("Final state", ("Node", "State", "VMs", "Names"), rows)
-    yield "</body></html>\n"
 
 
-def _text(value: str) -> str:
-    return escape(one_line(value))
-
-
-def _facts(runbook: Runbook) -> Iterator[str]:
+def _facts(runbook: Runbook) -> Sequence[tuple[str, str]]:
     lost = sum(step.forecast.connections_lost for step in runbook.steps)
     clients = sum(step.forecast.clients for step in runbook.steps)
     longest = max((step.forecast.interruption_seconds for step in runbook.steps), default=0.0)
@@ -44,17 +33,13 @@ def _facts(runbook: Runbook) -> Iterator[str]:
     affected = (
         f"{clients:,} connections are interrupted, for up to {format_seconds(longest)}; {lost:,} of them are lost"
     )
-    facts = (
+    return (
         ("Cluster", f"{runbook.cluster}, Windows Server {runbook.platform}"),
         ("Rehearsal", f"{runbook.rehearsed}, {runbook.lab}"),
         ("Inventory", runbook.inventory or "None (the rehearsal didn't start from an inventory)"),
         ("Duration", f"{format_seconds(runbook.seconds)}, {steps}"),
         ("Clients", affected if clients or lost else "Clients aren't interrupted"),
     )
-    yield "<dl>"
-    for name, value in facts:
-        yield f"<dt>{name}</dt><dd>{_text(value)}</dd>"
-    yield "</dl>\n"
 
 
 def _risks(runbook: Runbook) -> list[str]:
@@ -85,18 +70,3 @@ def _plan_row(step: RunbookStep) -> tuple[str, ...]:
 def _names(names: Sequence[str]) -> str:
     more = f" and {len(names) - _MAX_VMS} more" if len(names) > _MAX_VMS else ""
     return ", ".join(names[:_MAX_VMS]) + more
-
-
-def _table(title: str, heads: Sequence[str], rows: Iterable[Sequence[str]]) -> Iterator[str]:
-    yield f"<h2>{title}</h2>\n<table><thead><tr>{''.join(f'<th>{head}</th>' for head in heads)}</tr></thead><tbody>\n"
-    for row in rows:
-        yield f"<tr>{''.join(f'<td>{_text(cell)}</td>' for cell in row)}</tr>\n"
-    yield "</tbody></table>\n"
-
-
-def _list(title: str, sentences: Sequence[str], otherwise: str) -> Iterator[str]:
-    yield f"<h2>{title}</h2>\n"
-    if not sentences:
-        yield f"<p>{otherwise}</p>\n"
-        return
-    yield f"<ul>{''.join(f'<li>{_text(sentence)}</li>' for sentence in sentences)}</ul>\n"

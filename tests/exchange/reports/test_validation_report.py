@@ -3,11 +3,11 @@
 from __future__ import annotations
 
 import re
-from html.parser import HTMLParser
 
 from hypothesis import given
 from hypothesis import strategies as st
 
+from html_page import HtmlPage
 from hvgui.cluster.labels import label
 from hvgui.cluster.results.validation import (
     Category,
@@ -18,44 +18,6 @@ from hvgui.cluster.results.validation import (
     Verdict,
 )
 from hvgui.exchange.reports.validation_report import validation_html
-
-_VOID = {"meta", "br"}
-
-
-class _Page(HTMLParser):
-    """Reads a page strictly: what opens, closes."""
-
-    def __init__(self, text: str) -> None:
-        super().__init__()
-        self.open: list[str] = []
-        self.tags: list[str] = []
-        self.ids: list[str] = []
-        self.links: list[str] = []
-        self.words: list[str] = []
-        self.feed(text)
-        self.close()
-        assert self.open == []
-
-    def handle_starttag(self, tag: str, attrs: list[tuple[str, str | None]]) -> None:
-        self.tags.append(tag)
-        given = dict(attrs)
-        assert not [name for name in given if name in ("src", "srcset") or name.startswith("on")]
-        if "id" in given:
-            self.ids.append(str(given["id"]))
-        if "href" in given:
-            self.links.append(str(given["href"]))
-        if tag not in _VOID:
-            self.open.append(tag)
-
-    def handle_endtag(self, tag: str) -> None:
-        assert self.open.pop() == tag
-
-    def handle_data(self, data: str) -> None:
-        self.words.append(data)
-
-    @property
-    def text(self) -> str:
-        return "".join(self.words)
 
 
 def _report(*results: ValidationResult, cluster: str = "TEST") -> ValidationReport:
@@ -73,7 +35,7 @@ def _result(
 
 def test_report_is_self_contained() -> None:
     text = validation_html(_report(_result("a", Verdict.SUCCESS)))
-    page = _Page(text)
+    page = HtmlPage(text)
     assert not {"script", "link", "img", "iframe", "object"} & set(page.tags)
     assert all(link.startswith("#") for link in page.links)
     assert not re.search(r"https?:|url\(|@import", text)
@@ -83,7 +45,7 @@ def test_report_is_self_contained() -> None:
 
 def test_contents_link_to_every_test_by_category() -> None:
     results = (_result("a", Verdict.FAILED), _result("b", Verdict.WARNING, Category.STORAGE))
-    page = _Page(validation_html(_report(*results)))
+    page = HtmlPage(validation_html(_report(*results)))
     assert {"#a", "#b", "#network", "#storage"} <= set(page.links)
     assert {link[1:] for link in page.links} <= set(page.ids)
     for word in ("Failed", "Warning", "Validate a", "It is so.", "Mend it.", "cell", "Head", "NODE1, NODE2"):
@@ -94,12 +56,14 @@ def test_contents_link_to_every_test_by_category() -> None:
 @given(st.text(max_size=40))
 def test_object_names_are_escaped(name: str) -> None:
     hostile = f"<script>alert('{name}')</script>\"&"
-    page = _Page(validation_html(_report(_result("a", Verdict.FAILED, finding=hostile, cell=hostile), cluster=hostile)))
+    page = HtmlPage(
+        validation_html(_report(_result("a", Verdict.FAILED, finding=hostile, cell=hostile), cluster=hostile))
+    )
     assert "script" not in page.tags
     assert page.text.count("<script>alert(") == 5
 
 
 def test_every_verdict_is_shown_as_text() -> None:
-    page = _Page(validation_html(_report(*(_result(one.name, one) for one in Verdict))))
+    page = HtmlPage(validation_html(_report(*(_result(one.name, one) for one in Verdict))))
     for verdict in Verdict:
         assert page.text.count(label(verdict)) >= 2

@@ -6,6 +6,7 @@ import subprocess
 import sys
 
 _HEAVY = (
+    "jinja2",
     "numpy",
     "pyqtgraph",
     "sqlite3",

@@ -10,6 +10,7 @@ import pytest
 from msgspec.structs import replace
 
 from engine_world import NODE1, NODE2, VM, guest, lab_record
+from html_page import HtmlPage
 from hvgui.cli import main
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vm_settings import Clients, Load
@@ -120,6 +121,12 @@ def test_report_shows_plan_clients_and_final_state(found: Runbook) -> None:
     page = "".join(runbook_html(found))
     assert all(f"<h2>{title}</h2>" in page for title in ("Plan", "Not in the runbook", "Final state"))
     assert "Drain NODE1" in page and "2026-12-20" in page
+
+
+def test_report_shows_names_as_text(found: Runbook) -> None:
+    page = HtmlPage("".join(runbook_html(replace(found, title="<b>x</b>", left_out=("<b>y</b>",)))))
+    assert "b" not in page.tags
+    assert "Runbook: <b>x</b>" in page.text and "<b>y</b>" in page.text
 
 
 @pytest.fixture

@@ -99,7 +99,7 @@ def test_broken_cluster_fails_validation_and_the_report_opens(
     qtbot.mouseClick(wizard.summary.view, Qt.MouseButton.LeftButton)
     (opened,) = browser.opened
     text = Path(opened).read_text(encoding="utf-8")
-    assert "NODE2 isn&#x27;t joined to a domain" in text
+    assert "NODE2 isn&#39;t joined to a domain" in text
     assert "Validate Simultaneous Failover" in text
     _next(qtbot, wizard)
     qtbot.waitUntil(lambda: app.window.findChild(ValidationWizard) is None, timeout=_LONG_MS)

@@ -1,0 +1,84 @@
+"""What all HTML reports have in common: valid markup in one file, working links, and names that stay text."""
+
+from __future__ import annotations
+
+import re
+import subprocess
+import sys
+from collections.abc import Callable
+
+import pytest
+from msgspec.structs import replace
+
+from html_page import HtmlPage
+from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.results.what_if import WhatIfReport
+from hvgui.engine.new_world import new_world
+from hvgui.exchange.reports.cluster_report import cluster_html
+from hvgui.exchange.reports.rendering import render, template_source
+from hvgui.exchange.reports.validation_report import validation_html
+from hvgui.exchange.reports.what_if_report import what_if_html
+from hvgui.lab.validation.running import ValidationPlan, validate
+from hvgui.lab.what_if.analysis import cases_of, run_study
+from hvgui.shipped import shipped_file
+from small_cluster import small_record, small_vm
+
+NAME = "<b>x</b> & {{ 1 }}"
+Study = tuple[WhatIfReport, Cluster]
+REPORTS: dict[str, Callable[[WhatIfReport, Cluster], str]] = {
+    "cluster": lambda report, cluster: "".join(cluster_html(cluster, 0, forecast=report)),
+    "what-if": lambda report, cluster: "".join(what_if_html(report, cluster)),
+    "validation": lambda _, cluster: validation_html(validate(cluster, ValidationPlan())),
+}
+
+
+@pytest.fixture(scope="module")
+def study() -> Study:
+    """Three full nodes whose names, like those of their VMs, look like markup."""
+    vms = tuple(replace(small_vm(number, number, gigabytes=20), name=f"{NAME}\a{number}") for number in range(3))
+    world = new_world(small_record(vms, 3), seed=2)
+    for node in list(world.cluster.nodes.values()):
+        world.cluster.put(replace(node, name=f"{NAME}{node.id}"))
+    return run_study(world, cases_of(world.cluster, 2)), world.cluster
+
+
+@pytest.mark.parametrize("kind", REPORTS)
+def test_names_stay_text_and_every_link_has_its_target(kind: str, study: Study) -> None:
+    text = REPORTS[kind](*study).encode().decode()
+    page = HtmlPage(text)
+    assert "b" not in page.tags
+    assert f"{NAME}0" in page.text and f"{NAME}?0" in page.text
+    assert "&amp;lt;" not in text
+    assert {link.removeprefix("#") for link in page.links} <= set(page.ids)
+
+
+def test_what_if_report_has_the_matrix_and_details_of_failed_trials(study: Study) -> None:
+    text = "".join(what_if_html(*study))
+    assert re.findall(r'<td class="(\w+)">', text)[:3] == ["some", "lost", "lost"]
+    assert "#trial0" in HtmlPage(text).links
+
+
+def test_no_template_loads_other_files_or_turns_off_escaping() -> None:
+    sources = {path.name: template_source(path.name) for path in shipped_file("reports").iterdir()}
+    forbidden = re.compile(r"https?:|url\(|@import|<(script|link|img|iframe)|\|\s*safe\b|autoescape")
+    assert "base.html" in sources
+    assert [name for name, source in sources.items() if forbidden.search(source)] == []
+
+
+def test_missing_template_is_explained() -> None:
+    with pytest.raises(FileNotFoundError, match=r"reports/none\.html"):
+        list(render("none.html"))
+
+
+def test_jinja2_is_not_imported_until_a_report_is_written() -> None:
+    code = "import sys, hvgui.exchange.reports.cluster_report, hvgui.simulation; print('jinja2' in sys.modules)"
+    child = subprocess.run([sys.executable, "-c", code], capture_output=True, text=True, check=True)
+    assert child.stdout.strip() == "False"
+
+
+def test_released_style_and_trials_table_still_work(study: Study) -> None:
+    from hvgui.exchange.report_style import STYLE  # noqa: PLC0415
+    from hvgui.exchange.what_if_report import trials_table  # noqa: PLC0415
+
+    assert STYLE in "".join(what_if_html(*study))
+    assert "".join(trials_table(*study)) in "".join(what_if_html(*study))
