@@ -9,13 +9,14 @@ from typing import TYPE_CHECKING
 
 from PySide6.QtCore import Qt
 from PySide6.QtGui import QShowEvent
-from PySide6.QtWidgets import QFrame, QScrollArea, QVBoxLayout, QWidget
+from PySide6.QtWidgets import QFrame, QScrollArea, QWidget
 
 from hvgui.cluster.values.ids import LunId, SanId, VolumeId
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.model.scheduling import soon
 from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import vbox
 
 if TYPE_CHECKING:
     from hvgui.gui.graphs.history import GraphHistory
@@ -59,9 +60,7 @@ class GraphsTab(QWidget):
         self._scroll.setFrameShape(QFrame.Shape.NoFrame)
         self._scroll.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
         self._scroll.setFocusPolicy(Qt.FocusPolicy.NoFocus)
-        column = QVBoxLayout(self)
-        column.setContentsMargins(0, 0, 0, 0)
-        column.addWidget(self._scroll)
+        self.setLayout(vbox(self._scroll, margins=0))
 
     def show_ref(self, ref: Ref) -> None:
         """Select the object to show. Nothing is built while the tab is hidden."""

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from functools import partial
 
 from PySide6.QtCore import Signal
-from PySide6.QtWidgets import QTabWidget, QVBoxLayout, QWidget
+from PySide6.QtWidgets import QTabWidget, QWidget
 
 from hvgui.cluster.records.balancing import WatchMode
 from hvgui.cluster.records.network import VirtualSwitch
@@ -47,6 +47,7 @@ from hvgui.gui.tables.storage_columns import DISK_TABLE, FILE_TABLE, LUN_TABLE, 
 from hvgui.gui.tables.table_model import TableKind
 from hvgui.gui.tables.table_view import TableView
 from hvgui.gui.tables.vm_columns import VM_TABLE
+from hvgui.gui.widgets.controls import vbox
 from hvgui.requests.checks.storage_checks import vms_above
 
 Rows = Callable[[Ref, ClusterView], Iterable[Ref]]
@@ -62,9 +63,9 @@ class DetailsPane(QWidget):
     menu_wanted = Signal(object)
     """Emitted with the position on the screen."""
     snapshot_wanted = Signal(object)
-    """See SnapshotsTab.wanted."""
+    """Forwards `wanted` of the snapshots tab."""
     tip_asked = Signal(str, int)
-    """See TipsTab.asked."""
+    """Forwards `asked` of the tips tab."""
     tab_wanted = Signal(object, str)
     """See OverviewTab.tab_wanted."""
     what_if_wanted = Signal()
@@ -116,10 +117,7 @@ class DetailsPane(QWidget):
         graphs = (self._graphs, self._migration, self._memory)
         for widget in (self._summary, *graphs, self._snapshots, self._map, self._quorum, self._tips, self.event_area):
             widget.hide()
-        column = QVBoxLayout(self)
-        column.setContentsMargins(0, 0, 0, 0)
-        column.setSpacing(0)
-        column.addWidget(self.tabs, 1)
+        self.setLayout(vbox((self.tabs, 1), margins=0, spacing=0))
         self.event_area.pane.opened.connect(self.opened)
         self.tabs.currentChanged.connect(self._tab_changed)
         cluster_view.refreshed.connect(self.follow)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from PySide6.QtCore import QRectF, QSize, Qt, Signal
 from PySide6.QtGui import QAccessible, QColor, QFont, QFontMetrics, QIcon, QPainter, QPaintEvent, QPixmap, QResizeEvent
-from PySide6.QtWidgets import QBoxLayout, QFrame, QHBoxLayout, QLabel, QPushButton, QSizePolicy, QVBoxLayout, QWidget
+from PySide6.QtWidgets import QBoxLayout, QFrame, QLabel, QPushButton, QSizePolicy, QWidget
 
 from hvgui.cluster.records.tasks import Task
 from hvgui.cluster.values.units import NANOSECONDS
@@ -155,8 +155,8 @@ class StatusBand(QFrame):
         self._second = -1
         """The simulated second for which the countdown was last shown."""
         self._top = QBoxLayout(QBoxLayout.Direction.LeftToRight)
-        self._beside = QHBoxLayout()
-        self._below = QVBoxLayout()
+        self._beside = hbox()
+        self._below = vbox()
         self._ways: tuple[StatusAction, ...] = ()
         self._parts: list[QWidget] = []
         self.buttons: tuple[QPushButton, ...] = ()
@@ -189,7 +189,7 @@ class StatusBand(QFrame):
         self._refresh()
 
     def follow(self, refresh: Refresh) -> None:
-        """See ClusterView.refreshed."""
+        """Update after the cluster has changed."""
         if refresh.replaced:
             self._ended = None
         for task in refresh.ended_tasks:
@@ -326,11 +326,7 @@ class StatusBand(QFrame):
         words = QLabel(explanation, row)
         words.setWordWrap(True)
         words.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
-        line = QHBoxLayout(row)
-        line.setContentsMargins(0, 0, 0, 0)
-        line.setSpacing(12)
-        line.addWidget(button)
-        line.addWidget(words, 1)
+        row.setLayout(hbox(button, (words, 1), margins=0, spacing=12))
         self._parts.append(row)
         return row
 
@@ -352,9 +348,12 @@ class StatusBand(QFrame):
         self._top.addLayout(self._beside)
         self._top.setAlignment(self._beside, Qt.AlignmentFlag.AlignLeft | Qt.AlignmentFlag.AlignVCenter)
         self._below.setSpacing(8)
-        row = QHBoxLayout(self)
-        row.setContentsMargins(12, 8, 12, 8)
-        row.setSpacing(10)
-        row.addWidget(self._sign, 0, Qt.AlignmentFlag.AlignTop)
-        row.addLayout(vbox(self._top, self._below, self._steps, spacing=8), 1)
-        row.addWidget(self._close, 0, Qt.AlignmentFlag.AlignVCenter)
+        self.setLayout(
+            hbox(
+                (self._sign, 0, Qt.AlignmentFlag.AlignTop),
+                (vbox(self._top, self._below, self._steps, spacing=8), 1),
+                (self._close, 0, Qt.AlignmentFlag.AlignVCenter),
+                margins=(12, 8, 12, 8),
+                spacing=10,
+            )
+        )

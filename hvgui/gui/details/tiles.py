@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QPointF, QRectF, QSize, Qt
 from PySide6.QtGui import QColor, QPainter, QPaintEvent, QPen, QPolygonF, QResizeEvent
-from PySide6.QtWidgets import QFrame, QHBoxLayout, QLabel, QSizePolicy, QVBoxLayout, QWidget
+from PySide6.QtWidgets import QFrame, QLabel, QSizePolicy, QWidget
 
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.switches import vms_on_switch
@@ -24,6 +24,7 @@ from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.network_columns import latency_text
 from hvgui.gui.tables.node_columns import memory_used_bytes, node_cpu
+from hvgui.gui.widgets.controls import hbox, vbox
 
 if TYPE_CHECKING:
     from hvgui.gui.graphs.ring_buffers import Series
@@ -212,17 +213,10 @@ class TileWidget(QFrame):
         self._figure = QLabel(self)
         self._figure.setProperty("role", "figure")
         self._figure.setTextFormat(Qt.TextFormat.PlainText)
-        column = QVBoxLayout()
-        column.setSpacing(1)
-        column.addWidget(self._caption)
-        column.addWidget(self._figure)
+        column = vbox(self._caption, self._figure, spacing=1)
         self.graph = TrendGraph(self)
         self.graph.hide()
-        row = QHBoxLayout(self)
-        row.setContentsMargins(12, 7, 12, 8)
-        row.setSpacing(_GAP)
-        row.addLayout(column, 1)
-        row.addWidget(self.graph)
+        self.setLayout(hbox((column, 1), self.graph, margins=(12, 7, 12, 8), spacing=_GAP))
         self._shown: ValueTile | None = None
 
     def show_trend(self, values: Sequence[float]) -> None:
@@ -257,11 +251,8 @@ class TileRow(QWidget):
     def __init__(self, parent: QWidget) -> None:
         super().__init__(parent)
         self._tiles = tuple(TileWidget(self) for _ in range(_MAX_TILES))
-        self._row = QHBoxLayout(self)
-        self._row.setContentsMargins(0, 0, 0, 0)
-        self._row.setSpacing(8)
-        for tile in self._tiles:
-            self._row.addWidget(tile, 1)
+        self._row = hbox(*((tile, 1) for tile in self._tiles), margins=0, spacing=8)
+        self.setLayout(self._row)
         self._wanted = 0
 
     def show_tiles(self, shown: tuple[ValueTile, ...], trends: Mapping[str, Sequence[float]]) -> None:

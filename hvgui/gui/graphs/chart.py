@@ -18,7 +18,7 @@ from PySide6.QtGui import (
     QResizeEvent,
     QShowEvent,
 )
-from PySide6.QtWidgets import QHBoxLayout, QSizePolicy, QVBoxLayout, QWidget
+from PySide6.QtWidgets import QSizePolicy, QWidget
 
 from hvgui.gui.graphs.axes import AxisScale, Ticks, scale_for, time_ticks
 from hvgui.gui.graphs.colors import line_color, stack_color
@@ -27,6 +27,7 @@ from hvgui.gui.graphs.ring_buffers import decimate
 from hvgui.gui.model.scheduling import soon
 from hvgui.gui.style.accessibility import set_accessible_role
 from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import hbox, vbox
 
 _PIXELS_A_TICK = 76
 _PIXELS_A_ROW = 17
@@ -68,16 +69,11 @@ class Chart(QWidget):
         self._scale = scale_for(style.quantity, style.least_top)
         self._read_at: float | None = None
         self._legend = Legend(style.title, style.lines, self)
-        self._layout = QVBoxLayout(self)
-        self._layout.setContentsMargins(0, 0, 0, 0)
-        self._layout.setSpacing(1)
-        self._layout.addWidget(self._legend)
         self._room = QWidget(self)
         self._room.setMinimumHeight(self._min_height)
-        self._plot_row = QHBoxLayout()
-        self._plot_row.setSpacing(_BESIDE_GAP)
-        self._plot_row.addWidget(self._room, 1)
-        self._layout.addLayout(self._plot_row, 1)
+        self._plot_row = hbox((self._room, 1), spacing=_BESIDE_GAP)
+        self._layout = vbox(self._legend, (self._plot_row, 1), margins=0, spacing=1)
+        self.setLayout(self._layout)
         self._opener = soon("open chart", self, self._open)
         self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Expanding)
         self.setFocusPolicy(Qt.FocusPolicy.TabFocus)

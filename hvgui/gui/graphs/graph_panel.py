@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QTimer
 from PySide6.QtGui import QShowEvent
-from PySide6.QtWidgets import QComboBox, QHBoxLayout, QMenu, QToolButton, QVBoxLayout, QWidget
+from PySide6.QtWidgets import QComboBox, QMenu, QToolButton, QWidget
 
 from hvgui.gui.graphs.chart import Chart
 from hvgui.gui.graphs.export import copy_picture, save
@@ -16,7 +16,7 @@ from hvgui.gui.graphs.plot import ChartStyle
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.settings import remember, remembered_number
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import ElidedLabel
+from hvgui.gui.widgets.controls import ElidedLabel, hbox, vbox
 from hvgui.gui.widgets.file_dialogs import ask_new_file, save_at
 
 if TYPE_CHECKING:
@@ -41,9 +41,8 @@ class GraphPanel(QWidget):
         self.choice.currentIndexChanged.connect(self._chosen)
         self.charts = QWidget(self)
         self.charts.setAccessibleName(title)
-        self._column = QVBoxLayout(self.charts)
-        self._column.setContentsMargins(0, 0, 0, 0)
-        self._column.setSpacing(6)
+        self._column = vbox(margins=0, spacing=6)
+        self.charts.setLayout(self._column)
         self._build(title)
         self._timer = QTimer(self)
         self._timer.setObjectName("graph refresh")
@@ -54,16 +53,8 @@ class GraphPanel(QWidget):
         self.history.past_came.connect(self._refresh_soon)
 
     def _build(self, title: str) -> None:
-        controls = QHBoxLayout()
-        controls.setContentsMargins(0, 0, 0, 0)
-        controls.addWidget(self.status, 1)
-        controls.addWidget(self.choice)
-        controls.addWidget(self._export_button(title))
-        layout = QVBoxLayout(self)
-        layout.setContentsMargins(8, 6, 8, 6)
-        layout.setSpacing(4)
-        layout.addLayout(controls)
-        layout.addWidget(self.charts, 1)
+        controls = hbox((self.status, 1), self.choice, self._export_button(title), margins=0)
+        self.setLayout(vbox(controls, (self.charts, 1), margins=(8, 6, 8, 6), spacing=4))
 
     def _export_button(self, title: str) -> QToolButton:
         self.export_button = QToolButton(self)

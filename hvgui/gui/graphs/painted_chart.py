@@ -21,9 +21,7 @@ from PySide6.QtGui import (
 )
 from PySide6.QtWidgets import QScrollArea, QToolTip, QWidget
 
-from hvgui.gui.graphs.colors import ColorRole, line_color
 from hvgui.gui.style.accessibility import set_accessible_role
-from hvgui.gui.style.theme import colors
 
 _FAR = 1_000_000
 _KEYS = {
@@ -37,9 +35,6 @@ _KEYS = {
     Qt.Key.Key_PageDown: (0, _FAR),
 }
 _LEFT, _RIGHT = Qt.AlignmentFlag.AlignLeft, Qt.AlignmentFlag.AlignRight
-
-LEFT = int(Qt.AlignmentFlag.AlignLeft | Qt.AlignmentFlag.AlignVCenter)
-_MIN_LENGTH, _GAP = 2.0, 8.0
 
 
 class PaintedChart(QWidget):
@@ -188,7 +183,6 @@ class PaintedChart(QWidget):
             super().keyPressEvent(event)
 
     def paintEvent(self, event: QPaintEvent) -> None:
-        """See `paint`."""
         painter = QPainter(self)
         painter.setRenderHint(QPainter.RenderHint.Antialiasing)
         self.paint(painter, event.region())
@@ -224,15 +218,3 @@ def write(
     shown = QFontMetrics(font).elidedText(words, cut, round(place.width()))
     painter.drawText(place, (_RIGHT if is_right else _LEFT) | Qt.AlignmentFlag.AlignVCenter, shown)
     painter.setFont(before)
-
-
-def paint_labelled_bar(
-    painter: QPainter, line: QRectF, length: float, height: float, words: str, role: ColorRole = ColorRole.MAIN
-) -> None:
-    """Paint a bar from the left end of a line, centered vertically, and the text in the space to its right."""
-    length = max(_MIN_LENGTH, length)
-    painter.setPen(Qt.PenStyle.NoPen)
-    painter.setBrush(line_color(role))
-    painter.drawRoundedRect(QRectF(line.left(), line.center().y() - height / 2, length, height), 3, 3)
-    painter.setPen(QColor(colors().text))
-    painter.drawText(line.adjusted(length + _GAP, 0, 0, 0), LEFT, words)

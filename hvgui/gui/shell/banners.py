@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QEvent, QObject, QSize, Qt, QTimer, Signal
 from PySide6.QtGui import QAction
-from PySide6.QtWidgets import QFrame, QHBoxLayout, QLabel, QPushButton, QSizePolicy, QToolButton, QVBoxLayout, QWidget
+from PySide6.QtWidgets import QFrame, QLabel, QPushButton, QSizePolicy, QToolButton, QWidget
 
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.tasks import TaskKind
@@ -21,7 +21,7 @@ from hvgui.gui.style.icons import icon, pixmap
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.settings import remember, remembered_flag
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.controls import Label, hbox, push_button, spring, tool_button
+from hvgui.gui.widgets.controls import Label, hbox, push_button, spring, tool_button, vbox
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode
 
@@ -70,15 +70,10 @@ class NoticeBar(QFrame):
         self._timer.setSingleShot(True)
         self._timer.setInterval(_INFO_MS)
         self._timer.timeout.connect(self.dismiss)
-        row = QHBoxLayout(self)
-        row.setContentsMargins(12, 8, 8, 8)
-        row.setSpacing(10)
-        row.addWidget(self._sign, 0, Qt.AlignmentFlag.AlignTop)
-        row.addWidget(self._text, 1)
-        side = QVBoxLayout()
-        side.addWidget(self._close)
-        side.addStretch()
-        row.addLayout(side)
+        side = vbox(self._close, spring(0))
+        self.setLayout(
+            hbox((self._sign, 0, Qt.AlignmentFlag.AlignTop), (self._text, 1), side, margins=(12, 8, 8, 8), spacing=10)
+        )
         self.hide()
 
     @property
@@ -148,11 +143,8 @@ class BandRow(QFrame):
         self._text.setTextFormat(Qt.TextFormat.PlainText)
         self._text.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
         self._text.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Preferred)
-        row = QHBoxLayout(self)
-        row.setContentsMargins(12, 5, 8, 5)
-        row.setSpacing(10)
-        row.addWidget(self._sign)
-        row.addWidget(self._text, 1)
+        row = hbox(self._sign, (self._text, 1), margins=(12, 5, 8, 5), spacing=10)
+        self.setLayout(row)
         self.buttons = tuple(self._button(action) for action in actions)
         for button in self.buttons:
             row.addWidget(button)
@@ -189,9 +181,8 @@ class WindowBand(QWidget):
     def __init__(self, keeping: tuple[QAction, ...], chaos: tuple[QAction, ...], parent: QWidget) -> None:
         super().__init__(parent)
         self.setObjectName("band")
-        column = QVBoxLayout(self)
-        column.setContentsMargins(8, 4, 8, 4)
-        column.setSpacing(4)
+        column = vbox(margins=(8, 4, 8, 4), spacing=4)
+        self.setLayout(column)
         self.reading = BandRow("reading band", "accent", "lock", keeping, self)
         self.failure = BandRow("keeping band", "bad", "alert-triangle", keeping, self)
         self.chaos = BandRow("chaos band", "warning", "dice-5", chaos, self)

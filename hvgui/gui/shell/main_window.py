@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QPoint, QSize, Qt, Signal
 from PySide6.QtGui import QCloseEvent, QDragEnterEvent, QDropEvent
-from PySide6.QtWidgets import QDialog, QMainWindow, QStackedWidget, QToolBar, QVBoxLayout, QWidget
+from PySide6.QtWidgets import QDialog, QMainWindow, QStackedWidget, QToolBar, QWidget
 
 from hvgui.cluster.records.events import Event, Level
 from hvgui.cluster.records.tasks import TaskKind
@@ -30,6 +30,7 @@ from hvgui.gui.style.application_style import fit_on_screen
 from hvgui.gui.style.settings import remember, remembered_bytes
 from hvgui.gui.style.theme import Colors, Theme
 from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import vbox
 
 if TYPE_CHECKING:
     from hvgui.cluster.records.changes import Changes
@@ -226,13 +227,7 @@ class MainWindow(QMainWindow):
 
     def _lay_out(self) -> None:
         centre = QWidget(self)
-        column = QVBoxLayout(centre)
-        column.setContentsMargins(0, 0, 0, 0)
-        column.setSpacing(0)
-        column.addWidget(self.things_to_try)
-        column.addWidget(self.band)
-        column.addWidget(self._stack, 1)
-        column.addWidget(self.time_row)
+        centre.setLayout(vbox(self.things_to_try, self.band, (self._stack, 1), self.time_row, margins=0, spacing=0))
         self.setCentralWidget(centre)
         self.notice = NoticeBar(centre, self.time_row)
         self.time_row.hide()

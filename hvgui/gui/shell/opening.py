@@ -3,20 +3,18 @@
 from __future__ import annotations
 
 import re
-import threading
 import time
-from concurrent.futures import Future
+from collections.abc import Callable
 from dataclasses import dataclass
-from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING, NamedTuple
 
-from PySide6.QtCore import QObject, QTimer, Signal
+from PySide6.QtCore import QObject, Signal
 
 from hvgui.exchange.findings import Finding
-from hvgui.exchange.vhd.errors import StoppedError
 from hvgui.gui.style.settings import recent_files, remember, remembered_list
 from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.background_work import BackgroundWork
 
 if TYPE_CHECKING:
     from hvgui.cluster.records.changes import ClusterRecord
@@ -88,7 +86,7 @@ class TableFound:
     table: OpenedTable
 
     def close(self) -> None:
-        """See Opened.close."""
+        """Do nothing: a table keeps no file open."""
 
 
 @dataclass(frozen=True)
@@ -110,22 +108,11 @@ def what_to_open(argument: str | None) -> WhatToOpen:
     return WhatToOpen(path=Path(argument))
 
 
-class OpeningProgress:
-    """Tells the window what the worker thread is reading, and the thread whether opening was canceled."""
+def open_lab(wish: WhatToOpen, on_part: Callable[[str], None]) -> Opened | TableFound:
+    """Open a lab, on any thread. Raises an error whose text can be shown to users.
 
-    def __init__(self) -> None:
-        self.part = ""
-        self.is_unwanted = False
-
-    def tell(self, part: str) -> None:
-        """Called in the worker thread. Raises StoppedError after opening was canceled."""
-        self.part = part
-        if self.is_unwanted:
-            raise StoppedError
-
-
-def open_lab(wish: WhatToOpen, reading: OpeningProgress) -> Opened | TableFound:
-    """Open it, on any thread. Raises an error whose text can be shown to users."""
+    `on_part` is called with each part of a long file that is read, and may raise StoppedError to cancel.
+    """
     # The simulation, numpy and SQLite aren't needed before the first paint.
     from hvgui.exchange.building.new_lab import build_lab_cluster  # noqa: PLC0415
     from hvgui.exchange.building.samples import sample, sample_title  # noqa: PLC0415
@@ -133,7 +120,7 @@ def open_lab(wish: WhatToOpen, reading: OpeningProgress) -> Opened | TableFound:
     from hvgui.lab.running.session import Session  # noqa: PLC0415
 
     if wish.path is not None:
-        found = _open_file(wish.path, wish.like, reading)
+        found = _open_file(wish.path, wish.like, on_part)
         if wish.arrangement and isinstance(found, Opened):
             found.session.keep_arrangement(wish.arrangement)
         return found
@@ -145,7 +132,7 @@ def open_lab(wish: WhatToOpen, reading: OpeningProgress) -> Opened | TableFound:
     return Opened(Session.new(sample(wish.sample), name=tr(sample_title(wish.sample))))
 
 
-def _open_file(path: Path, like: ClusterRecord | None, reading: OpeningProgress) -> Opened | TableFound:
+def _open_file(path: Path, like: ClusterRecord | None, on_part: Callable[[str], None]) -> Opened | TableFound:
     """Detect the file type from its content, not its name. A lab may be too damaged for that."""
     from hvgui.exchange.inventory.changes import with_lab_settings  # noqa: PLC0415
     from hvgui.exchange.inventory.reading import read_inventory  # noqa: PLC0415
@@ -157,7 +144,7 @@ def _open_file(path: Path, like: ClusterRecord | None, reading: OpeningProgress)
     if kind is FileKind.LAB:
         return Opened(Session.open(path))
     if kind in TABLES:
-        return TableFound(open_table(path, reading.tell))
+        return TableFound(open_table(path, on_part))
     if kind is not FileKind.INVENTORY:
         raise UnknownFileError(f"{path.name} is {kind.value}. {INSTEAD[kind]}")
     imported = read_inventory(path)
@@ -173,89 +160,50 @@ class Opener(QObject):
     table_found = Signal(object)
     """Emitted with an OpenedTable."""
     failed = Signal(object)
-    """Emitted with a Failure."""
+    """Emitted with an OpeningFailure."""
     reads = Signal(str)
     """Emitted with the part of a long file that is being read."""
 
     def __init__(self, parent: QObject | None = None) -> None:
         super().__init__(parent)
-        self._reading, self._told = OpeningProgress(), ""
-        self._future: Future[Opened | TableFound] | None = None
-        self._threads: list[threading.Thread] = []
-        self._timer = QTimer(self)
-        self._timer.setObjectName("opener")
-        self._timer.setInterval(_POLL_MS)
-        self._timer.timeout.connect(self._poll)
+        self._work = BackgroundWork(self, "opener", most_news=1, poll_ms=_POLL_MS)
+        self._work.heard.connect(self.reads.emit)
+        self._work.succeeded.connect(self._succeeded)
+        self._work.raised.connect(self._raised)
 
     @property
     def is_busy(self) -> bool:
         """Whether something is being opened."""
-        return self._future is not None
+        return self._work.is_busy
 
     def open(self, wish: WhatToOpen) -> None:
         """Start opening and cancel the previous operation."""
         self.cancel()
-        future: Future[Opened | TableFound] = Future()
-        self._future = future
-        self._reading, self._told = OpeningProgress(), ""
-        self._threads = [thread for thread in self._threads if thread.is_alive()]
-        thread = threading.Thread(target=partial(_work, wish, self._reading, future), name="hvgui-opener", daemon=True)
-        self._threads.append(thread)
-        thread.start()
-        self._timer.start()
+        self._work.begin_work(lambda channel: open_lab(wish, channel.tell))
 
     def cancel(self) -> None:
         """Cancel opening."""
-        self._timer.stop()
-        future, self._future = self._future, None
-        self._reading.is_unwanted = True
-        if future is not None:
-            future.add_done_callback(_close_unwanted)
+        self._work.abandon(lambda unwanted: unwanted.close())
 
     def close(self, timeout_seconds: float = 10.0) -> None:
         """Cancel and wait for the threads."""
         self.cancel()
-        for thread in self._threads:
-            thread.join(timeout_seconds)
-        self._threads.clear()
+        self._work.wait_for_abandoned(timeout_seconds)
 
-    def _poll(self) -> None:
-        future = self._future
-        if self._reading.part != self._told:
-            self._told = self._reading.part
-            self.reads.emit(self._told)
-        if future is None or not future.done():
-            return
-        self._timer.stop()
-        self._future = None
-        error = future.exception()
-        if error is not None:
-            self.failed.emit(_failure(error))
-            return
-        result = future.result()
+    def _succeeded(self, result: Opened | TableFound) -> None:
         if isinstance(result, TableFound):
             self.table_found.emit(result.table)
         else:
             self.opened.emit(result)
 
-
-def _work(wish: WhatToOpen, reading: OpeningProgress, future: Future[Opened | TableFound]) -> None:
-    try:
-        future.set_result(open_lab(wish, reading))
-    except Exception as error:  # noqa: BLE001  whatever it is, a person gets to read it in the window
-        future.set_exception(error)
+    def _raised(self, error: BaseException) -> None:
+        self.failed.emit(_failure(error))
 
 
 def _failure(error: BaseException) -> OpeningFailure:
-    from hvgui.lab.messages.errors import DamagedLabError  # noqa: PLC0415  the lab's room: not before the first paint
+    from hvgui.lab.messages.errors import DamagedLabError  # noqa: PLC0415  not before the first paint
 
     return OpeningFailure(str(error) or type(error).__name__, isinstance(error, DamagedLabError))
-
-
-def _close_unwanted(future: Future[Opened | TableFound]) -> None:
-    """Close a canceled lab on the worker thread."""
-    if future.exception() is None:
-        future.result().close()
 
 
 class RecentLab(NamedTuple):

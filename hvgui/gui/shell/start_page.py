@@ -35,7 +35,6 @@ from PySide6.QtWidgets import (
     QStyle,
     QStyledItemDelegate,
     QStyleOptionViewItem,
-    QVBoxLayout,
     QWidget,
 )
 
@@ -410,22 +409,20 @@ class OpeningPage(QWidget):
         self._cancel = QPushButton(tr("Cancel"), card)
         self._cancel.setObjectName("cancel opening")
         self._cancel.clicked.connect(self.cancelled)
-        inner = QVBoxLayout(card)
-        inner.setContentsMargins(_MARGIN, 20, _MARGIN, 20)
-        inner.setSpacing(12)
-        for widget in (self._title, self._words, self._bar):
-            inner.addWidget(widget)
-        inner.addWidget(self._cancel, 0, Qt.AlignmentFlag.AlignRight)
+        card.setLayout(
+            vbox(
+                self._title,
+                self._words,
+                self._bar,
+                (self._cancel, 0, Qt.AlignmentFlag.AlignRight),
+                margins=(_MARGIN, 20, _MARGIN, 20),
+                spacing=12,
+            )
+        )
         self.first = StartPage(self)
         self._waiting = QWidget(self)
-        middle = QVBoxLayout(self._waiting)
-        middle.addStretch()
-        middle.addWidget(card, 0, Qt.AlignmentFlag.AlignHCenter)
-        middle.addStretch()
-        column = QVBoxLayout(self)
-        column.setContentsMargins(0, 0, 0, 0)
-        column.addWidget(self.first)
-        column.addWidget(self._waiting)
+        self._waiting.setLayout(vbox(spring(0), (card, 0, Qt.AlignmentFlag.AlignHCenter), spring(0)))
+        self.setLayout(vbox(self.first, self._waiting, margins=0))
         self._timer = QTimer(self)
         self._timer.setObjectName("opening page")
         self._timer.setInterval(_TICK_MS)

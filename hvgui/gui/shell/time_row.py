@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QElapsedTimer, QSize, QTimer, Signal
-from PySide6.QtWidgets import QComboBox, QHBoxLayout, QLabel, QPushButton, QToolButton, QWidget
+from PySide6.QtWidgets import QComboBox, QLabel, QPushButton, QToolButton, QWidget
 
 from hvgui.cluster.values.units import format_clock, format_seconds
 from hvgui.gui.model.labels.states import percent
@@ -15,6 +15,7 @@ from hvgui.gui.shell.menus.time_commands import SPEEDS, short_speed_text
 from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import hbox
 
 if TYPE_CHECKING:
     from hvgui.gui.features.history.timeline import TimelineStrip
@@ -79,14 +80,10 @@ class TimeRow(QWidget):
         self.branch = self._button("timeline branch")
         self.branch.clicked.connect(registry.actions["time.branches"].trigger)
         keep_space(self._play, self._step, self._speed, self.branch, self.cancel, self.back, self.go_on)
-        self._row = QHBoxLayout(self)
-        self._row.setContentsMargins(8, 4, 8, 4)
-        self._row.setSpacing(6)
         self._present = (self._play, self._step, self._clock, self._speed, self._reached)
         self._other = (self._words, self.cancel, self.back, self.go_on)
-        for widget in (*self._present, *self._other):
-            self._row.addWidget(widget)
-        self._row.addWidget(self.branch)
+        self._row = hbox(*self._present, *self._other, self.branch, margins=(8, 4, 8, 4), spacing=6)
+        self.setLayout(self._row)
         for widget in (self._reached, *self._other):
             widget.hide()
         self.redraw()

@@ -244,7 +244,7 @@ class TableModel(QAbstractTableModel):
         return cell.text if tip is None else tip(self.world, self.record(self.row_at(index)))
 
     def cell(self, index: Index) -> Cell | None:
-        """See CellModel."""
+        """Return the cell at an index, or None if there is no such row."""
         row = self.row_at(index)
         record = None if row is None else self.record(row)
         if record is None:

@@ -18,7 +18,6 @@ from PySide6.QtGui import (
 )
 from PySide6.QtWidgets import (
     QAbstractItemView,
-    QHBoxLayout,
     QHeaderView,
     QLineEdit,
     QMenu,
@@ -33,6 +32,7 @@ from hvgui.gui.style.settings import remember, remembered_bytes, remembered_flag
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.tables.cells import CellDelegate, drag_many, selected_spans
 from hvgui.gui.tables.table_model import Column, TableKind, TableModel
+from hvgui.gui.widgets.controls import hbox
 
 _ASCENDING = Qt.SortOrder.AscendingOrder
 _MAX_MEASURED = 40
@@ -365,11 +365,8 @@ class ListTools(QWidget):
         self.search.setAccessibleName(hint)
         self.search.setClearButtonEnabled(True)
         self.search.setFixedWidth(_FILTER_LETTERS * self.search.fontMetrics().averageCharWidth() + 24)
-        self.row = QHBoxLayout(self)
-        self.row.setContentsMargins(0, 3, 0, 3)
-        self.row.setSpacing(8)
-        self.row.addWidget(self.news)
-        self.row.addWidget(self.search)
+        self.row = hbox(self.news, self.search, margins=(0, 3, 0, 3), spacing=8)
+        self.setLayout(self.row)
         model.waiting_changed.connect(self._say_waiting)
         view.viewport().installEventFilter(self)
         view.verticalScrollBar().valueChanged.connect(self._judge)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 
 from PySide6.QtCore import QSize, Qt, Signal
-from PySide6.QtWidgets import QListWidget, QListWidgetItem, QWidget
+from PySide6.QtWidgets import QListWidgetItem, QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vm_settings import StartDevice, start_order_of
@@ -13,8 +13,9 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.gui.style.translate import tr
 from hvgui.gui.vm_settings.page import SettingsPage
 from hvgui.gui.vm_settings.setting import SelectedVms, Setting
-from hvgui.gui.widgets.controls import Explanation, hbox, push_button, spring, vbox, with_name
+from hvgui.gui.widgets.controls import Explanation, hbox, push_button, spring, vbox
 from hvgui.gui.widgets.forms.fields import Field, text
+from hvgui.gui.widgets.forms.lists import text_listing
 from hvgui.requests.vms.settings import LONGEST_PATH, SetDvdDrive, SetStartOrder, home_of
 
 _DEVICES = {
@@ -44,7 +45,7 @@ class DeviceOrder(QWidget):
 
     def __init__(self) -> None:
         super().__init__()
-        self.list = with_name(QListWidget(), "start devices", tr("Start order"))
+        self.list = text_listing("start devices", tr("Start order"))
         self.list.setFixedHeight(_HEIGHT)
         self.up = push_button(tr("Up"), "start earlier", lambda: self._move(-1))
         self.down = push_button(tr("Down"), "start later", lambda: self._move(+1))

@@ -11,15 +11,15 @@ from typing import TYPE_CHECKING, Any, Generic, TypeVar
 from PySide6.QtCore import QObject, QTimer, Signal
 
 from hvgui.exchange.vhd.errors import StoppedError, VhdError
-from hvgui.exchange.vhd.writing import Watch
 from hvgui.gui.style.translate import tr
 
 if TYPE_CHECKING:
+    from hvgui.exchange.vhd.writing import Watch
     from hvgui.gui.model.bridge import Bridge
 
 _POLL_MS = 60
 
-FileJob = Callable[[Watch], str]
+FileJob = Callable[["Watch"], str]
 """A function that reports progress and returns a sentence about the result."""
 
 Q = TypeVar("Q")
@@ -54,16 +54,19 @@ class BackgroundWork(QObject):
     """Emitted with the result."""
     raised = Signal(object)
     """Emitted with the error that ended the work."""
+    ticked = Signal()
+    """Emitted at short intervals while the work is in progress."""
 
-    def __init__(self, parent: QObject, name: str, most_news: int | None = None) -> None:
+    def __init__(self, parent: QObject, name: str, most_news: int | None = None, poll_ms: int = _POLL_MS) -> None:
         """`most_news`: how many of the newest progress messages to keep for the window; None keeps all."""
         super().__init__(parent)
         self._name, self._most_news = name, most_news
         self._channel: Channel | None = None
         self._thread: threading.Thread | None = None
+        self._abandoned: list[threading.Thread] = []
         self._timer = QTimer(self)
         self._timer.setObjectName(name)
-        self._timer.setInterval(_POLL_MS)
+        self._timer.setInterval(poll_ms)
         self._timer.timeout.connect(self._look)
 
     @property
@@ -99,6 +102,20 @@ class BackgroundWork(QObject):
         self._timer.stop()
         self._channel = self._thread = None
 
+    def abandon(self, discard: Callable[[Any], object]) -> None:
+        """Cancel the work without waiting, and emit no more signals. `discard` gets a late result."""
+        self.stop()
+        if self._channel is not None and self._thread is not None:
+            self._channel.answer.add_done_callback(lambda answer: answer.exception() or discard(answer.result()))
+            self._abandoned = [*(one for one in self._abandoned if one.is_alive()), self._thread]
+        self._timer.stop()
+        self._channel = self._thread = None
+
+    def wait_for_abandoned(self, timeout_seconds: float) -> None:
+        """Wait until all abandoned work has ended."""
+        while self._abandoned:
+            self._abandoned.pop().join(timeout_seconds)
+
     def _look(self) -> None:
         channel = self._channel
         if channel is None:
@@ -106,7 +123,10 @@ class BackgroundWork(QObject):
         is_over = channel.answer.done()
         while channel.news:
             self.heard.emit(channel.news.popleft())
-        if not is_over or channel is not self._channel:
+        if channel is not self._channel:
+            return
+        if not is_over:
+            self.ticked.emit()
             return
         self.close()
         error = channel.answer.exception()

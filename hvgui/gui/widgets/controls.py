@@ -45,8 +45,15 @@ def spring(factor: int = 1) -> Spring:
     return Spring(factor)
 
 
-Part = QWidget | QLayout | Spring | tuple[QWidget | QLayout, int]
-"""A part of a box. With a factor, it grows."""
+@dataclass(frozen=True)
+class Gap:
+    """A fixed space between two parts."""
+
+    pixels: int
+
+
+Part = QWidget | QLayout | Spring | Gap | tuple[QWidget | QLayout, int] | tuple[QWidget, int, Qt.AlignmentFlag]
+"""A part of a box. With a factor, it grows. With an alignment, it keeps its size and moves to that side."""
 
 
 def hbox(*parts: Part, spacing: int | None = None, margins: Margins | None = None) -> QHBoxLayout:
@@ -65,9 +72,14 @@ def _filled(box: B, parts: tuple[Part, ...], spacing: int | None, margins: Margi
     if margins is not None:
         box.setContentsMargins(*((margins,) * 4 if isinstance(margins, int) else margins))
     for part in parts:
+        if isinstance(part, tuple) and len(part) == 3:
+            box.addWidget(*part)
+            continue
         one, factor = part if isinstance(part, tuple) else (part, 0)
         if isinstance(one, Spring):
             box.addStretch(one.factor)
+        elif isinstance(one, Gap):
+            box.addSpacing(one.pixels)
         elif isinstance(one, QLayout):
             box.addLayout(one, factor)
         else:

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 import shiboken6
 from PySide6.QtCore import QSize, Qt, Signal
 from PySide6.QtGui import QPalette
-from PySide6.QtWidgets import QDialog, QFrame, QHBoxLayout, QLabel, QPushButton, QVBoxLayout, QWidget
+from PySide6.QtWidgets import QDialog, QFrame, QLabel, QPushButton, QWidget
 
 from hvgui.gui.commands.command import Command, CommandPlan
 from hvgui.gui.commands.context import CommandContext
@@ -68,11 +68,9 @@ class BottomRow(QFrame):
 
     def __init__(self, dialog: QDialog, *, only_close: bool = False) -> None:
         super().__init__(dialog)
-        self._row = QHBoxLayout(self)
-        self._row.setContentsMargins(16, 12, 16, 12)
-        self._row.setSpacing(8)
         self.reason = WrappedLabel(name="problems")
-        self._row.addWidget(self.reason, 1)
+        self._row = hbox((self.reason, 1), margins=(16, 12, 16, 12), spacing=8)
+        self.setLayout(self._row)
         self.cancel = self.add(tr("Close") if only_close else tr("Cancel"), "cancel", dialog.reject)
         self.main = self.cancel if only_close else self.add("", "apply")
         self.main.setDefault(True)
@@ -128,12 +126,9 @@ class Page(QWidget):
         """Whether previous pages can still be changed."""
         self.least_width = _NARROWEST
         """The minimum initial width of a dialog that shows this page."""
-        self.column = QVBoxLayout()
-        self.column.setSpacing(10)
-        self._sides = QHBoxLayout(self)
-        self._sides.setContentsMargins(0, 0, 0, 0)
-        self._sides.setSpacing(0)
-        self._sides.addLayout(self.column, 1)
+        self.column = vbox(spacing=10)
+        self._sides = hbox((self.column, 1), margins=0, spacing=0)
+        self.setLayout(self._sides)
 
     def put_aside(self, widget: QWidget, percent: int = 50) -> None:
         """Place a widget, such as a forecast, in a column at the right with this share of the width."""

@@ -7,13 +7,13 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QObject
-from PySide6.QtWidgets import QLabel, QVBoxLayout, QWidget
+from PySide6.QtWidgets import QLabel, QWidget
 
 from hvgui.cluster.values.ids import NodeId
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.background_work import LabQuestions
-from hvgui.gui.widgets.controls import WrappedLabel
+from hvgui.gui.widgets.controls import WrappedLabel, spring, vbox
 from hvgui.gui.widgets.message_banner import MessageBanner
 from hvgui.lab.forecasts.storage import Variant
 from hvgui.lab.messages.frames import Forecast
@@ -45,13 +45,10 @@ class ForecastPanel(QWidget):
         self.verdicts: list[tuple[QLabel, MessageBanner]] = []
         self._asked: list[Asked] = []
         self._answers = 0
-        self.column = QVBoxLayout(self)
-        self.column.setContentsMargins(0, 0, 0, 0)
-        self.column.setSpacing(8)
         self.basis = WrappedLabel(parent=self, role="muted", name="forecast basis")
         self.basis.hide()
-        self.column.addWidget(self.basis)
-        self.column.addStretch(1)
+        self.column = vbox(self.basis, spring(), margins=0, spacing=8)
+        self.setLayout(self.column)
         self._asker = ForecastAsker(context.bridge, self) if context.bridge is not None else None
         if self._asker is not None:
             self._asker.answered.connect(self._answered)

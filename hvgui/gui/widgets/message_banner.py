@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from PySide6.QtCore import QEvent, Qt
-from PySide6.QtWidgets import QFrame, QLabel, QVBoxLayout, QWidget
+from PySide6.QtWidgets import QFrame, QLabel, QWidget
 
 from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.theme import set_tone
@@ -62,9 +62,8 @@ class Notices(QWidget):
 
     def __init__(self, parent: QWidget) -> None:
         super().__init__(parent)
-        self._layout = QVBoxLayout(self)
-        self._layout.setContentsMargins(0, 0, 0, 0)
-        self._layout.setSpacing(4)
+        self._layout = vbox(margins=0, spacing=4)
+        self.setLayout(self._layout)
         self._notices = [MessageBanner(self, "notice") for _ in range(_MAX_SHOWN)]
         for notice in self._notices:
             self._layout.addWidget(notice)

@@ -1,4 +1,4 @@
-"""Progress indicators: the steps of an operation as a bar or a list, a spinner, and a capacity bar."""
+"""Progress indicators: the steps of an operation as a bar or a list, and a spinner."""
 
 from __future__ import annotations
 
@@ -9,12 +9,10 @@ from PySide6.QtCore import QPointF, QRectF, QSize, Qt, QTimer
 from PySide6.QtGui import QAccessible, QColor, QFont, QHideEvent, QPainter, QPaintEvent, QPen, QShowEvent
 from PySide6.QtWidgets import QSizePolicy, QWidget
 
-from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.model.migration import ProgressStep
 from hvgui.gui.style.accessibility import set_accessible_role
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Label, WrappedLabel, vbox
 
 _GAP, _PADDING, _CORNER = 2.0, 8.0, 4.0
 
@@ -25,8 +23,6 @@ _CENTER = int(Qt.AlignmentFlag.AlignCenter)
 
 _STEP_DEGREES = 30
 _TURN_MS = 80
-
-_HEIGHT = 12
 
 
 @dataclass(frozen=True)
@@ -215,49 +211,3 @@ class Spinner(QWidget):
         """Stop the timer while hidden."""
         super().hideEvent(event)
         self._timer.stop()
-
-
-class _Bar(QWidget):
-    def __init__(self) -> None:
-        super().__init__()
-        set_accessible_role(self, QAccessible.Role.ProgressBar)
-        self.shares = (0.0, 0.0)
-        """Shares for used and new, 0..1."""
-        self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Fixed)
-
-    def sizeHint(self) -> QSize:
-        return QSize(200, _HEIGHT)
-
-    def paintEvent(self, event: QPaintEvent) -> None:
-        scheme, painter, left = colors(), QPainter(self), 0.0
-        painter.fillRect(self.rect(), QColor(scheme.border))
-        for share, color in zip(self.shares, (scheme.muted, scheme.accent), strict=True):
-            width = share * self.width()
-            painter.fillRect(QRectF(left, 0, width, self.height()), QColor(color))
-            left += width
-        painter.end()
-
-
-class CapacityBar(QWidget):
-    """Shows the memory of a node or the space on a volume."""
-
-    def __init__(self, name: str) -> None:
-        super().__init__()
-        self.setObjectName(name)
-        self.title, self.bar = Label(role="section"), _Bar()
-        self.words = WrappedLabel(role="muted", name=f"{name} words")
-        self.setLayout(vbox(self.title, self.bar, self.words, margins=0, spacing=5))
-        self.hide()
-
-    def show_room(self, title: str, used_bytes: float, new_bytes: float, all_bytes: float) -> None:
-        """Set the total and what will be used."""
-        whole = max(1.0, all_bytes)
-        used = min(1.0, max(0.0, used_bytes) / whole)
-        self.bar.shares = (used, min(1.0 - used, max(0.0, new_bytes) / whole))
-        sizes = (used_bytes, new_bytes, max(0.0, all_bytes - used_bytes - new_bytes))
-        used_words, new_words, free_words = map(format_bytes, sizes)
-        self.title.setText(title)
-        self.words.setText(tr("Used {used}, new {new}, free {free}", used=used_words, new=new_words, free=free_words))
-        self.bar.setAccessibleName(f"{title}: {self.words.text()}")
-        self.bar.update()
-        self.show()

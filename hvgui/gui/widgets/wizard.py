@@ -6,13 +6,14 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 
 from PySide6.QtCore import Qt
-from PySide6.QtWidgets import QFrame, QLabel, QListWidget, QPushButton, QStackedWidget, QWidget
+from PySide6.QtWidgets import QFrame, QLabel, QPushButton, QStackedWidget, QWidget
 
 from hvgui.gui.style.application_style import fit_on_screen
 from hvgui.gui.style.theme import set_role
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, vbox, with_name
+from hvgui.gui.widgets.controls import Label, WrappedLabel, hbox, vbox
 from hvgui.gui.widgets.dialogs import BottomRow, Page, SecondaryWindow
+from hvgui.gui.widgets.forms.lists import text_listing
 from hvgui.gui.widgets.forms.powershell_box import PowerShellBox
 
 _STEPS_WIDTH = 200
@@ -167,8 +168,7 @@ class ConfirmationPage(Page):
         super().__init__(title, about, "confirmation")
         self.next_text = verb
         self._decided, self._blocked = decided, blocked
-        self.list = with_name(QListWidget(self), "what will be done", about)
-        self.list.setWordWrap(True)
+        self.list = text_listing("what will be done", about, self, wraps=True)
         self.advice = WrappedLabel(parent=self, name="advice")
         self.advice.setProperty("tone", "warning")
         self.commands = PowerShellBox(self, caption)

@@ -15,8 +15,9 @@ from hvgui.exchange.tables.any_table import ColumnMeaning
 from hvgui.exchange.vhd.errors import StoppedError
 from hvgui.gui.features.new_lab.import_table import TableWizard
 from hvgui.gui.shell.application import Application, prepare
-from hvgui.gui.shell.opening import OpeningProgress, TableFound, WhatToOpen, open_lab
+from hvgui.gui.shell.opening import TableFound, WhatToOpen, open_lab
 from hvgui.gui.shell.window_services import describes_vms
+from hvgui.gui.widgets.background_work import Channel
 from rvtools_export import rvtools_sheets
 from workbook_writing import write_workbook
 
@@ -142,12 +143,12 @@ def test_only_descriptions_of_vms_are_imported_when_dropped(tmp_path: Path) -> N
 
 def test_reading_a_table_reports_its_sheets_and_can_be_canceled(tmp_path: Path) -> None:
     wish = WhatToOpen(path=write_workbook(tmp_path / "export.xlsx", rvtools_sheets(5, 1)))
-    reading = OpeningProgress()
-    assert isinstance(open_lab(wish, reading), TableFound)
-    assert reading.part == "vDatastore"
-    reading.is_unwanted = True
+    reading = Channel(1)
+    assert isinstance(open_lab(wish, reading.tell), TableFound)
+    assert list(reading.news) == ["vDatastore"]
+    reading.is_stopped = True
     with pytest.raises(StoppedError):
-        open_lab(wish, reading)
+        open_lab(wish, reading.tell)
 
 
 def test_storage_is_not_called_enough_without_disks(qtbot: QtBot, empty_house: Application, tmp_path: Path) -> None:

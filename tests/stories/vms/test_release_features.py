@@ -115,8 +115,8 @@ def test_storage_moves_and_rules_are_set_from_the_menus(qtbot: QtBot, app: Appli
     choose(app, node_ref(NodeId(0)))
     give(app, "node.compare-releases")
     releases = in_sight(app, ReleaseWindow)
-    qtbot.waitUntil(lambda: bool(releases.bars.courses), timeout=2 * _LONG_MS)
-    seconds = {one.release: one.interruptions.longest_seconds for one in releases.bars.courses}
+    qtbot.waitUntil(lambda: bool(releases.bars.bars), timeout=2 * _LONG_MS)
+    seconds = {one.label: one.value for one in releases.bars.bars}
     assert seconds["2012 R2"] < 60, "the node is missed, and its VMs boot"
     assert seconds["2025"] > 300, "it is isolated first"
     assert "5 min" in releases.bars.accessibleDescription()

@@ -234,11 +234,12 @@ def _3_to_5_address_translation_processors_and_memory(trainer: Trainer) -> None:
     choose(app, node_ref(NODE1))
     give(app, "node.compare-slat")
     slat = in_sight(app, SideBySideDialog)
-    trainer.until(lambda: bool(slat.bars.pairs))
-    translation, given, _, memory = slat.bars.pairs
-    assert translation.has < translation.lacks
-    assert given.has > given.lacks
-    assert memory.has == 0 < memory.lacks
+    trainer.until(lambda: bool(slat.bars.bars))
+    values = [bar.value for bar in slat.bars.bars]
+    translation, given, _, memory = zip(values[::2], values[1::2], strict=True)  # with and without SLAT
+    assert translation[0] < translation[1]
+    assert given[0] > given[1]
+    assert memory[0] == 0 < memory[1]
     slat.reject()
     # 4: sockets x cores x threads, and what of them Hyper-V uses.
     words_ = trainer.facts(node_ref(NODE1))["Logical processors"]
@@ -284,9 +285,9 @@ def _7_linux_before_and_after_the_drivers(trainer: Trainer) -> None:
     give(app, "vm.compare-enlightenment")
     dialog = in_sight(app, SideBySideDialog)
     assert "enlighten" in dialog.windowTitle()
-    trainer.until(lambda: bool(dialog.bars.pairs))
+    trainer.until(lambda: bool(dialog.bars.bars))
     assert "uses emulated devices" in dialog.verdict.text()
-    assert dialog.bars.pairs[1].has > 2 * dialog.bars.pairs[1].lacks
+    assert dialog.bars.bars[2].value > 2 * dialog.bars.bars[3].value, "the network is faster"
     dialog.reject()
     give(app, "vm.install-components")
     trainer.until(lambda: trainer.vm("LINUX01").guest.components_at_restart)
@@ -302,7 +303,7 @@ def _7_linux_before_and_after_the_drivers(trainer: Trainer) -> None:
     app.window.registry.refresh()
     give(app, "vm.compare-enlightenment")
     dialog = in_sight(app, SideBySideDialog)
-    trainer.until(lambda: bool(dialog.bars.pairs))
+    trainer.until(lambda: bool(dialog.bars.bars))
     assert "is enlightened" in dialog.verdict.text()
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from pathlib import Path
 
 from PySide6.QtCore import Qt
-from PySide6.QtWidgets import QHBoxLayout, QLabel, QPushButton, QTreeWidget, QTreeWidgetItem, QWidget
+from PySide6.QtWidgets import QLabel, QPushButton, QTreeWidgetItem, QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
@@ -18,13 +18,13 @@ from hvgui.gui.model.labels.validation import ICONS, TONES, VERDICTS, counted_ve
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.controls import Explanation, Label, WrappedLabel, hbox, push_button, spring, with_name
+from hvgui.gui.widgets.controls import Explanation, Label, WrappedLabel, hbox, push_button, spring
 from hvgui.gui.widgets.dialogs import Page
 from hvgui.gui.widgets.file_dialogs import ask_new_file
 from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import options
 from hvgui.gui.widgets.forms.form_page import FormPage
-from hvgui.gui.widgets.forms.lists import ListedRow, row_checks
+from hvgui.gui.widgets.forms.lists import ListedRow, row_checks, tree_listing
 from hvgui.gui.widgets.validation_page import Prepared, ValidationProgressPage
 from hvgui.gui.widgets.wizard import ConfirmationPage, Wizard, WizardSummary
 from hvgui.lab.validation.definitions import ValidatedCluster, ValidationTest
@@ -96,10 +96,7 @@ class TestsPage(Page):
     def __init__(self, options: OptionsPage) -> None:
         super().__init__(tr("Test selection"), tr("Select the categories or tests to run."), "test selection")
         self._options = options
-        self.tree = with_name(QTreeWidget(self), "tests tree", tr("Tests"))
-        self.tree.setProperty("role", "ticks")
-        self.tree.setHeaderHidden(True)
-        self.tree.setUniformRowHeights(True)
+        self.tree = tree_listing("tests tree", tr("Tests"), (), self)
         self.explained = WrappedLabel(parent=self, role="muted")
         self.explained.setMinimumHeight(self.fontMetrics().height() * 2)
         self._leaves: list[QTreeWidgetItem] = []
@@ -214,10 +211,9 @@ class ValidationSummaryPage(Page):
         ):
             line.setObjectName(name)
             line.setWordWrap(True)
-        self.tree = with_name(QTreeWidget(self), "findings", tr("Findings"))
-        self.tree.setHeaderLabels([tr("Test and finding"), tr("Result")])
-        self.tree.setColumnWidth(0, 440)
-        self.tree.setUniformRowHeights(True)
+        self.tree = tree_listing(
+            "findings", tr("Findings"), (tr("Test and finding"), tr("Result")), self, widths=(440,)
+        )
         # Always as tall as a long finding, so that the list doesn't move while the user goes through it.
         self.told = Label(parent=self, name="finding told")
         self.told.setWordWrap(True)
@@ -229,7 +225,7 @@ class ValidationSummaryPage(Page):
         self.view.setObjectName("view report")
         self.save = QPushButton(tr("&Save report as..."), self)
         self.save.setObjectName("save report")
-        row = QHBoxLayout()
+        row = hbox()
         for button in (self.view, self.save):
             button.setAutoDefault(False)
             row.addWidget(button)

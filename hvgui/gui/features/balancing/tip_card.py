@@ -14,7 +14,7 @@ from hvgui.cluster.records.balancing import LoadWatch, Tip, TipState
 from hvgui.cluster.records.tasks import Task
 from hvgui.cluster.results.metrics import BalancingMetrics
 from hvgui.cluster.values.units import format_seconds
-from hvgui.gui.graphs.painted_chart import write
+from hvgui.gui.graphs.bar_chart import Bar, BarChart, BarStyle
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.balancing import (
     OVERLOADED_ICON,
@@ -40,8 +40,7 @@ _ICON = 22
 _RULER, _MARGIN = 40.0, 5.0
 _MIN_TOP = 1.0
 
-_NAMES, _FIGURES, _GAP = 0.24, 0.34, 8.0
-"""Fractions of the total width."""
+_BARS = BarStyle(24, 14, label_width=80, text_width=110, width=300, min_height=48, has_track=True)
 
 
 class TipCard(QFrame):
@@ -64,7 +63,7 @@ class TipCard(QFrame):
         self.graph = EvidenceGraph(self)
         self.move_line = WrappedLabel(name="tip move")
         self.costs = WrappedLabel(role="muted", name="tip costs")
-        self.bars = ChangeBars(self)
+        self.bars = BarChart("forecast bars", tr("Forecast"), _BARS, self)
         self.progress = QProgressBar(self)
         self.progress.setRange(0, 1000)
         self.progress.setTextVisible(False)
@@ -92,7 +91,7 @@ class TipCard(QFrame):
         _say(self.costs, contents.costs)
         self.costs.setVisible(bool(contents.costs))
         self.graph.show_evidence(contents.evidence)
-        self.bars.show_changes(contents.changes, contents.evidence.limit)
+        self.bars.show_bars(_bars(contents.changes, contents.evidence.limit))
         self.bars.setVisible(bool(contents.changes))
         self.progress.setVisible(contents.per_mille is not None)
         self.progress.setValue(contents.per_mille or 0)
@@ -398,74 +397,14 @@ class _GraphPainting:
         return self._place.bottom() - min(1.0, share / self._top) * self._place.height()
 
 
-class ChangeBars(QWidget):
-    """Two rows that show the current load as an outline and the load after the move as a bar."""
-
-    def __init__(self, parent: QWidget | None = None) -> None:
-        super().__init__(parent)
-        self.setObjectName("forecast bars")
-        set_accessible_role(self, QAccessible.Role.Chart)
-        self.setAccessibleName(tr("Forecast"))
-        self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Fixed)
-        self.changes: tuple[Change, ...] = ()
-        self._limit = 1.0
-
-    def show_changes(self, changes: tuple[Change, ...], limit: float) -> None:
-        """Show the effects of this migration."""
-        if changes == self.changes and limit == self._limit:
-            return
-        self.changes, self._limit = changes, limit
-        words = ", ".join(self._words(change) for change in changes)
-        self.setAccessibleDescription(words)
-        self.setToolTip(words)
-        self.setVisible(bool(changes))
-        self.update()
-
-    def sizeHint(self) -> QSize:
-        """Return the size for two rows of text."""
-        return QSize(300, 2 * self._row_height())
-
-    def paintEvent(self, event: QPaintEvent) -> None:
-        """Paint one row per node."""
-        del event
-        painter = QPainter(self)
-        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-        top = 1.05 * max([_MIN_TOP, self._limit, *(one.before for one in self.changes)])
-        for number, change in enumerate(self.changes):
-            place = QRectF(0, number * self._row_height(), self.width(), self._row_height())
-            self._paint_row(painter, place, change, top)
-        painter.end()
-
-    def _paint_row(self, painter: QPainter, place: QRectF, change: Change, top: float) -> None:
-        scheme = colors()
-        names = QRectF(place.left(), place.top(), place.width() * _NAMES - _GAP, place.height())
-        write(painter, names, change.node, scheme.text)
-        wide = place.width() * (1.0 - _NAMES - _FIGURES) - _GAP
-        bar = QRectF(place.width() * _NAMES, place.top() + 5, wide, place.height() - 10)
-        painter.setPen(Qt.PenStyle.NoPen)
-        painter.setBrush(QColor(scheme.alternate if scheme.name != "contrast" else scheme.base))
-        painter.drawRect(bar)
-        tone = scheme.bad if change.after > self._limit else scheme.good
-        painter.setBrush(QColor(tone))
-        painter.drawRect(QRectF(bar.left(), bar.top(), bar.width() * min(1.0, change.after / top), bar.height()))
-        painter.setBrush(Qt.BrushStyle.NoBrush)
-        painter.setPen(QPen(QColor(scheme.muted), 1, Qt.PenStyle.DashLine))
-        painter.drawRect(QRectF(bar.left(), bar.top(), bar.width() * min(1.0, change.before / top), bar.height()))
-        limit = bar.left() + bar.width() * self._limit / top
-        painter.setPen(QPen(QColor(scheme.bad), 1.5))
-        painter.drawLine(QPointF(limit, bar.top() - 3), QPointF(limit, bar.bottom() + 3))
-        figures = QRectF(place.width() * (1.0 - _FIGURES), place.top(), place.width() * _FIGURES, place.height())
-        words = f"{share_text(change.before)} → {share_text(change.after)}"
-        write(painter, figures, words, scheme.text, is_right=True)
-
-    @staticmethod
-    def _words(change: Change) -> str:
-        return tr(
-            "{node} from {before} to {after}",
-            node=change.node,
-            before=share_text(change.before),
-            after=share_text(change.after),
-        )
-
-    def _row_height(self) -> int:
-        return QFontMetrics(self.font()).height() + 8
+def _bars(changes: tuple[Change, ...], limit: float) -> list[Bar]:
+    """Return a row per node: the current load as an outline, and the load after the move as a bar."""
+    full = 1.05 * max([_MIN_TOP, limit, *(one.before for one in changes)])
+    bars = []
+    for one in changes:
+        before, after = share_text(one.before), share_text(one.after)
+        spoken = tr("{node} from {before} to {after}", node=one.node, before=before, after=after)
+        color = "bad" if one.after > limit else "good"
+        text = f"{before} → {after}"
+        bars.append(Bar(one.node, one.after, text, full, color, before=one.before, limit=limit, description=spoken))
+    return bars

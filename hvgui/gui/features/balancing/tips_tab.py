@@ -5,7 +5,7 @@ from __future__ import annotations
 from msgspec.structs import replace
 from PySide6.QtCore import Qt, Signal
 from PySide6.QtGui import QShowEvent
-from PySide6.QtWidgets import QFrame, QScrollArea, QToolButton, QVBoxLayout, QWidget
+from PySide6.QtWidgets import QFrame, QScrollArea, QToolButton, QWidget
 
 from hvgui.cluster.records.balancing import WINDOW_SAMPLES, Tip, TipState, WatchedResource, WatchMode
 from hvgui.gui.commands.context import CommandContext
@@ -60,8 +60,7 @@ class TipsTab(QScrollArea):
         self.nothing = WrappedLabel(role="muted", name="no tips")
         self.heading = WrappedLabel(role="section", name="loads heading")
         self.bars = LoadBars(content)
-        self._cards = QVBoxLayout()
-        self._cards.setSpacing(10)
+        self._cards = vbox(spacing=10)
         self._lay_out(content)
         self.setWidget(content)
         self._more = soon("more cards", self, self._show_tips)

@@ -22,7 +22,7 @@ def _clustered(context: CommandContext) -> tuple[VmId, ...]:
 
 
 def _not_clustered(cluster: Cluster, ref: Ref) -> Iterator[str]:
-    """See Objections."""
+    """Yield the reason if the VM is already highly available."""
     if cluster.vms[ref.vm].highly_available:
         yield ""
     else:

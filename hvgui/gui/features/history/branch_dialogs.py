@@ -11,14 +11,12 @@ from PySide6.QtGui import QFont, QGuiApplication
 from PySide6.QtWidgets import (
     QAbstractItemView,
     QDialog,
-    QHBoxLayout,
     QLabel,
     QLineEdit,
     QPushButton,
     QSplitter,
     QTreeWidget,
     QTreeWidgetItem,
-    QVBoxLayout,
     QWidget,
 )
 
@@ -28,8 +26,9 @@ from hvgui.gui.model.undo import branch_of
 from hvgui.gui.style.icons import icon, pixmap
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.controls import hbox, vbox
+from hvgui.gui.widgets.controls import hbox, spring, vbox
 from hvgui.gui.widgets.dialogs import BottomRow, SecondaryWindow
+from hvgui.gui.widgets.forms.lists import listing, tree_listing
 
 if TYPE_CHECKING:
     from hvgui.gui.model.undo import UndoController
@@ -264,36 +263,23 @@ class BranchesDialog(QDialog):
         return button
 
     def _made_tree(self) -> QTreeWidget:
-        tree = QTreeWidget(self)
-        tree.setObjectName("branches")
-        tree.setAccessibleName(tr("Branches"))
-        tree.setHeaderLabels([tr(title) if title else "" for title in _TITLES])
-        tree.setUniformRowHeights(True)
+        titles = [tr(title) if title else "" for title in _TITLES]
+        tree = tree_listing("branches", tr("Branches"), titles, self, widths=(230, 230, 110, 90))
         tree.setAlternatingRowColors(True)
         tree.setSelectionMode(QAbstractItemView.SelectionMode.ExtendedSelection)
-        for column, width in enumerate((230, 230, 110, 90)):
-            tree.setColumnWidth(column, width)
         return tree
 
     def _lay_out(self) -> None:
-        buttons = QHBoxLayout()
-        for button in (self.live_button, self.rename_button, self.compare_button, self.delete_button):
-            buttons.addWidget(button)
-        buttons.addStretch()
-        buttons.addWidget(self.close_button)
+        buttons = hbox(
+            self.live_button, self.rename_button, self.compare_button, self.delete_button, spring(0), self.close_button
+        )
         split = QSplitter(Qt.Orientation.Vertical, self)
         split.addWidget(self.tree)
         split.addWidget(self.comparison)
         split.setStretchFactor(0, 2)
         split.setStretchFactor(1, 3)
         split.setChildrenCollapsible(False)
-        column = QVBoxLayout(self)
-        column.setContentsMargins(16, 14, 16, 14)
-        column.setSpacing(10)
-        column.addWidget(self._heading)
-        column.addWidget(split, 1)
-        column.addWidget(self._why)
-        column.addLayout(buttons)
+        self.setLayout(vbox(self._heading, (split, 1), self._why, buttons, margins=(16, 14, 16, 14), spacing=10))
         self.resize(800, 380)
 
 
@@ -307,23 +293,14 @@ class ComparisonView(QWidget):
         self.words = QLabel(self)
         self.words.setObjectName("comparison words")
         self.words.setWordWrap(True)
-        self.table = QTreeWidget(self)
-        self.table.setObjectName("comparison table")
-        self.table.setAccessibleName(tr("Differences"))
-        self.table.setRootIsDecorated(False)
-        self.table.setUniformRowHeights(True)
+        self.table = listing("comparison table", tr("Differences"), (), self, widths=None)
         self.table.setAlternatingRowColors(True)
         self._copy = QPushButton(tr("Copy"), self)
         self._copy.setObjectName("copy comparison")
         self._copy.setAutoDefault(False)
         self._copy.clicked.connect(self.copy)
-        top = QHBoxLayout()
-        top.addWidget(self.words, 1)
-        top.addWidget(self._copy)
-        column = QVBoxLayout(self)
-        column.setContentsMargins(0, 6, 0, 0)
-        column.addLayout(top)
-        column.addWidget(self.table, 1)
+        top = hbox((self.words, 1), self._copy)
+        self.setLayout(vbox(top, (self.table, 1), margins=(0, 6, 0, 0)))
 
     def begin(self, first: str, second: str) -> None:
         """Show that two branches are being compared."""

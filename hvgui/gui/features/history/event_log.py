@@ -8,14 +8,12 @@ from PySide6.QtWidgets import (
     QComboBox,
     QFormLayout,
     QFrame,
-    QHBoxLayout,
     QLabel,
     QMenu,
     QPushButton,
     QScrollArea,
     QSizePolicy,
     QToolButton,
-    QVBoxLayout,
     QWidget,
 )
 
@@ -30,7 +28,7 @@ from hvgui.gui.style.icons import icon, pixmap
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.table_view import ListTools, TableView
-from hvgui.gui.widgets.controls import hbox
+from hvgui.gui.widgets.controls import hbox, spring, vbox
 from hvgui.gui.widgets.file_dialogs import Fields, ask_new_file, save_at, writing
 from hvgui.requests.core.request import node_name, vm_name
 
@@ -82,11 +80,7 @@ class EventArea(QWidget):
         self.details = EventDetails(bridge, self)
         self.details.hide()
         self.setFocusProxy(self.pane.view)
-        row = QHBoxLayout(self)
-        row.setContentsMargins(0, 0, 0, 0)
-        row.setSpacing(0)
-        row.addWidget(self.pane, 1)
-        row.addWidget(self.details)
+        self.setLayout(hbox((self.pane, 1), self.details, margins=0, spacing=0))
         self.details.closed.connect(self.close_details)
         self.details.time_wanted.connect(self.time_wanted)
         self.details.task_wanted.connect(self.task_wanted)
@@ -257,11 +251,7 @@ class EventPane(QWidget):
         self.tools.row.addWidget(self._export)
         bar = hbox(self.tools, margins=(8, 0, 8, 0))
         bar.insertStretch(0, 1)
-        column = QVBoxLayout(self)
-        column.setContentsMargins(0, 0, 0, 0)
-        column.setSpacing(0)
-        column.addLayout(bar)
-        column.addWidget(self.view)
+        self.setLayout(vbox(bar, self.view, margins=0, spacing=0))
 
     def _filter(self) -> None:
         about = self._chosen if self._about.isChecked() else None
@@ -408,34 +398,16 @@ class EventDetails(QFrame):
         return button
 
     def _lay_out(self) -> None:
-        top = QHBoxLayout()
-        top.setSpacing(8)
-        top.addWidget(self._sign)
-        top.addWidget(self._title, 1)
-        top.addWidget(self._close)
+        top = hbox(self._sign, (self._title, 1), self._close, spacing=8)
         words = QWidget(self)
-        inner = QVBoxLayout(words)
-        inner.setContentsMargins(0, 0, 8, 0)
-        inner.setSpacing(8)
-        inner.addWidget(self._message)
-        inner.addLayout(self._form)
-        inner.addStretch(1)
+        words.setLayout(vbox(self._message, self._form, spring(), margins=(0, 0, 8, 0), spacing=8))
         scroll = self._scroll = QScrollArea(self)
         scroll.setWidget(words)
         scroll.setWidgetResizable(True)
         words.setAutoFillBackground(False)  # let the pane's own background show
         scroll.setHorizontalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
-        bottom = QHBoxLayout()
-        bottom.setSpacing(8)
-        for button in (self.go_to, self.show_object, self.copy):
-            bottom.addWidget(button)
-        bottom.addStretch(1)
-        column = QVBoxLayout(self)
-        column.setContentsMargins(12, 8, 12, 8)
-        column.setSpacing(8)
-        column.addLayout(top)
-        column.addWidget(scroll, 1)
-        column.addLayout(bottom)
+        bottom = hbox(self.go_to, self.show_object, self.copy, spring(), spacing=8)
+        self.setLayout(vbox(top, (scroll, 1), bottom, margins=(12, 8, 12, 8), spacing=8))
 
 
 def _short(name: str) -> str:

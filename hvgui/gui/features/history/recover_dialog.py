@@ -2,26 +2,24 @@
 
 from __future__ import annotations
 
-import threading
-from collections.abc import Callable
-from concurrent.futures import Future
 from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from PySide6.QtCore import QElapsedTimer, Qt, QTimer, Signal
+from PySide6.QtCore import QElapsedTimer, Qt, Signal
 from PySide6.QtGui import QGuiApplication
-from PySide6.QtWidgets import QLabel, QListWidget, QProgressBar, QWidget
+from PySide6.QtWidgets import QLabel, QProgressBar, QWidget
 
 from hvgui.cluster.values.units import format_clock, format_seconds
+from hvgui.exchange.vhd.errors import StoppedError
 from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.background_work import BackgroundWork, Channel
 from hvgui.gui.widgets.controls import spring, vbox
 from hvgui.gui.widgets.dialogs import BottomRow, SecondaryWindow
+from hvgui.gui.widgets.forms.lists import text_listing
 
 if TYPE_CHECKING:
     from hvgui.lab.messages.frames import Salvage
-
-_POLL_MS = 100
 
 
 def recovered_path(damaged: Path) -> Path:
@@ -45,10 +43,7 @@ class RecoverDialog(SecondaryWindow):
         super().__init__(parent, "recover dialog")
         self.setWindowTitle(tr("Recover damaged lab"))
         self.damaged, self.to = damaged, recovered_path(damaged)
-        self._future: Future[Salvage] | None = None
-        self._thread: threading.Thread | None = None
         self._spent = QElapsedTimer()
-        self._fraction, self._is_cancelled = 0.0, False
         self._words = QLabel(self)
         self._words.setObjectName("recover words")
         self._words.setWordWrap(True)
@@ -59,15 +54,13 @@ class RecoverDialog(SecondaryWindow):
         self._bar.setTextVisible(False)
         self._bar.setAccessibleName(tr("Recovering"))
         self._bar.hide()
-        self._lost = QListWidget(self)
-        self._lost.setObjectName("recover report")
-        self._lost.setAccessibleName(tr("Lost data"))
-        self._lost.setWordWrap(True)
+        self._lost = text_listing("recover report", tr("Lost data"), self, wraps=True)
         self._lost.hide()
-        self._timer = QTimer(self)
-        self._timer.setObjectName("recover")
-        self._timer.setInterval(_POLL_MS)
-        self._timer.timeout.connect(self._poll)
+        self._work = BackgroundWork(self, "recover", most_news=1)
+        self._work.heard.connect(self._show_progress)
+        self._work.ticked.connect(self._show_time)
+        self._work.succeeded.connect(self._report)
+        self._work.raised.connect(self._show_error)
         self._lay_out()
 
     @property
@@ -77,13 +70,7 @@ class RecoverDialog(SecondaryWindow):
 
     def begin(self) -> None:
         """Start recovering."""
-        # SQLite and the simulation are imported only when needed.
-        from hvgui.lab.running.session import Session  # noqa: PLC0415
-
-        self._future = Future()
-        work = partial(_work, Session.salvage, self.damaged, self.to, self._hear, self._future)
-        self._thread = threading.Thread(target=work, name="hvgui-recover", daemon=True)
-        self._thread.start()
+        self._work.begin_work(partial(_recover, self.damaged, self.to))
         self._spent.start()
         self.recover_button.setEnabled(False)
         self._bar.setRange(0, 1000)
@@ -91,7 +78,6 @@ class RecoverDialog(SecondaryWindow):
         self._bar.show()
         self.close_button.setText(tr("Cancel"))
         self._words.setText(tr("Reading {file}...", file=self.damaged.name))
-        self._timer.start()
 
     def open_it(self) -> None:
         """Open the new lab."""
@@ -105,19 +91,10 @@ class RecoverDialog(SecondaryWindow):
 
     def done(self, result: int) -> None:
         """Close the dialog. Recovery in progress is canceled without leaving a partial file."""
-        if self._thread is not None and self._thread.is_alive():
-            self._is_cancelled = True
-            return
-        self._timer.stop()
-        super().done(result)
-
-    def _hear(self, fraction: float) -> None:
-        """Report progress. Runs on the worker thread."""
-        from hvgui.lab.messages.errors import RestoreCanceledError  # noqa: PLC0415  see `begin`
-
-        self._fraction = fraction
-        if self._is_cancelled:
-            raise RestoreCanceledError(tr("Recovery was canceled. No file was created."))
+        if self._work.is_busy:
+            self._work.stop()
+        else:
+            super().done(result)
 
     def _offer(self, why: str) -> str:
         offer = tr(
@@ -127,29 +104,26 @@ class RecoverDialog(SecondaryWindow):
         )
         return f"{why}\n\n{offer}" if why else offer
 
-    def _poll(self) -> None:
-        future = self._future
-        if future is None:
-            return
-        if not future.done():
-            self._bar.setValue(round(1000 * self._fraction))
-            spent = self._spent.elapsed() // 1000
-            if spent:
-                words = tr("Reading {file}...", file=self.damaged.name)
-                self._words.setText(f"{words} {format_seconds(spent)}")
-            return
-        self._timer.stop()
+    def _show_progress(self, fraction: float) -> None:
+        self._bar.setValue(round(1000 * fraction))
+
+    def _show_time(self) -> None:
+        if spent := self._spent.elapsed() // 1000:
+            self._words.setText(f"{tr('Reading {file}...', file=self.damaged.name)} {format_seconds(spent)}")
+
+    def _show_ended(self) -> None:
         self._bar.hide()
         self.close_button.setText(tr("Close"))
-        error = future.exception()
-        if error is not None:
-            self._words.setText(str(error) or type(error).__name__)
-            self.recover_button.setEnabled(self._is_cancelled)
-            self._is_cancelled = False
-            return
-        self._report(future.result())
+
+    def _show_error(self, error: BaseException) -> None:
+        from hvgui.lab.messages.errors import RestoreCanceledError  # noqa: PLC0415  see `_recover`
+
+        self._show_ended()
+        self._words.setText(str(error) or type(error).__name__)
+        self.recover_button.setEnabled(isinstance(error, RestoreCanceledError))
 
     def _report(self, salvage: Salvage) -> None:
+        self._show_ended()
         self._words.setText(_summary(salvage))
         for sentence in salvage.sentences:
             self._lost.addItem(sentence)
@@ -175,17 +149,19 @@ class RecoverDialog(SecondaryWindow):
         self.resize(620, 220)
 
 
-def _work(
-    salvage: Callable[[Path, Path, Callable[[float], None]], Salvage],
-    damaged: Path,
-    to: Path,
-    tell: Callable[[float], None],
-    future: Future[Salvage],
-) -> None:
-    try:
-        future.set_result(salvage(damaged, to, tell))
-    except Exception as error:  # noqa: BLE001  whatever it is, a person gets to read it in the dialog
-        future.set_exception(error)
+def _recover(damaged: Path, to: Path, channel: Channel) -> Salvage:
+    """Runs on the worker thread."""
+    # SQLite and the simulation are imported only when needed.
+    from hvgui.lab.messages.errors import RestoreCanceledError  # noqa: PLC0415
+    from hvgui.lab.running.session import Session  # noqa: PLC0415
+
+    def on_progress(fraction: float) -> None:
+        try:
+            channel.tell(fraction)
+        except StoppedError:
+            raise RestoreCanceledError(tr("Recovery was canceled. No file was created.")) from None
+
+    return Session.salvage(damaged, to, on_progress)
 
 
 def _summary(salvage: Salvage) -> str:

@@ -22,7 +22,6 @@ KEPT = 50_000
 
 Moments = NDArray[np.int64]
 _UNDONE, _COMMAND, _WARNING, _ERROR = range(4)
-"""See `MarkLook`."""
 
 MARK_REACH = 5
 """Half the width of a mark in pixels."""

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 import numpy as np
 from msgspec.structs import replace
 from PySide6.QtCore import QSignalBlocker, Qt, Signal
-from PySide6.QtWidgets import QComboBox, QDialog, QFrame, QHBoxLayout, QWidget
+from PySide6.QtWidgets import QComboBox, QDialog, QFrame, QWidget
 
 from hvgui.cluster.records.tasks import MigrationResult, Task, TaskKind
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
@@ -89,10 +89,7 @@ class ComparisonDialog(QDialog):
     def _build(self, name: str) -> None:
         title = Label(tr("{vm}: live and quick migration", vm=name), self, role="title")
         self.subtitle = WrappedLabel(parent=self, role="muted")
-        columns = QHBoxLayout()
-        columns.setSpacing(12)
-        for side in self.sides:
-            columns.addWidget(side, 1)
+        columns = hbox(*((side, 1) for side in self.sides), spacing=12)
         self.setLayout(
             vbox(
                 title,

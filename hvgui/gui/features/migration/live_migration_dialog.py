@@ -342,7 +342,7 @@ class MigrateDialog(LiveDialog):
         return words, tone
 
     def _words_of(self, vm: VmId) -> VmRowText:
-        """See VmList."""
+        """Return the texts of a VM's row in the list."""
         cluster, planned, run = self.bridge.cluster, self.page.plan_of(vm), self._run_of.get(vm)
         if planned is None:
             return VmRowText(stands=tr("Checking..."))

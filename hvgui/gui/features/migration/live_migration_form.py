@@ -17,6 +17,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS, format_bytes, format_link_speed
 from hvgui.gui.features.migration.results import MigrationRun, ResultCard, VmList, VmRowText, WordsOf
+from hvgui.gui.graphs.bar_chart import CapacityBar
 from hvgui.gui.model.migration import (
     MigrationDraft,
     PlannedMigration,
@@ -38,7 +39,6 @@ from hvgui.gui.widgets.forms.form_page import FormPage
 from hvgui.gui.widgets.host_rating import TargetList, TargetRow, target_row
 from hvgui.gui.widgets.live_dialog import solve_first
 from hvgui.gui.widgets.message_banner import Notices
-from hvgui.gui.widgets.progress import CapacityBar
 from hvgui.lab.messages.frames import Forecast, Opening
 from hvgui.requests.checks.migration_checks import migration_network, network_order
 from hvgui.requests.core.request import Request, vm_name

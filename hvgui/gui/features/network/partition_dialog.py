@@ -7,7 +7,7 @@ from dataclasses import dataclass
 from msgspec.structs import replace
 from PySide6.QtCore import Qt, Signal
 from PySide6.QtGui import QKeyEvent
-from PySide6.QtWidgets import QAbstractItemView, QHeaderView, QTreeWidget, QTreeWidgetItem, QWidget
+from PySide6.QtWidgets import QAbstractItemView, QTreeWidget, QTreeWidgetItem, QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.network import NetworkRole
@@ -23,6 +23,7 @@ from hvgui.gui.style.icons import icon
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Explanation
 from hvgui.gui.widgets.forms.fields import choice
+from hvgui.gui.widgets.forms.lists import set_up_listing
 from hvgui.gui.widgets.forms.request_page import RequestPage
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.network.cluster_networks import PartitionNetwork, networks_meant
@@ -146,12 +147,8 @@ class SidesList(QTreeWidget):
 
     def __init__(self, parent: QWidget | None = None) -> None:
         super().__init__(parent)
-        self.setObjectName("sides")
-        self.setAccessibleName(tr("Sides of the nodes"))
-        self.setProperty("role", "ticks")
-        self.setRootIsDecorated(False)
-        self.setHeaderLabels([tr("Node"), *(tr("Side {side}", side=letter) for letter in LETTERS)])
-        self.header().setSectionResizeMode(QHeaderView.ResizeMode.ResizeToContents)
+        titles = (tr("Node"), *(tr("Side {side}", side=letter) for letter in LETTERS))
+        set_up_listing(self, "sides", tr("Sides of the nodes"), titles)
         self.header().setStretchLastSection(False)
         self.setSelectionMode(QAbstractItemView.SelectionMode.ExtendedSelection)
         self.setMinimumSize(520, 220)

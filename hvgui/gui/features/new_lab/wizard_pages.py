@@ -7,7 +7,7 @@ from itertools import zip_longest
 
 from msgspec.structs import replace
 from PySide6.QtCore import Signal
-from PySide6.QtWidgets import QHBoxLayout, QVBoxLayout, QWidget
+from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.records.network import GIGABIT, NetworkRole
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS
@@ -31,7 +31,7 @@ from hvgui.exchange.building.lab_plan import (
 from hvgui.exchange.building.new_lab import layout_of
 from hvgui.exchange.building.workloads import WORKLOADS
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.controls import Explanation, hbox, push_button, spring, tool_button
+from hvgui.gui.widgets.controls import Explanation, hbox, push_button, spring, tool_button, vbox
 from hvgui.gui.widgets.forms.choices import Choice, ChoiceBox
 from hvgui.gui.widgets.forms.fields import Field, check_box, choice, decimal, number, options, quantity, text
 from hvgui.gui.widgets.forms.form_page import FieldRow, FormPage, in_columns
@@ -210,10 +210,7 @@ class NetworkRow(QWidget):
         # Speeds are short. That leaves room for a name such as Live Migration.
         if isinstance(self.speed.control, ChoiceBox):
             self.speed.control.setMinimumContentsLength(_SPEED_LETTERS)
-        row = QHBoxLayout(self)
-        row.setContentsMargins(0, 0, 0, 0)
-        for widget, stretch in ((self.name, 1), (self.speed, 0), (self.role, 0), (self.away, 0)):
-            row.addWidget(widget, stretch)
+        self.setLayout(hbox((self.name, 1), (self.speed, 0), (self.role, 0), (self.away, 0), margins=0))
         for field in (self.name, self.speed, self.role):
             field.changed.connect(page.tell)
 
@@ -238,8 +235,7 @@ class LabNetworksPage(PlanPage):
             PlanPart.NETWORKS,
         )
         self.rows: list[NetworkRow] = []
-        self._place = QVBoxLayout()
-        self._place.setSpacing(6)
+        self._place = vbox(spacing=6)
         self.add = push_button(tr("&Add network"), "add network", self._add_another, self)
         row = hbox(self.add, spring(0))
         self.form.addRow(self._place)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from functools import partial
 
-from PySide6.QtWidgets import QHeaderView, QProgressBar, QTreeWidget, QTreeWidgetItem
+from PySide6.QtWidgets import QProgressBar, QTreeWidgetItem
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.settings import MaintenancePlan, PlanState, PlanStep
@@ -18,10 +18,10 @@ from hvgui.gui.model.objects import Kind
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.theme import set_tone
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import WrappedLabel, vbox, with_name
+from hvgui.gui.widgets.controls import WrappedLabel, vbox
 from hvgui.gui.widgets.dialogs import BottomRow, SecondaryWindow
 from hvgui.gui.widgets.forms.fields import check_box, decimal
-from hvgui.gui.widgets.forms.lists import node_check_list
+from hvgui.gui.widgets.forms.lists import listing, node_check_list
 from hvgui.gui.widgets.forms.request_page import RequestPage
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.nodes.maintenance import (
@@ -116,10 +116,7 @@ class MaintenanceProgress(SecondaryWindow):
         self.words = WrappedLabel(parent=self, name="plan words")
         self.bar = QProgressBar(self)
         self.bar.setAccessibleName(tr("Completed nodes"))
-        self.list = with_name(QTreeWidget(self), "plan nodes", tr("Nodes in maintenance"))
-        self.list.setRootIsDecorated(False)
-        self.list.setHeaderLabels([tr("Node"), tr("Status")])
-        self.list.header().setSectionResizeMode(QHeaderView.ResizeMode.ResizeToContents)
+        self.list = listing("plan nodes", tr("Nodes in maintenance"), (tr("Node"), tr("Status")), self)
         buttons = BottomRow(self, only_close=True)
         self.cancel = buttons.add(tr("Cancel maintenance"), "cancel maintenance", self._cancel, left=True)
         column = vbox(self.words, self.bar, (self.list, 1), margins=(20, 16, 20, 4), spacing=12)

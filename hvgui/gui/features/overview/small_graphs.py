@@ -10,7 +10,7 @@ from dataclasses import dataclass
 import numpy as np
 from PySide6.QtCore import QObject, QPointF, QRectF, Qt, Signal
 from PySide6.QtGui import QContextMenuEvent, QKeyEvent, QPainter, QPaintEvent, QPen, QPolygonF
-from PySide6.QtWidgets import QAbstractButton, QHBoxLayout, QMenu, QSizePolicy, QWidget
+from PySide6.QtWidgets import QAbstractButton, QMenu, QSizePolicy, QWidget
 
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
@@ -27,6 +27,7 @@ from hvgui.gui.model.undo import holds_until
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.background_work import LabQuestions
+from hvgui.gui.widgets.controls import hbox
 from hvgui.lab.messages.frames import FigureHistory, Frame
 
 _MIN_SECONDS, _MAX_SECONDS = 10.0, 180.0
@@ -141,9 +142,8 @@ class SmallGraphs(QWidget):
         self.totals = ClusterTotals(cluster_view.bridge, self)
         self.totals.past_came.connect(self.refresh)
         self.graphs = [SmallGraph(one, self) for one in (Total.CPU, Total.MEMORY, Total.MIGRATION, Total.STORAGE)]
-        row = QHBoxLayout(self)
-        row.setContentsMargins(0, 0, 0, 0)
-        row.setSpacing(GAP)
+        row = hbox(margins=0, spacing=GAP)
+        self.setLayout(row)
         for graph in self.graphs:
             graph.clicked.connect(self._enlarge)
             row.addWidget(graph, 1)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from PySide6.QtCore import QRectF, Qt, Signal
 from PySide6.QtGui import QContextMenuEvent, QPainter, QPaintEvent, QResizeEvent, QShowEvent
-from PySide6.QtWidgets import QFrame, QHBoxLayout, QScrollArea, QVBoxLayout, QWidget
+from PySide6.QtWidgets import QFrame, QScrollArea, QWidget
 
 from hvgui.gui.commands.opens import import_named
 from hvgui.gui.features.overview.lab_cards import LabCards
@@ -16,6 +16,7 @@ from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.model.scheduling import soon
 from hvgui.gui.style.settings import remember, remembered_text
 from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import Gap, hbox, spring, vbox
 
 _COLOURING = "overview/color"
 _EDGE = 16
@@ -56,18 +57,8 @@ class OverviewTab(QWidget):
         self._scroll.setWidget(self.cards)
         self.graphs = SmallGraphs(cluster_view, self)
         self.setFocusProxy(self.cards)
-        top = QHBoxLayout()
-        top.addWidget(self.verdicts, 1)
-        top.addSpacing(_EDGE)
-        top.addStretch()
-        top.addWidget(self.colours)
-        column = QVBoxLayout(self)
-        column.setContentsMargins(_EDGE, 3, _EDGE, 10)
-        column.setSpacing(0)
-        column.addLayout(top)
-        column.addSpacing(2)
-        column.addWidget(self._scroll, 1)
-        column.addWidget(self.graphs)
+        top = hbox((self.verdicts, 1), Gap(_EDGE), spring(0), self.colours)
+        self.setLayout(vbox(top, Gap(2), (self._scroll, 1), self.graphs, margins=(_EDGE, 3, _EDGE, 10), spacing=0))
         self.graphs.setContentsMargins(0, 10, 0, 0)
         self.cards.lab.colouring = TileColoring.__members__.get(remembered_text(_COLOURING), TileColoring.CPU)
         self.colours.show_colouring(self.cards.lab.colouring)

@@ -12,7 +12,7 @@ import numpy as np
 from numpy.typing import NDArray
 from PySide6.QtCore import QRectF, QSize, Qt, QTimer, Signal
 from PySide6.QtGui import QAccessible, QAction, QActionGroup, QHideEvent, QPainter, QPaintEvent, QResizeEvent
-from PySide6.QtWidgets import QHBoxLayout, QLabel, QMenu, QSizePolicy, QToolButton, QWidget, QWidgetAction
+from PySide6.QtWidgets import QLabel, QMenu, QSizePolicy, QToolButton, QWidget, QWidgetAction
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import Volume
@@ -40,6 +40,7 @@ from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.background_work import BackgroundWork, Channel
+from hvgui.gui.widgets.controls import hbox
 from hvgui.requests.checks import assessment
 
 _ICONS = {"good": "circle-check", "warning": "alert-triangle", "bad": "circle-x", "accent": "tool", "muted": "help"}
@@ -277,11 +278,7 @@ class ColorChooser(QWidget):
         self._choices.triggered.connect(self._choose)
         self.button.setMenu(menu)
         self.key = ColorLegend(self)
-        row = QHBoxLayout(self)
-        row.setContentsMargins(0, 0, 0, 0)
-        row.setSpacing(4)
-        for widget in (self.caption, self.button, self.key):
-            row.addWidget(widget)
+        self.setLayout(hbox(self.caption, self.button, self.key, margins=0, spacing=4))
 
     def show_colouring(self, colouring: TileColoring) -> None:
         """Show the choice, in the colors of the current scheme."""

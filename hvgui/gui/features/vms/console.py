@@ -10,11 +10,9 @@ from PySide6.QtWidgets import (
     QCheckBox,
     QDialog,
     QFrame,
-    QHBoxLayout,
     QLabel,
     QPushButton,
     QSizePolicy,
-    QVBoxLayout,
     QWidget,
 )
 
@@ -41,7 +39,7 @@ from hvgui.gui.model.migration import SlowMotion, steps_of
 from hvgui.gui.style.application_style import fit_on_screen, grow_on_screen
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import WrappedLabel, vbox
+from hvgui.gui.widgets.controls import Gap, WrappedLabel, hbox, spring, vbox
 from hvgui.gui.widgets.progress import StepList
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.migration.live_migration import CancelMigration
@@ -241,26 +239,20 @@ class ConsoleWindow(QDialog):
         return button
 
     def _lay_out(self) -> None:
-        top = QHBoxLayout()
-        top.setSpacing(8)
-        for button in (self.screen_button, self.video_button):
-            top.addWidget(button)
-        top.addSpacing(12)
-        for button in (self.start, self.sign_in, self.full_screen):
-            top.addWidget(button)
-        top.addStretch(1)
-        top.addWidget(self.standing)
-        self._middle = QHBoxLayout()
-        self._middle.setSpacing(16)
-        self._left = QVBoxLayout()
-        self._left.setSpacing(12)
-        self._left.addWidget(self.picture, 1)
-        self._middle.addLayout(self._left, 1)
-        column = QVBoxLayout(self)
-        column.setContentsMargins(16, 8, 16, 16)
-        column.setSpacing(12)
-        column.addLayout(top)
-        column.addLayout(self._middle, 1)
+        top = hbox(
+            self.screen_button,
+            self.video_button,
+            Gap(12),
+            self.start,
+            self.sign_in,
+            self.full_screen,
+            spring(),
+            self.standing,
+            spacing=8,
+        )
+        self._left = vbox((self.picture, 1), spacing=12)
+        self._middle = hbox((self._left, 1), spacing=16)
+        self.setLayout(vbox(top, (self._middle, 1), margins=(16, 8, 16, 16), spacing=12))
 
     def _connect(self) -> None:
         self.screen_button.toggled.connect(self.refresh)
@@ -317,23 +309,15 @@ class MigrationPanel(QFrame):
         self.slow_tick = QCheckBox(tr("&Slow motion for the last second"), self)
         self.slow_tick.setObjectName("console slow motion")
         self.slow_tick.toggled.connect(self._slow_down)
-        top = QHBoxLayout()
-        top.addWidget(self._title, 1)
-        top.addWidget(self._left)
-        bottom = QHBoxLayout()
-        bottom.addWidget(self.slow_tick)
-        bottom.addStretch(1)
-        bottom.addWidget(self.cancel)
-        column = QVBoxLayout(self)
-        column.setContentsMargins(16, 12, 16, 12)
-        column.setSpacing(8)
-        column.addLayout(top)
-        column.addWidget(self.steps)
+        top = hbox((self._title, 1), self._left)
+        bottom = hbox(self.slow_tick, spring(), self.cancel)
         self._about_passes = QWidget(self)
         self._about_passes.setLayout(vbox(heading, (self.passes, 1), note, margins=0, spacing=8))
-        column.addWidget(self._about_passes, _MAX_ROOM)
-        column.addStretch(1)
-        column.addLayout(bottom)
+        self.setLayout(
+            vbox(
+                top, self.steps, (self._about_passes, _MAX_ROOM), spring(), bottom, margins=(16, 12, 16, 12), spacing=8
+            )
+        )
 
     def _slow_down(self, is_on: bool) -> None:
         if self.slow is not None:

@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Callable, Sequence
 
 from PySide6.QtCore import QSize, Qt
-from PySide6.QtWidgets import QListWidget, QListWidgetItem, QWidget
+from PySide6.QtWidgets import QListWidgetItem, QWidget
 
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.commands.context import CommandContext
@@ -19,6 +19,7 @@ from hvgui.gui.widgets.controls import Explanation
 from hvgui.gui.widgets.dialogs import PageDialog
 from hvgui.gui.widgets.forms.fields import Field, choice, text
 from hvgui.gui.widgets.forms.form_page import FormPage
+from hvgui.gui.widgets.forms.lists import text_listing
 from hvgui.gui.widgets.forms.request_page import RequestPage, UnchangedError
 from hvgui.requests.vms.settings import ChangeTags
 
@@ -197,8 +198,7 @@ def vm_tags(vms: tuple[VmId, ...], context: CommandContext) -> RequestPage:
 
 def _tag_ticks(before: dict[str, Qt.CheckState]) -> Field[dict[str, Qt.CheckState]]:
     """List all tags in the cluster, those of the selected VMs first."""
-    control = QListWidget()
-    control.setProperty("role", "ticks")
+    control = text_listing("", "")
     control.setUniformItemSizes(True)
     height = control.fontMetrics().height() + 6
     items: dict[str, QListWidgetItem] = {}

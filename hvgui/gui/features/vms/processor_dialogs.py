@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from concurrent.futures import Future
 from dataclasses import dataclass
 
-from PySide6.QtCore import QRectF, QSize
-from PySide6.QtGui import QAccessible, QColor, QFont, QPainter, QPaintEvent
 from PySide6.QtWidgets import QWidget
 
 from hvgui.cluster.cluster import Cluster
@@ -16,12 +15,10 @@ from hvgui.cluster.rules.guests import system_of
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_bytes, format_rate
 from hvgui.gui.commands.context import CommandContext
+from hvgui.gui.graphs.bar_chart import Bar, BarChart, BarStyle
 from hvgui.gui.graphs.colors import ColorRole
-from hvgui.gui.graphs.painted_chart import LEFT, paint_labelled_bar
 from hvgui.gui.model.bridge import Bridge
-from hvgui.gui.style.accessibility import set_accessible_role
 from hvgui.gui.style.application_style import fit_on_screen
-from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.background_work import LabQuestions
 from hvgui.gui.widgets.controls import Explanation, WrappedLabel, vbox
@@ -31,7 +28,7 @@ from hvgui.gui.widgets.forms.lists import ListedRow, row_choice
 from hvgui.gui.widgets.forms.request_page import RequestPage
 from hvgui.requests.nodes.servers import MAX_SOCKETS, ReplaceProcessors
 
-_ROW, _BAR, _NAMES, _VALUES = 66, 14, 170, 110
+_BARS = BarStyle(19, 14, label_width=170, text_width=110, min_width=460, min_height=198)
 
 
 def node_processors(node: NodeId, context: CommandContext) -> RequestPage:
@@ -106,10 +103,10 @@ class SideBySideDialog(SecondaryWindow):
     def __init__(self, parent: QWidget | None, bridge: Bridge, question: SideQuestion) -> None:
         super().__init__(parent, "side by side dialog")
         self._bridge, self.question = bridge, question
-        names, title, about = _words(bridge.cluster, question)
+        self._names, title, about = _words(bridge.cluster, question)
         self.setWindowTitle(title)
         self.busy = check_box("busy guests", _load_text(question.subject), question.is_busy)
-        self.bars = PairBars(names, self)
+        self.bars = BarChart("pairs", tr("Side by side"), _BARS, self)
         self.verdict = WrappedLabel(tr("Computing..."), self, name="side by side verdict")
         self.asker: LabQuestions[SideQuestion] = LabQuestions(bridge, self, self._ask, "side by side")
         self.asker.answered.connect(self._answered)
@@ -134,7 +131,7 @@ class SideBySideDialog(SecondaryWindow):
 
     def _answered(self, question: SideQuestion, answer: SideBySide) -> None:
         is_slat = question.subject is SideSubject.SLAT
-        self.bars.show_pairs(_of_host(answer) if is_slat else _of_guest(answer))
+        self.bars.show_bars(list(_bars(_of_host(answer) if is_slat else _of_guest(answer), self._names)))
         self.verdict.setText(
             _slat_verdict(answer) if is_slat else _driver_verdict(self._bridge.cluster, question, answer)
         )
@@ -281,52 +278,8 @@ class Pair:
     lacks_words: str
 
 
-class PairBars(QWidget):
-    """Draws pairs of bars, one pair below the other."""
-
-    def __init__(self, names: tuple[str, str], parent: QWidget) -> None:
-        super().__init__(parent)
-        self.setObjectName("pairs")
-        set_accessible_role(self, QAccessible.Role.Chart)
-        self.setAccessibleName(tr("Side by side"))
-        self._names = names
-        self.pairs: tuple[Pair, ...] = ()
-
-    def show_pairs(self, pairs: tuple[Pair, ...]) -> None:
-        """Show these values."""
-        self.pairs = pairs
-        first, second = self._names
-        words = (f"{one.title}: {first} {one.has_words}, {second} {one.lacks_words}" for one in pairs)
-        self.setAccessibleDescription("; ".join(words))
-        self.updateGeometry()
-        self.update()
-
-    def sizeHint(self) -> QSize:
-        """Return the size for one row per pair."""
-        return QSize(680, _ROW * max(3, len(self.pairs)))
-
-    def minimumSizeHint(self) -> QSize:
-        """Return a narrower size."""
-        return QSize(460, self.sizeHint().height())
-
-    def paintEvent(self, event: QPaintEvent) -> None:
-        del event
-        painter, scheme = QPainter(self), colors()
-        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-        bold = QFont(self.font())
-        bold.setWeight(QFont.Weight.DemiBold)
-        for row, pair in enumerate(self.pairs):
-            top = row * _ROW
-            painter.setFont(bold)
-            painter.setPen(QColor(scheme.text))
-            painter.drawText(QRectF(0, top, self.width(), 20), LEFT, pair.title)
-            painter.setFont(self.font())
-            most = max(pair.has, pair.lacks) or 1.0
-            sides = ((pair.has, pair.has_words, ColorRole.MAIN), (pair.lacks, pair.lacks_words, ColorRole.SECOND))
-            for place, (value, words, role) in enumerate(sides):
-                line = QRectF(0, top + 21 + place * 19, self.width(), 18)
-                painter.setPen(QColor(scheme.muted))
-                painter.drawText(line, LEFT, self._names[place])
-                length = (self.width() - _NAMES - _VALUES) * value / most
-                paint_labelled_bar(painter, line.adjusted(_NAMES, 0, 0, 0), length, _BAR, words, role)
-        painter.end()
+def _bars(pairs: tuple[Pair, ...], names: tuple[str, str]) -> Iterator[Bar]:
+    for pair in pairs:
+        full = max(pair.has, pair.lacks)
+        yield Bar(names[0], pair.has, pair.has_words, full, heading=pair.title)
+        yield Bar(names[1], pair.lacks, pair.lacks_words, full, ColorRole.SECOND)

@@ -12,12 +12,13 @@ from xml.parsers import expat
 
 from PySide6.QtCore import qVersion
 from PySide6.QtGui import QFontDatabase, QGuiApplication
-from PySide6.QtWidgets import QHeaderView, QPlainTextEdit, QSplitter, QTreeWidget, QTreeWidgetItem, QWidget
+from PySide6.QtWidgets import QHeaderView, QPlainTextEdit, QSplitter, QTreeWidgetItem, QWidget
 
 from hvgui import __version__
 from hvgui.gui.shell.help.problem_report import versions
 from hvgui.gui.shell.help.text_dialogs import ReadingDialog
 from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.forms.lists import listing
 from hvgui.shipped import shipped_file
 
 _VERSIONS: Mapping[str, Callable[[], str]] = {
@@ -43,11 +44,8 @@ class AboutDialog(ReadingDialog):
         )
         super().__init__(tr("About hvgui"), heading, "about", parent)
         self._parts = bundled_parts()
-        self._table = QTreeWidget(self)
-        self._table.setObjectName("about parts")
-        self._table.setAccessibleName(tr("Components"))
-        self._table.setHeaderLabels([tr("Component"), tr("Version"), tr("License"), tr("Purpose")])
-        self._table.setRootIsDecorated(False)
+        titles = (tr("Component"), tr("Version"), tr("License"), tr("Purpose"))
+        self._table = listing("about parts", tr("Components"), titles, self, widths=None)
         self._table.setAlternatingRowColors(True)
         for part in self._parts:
             words = [part["name"], version_of(part), part["licence"], tr(part["what"])]

@@ -22,17 +22,16 @@ from PySide6.QtGui import (
 )
 from PySide6.QtWidgets import (
     QDialog,
-    QHBoxLayout,
     QLineEdit,
     QTextBrowser,
-    QTreeWidget,
     QTreeWidgetItem,
-    QVBoxLayout,
     QWidget,
 )
 
 from hvgui.gui.style.application_style import fit_on_screen
 from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import hbox, vbox
+from hvgui.gui.widgets.forms.lists import tree_listing
 from hvgui.shipped import shipped_file
 
 _SUFFIX = ".md"
@@ -176,10 +175,7 @@ class GuideWindow(QDialog):
         self.setWindowFlag(Qt.WindowType.WindowMaximizeButtonHint)
         self.setWindowTitle(tr("User guide"))
         self._pages = guide_pages()
-        self._tree = QTreeWidget(self)
-        self._tree.setObjectName("guide pages")
-        self._tree.setAccessibleName(tr("Pages"))
-        self._tree.setHeaderHidden(True)
+        self._tree = tree_listing("guide pages", tr("Pages"), (), self)
         self._tree.setExpandsOnDoubleClick(False)
         self._parts: dict[str, QTreeWidgetItem] = {}
         self._items = [QTreeWidgetItem(self._part(page.part), [page.title]) for page in self._pages]
@@ -194,12 +190,8 @@ class GuideWindow(QDialog):
         self._text.setObjectName("guide text")
         self._text.setAccessibleName(tr("Page"))
         self._text.setOpenLinks(False)
-        left = QVBoxLayout()
-        left.addWidget(self._search)
-        left.addWidget(self._tree, 1)
-        row = QHBoxLayout(self)
-        row.addLayout(left)
-        row.addWidget(self._text, 1)
+        left = vbox(self._search, (self._tree, 1))
+        self.setLayout(hbox(left, (self._text, 1)))
         self._tree.currentItemChanged.connect(self._show_page)
         self._tree.itemClicked.connect(self._toggle)
         self._search.textChanged.connect(self._filter)

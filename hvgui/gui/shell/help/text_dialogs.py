@@ -9,9 +9,7 @@ from PySide6.QtGui import QGuiApplication, QKeySequence
 from PySide6.QtWidgets import (
     QAbstractItemView,
     QLabel,
-    QListWidget,
     QListWidgetItem,
-    QTreeWidget,
     QTreeWidgetItem,
     QWidget,
 )
@@ -23,6 +21,7 @@ from hvgui.gui.style.icons import icon
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import vbox
 from hvgui.gui.widgets.dialogs import BottomRow, SecondaryWindow
+from hvgui.gui.widgets.forms.lists import listing, text_listing
 
 _ICONS = {
     Level.INFORMATION: ("info-circle", "accent"),
@@ -62,10 +61,7 @@ class FindingsDialog(ReadingDialog):
         heading = tr("{file} was opened with findings: {parts}.", file=file, parts=", ".join(parts))
         super().__init__(tr("Import findings"), heading, "findings", parent)
         self._findings = findings
-        self._list = QListWidget(self)
-        self._list.setObjectName("findings list")
-        self._list.setAccessibleName(tr("Findings"))
-        self._list.setWordWrap(True)
+        self._list = text_listing("findings list", tr("Findings"), self, wraps=True)
         self._list.setIconSize(QSize(16, 16))
         self._list.setAlternatingRowColors(True)
         self._list.setSelectionMode(QAbstractItemView.SelectionMode.ExtendedSelection)
@@ -85,17 +81,12 @@ class ShortcutsDialog(ReadingDialog):
     def __init__(self, parent: QWidget) -> None:
         heading = tr("All commands are also in the command palette (Ctrl+K). Type a few letters to find one.")
         super().__init__(tr("Keyboard shortcuts"), heading, "shortcuts", parent)
-        table = QTreeWidget(self)
-        table.setObjectName("shortcuts list")
-        table.setAccessibleName(tr("Shortcuts"))
-        table.setHeaderLabels([tr("Command"), tr("Keys")])
-        table.setRootIsDecorated(False)
+        table = listing("shortcuts list", tr("Shortcuts"), (tr("Command"), tr("Keys")), self, widths=(340,))
         table.setAlternatingRowColors(True)
         for command in COMMANDS:
             if command.shortcut:
                 sequences = QKeySequence.listFromString(command.shortcut)
                 keys = ", ".join(one.toString(QKeySequence.SequenceFormat.NativeText) for one in sequences)
                 table.addTopLevelItem(QTreeWidgetItem([tr(command.title), keys]))
-        table.setColumnWidth(0, 340)
         self.put(table)
         self.resize(560, 520)

@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING
 
 from PySide6.QtCore import Qt
 from PySide6.QtGui import QAction
-from PySide6.QtWidgets import QHBoxLayout, QLabel, QMenu, QWidget, QWidgetAction
+from PySide6.QtWidgets import QLabel, QMenu, QWidget, QWidgetAction
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import NodeState
@@ -30,6 +30,7 @@ from hvgui.gui.style.accessibility import CommandMenu
 from hvgui.gui.style.icons import icon, pixmap
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import hbox
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.availability import AvailabilityChecker
@@ -240,9 +241,8 @@ class ReasonRow(QWidgetAction):
         # A menu asks for a row's size only once and doesn't support wrapping.
         width = min(_WIDEST, words.fontMetrics().horizontalAdvance(reason) + 4)
         words.setFixedSize(width, words.heightForWidth(width))
-        line = QHBoxLayout(row)
-        line.setContentsMargins(10 if is_common else _BELOW_TITLE, 6 if is_common else 0, 12, 6)
-        line.setSpacing(10)
+        line = hbox(margins=(10 if is_common else _BELOW_TITLE, 6 if is_common else 0, 12, 6), spacing=10)
+        row.setLayout(line)
         if is_common:
             sign = QLabel(row)
             sign.setPixmap(pixmap("info-circle", "accent", 16))

@@ -14,7 +14,7 @@ from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QAbstractListModel, QEvent, QModelIndex, QObject, QPersistentModelIndex, QSize, Qt
 from PySide6.QtGui import QColor, QIcon, QKeyEvent
-from PySide6.QtWidgets import QFrame, QLabel, QLineEdit, QListView, QMessageBox, QVBoxLayout, QWidget
+from PySide6.QtWidgets import QFrame, QLabel, QLineEdit, QListView, QMessageBox, QWidget
 
 from hvgui.cluster.rules.quorum import places
 from hvgui.cluster.rules.switches import every_switch
@@ -29,7 +29,7 @@ from hvgui.gui.style.icons import icon
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import WrappedLabel
+from hvgui.gui.widgets.controls import WrappedLabel, vbox
 
 if TYPE_CHECKING:
     from hvgui.cluster.cluster import Cluster
@@ -272,9 +272,8 @@ class CommandPalette(QFrame):
         self._about = WrappedLabel(parent=self, name="palette about")
         hint = QLabel(tr("↑ ↓ to select, Enter to run, Esc to close"), self)
         hint.setProperty("role", "muted")
-        column = QVBoxLayout(self)
-        column.setContentsMargins(10, 10, 10, 8)
-        column.setSpacing(8)
+        column = vbox(margins=(10, 10, 10, 8), spacing=8)
+        self.setLayout(column)
         for widget in (self._line, self._words, self._list, self._about, hint):
             column.addWidget(widget, int(widget is self._list))
         self._line.textChanged.connect(self._search)

@@ -6,7 +6,7 @@ from collections.abc import Iterator
 
 from PySide6.QtCore import QEvent, QObject, QSize, Qt, Signal
 from PySide6.QtGui import QAction, QKeySequence, QShowEvent
-from PySide6.QtWidgets import QHBoxLayout, QLabel, QMenu, QMenuBar, QPushButton, QToolButton, QWidget
+from PySide6.QtWidgets import QLabel, QMenu, QMenuBar, QPushButton, QToolButton, QWidget
 
 from hvgui.gui.commands.availability import AvailabilityChecker
 from hvgui.gui.commands.command import Command, CommandPlan, Planning, chosen
@@ -20,6 +20,7 @@ from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import hbox, spring
 from hvgui.gui.widgets.dialogs import ConfirmDialog
 
 _FIND_WIDTH = 280
@@ -166,10 +167,7 @@ class FindBox(QPushButton):
         self.setAccessibleName(tr("Find a command or an object"))
         self._keys = keys = QLabel(QKeySequence("Ctrl+K").toString(QKeySequence.SequenceFormat.NativeText), self)
         keys.setProperty("role", "muted")
-        row = QHBoxLayout(self)
-        row.setContentsMargins(10, 0, 10, 0)
-        row.addStretch(1)
-        row.addWidget(keys)
+        self.setLayout(hbox(spring(), keys, margins=(10, 0, 10, 0)))
         self.setMinimumWidth(_FIND_WIDTH)
         keep_space(self)
 
@@ -201,9 +199,8 @@ class MenuTools(QWidget):
     def __init__(self, registry: CommandRegistry, parent: QWidget) -> None:
         super().__init__(parent)
         self.setObjectName("menu tools")
-        self._row = row = QHBoxLayout(self)
-        row.setContentsMargins(0, 2, 8, 2)
-        row.setSpacing(2)
+        self._row = row = hbox(margins=(0, 2, 8, 2), spacing=2)
+        self.setLayout(row)
         for command in ("edit.undo", "edit.redo"):
             button = QToolButton(self)
             button.setObjectName(f"tool {command}")

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QEvent, QObject, QSize, Qt, Signal
 from PySide6.QtGui import QResizeEvent
-from PySide6.QtWidgets import QHBoxLayout, QSizePolicy, QSplitter, QTabBar, QToolButton, QVBoxLayout, QWidget
+from PySide6.QtWidgets import QSizePolicy, QSplitter, QTabBar, QToolButton, QWidget
 
 from hvgui.cluster.records.events import Event, Level
 from hvgui.gui.features.history.event_model import KEPT
@@ -14,6 +14,7 @@ from hvgui.gui.style.accessibility import keep_space
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.settings import remember, remembered_text
 from hvgui.gui.style.translate import counted, tr
+from hvgui.gui.widgets.controls import hbox, spring, vbox
 
 if TYPE_CHECKING:
     from hvgui.gui.features.history.event_log import EventArea
@@ -38,17 +39,8 @@ class ActivityColumn(QWidget):
         self.tabs.setObjectName(f"{name} tabs")
         self.tabs.setDrawBase(False)
         self.tabs.setExpanding(False)
-        self.row = QHBoxLayout()
-        self.row.setContentsMargins(8, 0, 8, 0)
-        self.row.setSpacing(8)
-        self.row.addWidget(self.tabs)
-        self.row.addStretch(1)
-        self.row.addWidget(tools)
-        column = QVBoxLayout(self)
-        column.setContentsMargins(0, 0, 0, 0)
-        column.setSpacing(0)
-        column.addLayout(self.row)
-        column.addWidget(view, 1)
+        self.row = hbox(self.tabs, spring(), tools, margins=(8, 0, 8, 0), spacing=8)
+        self.setLayout(vbox(self.row, (view, 1), margins=0, spacing=0))
 
 
 class ActivityPane(QWidget):
@@ -78,9 +70,7 @@ class ActivityPane(QWidget):
             self._split.addWidget(column)
             column.tabs.tabBarClicked.connect(self._clicked)
             column.tabs.currentChanged.connect(self._turned)
-        around = QVBoxLayout(self)
-        around.setContentsMargins(0, 0, 0, 0)
-        around.addWidget(self._split)
+        self.setLayout(vbox(self._split, margins=0))
         self._shown = 1 if remembered_text("activity/shown") == "events" else 0
         self._is_wide = False
         self._is_folded = True

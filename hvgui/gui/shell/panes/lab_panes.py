@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 from PySide6.QtCore import QByteArray, QEvent, QObject, QPoint, QSize, Qt, Signal
 from PySide6.QtGui import QShowEvent
-from PySide6.QtWidgets import QSplitter, QVBoxLayout, QWidget
+from PySide6.QtWidgets import QSplitter, QWidget
 
 from hvgui.cluster.records.tasks import Task
 from hvgui.gui.details.pane import PAGES
@@ -24,6 +24,7 @@ from hvgui.gui.style.settings import remember, remembered_bytes, remembered_flag
 from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.table_view import TableView
 from hvgui.gui.tables.tree_model import TreeModel
+from hvgui.gui.widgets.controls import vbox
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.command import Command
@@ -46,9 +47,9 @@ class LabPanes(QObject):
     menu_wanted = Signal(object)
     """Emitted with the position on the screen."""
     snapshot_wanted = Signal(object)
-    """See SnapshotsTab.wanted."""
+    """Forwards `wanted` of the snapshots tab."""
     tip_asked = Signal(str, int)
-    """See TipsTab.asked."""
+    """Forwards `asked` of the tips tab."""
     command_wanted = Signal(object)
     """Emitted with a command to run on the selection."""
     way_chosen = Signal(object)
@@ -299,9 +300,7 @@ class WorkArea(QWidget):
         self._down.setStretchFactor(1, 0)
         self._across.setStretchFactor(0, 0)
         self._across.setStretchFactor(1, 1)
-        column = QVBoxLayout(self)
-        column.setContentsMargins(0, 0, 0, 0)
-        column.addWidget(self._across)
+        self.setLayout(vbox(self._across, margins=0))
         self._is_laid_out = False
         self._is_fitted = True
         """Whether the user hasn't changed the width of the tree."""

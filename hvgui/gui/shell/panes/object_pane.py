@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from PySide6.QtCore import QPoint, QSize, Qt, QTimer, Signal
 from PySide6.QtGui import QResizeEvent
-from PySide6.QtWidgets import QHBoxLayout, QLabel, QSizePolicy, QToolButton, QVBoxLayout, QWidget
+from PySide6.QtWidgets import QLabel, QSizePolicy, QToolButton, QWidget
 
 from hvgui.gui.commands.availability import AvailabilityChecker
 from hvgui.gui.details.pane import DetailsPane
@@ -20,7 +20,7 @@ from hvgui.gui.style.accessibility import SingleTabStop, keep_space
 from hvgui.gui.style.icons import icon, pixmap
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.controls import ElidedLabel
+from hvgui.gui.widgets.controls import ElidedLabel, hbox, vbox
 
 if TYPE_CHECKING:
     from hvgui.gui.commands.context import CommandContext
@@ -52,15 +52,8 @@ class ObjectPage(QWidget):
         self._soon.setSingleShot(True)
         self._soon.setInterval(0)
         self._soon.timeout.connect(self._renew)
-        around = QVBoxLayout()
-        around.setContentsMargins(16, 0, 16, 0)
-        around.addWidget(self.band)
-        column = QVBoxLayout(self)
-        column.setContentsMargins(0, 0, 0, 0)
-        column.setSpacing(0)
-        column.addWidget(self.header)
-        column.addLayout(around)
-        column.addWidget(self.details, 1)
+        around = vbox(self.band, margins=(16, 0, 16, 0))
+        self.setLayout(vbox(self.header, around, (self.details, 1), margins=0, spacing=0))
         self._judge.changed.connect(self.header.commands.judge)
         self.header.commands.given.connect(self.command_wanted)
         self.header.commands.more_wanted.connect(self.more_wanted)
@@ -82,7 +75,7 @@ class ObjectPage(QWidget):
         self._soon.start()
 
     def follow(self, refresh: Refresh) -> None:
-        """See ClusterView.refreshed."""
+        """Update after the cluster has changed."""
         self._context.refs = self._those_there()
         self._judge.look_at(refresh.vms)
         self._refresh()
@@ -195,10 +188,8 @@ class CommandRow(QWidget):
         self.more.setIconSize(QSize(12, 12))
         self.more.clicked.connect(self.ask_for_more)
         keep_space(self.more)
-        self._row = QHBoxLayout(self)
-        self._row.setContentsMargins(0, 0, 0, 0)
-        self._row.setSpacing(_GAP)
-        self._row.addWidget(self.more)
+        self._row = hbox(self.more, margins=0, spacing=_GAP)
+        self.setLayout(self._row)
         self.setSizePolicy(QSizePolicy.Policy.Fixed, QSizePolicy.Policy.Fixed)
         self._one_stop = SingleTabStop(self)
         self._one_stop.hold((self.more,))
@@ -354,20 +345,10 @@ class ObjectHeader(QWidget):
         self._line.show_message(said.rest)
 
     def _lay_out(self) -> None:
-        line = QHBoxLayout()
-        line.setSpacing(4)
-        line.addWidget(self._state)
-        line.addWidget(self._line, 1)
-        words = QVBoxLayout()
-        words.setSpacing(0)
-        words.addWidget(self._name)
-        words.addLayout(line)
-        self._row = row = QHBoxLayout(self)
-        row.setContentsMargins(_MARGIN, 6, _MARGIN, 4)
-        row.setSpacing(_APART)
-        row.addWidget(self._icon)
-        row.addLayout(words, 1)
-        row.addWidget(self.commands)
+        line = hbox(self._state, (self._line, 1), spacing=4)
+        words = vbox(self._name, line, spacing=0)
+        self._row = row = hbox(self._icon, (words, 1), self.commands, margins=(_MARGIN, 6, _MARGIN, 4), spacing=_APART)
+        self.setLayout(row)
         # A larger font makes it taller. The buttons must not keep the window wide.
         self.setMinimumHeight(_HEIGHT)
         self.setSizePolicy(QSizePolicy.Policy.Ignored, QSizePolicy.Policy.Fixed)

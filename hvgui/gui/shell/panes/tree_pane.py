@@ -7,14 +7,12 @@ from collections.abc import Iterable, Mapping
 from PySide6.QtCore import QEvent, QModelIndex, QSize, Qt, Signal
 from PySide6.QtGui import QAction, QKeyEvent, QResizeEvent
 from PySide6.QtWidgets import (
-    QHBoxLayout,
     QLabel,
     QLineEdit,
     QMenu,
     QPushButton,
     QSizePolicy,
     QToolButton,
-    QVBoxLayout,
     QWidget,
 )
 
@@ -27,6 +25,7 @@ from hvgui.gui.style.icons import icon
 from hvgui.gui.style.settings import remember, remembered_list, remembered_text
 from hvgui.gui.style.translate import tr
 from hvgui.gui.tables.tree_model import TreeModel
+from hvgui.gui.widgets.controls import hbox, vbox
 
 _MIN_WIDTH = 240
 _BESIDE_NAME = 92
@@ -109,7 +108,7 @@ class TreePane(QWidget):
         self._said = QLabel(self._missing)
         self._said.setObjectName("nothing in the tree")
         self._said.setProperty("role", "muted")
-        self._ways_out = QVBoxLayout()
+        self._ways_out = vbox()
         self._clear = self._way_out(tr("Clear filter"), "clear filter")
         self._clear.clicked.connect(self.line.clear)
         self._beginnings: list[QPushButton] = []
@@ -143,22 +142,9 @@ class TreePane(QWidget):
         return button
 
     def _lay_out(self) -> None:
-        row = QHBoxLayout()
-        row.setContentsMargins(8, 4, 8, 4)
-        row.setSpacing(8)
-        row.addWidget(self.line, 1)
-        row.addWidget(self.new_vm)
-        said = QVBoxLayout(self._missing)
-        said.setContentsMargins(8, 0, 8, 8)
-        said.setSpacing(4)
-        said.addWidget(self._said)
-        said.addLayout(self._ways_out)
-        column = QVBoxLayout(self)
-        column.setContentsMargins(0, 0, 0, 0)
-        column.setSpacing(0)
-        column.addLayout(row)
-        column.addWidget(self._missing)
-        column.addWidget(self.tree, 1)
+        row = hbox((self.line, 1), self.new_vm, margins=(8, 4, 8, 4), spacing=8)
+        self._missing.setLayout(vbox(self._said, self._ways_out, margins=(8, 0, 8, 8), spacing=4))
+        self.setLayout(vbox(row, self._missing, (self.tree, 1), margins=0, spacing=0))
 
     def offer(self, actions: Mapping[str, QAction]) -> None:
         """Add commands to the New VM menu and below an empty tree."""

@@ -27,7 +27,7 @@ from hvgui.gui.model.labels.nodes import node_look, node_state
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import hbox, with_name
+from hvgui.gui.widgets.controls import hbox, vbox, with_name
 from hvgui.gui.widgets.forms.fields import Field
 
 K = TypeVar("K", bound=Hashable)
@@ -54,21 +54,46 @@ class ListedRow:
 
 
 def listing(
-    name: str, spoken: str, titles: Sequence[str], parent: QWidget | None = None, *, widths: Sequence[int] = ()
+    name: str, spoken: str, titles: Sequence[str], parent: QWidget | None = None, *, widths: Sequence[int] | None = ()
 ) -> QTreeWidget:
-    """Return an empty list. Columns without a width fit their contents."""
-    tree = with_name(QTreeWidget(parent), name, spoken)
+    """Return an empty list with columns. See `set_up_listing`."""
+    return set_up_listing(QTreeWidget(parent), name, spoken, titles, widths=widths)
+
+
+def set_up_listing(
+    tree: QTreeWidget, name: str, spoken: str, titles: Sequence[str], *, widths: Sequence[int] | None = ()
+) -> QTreeWidget:
+    """Give a list its names and columns. Without widths, the columns fit their contents. None leaves them unsized."""
+    with_name(tree, name, spoken)
     tree.setHeaderLabels(list(titles))
     tree.setRootIsDecorated(False)
     tree.setUniformRowHeights(True)
     tree.setProperty("role", "ticks")  # where rows have check boxes
-    if not widths:
-        tree.header().setSectionResizeMode(QHeaderView.ResizeMode.ResizeToContents)
-    for column, width in enumerate(widths):
-        tree.header().resizeSection(column, width)
     if widths:
+        for column, width in enumerate(widths):
+            tree.header().resizeSection(column, width)
         tree.setMinimumWidth(min(_MAX_WIDTH, tree.header().length() + _FRAME))
+    elif widths is not None:
+        tree.header().setSectionResizeMode(QHeaderView.ResizeMode.ResizeToContents)
     return tree
+
+
+def tree_listing(
+    name: str, spoken: str, titles: Sequence[str], parent: QWidget, *, widths: Sequence[int] | None = None
+) -> QTreeWidget:
+    """Return an empty list whose rows can be expanded. Without titles, it has no header."""
+    tree = listing(name, spoken, titles, parent, widths=widths)
+    tree.setRootIsDecorated(True)
+    tree.setHeaderHidden(not titles)
+    return tree
+
+
+def text_listing(name: str, spoken: str, parent: QWidget | None = None, *, wraps: bool = False) -> QListWidget:
+    """Return an empty list with one text per row."""
+    rows = with_name(QListWidget(parent), name, spoken)
+    rows.setProperty("role", "ticks")  # where rows have check boxes
+    rows.setWordWrap(wraps)
+    return rows
 
 
 def row_choice(
@@ -218,8 +243,7 @@ class CheckList(QWidget):
         ordered: bool,
     ) -> None:
         super().__init__(parent)
-        self.list = with_name(QListWidget(self), name)
-        self.list.setProperty("role", "ticks")
+        self.list = text_listing(name, "", self)
         self.list.setMinimumHeight(_FEW_ROWS)
         for key, look, title in rows:
             item = QListWidgetItem(look, title)
@@ -256,7 +280,7 @@ class CheckList(QWidget):
             item.setCheckState(Qt.CheckState.Checked if item.data(_KEY) in keys else Qt.CheckState.Unchecked)
 
     def _buttons(self, name: str) -> QVBoxLayout:
-        column = QVBoxLayout()
+        column = vbox()
         for button, keys, slot in ((self.up, "Alt+Up", self._go_up), (self.down, "Alt+Down", self._go_down)):
             button.setObjectName(f"{name} {button.text().lower()}")
             button.setShortcut(keys)

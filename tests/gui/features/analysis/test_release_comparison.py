@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 import pytest
-from PySide6.QtWidgets import QWidget
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.results.what_if import Interruptions, ReleaseCourse
-from hvgui.gui.features.analysis.what_if import release_comparison
-from hvgui.gui.features.analysis.what_if.release_comparison import ReleaseBars, in_words
+from hvgui.gui.features.analysis.what_if.release_comparison import in_words, release_bars
+from hvgui.gui.graphs.bar_chart import BarChart, BarStyle
 
 
 @pytest.mark.parametrize(
@@ -25,18 +24,13 @@ def test_interruption_shows_its_number_of_vms(found: Interruptions, words: str) 
     assert in_words(found) == words
 
 
-def test_longest_bar_leaves_room_for_its_label(qtbot: QtBot, monkeypatch: pytest.MonkeyPatch) -> None:
-    lengths: list[tuple[float, str]] = []
-    monkeypatch.setattr(
-        release_comparison,
-        "paint_labelled_bar",
-        lambda _, line, length, __, words: lengths.append((line.width() - length, words)),
-    )
-    home = QWidget()
-    qtbot.addWidget(home)
-    bars = ReleaseBars("2022", home)
-    bars.resize(680, 240)
-    bars.show_courses((ReleaseCourse("2022", Interruptions(7_812, 1_800.0, tuple(map(str, range(3_000))))),))
-    bars.grab()
-    room, words = lengths[0]
-    assert room > bars.fontMetrics().horizontalAdvance(words)
+def test_longest_bar_leaves_room_for_its_label(qtbot: QtBot) -> None:
+    chart = BarChart("bars", "Bars", BarStyle(34, 16))
+    qtbot.addWidget(chart)
+    chart.resize(680, 240)
+    result = ReleaseCourse("2022", Interruptions(7_812, 1_800.0, tuple(map(str, range(3_000)))))
+    chart.show_bars(release_bars((result,), "2022"))
+    (bar,) = chart.bars
+    assert bar.is_bold
+    assert bar.value == bar.full
+    assert chart.width() - chart.track_of(0).right() > chart.fontMetrics().horizontalAdvance(bar.text)

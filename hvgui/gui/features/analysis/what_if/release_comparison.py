@@ -4,8 +4,7 @@ from __future__ import annotations
 
 from concurrent.futures import Future
 
-from PySide6.QtCore import QRectF, QSize, Qt, QTimer
-from PySide6.QtGui import QAccessible, QColor, QFont, QPainter, QPaintEvent
+from PySide6.QtCore import Qt, QTimer
 from PySide6.QtWidgets import QLabel, QProgressBar, QWidget
 
 from hvgui.cluster.records.failover import ResiliencySettings
@@ -14,11 +13,9 @@ from hvgui.cluster.results.what_if import Interruptions, Mishap, MishapQuestion,
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_clock, format_seconds
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.graphs.painted_chart import LEFT, paint_labelled_bar
+from hvgui.gui.graphs.bar_chart import Bar, BarChart, BarStyle
 from hvgui.gui.model.bridge import Bridge
-from hvgui.gui.style.accessibility import set_accessible_role
 from hvgui.gui.style.application_style import fit_on_screen
-from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.background_work import LabQuestions
 from hvgui.gui.widgets.controls import WrappedLabel, hbox, spring, vbox, with_name
@@ -27,8 +24,7 @@ from hvgui.gui.widgets.forms.choices import Choice, ChoiceBox
 
 _LOOK_MS = 200
 
-_ROW, _BAR, _NAMES = 34, 16, 110
-_AROUND_VALUE = 24
+_BARS = BarStyle(34, 16, label_width=110, min_width=480, min_height=7 * 34)
 
 
 class ReleaseWindow(SecondaryWindow):
@@ -41,7 +37,8 @@ class ReleaseWindow(SecondaryWindow):
         self.setWindowTitle(tr("Compare releases: {node}", node=name))
         self.choice = with_name(ChoiceBox(_choices(name), Mishap.NODE_FAILS), "mishap", tr("What happens"))
         own = bridge.cluster.profile
-        self.bars = ReleaseBars("2008 R2" if own.name == TEST_LAB else own.title, self)
+        self._own = "2008 R2" if own.name == TEST_LAB else own.title
+        self.bars = BarChart("release bars", tr("Interruption by release"), _BARS, self)
         self.reason = WrappedLabel("", self, name="release reason", role="muted")
         self.bar = with_name(QProgressBar(self), "progress", tr("Progress"))
         self.bar.setRange(0, 0)
@@ -78,7 +75,7 @@ class ReleaseWindow(SecondaryWindow):
         self.bar.show()
         self._look.start()
         # Results for another failure would be mistaken for this one's.
-        self.bars.show_courses(())
+        self.bars.show_bars(())
         self.reason.setText("")
         self.asker.put(MishapQuestion(self.choice.chosen, self._node))
 
@@ -95,9 +92,9 @@ class ReleaseWindow(SecondaryWindow):
         self._look.stop()
         self.bar.hide()
 
-    def _answered(self, question: MishapQuestion, courses: tuple[ReleaseCourse, ...]) -> None:
+    def _answered(self, question: MishapQuestion, results: tuple[ReleaseCourse, ...]) -> None:
         self._ended()
-        self.bars.show_courses(courses)
+        self.bars.show_bars(release_bars(results, self._own))
         self.bars.show()
         moment = tr("Based on the state at {moment} on the lab's clock.", moment=format_clock(self.asker.asked_ns))
         others = ""
@@ -160,50 +157,19 @@ def compare_releases(context: CommandContext) -> None:
         window.show()
 
 
-class ReleaseBars(QWidget):
-    """One row per release. The cluster's own release is bold."""
-
-    def __init__(self, own: str, parent: QWidget) -> None:
-        super().__init__(parent)
-        self.setObjectName("release bars")
-        set_accessible_role(self, QAccessible.Role.Chart)
-        self.setAccessibleName(tr("Interruption by release"))
-        self._own = own
-        self.courses: tuple[ReleaseCourse, ...] = ()
-
-    def show_courses(self, courses: tuple[ReleaseCourse, ...]) -> None:
-        """Show these results."""
-        self.courses = courses
-        self.setAccessibleDescription("; ".join(f"{one.release}: {in_words(one.interruptions)}" for one in courses))
-        self.updateGeometry()
-        self.update()
-
-    def sizeHint(self) -> QSize:
-        """Return the size for one row per release."""
-        return QSize(680, _ROW * max(7, len(self.courses)))
-
-    def minimumSizeHint(self) -> QSize:
-        """Return a narrower size."""
-        return QSize(480, self.sizeHint().height())
-
-    def paintEvent(self, event: QPaintEvent) -> None:
-        del event
-        painter, scheme = QPainter(self), colors()
-        painter.setRenderHint(QPainter.RenderHint.Antialiasing)
-        bold = QFont(self.font())
-        bold.setWeight(QFont.Weight.DemiBold)
-        longest = max((one.interruptions.longest_seconds for one in self.courses), default=0.0) or 1.0
-        measured = self.fontMetrics().horizontalAdvance
-        values = max((measured(in_words(one.interruptions)) for one in self.courses), default=0) + _AROUND_VALUE
-        for number, course in enumerate(self.courses):
-            line = QRectF(0, number * _ROW, self.width(), _ROW)
-            painter.setFont(bold if course.release == self._own else self.font())
-            painter.setPen(QColor(scheme.text))
-            painter.drawText(line, LEFT, course.release)
-            painter.setFont(self.font())
-            length = max(0, self.width() - _NAMES - values) * course.interruptions.longest_seconds / longest
-            paint_labelled_bar(painter, line.adjusted(_NAMES, 0, 0, 0), length, _BAR, in_words(course.interruptions))
-        painter.end()
+def release_bars(results: tuple[ReleaseCourse, ...], own: str) -> list[Bar]:
+    """Return one row per release. The cluster's own release is bold."""
+    longest = max((one.interruptions.longest_seconds for one in results), default=0.0)
+    return [
+        Bar(
+            one.release,
+            one.interruptions.longest_seconds,
+            in_words(one.interruptions),
+            longest,
+            is_bold=one.release == own,
+        )
+        for one in results
+    ]
 
 
 def in_words(found: Interruptions) -> str:

@@ -13,11 +13,9 @@ from PySide6.QtWidgets import (
     QComboBox,
     QCompleter,
     QFrame,
-    QHBoxLayout,
     QLabel,
     QPushButton,
     QSplitter,
-    QVBoxLayout,
     QWidget,
 )
 
@@ -136,20 +134,12 @@ class CasePage(QWidget):
         self.show_vm.setAutoDefault(False)
         self.counts = QLabel(self)
         self.counts.setProperty("role", "muted")
-        row = QHBoxLayout()
-        row.addWidget(self.counts, 1)
-        row.addWidget(self.show_vm)
-        column = QVBoxLayout(self)
-        column.setContentsMargins(8, 6, 0, 0)
-        column.setSpacing(4)
-        column.addWidget(self.title)
-        column.addWidget(self.words)
+        row = hbox((self.counts, 1), self.show_vm)
         both = QSplitter(Qt.Orientation.Vertical, self)
         both.addWidget(self.picture)
         both.addWidget(self.view)
         both.setSizes([300, 150])
-        column.addWidget(both, 1)
-        column.addLayout(row)
+        self.setLayout(vbox(self.title, self.words, (both, 1), row, margins=(8, 6, 0, 0), spacing=4))
         self.show_vm.clicked.connect(self._show_current)
         self.view.opened.connect(self._show)
         self.view.chosen.connect(self._mark)

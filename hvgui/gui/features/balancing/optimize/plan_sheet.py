@@ -12,7 +12,6 @@ from PySide6.QtWidgets import (
     QFrame,
     QLabel,
     QLineEdit,
-    QListWidget,
     QMenu,
     QSizePolicy,
     QSplitter,
@@ -52,6 +51,7 @@ from hvgui.gui.tables.table_model import CheckableTable, TableModel
 from hvgui.gui.tables.table_view import TableView
 from hvgui.gui.widgets.controls import hbox, vbox, with_name
 from hvgui.gui.widgets.file_dialogs import Fields, ask_new_file, save_at, write_records, writing
+from hvgui.gui.widgets.forms.lists import text_listing
 
 _SPLITTER = "plan/splitter"
 _FIRST_SIZES = (290, 200)
@@ -81,8 +81,7 @@ class PlanSheet(QWidget):
         self.picture = self.area.cards
         self.moves = CheckableTable(MOVE_TABLE, cluster_view, self)
         self.view = MoveView(self.moves, self)
-        self.left_out = with_name(QListWidget(self), "left out", tr("Not moved, and empty nodes"))
-        self.left_out.setWordWrap(True)
+        self.left_out = text_listing("left out", tr("Not moved, and empty nodes"), self, wraps=True)
         self.filter = with_name(QLineEdit(self), "filter moves", tr("Filter migrations"))
         self.filter.setPlaceholderText(tr("Filter migrations"))
         self.filter.setClearButtonEnabled(True)

@@ -6,9 +6,7 @@ from PySide6.QtCore import QSize, Qt, QTimer
 from PySide6.QtGui import QFont
 from PySide6.QtWidgets import (
     QDialog,
-    QHBoxLayout,
     QLabel,
-    QListWidget,
     QListWidgetItem,
     QProgressBar,
     QPushButton,
@@ -49,7 +47,7 @@ from hvgui.gui.widgets.controls import Label, hbox, vbox, with_name
 from hvgui.gui.widgets.dialogs import SecondaryWindow
 from hvgui.gui.widgets.forms.fields import check_box, choice, decimal, number
 from hvgui.gui.widgets.forms.form_page import FieldRow, FormPage, form_of
-from hvgui.gui.widgets.forms.lists import node_check_list
+from hvgui.gui.widgets.forms.lists import node_check_list, text_listing
 from hvgui.gui.widgets.progress import Spinner
 from hvgui.lab.forecasts.balancing import LoadBasis, Wish
 from hvgui.requests.core.request import vm_name
@@ -125,13 +123,8 @@ class PlanWindow(SecondaryWindow):
             button.setAutoDefault(False)
 
     def _build(self) -> None:
-        head = QHBoxLayout()
-        head.addWidget(self.title)
-        head.addWidget(self.moment, 1, Qt.AlignmentFlag.AlignBottom)
-        head.addWidget(self.spinner)
-        wish = QHBoxLayout()
-        wish.addWidget(self.form, 1)
-        wish.addWidget(self.again, 0, Qt.AlignmentFlag.AlignTop)
+        head = hbox(self.title, (self.moment, 1, Qt.AlignmentFlag.AlignBottom), self.spinner)
+        wish = hbox((self.form, 1), (self.again, 0, Qt.AlignmentFlag.AlignTop))
         foot = hbox((self.standing, 1), self.play, self.stop, self.run_next, self.run_all, self.close_button)
         self.setLayout(
             vbox(head, wish, self.verdict, (self.sheet, 1), self.bar, foot, margins=(16, 12, 16, 12), spacing=8)
@@ -428,8 +421,7 @@ class PlanOptionsForm(FormPage):
             "keeps cover", tr("Keep N-1 capacity for all nodes"), True, tip=tip, disabled_reason=not_spread
         )
         self.emptied = node_check_list("emptied nodes", tr("Nodes to empty"), self._cluster, ())
-        self.stay = with_name(QListWidget(), "staying VMs", tr("Virtual machines to keep on their nodes"))
-        self.stay.setProperty("role", "ticks")
+        self.stay = text_listing("staying VMs", tr("Virtual machines to keep on their nodes"))
         self.stay.setToolTip(tr("Clear a check box to allow the virtual machine to move again."))
         panel = QWidget()
         panel.setLayout(

@@ -30,6 +30,7 @@ from hvgui.gui.style.icons import icon, pixmap
 from hvgui.gui.style.theme import Colors, colors, set_tone
 from hvgui.gui.style.translate import tr
 from hvgui.gui.widgets.controls import WrappedLabel, spring, vbox
+from hvgui.gui.widgets.forms.lists import set_up_listing
 
 _MARGIN, _GAP = 12.0, 10.0
 _BAR_TOP, _BAR_HEIGHT = 26.0, 18.0
@@ -268,13 +269,11 @@ class SurvivalTable(QTreeWidget):
 
     def __init__(self, parent: QWidget) -> None:
         super().__init__(parent)
-        self.setObjectName("survival")
-        self.setAccessibleName(tr("Failures that each quorum model can sustain"))
-        self.setRootIsDecorated(False)
+        titles = (tr("Model"), tr("Votes"), tr("Can sustain the failure of"), tr("Without its witness"), tr("Remark"))
+        set_up_listing(self, "survival", tr("Failures that each quorum model can sustain"), titles, widths=None)
+        self.setUniformRowHeights(False)
         self.setSelectionMode(QAbstractItemView.SelectionMode.NoSelection)
         self.setVerticalScrollBarPolicy(Qt.ScrollBarPolicy.ScrollBarAlwaysOff)
-        without = tr("Without its witness")
-        self.setHeaderLabels([tr("Model"), tr("Votes"), tr("Can sustain the failure of"), without, tr("Remark")])
         self.header().setStretchLastSection(True)
         self.header().setSectionResizeMode(QHeaderView.ResizeMode.Fixed)
         self._shown: tuple[tuple[Survival, ...], QuorumModel] | None = None

@@ -6,7 +6,7 @@ from collections import Counter
 from collections.abc import Sequence
 
 from PySide6.QtCore import QSignalBlocker, Signal
-from PySide6.QtWidgets import QComboBox, QListWidget, QWidget
+from PySide6.QtWidgets import QComboBox, QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
@@ -29,9 +29,10 @@ from hvgui.gui.model.labels.storage import place_text
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.plain_text import escape_mnemonic
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Explanation, Label, hbox, push_button, spring, tool_button, vbox, with_name
+from hvgui.gui.widgets.controls import Explanation, Label, hbox, push_button, spring, tool_button, vbox
 from hvgui.gui.widgets.forms.choices import Choice
 from hvgui.gui.widgets.forms.fields import Field, check_box, choice, number, options, text
+from hvgui.gui.widgets.forms.lists import text_listing
 from hvgui.gui.widgets.forms.quantity_field import SIZE, QuantityField
 from hvgui.gui.widgets.forms.request_page import RequestPage
 from hvgui.gui.widgets.live_dialog import Section
@@ -102,7 +103,7 @@ class AddDisksPage(RequestPage):
         self.list.currentRowChanged.connect(self._show_draft)
 
     def _build_list(self) -> QWidget:
-        self.list = with_name(QListWidget(), "disks to add", tr("Disks to add"))
+        self.list = text_listing("disks to add", tr("Disks to add"))
         self.list.setFixedHeight(_LIST_HEIGHT)
         self.list.addItem("")
         self.list.setCurrentRow(0)

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 
 from PySide6.QtCore import Qt
 from PySide6.QtGui import QBrush, QColor, QFont
-from PySide6.QtWidgets import QHeaderView, QTreeWidget, QTreeWidgetItem, QWidget
+from PySide6.QtWidgets import QHeaderView, QTreeWidgetItem, QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
@@ -17,7 +17,8 @@ from hvgui.cluster.values.units import format_bytes
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import counted, tr
-from hvgui.gui.widgets.controls import WrappedLabel, vbox, with_name
+from hvgui.gui.widgets.controls import WrappedLabel, vbox
+from hvgui.gui.widgets.forms.lists import listing
 from hvgui.requests.vms.snapshots import merging_of, next_merging, why_pending
 
 _RIGHT = Qt.AlignmentFlag.AlignRight | Qt.AlignmentFlag.AlignVCenter
@@ -32,13 +33,9 @@ class ChainView(QWidget):
 
     def __init__(self, parent: QWidget | None = None) -> None:
         super().__init__(parent)
-        self.files = with_name(QTreeWidget(self), "snapshot chain", tr("Disk files"))
-        self.files.setHeaderLabels(
-            [tr("File"), tr("Snapshot"), tr("Type"), tr("File size"), tr("Virtual size"), tr("Freed by merging")]
-        )
-        self.files.setUniformRowHeights(True)
+        titles = (tr("File"), tr("Snapshot"), tr("Type"), tr("File size"), tr("Virtual size"), tr("Freed by merging"))
+        self.files = listing("snapshot chain", tr("Disk files"), titles, self, widths=None)
         self.files.setIndentation(14)
-        self.files.setRootIsDecorated(False)
         self.files.setItemsExpandable(False)
         self.files.setMinimumHeight(80)
         header = self.files.header()

@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 from PySide6.QtCore import QPoint, QSize, Qt, Signal
 from PySide6.QtGui import QKeyEvent, QResizeEvent
-from PySide6.QtWidgets import QHBoxLayout, QMenu, QSplitter, QToolButton, QWidget
+from PySide6.QtWidgets import QMenu, QSplitter, QToolButton, QWidget
 
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.snapshots import by_id
@@ -19,7 +19,7 @@ from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.objects import Ref
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.translate import tr
-from hvgui.gui.widgets.controls import Label, spring, vbox, with_name
+from hvgui.gui.widgets.controls import Label, hbox, spring, vbox, with_name
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RenameSnapshot, RevertVm, TakeSnapshot
@@ -159,10 +159,8 @@ class ButtonRow(QWidget):
     def __init__(self, parent: QWidget) -> None:
         super().__init__(parent)
         self._buttons: list[QToolButton] = []
-        self._row = QHBoxLayout(self)
-        self._row.setContentsMargins(0, 0, 0, 0)
-        self._row.setSpacing(2)
-        self._row.addStretch(1)
+        self._row = hbox(spring(), margins=0, spacing=2)
+        self.setLayout(self._row)
 
     def add(self, button: QToolButton) -> None:
         """Add a button at the end."""

@@ -16,6 +16,7 @@ from hvgui.gui.model.labels.network import connection_text
 from hvgui.gui.style.icons import icon
 from hvgui.gui.style.theme import colors
 from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.forms.lists import set_up_listing
 
 ID_ROLE = Qt.ItemDataRole.UserRole
 _INDENTATION = 18
@@ -36,13 +37,10 @@ class SnapshotTree(QTreeWidget):
 
     def __init__(self, parent: QWidget | None = None) -> None:
         super().__init__(parent)
-        self.setObjectName("snapshot tree")
-        self.setAccessibleName(tr("Snapshot tree"))
-        self.setHeaderLabels([tr("Snapshot"), tr("Taken"), tr("Size"), tr("State")])
+        titles = (tr("Snapshot"), tr("Taken"), tr("Size"), tr("State"))
+        set_up_listing(self, "snapshot tree", tr("Snapshot tree"), titles, widths=None)
         self.setContextMenuPolicy(Qt.ContextMenuPolicy.CustomContextMenu)
-        self.setUniformRowHeights(True)
         self.setItemsExpandable(False)
-        self.setRootIsDecorated(False)
         self.setExpandsOnDoubleClick(False)
         self.setMinimumHeight(88)
         header = self.header()

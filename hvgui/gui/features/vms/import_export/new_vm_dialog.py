@@ -15,6 +15,7 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.features.vms.import_export.disk_locations import DiskLocation, disk_locations_of
+from hvgui.gui.graphs.bar_chart import CapacityBar
 from hvgui.gui.model.migration import cpu_shares
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.style.translate import tr
@@ -24,7 +25,6 @@ from hvgui.gui.widgets.forms.form_page import FieldRow
 from hvgui.gui.widgets.forms.quantity_field import SIZE
 from hvgui.gui.widgets.forms.request_page import RequestPage
 from hvgui.gui.widgets.host_rating import TargetList, target_row
-from hvgui.gui.widgets.progress import CapacityBar
 from hvgui.requests.balancing.host_rating import HostRatings
 from hvgui.requests.core.request import Request
 from hvgui.requests.vms.create_and_delete import NewVm, has_generation_2, new_machine

@@ -1,0 +1,189 @@
+"""The horizontal bar chart, and the capacity bar of a node or volume that is built on it."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from PySide6.QtCore import QPointF, QRectF, QSize, Qt
+from PySide6.QtGui import QAccessible, QColor, QMouseEvent, QPainter, QPen, QRegion
+from PySide6.QtWidgets import QSizePolicy, QWidget
+
+from hvgui.cluster.values.units import format_bytes
+from hvgui.gui.graphs.colors import ColorRole, line_color
+from hvgui.gui.graphs.painted_chart import PaintedChart, write
+from hvgui.gui.style.accessibility import set_accessible_role
+from hvgui.gui.style.theme import colors
+from hvgui.gui.style.translate import tr
+from hvgui.gui.widgets.controls import Label, WrappedLabel, vbox
+
+_GAP, _MIN_LENGTH, _CORNER = 8, 2.0, 3.0
+_MAX_LABEL_SHARE = 0.4
+
+
+@dataclass(frozen=True)
+class Bar:
+    """One row of a bar chart. All values have the same unit."""
+
+    label: str
+    value: float
+    text: str
+    """The value as it is shown."""
+    full: float
+    """The value of a bar of full length."""
+    color: ColorRole | str = ColorRole.MAIN
+    """A color of graphs, or the name of a color of the theme."""
+    heading: str = ""
+    """Starts a group of rows."""
+    is_bold: bool = False
+    used: float = 0.0
+    """The first part of the value, which is drawn in gray."""
+    before: float | None = None
+    """An earlier value, which is drawn as an outline."""
+    limit: float | None = None
+    description: str = ""
+    """Replaces the label and text in tooltips and for screen readers."""
+
+
+@dataclass(frozen=True)
+class BarStyle:
+    """The measurements of a bar chart, in pixels. Rows and columns grow if their texts need more space."""
+
+    row_height: int
+    bar_height: int
+    label_width: int = 0
+    text_width: int = 0
+    width: int = 680
+    min_width: int = 0
+    min_height: int = 0
+    has_track: bool = False
+    """Whether the full length is drawn behind each bar. The texts then form a column at the right."""
+
+
+class BarChart(PaintedChart):
+    """Shows a label, a bar and a value in each row. Rows can't be selected."""
+
+    def __init__(self, name: str, spoken: str, style: BarStyle, parent: QWidget | None = None) -> None:
+        super().__init__(name, spoken, parent)
+        self.setFocusPolicy(Qt.FocusPolicy.NoFocus)
+        if style.has_track:
+            self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Fixed)
+        self._style = style
+        self.bars: tuple[Bar, ...] = ()
+
+    def show_bars(self, bars: Sequence[Bar]) -> None:
+        """Show these rows."""
+        if tuple(bars) != self.bars:
+            self.bars = tuple(bars)
+            self.describe()
+            self.updateGeometry()
+            self.update()
+
+    def items(self) -> range:
+        return range(len(self.bars))
+
+    def place_of(self, item: int) -> QRectF:
+        height = self._row_height()
+        headings = sum(bool(bar.heading) for bar in self.bars[: item + 1])
+        return QRectF(0, (item + headings) * height + max(0, headings - 1) * _GAP, self.width(), height)
+
+    def words_of(self, item: int) -> str:
+        bar = self.bars[item]
+        return bar.description or ": ".join(filter(None, (bar.heading, bar.label, bar.text)))
+
+    def summary(self) -> str:
+        return "; ".join(map(self.words_of, self.items()))
+
+    def track_of(self, item: int) -> QRectF:
+        """Return the rectangle of a bar of full length, which leaves room for the widest label and text."""
+        style, row = self._style, self.place_of(item)
+        left = self._column_width([bar.label for bar in self.bars], style.label_width)
+        left = min(left, round(row.width() * _MAX_LABEL_SHARE))
+        right = self._column_width([bar.text for bar in self.bars], style.text_width)
+        return QRectF(
+            left, row.center().y() - style.bar_height / 2, max(0, row.width() - left - right), style.bar_height
+        )
+
+    def paint(self, painter: QPainter, _sight: QRegion) -> None:
+        scheme, has_track = colors(), self._style.has_track
+        label_color = scheme.muted if any(bar.heading for bar in self.bars) else scheme.text
+        for item, bar in enumerate(self.bars):
+            row, track = self.place_of(item), self.track_of(item)
+            write(painter, row.translated(0, -row.height()), bar.heading, scheme.text, bold=True)
+            write(painter, QRectF(0, row.top(), track.left(), row.height()), bar.label, label_color, bold=bar.is_bold)
+            end = self._paint_bar(painter, bar, track)
+            row.setLeft((track.right() if has_track else end) + _GAP)
+            write(painter, row, bar.text, scheme.text, is_right=has_track)
+
+    def sizeHint(self) -> QSize:
+        height = round(self.place_of(len(self.bars) - 1).bottom())
+        return QSize(self._style.width, max(self._style.min_height, height))
+
+    def minimumSizeHint(self) -> QSize:
+        return QSize(self._style.min_width, self.sizeHint().height())
+
+    def mousePressEvent(self, event: QMouseEvent) -> None:
+        event.ignore()
+
+    def _row_height(self) -> int:
+        has_text = any(bar.label or bar.text for bar in self.bars)
+        return max(self._style.row_height, self.fontMetrics().height() if has_text else 0)
+
+    def _column_width(self, texts: Sequence[str], minimum: int) -> int:
+        return max([minimum, *(self.fontMetrics().horizontalAdvance(text) + 2 * _GAP for text in texts if text)])
+
+    def _paint_bar(self, painter: QPainter, bar: Bar, track: QRectF) -> float:
+        """Paint a bar with its marks, and return where it ends."""
+        scheme = colors()
+
+        def up_to(value: float) -> QRectF:
+            share = min(1.0, max(0.0, value) / (bar.full or 1.0))
+            return QRectF(track.left(), track.top(), track.width() * share, track.height())
+
+        color = line_color(bar.color) if isinstance(bar.color, ColorRole) else QColor(getattr(scheme, bar.color))
+        filled = up_to(bar.value)
+        if self._style.has_track:
+            painter.fillRect(track, QColor(scheme.base if scheme.name == "contrast" else scheme.border))
+            painter.fillRect(filled, color)
+        else:
+            filled.setWidth(max(_MIN_LENGTH, filled.width()))
+            painter.setPen(Qt.PenStyle.NoPen)
+            painter.setBrush(color)
+            painter.drawRoundedRect(filled, _CORNER, _CORNER)
+        painter.fillRect(up_to(bar.used), QColor(scheme.muted))
+        painter.setBrush(Qt.BrushStyle.NoBrush)
+        if self._style.has_track and scheme.name == "contrast":
+            painter.setPen(QColor(scheme.border))
+            painter.drawRect(track)
+        if bar.before is not None:
+            painter.setPen(QPen(QColor(scheme.muted), 1, Qt.PenStyle.DashLine))
+            painter.drawRect(up_to(bar.before))
+        if bar.limit is not None:
+            x = up_to(bar.limit).right()
+            painter.setPen(QPen(QColor(scheme.bad), 1.5))
+            painter.drawLine(QPointF(x, track.top() - 3), QPointF(x, track.bottom() + 3))
+        return filled.right()
+
+
+class CapacityBar(QWidget):
+    """Shows the memory of a node or the space on a volume."""
+
+    def __init__(self, name: str) -> None:
+        super().__init__()
+        self.setObjectName(name)
+        self.title = Label(role="section")
+        self.bar = BarChart(f"{name} bar", "", BarStyle(12, 12, width=200, min_height=12, has_track=True))
+        set_accessible_role(self.bar, QAccessible.Role.ProgressBar)
+        self.words = WrappedLabel(role="muted", name=f"{name} words")
+        self.setLayout(vbox(self.title, self.bar, self.words, margins=0, spacing=5))
+        self.hide()
+
+    def show_room(self, title: str, used_bytes: float, new_bytes: float, all_bytes: float) -> None:
+        """Set the total and what will be used."""
+        used, new, free = map(format_bytes, (used_bytes, new_bytes, max(0.0, all_bytes - used_bytes - new_bytes)))
+        self.title.setText(title)
+        self.words.setText(tr("Used {used}, new {new}, free {free}", used=used, new=new, free=free))
+        total_bytes = max(0.0, used_bytes) + max(0.0, new_bytes)
+        self.bar.show_bars([Bar("", total_bytes, "", all_bytes, "accent", used=used_bytes)])
+        self.bar.setAccessibleName(f"{title}: {self.words.text()}")
+        self.show()
