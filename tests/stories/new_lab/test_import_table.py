@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 from PySide6.QtCore import QEvent, Qt
-from PySide6.QtWidgets import QApplication
+from PySide6.QtWidgets import QApplication, QComboBox
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.values.units import GIB
@@ -162,4 +162,27 @@ def test_storage_is_not_called_enough_without_disks(qtbot: QtBot, empty_house: A
     qtbot.waitUntil(lambda: "wasn't checked, because the table gives no disk sizes" in answer.verdict.text())
     assert "All VMs fit" not in answer.verdict.text()
     assert "Storage: disk sizes aren't known" in answer.figures.text()
+    wizard.reject()
+
+
+def test_answer_is_green_only_with_a_storage_capacity_and_a_confirmed_answer(
+    qtbot: QtBot, empty_house: Application, tmp_path: Path
+) -> None:
+    path = tmp_path / "servers.csv"
+    path.write_text("Name,CPUs,Memory GB,Disk GB,Backup LUN GB\nA,2,4,50,900\nB,2,8,50,900\n")
+    wizard = opened(qtbot, empty_house, path)
+    verdict, question = wizard.target.answer.verdict, wizard.columns.reading.questions["Backup LUN GB"].control
+    assert isinstance(question, QComboBox)
+    assert question.currentText() == "unused (assumed)"
+    assert wizard.columns.listed is not None
+    assert wizard.columns.listed.possible_disks == ("Backup LUN GB",)
+    qtbot.keyClick(question, Qt.Key.Key_End)
+    assert question.currentText() == "unused"
+    click_next(qtbot, wizard)
+    click_next(qtbot, wizard)
+    assert "The storage wasn't checked, because its capacity isn't given." in verdict.text()
+    assert ("All VMs fit" in verdict.text(), verdict.property("tone")) == (False, "warning")
+    wizard.target.storage.value = 200 * GIB
+    qtbot.waitUntil(lambda: verdict.text() == "All VMs fit, even if any one node fails.")
+    assert verdict.property("tone") == "good"
     wizard.reject()

@@ -316,7 +316,7 @@ class AnswerPanel(QWidget):
             self.losses.hide()
             return
         self.verdict.setText(_verdict(sizing))
-        is_good = sizing.survives_one and sizing.fits and not sizing.overloads and not _lacks_disk_sizes(sizing)
+        is_good = sizing.survives_one and sizing.fits and not sizing.overloads and not sizing.storage_doubt
         set_tone(self.verdict, "good" if is_good else "warning" if sizing.fits else "bad")
         self.figures.setText("\n".join(_figures(sizing)))
         self.n_minus_1.setText(_answer(sizing))
@@ -364,13 +364,11 @@ def _row(name: str, sizing: Sizing, vms: Sequence[int]) -> QTreeWidgetItem:
     return row
 
 
-def _lacks_disk_sizes(sizing: Sizing) -> bool:
-    """Return whether the capacity of the storage is given, but not all that it has to hold."""
-    return sizing.enough_storage == "unknown" and not sizing.is_storage_assumed
-
-
 def _storage_doubt(sizing: Sizing) -> str:
-    return tr("The storage wasn't checked, because {why}.", why=sizing.storage_doubt)
+    said = tr("The storage wasn't checked, because {why}.", why=sizing.storage_doubt)
+    if sizing.is_storage_assumed and sizing.without_disks < len(sizing.vms):
+        return f"{said} {tr('Enter it under Shared storage.')}"
+    return said
 
 
 def _verdict(sizing: Sizing) -> str:
@@ -387,10 +385,10 @@ def _verdict(sizing: Sizing) -> str:
         )
     if sizing.survives_one:
         fit = tr("All VMs fit, even if any one node fails.")
-        if _lacks_disk_sizes(sizing):
+        if sizing.storage_doubt:
             fit = f"{tr('The nodes can host all VMs, even if any one fails.')} {_storage_doubt(sizing)}"
         return " ".join((fit, *(one.forecast for one in sizing.overloads[:1])))
-    if _lacks_disk_sizes(sizing):
+    if sizing.storage_doubt:
         return f"{tr('The nodes can host all VMs, but not if one fails.')} {_storage_doubt(sizing)}"
     return tr("All VMs fit, but not if a node fails.")
 
@@ -429,7 +427,7 @@ def _assumptions(sizing: Sizing, *, is_new: bool) -> Iterator[str]:
         yield tr("The nodes are those that you describe here, not hosts from the table.")
     if any(not vm.is_on and not vm.is_template for vm in sizing.vms):
         yield tr("VMs that are off count as if they were running.")
-    if sizing.is_storage_assumed:
+    if sizing.storage_doubt and (sizing.homeless or sizing.unknown):  # otherwise the verdict says it
         yield _storage_doubt(sizing)
     if sizing.is_use_estimated:
         yield tr("Where the table doesn't give the used space, disks count as half full.")

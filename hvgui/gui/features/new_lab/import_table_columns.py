@@ -25,7 +25,7 @@ from hvgui.gui.widgets.forms.lists import listing
 
 _SHOWN = 3
 _MAX_DOUBTS = 6
-_ANSWER_WIDTH = 112
+_ANSWER_WIDTH = 160
 
 _KEY = "tables/columns"
 _MOST = 20
@@ -187,8 +187,11 @@ class ReadingPanel(QScrollArea):
             row.hide()
             row.deleteLater()
         for one in (one for one in questions if one.subject not in self._rows):
-            options = ({} if one.answer else {"": tr("(select)")}) | {word: tr(word) for word in one.options}
-            field = self.questions[one.subject] = choice(f"answer {one.subject}", "", one.answer, options)
+            # What is only assumed isn't preselected, so that selecting it confirms it.
+            unanswered = tr("{answer} (assumed)", answer=tr(one.answer)) if one.answer else tr("(select)")
+            options = {"": unanswered} | {word: tr(word) for word in one.options}
+            given = one.answer if one.is_answered else ""
+            field = self.questions[one.subject] = choice(f"answer {one.subject}", "", given, options)
             field.control.setAccessibleName(one.sentence)
             field.control.setFixedWidth(_ANSWER_WIDTH)
             field.setFixedWidth(_ANSWER_WIDTH)
