@@ -128,9 +128,9 @@ def _limit(options: Options) -> VmLimit | None:
     profile, patterns = PROFILES.get(options.profile or SizingPlan().profile), options.clusters
 
     def is_chosen(cluster: str) -> bool:
-        return patterns is None or any(_matches(cluster, pattern) for pattern in patterns)
+        return any(_matches(cluster, pattern) for pattern in patterns or ())
 
-    return None if profile is None else VmLimit(profile, is_chosen, with_off=options.include_off)
+    return None if profile is None else VmLimit(profile, is_chosen if patterns else None, with_off=options.include_off)
 
 
 def _matches(cluster: str, pattern: str) -> bool:

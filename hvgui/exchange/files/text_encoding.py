@@ -49,7 +49,7 @@ def as_utf8(data: bytes) -> TextBytes:
 
     Raises DamagedTextError for UTF-16 that is truncated or mixed.
     """
-    encoding, start = _encoding(data)
+    encoding, start = detect_encoding(data)
     if encoding == "utf-8":
         text = data[start:] if start else data
         if _is_utf8(text):
@@ -68,7 +68,8 @@ def ansi_code_page() -> str:
     return page if re.fullmatch(r"cp(125\d|874|93[26]|949|950)", page) else _USUAL_ANSI
 
 
-def _encoding(data: bytes) -> tuple[str, int]:
+def detect_encoding(data: bytes) -> tuple[str, int]:
+    """Return the encoding that the first bytes of a file indicate, or else UTF-8, and where its text begins."""
     for mark, encoding in _MARKS:
         if data.startswith(mark):
             return encoding, len(mark)

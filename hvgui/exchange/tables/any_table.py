@@ -22,13 +22,13 @@ from hvgui.exchange.files.csv_files import AmbiguousNumberError, heading_key
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.tables.rvtools import is_host_sheet
 from hvgui.exchange.tables.table import (
-    MAX_VMS,
     PLAUSIBLE_DISK_BYTES,
     PLAUSIBLE_MEMORY_BYTES,
     ColumnUse,
     ListedDisk,
     ListedInventory,
     ListedVm,
+    Rows,
     SourceTable,
     TableError,
     TableQuestion,
@@ -38,7 +38,6 @@ from hvgui.exchange.tables.table import (
     is_total,
     note_implausible,
     text_in,
-    too_many_rows,
     unit_of,
     uses_memory,
 )
@@ -84,9 +83,6 @@ def best_vm_table(tables: Tables) -> SourceTable:
                 best = score, table
     if best is None:
         raise TableError(f"{tables.title} is empty. Select a table with a row for each VM.")
-    best[1].rows = [list(row) for row in best[1].rows]
-    if len(best[1].rows) > MAX_VMS:
-        raise too_many_rows(tables.title)
     return best[1]
 
 
@@ -104,17 +100,20 @@ def read_any_table(
     if ColumnMeaning.NAME not in places:
         raise TableError(f"{title}: no column with the names of the VMs was recognized. Select the column.")
     if limit is not None:
-        _count_vms(table, places, limit)
+        table.check_first_vms(title, limit, lambda rows: _count_vms(table, places, limit, rows), places.values())
+    table.keep_rows(title)
+    if limit is not None:
+        _count_vms(table, places, limit, table.rows)
     return _ListedRows(title, table, places, answers or {}).read()
 
 
-def _count_vms(table: SourceTable, places: Mapping[ColumnMeaning, int], limit: VmLimit) -> None:
+def _count_vms(table: SourceTable, places: Mapping[ColumnMeaning, int], limit: VmLimit, rows: Rows) -> None:
     """Count the rows that surely are VMs, which takes much less time than reading them. Raises TableError."""
     meanings = (ColumnMeaning.NAME, ColumnMeaning.HOST, ColumnMeaning.CLUSTER, ColumnMeaning.STATE)
     columns, template = [places.get(one) for one in meanings], places.get(ColumnMeaning.TEMPLATE)
     headings = [text_in(table.headings, place) for place in columns]
     stopped: set[tuple[str, str, str]] = set()
-    for row in table.rows:
+    for row in rows:
         name, host, cluster, state = (text_in(row, place) for place in columns)
         if name and name != headings[0] and not is_total(name):
             vm = name.casefold(), host, cluster

@@ -3,17 +3,22 @@
 The extent of an Excel sheet is measured before it is read. The library that reads sheets stores each as a block from
 its first used cell to its last, so a single stray cell in the last row would exhaust memory. Formatted cells without a
 value don't count, since many sheets have them all the way down.
+
+Of a long sheet or CSV file, only the headings are read at first. Its rows can be counted, and its beginning can be
+read alone, so that a table beyond the limits is refused without reading it.
 """
 
 from __future__ import annotations
 
+import io
 import re
 import zipfile
 import zlib
-from collections.abc import Iterable, Iterator, Mapping
-from contextlib import contextmanager
+from collections.abc import Collection, Generator, Iterable, Iterator, Mapping, Sequence
+from contextlib import closing, contextmanager
+from itertools import chain, islice
 from pathlib import Path
-from typing import TYPE_CHECKING, TypeVar
+from typing import TYPE_CHECKING, cast
 from xml.etree.ElementTree import Element, ParseError
 
 import defusedxml.ElementTree as Defused
@@ -22,7 +27,7 @@ from defusedxml.common import DefusedXmlException
 
 from hvgui.cluster.values.units import MIB, format_bytes
 from hvgui.exchange.files.csv_files import AmbiguousNumberError, NotCsvError, find_heading_row, first_full_row, read_csv
-from hvgui.exchange.files.text_encoding import DamagedTextError, as_utf8
+from hvgui.exchange.files.text_encoding import DamagedTextError, as_utf8, detect_encoding
 from hvgui.exchange.findings import Findings
 from hvgui.exchange.inventory.powershell_json import InventoryError, read_json_file
 from hvgui.exchange.recognition import FileKind
@@ -38,6 +43,7 @@ from hvgui.exchange.tables.rvtools import (
 )
 from hvgui.exchange.tables.table import (
     MAX_ROWS,
+    TABLE_LIMITS,
     ColumnUse,
     ListedHost,
     ListedInventory,
@@ -45,6 +51,7 @@ from hvgui.exchange.tables.table import (
     TableError,
     Tables,
     Told,
+    UnreadRows,
     VmLimit,
     cell_text,
     too_many_rows,
@@ -57,7 +64,6 @@ TABLES = (FileKind.TABLE, FileKind.RVTOOLS_FOLDER)
 """The kinds of files that this module reads."""
 _JSON = re.compile(rb"[\xef\xbb\xbf\xfe\xff\s]*\[?\s*\{")
 
-Cell = TypeVar("Cell")
 MAX_BYTES = 256 * MIB
 MAX_UNPACKED_BYTES = 1024 * MIB
 """Maximum for one sheet or for the shared strings. An export of 8,000 VMs has about 60 MB in total."""
@@ -66,16 +72,24 @@ MAX_CELLS = 12_000_000
 _DAMAGED = (zipfile.BadZipFile, zlib.error, EOFError)
 _TITLES = 30
 """Number of rows that are searched for the headings."""
+_LONG_BYTES = MIB
+"""A smaller sheet or file is read at once."""
+_FIRST_ROWS = 60
+"""Number of rows that show the headings and the separator."""
+_MAX_FIRST_BYTES = 32 * MIB
 _SHEETS, _TARGETS, _TEXTS = "xl/workbook.xml", "xl/_rels/workbook.xml.rels", "xl/sharedStrings.xml"
+_COMMON_PARTS = ("[Content_Types].xml", "_rels/.rels", "xl/styles.xml", _SHEETS, _TARGETS)
 
-_ROW_END = re.compile(rb"</(?:\w+:)?row>")
+_TEXT_NUMBER = re.compile(rb"""t=["']s["'][^>]*>\s*<[^>]*>\s*(\d{1,9})""")
+_TEXT_END = re.compile(rb"</(\w+:)?si>")
+_ROW_END = re.compile(rb"</(\w+:)?row>")
 _PLACE = re.compile(rb' r="([A-Z]{1,3})(\d{1,9})"')
 _FAR = re.compile(rb' r="(?:[A-Z]{3}|[A-Z]{1,2}\d{6})')
 """A cell to the right of column ZZ or below row 99,999."""
 _LONGEST_ROW = 32 * MIB
 
 _MAX_FILES = 200
-_FILLED_LINE = re.compile(rb"[0-9A-Za-z][^\n]*\n")
+_FILLED_LINE = re.compile(r"[0-9A-Za-z]")
 
 _MAX_COLUMNS = 500
 
@@ -113,6 +127,9 @@ def open_table(path: Path, told: Told = lambda _: None, limit: VmLimit | None = 
     table = best_vm_table(tables)
     if is_vinfo(table.headings):
         return OpenedTable(path.name, read_rvtools(tables, told, table.name, limit))
+    if limit is None:
+        # With a limit, they are read when it is known which columns tell the VMs that count.
+        table.keep_rows(path.name)
     return OpenedTable(path.name, None, table, guess_columns(table.headings), _beside(tables, table.name), limit)
 
 
@@ -151,6 +168,12 @@ def _tables(path: Path) -> tuple[Tables, str]:
     return (beside, vinfo) if vinfo else (CsvTables(path), "")
 
 
+def _heading_row(first_rows: Sequence[Sequence[object]], known: Iterable[str]) -> int:
+    texts = [[cell_text(cell) for cell in row] for row in first_rows[:_TITLES]]
+    found = find_heading_row(texts, known)
+    return first_full_row(texts) if found is None else found
+
+
 class Workbook:
     """An .xlsx, .xlsm or .xls file. Raises TableError where it can't be read."""
 
@@ -172,46 +195,172 @@ class Workbook:
     def table(self, name: str, known: Iterable[str]) -> SourceTable | None:
         """See Tables.table."""
         with _sentences(self.title):
-            self._check_extent(name)
+            sheet = _Sheet(self, self._path, name, self._members[name]) if self._members else None
+        first = sheet.first_rows(_FIRST_ROWS) if sheet is not None and sheet.size_bytes > _LONG_BYTES else []
+        if sheet is not None and len(first) >= _TITLES:
+            heads = _heading_row(first, known)
+            return SourceTable(name, first[heads], UnreadRows(sheet, heads + 1))
+        rows = self.read_sheet(name) if sheet is None else sheet.all_rows()
+        first = list(islice(rows, _TITLES))
+        heads = _heading_row(first, known)
+        return SourceTable(name, first[heads], chain(first[heads + 1 :], rows)) if first else None
+
+    def read_sheet(self, name: str) -> Iterator[list[object]]:
+        """Return the non-empty rows of a sheet that is known to fit into memory."""
+        with _sentences(self.title):
             # Not earlier, because the library reads the strings of all sheets at once.
             self._book = self._book or _opened(self._path)
-            sheet = self._book.get_sheet_by_name(name)
-        rows = _filled(sheet.iter_rows()) if sheet.start is not None else iter(())
-        first = [row for _, row in zip(range(_TITLES), rows, strict=False)]
-        texts = [[cell_text(cell) for cell in row] for row in first]
-        found = find_heading_row(texts, known)
-        heads = first_full_row(texts) if found is None else found
-        return SourceTable(name, first[heads], _chained(first[heads + 1 :], rows)) if first else None
+            return _filled_rows(self._book, name)
 
-    def _check_extent(self, name: str) -> None:
-        """Raises TableError for a sheet that would not fit into memory."""
-        if not self._members.get(name):
-            return
-        with zipfile.ZipFile(self._path) as file:
-            if file.getinfo(self._members[name]).file_size > MAX_UNPACKED_BYTES:
-                raise TooLargeError
-            row, column = last_cell(file, self._members[name], MAX_UNPACKED_BYTES)
+
+class _Sheet:
+    """A sheet of an .xlsx file as a `LongTable`."""
+
+    def __init__(self, book: Workbook, path: Path, name: str, member: str) -> None:
+        self._book, self._path, self._name, self._member = book, path, name, member
+        with zipfile.ZipFile(path) as file:
+            self.size_bytes = file.getinfo(member).file_size
+        if self.size_bytes > MAX_UNPACKED_BYTES:
+            raise TooLargeError
+        self._max_rows = self.size_bytes // len("<row><c><v>1</v></c></row>")
+        """It can't have more non-empty rows than this."""
+
+    def has_more_rows(self, count: int) -> bool:
+        if self._max_rows <= count:
+            return False
+        found = 0
+        with _sentences(self._book.title), zipfile.ZipFile(self._path) as file:
+            for text in _whole_rows(file, self._member, MAX_UNPACKED_BYTES):
+                found += _count_rows(text)
+                if found > count:
+                    return True
+        self._max_rows = found
+        return False
+
+    def first_rows(self, count: int, columns: Collection[int] = ()) -> list[list[object]]:
+        """Read a copy of the workbook that ends after these rows, because the library reads only whole sheets."""
+        try:
+            with _sentences(self._book.title), zipfile.ZipFile(self._path) as file:
+                rows, copy = _sheet_beginning(file, self._member, count, columns), io.BytesIO()
+                places = _PLACE.findall(rows) or [(b"A", b"1")]
+                self._check_extent(
+                    max(map(int, {row for _, row in places})), max(map(_number_of, {column for column, _ in places}))
+                )
+                last_text = max(map(int, set(_TEXT_NUMBER.findall(rows))), default=0)
+                with zipfile.ZipFile(copy, "w") as short:
+                    short.writestr(self._member, rows)
+                    for part in set(_COMMON_PARTS).intersection(file.namelist()):
+                        with file.open(part) as source:
+                            short.writestr(part, source.read(_LONGEST_ROW))
+                    if _TEXTS in file.namelist():
+                        short.writestr(_TEXTS, _texts_beginning(file, last_text + 1))
+                copy.seek(0)
+                return list(_filled_rows(_opened(copy), self._name))
+        except TableError:
+            return []  # reading the whole sheet reports what is wrong with it
+
+    def all_rows(self) -> Iterator[list[object]]:
+        if self.has_more_rows(MAX_ROWS):
+            raise too_many_rows(self._book.title)
+        with _sentences(self._book.title), zipfile.ZipFile(self._path) as file:
+            self._check_extent(*last_cell(file, self._member, MAX_UNPACKED_BYTES))
+        return self._book.read_sheet(self._name)
+
+    def _check_extent(self, row: int, column: int) -> None:
+        """Raise TableError for a sheet that would not fit into memory."""
         if row * column > MAX_CELLS:
             raise TableError(
-                f"{self.title}: the sheet {name} has cells down to row {row:,}, which is too many for a table "
-                "of VMs. Delete the cells below the table, and save the workbook."
+                f"{self._book.title}: the sheet {self._name} has cells down to row {row:,}, which is too many for a "
+                "table of VMs. Delete the cells below the table, and save the workbook."
             )
 
 
-def _filled(rows: Iterator[list[Cell]]) -> Iterator[list[object]]:
-    """Return the non-empty rows. Most of them have a value in the first cell."""
-    return ([*row] for row in rows if row[0] != "" or any(cell != "" for cell in row))
+def _filled_rows(book: CalamineWorkbook, name: str) -> Iterator[list[object]]:
+    """Return the non-empty rows of a sheet. They begin with column A, wherever the first used cell is."""
+    sheet = book.get_sheet_by_name(name)
+    if sheet.start is None:
+        return iter(())
+    left = [""] * sheet.start[1]
+    return ([*left, *row] for row in sheet.iter_rows() if row[0] != "" or any(cell != "" for cell in row))
 
 
-def _chained(first: list[list[object]], rest: Iterator[list[object]]) -> Iterator[list[object]]:
-    yield from first
-    yield from rest
+def _has_value(cells: bytes) -> bool:
+    return b"v>" in cells or b"t>" in cells
 
 
-def _opened(path: Path) -> CalamineWorkbook:
+def _count_rows(text: bytes) -> int:
+    """Return the number of rows with values in a piece of a sheet's XML."""
+    if not _has_value(text):
+        return 0
+    # One rare letter is found several times faster than a word.
+    count, start, at = 0, 0, text.find(b"w")
+    while at >= 0:
+        if text.startswith(b"row>", at - 2):
+            count += text.find(b"v>", start, at) >= 0 or text.find(b"t>", start, at) >= 0
+            start = at
+        at = text.find(b"w", at + 1)
+    return count
+
+
+def _sheet_beginning(file: zipfile.ZipFile, member: str, count: int, columns: Collection[int]) -> bytes:
+    """Return the XML of a sheet that ends after this many rows with values, if possible with only these columns."""
+    parts: list[bytes] = []
+    size, prefix = 0, b""
+    for text in _whole_rows(file, member, MAX_UNPACKED_BYTES):
+        if (end := _ROW_END.search(text)) is None:
+            continue
+        prefix, found, rows = end[1] or b"", _count_rows(text), text
+        if found > count:
+            rows = text[: _end_of_rows(text, count)]
+        if not parts:
+            start = rows.index(b"<%brow" % prefix)
+            parts, rows = [rows[:start]], rows[start:]
+        parts.append(_only_columns(rows, columns, prefix) if columns else rows)
+        count, size = count - found, size + len(parts[-1])
+        if count <= 0 or size > _MAX_FIRST_BYTES:
+            break
+    return b"".join((*parts, b"</%bsheetData></%bworksheet>" % (prefix, prefix)))
+
+
+def _end_of_rows(text: bytes, count: int) -> int:
+    """Return where the XML of this many rows with values ends."""
+    start = 0
+    for end in _ROW_END.finditer(text):
+        count -= _has_value(text[start : end.start()])
+        start = end.end()
+        if not count:
+            break
+    return start
+
+
+def _only_columns(rows: bytes, columns: Collection[int], prefix: bytes) -> bytes:
+    """Return the XML of the cells in these columns, as one row. They stay in place, since each names its place.
+
+    Raises ValueError if a cell doesn't begin with its place.
+    """
+    letters, tag = b"|".join(map(_letters_of, columns)), re.escape(prefix + b"c")
+    cells = re.findall(rb'(?s)<%b(?: r="(?:%b)\d+"(?:[^>]*/>|.*?</%b>)|>|\s(?!r="))' % (tag, letters, tag), rows)
+    if any(len(cell) == len(b"<%bc>" % prefix) for cell in cells):
+        raise ValueError("a cell doesn't name its place")
+    return b"<%brow>%b</%brow>" % (prefix, b"".join(cells), prefix)
+
+
+def _texts_beginning(file: zipfile.ZipFile, count: int) -> bytes:
+    """Return the XML of the shared strings with at least this many of the first ones."""
+    parts: list[bytes] = []
+    with file.open(_TEXTS) as texts:
+        while part := texts.read(MIB // 8):
+            if count <= 0 and (end := _TEXT_END.search(part)):
+                return b"".join((*parts, part[: end.end()], b"</%bsst>" % (end[1] or b"")))
+            parts.append(part)
+            count -= len(_TEXT_END.findall(part))
+    return b"".join(parts)
+
+
+def _opened(source: Path | io.BytesIO) -> CalamineWorkbook:
     import python_calamine  # noqa: PLC0415  for workbooks only: the window starts without it
 
-    return python_calamine.CalamineWorkbook.from_path(path)
+    return python_calamine.CalamineWorkbook.from_object(source)
 
 
 @contextmanager
@@ -220,13 +369,9 @@ def _sentences(title: str) -> Iterator[None]:
     again = "Save or export it again."
     try:
         yield
-    except TooManyRowsError:
-        raise too_many_rows(title) from None
-    except TooLargeError:
-        most = format_bytes(MAX_UNPACKED_BYTES)
-        raise TableError(
-            f"{title} wasn't read because its contents are larger than {most}. Export only the VMs of one cluster."
-        ) from None
+    except TooLargeError as error:
+        what = str(error) or f"its contents are larger than {format_bytes(MAX_UNPACKED_BYTES)}"
+        raise TableError(f"{title} wasn't read because {what}. {TABLE_LIMITS}") from None
     except (*_DAMAGED, ParseError, DefusedXmlException, RuntimeError, ValueError, KeyError) as error:
         raise TableError(f"{title} is a damaged workbook ({cell_text(str(error), 120)}). {again}") from None
     except OSError as error:
@@ -246,7 +391,7 @@ def _members(path: Path) -> dict[str, str]:
     with zipfile.ZipFile(path) as file:
         names = set(file.namelist())
         if _TEXTS in names and file.getinfo(_TEXTS).file_size > MAX_UNPACKED_BYTES // 8:
-            raise TooLargeError
+            raise TooLargeError(f"its texts are larger than {format_bytes(MAX_UNPACKED_BYTES // 8)}")
         targets = {one.get("Id"): one.get("Target", "") for one in _elements(file, _TARGETS, names)}
         found = {}
         for one in _elements(file, _SHEETS, names):
@@ -269,15 +414,9 @@ class TooLargeError(ValueError):
     """Raised if the uncompressed sheet exceeds the size limit."""
 
 
-class TooManyRowsError(ValueError):
-    """The sheet has more filled rows than a table of VMs."""
-
-
 def last_cell(file: zipfile.ZipFile, member: str, most_bytes: int) -> tuple[int, int]:
-    """Return the last non-empty row and column, counted from 1. Raises TooLargeError and TooManyRowsError."""
+    """Return the last non-empty row and column, counted from 1. Raises TooLargeError."""
     last_row = last_column = 0
-    if _is_longer(file, member, most_bytes):
-        raise TooManyRowsError
     for text in _whole_rows(file, member, most_bytes):
         for place in _last_places(text):
             last_row, last_column = max(last_row, int(place[2])), max(last_column, _number_of(place[1]))
@@ -295,22 +434,10 @@ def _last_places(text: bytes) -> Iterator[re.Match[bytes]]:
             yield from _PLACE.finditer(text, first if is_far else text.rfind(b' r="', first, start), start)
 
 
-def _is_longer(file: zipfile.ZipFile, member: str, most_bytes: int) -> bool:
-    """Return whether more than `MAX_ROWS` rows end with a value, which is quick to count."""
-    if file.getinfo(member).file_size < 30 * MAX_ROWS:
-        return False
-    count = 0
-    for text in _whole_rows(file, member, most_bytes):
-        count += text.count(b"</c></row>")
-        if count > MAX_ROWS:
-            return True
-    return False
-
-
 def _whole_rows(file: zipfile.ZipFile, member: str, most_bytes: int) -> Iterator[bytes]:
     unpacked, tail = 0, b""
     with file.open(member) as sheet:
-        while part := sheet.read(MIB):
+        while part := sheet.read(MIB // 4):
             unpacked += len(part)
             text = tail + part
             end = max(text.rfind(b"row>") + 4, 0) if b"row>" in part or b"row>" in tail[-4:] + part[:4] else 0
@@ -319,6 +446,11 @@ def _whole_rows(file: zipfile.ZipFile, member: str, most_bytes: int) -> Iterator
                 raise TooLargeError
             if end:
                 yield text[:end]
+
+
+def _letters_of(place: int) -> bytes:
+    """C for the column with index 2, AA for 26."""
+    return (_letters_of(place // 26 - 1) if place >= 26 else b"") + bytes([65 + place % 26])
 
 
 def _number_of(column: bytes) -> int:
@@ -342,39 +474,84 @@ class CsvTables:
 
     def table(self, name: str, known: Iterable[str]) -> SourceTable | None:
         """See Tables.table."""
-        path = self._files[name]
-        try:
-            if _has_too_many_rows(path):
-                raise too_many_rows(path.name)
-            if path.stat().st_size > MAX_BYTES:
-                raise TableError(
-                    f"{path.name} is larger than {format_bytes(MAX_BYTES)}, the maximum for a table of VMs. Save "
-                    "only the rows of the VMs."
-                )
-            table = read_csv(as_utf8(path.read_bytes()).text)
-        except OSError as error:
-            raise TableError(f"Can't read {path.name}: {error.strerror or error}.") from None
-        except DamagedTextError as error:
-            raise TableError(f"{path.name}: {error}. Copy or export the file again.") from None
-        except NotCsvError as error:
-            raise TableError(
-                f"{path.name}, line {error.line}: this isn't valid CSV ({error}). Export the file again."
-            ) from None
-        rows = [row.cells for row in table.rows]
+        file = _CsvFile(self._files[name])
+        first = file.first_rows(_FIRST_ROWS) if file.size_bytes > _LONG_BYTES else []
+        is_long = len(first) >= _TITLES
+        rows = first if is_long else file.all_rows()
         if not rows:
             return None
-        found = find_heading_row(rows, known)
-        heads = first_full_row(rows) if found is None else found
-        return SourceTable(name, rows[heads], rows[heads + 1 :], table.separator)
+        heads = _heading_row(rows, known)
+        below = UnreadRows(file, heads + 1) if is_long else rows[heads + 1 :]
+        return SourceTable(name, rows[heads], below, file.separator)
 
 
-def _has_too_many_rows(path: Path) -> bool:
-    """Count the non-empty lines without storing them. Raises OSError."""
-    count = 0
-    with path.open("rb") as file:
-        while count <= MAX_ROWS and file.tell() <= MAX_BYTES and (part := file.read(MIB)):
-            count += _FILLED_LINE.subn(b"", part[: part.rfind(b"\n") + 1])[1]
-    return count > MAX_ROWS
+class _CsvFile:
+    """A CSV file as a `LongTable`."""
+
+    def __init__(self, path: Path) -> None:
+        self._path, self.separator = path, ","
+        with self._sentences(), path.open("rb") as file:
+            self.size_bytes, found = path.stat().st_size, detect_encoding(file.read(4))[0]
+        self._encoding = "latin-1" if found == "utf-8" else found
+        """Enough to find the rows. Latin-1 leaves the bytes of UTF-8 and of all code pages as they are."""
+        if self.size_bytes > MAX_BYTES:
+            raise TableError(
+                f"{path.name} wasn't read because it is larger than {format_bytes(MAX_BYTES)}. {TABLE_LIMITS}"
+            )
+
+    def has_more_rows(self, count: int) -> bool:
+        with self._sentences(), closing(self._lines()) as lines:
+            return any(rows > count for _, rows in lines)
+
+    def first_rows(self, count: int, columns: Collection[int] = ()) -> list[list[object]]:
+        del columns
+        first = []
+        with self._sentences(), closing(self._lines()) as lines:
+            for line, rows in lines:
+                first.append(line)
+                if rows > count:
+                    break
+        try:
+            with self._sentences():
+                return self._parsed("".join(first).encode(self._encoding))[:count]
+        except TableError:
+            return []  # reading the whole file reports what is wrong with it
+
+    def all_rows(self) -> list[list[object]]:
+        if self.size_bytes > MAX_ROWS and self.has_more_rows(MAX_ROWS):
+            raise too_many_rows(self._path.name)
+        with self._sentences():
+            return self._parsed(self._path.read_bytes())
+
+    def _parsed(self, content: bytes) -> list[list[object]]:
+        table = read_csv(as_utf8(content).text)
+        self.separator = table.separator
+        return cast("list[list[object]]", [row.cells for row in table.rows])
+
+    def _lines(self) -> Generator[tuple[str, int]]:
+        """Return each line with the number of non-empty rows so far. A quoted cell can have several lines."""
+        rows, is_quoted, is_filled = 0, False, False
+        with self._path.open(encoding=self._encoding, errors="replace", newline="") as file:
+            for line in file:
+                is_quoted ^= line.count('"') % 2 == 1
+                is_filled = is_filled or _FILLED_LINE.search(line) is not None
+                if not is_quoted:
+                    rows, is_filled = rows + is_filled, False
+                yield line, rows
+
+    @contextmanager
+    def _sentences(self) -> Iterator[None]:
+        name = self._path.name
+        try:
+            yield
+        except OSError as error:
+            raise TableError(f"Can't read {name}: {error.strerror or error}.") from None
+        except DamagedTextError as error:
+            raise TableError(f"{name}: {error}. Copy or export the file again.") from None
+        except NotCsvError as error:
+            raise TableError(
+                f"{name}, line {error.line}: this isn't valid CSV ({error}). Export the file again."
+            ) from None
 
 
 class JsonTable:

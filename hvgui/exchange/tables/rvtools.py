@@ -25,6 +25,7 @@ from hvgui.exchange.tables.table import (
     ListedHost,
     ListedInventory,
     ListedVm,
+    Rows,
     SourceTable,
     TableError,
     Tables,
@@ -44,6 +45,10 @@ _SHEET = re.compile(r"(.*[-_. ])??(?:rvtools_)?(?:tab)?(v[a-z]+)", re.IGNORECASE
 _ASSUMED_MEMORY = 2048 * MIB
 _NAMES = ("VM", "VM Name", "Name")
 _VCPUS = ("CPUs", "Num CPU", "vCPU", "vCPUs", "# CPU")
+_CLUSTERS = ("Cluster", "Cluster Name")
+_GUIDS = ("VM UUID", "UUID")
+_COUNTED_BY = (_NAMES, ("Powerstate",), _CLUSTERS, _GUIDS, ("Template",), ("SRM Placeholder",))
+"""The columns of vInfo that tell whether a row counts toward the limit on VMs."""
 _WHERE = (*_NAMES, "Host", "Cluster", "Datacenter", "Powerstate", "Template")
 _KEYS = ("VM UUID", "VM ID", "Object ID", "MOID", "UUID")
 _SOURCE = ("VI SDK UUID", "VI SDK Server")
@@ -145,6 +150,26 @@ def _is_in(datastore: ListedDatastore, parts: Sequence[ListedInventory]) -> bool
     return any((one.name, one.hosts) == (datastore.name, datastore.hosts) for part in parts for one in part.datastores)
 
 
+def _is_separator(name: str, heading: str) -> bool:
+    return is_total(name) or name == heading
+
+
+def _vm_counter(info: SourceTable, limit: VmLimit) -> Callable[[Rows], None]:
+    """Return a function that counts the VMs in rows of vInfo, and raises TableError when there are too many."""
+    *places, template, placeholder = (info.place(*names) for names in _COUNTED_BY)
+    heading = text_in(info.headings, places[0])
+
+    def count_vms(rows: Rows) -> None:
+        for row in rows:
+            name, state, cluster, guid = (text_in(row, place) for place in places)
+            is_on = uses_memory(state, "Powerstate")
+            is_vm = name and (is_on is not None or not _is_separator(name, heading))
+            if is_vm and not flag_in(row, template) and not flag_in(row, placeholder):
+                limit.count((name, guid or cluster), cluster, is_on=is_on is not False)
+
+    return count_vms
+
+
 class _Machine(msgspec.Struct):
     """The values of one VM, collected sheet by sheet."""
 
@@ -205,10 +230,19 @@ class _Export:
         table = self._tables.table(self._sheets[sheet], (*known, *(sheet + name for name in known)))
         if table is not None:
             table.know_without(sheet)
+            if sheet == "vinfo":
+                self._check_size(table)
             places = [table.place(name) for name in numbers]
             table.expect_numbers(*places, are_whole=all((table.unit(place) or 1) <= MIB for place in places))
             self._read.append(table)
         return table
+
+    def _check_size(self, info: SourceTable) -> None:
+        """Refuse a vInfo with too many VMs, if possible before it is read."""
+        if self._limit is not None:
+            columns = (info.place(*names) for names in _COUNTED_BY)
+            info.check_first_vms(self._tables.title, self._limit, _vm_counter(info, self._limit), columns)
+        info.check_length(self._tables.title)
 
     def _read_info(self) -> None:
         table = self._table("vinfo", "CPUs", "Memory", "Provisioned", "In Use")
@@ -216,11 +250,11 @@ class _Export:
         if table is None or names is None:
             raise TableError(f"{self._tables.title}: vInfo has no column 'VM'. Export all sheets with RVTools again.")
         texts = {
-            "cluster": table.use("Cluster", "Cluster Name"),
+            "cluster": table.use(*_CLUSTERS),
             "host": table.use("Host", "ESX Host", "Host Name"),
             "system": table.use("OS according to the configuration file", "OS", "Guest OS"),
             "tools": table.use("OS according to the VMware Tools", "OS Tools"),
-            "guid": table.use("VM UUID", "UUID"),
+            "guid": table.use(*_GUIDS),
             "firmware": table.use("Firmware"),
         }
         power, template = table.use("Powerstate"), table.use("Template")
@@ -229,12 +263,13 @@ class _Export:
         whole, used = table.use("Provisioned", "Total disk capacity"), table.use("In Use")
         networks = [table.use(f"Network #{number}", f"Network {number}") for number in range(1, 9)]
         keys = self._keys(table)
+        count_vms = None if self._limit is None else _vm_counter(table, self._limit)
         for row in table.rows:
             name, state = text_in(row, names), text_in(row, power)
             is_on = uses_memory(state, "Powerstate")
             if not name:
                 continue
-            if is_on is None and (is_total(name) or name == table.headings[names]):
+            if is_on is None and _is_separator(name, table.headings[names]):
                 self._findings.loss(name, "This row is a total or a separator, not a VM. It was left out.")
                 continue
             if flag_in(row, placeholder):
@@ -261,9 +296,8 @@ class _Export:
                 networks=[network for place in networks if (network := text_in(row, place))],
             )
             self._machines.append(machine)
-            if self._limit is not None and not is_template:
-                cluster = machine.info["cluster"]
-                self._limit.count((name, machine.info["guid"] or cluster), cluster, is_on=machine.is_on)
+            if count_vms is not None:
+                count_vms((row,))
             for key in (*keys(row), _named(name)):
                 self._by_key.setdefault(key, machine)
             if len(self._machines) > MAX_VMS:

@@ -3,7 +3,8 @@
 from __future__ import annotations
 
 import re
-from collections.abc import Callable, Hashable, Iterable, Sequence
+from collections.abc import Callable, Collection, Hashable, Iterable, Sequence
+from itertools import islice
 from typing import Protocol
 
 import msgspec
@@ -25,6 +26,14 @@ MAX_VMS = 100_000
 """Maximum VMs per table. A subset of them can be selected."""
 MAX_ROWS = 200_000
 """Maximum rows per sheet or file, which can have a row for each disk."""
+TABLE_LIMITS = (
+    f"A table can list up to {MAX_VMS:,} VMs in {MAX_ROWS:,} rows, and a cluster has up to 8,000 VMs. Export only the "
+    "VMs of one cluster."
+)
+Rows = Iterable[Sequence[object]]
+_SAMPLE_ROWS = 300
+_MAX_FIRST_ROWS = 40_000
+"""Maximum rows that are read in advance to find that a table has too many VMs."""
 _YES = "true 1 yes y x on wahr ja vrai oui verdadero sí vero verdadeiro waar sant sand tosi prawda pravda igaz истина"
 _NO = "false 0 no n off falsch nein faux non falso onwaar falskt usann falsk epätosi fałsz nepravda hamis ложь"
 _FLAGS = dict.fromkeys(_YES.split(), True) | dict.fromkeys(_NO.split(), False)
@@ -78,19 +87,46 @@ class Tables(Protocol):
         ...
 
 
+class LongTable(Protocol):
+    """A sheet or file that can be examined without reading all of it. Its methods raise TableError."""
+
+    def has_more_rows(self, count: int) -> bool:
+        """Return whether it has more than this many non-empty rows."""
+        ...
+
+    def first_rows(self, count: int, columns: Collection[int] = ()) -> list[list[object]]:
+        """Return up to this many non-empty rows. There are none if its beginning can't be read alone.
+
+        If `columns` are given, the cells of other columns may be empty.
+        """
+        ...
+
+    def all_rows(self) -> Rows:
+        """Return all non-empty rows."""
+        ...
+
+
+class UnreadRows(msgspec.Struct, frozen=True):
+    """The rows of a long table, which are read when they are needed."""
+
+    table: LongTable
+    first: int
+    """Number of rows with titles and headings."""
+
+
 class SourceTable:
-    """One table. Its rows can be iterated only once."""
+    """One table. Its rows can be iterated only once, unless `keep_rows` was called."""
 
     def __init__(
         self,
         name: str,
         headings: Sequence[object],
-        rows: Iterable[Sequence[object]],
+        rows: Rows | UnreadRows,
         separator: str = ",",
     ) -> None:
         self.name = name
         self.headings = tuple(cell_text(heading) for heading in headings)
-        self.rows = rows
+        self._rows = rows
         self._separator = separator
         self._style = NumberStyle((), separator)
         self._places: dict[str, int] = {}
@@ -98,6 +134,54 @@ class SourceTable:
         self.used: set[int] = set()
         """The columns that `use` has found."""
         self.know_without("")
+
+    @property
+    def rows(self) -> Rows:
+        """Return the rows below the headings. Raises TableError."""
+        if isinstance(self._rows, UnreadRows):
+            rows, first = self._rows.table.all_rows(), self._rows.first
+            self._rows = rows[first:] if isinstance(rows, list) else islice(rows, first, None)
+        return self._rows
+
+    @rows.setter
+    def rows(self, rows: Rows) -> None:
+        self._rows = rows
+
+    def keep_rows(self, title: str) -> None:
+        """Read the rows of a table of VMs, so that they can be iterated repeatedly. Raises TableError."""
+        self.check_length(title)
+        rows = self._rows = list(self.rows)
+        if len(rows) > MAX_VMS:
+            raise too_many_rows(title)
+
+    def check_length(self, title: str) -> None:
+        """Raise TableError if a table of VMs that hasn't been read yet has too many rows."""
+        if isinstance(self._rows, UnreadRows) and self._rows.table.has_more_rows(self._rows.first + MAX_VMS):
+            raise too_many_rows(title)
+
+    def check_first_vms(
+        self, title: str, limit: VmLimit, count_vms: Callable[[Rows], None], columns: Iterable[int | None]
+    ) -> None:
+        """Raise TableError if the beginning of a table that hasn't been read yet already has too many VMs.
+
+        `count_vms` counts rows with the limit, by these `columns`. The share of rows that count tells how many
+        rows are worth reading.
+        """
+        if not isinstance(self._rows, UnreadRows):
+            return
+        if not limit.chooses_all:
+            # A single cluster rarely has too many VMs, so the length is the more likely reason to refuse.
+            self.check_length(title)
+        table, first, wanted = self._rows.table, self._rows.first, _SAMPLE_ROWS
+        if not table.has_more_rows(limit.max_vms):
+            return
+        places = {place for place in columns if place is not None}
+        while wanted <= _MAX_FIRST_ROWS:
+            before = limit.counted
+            count_vms(table.first_rows(wanted, places)[first:])
+            if limit.counted == before:
+                return
+            wanted = round(1.1 * wanted * limit.max_vms / limit.counted)
 
     def know_without(self, prefix: str) -> None:
         """Let headings also be found without their unit, and without a prefix such as `vInfo`."""
@@ -173,16 +257,22 @@ class SourceTable:
 class VmLimit:
     """Counts the VMs that will be chosen while a table is read, to refuse too many before the rest is read."""
 
-    def __init__(self, profile: Profile, is_chosen: Callable[[str], bool], *, with_off: bool) -> None:
-        """`is_chosen`: whether the VMs of the cluster with this name are."""
+    def __init__(self, profile: Profile, is_chosen: Callable[[str], bool] | None, *, with_off: bool) -> None:
+        """`is_chosen`: whether the VMs of the cluster with this name are. None: those of all clusters."""
         self._profile, self._is_chosen, self._with_off = profile, is_chosen, with_off
         self._seen: set[Hashable] = set()
+        self.max_vms, self.chooses_all = profile.limits.vms, is_chosen is None
+
+    @property
+    def counted(self) -> int:
+        """Return how many chosen VMs have been found so far."""
+        return len(self._seen)
 
     def count(self, vm: Hashable, cluster: str, *, is_on: bool) -> None:
         """Count a VM that isn't a template, once however often it's listed. Raises TableError."""
-        if (is_on or self._with_off) and self._is_chosen(cluster):
+        if (is_on or self._with_off) and (self._is_chosen is None or self._is_chosen(cluster)):
             self._seen.add(vm)
-        most = self._profile.limits.vms
+        most = self.max_vms
         if len(self._seen) > most:
             fewer = "Select one cluster of the table, or split" if cluster else "Split"
             raise TableError(
@@ -193,10 +283,7 @@ class VmLimit:
 
 def too_many_rows(title: str) -> TableError:
     """Return the error for a table that is too long."""
-    return TableError(
-        f"{title} has too many rows. A table can list up to {MAX_VMS:,} VMs in {MAX_ROWS:,} rows, and a cluster has "
-        "up to 8,000 VMs. Export only the VMs of one cluster."
-    )
+    return TableError(f"{title} has too many rows. {TABLE_LIMITS}")
 
 
 def unit_of(heading: str) -> tuple[str, int | None]:

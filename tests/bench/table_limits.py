@@ -1,0 +1,85 @@
+"""How long `hvgui inventory` takes to refuse an RVTools export that is too large, and how much memory. Run by hand on
+Linux: `python tests/bench/table_limits.py FOLDER [ROWS ...]`. The exports are written once and stay in the folder.
+Aims: less than 2 s of processor time, and less than 500 MB.
+"""
+
+from __future__ import annotations
+
+import os
+import re
+import subprocess
+import sys
+import zipfile
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).parents[1] / "harness"))
+
+from workbook_writing import column_name, write_workbook
+
+_FIRST = ("VM", "Powerstate", "Template", "CPUs", "Memory", "Provisioned MiB", "In Use MiB", "Cluster", "VM UUID")
+_HEADINGS = (*_FIRST, *(f"Column {number}" for number in range(81)))
+_OWN_TEXTS = 8
+"""Texts that differ from VM to VM, such as paths and addresses."""
+
+
+def write_export(path: Path, rows: int, *, has_dimension: bool) -> None:
+    """Write a vInfo of 90 columns with 1,000 VMs per cluster, a tenth of them off."""
+    texts = [*_HEADINGS, "poweredOn", "poweredOff", "False", *(f"Cluster{one}" for one in range(1_000))]
+    own = iter(range(_OWN_TEXTS))
+    values = [f"{{own[{next(own)}]}}", "{state}", "92", 2, 4096, 153_600, 61_440, "{cluster}", f"{{own[{next(own)}]}}"]
+    values += [f"{{own[{one}]}}" for one in own]
+    values += [str(one) if one % 3 else one for one in range(len(values), len(_HEADINGS))]
+
+    def row_of(cells: list[object]) -> str:
+        kinds = [' t="s"' if isinstance(one, str) else "" for one in cells]
+        parts = (f'<c r="{column_name(at)}@" s="0"{kinds[at]}><v>{one}</v></c>' for at, one in enumerate(cells))
+        return f'<row r="@">{"".join(parts)}</row>'
+
+    row, sheet, strings = row_of(values), "xl/worksheets/sheet1.xml", "xl/sharedStrings.xml"
+    with zipfile.ZipFile(write_workbook(path, {"vInfo": []})) as file:
+        members = {name: file.read(name).decode() for name in file.namelist()}
+    dimension = f'<dimension ref="A1:CL{rows + 1}"/>' if has_dimension else ""
+    start, end = re.sub("<dimension[^>]*>", dimension, members.pop(sheet)).split("</sheetData>")
+    with zipfile.ZipFile(path, "w", zipfile.ZIP_DEFLATED, compresslevel=1) as file:
+        with file.open(sheet, "w", force_zip64=True) as part:
+            part.write((start + row_of([str(one) for one in range(len(_HEADINGS))]).replace("@", "1")).encode())
+            for vm in range(rows):
+                first = len(texts) + vm * _OWN_TEXTS
+                cells = row.format(own=range(first, first + 8), state=90 + (vm % 10 == 7), cluster=93 + vm // 1_000)
+                part.write(cells.replace("@", str(vm + 2)).encode())
+            part.write(f"</sheetData>{end}".encode())
+        with file.open(strings, "w") as part:
+            part.write(members.pop(strings).removesuffix("</sst>").encode())
+            part.write("".join(f"<si><t>{text}</t></si>" for text in texts).encode())
+            items = "".join(f"<si><t>vm@ and its value number {one}</t></si>" for one in range(_OWN_TEXTS))
+            for vm in range(rows):
+                part.write(items.replace("@", str(vm)).encode())
+            part.write(b"</sst>")
+        for name, text in members.items():
+            file.writestr(name, text)
+
+
+def measure(path: Path, *options: str) -> None:
+    """Print the processor time and peak memory of the whole command, and the start of what it says."""
+    command = [sys.executable, "-m", "hvgui", "inventory", str(path), "-o", f"{path}.hvlab", "--force", *options]
+    with subprocess.Popen(command, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True) as child:
+        assert child.stderr is not None
+        said = child.stderr.read()
+        used = os.wait4(child.pid, 0)[2]
+    what, seconds = " ".join((path.name, *options)), used.ru_utime + used.ru_stime
+    sys.stdout.write(f"{what:<48} {seconds:5.2f} s {used.ru_maxrss // 1024:5,} MB  {said.strip()[:90]}\n")
+
+
+def main() -> None:
+    """Measure each export as a whole, and with one of its clusters."""
+    for rows in map(int, sys.argv[2:] or (9_000, 150_000, 1_000_000)):
+        for has_dimension in (True, False):
+            path = Path(sys.argv[1]) / f"{rows}{'' if has_dimension else '-no-dimension'}.xlsx"
+            if not path.exists():
+                write_export(path, rows, has_dimension=has_dimension)
+            measure(path)
+            measure(path, "--cluster", "Cluster0")
+
+
+if __name__ == "__main__":
+    main()
