@@ -119,7 +119,7 @@ class CardsCanvas(QWidget):
         if [one.path for one in known] != [one.path for one in self.routes] or before.size != self.placed.size:
             self._thin_lines = None
         self._drawn = {node: one for node, one in self._drawn.items() if node in self.placed.cards}
-        self.setMinimumHeight(self.placed.least_height)
+        self.setMinimumHeight(self.placed.min_height)
         self.laid_out()
         self.update()
 

@@ -82,7 +82,7 @@ class CardsLayout:
     volumes: tuple[tuple[VolumeCard, QRectF], ...] = ()
     volumes_heading: QRectF | None = None
     """Set if there are so many volumes that each is only a gauge."""
-    least_height: int = 0
+    min_height: int = 0
     """With less height than this, the parts don't fit."""
 
     def card_at(self, point: QPointF) -> PlacedCard | None:
@@ -155,10 +155,10 @@ def lay_out(picture: ClusterPicture, size: QSizeF, line: int, before: CardsLayou
     card_width = (width + gap) / columns - gap
     heading = line + 4
     headed = sum(any(is_first and group.title for group, _, is_first in row) for row in rows)
-    most_rows = 2 if not is_small and size.height() >= _HIGH * line else 1
-    volumes, volumes_heading, volumes_height = _volumes(picture.volumes, width, line, most_rows)
+    max_rows = 2 if not is_small and size.height() >= _HIGH * line else 1
+    volumes, volumes_heading, volumes_height = _volumes(picture.volumes, width, line, max_rows)
     taken = headed * heading + (len(rows) - 1) * gap + (volumes_height + 10 if volumes else 0)
-    least = _least_small_height(max(counts), card_width, line) if is_small else _LARGE_HEIGHT * line
+    least = _min_small_height(max(counts), card_width, line) if is_small else _LARGE_HEIGHT * line
     height = math.floor(max(least, (size.height() - taken) / len(rows)))
     placer = _Placer(cards, QSizeF(math.floor(card_width), height), line, is_small, before)
     placed: dict[int, PlacedCard] = {}
@@ -193,9 +193,9 @@ _Row = list[tuple[CardGroup, tuple[NodeCard, ...], bool]]
 """The parts of groups in one row of cards, and whether each is the beginning of its group."""
 
 
-def _best_rows(groups: tuple[CardGroup, ...], most_columns: int) -> list[_Row]:
+def _best_rows(groups: tuple[CardGroup, ...], max_columns: int) -> list[_Row]:
     """Return the fewest rows, with as few columns as these need."""
-    return min((_rows(groups, columns) for columns in range(1, most_columns + 1)), key=len)
+    return min((_rows(groups, columns) for columns in range(1, max_columns + 1)), key=len)
 
 
 def _rows(groups: tuple[CardGroup, ...], columns: int) -> list[_Row]:
@@ -214,13 +214,13 @@ def _rows(groups: tuple[CardGroup, ...], columns: int) -> list[_Row]:
 
 
 def _volumes(
-    volumes: tuple[VolumeCard, ...], width: float, line: int, most_rows: int
+    volumes: tuple[VolumeCard, ...], width: float, line: int, max_rows: int
 ) -> tuple[list[tuple[VolumeCard, QRectF]], QRectF | None, int]:
     """Return the volumes' rectangles, the rectangle of their heading if they are gauges, and their height."""
     if not volumes:
         return [], None, 0
     fitting = max(1, int((width + GAP) // (_VOLUME_WIDTH * line + GAP)))
-    if len(volumes) <= fitting * most_rows:
+    if len(volumes) <= fitting * max_rows:
         left, gap, height, heading = 0, GAP, 2 * line + 16, None
     else:
         left, gap, height = 4 * line, 3 if width / len(volumes) >= 12 else 1, line + 4
@@ -239,7 +239,7 @@ def _small_well(size: QSizeF, line: int) -> QRectF:
     return QRectF(5, line, size.width() - 9, size.height() - line - 3)
 
 
-def _least_small_height(count: int, width: float, line: int) -> float:
+def _min_small_height(count: int, width: float, line: int) -> float:
     columns = max(1, (math.floor(width) - 9) // _MIN_PITCH)
     return line + 3 + _MIN_PITCH * max(5, math.ceil(count / columns))
 

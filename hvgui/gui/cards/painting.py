@@ -437,7 +437,7 @@ def _label(text: str, path: QPainterPath, layout: CardsLayout, inks: CardStyle, 
     """Return the place of a label: as near to the lower end of its line as it can be without covering what is taken."""
     bounds, width, height = path.boundingRect(), text_width(inks.small_bold, text) + 20, inks.line + 6
     wanted = QPointF(bounds.center().x() - width / 2, bounds.bottom() + 7)
-    right, bottom = layout.size.width() - width, max(layout.size.height(), layout.least_height) - height
+    right, bottom = layout.size.width() - width, max(layout.size.height(), layout.min_height) - height
     near = [one for one in taken if one.left() < bounds.right() + width and one.right() > bounds.left() - width]
     lefts = {wanted.x(), *(one.center().x() - width / 2 for one in near)}
     tops = {wanted.y(), *(y for one in near for y in (one.bottom() + 3, one.top() - height - 3) if y > 0)}

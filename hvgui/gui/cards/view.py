@@ -309,7 +309,7 @@ class CardsView(CardsCanvas):
     def _set_current(self, ref: Ref | None) -> None:
         if ref is not None and ref.kind in (Kind.VM, Kind.NODE, Kind.VOLUME):
             self.current = ref
-            self.spoken.tell_focus()
+            self.spoken.announce_focus()
             self.update()
 
     def _stop_for(self, key: Qt.Key) -> Ref | None:
@@ -380,7 +380,7 @@ class AccessibleCards(QObject):
             if ref != view.current or names_current or not part.accessibleName():
                 part.setAccessibleName(", ".join(view.describe(ref)))
 
-    def tell_focus(self) -> None:
+    def announce_focus(self) -> None:
         """Announce the part that has the keyboard focus."""
         if not QAccessible.isActive():
             return

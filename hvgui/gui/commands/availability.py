@@ -37,7 +37,7 @@ class AvailabilityChecker(QObject):
         super().__init__(parent)
         self._context = context
         self._verdicts: dict[str, Availability] = {}
-        self._inquiries: dict[str, AvailabilityCheck] = {}
+        self._checks: dict[str, AvailabilityCheck] = {}
         self._vms: frozenset[VmId] = frozenset()
         self._of: tuple[tuple[Ref, ...], Cluster | None] = ((), None)
         self._slices = Slices("ask chosen objects", self, rest_ms=_FIRST_REST_MS)
@@ -53,14 +53,14 @@ class AvailabilityChecker(QObject):
         if self._is_of_before:
             self._of = (self._context.refs, self._context.cluster if self._context.has_lab else None)
             self._vms = frozenset(self._context.vms())
-            self._inquiries.clear()
+            self._checks.clear()
             self._slices.stop()
             self._slices.rest_for(_FIRST_REST_MS)
         many = len(self._of[0]) > FEW
         changed = [Ref(Kind.VM, vm) for vm in self._changed if vm in self._vms] if many else []
         self._changed.clear()
-        for inquiry in self._inquiries.values():
-            inquiry.renew(changed)
+        for check in self._checks.values():
+            check.renew(changed)
 
     @property
     def _is_of_before(self) -> bool:
@@ -79,33 +79,33 @@ class AvailabilityChecker(QObject):
         return self._verdicts[command.id]
 
     def _ask(self, command: Command) -> Availability:
-        inquiry = self._inquiries.get(command.id)
+        check = self._checks.get(command.id)
         are_few = len(self._of[0]) <= FEW
-        if inquiry is None:
-            inquiry = self._inquiries[command.id] = availability_check_of(command, self._context)
-            inquiry.ask(self._context.cluster, FEW if are_few else 0)
+        if check is None:
+            check = self._checks[command.id] = availability_check_of(command, self._context)
+            check.ask(self._context.cluster, FEW if are_few else 0)
         else:
-            inquiry.ask(self._context.cluster, FEW if are_few else _OF_MANY)
-        if not inquiry.is_certain and not self._slices.is_busy:
+            check.ask(self._context.cluster, FEW if are_few else _OF_MANY)
+        if not check.is_certain and not self._slices.is_busy:
             self._slices.begin(self._ask_others(), at_once=False)
-        return inquiry.verdict or Availability(True)
+        return check.verdict or Availability(True)
 
     def _ask_others(self) -> Iterator[None]:
         """Check one object per step, for each command in turn, until all answers are reliable."""
         while not self._is_of_before:
-            open_ones = [(one, inquiry) for one, inquiry in self._inquiries.items() if not inquiry.is_certain]
+            open_ones = [(one, check) for one, check in self._checks.items() if not check.is_certain]
             if not open_ones:
                 break
-            for command, inquiry in open_ones:
-                rounds = inquiry.rounds
-                while inquiry.rounds == rounds and not (inquiry.is_certain or self._is_of_before):
-                    inquiry.ask(self._context.cluster, 1)
+            for command, check in open_ones:
+                rounds = check.rounds
+                while check.rounds == rounds and not (check.is_certain or self._is_of_before):
+                    check.ask(self._context.cluster, 1)
                     yield
-                self._tell(command, inquiry)
+                self._store_verdict(command, check)
             self._slices.rest_for(_REST_MS)
 
-    def _tell(self, command: str, inquiry: AvailabilityCheck) -> None:
-        said, before = inquiry.verdict, self._verdicts.get(command)
+    def _store_verdict(self, command: str, check: AvailabilityCheck) -> None:
+        said, before = check.verdict, self._verdicts.get(command)
         if before is not None and said is not None and said != before:
             self._verdicts[command] = said
             self.changed.emit()

@@ -151,10 +151,10 @@ def verdict(command: Command, context: CommandContext) -> Availability:
     said = first_verdict(command, context)
     if said is not None:
         return said
-    inquiry = availability_check_of(command, context)
-    while inquiry.verdict is None:
-        inquiry.ask(context.cluster, 1)
-    return inquiry.verdict
+    check = availability_check_of(command, context)
+    while check.verdict is None:
+        check.ask(context.cluster, 1)
+    return check.verdict
 
 
 def first_verdict(command: Command, context: CommandContext) -> Availability | None:

@@ -41,7 +41,9 @@ def status_of(cluster_view: ClusterView, ref: Ref, ended: Task | None = None) ->
     in_progress = stopped or outage_in_progress(cluster_view, ref) or maintenance_in_progress(cluster_view, ref)
     if in_progress is not None:
         return in_progress
-    results = filter(None, (tell(cluster_view, ref) for tell in (outage_result, maintenance_result, failback_result)))
+    results = filter(
+        None, (result_of(cluster_view, ref) for result_of in (outage_result, maintenance_result, failback_result))
+    )
     result = max(results, key=lambda one: one.result_of.first.serial if one.result_of else 0, default=None)
     own = _own(cluster_view, ref)
     if result is None or own is None:

@@ -29,7 +29,7 @@ from hvgui.gui.model.labels.failover import (
     site_rows,
     vm_resiliency_rows,
 )
-from hvgui.gui.model.labels.network import KIND_WORDS, connection_text, link_state, role_of, switch_of, switch_rows
+from hvgui.gui.model.labels.network import KIND_TEXTS, connection_text, link_state, role_of, switch_of, switch_rows
 from hvgui.gui.model.labels.nodes import misconfiguration_text, node_state, virtualization_text
 from hvgui.gui.model.labels.releases import gpu_text, release_rows
 from hvgui.gui.model.labels.states import LOAD_CURVES
@@ -233,7 +233,7 @@ def _ties(cluster: Cluster, node: Node) -> tuple[Section, ...]:
         ),
         (
             tr("Virtual switches"),
-            tuple((one.name, tr(KIND_WORDS[one.kind])) for one in every_switch(cluster) if one.is_on(node.id)),
+            tuple((one.name, tr(KIND_TEXTS[one.kind])) for one in every_switch(cluster) if one.is_on(node.id)),
         ),
         (
             tr("Storage paths"),

@@ -14,7 +14,7 @@ from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.balancing import node_text
 from hvgui.gui.model.labels.failover import place_contents, place_tint, place_title
 from hvgui.gui.model.labels.network import (
-    KIND_WORDS,
+    KIND_TEXTS,
     lacking_nodes,
     link_state,
     network_state,
@@ -143,7 +143,7 @@ def _node(cluster_view: ClusterView, ref: Ref) -> StateLine:
 
 def _switch(cluster: Cluster, ref: Ref) -> StateLine:
     switch = switch_of(cluster, ref)
-    rest = tr("{kind} virtual switch.", kind=tr(KIND_WORDS[switch.kind]))
+    rest = tr("{kind} virtual switch.", kind=tr(KIND_TEXTS[switch.kind]))
     is_everywhere = not lacking_nodes(cluster, switch)
     return StateLine(rest) if is_everywhere else StateLine(rest, f"{switch_state(cluster, ref)}.", "warning")
 

@@ -23,8 +23,8 @@ from hvgui.gui.widgets.controls import hbox, tool_button, vbox
 from hvgui.lab.messages.frames import Frame
 
 _BAR, _GAP = 6, 4
-_WORDS_BELOW = 3
-_AFTER_WORDS = 8
+_GAP_BELOW_TEXT = 3
+_GAP_AFTER_TEXT = 8
 _SHARE_OF_BUTTONS = 0.45
 """Buttons that need more than this share of the band's width go below the text."""
 _ICONS = {SKIP: "player-track-next", "edit.undo": "undo", "node.power-on": "power"}
@@ -58,7 +58,7 @@ class StepMeter(QWidget):
         self.update()
 
     def sizeHint(self) -> QSize:
-        words = self.fontMetrics().height() + _WORDS_BELOW if any(step.title for step in self._steps) else 0
+        words = self.fontMetrics().height() + _GAP_BELOW_TEXT if any(step.title for step in self._steps) else 0
         return QSize(200, _BAR + words)
 
     def widths(self) -> tuple[list[float], bool]:
@@ -68,7 +68,7 @@ class StepMeter(QWidget):
         is named.
         """
         room, whole = self.width() - _GAP * (len(self._steps) - 1), sum(step.weight for step in self._steps)
-        least = [QFontMetrics(self._bold()).horizontalAdvance(_title(step)) + _AFTER_WORDS for step in self._steps]
+        least = [QFontMetrics(self._bold()).horizontalAdvance(_title(step)) + _GAP_AFTER_TEXT for step in self._steps]
         shares = [room * step.weight / whole for step in self._steps]
         if sum(least) > room or all(share >= needed for share, needed in zip(shares, least, strict=True)):
             return shares, sum(least) <= room
@@ -97,7 +97,7 @@ class StepMeter(QWidget):
             painter.setPen(QColor(scheme.text if step.is_present else scheme.muted))
             if all_fit or step.is_present:
                 start = max(0.0, min(left, self.width() - QFontMetrics(bold).horizontalAdvance(_title(step))))
-                painter.drawText(QRectF(start, _BAR + _WORDS_BELOW, self.width(), self.height()), _title(step))
+                painter.drawText(QRectF(start, _BAR + _GAP_BELOW_TEXT, self.width(), self.height()), _title(step))
             left += width + _GAP
         painter.end()
 
@@ -234,33 +234,33 @@ class StatusBand(QFrame):
         if present != self._shown:
             self._show(present)
 
-    def _show(self, happening: Status | None) -> None:
-        before, self._shown = self._shown, happening
-        if happening is None:
+    def _show(self, status: Status | None) -> None:
+        before, self._shown = self._shown, status
+        if status is None:
             self._give_up_focus()
             self.hide()
             return
-        if before is None or (before.tone, before.icon) != (happening.tone, happening.icon):
-            self.setProperty("tone", happening.tone)
+        if before is None or (before.tone, before.icon) != (status.tone, status.icon):
+            self.setProperty("tone", status.tone)
             self.style().unpolish(self)
             self.style().polish(self)
-            self._sign.setPixmap(pixmap(happening.icon, happening.tone, 20))
+            self._sign.setPixmap(pixmap(status.icon, status.tone, 20))
         # A countdown that wraps now and then must not move the page up and down.
-        goes_on = before is not None and before.next_ns is not None and before.ways == happening.ways
+        goes_on = before is not None and before.next_ns is not None and before.ways == status.ways
         self._text.setMinimumHeight(self._text.height() if goes_on and self._text.isVisible() else 0)
         for label, words in (
-            (self._title, happening.title),
-            (self._aside, happening.aside),
-            (self._text, happening.text),
+            (self._title, status.title),
+            (self._aside, status.aside),
+            (self._text, status.text),
         ):
             if label.text() != words:
                 label.setText(words)
-        self._aside.setVisible(bool(happening.aside))
-        self._text.setVisible(bool(happening.text))
-        self._steps.show_steps(happening.steps)
-        if happening.ways != self._ways:
-            self._show_ways(happening.ways)
-        self._close.setVisible(happening.result_of is not None)
+        self._aside.setVisible(bool(status.aside))
+        self._text.setVisible(bool(status.text))
+        self._steps.show_steps(status.steps)
+        if status.ways != self._ways:
+            self._show_ways(status.ways)
+        self._close.setVisible(status.result_of is not None)
         self.setAccessibleName(self.text)
         self.show()
 

@@ -57,7 +57,7 @@ class SummaryTab(QScrollArea):
         self._columns = 0
         self._tiles: TileRow | None = None
         self._graphs: GraphsTab | None = None
-        self.outlook: FailureForecast | None = None
+        self.failure_forecast: FailureForecast | None = None
 
     def show_ref(self, cluster_view: ClusterView, ref: Ref) -> None:
         """Update all values."""
@@ -69,8 +69,8 @@ class SummaryTab(QScrollArea):
             self._captions, self._columns = captions, columns
             self._graphs = GraphsTab(cluster_view.bridge, GraphTopic.GLANCE) if has_graphs else None
             self._build(sections, columns, cluster_view)
-        if self.outlook is not None:
-            self.outlook.show_vm(ref.vm if ref.kind is Kind.VM else None)
+        if self.failure_forecast is not None:
+            self.failure_forecast.show_vm(ref.vm if ref.kind is Kind.VM else None)
         if self._graphs is not None:
             self._graphs.show_ref(ref)
         if self._tiles is not None:
@@ -78,17 +78,17 @@ class SummaryTab(QScrollArea):
         values = (value for _, rows in sections for _, value in rows)
         for shown, value in zip(self._values, values, strict=True):
             if shown.text() != value:
-                _say(shown, value)
+                _show_value(shown, value)
 
     def _build(self, sections: tuple[Section, ...], columns: int, cluster_view: ClusterView) -> None:
         content = QWidget()
         # It moves from one content to the next, and keeps its forecast.
-        self.outlook = self.outlook or FailureForecast(cluster_view)
+        self.failure_forecast = self.failure_forecast or FailureForecast(cluster_view)
         row = QGridLayout(content)
         row.setContentsMargins(16, 12, 16, 12)
         row.setSpacing(12)
         self._tiles = TileRow(content)
-        row.addLayout(vbox(self.outlook, self._tiles, spacing=12), 0, 0, 1, columns)
+        row.addLayout(vbox(self.failure_forecast, self._tiles, spacing=12), 0, 0, 1, columns)
         if self._graphs is not None:
             self._graphs.setFixedHeight(_GRAPHS_HEIGHT)
             row.addWidget(self._graphs, 1, 0, 1, columns)
@@ -128,7 +128,7 @@ class SummaryTab(QScrollArea):
     def _value(self, caption: str, value: str, parent: QWidget) -> QLabel:
         label = QLabel(parent)
         label.setProperty("caption", caption)
-        _say(label, value)
+        _show_value(label, value)
         label.setTextFormat(Qt.TextFormat.PlainText)
         label.setWordWrap(True)
         label.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
@@ -137,7 +137,7 @@ class SummaryTab(QScrollArea):
         return label
 
 
-def _say(label: QLabel, value: str) -> None:
+def _show_value(label: QLabel, value: str) -> None:
     """Show a value. Paths and IDs can't wrap, so the tooltip has the full text if a narrow column cuts them off."""
     label.setText(value)
     label.setAccessibleName(f"{label.property('caption')}: {value}")
@@ -190,7 +190,7 @@ class FailureForecast(QFrame):
 
     def __init__(self, cluster_view: ClusterView) -> None:
         super().__init__()
-        self.setObjectName("failure outlook")
+        self.setObjectName("failure forecast")
         self.setProperty("role", "card")
         self._view = cluster_view
         self._vm: VmId | None = None
@@ -210,7 +210,7 @@ class FailureForecast(QFrame):
         self._asker.failed.connect(self._take_failure)
 
     def show_vm(self, vm_id: VmId | None) -> None:
-        """Show the outlook of a VM as the lab is now. None hides it."""
+        """Show the forecast of a VM as the lab is now. None hides it."""
         self._vm = vm_id
         cluster = self._view.cluster
         vm = cluster.vms.get(vm_id) if vm_id is not None else None

@@ -87,12 +87,12 @@ class BarChart(PaintedChart):
         headings = sum(bool(bar.heading) for bar in self.bars[: item + 1])
         return QRectF(0, (item + headings) * height + max(0, headings - 1) * _GAP, self.width(), height)
 
-    def words_of(self, item: int) -> str:
+    def text_of(self, item: int) -> str:
         bar = self.bars[item]
         return bar.description or ": ".join(filter(None, (bar.heading, bar.label, bar.text)))
 
     def summary(self) -> str:
-        return "; ".join(map(self.words_of, self.items()))
+        return "; ".join(map(self.text_of, self.items()))
 
     def track_of(self, item: int) -> QRectF:
         """Return the rectangle of a bar of full length, which leaves room for the widest label and text."""

@@ -63,10 +63,10 @@ class Chart(QWidget):
         self.style_of_chart = style
         self._shows_time = shows_time
         self._min_height = max(_MIN_HEIGHT, min_plot_height + (self.fontMetrics().height() + 5 if shows_time else 0))
-        self._least_top = style.least_top
+        self._min_top = style.min_top
         self._plot: Plot | None = None
         self._drawing: Drawing | None = None
-        self._scale = scale_for(style.quantity, style.least_top)
+        self._scale = scale_for(style.quantity, style.min_top)
         self._read_at: float | None = None
         self._legend = Legend(style.title, style.lines, self)
         self._room = QWidget(self)
@@ -119,14 +119,14 @@ class Chart(QWidget):
         """Replace the contents. This is cheap while the chart is hidden."""
         self._drawing = drawing
         self._show_figures()
-        self.setAccessibleDescription(self._in_words())
+        self.setAccessibleDescription(self._description())
         if self._plot is not None and self.isVisible():
             self._paint(self._plot, drawing)
 
     def _paint(self, plot: Plot, drawing: Drawing) -> None:
         start, end = drawing.start_seconds, drawing.end_seconds
         columns = plot.columns
-        greatest = self._least_top
+        greatest = self._min_top
         for number, (line, style) in enumerate(zip(drawing.lines, self.style_of_chart.lines, strict=True)):
             shown = decimate(*line, start, end, columns)
             if len(shown[1]):
@@ -178,13 +178,13 @@ class Chart(QWidget):
         self._show_figures()
         if self._plot is not None:
             self._plot.show_cursor(moment_seconds)
-        self.setAccessibleDescription(self._in_words())
+        self.setAccessibleDescription(self._description())
 
     def _point_at(self, moment_seconds: float | None) -> None:
         self.read_at(moment_seconds)
         self.pointed_at.emit(moment_seconds)
 
-    def _in_words(self) -> str:
+    def _description(self) -> str:
         """Describe the contents or the current values, with their moment if one is selected."""
         if self._read_at is None and self._drawing is not None and self._drawing.words:
             return self._drawing.words

@@ -136,7 +136,7 @@ class GraphPanel(QWidget):
 
     def save_to(self, path: str) -> None:
         """Save the graphs and report the result."""
-        save_at(path, partial(save, self.charts), self._say)
+        save_at(path, partial(save, self.charts), self._show_message)
 
-    def _say(self, sentence: str, _tone: str) -> None:
+    def _show_message(self, sentence: str, _tone: str) -> None:
         self.status.show_message(sentence)

@@ -158,7 +158,7 @@ class LiveChart(Chart):
         measured = _piled(self.curves, tuple(_up_to(line, self.now_seconds) for line in drawing.lines[:count]))
         forecast = _piled(self.curves, drawing.lines[count:])
         tops = [limit.value for limit in self._limits if limit.always_in_view]
-        self._least_top = max(tops, default=0.0)
+        self._min_top = max(tops, default=0.0)
         super()._paint(plot, replace(drawing, lines=(*measured, *forecast)))
         if isinstance(plot, _LivePlot):
             start, end = drawing.start_seconds, drawing.end_seconds

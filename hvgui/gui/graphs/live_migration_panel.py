@@ -120,7 +120,7 @@ class LiveMigrationPanel(GraphPanel):
             return False
         return self.history.migrations.ended_task(task.id) is None
 
-    def course_of(self, task: Task) -> MigrationSeries:
+    def series_of(self, task: Task) -> MigrationSeries:
         """Return the task's data, which is exact once it has ended."""
         return series_of(self.bridge, task)
 
@@ -133,22 +133,22 @@ class LiveMigrationPanel(GraphPanel):
         if self._last is None or task.id != self._last.id:
             self._end_shown = 0.0
         self._last = task
-        course = self.course_of(task)
-        words = series_text(self.bridge, task, course)
+        series = self.series_of(task)
+        words = series_text(self.bridge, task, series)
         self.status.show_message(words)
-        start, end = self._window(course, self._forecast_seconds(task))
-        blackout = blackout_bands(course)
-        forecast = self._forecast_line(task, course)
-        threshold = threshold_line(course, start, end)
-        lines = (forecast, course.sent, course.rest, threshold)
+        start, end = self._window(series, self._forecast_seconds(task))
+        blackout = blackout_bands(series)
+        forecast = self._forecast_line(task, series)
+        threshold = threshold_line(series, start, end)
+        lines = (forecast, series.sent, series.rest, threshold)
         figures = {0: "" if len(forecast[0]) else None, **({} if len(threshold[0]) else {3: None})}
-        if self._is_close_up(course):
+        if self._is_close_up(series):
             # The data sent earlier would dwarf what is sent during the blackout.
-            lines, figures = (EMPTY_LINE, EMPTY_LINE, course.rest, threshold), {**figures, 0: None, 1: None}
-        self.rates.setVisible(course.kind is TaskKind.LIVE_MIGRATION)
-        self.memory.draw(Drawing(lines, start, end, (*pass_bands(course), *blackout), words, figures))
-        bands = (*pass_bands(course, numbered=False), *(replace(band, label="") for band in blackout))
-        self.rates.draw(Drawing((course.dirty, course.link), start, end, bands, words))
+            lines, figures = (EMPTY_LINE, EMPTY_LINE, series.rest, threshold), {**figures, 0: None, 1: None}
+        self.rates.setVisible(series.kind is TaskKind.LIVE_MIGRATION)
+        self.memory.draw(Drawing(lines, start, end, (*pass_bands(series), *blackout), words, figures))
+        bands = (*pass_bands(series, numbered=False), *(replace(band, label="") for band in blackout))
+        self.rates.draw(Drawing((series.dirty, series.link), start, end, bands, words))
         self._draw_stream(start, end, blackout)
 
     def _show_nothing(self) -> None:
@@ -169,22 +169,22 @@ class LiveMigrationPanel(GraphPanel):
         if track is not None:
             self.stream.draw(draw_stream(track, start, end, bands))
 
-    def _window(self, course: MigrationSeries, forecast_seconds: float) -> tuple[float, float]:
+    def _window(self, series: MigrationSeries, forecast_seconds: float) -> tuple[float, float]:
         """Return the entire migration with room for its future, which grows in steps to keep the axis stable, or the
         blackout."""
-        if course.blackout is not None and self._is_close_up(course):
-            return around_blackout(course.blackout)
-        start = course.start_seconds
-        span = max(course.end_seconds - start, _MIN_SPAN_SECONDS)
+        if series.blackout is not None and self._is_close_up(series):
+            return around_blackout(series.blackout)
+        start = series.start_seconds
+        span = max(series.end_seconds - start, _MIN_SPAN_SECONDS)
         margin = 0.02 * span
-        if course.has_ended:
+        if series.has_ended:
             return start - margin, start + max(span * 1.06, span + 1.0)
         if start + span > self._end_shown:
             self._end_shown = start + max(span * _ROOM_AHEAD, forecast_seconds * 1.06)
         return start - margin, self._end_shown
 
-    def _is_close_up(self, course: MigrationSeries) -> bool:
-        return self.choice.currentData() == _BLACKOUT and course.blackout is not None
+    def _is_close_up(self, series: MigrationSeries) -> bool:
+        return self.choice.currentData() == _BLACKOUT and series.blackout is not None
 
     def _forecast(self, task: Task) -> Forecast | None:
         return self.history.migrations.forecast_of(task.id)
@@ -195,12 +195,12 @@ class LiveMigrationPanel(GraphPanel):
             return 0.0
         return forecast.duration_seconds.middle
 
-    def _forecast_line(self, task: Task, course: MigrationSeries) -> Line:
+    def _forecast_line(self, task: Task, series: MigrationSeries) -> Line:
         """Return the forecast of remaining memory, moved to the start of the task."""
         predicted = forecast_series(self._forecast(task), task.vm, self.bridge.cluster.profile.timings)
         if predicted is None:
             return EMPTY_LINE
-        return predicted.shifted(course.start_seconds - predicted.start_seconds).rest
+        return predicted.shifted(series.start_seconds - predicted.start_seconds).rest
 
     def showEvent(self, event: QShowEvent) -> None:
         """Record this VM's migrations, however many are running."""
@@ -213,14 +213,14 @@ class LiveMigrationPanel(GraphPanel):
         super().hideEvent(event)
 
 
-def threshold_line(course: MigrationSeries, start_seconds: float, end_seconds: float) -> Line:
+def threshold_line(series: MigrationSeries, start_seconds: float, end_seconds: float) -> Line:
     """The threshold of a live migration, from one end of the chart to the other. It changes with the speed, so each
     pass has its own."""
-    if course.threshold_bytes <= 0.0:
+    if series.threshold_bytes <= 0.0:
         return EMPTY_LINE
-    changes = [one.end_seconds for one in course.passes[:-1]]
+    changes = [one.end_seconds for one in series.passes[:-1]]
     times = np.repeat([start_seconds, *np.clip(changes, start_seconds, end_seconds), end_seconds], 2)[1:-1]
-    return times, np.repeat([one.threshold_bytes for one in course.passes], 2).astype(float)
+    return times, np.repeat([one.threshold_bytes for one in series.passes], 2).astype(float)
 
 
 def series_of(bridge: Bridge, task: Task) -> MigrationSeries:
@@ -239,9 +239,9 @@ def forecast_series(forecast: Forecast | None, vm: VmId, timings: MigrationTimin
     return series_of_ended(tasks[-1], timings=timings) if tasks else None
 
 
-def pass_bands(course: MigrationSeries, *, numbered: bool = True) -> tuple[ShadedBand, ...]:
+def pass_bands(series: MigrationSeries, *, numbered: bool = True) -> tuple[ShadedBand, ...]:
     """Return a shaded area with its number for each pass."""
-    if course.kind is not TaskKind.LIVE_MIGRATION:
+    if series.kind is not TaskKind.LIVE_MIGRATION:
         return ()
     return tuple(
         ShadedBand(
@@ -251,16 +251,16 @@ def pass_bands(course: MigrationSeries, *, numbered: bool = True) -> tuple[Shade
             str(one.number) if numbered else "",
             strong=one.number % 2 == 1,
         )
-        for one in course.passes
+        for one in series.passes
     )
 
 
-def blackout_bands(course: MigrationSeries) -> tuple[ShadedBand, ...]:
+def blackout_bands(series: MigrationSeries) -> tuple[ShadedBand, ...]:
     """Return the area of the blackout with its duration."""
-    if course.blackout is None:
+    if series.blackout is None:
         return ()
-    label = tr("blackout {length}", length=format_seconds(course.blackout_seconds))
-    return (ShadedBand(*course.blackout, ColorRole.BLACKOUT, label),)
+    label = tr("blackout {length}", length=format_seconds(series.blackout_seconds))
+    return (ShadedBand(*series.blackout, ColorRole.BLACKOUT, label),)
 
 
 def around_blackout(blackout: tuple[float, float]) -> tuple[float, float]:
@@ -270,7 +270,7 @@ def around_blackout(blackout: tuple[float, float]) -> tuple[float, float]:
     return blackout[0] - margin, blackout[1] + margin
 
 
-def series_text(bridge: Bridge, task: Task, course: MigrationSeries) -> str:
+def series_text(bridge: Bridge, task: Task, series: MigrationSeries) -> str:
     """Describe the migration in one line: type, target, phase or result, and key values."""
     what = tr(
         "{kind} from {source} to {target}",
@@ -281,32 +281,32 @@ def series_text(bridge: Bridge, task: Task, course: MigrationSeries) -> str:
     if task.state.has_ended:
         return f"{what}, {_ended_text(task)}"
     parts = [tr(PHASES[task.phase]).lower()]
-    if course.passes:
-        parts = [tr("pass {number}", number=course.passes[-1].number)]
-    if len(course.rest[1]):
-        parts += _live_figures(course) if task.kind is TaskKind.LIVE_MIGRATION else _saved_figures(task, course)
+    if series.passes:
+        parts = [tr("pass {number}", number=series.passes[-1].number)]
+    if len(series.rest[1]):
+        parts += _live_figures(series) if task.kind is TaskKind.LIVE_MIGRATION else _saved_figures(task, series)
     return f"{what}, {', '.join(parts)}"
 
 
-def _live_figures(course: MigrationSeries) -> list[str]:
+def _live_figures(series: MigrationSeries) -> list[str]:
     return [
-        tr("{rest} remaining", rest=format_bytes(float(course.rest[1][-1]))),
+        tr("{rest} remaining", rest=format_bytes(float(series.rest[1][-1]))),
         tr(
             "memory changes at {dirty}, link speed {link}",
-            dirty=format_rate(float(course.dirty[1][-1])),
-            link=format_rate(float(course.link[1][-1])),
+            dirty=format_rate(float(series.dirty[1][-1])),
+            link=format_rate(float(series.link[1][-1])),
         ),
     ]
 
 
-def _saved_figures(task: Task, course: MigrationSeries) -> list[str]:
+def _saved_figures(task: Task, series: MigrationSeries) -> list[str]:
     """Return how much of the saved state was written or remains to be read, and the disk's speed."""
-    disk = tr("disk {rate}", rate=format_rate(float(course.link[1][-1])))
+    disk = tr("disk {rate}", rate=format_rate(float(series.link[1][-1])))
     match task.phase:
         case Phase.SAVING:
-            return [tr("{saved} saved", saved=format_bytes(float(course.sent[1][-1]))), disk]
+            return [tr("{saved} saved", saved=format_bytes(float(series.sent[1][-1]))), disk]
         case Phase.READING:
-            return [tr("{rest} to read", rest=format_bytes(float(course.rest[1][-1]))), disk]
+            return [tr("{rest} to read", rest=format_bytes(float(series.rest[1][-1]))), disk]
         case _:
             return []
 
@@ -344,19 +344,19 @@ class PassBar:
     """The threshold that decided whether this is a pass or the pause. 0 if unknown."""
 
 
-def bars_of(course: MigrationSeries | None, *, is_forecast: bool = False) -> tuple[PassBar, ...]:
+def bars_of(series: MigrationSeries | None, *, is_forecast: bool = False) -> tuple[PassBar, ...]:
     """Return the passes of a finished, running or forecast live migration."""
-    if course is None:
+    if series is None:
         return ()
-    bars, threshold = [], course.passes[0].threshold_bytes if course.passes else 0.0
-    for one in course.passes:
+    bars, threshold = [], series.passes[0].threshold_bytes if series.passes else 0.0
+    for one in series.passes:
         title, took = tr("Pass {number}", number=one.number), one.end_seconds - one.start_seconds
         sent = 0.0 if is_forecast else one.done
         bars.append(PassBar(title, max(one.memory_bytes, 1.0), took, sent, threshold_bytes=threshold))
         threshold = one.threshold_bytes
-    if course.blackout is not None and course.passes:
-        rest, sent = max(course.passes[-1].rest_bytes or 0.0, 1.0), 0.0 if is_forecast else 1.0
-        bars.append(PassBar(tr("Paused"), rest, course.blackout_seconds, sent, True, threshold))
+    if series.blackout is not None and series.passes:
+        rest, sent = max(series.passes[-1].rest_bytes or 0.0, 1.0), 0.0 if is_forecast else 1.0
+        bars.append(PassBar(tr("Paused"), rest, series.blackout_seconds, sent, True, threshold))
     return tuple(bars)
 
 
@@ -492,7 +492,7 @@ def stream_style(clock: Clock = Clock.LAB) -> ChartStyle:
         Quantity.SECONDS,
         (LineStyle(tr("Buffered"), ColorRole.THIRD, filled=True),),
         clock,
-        least_top=2.0,
+        min_top=2.0,
     )
 
 

@@ -47,7 +47,7 @@ class MetricsPanel(GraphPanel):
         """Draw lines with common times, in the order of the chart's styles."""
         chart.draw(Drawing(tuple((times, line) for line in lines), *self.span_shown()))
 
-    def say_when_empty(self, times: Series) -> None:
+    def explain_if_empty(self, times: Series) -> None:
         """Explain why there is no line yet. A lab that was never started has a single value."""
         if len(times) > 1:
             self.status.show_message("")
@@ -66,7 +66,7 @@ class NodePanel(MetricsPanel):
         super().__init__(bridge, tr("Graphs of {name}", name=name), parent)
         self.node = node
         self.cpu = self.add_chart(
-            ChartStyle(tr("Processor"), Quantity.SHARE, usual_lines("Used", "Hypervisor"), least_top=1.0),
+            ChartStyle(tr("Processor"), Quantity.SHARE, usual_lines("Used", "Hypervisor"), min_top=1.0),
             shows_time=False,
         )
         capacity = float(record.memory_bytes) if record is not None else 0.0
@@ -79,7 +79,7 @@ class NodePanel(MetricsPanel):
                     LineStyle(tr("Available"), ColorRole.THIRD),
                     LineStyle(tr("Reserved for host"), ColorRole.LIMIT, dashed=True),
                 ),
-                least_top=capacity,
+                min_top=capacity,
             ),
             shows_time=False,
         )
@@ -88,7 +88,7 @@ class NodePanel(MetricsPanel):
                 tr("Network"),
                 Quantity.RATE,
                 (LineStyle(tr("Sent"), ColorRole.SECOND), LineStyle(tr("Received"), ColorRole.MAIN)),
-                least_top=1e6,
+                min_top=1e6,
             )
         )
 
@@ -100,7 +100,7 @@ class NodePanel(MetricsPanel):
             return
         start, end = self.span_shown()
         times, cpu, memory, sent, received = self.history.node_series(self.node, start)
-        self.say_when_empty(times)
+        self.explain_if_empty(times)
         seen, own, _shadow = self.history.overhead_series(self.node, start)
         figures: dict[int, str | None] = {1: f"{100 * own[-1]:.1f} %" if len(own) else None}
         self.cpu.draw(Drawing(((times, cpu), (seen, own)), start, end, figures=figures))
@@ -124,7 +124,7 @@ class VmPanel(MetricsPanel):
         super().__init__(bridge, tr("Graphs of {name}", name=name), parent)
         self.vm = vm
         self.cpu = self.add_chart(
-            ChartStyle(tr("Processor"), Quantity.SHARE, usual_lines("Used", "Demand"), least_top=1.0),
+            ChartStyle(tr("Processor"), Quantity.SHARE, usual_lines("Used", "Demand"), min_top=1.0),
             shows_time=False,
         )
         self.memory = self.add_chart(
@@ -132,7 +132,7 @@ class VmPanel(MetricsPanel):
                 tr("Memory"),
                 Quantity.BYTES,
                 usual_lines("Assigned", "Demand", "Target", "Balloon"),
-                least_top=float(record.memory.settings.startup_bytes) if record is not None else 0.0,
+                min_top=float(record.memory.settings.startup_bytes) if record is not None else 0.0,
             ),
             shows_time=False,
         )
@@ -147,7 +147,7 @@ class VmPanel(MetricsPanel):
             return
         start, end = self.span_shown()
         times, cpu, wanted, memory, demand = self.history.vm_series(self.vm, start)
-        self.say_when_empty(times)
+        self.explain_if_empty(times)
         self.draw(self.cpu, times, cpu, wanted)
         seen, target, balloon = self.history.seen(StoredMetrics.VM_MEMORY, self.vm, start)
         if not record.memory.settings.dynamic:
@@ -175,8 +175,8 @@ class SummaryGraphs(MetricsPanel):
         self._column.setDirection(QBoxLayout.Direction.LeftToRight)
         self._column.setSpacing(12)
         busy, used = usual_lines("Used"), usual_lines("Used")
-        self.cpu = self.add_chart(ChartStyle(tr("Processor"), Quantity.SHARE, busy, least_top=1.0))
-        self.memory = self.add_chart(ChartStyle(tr("Memory"), Quantity.BYTES, used, least_top=1e9))
+        self.cpu = self.add_chart(ChartStyle(tr("Processor"), Quantity.SHARE, busy, min_top=1.0))
+        self.memory = self.add_chart(ChartStyle(tr("Memory"), Quantity.BYTES, used, min_top=1e9))
 
     def refresh(self) -> None:
         """Update both graphs."""
@@ -242,7 +242,7 @@ class LunsPanel(StoragePanel):
         same = [one for one in found if len(one[0]) == len(times)]
         iops, rate = (np.sum([one[row] for one in same], axis=0) if same else times for row in (1, 2))
         latency = np.max([one[3] for one in same], axis=0) if same else times
-        self.say_when_empty(times)
+        self.explain_if_empty(times)
         self.draw(self.operations, times, iops)
         self.draw(self.rate, times, rate)
         self.draw(self.latency, times, latency)
@@ -286,7 +286,7 @@ class VolumePanel(StoragePanel):
         """Update the graphs of the volume."""
         start, _ = self.span_shown()
         times, iops, direct, redirected, latency, free = self.history.seen(StoredMetrics.VOLUMES, self.volume, start)
-        self.say_when_empty(times)
+        self.explain_if_empty(times)
         self.draw(self.operations, times, iops)
         self.draw(self.rate, times, direct, redirected)
         self.draw(self.latency, times, latency)

@@ -251,11 +251,11 @@ def _saved_state(
     return saved, (np.array([blackout[0], marks[READING], blackout[1]]), np.array([size, size, 0.0]))
 
 
-def saved_after_seconds(course: MigrationSeries | None) -> float | None:
+def saved_after_seconds(series: MigrationSeries | None) -> float | None:
     """Return how long a quick migration took to save the VM's state, or None if unknown or for other kinds."""
-    if course is None or course.kind is not TaskKind.QUICK_MIGRATION or len(course.sent[0]) < 2:
+    if series is None or series.kind is not TaskKind.QUICK_MIGRATION or len(series.sent[0]) < 2:
         return None
-    return float(course.sent[0][1] - course.sent[0][0])
+    return float(series.sent[0][1] - series.sent[0][0])
 
 
 def _sent_of_passes(

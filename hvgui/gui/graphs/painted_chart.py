@@ -72,7 +72,7 @@ class PaintedChart(QWidget):
         """Return the rectangle of an item."""
         raise NotImplementedError
 
-    def words_of(self, item: Any) -> str:
+    def text_of(self, item: Any) -> str:
         """Return the text for an item."""
         raise NotImplementedError
 
@@ -124,7 +124,7 @@ class PaintedChart(QWidget):
 
     def describe(self) -> None:
         """Describe the selected item or the whole chart to screen readers."""
-        words = "" if self.current is None else self.words_of(self.current).replace("\n", ". ")
+        words = "" if self.current is None else self.text_of(self.current).replace("\n", ". ")
         self.setAccessibleDescription(words or self.summary())
 
     def reveal(self, place: QRectF, margin: int = 8) -> None:
@@ -144,7 +144,7 @@ class PaintedChart(QWidget):
         """Show a tooltip for the item under the pointer."""
         if event.type() is QEvent.Type.ToolTip and isinstance(event, QHelpEvent):
             item = self.item_at(QPointF(event.pos()))
-            QToolTip.showText(event.globalPos(), "" if item is None else self.words_of(item), self)
+            QToolTip.showText(event.globalPos(), "" if item is None else self.text_of(item), self)
             return True
         return super().event(event)
 

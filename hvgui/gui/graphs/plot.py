@@ -293,7 +293,7 @@ class ChartStyle:
     quantity: Quantity
     lines: tuple[LineStyle, ...]
     clock: Clock = Clock.LAB
-    least_top: float = 0.0
+    min_top: float = 0.0
     """The minimum upper end of the axis."""
 
 

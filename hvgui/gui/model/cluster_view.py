@@ -220,7 +220,7 @@ class ClusterView(QObject):
         for vm in changes.removed_vms:
             self._new.removed_vms.add(vm)
             self._new.vms.discard(vm)
-            self._tell_twins(self._seen.pop(vm, None), None)
+            self._update_duplicates(self._seen.pop(vm, None), None)
             self._haystacks.pop(vm, None)
             if vm in self._state_of:
                 self.states[self._state_of.pop(vm)] -= 1
@@ -299,7 +299,7 @@ class ClusterView(QObject):
             self._new.metrics = True
             return
         self._new.vms.add(vm.id)
-        self._tell_twins(before, vm)
+        self._update_duplicates(before, vm)
         state = self._state_of.get(vm.id)
         if state is not vm.state:
             if state is not None:
@@ -317,7 +317,7 @@ class ClusterView(QObject):
             self._running.add(vm.id)
             self.running_since_ns[vm.id] = self.bridge.time_ns
 
-    def _tell_twins(self, before: VirtualMachine | None, after: VirtualMachine | None) -> None:
+    def _update_duplicates(self, before: VirtualMachine | None, after: VirtualMachine | None) -> None:
         """Update conflicts: the state of one copy of an installation affects the others."""
         for vm in (before, after):
             if vm is not None and vm.guest.identity:

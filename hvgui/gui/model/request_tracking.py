@@ -71,7 +71,7 @@ class RequestTracker(QObject):
         """Tasks that finished before the answer to their request arrived."""
         bridge.tasks_ended.connect(self._take_ended)
         bridge.frame_arrived.connect(self._look)
-        bridge.answered.connect(self._tell_answered)
+        bridge.answered.connect(self._emit_answered)
         bridge.world_replaced.connect(self._take_world)
 
     @property
@@ -105,7 +105,7 @@ class RequestTracker(QObject):
         if isValid(self._bridge):
             self._bridge.tasks_ended.disconnect(self._take_ended)
             self._bridge.frame_arrived.disconnect(self._look)
-            self._bridge.answered.disconnect(self._tell_answered)
+            self._bridge.answered.disconnect(self._emit_answered)
             self._bridge.world_replaced.disconnect(self._take_world)
 
     def _begun(self, run: TrackedRequest) -> None:
@@ -120,7 +120,7 @@ class RequestTracker(QObject):
             self._begun(run)
         self._was_answered = True
 
-    def _tell_answered(self) -> None:
+    def _emit_answered(self) -> None:
         """Report all answers of a tick together."""
         if self._was_answered:
             self._was_answered = False

@@ -64,7 +64,7 @@ class UndoController(QObject):
         self._busy_soon.setObjectName("past is busy")
         self._busy_soon.setSingleShot(True)
         self._busy_soon.setInterval(BUSY_AFTER_MS)
-        self._busy_soon.timeout.connect(self._say_busy)
+        self._busy_soon.timeout.connect(self._update_busy)
         bridge.timeline_changed.connect(self._take_timeline)
 
     # Current state
@@ -216,7 +216,7 @@ class UndoController(QObject):
         if not self._busy and not self._busy_soon.isActive():
             self._busy_soon.start()
 
-    def _say_busy(self) -> None:
+    def _update_busy(self) -> None:
         if self._aim_ns is not None:
             self._busy = tr("Loading {moment}...", moment=format_clock(self._aim_ns))
         elif self._asked:

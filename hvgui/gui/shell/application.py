@@ -108,7 +108,7 @@ class Application(QObject):
         self.session: Session | None = None
         self.bridge: Bridge | None = None
         self._argument: str | None = None
-        self._wish = WhatToOpen()
+        self._wanted = WhatToOpen()
         self._opener = Opener(self)
         self._collector = GarbageCollector(self)
         self._unsaved = UnsavedLab(self)
@@ -116,15 +116,15 @@ class Application(QObject):
         self._opener.opened.connect(self._take)
         self._opener.table_found.connect(self._plan_for_table)
         self._opener.reads.connect(self.window.opening_page.show_part)
-        self._opener.failed.connect(self._say_failed)
-        self.window.services.wished.connect(self.open)
-        self.window.services.save_wished.connect(self._save_as)
+        self._opener.failed.connect(self._show_failure)
+        self.window.services.open_requested.connect(self.open)
+        self.window.services.save_requested.connect(self._save_as)
         self.window.opening_page.cancelled.connect(self._cancel)
         self._follow_first_page(self.window.opening_page.first)
         self.window.closed.connect(self._window_closed)
-        self.window.engine_crashed.connect(self._say_engine_crash)
-        self.window.services.report_wished.connect(self.show_report)
-        self.faults.told.connect(self._say_fault)
+        self.window.engine_crashed.connect(self._show_engine_crash)
+        self.window.services.report_requested.connect(self.show_report)
+        self.faults.told.connect(self._show_error)
         application.screenAdded.connect(forget_icons)
         application.aboutToQuit.connect(forget_icons)
         if isinstance(application, QtApplication):
@@ -151,13 +151,13 @@ class Application(QObject):
         self.window.show_opening(self._argument)
         QTimer.singleShot(0, self, self._open_argument)
 
-    def open(self, wish: WhatToOpen) -> None:
+    def open(self, wanted: WhatToOpen) -> None:
         """Open something else. The current lab stays open until the new one is ready."""
-        if self._unsaved.asks_first(partial(self.open, wish)):
+        if self._unsaved.asks_first(partial(self.open, wanted)):
             return
-        self._wish = wish
-        self.window.show_opening(wish.title)
-        self._opener.open(wish)
+        self._wanted = wanted
+        self.window.show_opening(wanted.title)
+        self._opener.open(wanted)
 
     def end(self, _signal: int, _frame: FrameType | None) -> None:
         """Close the window after Ctrl+C in the terminal or when the system shuts down."""
@@ -194,7 +194,7 @@ class Application(QObject):
         session.start()
         self.window.show_lab(bridge)
         bridge.start()
-        path = self._wish.path
+        path = self._wanted.path
         if path is None or path.suffix.lower() != LAB_SUFFIX:
             # A new lab starts running. A saved one stays paused until the user continues.
             session.play()
@@ -202,7 +202,7 @@ class Application(QObject):
             path = session.path
         remember_file(str(path))
         self._remember_size()
-        if self._wish.sample:
+        if self._wanted.sample:
             self.window.things_to_try.begin()
         if opened.findings:
             self._show_findings(opened)
@@ -216,16 +216,16 @@ class Application(QObject):
     def _show_findings(self, opened: Opened) -> None:
         from hvgui.gui.shell.help.text_dialogs import FindingsDialog  # noqa: PLC0415  not before it is wanted
 
-        FindingsDialog(self._wish.title, opened.findings, self.window).open()
+        FindingsDialog(self._wanted.title, opened.findings, self.window).open()
 
-    def _say_failed(self, failure: OpeningFailure) -> None:
+    def _show_failure(self, failure: OpeningFailure) -> None:
         self._back()
-        if self._wish.path is not None and failure.is_damaged:
-            self.window.services.offer_recovery(self._wish.path, failure.sentence)
+        if self._wanted.path is not None and failure.is_damaged:
+            self.window.services.offer_recovery(self._wanted.path, failure.sentence)
         else:
             self.window.show_message(failure.sentence, "bad")
 
-    def _say_fault(self, sentence: str) -> None:
+    def _show_error(self, sentence: str) -> None:
         self.window.show_message(sentence, "bad")
         self.show_report()
 
@@ -253,7 +253,7 @@ class Application(QObject):
         newest = panes.events.model.latest(_REPORTED_EVENTS) if panes is not None else ()
         return tuple(f"{format_clock(event.time_ns)} {event.code}: {event.message}" for event in newest)
 
-    def _say_engine_crash(self, sentence: str) -> None:
+    def _show_engine_crash(self, sentence: str) -> None:
         """Report a failure of the simulation thread. Its trace is in the file that the message names."""
         self.faults.traces.append(sentence)
         self.show_report()

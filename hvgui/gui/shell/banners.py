@@ -191,7 +191,7 @@ class WindowBand(QWidget):
             column.addWidget(row)
         self.hide()
 
-    def say_reading_only(self, is_read_only: bool) -> None:
+    def show_read_only(self, is_read_only: bool) -> None:
         """Show whether the lab is read-only."""
         words = tr(
             "This lab is read-only, because it is open in another window or its folder can't be written. Your "
@@ -200,12 +200,12 @@ class WindowBand(QWidget):
         self.reading.show_message(words if is_read_only else "")
         self._show()
 
-    def say_not_kept(self, sentence: str) -> None:
+    def show_save_error(self, sentence: str) -> None:
         """Show why the lab can't be saved, or hide the row if it can."""
         self.failure.show_message(sentence)
         self._show()
 
-    def say_chaos(self, chaos: str) -> None:
+    def show_random_failures(self, chaos: str) -> None:
         """Show which random failures are on, or hide the row."""
         if chaos != self.chaos.text:
             self.chaos.show_message(chaos)

@@ -25,7 +25,7 @@ _MIDDLE_EVERY = 10
 _FULL_EVERY = 120
 _FEW_OBJECTS = 700
 """Fewer new objects than this aren't worth a collection. Python's own collector waits for at least as many."""
-_TELL_MS = 250
+_REPORT_MS = 250
 _TRACES = 8
 
 FILE_BYTES = 1_000_000
@@ -103,13 +103,13 @@ class ErrorReporter(QObject):
         self._heard: deque[str] = deque()
         self.traces: deque[str] = deque(maxlen=_TRACES)
         """The traces, the newest last."""
-        self._timer = SleepingTimer("faults", _TELL_MS, self, self.tell)
+        self._timer = SleepingTimer("faults", _REPORT_MS, self, self.report)
         self._timer.start()
         self._hooks = (sys.excepthook, threading.excepthook)
         sys.excepthook = self._hear
         threading.excepthook = self._hear_thread
 
-    def tell(self) -> None:
+    def report(self) -> None:
         """Report the collected errors."""
         while self._heard:
             self.told.emit(self._heard.popleft())

@@ -77,8 +77,8 @@ class MainWindow(QMainWindow):
         self._stack = QStackedWidget(self)
         self._stack.addWidget(self.opening_page)
         self._lay_out()
-        self._judge_soon = soon("judge commands", self, self._judge)
-        self._judged_pace = (False, 1.0)
+        self._update_commands_soon = soon("update commands", self, self._update_commands)
+        self._checked_pace = (False, 1.0)
         self.time_row.speed_wanted.connect(self._set_speed)
         theme.changed.connect(self._redress)
         self._redress(theme.colours)
@@ -135,7 +135,7 @@ class MainWindow(QMainWindow):
         panes.cluster_view.refreshed.connect(self._follow)
         bridge.frame_arrived.connect(self._show_frame)
         bridge.pace_changed.connect(self._show_pace)
-        bridge.request_refused.connect(self._say_refused)
+        bridge.request_refused.connect(self._show_refusal)
         bridge.request_accepted.connect(self._note_sent)
         bridge.events_arrived.connect(self._look_for_crash)
         bridge.cluster_changed.connect(self._forget_gone)
@@ -165,7 +165,7 @@ class MainWindow(QMainWindow):
         self.context.bridge = self.context.cluster_view = self.context.past = None
         self.context.refs = ()
         self.setWindowTitle("hvgui")
-        self._judge_soon.start()
+        self._update_commands_soon.start()
 
     # Messages
 
@@ -180,10 +180,10 @@ class MainWindow(QMainWindow):
         """Show whether the lab is read-only, or can be saved again."""
         bridge = self.context.bridge
         if bridge is not None:
-            self.band.say_reading_only(bridge.session.is_read_only)
+            self.band.show_read_only(bridge.session.is_read_only)
             if bridge.session.notice:
                 self.show_message(bridge.session.notice, "warning")
-            self.band.say_not_kept("")
+            self.band.show_save_error("")
         if self.panes is not None:
             # The cluster's Summary tab shows the lab's file.
             self.panes.details.refresh()
@@ -216,7 +216,7 @@ class MainWindow(QMainWindow):
 
     def closeEvent(self, event: QCloseEvent) -> None:
         """Save the state of the window."""
-        self._judge_soon.stop()
+        self._update_commands_soon.stop()
         remember("window/geometry", self.saveGeometry())
         if self.panes is not None:
             self.panes.keep_settings()
@@ -266,7 +266,7 @@ class MainWindow(QMainWindow):
         # Immediately, because a shortcut may follow before the next turn of the event loop.
         self.registry.refresh()
         if self.panes is not None:
-            self.panes.details.disks.judge(self.context, self.panes.details.ref)
+            self.panes.details.disks.update_buttons(self.context, self.panes.details.ref)
 
     def _follow(self, refresh: Refresh) -> None:
         bridge, panes = self.context.bridge, self.panes
@@ -274,10 +274,10 @@ class MainWindow(QMainWindow):
             return
         self._choose_what_is_there()
         if refresh.vms or refresh.nodes or refresh.things or refresh.ended_tasks:
-            self.registry.judge.look_at(refresh.vms)
-            self._judge_soon.start()
+            self.registry.checker.look_at(refresh.vms)
+            self._update_commands_soon.start()
         if refresh.things or refresh.replaced:
-            self.band.say_chaos(band_text(bridge.cluster))
+            self.band.show_random_failures(band_text(bridge.cluster))
 
     def _forget_gone(self, changes: Changes) -> None:
         """Forget deleted VMs and disks immediately, so that no command is checked for them."""
@@ -289,14 +289,14 @@ class MainWindow(QMainWindow):
         there = existing_refs(context.cluster, context.refs)
         if len(there) != len(context.refs):
             context.refs = there
-            self._judge_soon.start()
+            self._update_commands_soon.start()
 
-    def _judge(self) -> None:
+    def _update_commands(self) -> None:
         self.registry.refresh()
         self.things_to_try.refresh()
         if self.panes is not None:
-            self.panes.page.judge_soon(self.context)
-            self.panes.details.disks.judge(self.context, self.panes.details.ref)
+            self.panes.page.update_commands_soon(self.context)
+            self.panes.details.disks.update_buttons(self.context, self.panes.details.ref)
 
     def _show_frame(self, frame: Frame) -> None:
         self.time_row.show_clock(frame.time_ns)
@@ -304,19 +304,19 @@ class MainWindow(QMainWindow):
     def _show_pace(self, pace: Pace) -> None:
         self.time_row.show_pace(pace)
         # The measured speed changes with every frame. Commands only depend on the selected one.
-        if (pace.playing, pace.wanted_speed) != self._judged_pace:
-            self._judged_pace = (pace.playing, pace.wanted_speed)
-            self._judge_soon.start()
+        if (pace.playing, pace.wanted_speed) != self._checked_pace:
+            self._checked_pace = (pace.playing, pace.wanted_speed)
+            self._update_commands_soon.start()
 
     def _set_speed(self, speed: float) -> None:
         set_speed(self.context, speed)
 
-    def _say_refused(self, refusal: Refusal) -> None:
+    def _show_refusal(self, refusal: Refusal) -> None:
         self._warn(f"{refusal.submission.title}: {' '.join(refusal.sentences)}")
 
     def _note_sent(self, submission: Submission) -> None:
         self.context.sent_powershell.append(submission.powershell)
-        self._judge_soon.start()
+        self._update_commands_soon.start()
 
     def _look_for_crash(self, events: tuple[Event, ...]) -> None:
         for event in events:
@@ -324,7 +324,7 @@ class MainWindow(QMainWindow):
                 self.show_message(event.message, "bad")
                 self.engine_crashed.emit(event.message)
             elif event.level is Level.ERROR and event.code == "lab-file":
-                self.band.say_not_kept(event.message)
+                self.band.show_save_error(event.message)
 
     def _show_past(self) -> None:
         """Show in the title and the time row whether the past is shown."""
@@ -338,7 +338,7 @@ class MainWindow(QMainWindow):
             title = tr("{lab} at {moment} (the past) - hvgui", lab=bridge.name, moment=format_clock(moment))
         self.setWindowTitle(title)
         self.time_row.enable(moment is None, past.reason)
-        self._judge_soon.start()
+        self._update_commands_soon.start()
 
     # Commands
 
@@ -348,7 +348,7 @@ class MainWindow(QMainWindow):
         what, vm, snapshot = asked
         if what == "choose":
             self.context.snapshot = (vm, snapshot)
-            self._judge()
+            self._update_commands()
         else:
             open_snapshot_dialog(what, vm, snapshot, self.context)
 
@@ -384,21 +384,21 @@ class MainWindow(QMainWindow):
     def _give_on(self, command: Command, refs: tuple[Ref, ...]) -> None:
         """Run a command on objects that aren't selected."""
         before, self.context.refs = self.context.refs, refs
-        self.registry.judge.renew()
-        said = self.registry.judge.verdict(command)
+        self.registry.checker.renew()
+        said = self.registry.checker.verdict(command)
         if said.enabled:
             self.registry.give(command)
         else:
             self.show_message(said.reason, "warning")
         self.context.refs = before
-        self._judge_soon.start()
+        self._update_commands_soon.start()
 
     def _redress(self, _colours: Colors) -> None:
         self.registry.dress()
         self.time_row.redraw()
         self.band.redraw()
         self.opening_page.first.redraw()
-        self._judge()
+        self._update_commands()
         if self.panes is not None:
             self.panes.redraw()
 

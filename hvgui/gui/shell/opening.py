@@ -108,7 +108,7 @@ def what_to_open(argument: str | None) -> WhatToOpen:
     return WhatToOpen(path=Path(argument))
 
 
-def open_lab(wish: WhatToOpen, on_part: Callable[[str], None]) -> Opened | TableFound:
+def open_lab(wanted: WhatToOpen, on_part: Callable[[str], None]) -> Opened | TableFound:
     """Open a lab, on any thread. Raises an error whose text can be shown to users.
 
     `on_part` is called with each part of a long file that is read, and may raise StoppedError to cancel.
@@ -119,17 +119,17 @@ def open_lab(wish: WhatToOpen, on_part: Callable[[str], None]) -> Opened | Table
     from hvgui.exchange.tables.sizing import build_sized_lab  # noqa: PLC0415
     from hvgui.lab.running.session import Session  # noqa: PLC0415
 
-    if wish.path is not None:
-        found = _open_file(wish.path, wish.like, on_part)
-        if wish.arrangement and isinstance(found, Opened):
-            found.session.keep_arrangement(wish.arrangement)
+    if wanted.path is not None:
+        found = _open_file(wanted.path, wanted.like, on_part)
+        if wanted.arrangement and isinstance(found, Opened):
+            found.session.keep_arrangement(wanted.arrangement)
         return found
-    if wish.plan is not None:
-        return Opened(Session.new(build_lab_cluster(wish.plan), seed=wish.plan.seed, name=wish.plan.cluster))
-    if wish.sizing is not None:
-        lab = build_sized_lab(*wish.sizing)
+    if wanted.plan is not None:
+        return Opened(Session.new(build_lab_cluster(wanted.plan), seed=wanted.plan.seed, name=wanted.plan.cluster))
+    if wanted.sizing is not None:
+        lab = build_sized_lab(*wanted.sizing)
         return Opened(Session.new(lab.record, name=lab.record.name), lab.findings)
-    return Opened(Session.new(sample(wish.sample), name=tr(sample_title(wish.sample))))
+    return Opened(Session.new(sample(wanted.sample), name=tr(sample_title(wanted.sample))))
 
 
 def _open_file(path: Path, like: ClusterRecord | None, on_part: Callable[[str], None]) -> Opened | TableFound:
@@ -166,7 +166,7 @@ class Opener(QObject):
 
     def __init__(self, parent: QObject | None = None) -> None:
         super().__init__(parent)
-        self._work = BackgroundWork(self, "opener", most_news=1, poll_ms=_POLL_MS)
+        self._work = BackgroundWork(self, "opener", max_news=1, poll_ms=_POLL_MS)
         self._work.heard.connect(self.reads.emit)
         self._work.succeeded.connect(self._succeeded)
         self._work.raised.connect(self._raised)
@@ -176,10 +176,10 @@ class Opener(QObject):
         """Whether something is being opened."""
         return self._work.is_busy
 
-    def open(self, wish: WhatToOpen) -> None:
+    def open(self, wanted: WhatToOpen) -> None:
         """Start opening and cancel the previous operation."""
         self.cancel()
-        self._work.begin_work(lambda channel: open_lab(wish, channel.tell))
+        self._work.begin_work(lambda channel: open_lab(wanted, channel.report))
 
     def cancel(self) -> None:
         """Cancel opening."""

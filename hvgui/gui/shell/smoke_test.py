@@ -40,24 +40,24 @@ class SmokeError(Exception):
     """A step failed. The text says why."""
 
 
-def run_smoke(tell: Callable[[str], None]) -> str:
+def run_smoke(log: Callable[[str], None]) -> str:
     """Run the test and report each step. Return an empty string, or a sentence about the failure."""
     before = qInstallMessageHandler(_pass_on)
     try:
         with tempfile.TemporaryDirectory(prefix="hvgui-smoke-", ignore_cleanup_errors=True) as folder:
-            return _played(Path(folder), tell)
+            return _played(Path(folder), log)
     finally:
         qInstallMessageHandler(before)
 
 
-def _played(folder: Path, tell: Callable[[str], None]) -> str:
+def _played(folder: Path, log: Callable[[str], None]) -> str:
     QSettings.setPath(QSettings.Format.IniFormat, QSettings.Scope.UserScope, str(folder))
     application = QApplication.instance()
     if not isinstance(application, QApplication):
         application = QApplication(sys.argv[:1])
     prepare(application)
     app = Application(application)
-    tale = SmokeScenario(app, folder / f"smoke{LAB_SUFFIX}", tell)
+    tale = SmokeScenario(app, folder / f"smoke{LAB_SUFFIX}", log)
     tale.begin()
     application.exec()
     app.window.close()
@@ -68,12 +68,12 @@ def _played(folder: Path, tell: Callable[[str], None]) -> str:
 class SmokeScenario(QObject):
     """Goes from step to step on a timer while the window handles its events."""
 
-    def __init__(self, app: Application, lab: Path, tell: Callable[[str], None]) -> None:
+    def __init__(self, app: Application, lab: Path, log: Callable[[str], None]) -> None:
         super().__init__()
         self.trouble = ""
         self._app = app
         self._lab = lab
-        self._tell = tell
+        self._log = log
         self._is_painted = False
         self._steps = self._story()
         self._waited_for: Step = ("", lambda: True)
@@ -103,11 +103,11 @@ class SmokeScenario(QObject):
         window = self._app.window
         window.show()
         yield "the window to appear", lambda: self._is_painted
-        self._tell("The window was painted.")
+        self._log("The window was painted.")
         Session.new(sample(DEFAULT_SAMPLE), path=self._lab, name=DEFAULT_SAMPLE).close()
         self._app.open_first(str(self._lab))
         yield f"the sample {DEFAULT_SAMPLE} to open", lambda: window.panes is not None
-        self._tell(f"The sample {DEFAULT_SAMPLE} was opened.")
+        self._log(f"The sample {DEFAULT_SAMPLE} was opened.")
         yield from self._migration()
 
     def _migration(self) -> Iterator[Step]:
@@ -127,13 +127,13 @@ class SmokeScenario(QObject):
         yield f"a forecast for {name}", lambda: bool(page.startable()) and page.startable()[0].forecast is not None
         if not bridge.session.forecasts_in_processes:
             raise SmokeError("Forecasts don't run in a separate process, because none can be started on this computer.")
-        self._tell(f"The forecast for {name} came from a separate process.")
+        self._log(f"The forecast for {name} came from a separate process.")
         dialog.migrate_button.click()
         bridge.session.set_speed(AS_FAST_AS_POSSIBLE)
         bridge.session.play()
         yield f"{name} to arrive", lambda: dialog.runs is not None and dialog.runs.are_over
         for run in dialog.runs.runs if dialog.runs is not None else ():
-            self._tell(self._arrived(run))
+            self._log(self._arrived(run))
         yield "its graph", lambda: dialog.graphs.memory.is_open
         dialog.close()
 

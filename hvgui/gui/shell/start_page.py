@@ -462,9 +462,9 @@ class OpeningPage(QWidget):
     def _tick(self) -> None:
         spent = time.monotonic() - self._began
         words = tr("Reading {part}...", part=self._part) if self._part else tr("Loading the cluster...")
-        self._say(f"{words} {format_seconds(round(spent))}" if spent >= 1 else words)
+        self._show_message(f"{words} {format_seconds(round(spent))}" if spent >= 1 else words)
 
-    def _say(self, text: str) -> None:
+    def _show_message(self, text: str) -> None:
         """Set the text, and the height that a wrapped label needs in a card of fixed width."""
         self._words.setText(text)
         self._words.setFixedHeight(self._words.heightForWidth(_WIDTH - 2 * _MARGIN))

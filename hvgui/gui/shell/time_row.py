@@ -46,7 +46,7 @@ class TimeRow(QWidget):
         self._busy_tick = QTimer(self)
         self._busy_tick.setObjectName("timeline busy")
         self._busy_tick.setInterval(_TICK_MS)
-        self._busy_tick.timeout.connect(self._say)
+        self._busy_tick.timeout.connect(self._update_controls)
         self._play = self._button("play")
         self._play.clicked.connect(registry.actions["time.play"].trigger)
         self._step = self._button("step")
@@ -130,9 +130,9 @@ class TimeRow(QWidget):
         self._past = past
         self.strip = TimelineStrip(past, self)
         self._row.insertWidget(self._row.count() - 1, self.strip, 1)
-        past.changed.connect(self._say)
-        self.strip.released.connect(self._say)
-        self._say()
+        past.changed.connect(self._update_controls)
+        self.strip.released.connect(self._update_controls)
+        self._update_controls()
 
     def end(self) -> None:
         """Remove the lab."""
@@ -168,7 +168,7 @@ class TimeRow(QWidget):
     def _is_dragged(self) -> bool:
         return self.strip is not None and self.strip.is_dragged
 
-    def _say(self) -> None:
+    def _update_controls(self) -> None:
         """Show the controls of the present, the moment that is shown, or the operation in progress."""
         past = self._past
         if past is None:
@@ -183,7 +183,7 @@ class TimeRow(QWidget):
         if self._is_dragged:
             # Swapping the controls would resize the timeline and put a different moment under the pointer.
             if is_looking:
-                self._words.setText(self._looking_words(past, name, current))
+                self._words.setText(self._looking_text(past, name, current))
             return
         for widget in self._present:
             widget.setVisible(not (is_busy or is_looking) and (widget is not self._reached or bool(widget.text())))
@@ -198,11 +198,11 @@ class TimeRow(QWidget):
         self._words.setProperty("tone", "warning" if is_looking else "")
         self._words.style().unpolish(self._words)
         self._words.style().polish(self._words)
-        self._words.setText(self._busy_words(past) if is_busy else self._looking_words(past, name, current))
+        self._words.setText(self._busy_text(past) if is_busy else self._looking_text(past, name, current))
         if not is_busy:
             self._busy_tick.stop()
 
-    def _looking_words(self, past: UndoController, name: str, current: str) -> str:
+    def _looking_text(self, past: UndoController, name: str, current: str) -> str:
         timeline = past.timeline
         moment = timeline.looking_at_ns if timeline is not None else None
         if timeline is None or moment is None:
@@ -219,7 +219,7 @@ class TimeRow(QWidget):
             return tr("Looking at {moment} in {branch}", moment=clock, branch=name)
         return tr("Looking at {moment}", moment=clock)
 
-    def _busy_words(self, past: UndoController) -> str:
+    def _busy_text(self, past: UndoController) -> str:
         """Describe the operation in progress with its progress or duration."""
         if not self._busy_tick.isActive():
             self._began.start()

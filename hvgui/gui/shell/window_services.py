@@ -36,11 +36,11 @@ if TYPE_CHECKING:
 class WindowServices(QObject):
     """Belongs to the main window."""
 
-    wished = Signal(object)
+    open_requested = Signal(object)
     """Emitted with what to open."""
-    save_wished = Signal(object)
+    save_requested = Signal(object)
     """Emitted with the path to save the lab to."""
-    report_wished = Signal()
+    report_requested = Signal()
     """Emitted to show the problem report."""
 
     def __init__(self, window: MainWindow, theme: Theme) -> None:
@@ -67,17 +67,17 @@ class WindowServices(QObject):
             self.import_vm(path, None)
             return
         remember("folder", str(Path(path).parent))
-        self.wished.emit(WhatToOpen(path=Path(path)))
+        self.open_requested.emit(WhatToOpen(path=Path(path)))
 
     def open_newer(self, path: str, lab: ClusterRecord) -> None:
         """Create a lab from an inventory, with the given lab's policies and notes and the open lab's folders."""
         bridge = self._window.context.bridge
         arrangement = "" if bridge is None else bridge.session.arrangement
-        self.wished.emit(WhatToOpen(path=Path(path), like=lab, arrangement=arrangement))
+        self.open_requested.emit(WhatToOpen(path=Path(path), like=lab, arrangement=arrangement))
 
     def open_sample(self, name: str) -> None:
         """Create a lab from a sample."""
-        self.wished.emit(WhatToOpen(sample=name))
+        self.open_requested.emit(WhatToOpen(sample=name))
 
     def create_lab(self) -> None:
         """Open the wizard that creates a lab. The current lab stays open until the new one is ready."""
@@ -92,7 +92,7 @@ class WindowServices(QObject):
         wizard.activateWindow()
 
     def _create(self, plan: LabPlan) -> None:
-        self.wished.emit(WhatToOpen(plan=plan))
+        self.open_requested.emit(WhatToOpen(plan=plan))
 
     def read_cluster(self) -> None:
         """Ask for the name of a real cluster and read it."""
@@ -111,12 +111,12 @@ class WindowServices(QObject):
         wizard.show()
 
     def _create_planned(self, listed: ListedInventory, plan: SizingPlan) -> None:
-        self.wished.emit(WhatToOpen(sizing=(listed, plan)))
+        self.open_requested.emit(WhatToOpen(sizing=(listed, plan)))
 
     def save_as_dialog(self) -> None:
         """Ask for a file name and save the lab there."""
         kinds = (tr("Labs (*.hvlab)"),)
-        ask_new_file(self._window, tr("Save lab as"), kinds, lambda path: self.save_wished.emit(Path(path)))
+        ask_new_file(self._window, tr("Save lab as"), kinds, lambda path: self.save_requested.emit(Path(path)))
 
     def recover_dialog(self) -> None:
         """Ask for a damaged lab."""
@@ -214,7 +214,7 @@ class WindowServices(QObject):
 
     def show_report(self) -> None:
         """Show the problem report."""
-        self.report_wished.emit()
+        self.report_requested.emit()
 
     def panes(self) -> tuple[tuple[str, str, bool], ...]:
         """Return the panes that can be hidden: ID, title, and whether they are visible."""

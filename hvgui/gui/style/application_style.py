@@ -103,7 +103,7 @@ class TypedNumber(QObject):
         line.textEdited.connect(self._typed)
         field.editingFinished.connect(self._end)
         _application().aboutToQuit.connect(self._end)
-        line.inputRejected.connect(self._say_range)
+        line.inputRejected.connect(self._show_range)
 
     def eventFilter(self, watched: QObject, event: QEvent) -> bool:
         """Complete the number before any other action of the user."""
@@ -130,9 +130,9 @@ class TypedNumber(QObject):
             self._line.textChanged.emit(self._line.text())
             self._field.setKeyboardTracking(False)
         elif self._field.hasFocus():
-            self._say_range()
+            self._show_range()
 
-    def _say_range(self) -> None:
+    def _show_range(self) -> None:
         """Show the valid range below the field if the number is too small or can't get another digit."""
         field = self._field
         if isinstance(field, QSpinBox | QDoubleSpinBox):

@@ -7,7 +7,7 @@ from hvgui.cluster.rules.switches import vms_on_switch
 from hvgui.cluster.values.units import format_link_speed
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.network import (
-    KIND_WORDS,
+    KIND_TEXTS,
     connections_of,
     lacking_nodes,
     link_look,
@@ -137,7 +137,7 @@ SWITCH_TABLE = TableKind(
             order=name_key,
             icon=lambda view, switch: ("switch", switch_tint(view.cluster, switch_ref(switch.name))),
         ),
-        Column("kind", "Type", lambda _, switch: tr(KIND_WORDS[switch.kind]), 10),
+        Column("kind", "Type", lambda _, switch: tr(KIND_TEXTS[switch.kind]), 10),
         Column("network", "Network", _network, 18),
         Column(
             "nodes",

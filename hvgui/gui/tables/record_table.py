@@ -82,11 +82,11 @@ class RecordTable(TableModel):
         if self._may_rearrange(refresh):
             self.rearrange()
         if refresh.things or refresh.nodes:
-            self.tell_all()
+            self.notify_all()
             return
-        self.tell(number for vm in refresh.vms if (number := self.row_of(vm_ref(vm))) is not None)
+        self.notify_rows(number for vm in refresh.vms if (number := self.row_of(vm_ref(vm))) is not None)
         if refresh.metrics and self._live is not None:
-            self.tell_all(*self._live)
+            self.notify_all(*self._live)
 
     def _may_rearrange(self, refresh: Refresh) -> bool:
         """Return whether rows may have been added, removed or moved."""

@@ -115,7 +115,7 @@ class TableModel(QAbstractTableModel):
         numbers = {number: row for key, row in changed.items() if (number := self.row_of(key)) is not None}
         for number, row in numbers.items():
             self._rows[number] = row
-        self.tell(numbers)
+        self.notify_rows(numbers)
         if self._sorted_by is not None:
             self.rearrange()
 
@@ -126,16 +126,16 @@ class TableModel(QAbstractTableModel):
             self._filter = text
             self.rearrange()
 
-    def tell(self, numbers: Iterable[int], first: int = 0, last: int = -1) -> None:
+    def notify_rows(self, numbers: Iterable[int], first: int = 0, last: int = -1) -> None:
         """Notify the views about changed rows and columns."""
         ones = list(numbers)
         if ones:
             end = self.index(max(ones), last % len(self.columns))
             self.dataChanged.emit(self.index(min(ones), first), end)
 
-    def tell_all(self, first: int = 0, last: int = -1) -> None:
+    def notify_all(self, first: int = 0, last: int = -1) -> None:
         """Notify the views that all rows have changed."""
-        self.tell((0, len(self._rows) - 1) if self._rows else (), first, last)
+        self.notify_rows((0, len(self._rows) - 1) if self._rows else (), first, last)
 
     # Searching
 

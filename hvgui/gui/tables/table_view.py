@@ -87,14 +87,14 @@ class TableView(QTreeView):
         self.copy_action.triggered.connect(self.copy)
         self.addAction(self.copy_action)
         self._told: frozenset[Hashable] = frozenset()
-        self.selectionModel().selectionChanged.connect(self._tell_chosen)
+        self.selectionModel().selectionChanged.connect(self._emit_chosen)
         # Qt keeps rows selected that a filter hides, without a signal. Commands must not act on hidden objects.
-        model.layoutChanged.connect(self._tell_chosen)
-        model.modelReset.connect(self._tell_chosen)
+        model.layoutChanged.connect(self._emit_chosen)
+        model.modelReset.connect(self._emit_chosen)
         model.layoutChanged.connect(self._use_room)
         model.modelReset.connect(self._use_room)
-        self.activated.connect(self._tell_opened)
-        self.clicked.connect(self._tell_pressed)
+        self.activated.connect(self._emit_opened)
+        self.clicked.connect(self._emit_pressed)
 
     # Selection
 
@@ -178,19 +178,19 @@ class TableView(QTreeView):
             painter.setPen(self.palette().placeholderText().color())
             painter.drawText(self.viewport().rect().adjusted(20, 20, -20, -20), _NOTHING_STANDS, self._model.nothing)
 
-    def _tell_chosen(self) -> None:
+    def _emit_chosen(self) -> None:
         rows = self.chosen_rows()
         keys = frozenset(self._model.keys_of(rows))
         if keys != self._told:
             self._told = keys
             self.chosen.emit(rows)
 
-    def _tell_opened(self, index: QModelIndex) -> None:
+    def _emit_opened(self, index: QModelIndex) -> None:
         row = self._model.row_at(index)
         if row is not None:
             self.opened.emit(row)
 
-    def _tell_pressed(self, index: QModelIndex) -> None:
+    def _emit_pressed(self, index: QModelIndex) -> None:
         row = self._model.row_at(index)
         if row is not None and self._model.columns[index.column()].is_link and index.data():
             self.pressed_link.emit(row)
@@ -367,26 +367,26 @@ class ListTools(QWidget):
         self.search.setFixedWidth(_FILTER_LETTERS * self.search.fontMetrics().averageCharWidth() + 24)
         self.row = hbox(self.news, self.search, margins=(0, 3, 0, 3), spacing=8)
         self.setLayout(self.row)
-        model.waiting_changed.connect(self._say_waiting)
+        model.waiting_changed.connect(self._show_waiting)
         view.viewport().installEventFilter(self)
-        view.verticalScrollBar().valueChanged.connect(self._judge)
+        view.verticalScrollBar().valueChanged.connect(self._update_hold)
 
     def show_newest(self) -> None:
         """Scroll to the top and show the new rows."""
         self._is_pointed_at = False
         self._view.scrollToTop()
-        self._judge()
+        self._update_hold()
 
     def eventFilter(self, watched: QObject, event: QEvent) -> bool:
         """Notice when the mouse enters or leaves the list."""
         if event.type() in (QEvent.Type.Enter, QEvent.Type.Leave):
             self._is_pointed_at = event.type() is QEvent.Type.Enter
-            self._judge()
+            self._update_hold()
         return super().eventFilter(watched, event)
 
-    def _judge(self, _value: int = 0) -> None:
+    def _update_hold(self, _value: int = 0) -> None:
         self._model.hold(self._is_pointed_at or self._view.verticalScrollBar().value() > 0)
 
-    def _say_waiting(self) -> None:
+    def _show_waiting(self) -> None:
         self.news.setText(counted(self._model.waiting, "{count} new", "{count} new"))
         self.news.setVisible(self._model.waiting > 0)

@@ -310,7 +310,7 @@ class TreeModel(QAbstractItemModel):
             self._rearrange()
         if self.filter_text and (refresh.vms or refresh.nodes) and self._inventory.filter_differs(refresh):
             self._rearrange()
-        self._tell_changed(refresh)
+        self._notify_changed(refresh)
 
     def _move(self, vm: VmId) -> None:
         """Move a VM from its previous owner's row to the new one."""
@@ -343,9 +343,9 @@ class TreeModel(QAbstractItemModel):
         self.changePersistentIndexList(before, after)
         self.layoutChanged.emit()
 
-    def _tell_changed(self, refresh: Refresh) -> None:
+    def _notify_changed(self, refresh: Refresh) -> None:
         if refresh.replaced or len(refresh.vms) > _MAX_SINGLE_VMS:
-            self._tell_all()
+            self._notify_all()
             return
         keys = [tree_key(vm_ref(vm)) for vm in refresh.vms]
         keys += [tree_key(vm_ref(vm), on_node=True) for vm in refresh.vms]
@@ -373,7 +373,7 @@ class TreeModel(QAbstractItemModel):
             if above.isValid():
                 self.dataChanged.emit(self.index(low, 0, above), self.index(high, 1, above))
 
-    def _tell_all(self) -> None:
+    def _notify_all(self) -> None:
         root = self.index_of(_ROOT)
         self.dataChanged.emit(root, root.siblingAtColumn(1))
         for parent in self._branches.parents():

@@ -54,7 +54,7 @@ class DeviceOrder(QWidget):
             button.setToolTip(f"{button.text()} ({keys})")
         self.setLayout(hbox((self.list, 1), vbox(self.up, self.down, spring(), margins=0), margins=0))
         self.setFocusProxy(self.list)
-        self.list.currentRowChanged.connect(self._judge)
+        self.list.currentRowChanged.connect(self._update_buttons)
 
     @property
     def order(self) -> tuple[StartDevice, ...]:
@@ -70,7 +70,7 @@ class DeviceOrder(QWidget):
             item.setSizeHint(QSize(0, self.fontMetrics().height() + 10))
         self.list.setCurrentRow(0)
 
-    def _judge(self, row: int) -> None:
+    def _update_buttons(self, row: int) -> None:
         self.up.setEnabled(row > 0)
         self.down.setEnabled(0 <= row < self.list.count() - 1)
 

@@ -168,9 +168,9 @@ class MemoryPage(SettingsPage):
     def asks(self, vm: VirtualMachine) -> Iterator[SetMemory]:
         yield SetMemory(vm.id, self.wanted(vm))
 
-    def judged(self, problems: Sequence[Problem]) -> None:
+    def show_request_problems(self, problems: Sequence[Problem]) -> None:
         """Show the problems. The forecast uses only settings that can be saved."""
-        super().judged(problems)
+        super().show_request_problems(problems)
         if self.forecast is not None and self.subject.records:
             can_be = not blockers(tuple(problems)) and not self.unread()
             self.forecast.show_settings(self.wanted(self.subject.first) if can_be else None)
@@ -189,10 +189,10 @@ class MemoryForecast(QWidget):
         self._settings: MemorySettings | None = bridge.cluster.vms[vm].memory.settings
         self._forecast = LiveForecast(bridge, self)
         self.verdict = MessageBanner(self, "object band", "verdict")
-        self.outlook = DynamicMemoryForecast(vm, bridge, self._forecast, tr("Save"))
+        self.preview = DynamicMemoryForecast(vm, bridge, self._forecast, tr("Save"))
         self.trial = SimulatedDemand(vm, context, bridge)
         self.pressure = LiveChart(tr("Pressure"), Quantity.SHARE, min_plot_height=80)
-        parts = (self.verdict, self.outlook.vm_part, self.trial, self.outlook.node_part, self.pressure)
+        parts = (self.verdict, self.preview.vm_part, self.trial, self.preview.node_part, self.pressure)
         self.setLayout(vbox(*parts, margins=0, spacing=12))
         self._timer = QTimer(self)
         self._timer.setObjectName("redraw memory forecast")
@@ -217,16 +217,16 @@ class MemoryForecast(QWidget):
         if vm is None or not self.isVisible():
             self._forecast.ask(None)
             return
-        self.outlook.ask(
+        self.preview.ask(
             MemoryDraft(settings) if settings and settings != vm.memory.settings else None, self.trial.held
         )
-        self.outlook.redraw()
+        self.preview.redraw()
         self.trial.refresh()
         if settings is None:
             self.verdict.show_message(tr("The graphs show the saved settings, because these can't be saved."), "accent")
         else:
-            self.verdict.show_message(*self.outlook.verdict() or (tr("Calculating the forecast..."), "muted"))
-        chart = self.outlook.chart
+            self.verdict.show_message(*self.preview.verdict() or (tr("Calculating the forecast..."), "muted"))
+        chart = self.preview.chart
         (times, assigned), (_, demand) = (one.measured for one in chart.curves[:2])
         share = np.divide(demand, assigned, out=np.zeros(len(times)), where=assigned > 0)
         curve = Curve(tr("Demand relative to assigned memory"), ColorRole.SECOND, (times, share), filled=True)

@@ -136,7 +136,7 @@ class SettingsPage(FormPage):
             one.forget()
         self.follow()
 
-    def judged(self, problems: Sequence[Problem]) -> None:
+    def show_request_problems(self, problems: Sequence[Problem]) -> None:
         """Show the problems that the requests found: errors beside their fields, warnings below."""
         self._problems = {}
         for one in self.settings:

@@ -126,7 +126,7 @@ class SettingsWindow(SecondaryWindow):
         self.pages[name].refresh()
         self.recheck()
 
-    def _say_lines(self) -> None:
+    def _update_summaries(self) -> None:
         records = self.subject.records
         if not records:
             return
@@ -171,7 +171,7 @@ class SettingsWindow(SecondaryWindow):
 
     def recheck(self) -> None:
         """Check whether the changes can be applied, and show the result."""
-        self._say_lines()
+        self._update_summaries()
         self._checking.begin(self._check(), at_once=True)
 
     def _check(self) -> Iterator[None]:
@@ -186,18 +186,18 @@ class SettingsWindow(SecondaryWindow):
             for request in requests:
                 problems += request.check(self.subject.cluster)
                 yield
-            page.judged(problems)
+            page.show_request_problems(problems)
             found = blockers(tuple(problems))
             why = unread or (str(found[0]) if found else "")
             if why and not reason:
                 reason = _of_page(page, why)
-        self._judge(reason)
+        self._update_buttons(reason)
 
-    def _judge(self, reason: str) -> None:
+    def _update_buttons(self, reason: str) -> None:
         changes, busy = self.changes, bool(self._answers)
         reason = reason or (self._context.past_reason if changes else "")
         said = reason or ("" if busy else " ".join(self._refusals))
-        self.buttons.judge(tr("Save"), said)
+        self.buttons.set_main_button(tr("Save"), said)
         self.buttons.main.setEnabled(bool(changes) and not reason and not busy)
         if not said and changes:
             words = counted(len(changes), "{count} change", "{count} changes")
@@ -377,7 +377,7 @@ class UnsavedSettings(SecondaryWindow):
         self.question = WrappedLabel(counted(len(changes), words, many), role="section", name="question")
         named = WrappedLabel(", ".join(changes), role="muted")
         buttons = BottomRow(self)
-        buttons.judge(tr("Save"), "")
+        buttons.set_main_button(tr("Save"), "")
         buttons.main.clicked.connect(self.accept)
         buttons.add(tr("Don't save"), "discard settings", self._discard, left=True)
         self._do_discard = discard

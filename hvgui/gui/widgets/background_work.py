@@ -30,12 +30,12 @@ REST_MS = 150
 class Channel:
     """Connects the worker thread to the window for one job."""
 
-    def __init__(self, most_news: int | None) -> None:
-        self.news: deque[Any] = deque(maxlen=most_news)
+    def __init__(self, max_news: int | None) -> None:
+        self.news: deque[Any] = deque(maxlen=max_news)
         self.is_stopped = False
         self.answer: Future[Any] = Future()
 
-    def tell(self, news: object) -> None:
+    def report(self, news: object) -> None:
         """Report progress from the thread. Raises StoppedError if the work was canceled."""
         self.news.append(news)
         if self.is_stopped:
@@ -57,10 +57,10 @@ class BackgroundWork(QObject):
     ticked = Signal()
     """Emitted at short intervals while the work is in progress."""
 
-    def __init__(self, parent: QObject, name: str, most_news: int | None = None, poll_ms: int = _POLL_MS) -> None:
-        """`most_news`: how many of the newest progress messages to keep for the window; None keeps all."""
+    def __init__(self, parent: QObject, name: str, max_news: int | None = None, poll_ms: int = _POLL_MS) -> None:
+        """`max_news`: how many of the newest progress messages to keep for the window; None keeps all."""
         super().__init__(parent)
-        self._name, self._most_news = name, most_news
+        self._name, self._max_news = name, max_news
         self._channel: Channel | None = None
         self._thread: threading.Thread | None = None
         self._abandoned: list[threading.Thread] = []
@@ -77,7 +77,7 @@ class BackgroundWork(QObject):
     def begin_work(self, work: Work) -> None:
         """Run a function on a thread, and cancel previous work first."""
         self.close()
-        channel = self._channel = Channel(self._most_news)
+        channel = self._channel = Channel(self._max_news)
 
         def run() -> None:
             try:
@@ -145,16 +145,16 @@ class FileWork(BackgroundWork):
     """Emitted with the result as a sentence, and whether it succeeded."""
 
     def __init__(self, parent: QObject) -> None:
-        super().__init__(parent, "disk-work", most_news=1)
-        self.heard.connect(self._tell)
+        super().__init__(parent, "disk-work", max_news=1)
+        self.heard.connect(self._emit_progress)
         self.succeeded.connect(self._succeeded)
         self.raised.connect(self._raised)
 
     def begin(self, work: FileJob) -> None:
         """Run `work` on a thread and report its result."""
-        self.begin_work(lambda channel: work(lambda done, whole: channel.tell(done / whole if whole else 0.0)))
+        self.begin_work(lambda channel: work(lambda done, whole: channel.report(done / whole if whole else 0.0)))
 
-    def _tell(self, share: float) -> None:
+    def _emit_progress(self, share: float) -> None:
         self.progressed.emit(share)
 
     def _succeeded(self, sentence: str) -> None:

@@ -184,14 +184,14 @@ class Explanation(WrappedLabel):
 
     def __init__(self, said: str | Callable[[], Said], *, name: str = "", role: str = "muted") -> None:
         super().__init__(said if isinstance(said, str) else "", role=role, name=name)
-        self._say = None if isinstance(said, str) else said
+        self._source = None if isinstance(said, str) else said
 
     def refresh(self) -> None:
         """Update the text. It is empty while a field can't be read or its object no longer exists."""
-        if self._say is None:
+        if self._source is None:
             return
         try:
-            said = self._say()
+            said = self._source()
         except (ValueError, LookupError):
             said = ""
         text, tone = (said, "") if isinstance(said, str) else said

@@ -91,7 +91,7 @@ class BottomRow(QFrame):
             widget.setMinimumSize(_WIDTH, _HEIGHT)
         self._row.insertWidget(self._row.indexOf(self.reason), widget)
 
-    def judge(self, words: str, reason: str, *, is_waiting: bool = False) -> None:
+    def set_main_button(self, words: str, reason: str, *, is_waiting: bool = False) -> None:
         """Set the main button's text and the reason why it is disabled. An empty reason enables it."""
         self.main.setText(words)
         self.main.setEnabled(not reason)
@@ -124,7 +124,7 @@ class Page(QWidget):
         """The text of the button that closes the dialog."""
         self.may_go_back = True
         """Whether previous pages can still be changed."""
-        self.least_width = _NARROWEST
+        self.min_width = _NARROWEST
         """The minimum initial width of a dialog that shows this page."""
         self.column = vbox(spacing=10)
         self._sides = hbox((self.column, 1), margins=0, spacing=0)
@@ -138,7 +138,7 @@ class Page(QWidget):
         aside.setLayout(vbox(widget, margins=(20, 16, 20, 16)))
         self._sides.setStretchFactor(self.column, 100 - percent)
         self._sides.addWidget(aside, percent)
-        self.least_width = _NARROWEST_WITH_ASIDE
+        self.min_width = _NARROWEST_WITH_ASIDE
 
     def why_not(self) -> str:
         """Return why the main button is unavailable, or an empty string."""
@@ -191,14 +191,14 @@ class PageDialog(SecondaryWindow):
         page.changed.connect(self.recheck)
         page.entered()
         self.recheck()
-        self.resize(self.sizeHint().expandedTo(QSize(page.least_width, 0)))
+        self.resize(self.sizeHint().expandedTo(QSize(page.min_width, 0)))
         fit_on_screen(self)
         (page.first_field() or self.buttons.cancel).setFocus(Qt.FocusReason.TabFocusReason)
 
     def recheck(self) -> None:
         """Update whether the main button is available, and why not."""
         if self.page.next_text:
-            self.buttons.judge(self.page.next_text, self.page.why_not(), is_waiting=self.page.is_waiting)
+            self.buttons.set_main_button(self.page.next_text, self.page.why_not(), is_waiting=self.page.is_waiting)
         self.buttons.cancel.setText(self.page.cancel_text)
 
     def accept(self) -> None:
@@ -225,7 +225,7 @@ class ConfirmDialog(SecondaryWindow):
     def __init__(self, command: Command, plan: CommandPlan, context: CommandContext, parent: QWidget) -> None:
         super().__init__(parent, "confirm")
         self.setProperty("command", command.id)
-        self.setWindowTitle(_words(command))
+        self.setWindowTitle(_button_text(command))
         self._requests = tuple(request for request, _ in plan.going)
         self._context = context
         self.forecast: ForecastPanel | None = None
@@ -243,13 +243,13 @@ class ConfirmDialog(SecondaryWindow):
         words = vbox(heading, spacing=10)
         staying = tr("This isn't possible for the following objects:")
         lost = consequences(self._context.cluster, self._requests)
-        for heading_words, sentences in (
+        for heading_text, sentences in (
             ("", "\n".join(lost)),
             ("", _summed_up([str(problem) for problem in plan.warnings])),
             (staying, _summed_up([str(problem) for _, problem in plan.staying])),
         ):
             if sentences:
-                label = WrappedLabel(f"{heading_words}\n{sentences}".strip(), self)
+                label = WrappedLabel(f"{heading_text}\n{sentences}".strip(), self)
                 if sentences == "\n".join(lost):
                     label.setObjectName("consequences")
                     label.setProperty("tone", "bad")
@@ -281,12 +281,12 @@ class ConfirmDialog(SecondaryWindow):
         objects = counted(len(plan.going), "{count} of the selected objects", "{count} of the selected objects")
         if not plan.staying:
             objects = counted(len(plan.going), "{count} object", "{count} objects")
-        return tr("{title}: {objects}?", title=_words(command), objects=objects)
+        return tr("{title}: {objects}?", title=_button_text(command), objects=objects)
 
     def _buttons(self, command: Command, plan: CommandPlan) -> BottomRow:
         row = BottomRow(self)
         row.main.setObjectName("confirm go")
-        row.main.setText(_words(command))
+        row.main.setText(_button_text(command))
         row.main.setEnabled(bool(plan.going))
         row.main.clicked.connect(self.accept)
         return row
@@ -303,7 +303,7 @@ def _summed_up(sentences: list[str]) -> str:
     return "\n".join(lines)
 
 
-def _words(command: Command) -> str:
+def _button_text(command: Command) -> str:
     """Return the main button's text: the command's label without its trailing ellipsis."""
     return tr(command.title).removesuffix("...")
 

@@ -22,7 +22,7 @@ _FOLDER = "folder"
 
 Write = Callable[[Path], None]
 """Writes the file. Raises OSError."""
-Say = Callable[[str, str], object]
+ShowMessage = Callable[[str, str], object]
 """Called with a sentence and its tone."""
 Fields = Mapping[str, Callable[[Any, Any], str]]
 """Columns of a CSV file by heading. Each returns a text for a record."""
@@ -119,16 +119,16 @@ def _endings(filters: list[str]) -> list[str]:
     return [ending for one in filters for ending in re.findall(r"\*(\.\w+)", one)]
 
 
-def save_at(path: Path | str, write: Write, say: Say) -> None:
+def save_at(path: Path | str, write: Write, show_message: ShowMessage) -> None:
     """Write a file and report the path or the error."""
     place = Path(path)
     try:
         write(place)
     except OSError as error:
         why = error.strerror or type(error).__name__
-        say(tr("Can't write {path}: {why}.", path=place, why=why[:1].lower() + why[1:]), "bad")
+        show_message(tr("Can't write {path}: {why}.", path=place, why=why[:1].lower() + why[1:]), "bad")
     else:
-        say(tr("The file was saved as {path}.", path=place), "info")
+        show_message(tr("The file was saved as {path}.", path=place), "info")
 
 
 def write_records(fields: Fields, world: Any, records: Iterable[Any], path: Path) -> None:

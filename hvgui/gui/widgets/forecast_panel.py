@@ -98,12 +98,12 @@ class ForecastPanel(QWidget):
         # For a small change, the tooltip is enough.
         self.basis.setText(found.basis)
         self.basis.setVisible(forecast.is_of_cluster)
-        self._say(found.as_list(forecast.message), forecast_tone(forecast), found.basis)
+        self._show_message(found.as_list(forecast.message), forecast_tone(forecast), found.basis)
 
     def _failed(self, sentence: str) -> None:
-        self._say(sentence, "warning")
+        self._show_message(sentence, "warning")
 
-    def _say(self, words: str, tone: str, basis: str = "") -> None:
+    def _show_message(self, words: str, tone: str, basis: str = "") -> None:
         if self._answers < len(self._asked):
             self.verdicts[self._answers][1].show_message(words, tone, basis)
             self._answers += 1

@@ -126,7 +126,7 @@ class LiveDialog(SecondaryWindow):
     def recheck(self, *_: object) -> None:
         """Update the main button and the reason why it is disabled. It is hidden while the operation runs."""
         reason = reason_of(self.bridge.timeline) or self.page.why_not()
-        self.buttons.judge(self.page.next_text, reason, is_waiting=self.page.is_waiting)
+        self.buttons.set_main_button(self.page.next_text, reason, is_waiting=self.page.is_waiting)
         is_working = self.is_working
         self.buttons.main.setVisible(not is_working)
         self.command.setVisible(not is_working)

@@ -16,7 +16,7 @@ from hvgui.gui.style.translate import tr
 
 _GAP, _PADDING, _CORNER = 2.0, 8.0, 4.0
 
-_ROW, _WORDS = 24, 30
+_ROW, _TEXT_LEFT = 24, 30
 _LEFT = int(Qt.AlignmentFlag.AlignLeft | Qt.AlignmentFlag.AlignVCenter)
 _RIGHT = int(Qt.AlignmentFlag.AlignRight | Qt.AlignmentFlag.AlignVCenter)
 _CENTER = int(Qt.AlignmentFlag.AlignCenter)
@@ -145,7 +145,7 @@ class StepList(QWidget):
             painter.drawText(QRectF(0, middle - 10, 20, 20), _CENTER, sign)
             painter.setFont(bold if step.is_present else self.font())
             painter.setPen(QColor(scheme.text))
-            line = QRectF(_WORDS, height * place, self.width() - _WORDS, height)
+            line = QRectF(_TEXT_LEFT, height * place, self.width() - _TEXT_LEFT, height)
             painter.drawText(line, _LEFT, step.title)
             if step.is_present and step.done > 0:
                 painter.drawText(line, _RIGHT, f"{step.done * 100:.0f} %")

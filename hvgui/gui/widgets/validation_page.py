@@ -59,7 +59,7 @@ class ValidationProgressPage(Page):
         self.work.begun.connect(self._begun)
         self.work.resulted.connect(self._resulted)
         self.work.ended.connect(self._ended)
-        self.work.broke.connect(self._say_broken)
+        self.work.broke.connect(self._show_error)
 
     def entered(self) -> None:
         build, plan, lab = self._prepare()
@@ -94,7 +94,7 @@ class ValidationProgressPage(Page):
 
     def _ended(self, done: FinishedValidation) -> None:
         self.done, self.may_go_back = done, True
-        self.doing.setText(self.ended_in_words())
+        self.doing.setText(self.result_text())
         wrong = next((one.id for one in done.report.results if one.verdict is Verdict.FAILED), None)
         if wrong is not None:
             self.tree.setCurrentItem(self._rows[wrong])
@@ -103,7 +103,7 @@ class ValidationProgressPage(Page):
         if self._goes_on:
             self.advanced.emit()
 
-    def ended_in_words(self) -> str:
+    def result_text(self) -> str:
         """Return the text above the bar after the tests have ended."""
         counts = self.done.report.counts if self.done is not None else {}
         return tr("Finished: {shown}.", shown=counted_verdicts(counts))
@@ -114,7 +114,7 @@ class ValidationProgressPage(Page):
         results = self.done.report.results if self.done is not None else ()
         return [one for result in results for one in result.findings if one.verdict is Verdict.FAILED]
 
-    def _say_broken(self, sentence: str) -> None:
+    def _show_error(self, sentence: str) -> None:
         self._broke, self.may_go_back = sentence, True
         self.stop.setEnabled(False)
         self.changed.emit()
@@ -163,7 +163,7 @@ class FinishedValidation:
     """Why the report couldn't be saved."""
 
 
-class _Telling(PacedProgress):
+class _ValidationProgress(PacedProgress):
     """Reports progress from the thread. A canceled validation still creates a report on the completed tests."""
 
     def __init__(self, channel: Channel) -> None:
@@ -202,7 +202,7 @@ class ValidationWork(BackgroundWork):
 
     def begin(self, build: Callable[[], Cluster], plan: ValidationPlan, lab: Path | None) -> None:
         """Validate the copy that `build` returns on the thread, and save the report as the lab's latest."""
-        self.begin_work(lambda channel: _validated(build(), plan, lab, _Telling(channel)))
+        self.begin_work(lambda channel: _validated(build(), plan, lab, _ValidationProgress(channel)))
 
     def _hear(self, told: ValidationTest | ValidationResult) -> None:
         (self.begun if isinstance(told, ValidationTest) else self.resulted).emit(told)
@@ -211,11 +211,13 @@ class ValidationWork(BackgroundWork):
         self.broke.emit(tr("The validation failed with an error: {why}.", why=str(error) or type(error).__name__))
 
 
-def _validated(cluster: Cluster, plan: ValidationPlan, lab: Path | None, telling: _Telling) -> FinishedValidation:
-    report = validate(cluster, plan, telling)
+def _validated(
+    cluster: Cluster, plan: ValidationPlan, lab: Path | None, progress: _ValidationProgress
+) -> FinishedValidation:
+    report = validate(cluster, plan, progress)
     if lab is None:
         return FinishedValidation(report, None)
     try:
-        return FinishedValidation(report, save_report(report, lab, telling.rest))
+        return FinishedValidation(report, save_report(report, lab, progress.rest))
     except OSError as error:
         return FinishedValidation(report, None, error.strerror or str(error))

@@ -109,7 +109,7 @@ class Wizard(SecondaryWindow):
         """Update whether Next and Back are available, and why not."""
         page = self.page
         reason = page.why_not()
-        self._buttons.judge(page.next_text, reason, is_waiting=page.is_waiting)
+        self._buttons.set_main_button(page.next_text, reason, is_waiting=page.is_waiting)
         if not reason and self.cancel.hasFocus():
             # The wizard skipped to this page because no other one was needed.
             self.next.setFocus()

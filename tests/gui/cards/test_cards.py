@@ -108,7 +108,7 @@ def test_eight_thousand_vms_fit_as_squares_that_keep_their_places() -> None:
     picture, size = _maximum(), QSizeF(1008, 480)
     layout = lay_out(picture, size, LINE)
     assert layout.is_small
-    assert layout.least_height <= size.height()
+    assert layout.min_height <= size.height()
     assert max(rect.bottom() for _, rect in layout.volumes) <= size.height()
     assert not any(_overlap(one.rect, other.rect) for one, other in combinations(layout.cards.values(), 2))
     places = _places(layout)

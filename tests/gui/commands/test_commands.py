@@ -28,7 +28,7 @@ from hvgui.gui.shell.main_window import MainWindow
 from hvgui.gui.shell.menus.all_commands import BY_ID, COMMANDS
 from hvgui.gui.shell.menus.command_menus import ChoiceMenu
 from hvgui.gui.shell.menus.command_palette import (
-    SEARCH_WORDS,
+    KEYWORDS,
     CommandPalette,
     Entry,
     ObjectEntry,
@@ -335,7 +335,7 @@ def test_palette_ranks_substring_matches_before_scattered_letters(window: MainWi
 
 @pytest.mark.parametrize("has_vm", [True, False], ids=["a VM is selected", "the cluster is selected"])
 def test_palette_finds_commands_by_common_synonyms(window: MainWindow, office_bridge: Bridge, has_vm: bool) -> None:
-    assert set(SEARCH_WORDS) <= set(BY_ID)
+    assert set(KEYWORDS) <= set(BY_ID)
     _choose(window, _of_state(office_bridge, VmState.RUNNING) if has_vm else Ref(Kind.CLUSTER))
     model = PaletteModel(entries(window.registry), window.context.cluster_view)
     wanted = {
@@ -400,7 +400,7 @@ def test_palette_asks_before_it_replaces_the_lab(qtbot: QtBot, window: MainWindo
             wishes.append(wish)
 
     hearer = Hearer()
-    window.services.wished.connect(hearer.hear)
+    window.services.open_requested.connect(hearer.hear)
     window.registry.actions["edit.palette"].trigger()
     palette = window.findChild(CommandPalette)
     assert palette is not None

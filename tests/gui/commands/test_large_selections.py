@@ -196,11 +196,11 @@ def test_availability_matches_checking_every_vm(qtbot: QtBot, window: MainWindow
         assert _judged(window) == {one.id: verdict(one, window.context).enabled for one in COMMANDS}
         changed = draw.choice(chosen)
         cluster.put(replace(cluster.vms[changed.id], state=draw.choice(_AT_REST)))
-        window.registry.judge.look_at({changed.id})
+        window.registry.checker.look_at({changed.id})
 
 
 def _judged(window: MainWindow) -> dict[str, bool]:
-    return {one.id: window.registry.judge.verdict(one).enabled for one in COMMANDS}
+    return {one.id: window.registry.checker.verdict(one).enabled for one in COMMANDS}
 
 
 def test_change_is_noticed_while_other_vms_keep_changing(
@@ -214,7 +214,7 @@ def test_change_is_noticed_while_other_vms_keep_changing(
     assert "(979 more" in window.registry.actions["vm.start"].toolTip()
     cluster, last = window.context.cluster, cluster_vm(window, running[-1].vm)
     cluster.put(replace(last, state=VmState.OFF))
-    window.registry.judge.look_at({last.id})
+    window.registry.checker.look_at({last.id})
     window.registry.refresh()
     assert window.registry.actions["vm.start"].isEnabled(), "whoever has changed is asked first"
 

@@ -25,7 +25,7 @@ class Squares(PaintedChart):
     def place_of(self, item: int) -> QRectF:
         return QRectF(item % 4 * 50, item // 4 * 50, 40, 40)
 
-    def words_of(self, item: int) -> str:
+    def text_of(self, item: int) -> str:
         return f"Square {item}\nand more"
 
     def summary(self) -> str:

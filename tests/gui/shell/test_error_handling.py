@@ -72,7 +72,7 @@ def test_uncaught_error_is_reported_in_the_main_thread(qapp: QApplication, expec
         thread = threading.Thread(target=_fails)
         thread.start()
         thread.join()
-    faults.tell()
+    faults.report()
     faults.stop()
     assert len(told) == 2
     assert "ZeroDivisionError" in told[0][0]

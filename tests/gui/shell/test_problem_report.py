@@ -93,7 +93,7 @@ def test_a_fault_opens_its_report_once_and_nothing_is_sent(app: Application, exp
                 raise kind("in a slot")
             except (ZeroDivisionError, KeyError) as error:
                 sys.excepthook(type(error), error, error.__traceback__)
-        app.faults.tell()
+        app.faults.report()
     dialogs = app.window.findChildren(ProblemReportDialog)
     assert len(dialogs) == 1
     text = dialogs[0].findChild(QPlainTextEdit)

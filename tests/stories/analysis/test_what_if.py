@@ -98,7 +98,7 @@ def test_all_cases_are_tried_and_a_cell_leads_to_the_vm(qtbot: QtBot, furnished:
     assert window.page.title.text().endswith("Quorum lost"), "the worst is chosen"
     picture = window.matrix.picture
     at = picture.places.place(0, 0).center().toPoint()
-    assert picture.words_of(picture.item_at(at.toPointF())).startswith("HV01 fails: Needs attention.")
+    assert picture.text_of(picture.item_at(at.toPointF())).startswith("HV01 fails: Needs attention.")
     qtbot.mouseClick(picture, Qt.MouseButton.LeftButton, pos=at)
     assert window.view.currentIndex().row() == 0
     assert window.page.title.text() == "HV01 fails: Needs attention"

@@ -195,7 +195,7 @@ def test_a_network_is_partitioned_and_healed(qtbot: QtBot, furnished: Furnish) -
     sides.topLevelItem(1).setSelected(True)  # type: ignore[union-attr]
     qtbot.keyClick(sides, Qt.Key.Key_B)
     assert [len(group) for group in sides.groups] == [1, 2]
-    assert "The cluster will keep running on NODE2 and NODE3 (2 of 3 votes" in words(page, "outlook")
+    assert "The cluster will keep running on NODE2 and NODE3 (2 of 3 votes" in words(page, "partition forecast")
     press(qtbot, page)
     qtbot.waitUntil(lambda: all(one.partition for one in cluster.networks.values()), timeout=_LONG_MS)
     _play(app)

@@ -77,7 +77,7 @@ class Desk:
         """The graph of the last migration of a VM."""
         panel = LiveMigrationPanel(self.bridge, vm, self.app.window)
         task = panel.shown_task()
-        course = None if task is None else panel.course_of(task)
+        course = None if task is None else panel.series_of(task)
         panel.deleteLater()
         return course
 

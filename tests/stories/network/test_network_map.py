@@ -46,10 +46,10 @@ def test_a_link_is_cut_and_restored_on_the_map(qtbot: QtBot, furnished: Furnish)
     assert app.window.context.refs == (link_ref(1, MIGRATION),)
     actions = app.window.registry.actions
     actions["link.cut"].trigger()
-    qtbot.waitUntil(lambda: "The link is down" in view.words_of(view.current), timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: "The link is down" in view.text_of(view.current), timeout=_LONG_MS)
     assert "1 of them down" in _description_without_choice(view)
     actions["link.restore"].trigger()
-    qtbot.waitUntil(lambda: "The link is down" not in view.words_of(view.current), timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: "The link is down" not in view.text_of(view.current), timeout=_LONG_MS)
 
 
 def _description_without_choice(view: NetworkMap) -> str:
@@ -69,7 +69,7 @@ def test_a_migration_is_seen_on_its_link(qtbot: QtBot, furnished: Furnish) -> No
     key = (NodeId(0), MIGRATION)
     links = app.bridge.cluster.links
     qtbot.waitUntil(lambda: key in view.traffic and view.traffic[key].share_of(links[key]) > 0.9, timeout=_LONG_MS)
-    assert "of its capacity" in view.words_of(link_ref(*key))
+    assert "of its capacity" in view.text_of(link_ref(*key))
     assert view.traffic[(NodeId(0), NetworkId(0))].share_of(links[(NodeId(0), NetworkId(0))]) < 0.1
 
 

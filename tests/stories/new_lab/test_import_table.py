@@ -144,11 +144,11 @@ def test_only_descriptions_of_vms_are_imported_when_dropped(tmp_path: Path) -> N
 def test_reading_a_table_reports_its_sheets_and_can_be_canceled(tmp_path: Path) -> None:
     wish = WhatToOpen(path=write_workbook(tmp_path / "export.xlsx", rvtools_sheets(5, 1)))
     reading = Channel(1)
-    assert isinstance(open_lab(wish, reading.tell), TableFound)
+    assert isinstance(open_lab(wish, reading.report), TableFound)
     assert list(reading.news) == ["vDatastore"]
     reading.is_stopped = True
     with pytest.raises(StoppedError):
-        open_lab(wish, reading.tell)
+        open_lab(wish, reading.report)
 
 
 def test_storage_is_not_called_enough_without_disks(qtbot: QtBot, empty_house: Application, tmp_path: Path) -> None:

@@ -59,14 +59,14 @@ def click(qtbot, dialog, name):
 
 def assert_ends_at_the_engines_values(qtbot, dialog):
     pause(qtbot, dialog)
-    sample_, outlook, vm = dialog.bridge.latest, dialog.outlook, dialog.bridge.cluster.vms[dialog.vm]
+    sample_, preview, vm = dialog.bridge.latest, dialog.preview, dialog.bridge.cluster.vms[dialog.vm]
     assigned = sample_.vm_memory_bytes[vm.id]
-    assert last_value(outlook.chart, "Assigned") == pytest.approx(assigned)
-    assert last_value(outlook.chart, "Demand") == pytest.approx(sample_.vm_memory_demand_bytes[vm.id])
-    assert last_value(outlook.chart, "Balloon") == pytest.approx(sample_.vm_memory_balloon_bytes[vm.id])
-    assert outlook.gauge.shares.balloon_bytes == sample_.vm_memory_balloon_bytes[vm.id]
-    assert last_value(outlook.node_chart, vm.name) == pytest.approx(assigned)
-    layers = sum(one.measured[1][-1] for one in outlook.node_chart.curves if one.stacked)
+    assert last_value(preview.chart, "Assigned") == pytest.approx(assigned)
+    assert last_value(preview.chart, "Demand") == pytest.approx(sample_.vm_memory_demand_bytes[vm.id])
+    assert last_value(preview.chart, "Balloon") == pytest.approx(sample_.vm_memory_balloon_bytes[vm.id])
+    assert preview.gauge.shares.balloon_bytes == sample_.vm_memory_balloon_bytes[vm.id]
+    assert last_value(preview.node_chart, vm.name) == pytest.approx(assigned)
+    layers = sum(one.measured[1][-1] for one in preview.node_chart.curves if one.stacked)
     assert layers == pytest.approx(sample_.node_memory_bytes[vm.owner])
 
 
@@ -74,7 +74,7 @@ def test_balloon_inflates_in_the_test_lab(qtbot, furnished):
     app = furnished(sample("article-lab"))
     usual = {vm.id: vm.load.memory for vm in cluster_of(app).vms.values()}
     dialog = opened(qtbot, app, "APP01", speed=10)
-    chart, gauge, slider = dialog.outlook.chart, dialog.outlook.gauge, dialog.form.trial.slider
+    chart, gauge, slider = dialog.preview.chart, dialog.preview.gauge, dialog.form.trial.slider
     assert_in_view(qtbot, dialog, chart)
     assert slider.visibleRegion().boundingRect() == slider.rect()
     says(qtbot, dialog, "APP01 has what it needs: 768 MB for a demand of 538 MB")
@@ -111,7 +111,7 @@ def test_one_click_squeezes_a_vm_that_is_at_its_minimum(qtbot, furnished):
     dialog = opened(qtbot, app, "APP01")
     until(qtbot, lambda: dialog.form.trial.squeeze.text() == "S&queeze NODE1")
     click(qtbot, dialog, "squeeze")
-    until(qtbot, lambda: dialog.outlook.gauge.shares.balloon_bytes > GIB)
+    until(qtbot, lambda: dialog.preview.gauge.shares.balloon_bytes > GIB)
     assert named(app, "APP02").assigned_bytes > 1.5 * GIB
     assert not dialog.form.trial.squeeze.isEnabled()
 
@@ -126,23 +126,23 @@ def test_static_vm_of_the_medium_business_is_restarted_with_dynamic_memory(qtbot
     enter(qtbot, dialog.form.maximum.control, "24 GB")
     enter(qtbot, dialog.form.minimum.control, "3 GB")
     says(qtbot, dialog, "WEB01 will restart, which takes about 1 min 05 s. 150 clients will be disconnected.")
-    assert_in_view(qtbot, dialog, dialog.outlook.chart)
+    assert_in_view(qtbot, dialog, dialog.preview.chart)
     assert main_button(dialog).text() == "&Restart and apply"
     script = dialog.command.commands
     assert script.index("Stop-VM") < script.index("24576MB") < script.index("Start-")
-    foretold = dialog.outlook.chart.curve("Assigned").forecast[1][-1]
+    foretold = dialog.preview.chart.curve("Assigned").forecast[1][-1]
     press(qtbot, dialog)
-    assert_moves(qtbot, dialog.outlook.chart)
+    assert_moves(qtbot, dialog.preview.chart)
     says(qtbot, dialog, "WEB01 has what it needs")
     until(qtbot, lambda: named(app, "WEB01").assigned_bytes == pytest.approx(foretold, rel=0.08))
     assert_ends_at_the_engines_values(qtbot, dialog)
     assert named(app, "WEB01").memory.settings == MemorySettings(8 * GIB, 3 * GIB, 24 * GIB, dynamic=True)
-    assert dialog.outlook.gauge.shares.balloon_bytes > GIB
+    assert dialog.preview.gauge.shares.balloon_bytes > GIB
     assert not main_button(dialog).isEnabled()
     assert "HOST1 can't be squeezed: it has enough memory." in words(dialog, "trial note")
     assert dialog.form.trial.squeeze.text() == "&Inflate balloon"
     click(qtbot, dialog, "squeeze")
-    until(qtbot, lambda: dialog.outlook.gauge.shares.balloon_bytes > 3.5 * GIB)
+    until(qtbot, lambda: dialog.preview.gauge.shares.balloon_bytes > 3.5 * GIB)
 
 
 def test_higher_maximum_is_applied_while_the_vm_runs(qtbot, furnished):

@@ -56,7 +56,7 @@ def test_settings_page_forecasts_what_save_would_do(qtbot: QtBot, furnished: Fur
     assert page.forecast.pressure.curves[0].measured[1][-1] == pytest.approx(1000 / 1200)
     page["buffer"].value = 50
     qtbot.waitUntil(lambda: "it will take 1.46\N{NO-BREAK SPACE}GB" in words(page, "verdict"), timeout=_LONG_MS)
-    assert "After Save" in page.forecast.outlook.chart.legend_figures()
+    assert "After Save" in page.forecast.preview.chart.legend_figures()
     page["maximum"].control.setText("much")
     assert "'much' isn't a size" in words(page, "maximum note")
     assert not main_button(page).isEnabled()

@@ -60,15 +60,15 @@ def test_summary_forecast_matches_the_failover(qtbot: QtBot, furnished: Furnish)
     cluster = cluster_of(app)
     vm = next(one for one in cluster.vms.values() if one.is_running and one.highly_available)
     choose(app, vm_ref(vm.id))
-    outlook = in_sight(app, FailureForecast)
-    qtbot.waitUntil(lambda: "restarts" in outlook.said.verdict, timeout=_LONG_MS)
-    first = outlook.said.verdict
+    forecast = in_sight(app, FailureForecast)
+    qtbot.waitUntil(lambda: "restarts" in forecast.said.verdict, timeout=_LONG_MS)
+    first = forecast.said.verdict
     target = next(node for node in cluster.nodes.values() if f"restarts on {node.name} " in first)
     app.window.context.submit((PauseNode(target.id),))
-    qtbot.waitUntil(lambda: outlook.said.verdict != first and outlook.said.tone != "muted", timeout=_LONG_MS)
-    assert target.name not in outlook.said.verdict
+    qtbot.waitUntil(lambda: forecast.said.verdict != first and forecast.said.tone != "muted", timeout=_LONG_MS)
+    assert target.name not in forecast.said.verdict
     app.session.undo().result(timeout=20)
-    qtbot.waitUntil(lambda: outlook.said.verdict == first, timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: forecast.said.verdict == first, timeout=_LONG_MS)
     cluster, began_ns = cluster_of(app), app.bridge.time_ns
     ended = []
     app.window.panes.cluster_view.refreshed.connect(lambda refresh: ended.extend(refresh.ended_tasks))

@@ -288,7 +288,7 @@ def test_a_lab_is_saved_under_a_name_and_opened_again(qtbot: QtBot, app: Applica
     assert app.window.panes is not None
     app.window.panes.reveal(vm_ref(vm))
     _give(app, "vm.save")
-    app.window.services.save_wished.emit(tmp_path / "mine")
+    app.window.services.save_requested.emit(tmp_path / "mine")
     qtbot.waitUntil((tmp_path / "mine.hvlab").is_file, timeout=_LONG_MS)
     qtbot.waitUntil(lambda: "mine.hvlab" in app.window.notice.text, timeout=_LONG_MS)
     before = app.bridge

@@ -41,11 +41,11 @@ class RunbookPage(WorkPage):
         super().__init__(
             tr("Save runbook"), (Explanation(words), self.file), self._writing, name="runbook", verb=tr("&Save")
         )
-        self.least_width = 720
+        self.min_width = 720
         self.view = push_button(tr("&View report"), "view report", self._view_report, self)
         self.view.hide()
         self.column.insertLayout(self.column.count() - 1, hbox(self.view, spring()))
-        self.file.changed.connect(self._say_what_is_replaced)
+        self.file.changed.connect(self._show_replaced_files)
 
     def entered(self) -> None:
         """Go through the lab's history to find out how long each step took."""
@@ -80,7 +80,7 @@ class RunbookPage(WorkPage):
         if wrong:
             self.told.setText(wrong)
 
-    def _say_what_is_replaced(self) -> None:
+    def _show_replaced_files(self) -> None:
         path = self.file.value
         there = next((one.name for one in (_files(path) if path is not None else ()) if one.exists()), "")
         self.told.setText(tr("{file} will be replaced.", file=there) if there else "")

@@ -220,7 +220,7 @@ class ValidationSummaryPage(Page):
         self.told.setFixedHeight(self.fontMetrics().lineSpacing() * _FINDING_LINES)
         self.told.setTextInteractionFlags(Qt.TextInteractionFlag.TextSelectableByMouse)
         self.told.setAlignment(Qt.AlignmentFlag.AlignTop)
-        self.tree.currentItemChanged.connect(self._tell)
+        self.tree.currentItemChanged.connect(self._show_finding)
         self.view = QPushButton(tr("View &report..."), self)
         self.view.setObjectName("view report")
         self.save = QPushButton(tr("&Save report as..."), self)
@@ -254,7 +254,7 @@ class ValidationSummaryPage(Page):
         self.counts.setText(tr("{count}: {shown}.", count=count, shown=counted_verdicts(report.counts)))
         self.view.setEnabled(done.path is not None)
         self.view.setToolTip("" if done.path is not None else self._not_kept())
-        self._say(self._not_kept() if done.path is None else "", "bad")
+        self._show_message(self._not_kept() if done.path is None else "", "bad")
         self._fill(report)
 
     def _not_kept(self) -> str:
@@ -279,7 +279,7 @@ class ValidationSummaryPage(Page):
         if first is not None:
             self.tree.setCurrentItem(first.child(0) or first)
 
-    def _tell(self, item: QTreeWidgetItem | None) -> None:
+    def _show_finding(self, item: QTreeWidgetItem | None) -> None:
         """Show the full text of the selected row."""
         words = item.toolTip(0) if item is not None else ""
         self.told.setText(words)
@@ -288,7 +288,7 @@ class ValidationSummaryPage(Page):
     def _view(self) -> None:
         done = self._running.done
         if done is not None and done.path is not None:
-            self._say(view_report(done.path), "bad")
+            self._show_message(view_report(done.path), "bad")
 
     def _ask_save(self) -> None:
         kinds = (tr("Web pages (*.html)"),)
@@ -301,10 +301,10 @@ class ValidationSummaryPage(Page):
         try:
             write_report(self.report, Path(path))
         except OSError as error:
-            self._say(tr("Can't save the report: {why}.", why=(error.strerror or str(error)).lower()), "bad")
+            self._show_message(tr("Can't save the report: {why}.", why=(error.strerror or str(error)).lower()), "bad")
             return
-        self._say(tr("The report was saved as {path}.", path=path), "")
+        self._show_message(tr("The report was saved as {path}.", path=path), "")
 
-    def _say(self, text: str, tone: str) -> None:
+    def _show_message(self, text: str, tone: str) -> None:
         set_tone(self.said, tone)
         self.said.setText(text)

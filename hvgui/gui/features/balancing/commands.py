@@ -216,7 +216,7 @@ def capacity(cluster: Cluster, node: NodeId, resource: WatchedResource) -> float
     return rates
 
 
-def most_share(cluster: Cluster, node: NodeId, resource: WatchedResource) -> float:
+def max_share(cluster: Cluster, node: NodeId, resource: WatchedResource) -> float:
     """Return the largest share of the node's capacity that its guests can demand."""
     whole = capacity(cluster, node, resource)
     return sum(_most(vm, resource) for vm in guests_of(cluster, node)) / whole if whole else 0.0

@@ -105,7 +105,7 @@ class LoadBars(PaintedChart):
         """Return the rectangle of a node's row."""
         return self._place(self.items().index(item))
 
-    def words_of(self, item: NodeId) -> str:
+    def text_of(self, item: NodeId) -> str:
         """Describe a node's loads. Empty if the node is gone."""
         return next((row.words for row in self.rows if row.node == item), "")
 

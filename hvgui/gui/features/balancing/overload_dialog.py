@@ -7,7 +7,7 @@ from hvgui.cluster.records.balancing import WatchedResource, WatchMode
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_rate
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.features.balancing.commands import RAISED, guests_of, most_share, raised
+from hvgui.gui.features.balancing.commands import RAISED, guests_of, max_share, raised
 from hvgui.gui.model.labels.balancing import RESOURCES, share_text, span_text
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.controls import Explanation
@@ -22,7 +22,7 @@ def overload(node: NodeId, context: CommandContext) -> RequestPage:
     """Return the page that sets a resource and the share of the node's capacity that its guests demand together."""
     cluster, name = context.cluster, context.cluster.nodes[node].name
     # Default to the first resource whose demand can exceed the load balancing limit.
-    most = {one: most_share(cluster, node, one) for one in RAISED}
+    most = {one: max_share(cluster, node, one) for one in RAISED}
     first = next((one for one in RAISED if most[one] > cluster.load_watch.limit(one)), RAISED[0])
     what = choice("what", tr("Resource"), first, {one: tr(RESOURCES[one]) for one in RAISED})
     usual = int(100.0 * min(most[first], _USUAL / 100.0))
@@ -59,7 +59,7 @@ def overload(node: NodeId, context: CommandContext) -> RequestPage:
 
 def _loads(cluster: Cluster, node: NodeId, resource: WatchedResource, share: float) -> tuple[SetLoad, ...]:
     """Return the load requests. Raises ValueError if the guests can't demand that much."""
-    most = most_share(cluster, node, resource)
+    most = max_share(cluster, node, resource)
     if share <= most:
         return raised(cluster, node, resource, share)
     record, guests = cluster.nodes[node], guests_of(cluster, node)

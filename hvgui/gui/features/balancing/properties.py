@@ -80,12 +80,12 @@ def power_activity(cluster: Cluster, now_ns: int) -> str:
     if not settings.may_act_at(now_ns):
         return tr("Waiting for the scheduled hours ({hours})", hours=hours_text(settings))
     off = sum(node.saves_power for node in cluster.nodes.values())
-    if off >= _most_off(cluster, cluster.load_watch):
+    if off >= _max_off(cluster, cluster.load_watch):
         return tr("The maximum number of nodes is off") if off else tr("No node can be turned off")
     return tr("Looking for nodes that aren't needed")
 
 
-def _most_off(cluster: Cluster, watch: LoadWatch) -> int:
+def _max_off(cluster: Cluster, watch: LoadWatch) -> int:
     """Return how many nodes the settings allow to be off at once. Quorum and N-1 capacity may allow fewer."""
     count = len(members(cluster))
     return max(0, count - max(2, watch.power.least_in_service(count)))
@@ -113,7 +113,7 @@ def hours_text(settings: PowerSaving) -> str:
 
 def meaning(cluster: Cluster, watch: LoadWatch) -> str:
     """Describe what the settings mean for a cluster of this size."""
-    count, most = len(members(cluster)), _most_off(cluster, watch)
+    count, most = len(members(cluster)), _max_off(cluster, watch)
     if not most:
         return tr("None of the {count} nodes will be turned off.", count=count)
     return tr(

@@ -174,7 +174,7 @@ def _add_way_on(paged: PagedForm, page: FormPage, named_as: tuple[str, str], run
         paged.window().close()
         run()
 
-    def judge() -> None:
+    def update_button() -> None:
         button.setEnabled(not paged.has_changes)
         button.setToolTip(tr("Save or cancel your changes first.") if paged.has_changes else "")
 
@@ -182,7 +182,7 @@ def _add_way_on(paged: PagedForm, page: FormPage, named_as: tuple[str, str], run
     row = QWidget()
     row.setLayout(hbox(button, spring(), margins=0))
     page.add_rows((row,))
-    paged.changed.connect(judge)
+    paged.changed.connect(update_button)
 
 
 def load_balancing_settings(context: CommandContext) -> RequestPage:

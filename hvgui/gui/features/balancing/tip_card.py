@@ -82,13 +82,13 @@ class TipCard(QFrame):
         tint = "muted" if contents.is_quiet else "accent" if contents.under_way else contents.tone
         if before is None or before.is_quiet != contents.is_quiet or before.tone != contents.tone:
             self.redraw()
-        _say(self.title, contents.title)
+        _show_message(self.title, contents.title)
         set_tone(self.title, "" if tint in ("muted", "accent") else tint)
-        _say(self.state, contents.state)
-        _say(self.reason, contents.reason)
-        _say(self.move_line, contents.move)
+        _show_message(self.state, contents.state)
+        _show_message(self.reason, contents.reason)
+        _show_message(self.move_line, contents.move)
         set_role(self.move_line, "muted" if contents.is_quiet else "")
-        _say(self.costs, contents.costs)
+        _show_message(self.costs, contents.costs)
         self.costs.setVisible(bool(contents.costs))
         self.graph.show_evidence(contents.evidence)
         self.bars.show_bars(_bars(contents.changes, contents.evidence.limit))
@@ -151,7 +151,7 @@ class TipCard(QFrame):
         grid.setColumnStretch(1, 1)
 
 
-def _say(label: QLabel, text: str) -> None:
+def _show_message(label: QLabel, text: str) -> None:
     if label.text() != text:
         label.setText(text)
 

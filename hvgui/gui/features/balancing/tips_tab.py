@@ -111,7 +111,7 @@ class TipsTab(QScrollArea):
         if len(fresh) > _CARDS_A_TURN:
             self._more.start()
         self._arrange([tip for tip in tips if tip.id in self.cards])
-        self._say_nothing(bool(tips))
+        self._show_empty_text(bool(tips))
 
     def _arrange(self, tips: list[Tip]) -> None:
         past = reason_of(self._cluster_view.bridge.timeline)
@@ -124,7 +124,7 @@ class TipsTab(QScrollArea):
                 self._cards.insertWidget(place, card)
                 card.show()
 
-    def _say_nothing(self, has_tips: bool) -> None:
+    def _show_empty_text(self, has_tips: bool) -> None:
         """Explain why there are no recommendations, if that is the case."""
         self.nothing.setVisible(not has_tips)
         figures, watch = self._asker.figures, self._cluster_view.cluster.load_watch

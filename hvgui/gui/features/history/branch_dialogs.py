@@ -83,7 +83,7 @@ class BranchesDialog(QDialog):
         self._why.setProperty("role", "muted")
         self._why.setWordWrap(True)
         self._lay_out()
-        self.tree.itemSelectionChanged.connect(self._judge)
+        self.tree.itemSelectionChanged.connect(self._update_buttons)
         self.tree.itemActivated.connect(self._activated)
         past.changed.connect(self.refresh)
         past.destroyed.connect(self.reject)
@@ -176,7 +176,7 @@ class BranchesDialog(QDialog):
         ):
             self._shown = timeline
             self._fill(timeline)
-        self._judge()
+        self._update_buttons()
 
     def _fill(self, timeline: Timeline) -> None:
         chosen = {mark.id for mark in self.chosen()} or {timeline.branch}
@@ -210,7 +210,7 @@ class BranchesDialog(QDialog):
             item.setFont(0, font)
         return item
 
-    def _judge(self) -> None:
+    def _update_buttons(self) -> None:
         timeline, marks = self._past.timeline, self.chosen()
         one = marks[0] if len(marks) == 1 else None
         keeps = self._past.bridge.session.is_read_only
@@ -390,7 +390,7 @@ class BranchNameDialog(SecondaryWindow):
         self.setLayout(vbox((column, 1), self._buttons, margins=0, spacing=0))
         self.setMinimumWidth(460)
         self.line.textChanged.connect(self._check)
-        self.accepted.connect(self._tell)
+        self.accepted.connect(self._emit_name)
         self._check(default)
 
     def _check(self, text: str) -> None:
@@ -400,9 +400,9 @@ class BranchNameDialog(SecondaryWindow):
             why = tr("Enter a name.")
         elif name.casefold() in self._taken:
             why = tr("A branch with this name already exists.")
-        self._buttons.judge(self._verb, why)
+        self._buttons.set_main_button(self._verb, why)
 
-    def _tell(self) -> None:
+    def _emit_name(self) -> None:
         self.named.emit(self.line.text().strip())
 
 

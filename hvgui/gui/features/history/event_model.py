@@ -259,12 +259,12 @@ class EventModel(NewestFirst):
             # The usual case while an outage goes on: only the count of its row changes.
             self.known.update(self._by_key(new))
             self.add_on_top([one for one in new if self._group_of.get(id(one)) not in groups])
-            self.tell_all()
+            self.notify_all()
         else:
             self.known.update(self._by_key(new))
             self.note_new(len(new))
             self.rearrange()
-            self.tell_all()
+            self.notify_all()
         surplus = len(self.known) - KEPT
         # Events that are being read must not vanish: while the list is in use, more of them are kept.
         if surplus > (KEPT if self.is_held else KEPT // 10):

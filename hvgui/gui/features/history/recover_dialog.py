@@ -56,7 +56,7 @@ class RecoverDialog(SecondaryWindow):
         self._bar.hide()
         self._lost = text_listing("recover report", tr("Lost data"), self, wraps=True)
         self._lost.hide()
-        self._work = BackgroundWork(self, "recover", most_news=1)
+        self._work = BackgroundWork(self, "recover", max_news=1)
         self._work.heard.connect(self._show_progress)
         self._work.ticked.connect(self._show_time)
         self._work.succeeded.connect(self._report)
@@ -157,7 +157,7 @@ def _recover(damaged: Path, to: Path, channel: Channel) -> Salvage:
 
     def on_progress(fraction: float) -> None:
         try:
-            channel.tell(fraction)
+            channel.report(fraction)
         except StoppedError:
             raise RestoreCanceledError(tr("Recovery was canceled. No file was created.")) from None
 

@@ -57,7 +57,7 @@ def task_lines(view: ClusterView, row: TaskRow) -> tuple[tuple[str, str], ...]:
 def open_task_details(view: ClusterView, row: TaskRow, events: Iterable[Event], context: CommandContext) -> PageDialog:
     """Open the details, with a button that shows the task's object."""
     page = ReadingPage(row.name, "", "task details")
-    page.least_width = _WIDTH
+    page.min_width = _WIDTH
     for caption, words in task_lines(view, row):
         label = WrappedLabel(words)
         label.setTextFormat(Qt.TextFormat.PlainText)

@@ -137,7 +137,9 @@ class TaskModel(NewestFirst):
             self._drop_oldest()
             self.rearrange()
         changed = {task.id for task in news}
-        self.tell(number for number, ref in enumerate(self._rows) if ref.task in changed or self._is_under_way(ref))
+        self.notify_rows(
+            number for number, ref in enumerate(self._rows) if ref.task in changed or self._is_under_way(ref)
+        )
 
     def _is_under_way(self, ref: Ref) -> bool:
         row = self.record(ref)

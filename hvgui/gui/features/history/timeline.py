@@ -301,7 +301,7 @@ class TimelineStrip(QWidget):
             self._drag(x)
         else:
             self._release()
-            self._tell(x, event.globalPosition().toPoint())
+            self._show_tooltip(x, event.globalPosition().toPoint())
         self.update()
 
     def mouseReleaseEvent(self, event: QMouseEvent) -> None:
@@ -356,7 +356,7 @@ class TimelineStrip(QWidget):
             return self._scale.end_ns + 1, self._scale.end_ns
         return self._scale.moment(found.x) - 1, self._scale.moment(found.last_x + 1)
 
-    def _tell(self, x: float, place: QPoint) -> None:
+    def _show_tooltip(self, x: float, place: QPoint) -> None:
         begin, end = self._span_at(x)
         words = marks_text(self.marks.commands_near(begin, end), self.marks.events_near(begin, end))
         if words:

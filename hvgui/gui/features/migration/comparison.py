@@ -190,7 +190,7 @@ class ComparisonDialog(QDialog):
     def redraw(self) -> None:
         """Draw both sides on the time scale of the longer one."""
         shown = [side.shown() for side in self.sides]
-        ends = [max(one.course.end_seconds, *(stall.end_seconds for stall in one.stalls), 0.0) for one in shown if one]
+        ends = [max(one.series.end_seconds, *(stall.end_seconds for stall in one.stalls), 0.0) for one in shown if one]
         until = max(ends, default=10.0) * ROOM_BEHIND
         for side, one in zip(self.sides, shown, strict=True):
             side.draw(one, until)
@@ -231,35 +231,35 @@ def compare_result_of_selected(context: CommandContext) -> None:
 class ShownMigration:
     """What one side shows: a migration's progress from time 0, the video stream below it, and its values."""
 
-    course: MigrationSeries
+    series: MigrationSeries
     buffer: Line = EMPTY_LINE
     stalls: tuple[StallSpan, ...] = ()
 
 
-def predicted_stream(course: MigrationSeries, buffer_seconds: float) -> tuple[Line, tuple[StallSpan, ...]]:
+def predicted_stream(series: MigrationSeries, buffer_seconds: float) -> tuple[Line, tuple[StallSpan, ...]]:
     """Return the video player's buffer level as implied by the migration's result.
 
     The buffer is full until the blackout, then drains by one second per second. Once it is empty, the player stalls for
     as long as the result says. It refills at link speed, which is instant on this scale.
     """
-    full = np.array([0.0, course.end_seconds]), np.array([buffer_seconds, buffer_seconds])
-    if course.blackout is None or course.result is None:
+    full = np.array([0.0, series.end_seconds]), np.array([buffer_seconds, buffer_seconds])
+    if series.blackout is None or series.result is None:
         return full, ()
-    begin, end = course.blackout
-    stall = course.result.stall_seconds
+    begin, end = series.blackout
+    stall = series.result.stall_seconds
     lowest = max(0.0, buffer_seconds - (end - begin)) if not stall else 0.0
     bottom = begin + buffer_seconds - lowest
     back = bottom + stall if stall else end
-    times = np.array([0.0, begin, bottom, back, back, max(course.end_seconds, back)])
+    times = np.array([0.0, begin, bottom, back, back, max(series.end_seconds, back)])
     left = np.array([buffer_seconds, buffer_seconds, lowest, lowest, buffer_seconds, buffer_seconds])
     return (times, left), ((StallSpan(bottom, back),) if stall else ())
 
 
 def recorded_stream(
-    track: StreamTrack, course: MigrationSeries, until_seconds: float
+    track: StreamTrack, series: MigrationSeries, until_seconds: float
 ) -> tuple[Line, tuple[StallSpan, ...]]:
     """Return the stream as recorded during a migration, with times relative to its start."""
-    begin, (times, left) = course.start_seconds, track.line()
+    begin, (times, left) = series.start_seconds, track.line()
     within = (times >= begin - 1.0) & (times <= begin + until_seconds)
     stalls = tuple(
         StallSpan(stall.start_seconds - begin, stall.end_seconds - begin)
@@ -303,7 +303,7 @@ class ComparisonSide(QFrame):
         """List the forecast and every finished migration of the VM, and keep the selection."""
         ended = history_of(self._bridge).migrations.ended_of(self._vm)
         choices = [(tr("{kind}, forecast", kind=tr(TASK_KINDS[self.kind])), -1)]
-        choices += [(self._recorded_words(task), int(task.id)) for task in reversed(ended) if task.result is not None]
+        choices += [(self._recorded_text(task), int(task.id)) for task in reversed(ended) if task.result is not None]
         chosen, blocker = self.source.currentData(), QSignalBlocker(self.source)
         self.source.clear()
         for words, data in choices:
@@ -315,7 +315,7 @@ class ComparisonSide(QFrame):
         """Show a finished migration."""
         self.source.setCurrentIndex(max(0, self.source.findData(int(task))))
 
-    def _recorded_words(self, task: Task) -> str:
+    def _recorded_text(self, task: Task) -> str:
         return tr(
             "{kind} to {node}, recorded at {moment}",
             kind=tr(TASK_KINDS[task.kind]),
@@ -332,14 +332,14 @@ class ComparisonSide(QFrame):
         return self._recorded(TaskId(int(chosen))) if chosen not in (None, -1) else self._forecast()
 
     def _forecast(self) -> ShownMigration | None:
-        course = forecast_series(self.forecast, self._vm, self._bridge.cluster.profile.timings)
-        if course is None:
+        series = forecast_series(self.forecast, self._vm, self._bridge.cluster.profile.timings)
+        if series is None:
             return None
-        course = course.shifted(-course.start_seconds)
+        series = series.shifted(-series.start_seconds)
         vm = self._bridge.cluster.vms.get(self._vm)
         if vm is None or vm.clients.video is None:
-            return ShownMigration(course)
-        return ShownMigration(course, *predicted_stream(course, vm.clients.video.buffer_seconds))
+            return ShownMigration(series)
+        return ShownMigration(series, *predicted_stream(series, vm.clients.video.buffer_seconds))
 
     def _recorded(self, task_id: TaskId) -> ShownMigration | None:
         history = history_of(self._bridge)
@@ -347,10 +347,10 @@ class ComparisonSide(QFrame):
         if task is None:
             return None
         marks, recording = history.migrations.marks_of(task_id), history.migrations.of_task(task_id)
-        course = series_of_ended(task, recording, marks, self._bridge.cluster.profile.timings)
-        length = (course.end_seconds - course.start_seconds) * ROOM_BEHIND + course.stall_seconds
-        stream = recorded_stream(track, course, length) if track is not None else (EMPTY_LINE, ())
-        return ShownMigration(course.shifted(-course.start_seconds), *stream)
+        series = series_of_ended(task, recording, marks, self._bridge.cluster.profile.timings)
+        length = (series.end_seconds - series.start_seconds) * ROOM_BEHIND + series.stall_seconds
+        stream = recorded_stream(track, series, length) if track is not None else (EMPTY_LINE, ())
+        return ShownMigration(series.shifted(-series.start_seconds), *stream)
 
     def draw(self, shown: ShownMigration | None, until_seconds: float) -> None:
         """Draw a migration on the scale that both sides share."""
@@ -361,16 +361,16 @@ class ComparisonSide(QFrame):
             return
         vm = self._bridge.cluster.vms.get(self._vm)
         has_video = vm is not None and vm.clients.video is not None
-        course, words = shown.course, migration_values_text(shown.course, has_video=has_video)
-        bands = blackout_bands(course)
-        lines = (EMPTY_LINE, course.sent, course.rest, EMPTY_LINE)
+        series, words = shown.series, migration_values_text(shown.series, has_video=has_video)
+        bands = blackout_bands(series)
+        lines = (EMPTY_LINE, series.sent, series.rest, EMPTY_LINE)
         figures: dict[int, str | None] = {0: None, 3: None}
-        self.memory.draw(Drawing(lines, 0.0, until_seconds, (*pass_bands(course), *bands), words, figures))
+        self.memory.draw(Drawing(lines, 0.0, until_seconds, (*pass_bands(series), *bands), words, figures))
         self.stream.draw(
             Drawing((shown.buffer,), 0.0, until_seconds, (*bands, *stall_bands(shown.stalls)), words, {0: ""})
         )
         self.figures.setText(words)
-        self.show_message(*_verdict(course.result))
+        self.show_message(*_verdict(series.result))
 
     def show_message(self, sentence: str, tone: str = "") -> None:
         """Set the line above the charts."""
@@ -393,12 +393,12 @@ def notices(result: MigrationResult) -> bool:
     return bool(result.streams_stalled or result.connections_lost)
 
 
-def migration_values_text(course: MigrationSeries, *, has_video: bool = True) -> str:
+def migration_values_text(series: MigrationSeries, *, has_video: bool = True) -> str:
     """Summarize a migration: `21 s, blackout 182 ms, 1.99 GB sent, video plays on, no connection broken`.
 
     The video is left out if there is none or it wasn't watched.
     """
-    result = course.result
+    result = series.result
     if result is None:
         return tr("The migration didn't finish.")
     stall = format_seconds(result.stall_seconds)

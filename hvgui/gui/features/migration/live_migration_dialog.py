@@ -56,7 +56,7 @@ class MigrateDialog(LiveDialog):
         self._expected: dict[VmId, Task] = {}
         """How the migrations end in that preview."""
         self._phase_seconds: dict[VmId, dict[Phase, float]] = {}
-        page.words_of = self._words_of
+        page.text_of = self._row_text_of
         self.graphs = MigrationGraphs(bridge, self)
         self.pictures.setContentsMargins(20, 12, 20, 6)
         self.pictures.setSpacing(8)
@@ -167,7 +167,7 @@ class MigrateDialog(LiveDialog):
         if self.runs is None:
             return
         blocked = self.page.why_not() if is_stopped else reason_of(self.bridge.timeline)
-        self.buttons.judge(tr("N&ew migration"), blocked)
+        self.buttons.set_main_button(tr("N&ew migration"), blocked)
         task = self.run.last if self.run is not None and not self.run.is_over else None
         self.cancel_button.setEnabled(not blocked and task is not None and task.can_cancel)
         self.cancel_all_button.setEnabled(not blocked and bool(self._cancellable()))
@@ -341,7 +341,7 @@ class MigrateDialog(LiveDialog):
             return tr("If it migrates alone: {verdict}", verdict=words), "muted" if tone == "good" else tone
         return words, tone
 
-    def _words_of(self, vm: VmId) -> VmRowText:
+    def _row_text_of(self, vm: VmId) -> VmRowText:
         """Return the texts of a VM's row in the list."""
         cluster, planned, run = self.bridge.cluster, self.page.plan_of(vm), self._run_of.get(vm)
         if planned is None:

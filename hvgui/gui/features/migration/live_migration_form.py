@@ -16,7 +16,7 @@ from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS, format_bytes, format_link_speed
-from hvgui.gui.features.migration.results import MigrationRun, ResultCard, VmList, VmRowText, WordsOf
+from hvgui.gui.features.migration.results import MigrationRun, ResultCard, RowTextOf, VmList, VmRowText
 from hvgui.gui.graphs.bar_chart import CapacityBar
 from hvgui.gui.model.migration import (
     MigrationDraft,
@@ -85,10 +85,10 @@ class DraftPage(Page):
         self.room, self.figures = CapacityBar("target memory"), ResultCard(self)
         self.notices = Notices(self)
         self.subject = WrappedLabel(parent=self, name="about")
-        self.words_of: WordsOf | None = None
+        self.text_of: RowTextOf | None = None
         """Fills the list of several VMs."""
         names = tuple((vm, vm_name(bridge.cluster, vm)) for vm in vms)
-        self.list = VmList(names, self._row_words, self) if len(vms) > 1 else None
+        self.list = VmList(names, self._row_text, self) if len(vms) > 1 else None
         self.asker = ForecastAsker(bridge, self)
         look_ms = max(_LOOK_MS, _LOOK_MS_A_VM * len(vms))
         self._look_timer = self._timer("migrate form refresh", look_ms, single=True)
@@ -241,8 +241,8 @@ class DraftPage(Page):
         title = tr("Memory of {node} afterwards", node=node.name)
         self.room.show_room(title, used_bytes, vm.assigned_bytes, node.memory_bytes)
 
-    def _row_words(self, vm: VmId) -> VmRowText:
-        return VmRowText() if self.words_of is None else self.words_of(vm)
+    def _row_text(self, vm: VmId) -> VmRowText:
+        return VmRowText() if self.text_of is None else self.text_of(vm)
 
     def plan_of(self, vm: VmId) -> PlannedMigration | None:
         """Return the plan for a VM, or None while it is being checked."""
@@ -524,10 +524,10 @@ class MigrateForm(FormPage):
         vm = cluster.vms.get(self._vms[0])
         order = network_order(cluster, vm) if vm is not None else ()
         rest = [one for one in cluster.networks.values() if one not in order and one.role is not NetworkRole.NONE]
-        automatic: dict[NetworkId | None, str] = {None: self._automatic_words()}
-        self.network.offer(automatic | {one.id: self._network_words(one.id) for one in (*order, *rest)})
+        automatic: dict[NetworkId | None, str] = {None: self._automatic_text()}
+        self.network.offer(automatic | {one.id: self._network_text(one.id) for one in (*order, *rest)})
 
-    def _automatic_words(self) -> str:
+    def _automatic_text(self) -> str:
         cluster, target = self._bridge.cluster, self.draft.target
         vm = cluster.vms.get(self.draft.vms[0])
         if vm is None or target is None or target not in cluster.nodes or target == vm.owner:
@@ -535,9 +535,9 @@ class MigrateForm(FormPage):
         network = migration_network(cluster, vm, target)
         if network is None:
             return tr("Automatic (no common network)")
-        return tr("Automatic: {network}", network=self._network_words(network.id))
+        return tr("Automatic: {network}", network=self._network_text(network.id))
 
-    def _network_words(self, network: NetworkId) -> str:
+    def _network_text(self, network: NetworkId) -> str:
         """Return the network's name with its speed between the two nodes."""
         cluster, target = self._bridge.cluster, self.draft.target
         name = cluster.networks[network].name

@@ -130,7 +130,7 @@ class MigrationGraphs(QWidget):
         shift = 0.0 if scene.expected is None else in_seconds(asked_ns - scene.expected.asked_ns)
         has_begun = scene.task is not None and scene.task.started_ns is not None
         real = series_of(self._bridge, scene.task) if scene.task is not None and has_begun else None
-        ahead = self._expected_course(scene)
+        ahead = self._expected_series(scene)
         ahead = None if ahead is None else ahead.shifted(shift)
         whole = real if real is not None and real.has_ended else ahead
         steps = self._steps(scene, whole)
@@ -153,7 +153,7 @@ class MigrationGraphs(QWidget):
         self._draw(self.network, self._network_curves(scene, previewed[0], shift, span[0]), span, plain)
         self._show_buffer(scene, ahead, span, plain)
 
-    def _expected_course(self, scene: MigrationScene) -> MigrationSeries | None:
+    def _expected_series(self, scene: MigrationScene) -> MigrationSeries | None:
         """Return the forecast, at the times of its own run."""
         task, preview, timings = scene.expected, scene.preview, self._bridge.cluster.profile.timings
         if task is None or preview is None:
@@ -389,14 +389,14 @@ def _zero_outside(line: Line, start_seconds: float, end_seconds: float) -> Line:
 
 def _pause_bands(kind: TaskKind, real: MigrationSeries | None, whole: MigrationSeries | None) -> tuple[ShadedBand, ...]:
     """Return the periods in which the VM is unavailable. They are paler while they are only forecast."""
-    course = whole or real
-    if course is None:
+    series = whole or real
+    if series is None:
         return ()
-    bands = blackout_bands(course)
+    bands = blackout_bands(series)
     if kind is not TaskKind.LIVE_MIGRATION:
-        label = tr("downtime {length}", length=format_seconds(course.blackout_seconds))
+        label = tr("downtime {length}", length=format_seconds(series.blackout_seconds))
         bands = tuple(replace(band, label=label) for band in bands)
-    return tuple(replace(band, strong=course is real) for band in bands)
+    return tuple(replace(band, strong=series is real) for band in bands)
 
 
 @dataclass(frozen=True)

@@ -334,12 +334,12 @@ class VmRowText(NamedTuple):
     """Puts an icon before the last text."""
 
 
-WordsOf = Callable[[VmId], VmRowText]
+RowTextOf = Callable[[VmId], VmRowText]
 """Called only for visible rows, so thousands of hidden ones cost nothing."""
 
 
-def _sign(words_of: WordsOf, row: _Row) -> tuple[str, str]:
-    tone = words_of(row[0]).tone
+def _sign(text_of: RowTextOf, row: _Row) -> tuple[str, str]:
+    tone = text_of(row[0]).tone
     return (_SIGNS[tone], tone) if tone else ("circle", "muted")
 
 
@@ -348,8 +348,8 @@ MIGRATION_TABLE = TableKind(
     rows="Virtual machines to migrate",
     columns=(
         Column("vm", "VM", lambda _, row: row[1], 11, icon=lambda *_: ("device-desktop", "text")),
-        Column("route", "From, to", lambda words_of, row: words_of(row[0]).route, 14),
-        Column("stands", "Status", lambda words_of, row: words_of(row[0]).stands, icon=_sign),
+        Column("route", "From, to", lambda text_of, row: text_of(row[0]).route, 14),
+        Column("stands", "Status", lambda text_of, row: text_of(row[0]).stands, icon=_sign),
     ),
     sorted_by=None,
     can_sort=False,
@@ -365,12 +365,12 @@ class VmList(TableView):
     vm_chosen = Signal(object)
     """Emitted with a VmId."""
 
-    def __init__(self, vms: tuple[_Row, ...], words_of: WordsOf, parent: QWidget) -> None:
-        super().__init__(TableModel(MIGRATION_TABLE, words_of, parent), parent)
+    def __init__(self, vms: tuple[_Row, ...], text_of: RowTextOf, parent: QWidget) -> None:
+        super().__init__(TableModel(MIGRATION_TABLE, text_of, parent), parent)
         self._model.show_rows(vms)
         self.setMinimumHeight(110)
         self.choose((vms[0][0],))
-        self.chosen.connect(self._tell_vm)
+        self.chosen.connect(self._emit_vm)
 
     @property
     def vm(self) -> VmId:
@@ -380,9 +380,9 @@ class VmList(TableView):
 
     def refresh(self) -> None:
         """Update the rows after their texts have changed."""
-        self._model.tell_all(1)
+        self._model.notify_all(1)
 
-    def _tell_vm(self, rows: tuple[_Row, ...]) -> None:
+    def _emit_vm(self, rows: tuple[_Row, ...]) -> None:
         for vm, _ in rows:
             self.vm_chosen.emit(vm)
 

@@ -12,7 +12,7 @@ from hvgui.gui.commands.command import LINK, NETWORK, NETWORK_MENU, Command, Men
 from hvgui.gui.commands.context import CommandContext
 from hvgui.gui.commands.opens import opens
 from hvgui.gui.commands.request_commands import entry, link_speeds, no_lab
-from hvgui.gui.model.labels.network import ROLE_WORDS
+from hvgui.gui.model.labels.network import ROLE_TEXTS
 from hvgui.gui.model.objects import Kind, Ref, link_ref
 from hvgui.gui.style.translate import tr
 from hvgui.requests.core.request import Request
@@ -175,7 +175,7 @@ def _roles(context: CommandContext) -> tuple[MenuEntry, ...]:
     return tuple(
         entry(
             context,
-            tr(ROLE_WORDS[role]),
+            tr(ROLE_TEXTS[role]),
             [SetNetworkRole(ref.network, role) for ref in refs],
             checked=present == {role},
         )

@@ -77,7 +77,7 @@ class NetworkMapTab(QWidget):
     def refresh(self) -> None:
         """Update after new measurements or a change in the cluster."""
         self.map.refresh()
-        self._say()
+        self._update_status()
         self._show_switch()
 
     def _show_switch(self) -> None:
@@ -103,12 +103,12 @@ class NetworkMapTab(QWidget):
         self.map.refresh()
 
     def _choose(self, refs: tuple[Ref, ...]) -> None:
-        self._say()
+        self._update_status()
         self.chosen.emit(refs)
 
-    def _say(self) -> None:
+    def _update_status(self) -> None:
         hint = tr("Select a link, a node or a network. Right-click to change it.")
-        words = self.map.words_of(self.map.current) if self.map.current is not None else ""
+        words = self.map.text_of(self.map.current) if self.map.current is not None else ""
         self.words.setText(" · ".join(words.splitlines()) or hint)
 
 
@@ -132,7 +132,7 @@ class NetworkMap(PaintedChart):
         """Return the size that the map needs."""
         return QSize(round(self.places.width), round(self.places.height))
 
-    def words_of(self, item: Ref) -> str:
+    def text_of(self, item: Ref) -> str:
         """Describe an object, or return an empty string if it isn't on the map."""
         cluster, ref = self._cluster_view.cluster, item
         if ref.kind is Kind.LINK and ref.link in cluster.links:

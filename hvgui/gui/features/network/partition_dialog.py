@@ -50,7 +50,7 @@ def partition_network(context: CommandContext) -> RequestPage:
     def request() -> PartitionNetwork:
         return PartitionNetwork(groups=sides.groups, network=network.value)
 
-    def outlook() -> tuple[str, str]:
+    def forecast() -> tuple[str, str]:
         found = after_partition(cluster, request())
         return found.sentence, found.tone
 
@@ -62,13 +62,13 @@ def partition_network(context: CommandContext) -> RequestPage:
     page = RequestPage(
         context,
         tr("Partition network"),
-        (network, sides, hint, Explanation(outlook, name="outlook", role="")),
+        (network, sides, hint, Explanation(forecast, name="partition forecast", role="")),
         lambda: (request(),),
         name="partition network",
         verb=tr("Partition"),
         about=about,
     )
-    sides.moved.connect(page.tell)
+    sides.moved.connect(page.emit_changed)
     return page
 
 

@@ -10,7 +10,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.rules.switches import every_switch, switch_name, switch_named
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.model.labels.network import KIND_WORDS, connection_text
+from hvgui.gui.model.labels.network import KIND_TEXTS, connection_text
 from hvgui.gui.model.labels.vms import node_name
 from hvgui.gui.model.tree import name_key
 from hvgui.gui.style.translate import tr
@@ -42,7 +42,7 @@ class SwitchFields:
         self.name = text(
             "switch name", tr("&Name"), switch.name, most=LONGEST_SWITCH_NAME, codes=("name", "name-taken")
         )
-        kinds = [Choice(kind, tr(KIND_WORDS[kind]), tr(words)) for kind, words in _MEANINGS.items()]
+        kinds = [Choice(kind, tr(KIND_TEXTS[kind]), tr(words)) for kind, words in _MEANINGS.items()]
         self.kind = options("switch type", "", switch.kind, kinds)
         networks: dict[NetworkId | None, str] = {one.id: one.name for one in cluster.networks.values()}
         networks = networks or {None: tr("No network")}

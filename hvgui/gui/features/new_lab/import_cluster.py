@@ -112,7 +112,7 @@ class ReadClusterPage(WorkPage):
         title = tr("Read a cluster") if lab is None else tr("Read {cluster} again", cluster=lab.name)
         verb = tr("Read cluster") if lab is None else tr("Read and compare")
         super().__init__(title, rows, self._meant_work, name="read cluster", verb=verb)
-        self.least_width = _WIDTH
+        self.min_width = _WIDTH
         self.work.progressed.connect(lambda _: self.told.setText(self._reading.step))
 
     def refresh(self) -> None:
@@ -145,10 +145,10 @@ class ReadClusterPage(WorkPage):
         return folder / f"{name}.json"
 
     def _meant_work(self) -> FileJob:
-        self._reading = reading = self._wished()
+        self._reading = reading = self._wanted_reading()
         return reading.work
 
-    def _wished(self) -> ClusterReading:
+    def _wanted_reading(self) -> ClusterReading:
         """Return what to read. Raises ValueError with a message if something is missing."""
         source, kept = self.file.value, self.kept.value
         if self._keeps_a_file():

@@ -65,7 +65,7 @@ class ColumnsPage(FormPage):
             self.column.addStretch()
             self.column.setContentsMargins(0, 0, 18, 0)
             self.put_aside(self.reading, 58)
-            self.least_width = 860
+            self.min_width = 860
         else:
             self.column.addWidget(self.reading, 1)
         self.reading.answered.connect(self.recheck)

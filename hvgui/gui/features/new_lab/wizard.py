@@ -75,7 +75,7 @@ class LabWizard(Wizard):
         self._is_finishing = False
         self.finish = self.add_button(tr("&Finish"), "finish", self._finish)
         self.validation.changed.connect(self._finish_if_valid)
-        self.accepted.connect(self._tell)
+        self.accepted.connect(self._emit_plan)
         self.resize(1080, 640)
         self.show_plan(FIRST_PLAN)
         self.begin((*self.forms, self.validation, self.create_page))
@@ -136,7 +136,7 @@ class LabWizard(Wizard):
         plan = self.plan
         return lambda: Cluster(build_lab_cluster(plan)), ValidationPlan(is_formed=False), None
 
-    def _tell(self) -> None:
+    def _emit_plan(self) -> None:
         self.planned.emit(self.plan)
 
 

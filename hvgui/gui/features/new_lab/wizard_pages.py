@@ -212,7 +212,7 @@ class NetworkRow(QWidget):
             self.speed.control.setMinimumContentsLength(_SPEED_LETTERS)
         self.setLayout(hbox((self.name, 1), (self.speed, 0), (self.role, 0), (self.away, 0), margins=0))
         for field in (self.name, self.speed, self.role):
-            field.changed.connect(page.tell)
+            field.changed.connect(page.emit_changed)
 
     @property
     def plan(self) -> NetworkPlan:
@@ -253,7 +253,7 @@ class LabNetworksPage(PlanPage):
         has_clients = any(row.plan.role is NetworkRole.CLUSTER_AND_CLIENT for row in self.rows)
         role = NetworkRole.CLUSTER_ONLY if has_clients else NetworkRole.CLUSTER_AND_CLIENT
         self._append(NetworkPlan(name, GIGABIT, role)).name.take_keyboard()
-        self.tell()
+        self.emit_changed()
 
     def remove(self, row: NetworkRow) -> None:
         """Remove a network."""
@@ -261,7 +261,7 @@ class LabNetworksPage(PlanPage):
         self._place.removeWidget(row)
         row.hide()
         row.deleteLater()
-        self.tell()
+        self.emit_changed()
 
     def refresh(self) -> None:
         super().refresh()
@@ -396,7 +396,7 @@ class MachinesPage(PlanPage):
     def _mix(self, vms: int) -> None:
         """Split this number of VMs into the mix of a typical company."""
         self._put(typical_vm_mix(vms))
-        self.tell()
+        self.emit_changed()
 
     def _put(self, groups: tuple[VmGroup, ...]) -> None:
         wanted = {group.kind: group.count for group in groups}

@@ -160,8 +160,8 @@ class JoinValidationPage(ValidationProgressPage):
     def is_wanted(self) -> bool:
         return self._offer.is_wanted() and self._offer.validates.value
 
-    def ended_in_words(self) -> str:
-        return " ".join((super().ended_in_words(), *map(str, self.failures[:1])))
+    def result_text(self) -> str:
+        return " ".join((super().result_text(), *map(str, self.failures[:1])))
 
 
 class ProgressPage(Page):
@@ -241,10 +241,10 @@ class ProgressPage(Page):
             return
         node = self._context.cluster.nodes.get(self.node)
         if self._is_refused:
-            self._say(tr("Failed"), "bad")
+            self._show_message(tr("Failed"), "bad")
         elif node is None:
             gone = tr("{node} is no longer in the lab.", node=self._name)
-            self._say(gone if self._has_come else tr("The server is being created."), "")
+            self._show_message(gone if self._has_come else tr("The server is being created."), "")
         else:
             self._has_come = True
             self._send_next()
@@ -253,12 +253,12 @@ class ProgressPage(Page):
     def _show(self, node: Node) -> None:
         adding = next((row for request, row in self._rows.items() if isinstance(request, AddNode)), None)
         if adding is None:
-            self._say(tr("{node} has been created and is powered off.", node=node.name), "good")
+            self._show_message(tr("{node} has been created and is powered off.", node=node.name), "good")
         elif node.is_member:
             adding.setText(1, node_state(node))
             adding.setIcon(0, icon(*node_look(node)))
             words, tone = self._joining(node)
-            self._say(words, tone)
+            self._show_message(words, tone)
 
     def _joining(self, node: Node) -> tuple[str, str]:
         if node.state is NodeState.UP:
@@ -267,6 +267,6 @@ class ProgressPage(Page):
             return tr("{node} will join when the simulation continues. Press Play.", node=node.name), "warning"
         return tr("{node} is joining the cluster.", node=node.name), ""
 
-    def _say(self, words: str, tone: str) -> None:
+    def _show_message(self, words: str, tone: str) -> None:
         self.words.setText(words)
         set_tone(self.words, tone)

@@ -68,18 +68,18 @@ class DrainForecast(QWidget):
         if context.bridge is not None and nodes:
             asker = ForecastAsker(context.bridge, self)
             asker.answered.connect(self._answered)
-            asker.failed.connect(lambda sentence: self._say(sentence, "warning"))
+            asker.failed.connect(lambda sentence: self._show_message(sentence, "warning"))
             # Forecast them together, because a node that is also being drained can't host another node's VMs.
             drains = tuple(DrainNode(node=node) for node in nodes)
             asker.put(drains if len(drains) > 1 else drains[0])
 
-    def _say(self, words: str, tone: str) -> None:
+    def _show_message(self, words: str, tone: str) -> None:
         self.said.setText(words)
         set_tone(self.said, tone)
 
     def _answered(self, _request: object, forecast: Forecast) -> None:
         tone = forecast_tone(forecast)
-        self._say(forecast.consequences.as_list(forecast.message), tone)
+        self._show_message(forecast.consequences.as_list(forecast.message), tone)
         self.basis.setText(forecast.consequences.basis)
         for node in self._nodes:
             tasks = [task for task in forecast.tasks if task.source == node]

@@ -20,13 +20,13 @@ class TotalPanel(MetricsPanel):
         super().__init__(bridge, tr(style.title), parent)
         self._totals, self._total = totals, total
         lines = usual_lines("Cluster")
-        self.chart = self.add_chart(ChartStyle(tr(style.title), style.quantity, lines, least_top=style.least_top))
+        self.chart = self.add_chart(ChartStyle(tr(style.title), style.quantity, lines, min_top=style.min_top))
         totals.past_came.connect(self.refresh_if_seen)
 
     def refresh(self) -> None:
         """Update the graph."""
         times, values = self._totals.series(self._total, self.span_shown()[0])
-        self.say_when_empty(times)
+        self.explain_if_empty(times)
         if len(times) > 1:
             self.status.show_message(tr(STYLES[self._total].meaning))
         self.draw(self.chart, times, values)

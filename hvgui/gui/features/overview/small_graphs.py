@@ -45,7 +45,7 @@ class TotalStyle:
     title: str
     quantity: Quantity
     meaning: str
-    least_top: float = 1.0
+    min_top: float = 1.0
 
 
 class Total(enum.IntEnum):
@@ -174,7 +174,7 @@ class SmallGraphs(QWidget):
                 figure, top = part_of(float(values[-1]), memory_bytes), max(highest, memory_bytes)
             elif total is Total.CLIENTS:
                 figure = style.quantity.words(cut_off)
-            shares = np.column_stack((1.0 - (end - times) / span, values / max(top, style.least_top)))
+            shares = np.column_stack((1.0 - (end - times) / span, values / max(top, style.min_top)))
             graph.show_line(total, figure, [(x, y) for x, y in shares.tolist()])
 
 

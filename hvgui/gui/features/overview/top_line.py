@@ -213,18 +213,18 @@ class ColorLegend(QWidget):
     def __init__(self, parent: QWidget) -> None:
         super().__init__(parent)
         self._key: Key = ()
-        self._most_width, self._has_squares = 400, False
+        self._max_width, self._has_squares = 400, False
         set_accessible_role(self, QAccessible.Role.StaticText)
-        self.show_key((), self._most_width)
+        self.show_key((), self._max_width)
 
-    def show_key(self, key: Key, most_width: int, *, has_squares: bool = False) -> None:
+    def show_key(self, key: Key, max_width: int, *, has_squares: bool = False) -> None:
         """Show other categories, or the scale if there are none."""
-        if (key, most_width, has_squares) == (self._key, self._most_width, self._has_squares) and self.accessibleName():
+        if (key, max_width, has_squares) == (self._key, self._max_width, self._has_squares) and self.accessibleName():
             return
-        self._key, self._most_width, self._has_squares = key, most_width, has_squares
+        self._key, self._max_width, self._has_squares = key, max_width, has_squares
         font = CardStyle(colors(), self.font()).small
         widths = [text_width(font, name) + 24 for _, name in key]
-        while sum(widths) > most_width:
+        while sum(widths) > max_width:
             widths.pop()
         scale = text_width(font, "0") + text_width(font, "100 %") + RAMP_SHADES * (_SWATCH + 1) + 14
         self.setFixedWidth(sum(widths) if key else scale)
@@ -288,10 +288,10 @@ class ColorChooser(QWidget):
         for action in self._choices.actions():
             action.setChecked(action.data() == colouring.name)
 
-    def show_key(self, key: Key, most_width: int, *, has_squares: bool) -> None:
+    def show_key(self, key: Key, max_width: int, *, has_squares: bool) -> None:
         """Show what the shades and the sizes of tiles mean."""
         self.caption.setText(tr("One square per VM. Color:") if has_squares else tr("Size: memory. Color:"))
-        self.key.show_key(key, most_width, has_squares=has_squares)
+        self.key.show_key(key, max_width, has_squares=has_squares)
 
     def _choose(self, action: QAction) -> None:
         self.chosen.emit(TileColoring[action.data()])

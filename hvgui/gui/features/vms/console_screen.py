@@ -139,7 +139,7 @@ class Desktop:
     memory_used_bytes: float = 0.0
     memory_bytes: int = 0
     drives: tuple[GuestDrive, ...] = ()
-    cpu_course: Sequence[float] = field(default=(), compare=False)
+    cpu_series: Sequence[float] = field(default=(), compare=False)
     """Values of `cpu_share` over the last minute."""
 
     @property
@@ -277,13 +277,13 @@ def _paint_load(painter: QPainter, room: QRectF, desktop: Desktop) -> None:
         x, y = graph.left() + graph.width() * part / 10, graph.top() + graph.height() * part / 10
         painter.drawLine(QPointF(x, graph.top()), QPointF(x, graph.bottom()))
         painter.drawLine(QPointF(graph.left(), y), QPointF(graph.right(), y))
-    course = desktop.cpu_course
-    if len(course) > 1:
+    series = desktop.cpu_series
+    if len(series) > 1:
         step = graph.width() / 59
-        first = graph.right() - step * (len(course) - 1)
+        first = graph.right() - step * (len(series) - 1)
         line = [
             QPointF(first + step * place, graph.bottom() - graph.height() * min(1.0, float(share)))
-            for place, share in enumerate(course)
+            for place, share in enumerate(series)
         ]
         painter.setPen(QPen(_GREEN, 1.5))
         painter.drawPolyline(QPolygonF(line))

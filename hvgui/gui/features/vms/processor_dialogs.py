@@ -103,7 +103,7 @@ class SideBySideDialog(SecondaryWindow):
     def __init__(self, parent: QWidget | None, bridge: Bridge, question: SideQuestion) -> None:
         super().__init__(parent, "side by side dialog")
         self._bridge, self.question = bridge, question
-        self._names, title, about = _words(bridge.cluster, question)
+        self._names, title, about = _texts(bridge.cluster, question)
         self.setWindowTitle(title)
         self.busy = check_box("busy guests", _load_text(question.subject), question.is_busy)
         self.bars = BarChart("pairs", tr("Side by side"), _BARS, self)
@@ -142,7 +142,7 @@ class SideBySideDialog(SecondaryWindow):
         super().done(result)
 
 
-def _words(cluster: Cluster, question: SideQuestion) -> tuple[tuple[str, str], str, str]:
+def _texts(cluster: Cluster, question: SideQuestion) -> tuple[tuple[str, str], str, str]:
     """Return the names of both sides, the title, and what is compared."""
     node = cluster.nodes[question.node]
     if question.subject is SideSubject.SLAT:
@@ -274,12 +274,12 @@ class Pair:
     title: str
     has: float
     lacks: float
-    has_words: str
-    lacks_words: str
+    has_text: str
+    lacks_text: str
 
 
 def _bars(pairs: tuple[Pair, ...], names: tuple[str, str]) -> Iterator[Bar]:
     for pair in pairs:
         full = max(pair.has, pair.lacks)
-        yield Bar(names[0], pair.has, pair.has_words, full, heading=pair.title)
-        yield Bar(names[1], pair.lacks, pair.lacks_words, full, ColorRole.SECOND)
+        yield Bar(names[0], pair.has, pair.has_text, full, heading=pair.title)
+        yield Bar(names[1], pair.lacks, pair.lacks_text, full, ColorRole.SECOND)

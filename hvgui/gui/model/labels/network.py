@@ -11,14 +11,14 @@ from hvgui.cluster.values.ids import NetworkId
 from hvgui.gui.model.objects import Ref, record_of
 from hvgui.gui.style.translate import counted, tr
 
-ROLE_WORDS = {
+ROLE_TEXTS = {
     NetworkRole.NONE: "Not used by the cluster",
     NetworkRole.CLUSTER_ONLY: "Cluster only",
     NetworkRole.CLUSTER_AND_CLIENT: "Cluster and client",
 }
 """The roles of a network as in Failover Cluster Manager."""
 
-KIND_WORDS = {
+KIND_TEXTS = {
     SwitchKind.EXTERNAL: "External",
     SwitchKind.INTERNAL: "Internal",
     SwitchKind.PRIVATE: "Private",
@@ -28,7 +28,7 @@ KIND_WORDS = {
 
 def role_of(network: Network) -> str:
     """Return a network's role as text."""
-    return tr(ROLE_WORDS[network.role])
+    return tr(ROLE_TEXTS[network.role])
 
 
 def link_state(link: Link) -> str:
@@ -101,7 +101,7 @@ def switch_state(cluster: Cluster, ref: Ref) -> str:
     lacking, every = len(lacking_nodes(cluster, switch)), len(cluster.nodes)
     if lacking:
         return tr("On {count} of {every} nodes", count=every - lacking, every=every)
-    return tr(KIND_WORDS[switch.kind])
+    return tr(KIND_TEXTS[switch.kind])
 
 
 def switch_tint(cluster: Cluster, ref: Ref) -> str:
@@ -124,7 +124,7 @@ def connections_of(cluster: Cluster, vm: VirtualMachine) -> str:
 
 def switch_rows(cluster: Cluster, switch: VirtualSwitch) -> tuple[tuple[str, str], ...]:
     """Return the switch's settings with captions."""
-    rows = [(tr("Connection type"), tr(KIND_WORDS[switch.kind]))]
+    rows = [(tr("Connection type"), tr(KIND_TEXTS[switch.kind]))]
     if switch.network is not None:
         rows += [
             (tr("Network"), cluster.networks[switch.network].name),

@@ -26,7 +26,7 @@ VOLUME_STATES = {
     VolumeState.OFFLINE: ("Offline", "bad"),
 }
 """Text and tone of each state."""
-ACCESS_WORDS = {
+ACCESS_TEXTS = {
     Access.DIRECT: ("Direct", "good"),
     Access.REDIRECTED: ("Redirected", "warning"),
     Access.WAITING: ("Waiting", "warning"),
@@ -67,7 +67,7 @@ def lun_text(cluster: Cluster, lun: Lun) -> tuple[str, str]:
 
 def access_text(access: Access) -> tuple[str, str]:
     """Return a kind of access as text, with its tone."""
-    word, tone = ACCESS_WORDS[access]
+    word, tone = ACCESS_TEXTS[access]
     return tr(word), tone
 
 

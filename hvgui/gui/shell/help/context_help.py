@@ -159,7 +159,7 @@ class DialogHelp(QObject):
             return
         if dialog in self._window.findChildren(QDialog):
             dialog.setProperty("has help", True)
-            QShortcut(QKeySequence(Qt.Key.Key_F1), dialog).activated.connect(self._tell)
+            QShortcut(QKeySequence(Qt.Key.Key_F1), dialog).activated.connect(self._emit_wanted)
 
-    def _tell(self) -> None:
+    def _emit_wanted(self) -> None:
         self.wanted.emit(self.sender().parent())

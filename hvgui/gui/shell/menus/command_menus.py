@@ -136,7 +136,7 @@ class ChoiceMenu(CommandMenu):
     def fill(self) -> None:
         """Fill the submenu again. If there are too many choices, the last entry lists all of them."""
         self.clear()
-        if self.command.choices is None or not self._registry.judge.verdict(self.command).enabled:
+        if self.command.choices is None or not self._registry.checker.verdict(self.command).enabled:
             return
         choices = self.command.choices(self._registry.context)
         shown = choices if len(choices) <= MAX_ENTRIES else choices[: MAX_ENTRIES - 1]
@@ -193,22 +193,22 @@ class LaidOutMenu(CommandMenu):
             return [(submenu.menuAction(), "")]
         action = ListAction(tr(entry.title), commands, self._registry, menu)
         action.setIcon(icon(entry.icon))
-        reasons = {self._registry.judge.verdict(one).reason for one in commands}
+        reasons = {self._registry.checker.verdict(one).reason for one in commands}
         reason = reasons.pop() if len(reasons) == 1 else ""
         action.setEnabled(not reason)
         action.setToolTip(reason)
         return [(action, reason)]
 
     def _commands(self, entry: str | Submenu | FirstOf) -> tuple[Command, ...]:
-        judge = self._registry.judge
+        checker = self._registry.checker
         if isinstance(entry, Submenu):
             return tuple(command for one in entry.entries for command in self._commands(one))
         if isinstance(entry, FirstOf):
-            return tuple(BY_ID[one] for one in entry.commands if judge.verdict(BY_ID[one]).enabled)[:1]
-        return () if entry == LINE else offered(entry, self._registry.context, judge)
+            return tuple(BY_ID[one] for one in entry.commands if checker.verdict(BY_ID[one]).enabled)[:1]
+        return () if entry == LINE else offered(entry, self._registry.context, checker)
 
     def _action(self, menu: QMenu, command: Command) -> tuple[QAction, str]:
-        said = self._registry.judge.verdict(command)
+        said = self._registry.checker.verdict(command)
         if command.choices is None:
             return self._registry.actions[command.id], said.reason
         action: QAction
@@ -274,9 +274,9 @@ def add_reasons(menu: QMenu, reasons: dict[QAction, str]) -> None:
         menu.insertAction(entries[0], ReasonRow(common, menu, is_common=True))
 
 
-def is_relevant(command: str, opposite: str, context: CommandContext, judge: AvailabilityChecker) -> bool:
+def is_relevant(command: str, opposite: str, context: CommandContext, checker: AvailabilityChecker) -> bool:
     """Return whether the reversing command of a pair is the relevant one for the selection."""
-    back, forth = (judge.verdict(BY_ID[one]).enabled for one in (command, opposite))
+    back, forth = (checker.verdict(BY_ID[one]).enabled for one in (command, opposite))
     if back or forth:
         return back
     tells = _TAKES_BACK.get(command)
@@ -286,13 +286,13 @@ def is_relevant(command: str, opposite: str, context: CommandContext, judge: Ava
     )
 
 
-def offered(command_id: str, context: CommandContext, judge: AvailabilityChecker) -> tuple[Command, ...]:
+def offered(command_id: str, context: CommandContext, checker: AvailabilityChecker) -> tuple[Command, ...]:
     """Return what a menu shows in place of a command: itself, its opposite, or nothing.
 
     Several objects, and the nodes of a site, may need both.
     """
     command = BY_ID[command_id]
-    is_available = judge.verdict(command).enabled
+    is_available = checker.verdict(command).enabled
     if missing_feature_reason(command, context):
         return ()
     if command_id in ENDINGS:
@@ -301,7 +301,7 @@ def offered(command_id: str, context: CommandContext, judge: AvailabilityChecker
         )
         return (command,) if has_choice else ()
     back = _REVERSED_BY.get(command_id)
-    if back is None or not is_relevant(back, command_id, context, judge):
+    if back is None or not is_relevant(back, command_id, context, checker):
         return (command,)
     are_several = len(context.refs) > 1 or Kind.PLACE in context.kinds
     return (command, BY_ID[back]) if is_available and are_several else (BY_ID[back],)

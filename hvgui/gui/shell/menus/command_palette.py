@@ -55,7 +55,7 @@ _WORD_START = 6
 _TEXT_START = 8
 _FEW_LETTERS = 2
 
-SEARCH_WORDS = {
+KEYWORDS = {
     "vm.live-migrate-ask": ("vMotion", "live migration", "ARP", "pre-copy", "dirty pages", "blackout"),
     "vm.quick-migrate": ("quick migration", "ARP"),
     "vm.move": ("cold migration",),
@@ -314,7 +314,7 @@ class CommandPalette(QFrame):
             words = tr("Nothing matches '{typed}'. Try fewer letters or another word.", typed=wanted.strip())
         elif command is not None:
             words = tr("{command}: select the object. Backspace goes back.", command=command.name)
-        self._say(words)
+        self._show_message(words)
 
     def _explain(self, *_: object) -> None:
         """Show the selected entry's full reason or explanation, which doesn't fit in its row."""
@@ -325,7 +325,7 @@ class CommandPalette(QFrame):
             words = entry.reason or of_choice or tr(entry.command.explanation)
         self._about.setText(words)
 
-    def _say(self, words: str) -> None:
+    def _show_message(self, words: str) -> None:
         self._words.setText(words)
         self._words.setVisible(bool(words))
 
@@ -364,7 +364,7 @@ class CommandPalette(QFrame):
         registry.refresh()
         said = verdict(command, registry.context)
         if not said.enabled:
-            self._say(said.reason)
+            self._show_message(said.reason)
         elif command.choices is None:
             self.close()
             registry.give(command)
@@ -411,7 +411,7 @@ def _run_choice(choice: MenuEntry, context: CommandContext, _is_checked: bool = 
 
 def entries(registry: CommandRegistry) -> tuple[Entry, ...]:
     """Return all commands with the reason if unavailable, and the submenu entries of the available ones."""
-    registry.judge.renew()
+    registry.checker.renew()
     return tuple(entry for command in COMMANDS for entry in _entries(command, registry))
 
 
@@ -422,7 +422,7 @@ def _listed(commands: tuple[Command, ...], registry: CommandRegistry) -> tuple[E
 
 
 def _entries(command: Command, registry: CommandRegistry) -> tuple[Entry, ...]:
-    said = registry.judge.verdict(command)
+    said = registry.checker.verdict(command)
     name = command.named(registry.context).rstrip(".")
     title = f"{without_mnemonic(tr(command.menu))}: {name}"
     if command.choices is None or not said.enabled:
@@ -507,7 +507,7 @@ def _from(start: int, letters: str, hay: str) -> float | None:
 def matching_synonym(wanted: str, command_id: str) -> tuple[Closeness, str] | None:
     """Return the command's synonym that best matches the text, or None if none starts with it."""
     wanted = wanted.replace("-", " ")
-    found = ((closeness(wanted, word.replace("-", " ")), word) for word in map(tr, SEARCH_WORDS.get(command_id, ())))
+    found = ((closeness(wanted, word.replace("-", " ")), word) for word in map(tr, KEYWORDS.get(command_id, ())))
     return min((one for one in found if one[0] <= Closeness.WORDS), default=None)
 
 

@@ -52,9 +52,9 @@ class CommandAction(QAction):
         if self.command.naming is None:
             self._name(tr(self.command.title))
 
-    def judge(self) -> None:
+    def update_state(self) -> None:
         """Update whether it is available, with the reason as a tooltip."""
-        said = self._registry.judge.verdict(self.command)
+        said = self._registry.checker.verdict(self.command)
         self.setEnabled(said.enabled)
         if self.command.naming is not None:
             self._name(self.command.named(self._registry.context))
@@ -82,10 +82,10 @@ class CommandRegistry(QObject):
     def __init__(self, context: CommandContext, parent: QObject) -> None:
         super().__init__(parent)
         self.context = context
-        self.judge = AvailabilityChecker(context, self)
+        self.checker = AvailabilityChecker(context, self)
         self._planning = Slices("plan a command", self)
         self.actions = {one.id: CommandAction(one, self) for one in COMMANDS if one.choices is None}
-        self.judge.changed.connect(self.show_verdicts)
+        self.checker.changed.connect(self.show_verdicts)
 
     def dress(self) -> None:
         """Draw all icons in the colors of the scheme."""
@@ -99,13 +99,13 @@ class CommandRegistry(QObject):
 
     def refresh(self) -> None:
         """Check the availability of all commands again."""
-        self.judge.renew()
+        self.checker.renew()
         self.show_verdicts()
 
     def show_verdicts(self) -> None:
         """Apply the latest availability to all actions."""
         for action in self.actions.values():
-            action.judge()
+            action.update_state()
 
     def build_menu_bar(self, bar: QMenuBar) -> None:
         """Create the menus of the menu bar, which are filled when they open. Shortcuts belong to the window, so that
@@ -131,8 +131,8 @@ class CommandRegistry(QObject):
 
     def give(self, command: Command) -> None:
         """Run a command on the selection. Ask first if something will be lost, or if some objects can't be changed."""
-        self.judge.renew()
-        if not self.judge.verdict(command).enabled:
+        self.checker.renew()
+        if not self.checker.verdict(command).enabled:
             return
         if command.request is None:
             if command.run is not None:
@@ -174,14 +174,14 @@ class FindBox(QPushButton):
     def showEvent(self, event: QShowEvent) -> None:
         """Compute the width when the font is known."""
         super().showEvent(event)
-        self._choose_words()
+        self._update_text()
 
     def changeEvent(self, event: QEvent) -> None:
         super().changeEvent(event)
         if event.type() in (QEvent.Type.FontChange, QEvent.Type.StyleChange):
-            self._choose_words()
+            self._update_text()
 
-    def _choose_words(self) -> None:
+    def _update_text(self) -> None:
         """Use a shorter text if the font is large, because the menus need the space."""
         whole = tr("Find a command or an object")
         needed = self.fontMetrics().horizontalAdvance(whole) + self._keys.sizeHint().width() + _AROUND

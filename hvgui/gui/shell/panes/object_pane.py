@@ -43,18 +43,18 @@ class ObjectPage(QWidget):
         self.setObjectName("object page")
         self._cluster_view = cluster_view
         self._context = context.about((Ref(Kind.CLUSTER),))
-        self._judge = AvailabilityChecker(self._context, self)
+        self._checker = AvailabilityChecker(self._context, self)
         self.details = DetailsPane(cluster_view.bridge, cluster_view, self)
-        self.header = ObjectHeader(self._context, self._judge, self)
+        self.header = ObjectHeader(self._context, self._checker, self)
         self.band = StatusBand(cluster_view, self)
         self._soon = QTimer(self)
-        self._soon.setObjectName("judge header")
+        self._soon.setObjectName("update header")
         self._soon.setSingleShot(True)
         self._soon.setInterval(0)
         self._soon.timeout.connect(self._renew)
         around = vbox(self.band, margins=(16, 0, 16, 0))
         self.setLayout(vbox(self.header, around, (self.details, 1), margins=0, spacing=0))
-        self._judge.changed.connect(self.header.commands.judge)
+        self._checker.changed.connect(self.header.commands.update_state)
         self.header.commands.given.connect(self.command_wanted)
         self.header.commands.more_wanted.connect(self.more_wanted)
         cluster_view.refreshed.connect(self.follow)
@@ -69,7 +69,7 @@ class ObjectPage(QWidget):
         self._context.refs = refs or (Ref(Kind.CLUSTER),)
         self._refresh()
 
-    def judge_soon(self, context: CommandContext) -> None:
+    def update_commands_soon(self, context: CommandContext) -> None:
         """Check the commands again soon, because the lab has changed or the past is shown."""
         self._context.past = context.past
         self._soon.start()
@@ -77,7 +77,7 @@ class ObjectPage(QWidget):
     def follow(self, refresh: Refresh) -> None:
         """Update after the cluster has changed."""
         self._context.refs = self._those_there()
-        self._judge.look_at(refresh.vms)
+        self._checker.look_at(refresh.vms)
         self._refresh()
 
     def _those_there(self) -> tuple[Ref, ...]:
@@ -103,19 +103,19 @@ class ObjectPage(QWidget):
     def _renew(self) -> None:
         # A VM may have been deleted since the last refresh. Commands aren't checked for it.
         self._context.refs = self._those_there()
-        self._judge.renew()
-        self.header.commands.judge()
+        self._checker.renew()
+        self.header.commands.update_state()
 
 
 class CommandButton(QToolButton):
     """A button for one command, or for the available one of two opposites."""
 
     def __init__(
-        self, data: HeaderButton, context: CommandContext, judge: AvailabilityChecker, parent: QWidget
+        self, data: HeaderButton, context: CommandContext, checker: AvailabilityChecker, parent: QWidget
     ) -> None:
         super().__init__(parent)
         self.data = data
-        self._context, self._judge = context, judge
+        self._context, self._checker = context, checker
         self._shown = 0
         self._drawn = ""
         self.setObjectName(f"header {data.commands[0]}")
@@ -134,14 +134,14 @@ class CommandButton(QToolButton):
         """The ID of the command that the button runs."""
         return self.data.commands[self._shown]
 
-    def judge(self) -> None:
+    def update_state(self) -> None:
         """Update whether the button is available, with the reason as a tooltip."""
         first, *other = self.data.commands
         # If several objects need different commands, the first one is shown. A paused node can still be drained.
-        is_clear = len(self._context.refs) == 1 or not self._judge.verdict(BY_ID[first]).enabled
-        self._shown = int(bool(other) and is_clear and is_relevant(other[0], first, self._context, self._judge))
+        is_clear = len(self._context.refs) == 1 or not self._checker.verdict(BY_ID[first]).enabled
+        self._shown = int(bool(other) and is_clear and is_relevant(other[0], first, self._context, self._checker))
         command = BY_ID[self.command]
-        said = self._judge.verdict(command)
+        said = self._checker.verdict(command)
         title = tr(self.data.titles[self._shown])
         if title != self.accessibleName():
             self.setText(_beside_icon(title))
@@ -172,9 +172,9 @@ class CommandRow(QWidget):
     more_wanted = Signal(object)
     """Emitted with the position for the object's menu."""
 
-    def __init__(self, context: CommandContext, judge: AvailabilityChecker, parent: QWidget) -> None:
+    def __init__(self, context: CommandContext, checker: AvailabilityChecker, parent: QWidget) -> None:
         super().__init__(parent)
-        self._context, self._judge = context, judge
+        self._context, self._checker = context, checker
         self._wanted: tuple[HeaderButton, ...] = ()
         self.buttons: tuple[CommandButton, ...] = ()
         self.more = QToolButton(self)
@@ -209,7 +209,7 @@ class CommandRow(QWidget):
         self._one_stop.hold((*self.buttons, self.more))
 
     def _made(self, data: HeaderButton) -> CommandButton:
-        button = CommandButton(data, self._context, self._judge, self)
+        button = CommandButton(data, self._context, self._checker, self)
         button.clicked.connect(self._give)
         return button
 
@@ -218,10 +218,10 @@ class CommandRow(QWidget):
         if isinstance(button, CommandButton):
             self.given.emit(BY_ID[button.command])
 
-    def judge(self) -> None:
+    def update_state(self) -> None:
         """Update all buttons."""
         for button in self.buttons:
-            button.judge()
+            button.update_state()
         self._one_stop.refresh()
 
     def dress(self) -> None:
@@ -255,7 +255,7 @@ class CommandRow(QWidget):
 class ObjectHeader(QWidget):
     """Shows one object, or how many are selected, in one row. Buttons give way to the name and the state."""
 
-    def __init__(self, context: CommandContext, judge: AvailabilityChecker, parent: QWidget | None = None) -> None:
+    def __init__(self, context: CommandContext, checker: AvailabilityChecker, parent: QWidget | None = None) -> None:
         super().__init__(parent)
         self.setObjectName("header")
         self._icon = QLabel(self)
@@ -269,11 +269,11 @@ class ObjectHeader(QWidget):
         self._line = ElidedLabel(self)
         self._line.setObjectName("header line")
         self._state.setTextFormat(Qt.TextFormat.PlainText)
-        self.commands = CommandRow(context, judge, self)
+        self.commands = CommandRow(context, checker, self)
         self._drawn: tuple[str, str] | None = None
         self._said: StateLine | None = None
         self._refs: tuple[Ref, ...] = ()
-        self._words_width = 0
+        self._text_width = 0
         """The greatest width that this object's text has needed, so that buttons don't come and go with its state."""
         self._lay_out()
 
@@ -281,7 +281,7 @@ class ObjectHeader(QWidget):
         """Update the header for an object."""
         self._draw(cell_icon(cluster_view, ref))
         self._name.show_message(cell_text(cluster_view, ref, 0))
-        self._tell(state_line(cluster_view, ref))
+        self._show_state_line(state_line(cluster_view, ref))
         self.commands.show_buttons(BUTTONS.get(ref.kind, ()))
         self._make_room((ref,))
 
@@ -296,7 +296,7 @@ class ObjectHeader(QWidget):
         self._draw(("device-desktop" if are_vms else "list-check", "accent"))
         self._name.show_message(counted(len(refs), one, many))
         name = cell_text(cluster_view, refs[0], 0)
-        self._tell(StateLine(tr("The details below are for {name}.", name=name)))
+        self._show_state_line(StateLine(tr("The details below are for {name}.", name=name)))
         self.commands.show_buttons(SEVERAL_VMS if are_vms else BUTTONS.get(refs[0].kind, ()))
         self._make_room(refs)
 
@@ -318,13 +318,13 @@ class ObjectHeader(QWidget):
         )
         state = 0 if self._state.isHidden() else self._state.sizeHint().width()
         is_other = refs != self._refs
-        width = max(name, state + line, 0 if is_other else self._words_width)
-        if is_other or width != self._words_width:
-            self._refs, self._words_width = refs, width
+        width = max(name, state + line, 0 if is_other else self._text_width)
+        if is_other or width != self._text_width:
+            self._refs, self._text_width = refs, width
             self._fit()
 
     def _fit(self) -> None:
-        self.commands.fit(self.width() - 2 * (_MARGIN + _APART) - _ICON - self._words_width)
+        self.commands.fit(self.width() - 2 * (_MARGIN + _APART) - _ICON - self._text_width)
         self._row.activate()
 
     def _draw(self, drawn: tuple[str, str]) -> None:
@@ -332,7 +332,7 @@ class ObjectHeader(QWidget):
             self._icon.setPixmap(pixmap(*drawn, _ICON))
             self._drawn = drawn
 
-    def _tell(self, said: StateLine) -> None:
+    def _show_state_line(self, said: StateLine) -> None:
         if said == self._said:
             return
         if self._said is None or said.tone != self._said.tone:

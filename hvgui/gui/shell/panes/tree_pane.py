@@ -116,7 +116,7 @@ class TreePane(QWidget):
         self._lay_out()
         self.line.textChanged.connect(self._filter)
         self.line.left.connect(self._go_to_tree)
-        model.layoutChanged.connect(self._say_what_is_missing)
+        model.layoutChanged.connect(self._show_empty_text)
 
     def _made_button(self) -> QToolButton:
         button = QToolButton(self)
@@ -160,7 +160,7 @@ class TreePane(QWidget):
             button.clicked.connect(actions[name].trigger)
             self._beginnings.append(button)
         self.redraw()
-        self._say_what_is_missing()
+        self._show_empty_text()
 
     def redraw(self) -> None:
         """Redraw in the colors of the new scheme."""
@@ -230,7 +230,7 @@ class TreePane(QWidget):
             self.tree.open_at([*_keys(kinds), *folders, *around])
         elif self._open_before is not None:
             self._leave_filter(self._open_before)
-        self._say_what_is_missing()
+        self._show_empty_text()
         self.tree.viewport().update()
 
     def _leave_filter(self, open_before: list[int]) -> None:
@@ -242,7 +242,7 @@ class TreePane(QWidget):
             self.tree.choose(self._chosen_before[0])
         self.tree.scrollTo(self.tree.currentIndex())
 
-    def _say_what_is_missing(self) -> None:
+    def _show_empty_text(self) -> None:
         """Explain an empty tree and offer commands."""
         cluster = self._model.cluster_view.cluster
         is_empty = not (cluster.nodes or cluster.vms)

@@ -114,9 +114,9 @@ class Tree(QTreeView):
         self._dragged_over = _NOBODY
         self.drop_tip = RichTip(self)
         self._told: tuple[Ref, ...] = ()
-        self.selectionModel().selectionChanged.connect(self._tell_chosen)
+        self.selectionModel().selectionChanged.connect(self._emit_chosen)
         # Qt keeps rows selected that a filter hides, without a signal. Commands must not act on hidden objects.
-        model.layoutChanged.connect(self._tell_chosen)
+        model.layoutChanged.connect(self._emit_chosen)
 
     def refs(self) -> tuple[Ref, ...]:
         """Return the selected objects without duplicates, the current one first."""
@@ -216,7 +216,7 @@ class Tree(QTreeView):
             index = index if index.isValid() else self._model.index(0, 0)
             if not self.selectionModel().isSelected(index):
                 self.setCurrentIndex(index)
-        self.tell_again()
+        self.emit_selection()
         self.menu_wanted.emit(place)
 
     def mousePressEvent(self, event: QMouseEvent) -> None:
@@ -224,7 +224,7 @@ class Tree(QTreeView):
         meanwhile."""
         super().mousePressEvent(event)
         if event.button() is Qt.MouseButton.LeftButton:
-            self.tell_again()
+            self.emit_selection()
 
     def drawBranches(self, painter: QPainter, rect: QRect, index: Index) -> None:
         """Paint the selection across the full width."""
@@ -250,12 +250,12 @@ class Tree(QTreeView):
         self._dragged_over = _NOBODY
         self.drop_tip.hide()
 
-    def tell_again(self) -> None:
+    def emit_selection(self) -> None:
         """Emit the selection again although it hasn't changed."""
         if self._told:
             self.chosen.emit(self._told)
 
-    def _tell_chosen(self) -> None:
+    def _emit_chosen(self) -> None:
         refs = self.refs()
         if refs != self._told:
             self._told = refs

@@ -160,7 +160,7 @@ class ChoiceButtons(QWidget, Generic[T]):
                 else:
                     grid.addWidget(explained, row + 1, 0, 1, 2)
         self.setFocusProxy(self.buttons[value])
-        self._group.buttonToggled.connect(self._tell)
+        self._group.buttonToggled.connect(self._emit_changed)
 
     @property
     def chosen(self) -> T:
@@ -183,7 +183,7 @@ class ChoiceButtons(QWidget, Generic[T]):
         """Return whether nothing is selected."""
         return self._group.checkedButton() is None
 
-    def _tell(self, _button: object, is_checked: bool) -> None:
+    def _emit_changed(self, _button: object, is_checked: bool) -> None:
         if is_checked:
             self.setFocusProxy(self.buttons[self.chosen])
             self.toggled.emit()

@@ -91,7 +91,7 @@ class Field(QWidget, Generic[T]):
         self._column = vbox(row, self._wrong, margins=0, spacing=3)
         self.setLayout(self._column)
         for signal in signals:
-            signal.connect(self._tell)
+            signal.connect(self._emit_changed)
 
     @property
     def value(self) -> T:
@@ -113,7 +113,7 @@ class Field(QWidget, Generic[T]):
         """Return the value for one of several objects, which keeps its own value until the field is edited."""
         return self.value if self._was_changed else own
 
-    def _tell(self, *_: object) -> None:
+    def _emit_changed(self, *_: object) -> None:
         self._was_changed = True
         self.changed.emit()
 

@@ -76,7 +76,7 @@ class FormPage(Page):
         if not self._is_filling:
             self.recheck()
 
-    def tell(self, *_: object) -> None:
+    def emit_changed(self, *_: object) -> None:
         """Emit `changed` for something other than a field."""
         self._take_change()
 

@@ -289,11 +289,11 @@ class CheckList(QWidget):
             button.clicked.connect(slot)
             column.addWidget(button)
         column.addStretch()
-        self.list.currentRowChanged.connect(self._judge)
-        self._judge(self.list.currentRow())
+        self.list.currentRowChanged.connect(self._update_buttons)
+        self._update_buttons(self.list.currentRow())
         return column
 
-    def _judge(self, row: int) -> None:
+    def _update_buttons(self, row: int) -> None:
         self.up.setEnabled(row > 0)
         self.down.setEnabled(0 <= row < self.list.count() - 1)
 

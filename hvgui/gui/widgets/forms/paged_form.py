@@ -82,8 +82,8 @@ class PagedForm(Page):
         self.rows.chosen.connect(self._show)
         self.rows.choose(next(iter(self.forms)))
         if context.cluster_view is not None:
-            context.cluster_view.refreshed.connect(self._say)
-        self._say()
+            context.cluster_view.refreshed.connect(self._mark_changed)
+        self._mark_changed()
 
     def open(self) -> PageDialog:
         """Open the forms in a dialog over the window. It closes with its lab."""
@@ -134,10 +134,10 @@ class PagedForm(Page):
         self._stack.setCurrentIndex(list(self.forms).index(key))
 
     def _take_change(self) -> None:
-        self._say()
+        self._mark_changed()
         self.changed.emit()
 
-    def _say(self, *_: object) -> None:
+    def _mark_changed(self, *_: object) -> None:
         changed = self._changed()
         self.heading.setText(self._heading())
         for key, form in self.forms.items():
@@ -171,7 +171,7 @@ class RowList(QListWidget):
         self.setVerticalScrollMode(QListWidget.ScrollMode.ScrollPerPixel)
         self.setStyleSheet("QListView { border: none; border-radius: 0; padding: 4px 0; }")
         self._rows: dict[str, QListWidgetItem] = {}
-        self.currentItemChanged.connect(self._tell)
+        self.currentItemChanged.connect(self._emit_page)
 
     def add_group(self, title: str) -> None:
         """Add a heading."""
@@ -207,7 +207,7 @@ class RowList(QListWidget):
         """Open a page."""
         self.setCurrentItem(self._rows[name])
 
-    def _tell(self, item: QListWidgetItem | None) -> None:
+    def _emit_page(self, item: QListWidgetItem | None) -> None:
         if item is not None and item.data(_ID):
             self.chosen.emit(item.data(_ID))
 

@@ -6,7 +6,7 @@ import pytest
 from pytestqt.qtbot import QtBot
 
 from hvgui.cluster.results.what_if import Interruptions, ReleaseCourse
-from hvgui.gui.features.analysis.what_if.release_comparison import in_words, release_bars
+from hvgui.gui.features.analysis.what_if.release_comparison import interruptions_text, release_bars
 from hvgui.gui.graphs.bar_chart import BarChart, BarStyle
 
 
@@ -21,7 +21,7 @@ from hvgui.gui.graphs.bar_chart import BarChart, BarStyle
     ],
 )
 def test_interruption_shows_its_number_of_vms(found: Interruptions, words: str) -> None:
-    assert in_words(found) == words
+    assert interruptions_text(found) == words
 
 
 def test_longest_bar_leaves_room_for_its_label(qtbot: QtBot) -> None:

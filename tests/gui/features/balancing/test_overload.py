@@ -19,7 +19,7 @@ from hvgui.engine.procedures.balancing.load_balancing import balancing_metrics
 from hvgui.engine.run import advance_to, apply
 from hvgui.engine.state.world import Recorder
 from hvgui.exchange.building.samples import sample
-from hvgui.gui.features.balancing.commands import RAISED, guests_of, most_share, raised
+from hvgui.gui.features.balancing.commands import RAISED, guests_of, max_share, raised
 from small_cluster import small_record, small_vm
 
 NODE = NodeId(0)
@@ -37,7 +37,7 @@ def _seen(record: ClusterRecord, resource: WatchedResource, share: float) -> flo
 @pytest.mark.parametrize("resource", RAISED)
 def test_load_balancing_sees_the_requested_share(resource: WatchedResource) -> None:
     record = sample("small-business")
-    share = min(0.97, most_share(Cluster(record), NODE, resource))
+    share = min(0.97, max_share(Cluster(record), NODE, resource))
     assert share > 0.5
     assert _seen(record, resource, share) == pytest.approx(share, rel=1e-6)
 
@@ -46,7 +46,7 @@ def test_dedicated_and_cut_paths_count_as_in_load_balancing() -> None:
     record = replace(small_record(), paths=(StoragePath(NODE, SanId(0), 50e6),))
     assert _seen(record, WatchedResource.DISK, 0.9) == pytest.approx(0.9)
     cut = replace(record, paths=(StoragePath(NODE, SanId(0), 50e6, up=False),))
-    assert most_share(Cluster(cut), NODE, WatchedResource.DISK) == 0.0
+    assert max_share(Cluster(cut), NODE, WatchedResource.DISK) == 0.0
 
 
 @settings(max_examples=15, deadline=None)
@@ -59,7 +59,7 @@ def test_demand_of_guests_without_drivers_is_limited_by_their_devices(
         for number, has in enumerate(drivers)
     )
     record = small_record(vms=vms)
-    most = most_share(Cluster(record), NODE, resource)
+    most = max_share(Cluster(record), NODE, resource)
     assert _seen(record, resource, share) == pytest.approx(min(share, most), rel=1e-6)
 
 

@@ -76,7 +76,7 @@ def test_the_votes_of_a_cluster_with_a_disk_witness() -> None:
     _down(cluster, 1)
     count = count_votes(cluster, quorum_status(cluster))
     assert [one.counts for one in count.ballots] == [True, False, True]
-    assert (count.tone, count.ballots[1].vote_words) == ("warning", "1 vote, unavailable")
+    assert (count.tone, count.ballots[1].vote_text) == ("warning", "1 vote, unavailable")
     cluster.put(replace(cluster.luns[LunId(1)], up=False))
     count = count_votes(cluster, quorum_status(cluster))
     assert (count.tone, count.ballots[2].state) == ("bad", "Failed")
@@ -86,10 +86,10 @@ def test_the_votes_of_a_cluster_with_a_disk_witness() -> None:
 def test_a_withdrawn_vote_and_a_disk_that_alone_votes() -> None:
     cluster = _cluster(small_record(nodes=2, profile=PROFILES["2012 R2"]))
     cluster.put(replace(cluster.nodes[NodeId(1)], has_vote=False))
-    assert count_votes(cluster, quorum_status(cluster)).ballots[1].vote_words == "vote removed"
+    assert count_votes(cluster, quorum_status(cluster)).ballots[1].vote_text == "vote removed"
     alone = _cluster(_with_witness(2), quorum=QuorumSettings(model=QuorumModel.DISK_ONLY))
     count = count_votes(alone, quorum_status(alone))
-    assert [one.vote_words for one in count.ballots] == ["no vote in this model"] * 2 + ["1 vote"]
+    assert [one.vote_text for one in count.ballots] == ["no vote in this model"] * 2 + ["1 vote"]
 
 
 @pytest.mark.parametrize(

@@ -172,7 +172,7 @@ class MatrixPainter:
         middles: list[QPointF] = []
         figures: list[tuple[QRectF, str]] = []
         for place, row in seen:
-            words = self._words(place, row, metrics) if place.width() >= _TEXT_FROM else ""
+            words = self._cell_text(place, row, metrics) if place.width() >= _TEXT_FROM else ""
             room = metrics.horizontalAdvance(words) if words else -4
             left = place.center().x() - (room + 4) / 2
             middles.append(QPointF(left, place.center().y()))
@@ -184,7 +184,7 @@ class MatrixPainter:
         for at, words in figures:
             self._painter.drawText(at, Qt.AlignmentFlag.AlignVCenter | Qt.TextFlag.TextSingleLine, words)
 
-    def _words(self, place: QRectF, row: CaseRow, metrics: QFontMetrics) -> str:
+    def _cell_text(self, place: QRectF, row: CaseRow, metrics: QFontMetrics) -> str:
         """Paint the value of a cell if it fits."""
         if row.outcome is None or row.grade is None:
             return ""

@@ -108,7 +108,7 @@ class MatrixPicture(PaintedChart):
         """Return the area of a cell."""
         return self.places.place(*item)
 
-    def words_of(self, item: _Cell) -> str:
+    def text_of(self, item: _Cell) -> str:
         """Describe the scenario and its outcome."""
         return cell_description(self.rows[self.places.numbers[item]])
 

@@ -46,7 +46,7 @@ class ReleaseWindow(SecondaryWindow):
         self._look = QTimer(self)
         self._look.setObjectName("release progress")
         self._look.setInterval(_LOOK_MS)
-        self._look.timeout.connect(self._tell_progress)
+        self._look.timeout.connect(self._poll_progress)
         self.asker: LabQuestions[MishapQuestion] = LabQuestions(bridge, self, self._ask, "compare releases")
         self.asker.answered.connect(self._answered)
         self.asker.failed.connect(self._failed)
@@ -82,7 +82,7 @@ class ReleaseWindow(SecondaryWindow):
     def _ask(self, question: MishapQuestion) -> Future[tuple[ReleaseCourse, ...]]:
         return self._bridge.session.on_each_release(question)
 
-    def _tell_progress(self) -> None:
+    def _poll_progress(self) -> None:
         fraction = self._bridge.session.releases_fraction
         if fraction:
             self.bar.setRange(0, 100)
@@ -164,7 +164,7 @@ def release_bars(results: tuple[ReleaseCourse, ...], own: str) -> list[Bar]:
         Bar(
             one.release,
             one.interruptions.longest_seconds,
-            in_words(one.interruptions),
+            interruptions_text(one.interruptions),
             longest,
             is_bold=one.release == own,
         )
@@ -172,7 +172,7 @@ def release_bars(results: tuple[ReleaseCourse, ...], own: str) -> list[Bar]:
     ]
 
 
-def in_words(found: Interruptions) -> str:
+def interruptions_text(found: Interruptions) -> str:
     """Return the text of a release's bar."""
     if not found.count:
         return tr("no interruption")

@@ -102,7 +102,7 @@ class VerdictBanner(QFrame):
         self.sentence.setText(sentence)
         self.sentence.setVisible(bool(sentence))
 
-    def say_moment(self, text: str, *, is_old: bool) -> None:
+    def show_moment(self, text: str, *, is_old: bool) -> None:
         """Show the moment of the analysis, and whether it is up to date."""
         set_tone(self.moment, "warning" if is_old else "")
         self.moment.setText(text)
@@ -153,14 +153,14 @@ class CasePage(QWidget):
         """Show another scenario or its new result."""
         if row is None or cluster is None:
             self.title.setText(tr("Select a scenario at the left, or on the tab All scenarios."))
-            self._say("", "")
+            self._show_message("", "")
             self.table.show_rows(())
             self.picture.show_change(None)
             return
         grade = tr(LOOKS[row.grade].title) if row.grade is not None else tr("Not simulated yet")
         self.title.setText(f"{row.title}: {grade}")
         fates = fate_rows(row.outcome, cluster) if row.outcome is not None else []
-        self._say(
+        self._show_message(
             row.words,
             counted(len(fates), "{count} virtual machine affected", "{count} virtual machines affected")
             if fates
@@ -184,7 +184,7 @@ class CasePage(QWidget):
         if ref.kind is Kind.VM:
             self.wanted.emit(ref.number)
 
-    def _say(self, words: str, counts: str) -> None:
+    def _show_message(self, words: str, counts: str) -> None:
         self.words.setText(words)
         self.words.setVisible(bool(words))
         self.counts.setText(counts)
@@ -288,9 +288,9 @@ class RemainingCapacityLine(QWidget):
         if self._like is not None and self._like not in self._bridge.cluster.vms:
             self._like = None
         if self.vms.count() == 0:
-            self._say(tr("This cluster has no virtual machines."), "")
+            self._show_message(tr("This cluster has no virtual machines."), "")
             return
-        self._say(tr("Calculating..."), "")
+        self._show_message(tr("Calculating..."), "")
         self._asker.put(self._like)
 
     def _fill(self) -> None:
@@ -310,17 +310,19 @@ class RemainingCapacityLine(QWidget):
         self.counted.emit()
 
     def _fail(self, sentence: str) -> None:
-        self._say(escape(sentence), "")
+        self._show_message(escape(sentence), "")
         self.counted.emit()
 
     def show_room(self, room: RoomLeft | None) -> None:
         """Show the answer."""
         if room is None:
-            self._say(tr("No capacity can be calculated, because there are no virtual machines or no node is up."), "")
+            self._show_message(
+                tr("No capacity can be calculated, because there are no virtual machines or no node is up."), ""
+            )
             return
         self._like = room.like
         self._show_like()
-        self._say(
+        self._show_message(
             tr(
                 "({size}): <b>{all}</b> more in total, <b>{covered}</b> with N-1 capacity.",
                 size=format_bytes(room.memory_bytes),
@@ -338,7 +340,7 @@ class RemainingCapacityLine(QWidget):
         )
         self.answer.setAccessibleName(plain)
 
-    def _say(self, html: str, why: str) -> None:
+    def _show_message(self, html: str, why: str) -> None:
         self.answer.setText(html)
         self.why.setText(why)
         self.why.setVisible(bool(why))

@@ -61,7 +61,7 @@ class WhatIfWindow(SecondaryWindow):
             "muted",
             tr("All scenarios are simulated on a copy of the lab. The lab itself isn't affected."),
         )
-        self.banner.say_moment("", is_old=False)
+        self.banner.show_moment("", is_old=False)
         self.resize(1400, 860)
         fit_on_screen(self)
 
@@ -120,13 +120,13 @@ class WhatIfWindow(SecondaryWindow):
         self.run.came.connect(self._take)
         self.run.ended.connect(self._ended)
         self.run.failed.connect(self._failed)
-        self.run.aged.connect(self._say_moment)
+        self.run.aged.connect(self._show_moment)
         self.view.chosen.connect(self._chosen_in_table)
         self.view.opened.connect(self._go_to_page)
         self.matrix.picture.chosen.connect(self.view.choose)
         self.matrix.picture.opened.connect(self._go_to_page)
         self.page.wanted.connect(self._reveal)
-        self.saving.said.connect(self._say)
+        self.saving.said.connect(self._show_message)
         self.context.window.theme.changed.connect(self._redress)
         if self.context.cluster_view is not None:
             self.context.cluster_view.refreshed.connect(self._follow)
@@ -138,7 +138,7 @@ class WhatIfWindow(SecondaryWindow):
     def choose(self, choice: FailureChoice | None, like: VmId | None = None) -> None:
         """Select other options or another VM when the command is used again."""
         if choice is not None and self.run.is_busy:
-            self._say(
+            self._show_message(
                 tr("An analysis is running. Cancel it or wait until it is finished before you start another one."),
                 "warning",
             )
@@ -172,8 +172,8 @@ class WhatIfWindow(SecondaryWindow):
         self.bar.setRange(0, len(cases))
         self.bar.setValue(0)
         self.banner.show_message(tr("Simulating..."), "muted", "")
-        self.banner.say_moment("", is_old=False)
-        self._say("", "")
+        self.banner.show_moment("", is_old=False)
+        self._show_message("", "")
         self.run.begin(cases, self.room.like)
         self._enable()
 
@@ -195,15 +195,15 @@ class WhatIfWindow(SecondaryWindow):
 
     def _reveal(self, vm: int) -> None:
         if vm not in self._bridge.cluster.vms:
-            self._say(tr("This virtual machine is no longer in the lab."), "warning")
+            self._show_message(tr("This virtual machine is no longer in the lab."), "warning")
             return
-        self._say("", "")
+        self._show_message("", "")
         self.context.window.reveal(vm_ref(vm))
 
     # Progress
 
     def _began(self) -> None:
-        self._say_moment()
+        self._show_moment()
 
     def _take(self, news: tuple[WhatIfOutcome, ...]) -> None:
         cluster = self.run.cluster
@@ -216,12 +216,12 @@ class WhatIfWindow(SecondaryWindow):
         tried = self.bar.value() + len(news)
         self.bar.setValue(tried)
         if self.run.is_busy:
-            self._say_progress(tried)
+            self._show_progress(tried)
         if self.matrix.picture.number in rows:
             self._show(self.matrix.picture.number or 0)
         self.saving.enable()
 
-    def _say_progress(self, tried: int) -> None:
+    def _show_progress(self, tried: int) -> None:
         whole, rest = self.bar.maximum(), self.run.rest_seconds
         bad = sum(row.grade in (Grade.DOWN, Grade.NO_QUORUM) for row in self.table.all_rows)
         said = tr("{tried} of {whole} simulated", tried=f"{tried:,}", whole=f"{whole:,}")
@@ -250,7 +250,7 @@ class WhatIfWindow(SecondaryWindow):
                 conclusion=said,
             )
         self.banner.show_message(words, tone, said, report.assessment.basis)
-        self._say_moment()
+        self._show_moment()
         if report.room is not None and report.room.like == (self.room.like or report.room.like):
             self.room.show_room(report.room)
         self._enable()
@@ -267,7 +267,7 @@ class WhatIfWindow(SecondaryWindow):
         self.banner.show_message(tr("Analysis not completed"), "bad", sentence)
         self._enable()
 
-    def _say_moment(self) -> None:
+    def _show_moment(self) -> None:
         if self.run.cluster is None:
             return
         moment = format_clock(self.run.time_ns)
@@ -277,7 +277,7 @@ class WhatIfWindow(SecondaryWindow):
             else tr("Based on the state at {moment} on the lab's clock.", moment=moment)
         )
         changed = self.run.changes.words if self.run.changes is not None else ""
-        self.banner.say_moment(f"{said} {changed}".strip(), is_old=bool(changed))
+        self.banner.show_moment(f"{said} {changed}".strip(), is_old=bool(changed))
         if not self.run.is_busy:
             self.start.setText(tr("Run a&gain") if self.report is not None else tr("S&tart"))
 
@@ -310,7 +310,7 @@ class WhatIfWindow(SecondaryWindow):
         self.matrix.picture.update()
         self.legend.update()
 
-    def _say(self, text: str, tone: str) -> None:
+    def _show_message(self, text: str, tone: str) -> None:
         set_tone(self.said, tone)
         self.said.setText(text)
 

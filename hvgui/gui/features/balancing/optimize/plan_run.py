@@ -228,13 +228,13 @@ class PlanRun(QObject):
         if failed:
             self._rest(PlanStatus.FAILED, _failure(failed))
         elif self.round == self.plan.rounds:
-            self._rest(PlanStatus.DONE, self._done_words(), "info")
+            self._rest(PlanStatus.DONE, self._done_text(), "info")
         elif self._goes_on:
             self._begin_round()
         else:
-            self._rest(PlanStatus.READY, self._rest_words(), "info")
+            self._rest(PlanStatus.READY, self._rest_text(), "info")
 
-    def _done_words(self) -> str:
+    def _done_text(self) -> str:
         said = counted(self.made, "The migration was completed.", "All {count} migrations were completed.")
         if self.made < len(self.moves):
             said = tr(
@@ -247,7 +247,7 @@ class PlanRun(QObject):
             said += " " + tr(text, vms=vm_names(cluster, moved))
         return said
 
-    def _rest_words(self) -> str:
+    def _rest_text(self) -> str:
         left = self.plan.rounds - self.round
         rest = counted(left, "{count} round remains.", "{count} rounds remain.")
         return tr("Round {round} was completed. {rest}", round=self.round, rest=rest)
@@ -351,7 +351,7 @@ class PlanRequester(LabQuestions[PlanOptions]):
         self._look = QTimer(self)
         self._look.setObjectName("plan progress")
         self._look.setInterval(_LOOK_MS)
-        self._look.timeout.connect(self._tell_progress)
+        self._look.timeout.connect(self._poll_progress)
         self.answered.connect(self._take_plan)
         self.failed.connect(self._look.stop)
 
@@ -368,7 +368,7 @@ class PlanRequester(LabQuestions[PlanOptions]):
         self._look.start()
         return self._bridge.session.plan(question.wish, question.loads)
 
-    def _tell_progress(self) -> None:
+    def _poll_progress(self) -> None:
         fraction = self._bridge.session.plan_fraction
         self.progressed.emit(fraction if fraction else None)
 

@@ -152,7 +152,7 @@ class PlanSheet(QWidget):
         """Update the status of the moves."""
         self.view.why_not = why_not
         self.moves.may_tick = may_untick
-        self.moves.tell_all()
+        self.moves.notify_all()
 
     def changeEvent(self, event: QEvent) -> None:
         """Draw the icons in the colors of a new scheme."""

@@ -305,7 +305,7 @@ class PlanWindow(SecondaryWindow):
     def _follow(self, _refresh: object) -> None:
         """Update the progress."""
         if self.run is not None and self.run.is_under_way:
-            self.sheet.moves.tell_all()
+            self.sheet.moves.notify_all()
 
     def _look_later(self, _changes: object) -> None:
         if not self._look_soon.isActive():
@@ -465,7 +465,7 @@ class PlanOptionsForm(FormPage):
             self.stay.addItem(item)
         self.stay.blockSignals(False)
         if new:
-            self.tell()
+            self.emit_changed()
 
     def toggle_emptied(self, node: NodeId) -> None:
         """Select or clear a node to empty."""
@@ -475,7 +475,7 @@ class PlanOptionsForm(FormPage):
     def _drop_unticked(self, item: QListWidgetItem) -> None:
         if item.checkState() is Qt.CheckState.Unchecked:
             self.stay.takeItem(self.stay.row(item))
-            self.tell()
+            self.emit_changed()
 
     def _show_more(self, shown: bool) -> None:
         self.more.setArrowType(Qt.ArrowType.DownArrow if shown else Qt.ArrowType.RightArrow)

@@ -173,7 +173,7 @@ class VoteDiagram(PaintedChart):
         """Return a voter's box."""
         return self.boxes.places[item]
 
-    def words_of(self, item: int) -> str:
+    def text_of(self, item: int) -> str:
         """Describe a ballot in one line."""
         return self.ballots[item].words if item < len(self.ballots) else ""
 
@@ -261,7 +261,7 @@ class _DiagramPainting:
             fitting(painter, room, ballot.state, ballot.in_short or ballot.state),
             tone,
         )
-        write(painter, QRectF(left, top + 2 * height, room, height), ballot.vote_words, quiet)
+        write(painter, QRectF(left, top + 2 * height, room, height), ballot.vote_text, quiet)
 
 
 class SurvivalTable(QTreeWidget):

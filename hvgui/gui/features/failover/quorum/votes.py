@@ -44,7 +44,7 @@ class Ballot:
     """Whether it currently has a vote."""
     counts: bool
     """Whether its vote counts for the surviving side."""
-    vote_words: str
+    vote_text: str
     drawing: tuple[str, str]
     """Name and tint of the icon."""
     ref: Ref | None = None
@@ -55,7 +55,7 @@ class Ballot:
     @property
     def words(self) -> str:
         """The whole ballot in one line."""
-        return f"{self.name}: {self.state}, {self.vote_words}"
+        return f"{self.name}: {self.state}, {self.vote_text}"
 
 
 @dataclass(frozen=True)

@@ -180,7 +180,9 @@ class AddDiskDialog(LiveDialog):
         super().recheck()
         self.form.setEnabled(not self.is_working)
         if self.form.is_sent and not self.is_working:
-            self.buttons.judge(tr("&Add another disk") if self._are_attached() else tr("Edit and try &again"), "")
+            self.buttons.set_main_button(
+                tr("&Add another disk") if self._are_attached() else tr("Edit and try &again"), ""
+            )
         elif not self.form.is_sent and (self.form.problem is not None or self._why_unread()):
             self.buttons.reason.setText(solve_first())
 
@@ -261,20 +263,20 @@ class AddDiskDialog(LiveDialog):
     def _verdict(self) -> Verdict:
         addition, form = self._addition, self.form
         if addition is not None and form.is_sent:
-            return (self._progress_words(addition), "muted") if self.is_working else self._result(addition)
+            return (self._progress_text(addition), "muted") if self.is_working else self._result(addition)
         if form.problem is not None:
             return str(form.problem), "bad"
         if unread := self._why_unread():
             return unread, "bad"
         if addition is None or form.why_not():
             return form.why_not(), "muted" if form.is_waiting else "warning"
-        return self._outlook(addition)
+        return self._forecast_verdict(addition)
 
     def _why_unread(self) -> str:
         reasons = ((field.caption, field.why_unread()) for field in self.form.fields)
         return next((f"{without_mnemonic(caption)}: {why}" for caption, why in reasons if why), "")
 
-    def _outlook(self, addition: _Addition) -> Verdict:
+    def _forecast_verdict(self, addition: _Addition) -> Verdict:
         """Describe what will happen, using the forecast if it takes time."""
         vm, preview = self.form.vm, self.forecast.preview
         seconds = 0.0
@@ -311,9 +313,9 @@ class AddDiskDialog(LiveDialog):
                 "{vm} will find the {count} disks when it starts.",
                 **names,
             )
-        return " ".join(filter(None, (first, *self._outlook_notes(addition, names["time"])))), "good"
+        return " ".join(filter(None, (first, *self._forecast_notes(addition, names["time"])))), "good"
 
-    def _outlook_notes(self, addition: _Addition, time: str) -> list[str]:
+    def _forecast_notes(self, addition: _Addition, time: str) -> list[str]:
         plan, notes = addition.plan, []
         if plan.controllers:
             notes.append(
@@ -333,7 +335,7 @@ class AddDiskDialog(LiveDialog):
             notes.append(counted(len(blank), "It won't be initialized.", "They won't be initialized."))
         return notes
 
-    def _progress_words(self, addition: _Addition) -> str:
+    def _progress_text(self, addition: _Addition) -> str:
         task, progress = self._task(), addition.progress
         if task is None:
             return counted(len(addition.slots), "Adding the disk...", "Adding {count} disks...")

@@ -81,7 +81,7 @@ class AddDisksPage(RequestPage):
             shown=lambda: any(draft.is_blank(context.cluster) for draft in self.drafts),
             tip=tr("Creates one NTFS volume with the next drive letter on each blank disk."),
         )
-        self._wished_format: bool | None = None
+        self._wanted_format: bool | None = None
         """What was selected before the guest became unable to format."""
         self.more = Section(tr("Name and sharing"), "more options", (self.disk.name, self.disk.shared))
         self.several = Section(tr("Different disks at once"), "different disks", (self._build_list(),))
@@ -89,7 +89,7 @@ class AddDisksPage(RequestPage):
             tr("Shut down {vm}", vm=escape_mnemonic(self.vm.name)), "shut down", self._shut_down
         )
         self.shut_down.setToolTip(tr("Shuts down the guest now. Its clients lose their connections."))
-        head = (Explanation(self._state_words, name="vm state", role=""), Label(tr("Disk"), role="section"))
+        head = (Explanation(self._state_text, name="vm state", role=""), Label(tr("Disk"), role="section"))
         super().__init__(
             context,
             tr("Add disk to {vm}", vm=self.vm.name),
@@ -118,7 +118,7 @@ class AddDisksPage(RequestPage):
         """The VM as it is now."""
         return self.context.cluster.vms[self._vm_id]
 
-    def _state_words(self) -> str:
+    def _state_text(self) -> str:
         if self.vm.state is VmState.RUNNING:
             return tr("{vm} keeps running while disks are added.", vm=self.vm.name)
         return tr("{vm} is {state}.", vm=self.vm.name, state=label(self.vm.state))
@@ -230,11 +230,11 @@ class AddDisksPage(RequestPage):
         """Clear the check box while the guest can't format, and restore it afterwards."""
         can_format = not guest_problems(self.vm)
         with self.filling():
-            if not can_format and self._wished_format is None:
-                self._wished_format, self.format.value = self.format.value, False
-            elif can_format and self._wished_format is not None:
-                self.format.value = self._wished_format
-                self._wished_format = None
+            if not can_format and self._wanted_format is None:
+                self._wanted_format, self.format.value = self.format.value, False
+            elif can_format and self._wanted_format is not None:
+                self.format.value = self._wanted_format
+                self._wanted_format = None
 
     def _end(self, reason: str, problems: Sequence[Problem] = (), requests: tuple[Request, ...] = ()) -> None:
         """Finish the check and keep the plan for the graphs."""

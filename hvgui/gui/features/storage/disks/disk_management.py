@@ -72,7 +72,7 @@ class DiskManagement(SecondaryWindow):
         self._said = Label(parent=self, role="muted")
         self._build()
         self.bars.menu_wanted.connect(self._show_menu)
-        self.bars.chosen.connect(self._say_chosen)
+        self.bars.chosen.connect(self._show_selection)
         self.volumes.itemSelectionChanged.connect(self._follow_volume)
         if context.cluster_view is not None:
             context.cluster_view.refreshed.connect(self._follow)
@@ -106,11 +106,11 @@ class DiskManagement(SecondaryWindow):
         before, self._shown = self._shown, vm
         disks = guest_disks(vm)
         if before is not None:
-            self._say_recognized({disk.slot for disk in before.disks}, disks)
+            self._show_recognized({disk.slot for disk in before.disks}, disks)
         self.bars.show_disks(disks)
         self._fill_volumes(disks)
 
-    def _say_recognized(self, before: set[Slot], disks: tuple[GuestDisk, ...]) -> None:
+    def _show_recognized(self, before: set[Slot], disks: tuple[GuestDisk, ...]) -> None:
         """Say which disk was added with data on it."""
         back = [one.number for one in disks if one.disk.slot not in before and one.contents.partitions]
         if back:
@@ -137,8 +137,8 @@ class DiskManagement(SecondaryWindow):
             number, part = rows[0].data(0, Qt.ItemDataRole.UserRole)
             self.bars.choose(DiskSelection(number, part))
 
-    def _say_chosen(self, chosen: DiskSelection) -> None:
-        self._said.setText(self.bars.words_of(chosen))
+    def _show_selection(self, chosen: DiskSelection) -> None:
+        self._said.setText(self.bars.text_of(chosen))
 
     # Actions
 

@@ -85,12 +85,12 @@ class DiskBars(QAbstractScrollArea):
             bar.setValue(top)
         elif top + _ROW_HEIGHT > bar.value() + self.viewport().height():
             bar.setValue(top + _ROW_HEIGHT - self.viewport().height())
-        words = self.words_of(chosen)
+        words = self.text_of(chosen)
         self.setAccessibleDescription(words)
         self.viewport().update()
         self.chosen.emit(chosen)
 
-    def words_of(self, chosen: DiskSelection) -> str:
+    def text_of(self, chosen: DiskSelection) -> str:
         """Describe the selection."""
         disk = self.disk(chosen.disk)
         if disk is None:

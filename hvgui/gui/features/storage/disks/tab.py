@@ -35,7 +35,7 @@ class DisksTab(QWidget):
         row = hbox(*self._buttons.values(), spring(), margins=(8, 6, 8, 6), spacing=8)
         self.setLayout(vbox(row, (table, 1), margins=0, spacing=0))
 
-    def judge(self, context: CommandContext, vm: Ref) -> None:
+    def update_buttons(self, context: CommandContext, vm: Ref) -> None:
         """Update which buttons are available, with the reason as the tooltip of the others."""
         self._subject = context, vm
         if not self.isVisible() or not context.has_lab or vm.kind is not Kind.VM or not exists(context.cluster, vm):
@@ -56,4 +56,4 @@ class DisksTab(QWidget):
     def showEvent(self, event: QShowEvent) -> None:
         super().showEvent(event)
         if self._subject is not None:
-            self.judge(*self._subject)
+            self.update_buttons(*self._subject)

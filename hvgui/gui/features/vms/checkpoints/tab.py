@@ -29,7 +29,7 @@ _MIN_PART = 48
 Asked = tuple[str, VmId, int]
 """A command, its VM and its checkpoint. Selecting a checkpoint is the command `choose`."""
 
-ICONS, WORDS = Qt.ToolButtonStyle.ToolButtonIconOnly, Qt.ToolButtonStyle.ToolButtonTextBesideIcon
+ICONS, ICONS_AND_TEXT = Qt.ToolButtonStyle.ToolButtonIconOnly, Qt.ToolButtonStyle.ToolButtonTextBesideIcon
 
 
 class SnapshotsTab(QWidget):
@@ -98,7 +98,7 @@ class SnapshotsTab(QWidget):
             self.tree.show_now(vm)
         if before.disks != vm.disks or before.task != vm.task or before.state is not vm.state:
             self.chain.show_vm(self._cluster_view.cluster, vm, self.tree.chosen)
-        self._judge(vm)
+        self._update_buttons(vm)
 
     def redraw(self) -> None:
         """Redraw in the colors of the new scheme."""
@@ -113,10 +113,10 @@ class SnapshotsTab(QWidget):
         if vm is None:
             return
         self.chain.show_vm(self._cluster_view.cluster, vm, self.tree.chosen)
-        self._judge(vm)
+        self._update_buttons(vm)
         self.wanted.emit(("choose", vm.id, self.tree.chosen))
 
-    def _judge(self, vm: VirtualMachine) -> None:
+    def _update_buttons(self, vm: VirtualMachine) -> None:
         self.empty.setVisible(not vm.snapshots)
         self.parts.setVisible(bool(vm.snapshots))
         for doing in DOINGS:
@@ -176,7 +176,7 @@ class ButtonRow(QWidget):
     def resizeEvent(self, event: QResizeEvent) -> None:
         """Show text if there is enough room."""
         super().resizeEvent(event)
-        style = ICONS if self.width() < self._wanted(WORDS) else WORDS
+        style = ICONS if self.width() < self._wanted(ICONS_AND_TEXT) else ICONS_AND_TEXT
         for button in self._buttons:
             button.setToolButtonStyle(style)
 

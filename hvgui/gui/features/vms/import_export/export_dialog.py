@@ -38,7 +38,7 @@ from hvgui.gui.widgets.forms.request_page import VmWatch
 from hvgui.requests.vms.import_and_clone import RecordExport
 
 _FOLDER = "export/folder"
-_TELLING_SHARE = 0.02
+_MIN_SHARE_FOR_ESTIMATE = 0.02
 """Share that must have been written before the remaining time is estimated."""
 _VMS_A_SLICE = 50
 
@@ -88,7 +88,7 @@ class ExportPage(WorkPage):
         self.column.insertLayout(self.column.indexOf(self.bar), hbox(self.import_button, spring()))
         self.work.ended.connect(self._record)
         self.folder.changed.connect(self._go_elsewhere)
-        self.work.progressed.connect(self._say_time_left)
+        self.work.progressed.connect(self._show_time_left)
         if context.cluster_view is not None:
             context.cluster_view.refreshed.connect(self._follow)
         self.recheck()
@@ -261,8 +261,8 @@ class ExportPage(WorkPage):
         self.bar.setFormat("%p %")
         return work_of(self._left(), into, self._results)
 
-    def _say_time_left(self, share: float) -> None:
-        if share >= _TELLING_SHARE:
+    def _show_time_left(self, share: float) -> None:
+        if share >= _MIN_SHARE_FOR_ESTIMATE:
             spent = time.monotonic() - self._begun_seconds
             left = format_seconds(spent * (1.0 - share) / share)
             self.bar.setFormat(tr("%p %, about {left} left", left=left))
@@ -341,7 +341,7 @@ def work_of(wanted: Sequence[PlannedExport], into: Path, results: ExportResults)
         whole, before = sum(sizes), 0
         for (one, plan), size in zip(ready, sizes, strict=True):
             try:
-                folder = export_vm(plan, into, watch=partial(_tell, watch, before, size, whole))
+                folder = export_vm(plan, into, watch=partial(_report_progress, watch, before, size, whole))
                 results.folders[one.vm] = folder
                 results.failed.discard(one.vm)
                 results.sentences[one.vm] = tr("Exported to {folder}.", folder=str(folder))
@@ -360,7 +360,7 @@ def work_of(wanted: Sequence[PlannedExport], into: Path, results: ExportResults)
     return work
 
 
-def _tell(watch: Watch, before: int, size: int, whole: int, done: int, of: int) -> None:
+def _report_progress(watch: Watch, before: int, size: int, whole: int, done: int, of: int) -> None:
     watch(before + round(size * done / max(1, of)), whole)
 
 

@@ -201,7 +201,7 @@ class ImportForm(FormPage):
             self._note_entries(field)
         self.generalised.setContentsMargins(0, 8, 0, 0)
         self.then_start.setContentsMargins(0, 2, 0, 4)
-        names = Explanation(self._say_names, name="copy names")
+        names = Explanation(self._names_text, name="copy names")
         return (self.name, self.count, names, self.node, self.place, self.switch, self.generalised, self.then_start)
 
     def _more_options(self) -> Section:
@@ -302,7 +302,7 @@ class ImportForm(FormPage):
         twin = self._twin_name()
         return tr("{vm} is in this cluster already", vm=twin) if twin else tr("Keeps its MAC address and SID")
 
-    def _say_names(self) -> str:
+    def _names_text(self) -> str:
         names = self.draft.names
         return preview(names, _MAX_NAMED) if names != (self.name.value,) else ""
 
@@ -367,7 +367,7 @@ class ImportForm(FormPage):
             field = self.switch
             if len(names) > 1:
                 field = choice(f"switch for {name}", tr("For {switch}", switch=escape_mnemonic(name)), None, offered)
-                field.changed.connect(self.tell)
+                field.changed.connect(self.emit_changed)
                 add_row(self._switch_rows, field)
                 self.more.set_open(True)
                 self._note_entries(field)

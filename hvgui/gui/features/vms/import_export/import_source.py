@@ -71,8 +71,8 @@ class ExportSource(QWidget):
         self._typing.timeout.connect(self.read)
         self.box.editTextChanged.connect(self._wait_for_typing)
         self.box.activated.connect(self.read)
-        self.contents.itemChanged.connect(self._tell)
-        self.reading.heard.connect(self._say_progress)
+        self.contents.itemChanged.connect(self._update_status)
+        self.reading.heard.connect(self._show_progress)
         self.reading.ended.connect(self._take)
         self.read()
 
@@ -109,12 +109,12 @@ class ExportSource(QWidget):
             self.reading.begin(Path(text), self._cluster().fork())
         elif text:
             self._sentence = tr("{path} doesn't exist.", path=text)
-        self._tell()
+        self._update_status()
 
     def _wait_for_typing(self) -> None:
         self._forget()
         self._typing.start()
-        self._tell()
+        self._update_status()
 
     def _forget(self) -> None:
         self.rest()
@@ -160,7 +160,7 @@ class ExportSource(QWidget):
             return tr("None of the virtual machines can be imported. {why}", why=str(first)).strip()
         return "" if self.machines else tr("Select at least one virtual machine in the contents.")
 
-    def _say_progress(self, machines: int) -> None:
+    def _show_progress(self, machines: int) -> None:
         if machines:
             self.told.setText(tr("Reading: {count} found so far...", count=machines))
 
@@ -174,9 +174,9 @@ class ExportSource(QWidget):
                 row.setExpanded(len(found.machines) == 1 or row.checkState(0) is _UNCHECKED)
                 _span_sentences(row)
             self.contents.blockSignals(False)
-        self._tell()
+        self._update_status()
 
-    def _tell(self, *_: object) -> None:
+    def _update_status(self, *_: object) -> None:
         self.stop.setVisible(self.reading.is_busy)
         machines = self.machines
         if self.found is None:
@@ -283,7 +283,7 @@ class FolderReader(BackgroundWork):
     """Emitted with what was found, or None and the reason."""
 
     def __init__(self, parent: QObject) -> None:
-        super().__init__(parent, "import-reading", most_news=1)
+        super().__init__(parent, "import-reading", max_news=1)
         self.powershell: tuple[str, ...] = ()
         """Commands that make the last path readable on a Hyper-V computer. Empty if none are needed or would help."""
         self.succeeded.connect(self._succeeded)
@@ -291,7 +291,7 @@ class FolderReader(BackgroundWork):
 
     def begin(self, path: Path, cluster: Cluster) -> None:
         """Start reading a path. `cluster` is a copy for this purpose, to compare with existing VMs."""
-        self.begin_work(lambda channel: scan_for_vms(path, cluster, channel.tell))
+        self.begin_work(lambda channel: scan_for_vms(path, cluster, channel.report))
 
     def _succeeded(self, found: ScanResult) -> None:
         self.powershell = ()

@@ -162,17 +162,17 @@ class NewVmPage(RequestPage):
     def _show_room(self, cluster: Cluster) -> None:
         """Show what remains on the node and on the volume."""
         memory, disk = self.rooms
-        wish = self.request()
-        node = cluster.nodes.get(wish.node)
+        request = self.request()
+        node = cluster.nodes.get(request.node)
         if node is not None:
             free = max(0, cluster.free_bytes_on(node.id))
             title = tr("Memory of {node} after the start", node=node.name)
-            memory.show_room(title, node.memory_bytes - free, wish.memory_bytes, node.memory_bytes)
-        volume = cluster.volumes.get(wish.volume) if wish.volume is not None else None
+            memory.show_room(title, node.memory_bytes - free, request.memory_bytes, node.memory_bytes)
+        volume = cluster.volumes.get(request.volume) if request.volume is not None else None
         disk.setVisible(volume is not None)
         if volume is not None:
             title = tr("Space on {volume} when the disk is full", volume=volume.name)
-            disk.show_room(title, volume.used_bytes, wish.size_bytes, volume.size_bytes)
+            disk.show_room(title, volume.used_bytes, request.size_bytes, volume.size_bytes)
 
     def _choose_target(self, node: NodeId | None) -> None:
         self._target = node

@@ -77,8 +77,8 @@ class MemoryForm(FormPage):
         self._lock = Label()
         self.dynamic = check_box("dynamic", tr("Enable &Dynamic Memory"), False)
         self.startup = memory_size("startup", tr("&Startup"), 0, tip=tr("What the VM gets when it starts."))
-        least_tip = tr("The balloon never leaves the VM with less.")
-        self.minimum = memory_size("minimum", tr("Mi&nimum"), 0, disabled_reason=self._static, tip=least_tip)
+        minimum_tip = tr("The balloon never leaves the VM with less.")
+        self.minimum = memory_size("minimum", tr("Mi&nimum"), 0, disabled_reason=self._static, tip=minimum_tip)
         self.maximum = memory_size(
             "maximum", tr("Ma&ximum"), 0, disabled_reason=self._static, tip=tr("The VM never gets more.")
         )
@@ -318,9 +318,9 @@ class DynamicMemoryDialog(LiveDialog):
         self.vm, self._context = vm, context
         self.form = MemoryForm(vm, context, bridge)
         super().__init__(context.parent, bridge, self.form)
-        self.outlook = DynamicMemoryForecast(vm, bridge, self.forecast, tr("Apply"))
-        self.pictures.addWidget(self.outlook.vm_part, 3)
-        self.pictures.addWidget(self.outlook.node_part, 2)
+        self.preview = DynamicMemoryForecast(vm, bridge, self.forecast, tr("Apply"))
+        self.pictures.addWidget(self.preview.vm_part, 3)
+        self.pictures.addWidget(self.preview.node_part, 2)
         self.form.trial.dragged.connect(self.redraw_soon)
         VmWatch(self, context, (vm,))
 
@@ -337,8 +337,8 @@ class DynamicMemoryDialog(LiveDialog):
             if self.began_seconds is not None:
                 self.began_seconds = None
                 self.forecast.release()
-            self.outlook.ask(form.draft, form.trial.held)
-        self.outlook.redraw()
+            self.preview.ask(form.draft, form.trial.held)
+        self.preview.redraw()
         form.trial.refresh()
         self.verdict.show_message(*self._verdict(restart))
         self.command.show_commands(tuple(one.powershell(self.bridge.cluster) for one in form.requests()))
@@ -351,7 +351,7 @@ class DynamicMemoryDialog(LiveDialog):
             return tr(text, vm=self.bridge.cluster.vms[self.vm].name), "muted"
         if self.form.mistake:
             return self.form.mistake, "bad"
-        return self.outlook.verdict() or (tr("Calculating the forecast..."), "muted")
+        return self.preview.verdict() or (tr("Calculating the forecast..."), "muted")
 
     def reject(self) -> None:
         """Close the dialog, and remind the user of a trial that continues."""

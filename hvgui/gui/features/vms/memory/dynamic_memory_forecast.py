@@ -177,9 +177,9 @@ class DynamicMemoryForecast(QObject):
             return None
         if preview.refusals:
             return str((blockers(preview.refusals) or preview.refusals)[0]), "bad"
-        return self._judge(vm, preview.duration_seconds)
+        return self._make_verdict(vm, preview.duration_seconds)
 
-    def _judge(self, vm: VirtualMachine, duration_seconds: float | None) -> Verdict:
+    def _make_verdict(self, vm: VirtualMachine, duration_seconds: float | None) -> Verdict:
         cluster = self._bridge.cluster
         metrics = (("vm_memory_bytes", vm.id), ("vm_memory_demand_bytes", vm.id), ("node_memory_bytes", vm.owner))
         assigned, demand, used = (self._ahead(metric)[1] for metric in metrics)

@@ -57,7 +57,7 @@ class HostMemoryPanel(MetricsPanel):
                 tr("Hypervisor"),
                 Quantity.OVERHEAD,
                 (LineStyle(tr("Processor time for address translation and emulation"), ColorRole.SECOND, filled=True),),
-                least_top=0.05,
+                min_top=0.05,
             )
         )
         shadow = (LineStyle(tr("Shadow page tables, 1 MB per VM"), ColorRole.THIRD, filled=True),)
@@ -92,9 +92,9 @@ class HostMemoryPanel(MetricsPanel):
             return
         start, end = self.span_shown()
         times, *_ = self.history.node_series(self.node, start)
-        self.say_when_empty(times)
+        self.explain_if_empty(times)
         self.stack.show_stack(stack_of(cluster, self.history, self.node, (start, end)))
-        self._say_figures()
+        self._show_values()
         seen, overhead, shadow = self.history.overhead_series(self.node, start)
         now = Quantity.OVERHEAD.words(float(overhead[-1])) if len(overhead) else tr("unknown")
         words = tr("address translation and emulation take {share}", share=now)
@@ -104,7 +104,7 @@ class HostMemoryPanel(MetricsPanel):
             words = tr("shadow page tables take {size}", size=format_bytes(float(shadow[-1])))
             self.shadow.draw(Drawing(((seen, shadow),), start, end, words=words))
 
-    def _say_figures(self) -> None:
+    def _show_values(self) -> None:
         cluster, record = self.bridge.cluster, self.bridge.cluster.nodes[self.node]
         free = max(0, cluster.free_bytes_on(self.node))
         ratio = overcommitment(cluster, self.node)
@@ -303,7 +303,7 @@ def stack_of(
     node: NodeId,
     span: tuple[float, float],
     first: VmId | None = None,
-    most_layers: int = MAX_LAYERS,
+    max_layers: int = MAX_LAYERS,
 ) -> Stack:
     """Return the memory of the VMs that were on a node during a span of the lab's seconds."""
     start, end = span
@@ -311,7 +311,7 @@ def stack_of(
     assigned = memory.assigned_bytes
     peaks = assigned.max(axis=0, initial=0.0)
     known = [place for place, vm in enumerate(memory.vms) if vm in cluster.vms]
-    shown = sorted(known, key=lambda place: (memory.vms[place] != first, -peaks[place]))[:most_layers]
+    shown = sorted(known, key=lambda place: (memory.vms[place] != first, -peaks[place]))[:max_layers]
     layers = [Layer(cluster.vms[memory.vms[place]].name, assigned[:, place]) for place in shown]
     if others := len(memory.vms) - len(shown):
         name = counted(others, "{count} other VM", "{count} other VMs")
