@@ -1,4 +1,4 @@
-"""`python -m hvgui`: the same door as the command `hvgui`."""
+"""`python -m hvgui`: the same entry point as the `hvgui` command."""
 
 from __future__ import annotations
 

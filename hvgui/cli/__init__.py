@@ -1,7 +1,7 @@
 """The command line of hvgui. Without a command, it opens the window.
 
-`arguments` defines all commands and options, and `commands` has a module for each command. `terminal` prints results
-and errors, `files` opens and checks their files, and `window` starts the window.
+`arguments` lists the commands and parses the command line. `commands` has their arguments and their code. `terminal`
+prints results and errors, `files` opens and checks files, and `window` starts the window.
 
 Qt, numpy and the other packages aren't imported until a command needs them, so `hvgui --help` responds immediately and
 works without them.
@@ -9,12 +9,12 @@ works without them.
 
 from __future__ import annotations
 
+import argparse
 import io
 import sys
 from collections.abc import Callable, Sequence
-from importlib import import_module
 
-from hvgui.cli.arguments import Options, parse
+from hvgui.cli.arguments import parse
 from hvgui.cli.terminal import BAD_INPUT, INTERRUPTED, PIPE_CLOSED, BadInputError, OutputError, discard_output, flush
 from hvgui.cluster.values.units import one_line
 
@@ -50,31 +50,11 @@ def _choose_encoding() -> None:
             stream.reconfigure(encoding=encoding, errors="backslashreplace")
 
 
-_COMMANDS = {
-    "rehearse": "commands.rehearse:run_rehearse",
-    "compare-measured": "commands.compare_measured:run_compare_measured",
-    "collect": "commands.inventory:run_collect",
-    "inventory": "commands.inventory:run_inventory",
-    "verify": "commands.verify:run_verify",
-    "validate": "commands.validate:run_validate",
-    "new": "commands.new:run_new",
-    "vhd": "commands.vhd:run_vhd",
-    "export": "commands.import_export:run_export",
-    "import": "commands.import_export:run_import",
-    "ask": "commands.ask:run_ask",
-    "balance": "commands.balance:run_balance",
-    "whatif": "commands.what_if:run_what_if",
-    "runbook": "commands.runbook:run_runbook",
-}
-"""Module and function of each command."""
-
-
 def _run(argv: list[str]) -> int:
     options = parse(argv)
-    if options.command in _COMMANDS:
-        module, _, name = _COMMANDS[options.command].partition(":")
-        door: Callable[[Options], int] = getattr(import_module(f"hvgui.cli.{module}"), name)
-        return door(options)
+    if options.command:
+        run: Callable[[argparse.Namespace], int] = options.run
+        return run(options)
     from hvgui.cli.window import open_window, run_smoke_test
 
     return run_smoke_test() if options.smoke else open_window(options.opened)

@@ -1,4 +1,4 @@
-"""The files of commands: checks output paths, creates labs and reads the cluster of a lab."""
+"""File handling for commands: checks output paths, creates labs and reads the cluster of a lab."""
 
 from __future__ import annotations
 

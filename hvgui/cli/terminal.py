@@ -14,7 +14,7 @@ from typing import Protocol
 
 from hvgui.cluster.values.units import one_line
 
-_QUIET_SECONDS = 2.0
+_PROGRESS_INTERVAL_SECONDS = 2.0
 """Seconds between progress lines when there is no terminal."""
 
 SUCCESS = 0
@@ -32,7 +32,7 @@ exit codes:
   2    invalid input: a file that can't be read or isn't valid, a wrong argument, or no display for the window;
        a sentence on standard error explains the problem, and no files are written
   130  interrupted with Ctrl+C
-  141  the program that reads the output has ended"""
+  141  the program that reads the output has closed the pipe"""
 
 
 def print_line(text: str) -> None:
@@ -47,7 +47,7 @@ def print_lines(lines: Iterable[str]) -> None:
 
 
 def flush() -> None:
-    """Send everything printed so far. Raises OutputError, or BrokenPipeError if the reader has closed the pipe."""
+    """Flush standard output. Raises OutputError, or BrokenPipeError if the reader has closed the pipe."""
     with _output():
         sys.stdout.flush()
 
@@ -95,11 +95,11 @@ def _escaped(text: str, encoding: str) -> str:
     return text
 
 
-def format_table(heads: Sequence[str], rows: Sequence[Sequence[str]]) -> list[str]:
+def format_table(headings: Sequence[str], rows: Sequence[Sequence[str]]) -> list[str]:
     """Return a table as lines. Columns that begin with digits are aligned to the right."""
-    lines = [tuple(heads), *(tuple(one_line(cell) for cell in row) for row in rows)]
-    widths = [max(len(line[column]) for line in lines) for column in range(len(heads))]
-    right = [_is_numeric([row[column] for row in rows]) for column in range(len(heads))]
+    lines = [tuple(headings), *(tuple(one_line(cell) for cell in row) for row in rows)]
+    widths = [max(len(line[column]) for line in lines) for column in range(len(headings))]
+    right = [_is_numeric([row[column] for row in rows]) for column in range(len(headings))]
     return [
         "  ".join(
             cell.rjust(width) if numeric else cell.ljust(width)
@@ -131,16 +131,15 @@ def progress(what: str) -> Iterator[Progress]:
 
 
 class _Lines:
-    """Shows progress as lines, but only if the work takes long."""
+    """Shows progress as lines, but only if the work takes a while."""
 
     def __init__(self, what: str) -> None:
         self._what = what
         self._last = time.monotonic()
 
     def reached(self, done: float, total: float, text: str) -> None:
-        """See Progress."""
         now = time.monotonic()
-        if now - self._last >= _QUIET_SECONDS and total > 0:
+        if now - self._last >= _PROGRESS_INTERVAL_SECONDS and total > 0:
             self._last = now
             sys.stderr.write(one_line(f"{self._what}: {100 * done / total:.0f} % ({text})") + "\n")
 
@@ -157,10 +156,9 @@ def _bar(what: str) -> Iterator[Progress]:
         task = bars.add_task(escape(what), total=None, text="")
 
         class Bar:
-            """Passes on to rich."""
+            """Forwards the progress to rich."""
 
             def reached(self, done: float, total: float, text: str) -> None:
-                """See Progress."""
                 bars.update(task, completed=done, total=total, text=escape(text))
 
         yield Bar()
@@ -176,6 +174,6 @@ class OutputError(Exception):
 
 def discard_output() -> None:
     """Discard the rest of the output, so that Python doesn't report the closed pipe again when it exits."""
-    void = os.open(os.devnull, os.O_WRONLY)
-    os.dup2(void, sys.stdout.fileno())
-    os.close(void)
+    null = os.open(os.devnull, os.O_WRONLY)
+    os.dup2(null, sys.stdout.fileno())
+    os.close(null)

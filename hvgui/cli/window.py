@@ -16,7 +16,7 @@ OLDEST_WINDOWS_BUILD = 17763
 
 
 def open_window(opened: str | None) -> int:
-    """Show the window with a lab, an inventory or a sample until it's closed. None: the welcome page.
+    """Show the window with a lab, an inventory or a sample until it's closed. None opens the start page.
 
     Raises BadInputError if there is no display (suggesting a command that needs none), or if the name matches nothing.
     """
@@ -54,34 +54,34 @@ def check_opened(opened: str) -> None:
 
     names = sample_names()
     if opened not in names:
-        near = difflib.get_close_matches(opened, (*COMMANDS, *names), 1, 0.6)
-        hint = f"did you mean '{near[0]}'?" if near else f"available samples: {', '.join(names)}."
+        similar = difflib.get_close_matches(opened, (*COMMANDS, *names), 1, 0.6)
+        hint = f"did you mean '{similar[0]}'?" if similar else f"available samples: {', '.join(names)}."
         raise BadInputError(f"there is no file, sample or command named '{opened}'; {hint}")
 
 
 def has_display() -> bool:
     """Return whether there is a display. Qt would abort the process without one."""
-    has_always = sys.platform in ("win32", "darwin")
-    return has_always or any(os.environ.get(name) for name in ("DISPLAY", "WAYLAND_DISPLAY", "QT_QPA_PLATFORM"))
+    always_has_one = sys.platform in ("win32", "darwin")
+    return always_has_one or any(os.environ.get(name) for name in ("DISPLAY", "WAYLAND_DISPLAY", "QT_QPA_PLATFORM"))
 
 
 def run_smoke_test() -> int:
-    """Open a sample, live migrate a VM and close the window. Returns 1 with a sentence if something fails."""
+    """Open a sample, live migrate a VM and close the window. Returns 1 and prints the reason if something fails."""
     draw_off_screen()
     try:
         check_windows_version()
         from hvgui.gui.shell.smoke_test import run_smoke
 
-        trouble = run_smoke(_tell)
-    except Exception as error:  # noqa: BLE001  whatever an installation lacks, one sentence says it
-        trouble = f"{type(error).__name__}: {error}"
-    if not trouble:
+        problem = run_smoke(_print_step)
+    except Exception as error:  # noqa: BLE001  a broken installation gets a message, not a traceback
+        problem = f"{type(error).__name__}: {error}"
+    if not problem:
         return SUCCESS
-    sys.stderr.write(f"hvgui: the smoke test failed: {one_line(trouble)}\n")
+    sys.stderr.write(f"hvgui: the smoke test failed: {one_line(problem)}\n")
     return FAILURE
 
 
-def _tell(line: str) -> None:
+def _print_step(line: str) -> None:
     """Print a line immediately, so that the duration of each step can be seen."""
     print_line(line)
     flush()

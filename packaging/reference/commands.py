@@ -6,7 +6,7 @@ import argparse
 import re
 import textwrap
 
-from hvgui.cli.arguments import parser_of
+from hvgui.cli.arguments import add_command
 from hvgui.cli.terminal import EXIT_CODES
 from hvgui.shipped import shipped_folder
 from reference.table import markdown_table
@@ -14,7 +14,8 @@ from reference.table import markdown_table
 
 def command_options(*commands: str) -> str:
     """Return a section for each of the commands."""
-    return "\n".join(_section(parser_of(command)) for command in commands)
+    subparsers = argparse.ArgumentParser(prog="hvgui").add_subparsers()
+    return "\n".join(_section(add_command(subparsers, command)) for command in commands)
 
 
 def _section(parser: argparse.ArgumentParser) -> str:

@@ -57,6 +57,29 @@ def test_help_and_version_import_neither_qt_nor_numpy(argument: str) -> None:
     assert "hvgui" in ended.stdout
 
 
+@pytest.mark.parametrize(("argv", "modules"), [([], []), (["a.hvlab"], []), (["verify", "a.hvlab"], ["verify"])])
+def test_only_the_module_of_the_named_command_is_imported(argv: list[str], modules: list[str]) -> None:
+    code = (
+        f"import sys; from hvgui.cli.arguments import parse; import hvgui.cli.window; parse({argv!r})\n"
+        "print(*(name.rpartition('.')[2] for name in sys.modules if name.startswith('hvgui.cli.commands.')))"
+    )
+    environment = {**os.environ, "PYTHONPATH": str(ROOT)}
+    ended = subprocess.run(
+        [sys.executable, "-c", code], env=environment, capture_output=True, text=True, timeout=60, check=True
+    )
+    assert ended.stdout.split() == modules
+
+
+@pytest.mark.parametrize("command", ["verify", "vhd info"])
+def test_abbreviated_option_is_refused_with_the_usage_of_its_command(
+    capsys: pytest.CaptureFixture[str], command: str
+) -> None:
+    with pytest.raises(SystemExit) as end:
+        cli.main([*command.split(), "file", "--js"])
+    assert end.value.code == BAD_INPUT
+    assert f"hvgui {command.split(maxsplit=1)[0]}: error: unrecognized arguments: --js\n" in capsys.readouterr().err
+
+
 def test_every_exit_code_is_explained(capsys: pytest.CaptureFixture[str]) -> None:
     for arguments in (["--help"], ["rehearse", "--help"], ["compare-measured", "--help"], ["inventory", "--help"]):
         with pytest.raises(SystemExit) as end:

@@ -1,14 +1,15 @@
-"""`hvgui ask`: carries out a request in a lab."""
+"""`hvgui ask`: runs a request in a lab."""
 
 from __future__ import annotations
 
+import argparse
+import textwrap
 from collections.abc import Sequence
 from pathlib import Path
 
 import msgspec
 
-from hvgui.cli.arguments import Options
-from hvgui.cli.terminal import FAILURE, SUCCESS, BadInputError, print_json, print_line, progress
+from hvgui.cli.terminal import EXIT_CODES, FAILURE, SUCCESS, BadInputError, print_json, print_line, progress
 from hvgui.cluster.labels import result_label
 from hvgui.cluster.records.tasks import TaskState
 from hvgui.cluster.values.ids import TaskId
@@ -21,8 +22,8 @@ from hvgui.requests.core.problems import Severity, blockers
 from hvgui.requests.core.request import Request
 from hvgui.simulation.named_requests import requests_named
 
-_KEY = "ignore_affinity_rules"
-_IGNORES = f" To ignore the rules, add {_KEY}=true."
+_IGNORE_RULES_KEY = "ignore_affinity_rules"
+_IGNORE_RULES_HINT = f" To ignore the rules, add {_IGNORE_RULES_KEY}=true."
 
 
 class AskedOutcome(msgspec.Struct):
@@ -34,17 +35,50 @@ class AskedOutcome(msgspec.Struct):
     warnings: tuple[str, ...] = ()
 
 
-def run_ask(options: Options) -> int:
-    """Carry out the request and wait for its end. Returns 1 unless everything succeeded. Raises BadInputError before
+def add_ask_arguments(parser: argparse.ArgumentParser) -> None:
+    """Declare the help and the arguments of `hvgui ask`."""
+    parser.description = "Sends a request to the cluster of a lab, waits until it is completed, and saves the lab."
+    parser.epilog = (
+        textwrap.dedent(
+            """\
+            examples:
+              hvgui ask night.hvlab live-migrate vm=FILE01 to=HV02
+              hvgui ask night.hvlab new-vm name=WEB09 node=HV02 memory="4 GB" volume=Volume1 then_start=true
+              hvgui ask night.hvlab drain-node node=HV01
+            Requests and their keys are those of scenarios. With a pattern
+            such as vm=SQL*, the request is sent for each VM. Exit code 1: a request was refused or failed.
+
+            JSON keys:
+              outcomes: list of title, result (succeeded, failed, cancelled, refused, unfinished), message, warnings
+              at_seconds (of the lab's clock, at the end)
+
+            """
+        )
+        + EXIT_CODES
+    )
+    parser.add_argument("lab", type=Path, metavar="LAB.hvlab", help="the lab, which is saved afterwards")
+    parser.add_argument("request", metavar="REQUEST", help="the request, such as live-migrate")
+    parser.add_argument(
+        "values",
+        nargs="*",
+        metavar="KEY=VALUE",
+        help="the values of the request; separate list entries with commas, and write tables as in a scenario",
+    )
+    parser.add_argument("--json", action="store_true", help="print JSON instead of text")
+    parser.set_defaults(run=run_ask)
+
+
+def run_ask(options: argparse.Namespace) -> int:
+    """Run the request and wait for it to end. Returns 1 unless everything succeeded. Raises BadInputError before
     anything has changed."""
     if options.request not in REQUEST_TYPES:
         name = one_line(options.request)[:60]
         raise BadInputError(f"There's no request '{name}'; {suggestion_text(options.request, REQUEST_TYPES)}")
-    values = _values(options.values)
+    values = _parse_values(options.values)
     try:
-        with open_unattended(Path(options.lab or "")) as lab:
+        with open_unattended(options.lab) as lab:
             requests = requests_named(lab.cluster, options.request, values, TypedTable)
-            outcomes = _carried_out(lab, requests)
+            outcomes = _run_requests(lab, requests)
             moment_ns = lab.now_ns
     except LabError as error:
         raise BadInputError(str(error)) from None
@@ -59,17 +93,17 @@ def run_ask(options: Options) -> int:
     return SUCCESS if all(one.result == TaskState.SUCCEEDED.value for one in outcomes) else FAILURE
 
 
-def _values(pairs: Sequence[str]) -> dict[str, str]:
+def _parse_values(pairs: Sequence[str]) -> dict[str, str]:
     found: dict[str, str] = {}
     for pair in pairs:
         key, sign, text = pair.partition("=")
         if not sign or not key.isidentifier():
-            raise BadInputError(f"'{one_line(pair)[:60]}' isn't a value. Use KEY=VALUE, such as vm=SQL01.")
+            raise BadInputError(f"'{one_line(pair)[:60]}' isn't a valid argument. Use KEY=VALUE, such as vm=SQL01.")
         found[key] = text
     return found
 
 
-def _carried_out(lab: UnattendedLab, requests: Sequence[Request]) -> list[AskedOutcome]:
+def _run_requests(lab: UnattendedLab, requests: Sequence[Request]) -> list[AskedOutcome]:
     outcomes, tasks, operations = [], dict[int, AskedOutcome](), dict[TaskId, AskedOutcome]()
     for request in requests:
         outcome = AskedOutcome(request.title(lab.cluster))
@@ -80,7 +114,11 @@ def _carried_out(lab: UnattendedLab, requests: Sequence[Request]) -> list[AskedO
         if not receipt.accepted:
             outcome.result = "refused"
             found = blockers(receipt.problems)
-            hint = _IGNORES if any(one.code == "affinity" for one in found) and hasattr(request, _KEY) else ""
+            hint = (
+                _IGNORE_RULES_HINT
+                if any(one.code == "affinity" for one in found) and hasattr(request, _IGNORE_RULES_KEY)
+                else ""
+            )
             outcome.message = " ".join(str(problem) for problem in found) + hint
         elif receipt.task is not None:
             tasks[receipt.task] = outcome
@@ -90,17 +128,17 @@ def _carried_out(lab: UnattendedLab, requests: Sequence[Request]) -> list[AskedO
 
 
 def _wait(lab: UnattendedLab, tasks: dict[int, AskedOutcome], operations: dict[TaskId, AskedOutcome]) -> None:
-    whole = len(tasks) + len(operations)
+    total = len(tasks) + len(operations)
 
     def ended() -> int:
         running = {one.id for one in lab.cluster.operations.running}
         return sum(task in lab.ended for task in tasks) + sum(one not in running for one in operations)
 
-    with progress("Waiting") as shown:
-        lab.wait_until(lambda: ended() >= whole, lambda _: shown.reached(ended(), whole, format_clock(lab.now_ns)))
+    with progress("Waiting") as bar:
+        lab.wait_until(lambda: ended() >= total, lambda _: bar.reached(ended(), total, format_clock(lab.now_ns)))
         # A VM that was created may still have to start.
-        mine = {lab.ended[TaskId(task)].vm for task in tasks if TaskId(task) in lab.ended}
-        lab.wait_until(lambda: not any(one.vm in mine for one in lab.cluster.tasks.values()), lambda _: None)
+        vms = {lab.ended[TaskId(task)].vm for task in tasks if TaskId(task) in lab.ended}
+        lab.wait_until(lambda: not any(one.vm in vms for one in lab.cluster.tasks.values()), lambda _: None)
     for task, outcome in tasks.items():
         end = lab.ended.get(TaskId(task))
         outcome.result = "unfinished" if end is None else end.state.value

@@ -1,12 +1,22 @@
-"""`hvgui balance`: plans live migrations that balance a cluster, and carries them out with `--apply`."""
+"""`hvgui balance`: plans live migrations that balance a cluster, and runs them with `--apply`."""
 
 from __future__ import annotations
 
+import argparse
+import textwrap
 from collections.abc import Iterator
 from pathlib import Path
 
-from hvgui.cli.arguments import Options
-from hvgui.cli.terminal import FAILURE, SUCCESS, BadInputError, format_table, print_json, print_lines, progress
+from hvgui.cli.terminal import (
+    EXIT_CODES,
+    FAILURE,
+    SUCCESS,
+    BadInputError,
+    format_table,
+    print_json,
+    print_lines,
+    progress,
+)
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label, result_label
 from hvgui.cluster.records.balancing import Policy
@@ -24,67 +34,132 @@ from hvgui.lab.messages.errors import LabError
 from hvgui.simulation import Lab
 
 
-def run_balance(options: Options) -> int:
-    """Print the plan, and carry it out with `--apply`. Returns 1 unless all migrations succeeded. Raises
+def add_balance_arguments(parser: argparse.ArgumentParser) -> None:
+    """Declare the help and the arguments of `hvgui balance`."""
+    parser.description = "Plans live migrations that balance a cluster, in an order in which each of them is possible."
+    parser.epilog = (
+        textwrap.dedent(
+            """\
+            JSON keys:
+              policy, score_before, score_after (hbal's cluster score: 0 is a perfect balance), seconds, rounds
+              moves: list of round, vm, from, to, seconds, blackout_seconds, memory_bytes, on_the_way
+              left_out: list of vm, from, to (the same node if no other can host the VM), reason
+              nodes: list of node, vms_before, vms_after, memory_before, memory_after, processor_before,
+                processor_after (shares), covered_before, covered_after (N-1 capacity)
+              emptied: names of nodes that can be turned off; saving_power: nodes turned off by power optimization
+              outcomes: with --apply, list of vm, from, to, result, message, seconds, blackout_seconds
+            With --apply, the migrations are run in the lab, one round at a time. Otherwise, nothing is changed.
+
+            """
+        )
+        + EXIT_CODES
+    )
+    parser.add_argument("named", metavar="LAB", help="a lab (.hvlab); without --apply also an inventory or a sample")
+    parser.add_argument("--apply", action="store_true", help="run the migrations in the lab and save it")
+    parser.add_argument(
+        "--policy",
+        choices=["spread", "pack"],
+        default=None,
+        help="distribute the load evenly, or use as few nodes as possible (default: the cluster's own setting)",
+    )
+    parser.add_argument(
+        "--loads",
+        choices=["usual", "now"],
+        default="usual",
+        help="use the average load of the guests, or their current load",
+    )
+    parser.add_argument(
+        "--score-per-second",
+        type=_parse_fraction,
+        default=0.0,
+        metavar="SCORE",
+        help="how much a migration must improve the score for each second that it takes (default: 0)",
+    )
+    parser.add_argument(
+        "--most-moves", type=_parse_count, default=None, metavar="N", help="maximum number of migrations"
+    )
+    parser.add_argument("--empty", nargs="+", default=[], metavar="NODE", help="nodes to empty")
+    parser.add_argument("--json", action="store_true", help="print JSON instead of a table")
+    parser.set_defaults(run=run_balance)
+
+
+def _parse_fraction(text: str) -> float:
+    try:
+        value = float(text)
+    except ValueError:
+        value = -1.0
+    if not 0.0 <= value <= 1.0:
+        raise argparse.ArgumentTypeError(f"'{text[:20]}' isn't a number from 0 to 1")
+    return value
+
+
+def _parse_count(text: str) -> int:
+    if not text.isdecimal() or not 0 < int(text[:9]) < 1_000_000:
+        raise argparse.ArgumentTypeError(f"'{text[:20]}' isn't a positive number")
+    return int(text)
+
+
+def run_balance(options: argparse.Namespace) -> int:
+    """Print the plan, and run it with `--apply`. Returns 1 unless all migrations succeeded. Raises
     BadInputError."""
     try:
-        cluster, plan = _planned(options)
-        outcomes = _made(options, plan) if options.apply else ()
+        cluster, plan = _make_plan(options)
+        outcomes = _apply_plan(options, plan) if options.apply else ()
     except (LabError, InventoryError) as error:
         raise BadInputError(str(error)) from None
     if options.json:
-        print_json(_for_programs(cluster, plan, outcomes))
+        print_json(_json_value(cluster, plan, outcomes))
     else:
-        print_lines(_for_people(cluster, plan, outcomes))
-    went_well = all(outcome.result == TaskState.SUCCEEDED.value for outcome in outcomes)
-    return SUCCESS if went_well else FAILURE
+        print_lines(_text_lines(cluster, plan, outcomes))
+    succeeded = all(outcome.result == TaskState.SUCCEEDED.value for outcome in outcomes)
+    return SUCCESS if succeeded else FAILURE
 
 
-def _planned(options: Options) -> tuple[Cluster, BalancePlan]:
+def _make_plan(options: argparse.Namespace) -> tuple[Cluster, BalancePlan]:
     path, loads = Path(options.named), LoadBasis(options.loads)
     if path.suffix.lower() == LAB_SUFFIX and path.is_file():
         world = Lab.open(path).world
-        return world.cluster, plan_balance(world, _wish(options, world.cluster), loads)
+        return world.cluster, plan_balance(world, _plan_settings(options, world.cluster), loads)
     if options.apply:
         raise BadInputError(f"--apply requires a lab ({LAB_SUFFIX}). '{one_line(options.named)[:80]}' wasn't found.")
     if loads is LoadBasis.NOW:
         raise BadInputError("--loads now requires a lab, because an inventory or a sample has no current load.")
     cluster = load_cluster(options.named).cluster
-    return cluster, plan_balance_for_cluster(cluster, _wish(options, cluster))
+    return cluster, plan_balance_for_cluster(cluster, _plan_settings(options, cluster))
 
 
-def _wish(options: Options, cluster: Cluster) -> Wish:
+def _plan_settings(options: argparse.Namespace, cluster: Cluster) -> Wish:
     emptied: set[NodeId] = set()
     for name in options.empty:
         found = [node.id for node in cluster.nodes.values() if node.name.casefold() == name.casefold()]
         if not found:
-            there = ", ".join(node.name for node in list(cluster.nodes.values())[:8])
-            raise BadInputError(f"the node '{one_line(name)[:60]}' to empty wasn't found; available: {there}.")
+            available = ", ".join(node.name for node in list(cluster.nodes.values())[:8])
+            raise BadInputError(f"the node '{one_line(name)[:60]}' to empty wasn't found; available: {available}.")
         emptied.update(found)
     return Wish(
         policy=Policy(options.policy) if options.policy else cluster.load_watch.placement,
         score_per_second=options.score_per_second,
         most_moves=options.most_moves,
         emptied=frozenset(emptied),
-        least_nodes=_least_nodes(cluster),
+        least_nodes=_min_nodes(cluster),
     )
 
 
-def _least_nodes(cluster: Cluster) -> int:
+def _min_nodes(cluster: Cluster) -> int:
     """Return how many nodes power optimization keeps on, if it's enabled."""
     if not cluster.load_watch.saves_power:
         return Wish().least_nodes
     return max(Wish().least_nodes, cluster.load_watch.power.least_in_service(len(members(cluster))))
 
 
-def _made(options: Options, plan: BalancePlan) -> tuple[MoveOutcome, ...]:
-    with open_unattended(Path(options.named)) as lab, progress("Balancing") as shown:
+def _apply_plan(options: argparse.Namespace, plan: BalancePlan) -> tuple[MoveOutcome, ...]:
+    with open_unattended(Path(options.named)) as lab, progress("Balancing") as bar:
         return apply_balance_plan(
-            lab, plan, lambda ended, whole, now_ns: shown.reached(ended, whole, format_clock(now_ns))
+            lab, plan, lambda ended, total, now_ns: bar.reached(ended, total, format_clock(now_ns))
         )
 
 
-def _ends(cluster: Cluster, move: PlannedMove) -> dict[str, object]:
+def _move_names(cluster: Cluster, move: PlannedMove) -> dict[str, object]:
     return {
         "vm": cluster.vms[move.vm].name,
         "from": cluster.nodes[move.source].name,
@@ -92,9 +167,9 @@ def _ends(cluster: Cluster, move: PlannedMove) -> dict[str, object]:
     }
 
 
-def _for_programs(cluster: Cluster, plan: BalancePlan, outcomes: tuple[MoveOutcome, ...]) -> dict[str, object]:
+def _json_value(cluster: Cluster, plan: BalancePlan, outcomes: tuple[MoveOutcome, ...]) -> dict[str, object]:
     names = {node.id: node.name for node in cluster.nodes.values()}
-    told: dict[str, object] = {
+    result: dict[str, object] = {
         "policy": plan.policy.value,
         "score_before": plan.score_before,
         "score_after": plan.score_after,
@@ -103,7 +178,7 @@ def _for_programs(cluster: Cluster, plan: BalancePlan, outcomes: tuple[MoveOutco
         "moves": [
             {
                 "round": move.round,
-                **_ends(cluster, move),
+                **_move_names(cluster, move),
                 "seconds": move.seconds,
                 "blackout_seconds": move.blackout_seconds,
                 "memory_bytes": move.memory_bytes,
@@ -125,13 +200,13 @@ def _for_programs(cluster: Cluster, plan: BalancePlan, outcomes: tuple[MoveOutco
             for one in plan.nodes
         ],
         "emptied": [names[node] for node in plan.emptied],
-        "saving_power": _saving(cluster),
+        "saving_power": _powered_off_nodes(cluster),
         "assessment": plan.assessment.for_programs(),
     }
     if outcomes:
-        told["outcomes"] = [
+        result["outcomes"] = [
             {
-                **_ends(cluster, one.move),
+                **_move_names(cluster, one.move),
                 "result": one.result,
                 "message": one.message,
                 "seconds": one.seconds,
@@ -139,14 +214,14 @@ def _for_programs(cluster: Cluster, plan: BalancePlan, outcomes: tuple[MoveOutco
             }
             for one in outcomes
         ]
-    return told
+    return result
 
 
-def _saving(cluster: Cluster) -> list[str]:
+def _powered_off_nodes(cluster: Cluster) -> list[str]:
     return [node.name for node in cluster.nodes.values() if node.saves_power]
 
 
-def _for_people(cluster: Cluster, plan: BalancePlan, outcomes: tuple[MoveOutcome, ...]) -> Iterator[str]:
+def _text_lines(cluster: Cluster, plan: BalancePlan, outcomes: tuple[MoveOutcome, ...]) -> Iterator[str]:
     names = {node.id: node.name for node in cluster.nodes.values()}
     scores = f"score {plan.score_before:.4f}, {plan.score_after:.4f} after the plan"
     yield f"{cluster.name}: {scores} ({label(plan.policy)})."
@@ -163,8 +238,8 @@ def _for_people(cluster: Cluster, plan: BalancePlan, outcomes: tuple[MoveOutcome
                 f"{one.memory_after:.0%}",
                 f"{one.processor_before:.0%}",
                 f"{one.processor_after:.0%}",
-                _covered(one.covered_before),
-                _covered(one.covered_after),
+                _yes_or_no(one.covered_before),
+                _yes_or_no(one.covered_after),
             )
             for one in plan.nodes
         ],
@@ -176,10 +251,10 @@ def _for_people(cluster: Cluster, plan: BalancePlan, outcomes: tuple[MoveOutcome
         yield from format_table(
             ("Round", "VM", "From", "To", "Memory", "Time", "Blackout"), [_row(cluster, move) for move in plan.moves]
         )
-        whole = format_seconds(plan.seconds)
+        total = format_seconds(plan.seconds)
         moves = "1 migration" if len(plan.moves) == 1 else f"{len(plan.moves)} migrations"
         rounds = "1 round" if plan.rounds == 1 else f"{plan.rounds} rounds"
-        yield f"{moves} in {rounds}, expected duration {whole}."
+        yield f"{moves} in {rounds}, expected duration {total}."
     yield from (one.forecast for one in plan.assessment.troubles)
     yield plan.assessment.basis
     for one in plan.left_out:
@@ -187,8 +262,8 @@ def _for_people(cluster: Cluster, plan: BalancePlan, outcomes: tuple[MoveOutcome
         yield f"Not moved: {cluster.vms[one.vm].name} {way} {names[one.target]}: {one.reason}."
     if plan.emptied:
         yield f"Can be turned off: {', '.join(names[node] for node in plan.emptied)}."
-    if _saving(cluster):
-        yield f"Turned off by power optimization: {', '.join(_saving(cluster))}."
+    if _powered_off_nodes(cluster):
+        yield f"Turned off by power optimization: {', '.join(_powered_off_nodes(cluster))}."
     for outcome in outcomes:
         if outcome.result != TaskState.SUCCEEDED.value:
             yield f"{cluster.vms[outcome.move.vm].name}: {result_label(outcome.result)}. {outcome.message}".rstrip()
@@ -197,17 +272,17 @@ def _for_people(cluster: Cluster, plan: BalancePlan, outcomes: tuple[MoveOutcome
         yield f"{done} of {len(outcomes)} migrations {'was' if done == 1 else 'were'} completed."
 
 
-def _covered(covered: bool) -> str:
-    return "covered" if covered else "no N-1 capacity"
+def _yes_or_no(covered: bool) -> str:
+    return "yes" if covered else "no"
 
 
 def _row(cluster: Cluster, move: PlannedMove) -> tuple[str, ...]:
-    ends = _ends(cluster, move)
+    names = _move_names(cluster, move)
     return (
         str(move.round),
-        str(ends["vm"]),
-        str(ends["from"]),
-        f"{ends['to']} (temporary)" if move.on_the_way else str(ends["to"]),
+        str(names["vm"]),
+        str(names["from"]),
+        f"{names['to']} (temporary)" if move.on_the_way else str(names["to"]),
         format_bytes(move.memory_bytes),
         format_seconds(move.seconds),
         format_seconds(move.blackout_seconds),

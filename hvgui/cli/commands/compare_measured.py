@@ -2,8 +2,20 @@
 
 from __future__ import annotations
 
-from hvgui.cli.arguments import Options
-from hvgui.cli.terminal import FAILURE, SUCCESS, BadInputError, format_table, print_json, print_lines, progress
+import argparse
+import textwrap
+from pathlib import Path
+
+from hvgui.cli.terminal import (
+    EXIT_CODES,
+    FAILURE,
+    SUCCESS,
+    BadInputError,
+    format_table,
+    print_json,
+    print_lines,
+    progress,
+)
 from hvgui.cluster.values.units import format_bytes, format_seconds
 from hvgui.lab.batch.measured_migrations import (
     BLACKOUT_TOLERANCE,
@@ -19,43 +31,73 @@ from hvgui.lab.batch.measured_migrations import (
     summarize_comparison,
 )
 
-_HEADS = ("Run", "Converges", "Total", "Model", "Error", "Range", "Sent", "Model", "Blackout", "Model", "Passes", "")
+_HEADINGS = ("Run", "Converges", "Total", "Model", "Error", "Range", "Sent", "Model", "Blackout", "Model", "Passes", "")
 
 
-def run_compare_measured(options: Options) -> int:
+def add_compare_measured_arguments(parser: argparse.ArgumentParser) -> None:
+    """Declare the help and the arguments of `hvgui compare-measured`."""
+    parser.description = (
+        "Runs the live migration model on each row of a file with measurements, and compares the results."
+    )
+    parser.epilog = (
+        textwrap.dedent(
+            """\
+            JSON keys (null if a value doesn't apply):
+              rows: list of run_id, converged_measured, converged_model, total_seconds_measured, total_seconds_model,
+                total_seconds_range, sent_bytes_measured, sent_bytes_model, blackout_seconds_measured,
+                blackout_seconds_model, passes_measured, passes_model, lottery, within_tolerance
+              summary: rows, verdicts, verdicts_right, completed, lottery_rows, lottery_in_range, holds, and for
+                total_seconds, sent_bytes and blackout_seconds: rows, within, and the relative error's least, p5,
+                median, p95, greatest
+            A lottery is a run whose result depends on the phase of the guest's writes. Its measured time must be
+            in total_seconds_range. The columns of the file are those of measured_migrations.csv: see the guide.
+
+            """
+        )
+        + EXIT_CODES
+    )
+    parser.add_argument("file", type=Path, metavar="FILE.csv", help="the measurements, one run per row")
+    parser.add_argument("--json", action="store_true", help="print JSON instead of a table")
+    parser.add_argument(
+        "--strict", action="store_true", help="exit with 1 unless the results are within the tolerances"
+    )
+    parser.set_defaults(run=run_compare_measured)
+
+
+def run_compare_measured(options: argparse.Namespace) -> int:
     """Compare every row. Returns 1 with `--strict` if a difference is too large."""
     try:
         runs = read_measured(options.file)
     except MeasuredError as error:
         raise BadInputError(str(error)) from None
-    comparison = summarize_comparison(runs, _compared(runs))
+    comparison = summarize_comparison(runs, _compare_runs(runs))
     if options.json:
         print_json(comparison)
     else:
-        print_lines(_for_people(comparison))
+        print_lines(_text_lines(comparison))
     return SUCCESS if comparison.summary.holds or not options.strict else FAILURE
 
 
-def _compared(runs: tuple[MeasuredRun, ...]) -> list[ComparedRow]:
+def _compare_runs(runs: tuple[MeasuredRun, ...]) -> list[ComparedRow]:
     rows: list[ComparedRow] = []
-    with progress("Comparing") as shown:
+    with progress("Comparing") as bar:
         for run in runs:
-            shown.reached(len(rows), len(runs), run.run_id)
+            bar.reached(len(rows), len(runs), run.run_id)
             rows.append(compare_row(run))
     return rows
 
 
-def _for_people(comparison: Comparison) -> list[str]:
+def _text_lines(comparison: Comparison) -> list[str]:
     summary = comparison.summary
-    dark = f"{BLACKOUT_TOLERANCE:.0%} or {format_seconds(BLACKOUT_TOLERANCE_SECONDS)}"
+    blackout_tolerance = f"{BLACKOUT_TOLERANCE:.0%} or {format_seconds(BLACKOUT_TOLERANCE_SECONDS)}"
     return [
-        *format_table(_HEADS, [_row(row) for row in comparison.rows]),
+        *format_table(_HEADINGS, [_row(row) for row in comparison.rows]),
         "",
         f"The model predicted convergence correctly in {summary.verdicts_right} of {summary.verdicts} runs. "
         f"{summary.completed} runs were completed.",
         _distribution("Total time", summary.total_seconds, f"{TOLERANCE:.0%}"),
         _distribution("Bytes sent", summary.sent_bytes, f"{TOLERANCE:.0%}"),
-        _distribution("Blackout of runs limited by their link", summary.blackout_seconds, dark),
+        _distribution("Blackout of runs limited by their link", summary.blackout_seconds, blackout_tolerance),
         f"Runs that depend on the phase of the guest's writes: {summary.lottery_in_range} of "
         f"{summary.lottery_rows} within their range.",
         f"The results are {'within' if summary.holds else 'outside'} the tolerances.",
@@ -68,11 +110,11 @@ def _distribution(what: str, errors: RelativeErrors, tolerance: str) -> str:
     spread = (
         f"{name} {value:+.1%}"
         for name, value in (
-            ("least", errors.least),
+            ("minimum", errors.least),
             ("5th percentile", errors.p5),
             ("median", errors.median),
             ("95th", errors.p95),
-            ("greatest", errors.greatest),
+            ("maximum", errors.greatest),
         )
         if value is not None
     )
@@ -83,7 +125,7 @@ def _row(row: ComparedRow) -> tuple[str, ...]:
     low, high = row.total_seconds_range or (None, None)
     return (
         row.run_id,
-        f"{_yes(row.converged_measured)}/{_yes(row.converged_model)}",
+        f"{_yes_or_no(row.converged_measured)}/{_yes_or_no(row.converged_model)}",
         _seconds(row.total_seconds_measured),
         _seconds(row.total_seconds_model),
         _error(row),
@@ -104,7 +146,7 @@ def _marks(row: ComparedRow) -> list[str]:
     return marks
 
 
-def _yes(verdict: bool | None) -> str:
+def _yes_or_no(verdict: bool | None) -> str:
     return "?" if verdict is None else "yes" if verdict else "no"
 
 

@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+import argparse
 import sys
+import textwrap
 import uuid
 from collections.abc import Iterator, Sequence
 from pathlib import Path
@@ -10,9 +12,17 @@ from typing import Protocol, TypeVar
 
 import msgspec
 
-from hvgui.cli.arguments import Options
 from hvgui.cli.files import record_of
-from hvgui.cli.terminal import FAILURE, SUCCESS, BadInputError, print_json, print_line, print_lines, progress
+from hvgui.cli.terminal import (
+    EXIT_CODES,
+    FAILURE,
+    SUCCESS,
+    BadInputError,
+    print_json,
+    print_line,
+    print_lines,
+    progress,
+)
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.snapshots import shown
@@ -48,11 +58,70 @@ class _Imported(msgspec.Struct):
     changed: tuple[str, ...]
 
 
-def run_import(options: Options) -> int:
+def add_import_arguments(parser: argparse.ArgumentParser) -> None:
+    """Declare the help and the arguments of `hvgui import`."""
+    parser.description = (
+        "Imports virtual machines into a lab: an export from hvgui or Hyper-V, a Hyper-V configuration, an OVF or OVA\n"
+        "file, a libvirt domain, or a resource list from Proxmox VE. Files are copied at the speed of the lab's\n"
+        "storage, and the lab's clock advances accordingly."
+    )
+    parser.epilog = (
+        textwrap.dedent(
+            """\
+            JSON keys:
+              path, problems: list of code, message, remedy, severity (blocker or warning)
+              machines (with --look): list of name, guid, source, state, vcpus, memory_bytes, generation, guest,
+                integration_components, snapshots, networks, attached (name, controller, number, location, size_bytes,
+                kind), disks (name, file, kind, size_bytes, file_bytes, parents), problems, assumed
+              imported (without): list of name, guid, node, state, result, message, changed
+            For disks from Hyper-V, size, type and parents are imported. Their data isn't used in the simulation.
+
+            """
+        )
+        + EXIT_CODES
+    )
+    parser.add_argument(
+        "file", type=Path, metavar="FOLDER|FILE", help="the folder of the export, a configuration or an OVF file"
+    )
+    parser.add_argument("lab", type=Path, nargs="?", metavar="LAB.hvlab", help="the lab; not required with --look")
+    parser.add_argument(
+        "--look", action="store_true", help="only list the contents and problems (exit code 1 if there are any)"
+    )
+    parser.add_argument(
+        "--restore", action="store_true", help="keep the unique ID; otherwise a copy with a new ID is created"
+    )
+    parser.add_argument(
+        "--in-place", action="store_true", help="use the files in their current location without copying them"
+    )
+    parser.add_argument(
+        "--name", default="", help="another name; for several copies, use # in place of the number: WEB-##"
+    )
+    parser.add_argument(
+        "--count", type=int, default=1, metavar="N", help="number of copies, which are spread across the nodes"
+    )
+    parser.add_argument("--node", default="", help="the node; by default the one with the most available memory")
+    parser.add_argument(
+        "--volume", default="", help="the volume or LUN for the files, or 'local' for a local disk of the node"
+    )
+    parser.add_argument(
+        "--network",
+        action="append",
+        default=[],
+        metavar='"SWITCH=NETWORK"',
+        help="connect a switch to this network; empty for no network",
+    )
+    parser.add_argument(
+        "--generalised", action="store_true", help="give the guest of a copy a new computer name and SID"
+    )
+    parser.add_argument("--json", action="store_true", help="print JSON instead of text")
+    parser.set_defaults(run=run_import)
+
+
+def run_import(options: argparse.Namespace) -> int:
     """List the VMs, or import them. Raises BadInputError before anything has changed."""
     try:
         if options.look:
-            return _look(options)
+            return _list_contents(options)
         if options.lab is None:
             raise BadInputError("Enter the lab to import into, or use --look to only check the files.")
         return _import(options, options.lab)
@@ -60,19 +129,23 @@ def run_import(options: Options) -> int:
         raise BadInputError(str(error)) from None
 
 
-def _look(options: Options) -> int:
+def _list_contents(options: argparse.Namespace) -> int:
     found = scan_for_vms(options.file)
     if options.json:
         print_json(
-            {"path": found.path, "problems": found.problems, "machines": [_machine(one) for one in found.machines]}
+            {
+                "path": found.path,
+                "problems": found.problems,
+                "machines": [_found_vm_json(one) for one in found.machines],
+            }
         )
     else:
-        print_lines(line for one in found.machines for line in _for_people(one))
-        print_lines(_problems(found.problems, ""))
+        print_lines(line for one in found.machines for line in _text_lines(one))
+        print_lines(_problem_lines(found.problems, ""))
     return FAILURE if blockers(found.all_problems) else SUCCESS
 
 
-def _machine(one: FoundVm) -> dict[str, object]:
+def _found_vm_json(one: FoundVm) -> dict[str, object]:
     vm = one.machine
     return {
         "name": vm.name,
@@ -107,7 +180,7 @@ def _machine(one: FoundVm) -> dict[str, object]:
     }
 
 
-def _for_people(one: FoundVm) -> Iterator[str]:
+def _text_lines(one: FoundVm) -> Iterator[str]:
     vm = one.machine
     memory = format_bytes(vm.memory.settings.startup_bytes)
     processors = f"{vm.vcpus} processor{'s' if vm.vcpus != 1 else ''}"
@@ -115,96 +188,96 @@ def _for_people(one: FoundVm) -> Iterator[str]:
     yield f"  id         {vm.guid}"
     components = "with" if vm.guest.integration_components else "without"
     yield f"  guest      {vm.guest.system}, {components} integration components, generation {vm.generation}"
-    places = {file_key(disk): _place(disk) for disk in vm.disks}
+    places = {file_key(disk): _controller_text(disk) for disk in vm.disks}
     for disk in one.disks:
         size = format_bytes(disk.size_bytes)
         if disk.kind is not None:
             size = f"{label(disk.kind)}, {size}"
         elif not disk.file:
             size = f"{size}, the file is missing" if disk.size_bytes else "the file is missing"
-        above = f", based on {', '.join(disk.parents)}" if disk.parents else ""
-        yield f"  disk       {disk.name}: {size}{above}{places.get(disk.key, '')}"
+        parents = f", based on {', '.join(disk.parents)}" if disk.parents else ""
+        yield f"  disk       {disk.name}: {size}{parents}{places.get(disk.key, '')}"
     for name in dict.fromkeys(one.networks):
         yield f"  network    {name or 'none'}"
     for snapshot in shown(vm.snapshots):
         yield f"  checkpoint {snapshot.name}"
-    yield from _problems(one.problems, "  ")
+    yield from _problem_lines(one.problems, "  ")
     yield from (f"  assumed    {text}" for text in one.assumed)
 
 
-def _place(disk: VirtualDisk) -> str:
+def _controller_text(disk: VirtualDisk) -> str:
     return f", on {label(disk.controller)} {disk.controller_number}:{disk.controller_location}"
 
 
-def _problems(problems: Sequence[Problem], indent: str) -> Iterator[str]:
-    words = {Severity.BLOCKER: "stops it", Severity.WARNING: "doubtful"}
-    yield from (f"{indent}{words[problem.severity]:<10} {problem}" for problem in problems)
+def _problem_lines(problems: Sequence[Problem], indent: str) -> Iterator[str]:
+    labels = {Severity.BLOCKER: "error", Severity.WARNING: "warning"}
+    yield from (f"{indent}{labels[problem.severity]:<10} {problem}" for problem in problems)
 
 
 # Importing into a lab
 
 
-def _import(options: Options, path: Path) -> int:
+def _import(options: argparse.Namespace, path: Path) -> int:
     found = scan_for_vms(options.file)
     if options.count > 1 and (options.restore or len(found.machines) > 1):
         raise BadInputError(
-            "Copies need new unique IDs and a single source, so --restore and several virtual machines aren't "
-            "possible here."
+            "--count can't be used with --restore or with several virtual machines, because copies need new unique "
+            "IDs and a single source."
         )
     if options.name and len(found.machines) > 1:
         raise BadInputError(
             f"There are {len(found.machines)} virtual machines in {options.file}, so they can't all have the same name."
         )
     with open_unattended(path) as lab:
-        plans = _planned(options, found, lab.cluster)
-        imported = _carried_out(lab, plans)
+        plans = _plan_imports(options, found, lab.cluster)
+        imported = _run_imports(lab, plans)
         moment = lab.now_ns
     if options.json:
         print_json({"path": found.path, "problems": found.all_problems, "imported": imported})
     else:
-        print_lines(line for one in imported for line in _told(one))
-        print_lines(_problems(found.all_problems, ""))
+        print_lines(line for one in imported for line in _result_lines(one))
+        print_lines(_problem_lines(found.all_problems, ""))
         print_line(f"The lab {path} was saved. Its clock is at {format_clock(moment)}.")
-    went_well = all(one.result == TaskState.SUCCEEDED.value for one in imported)
-    return SUCCESS if went_well else FAILURE
+    succeeded = all(one.result == TaskState.SUCCEEDED.value for one in imported)
+    return SUCCESS if succeeded else FAILURE
 
 
-def _told(one: _Imported) -> Iterator[str]:
+def _result_lines(one: _Imported) -> Iterator[str]:
     yield f"{one.name} on {one.node} ({one.guid}): {one.message}."
     yield from (f"  {text}" for text in one.changed)
 
 
-def _planned(options: Options, found: ScanResult, cluster: Cluster) -> list[ImportPlan]:
+def _plan_imports(options: argparse.Namespace, found: ScanResult, cluster: Cluster) -> list[ImportPlan]:
     """Return an import plan for every VM, or for every copy of a single one."""
     choices, nodes = _choices(options, cluster)
-    beside = cluster.fork()
+    scratch = cluster.fork()
     plans: list[ImportPlan] = []
     for machine in found.machines:
         names = numbered_names(options.name, options.count)
         guids = ["" if options.restore else str(uuid.uuid4()) for _ in names]
-        plans += plan_import_series(machine, choices, beside, names, guids, nodes=nodes)
+        plans += plan_import_series(machine, choices, scratch, names, guids, nodes=nodes)
     return plans
 
 
-def _choices(options: Options, cluster: Cluster) -> tuple[ImportChoices, list[NodeId]]:
+def _choices(options: argparse.Namespace, cluster: Cluster) -> tuple[ImportChoices, list[NodeId]]:
     nodes = [node.id for node in cluster.nodes.values() if node.is_up]
     if options.node:
-        nodes = [_named("node", options.node, list(cluster.nodes.values())).id]
+        nodes = [_find_by_name("node", options.node, list(cluster.nodes.values())).id]
     if not nodes:
-        raise BadInputError("No node of this lab is up.")
+        raise BadInputError("All nodes in this lab are down.")
     volume: VolumeId | None = None
     lun: LunId | None = None
     if options.volume and options.volume.casefold() != _LOCAL:
-        homes: list[Volume | Lun] = [*cluster.volumes.values(), *cluster.luns.values()]
-        home = _named("volume or LUN", options.volume, homes)
-        volume, lun = (home.id, None) if isinstance(home, Volume) else (None, home.id)
+        locations: list[Volume | Lun] = [*cluster.volumes.values(), *cluster.luns.values()]
+        location = _find_by_name("volume or LUN", options.volume, locations)
+        volume, lun = (location.id, None) if isinstance(location, Volume) else (None, location.id)
     choices = ImportChoices(
         node=nodes[0],
         in_place=options.in_place,
         volume=volume,
         lun=lun,
         local=options.volume.casefold() == _LOCAL,
-        networks=_mapped(options.network, cluster),
+        networks=_parse_networks(options.network, cluster),
         generalised=options.generalised,
     )
     return choices, nodes
@@ -220,17 +293,17 @@ class _HasName(Protocol):
 _N = TypeVar("_N", bound=_HasName)
 
 
-def _named(kind: str, name: str, records: Sequence[_N]) -> _N:
+def _find_by_name(kind: str, name: str, records: Sequence[_N]) -> _N:
     found = next((one for one in records if one.name.casefold() == name.casefold()), None)
     if found is None:
-        some = ", ".join(one.name for one in records[:8])
+        available = ", ".join(one.name for one in records[:8])
         raise BadInputError(
-            f"The {kind} '{one_line(name)[:60]}' wasn't found in this lab. Available: {some or 'none'}."
+            f"The {kind} '{one_line(name)[:60]}' wasn't found in this lab. Available: {available or 'none'}."
         )
     return found
 
 
-def _mapped(pairs: Sequence[str], cluster: Cluster) -> dict[str, NetworkId | None]:
+def _parse_networks(pairs: Sequence[str], cluster: Cluster) -> dict[str, NetworkId | None]:
     mapped: dict[str, NetworkId | None] = {}
     for pair in pairs:
         switch, sign, network = pair.partition("=")
@@ -238,11 +311,11 @@ def _mapped(pairs: Sequence[str], cluster: Cluster) -> dict[str, NetworkId | Non
             raise BadInputError(
                 f"'{one_line(pair)[:60]}' isn't a mapping. Use SWITCH=NETWORK, or SWITCH= for no network."
             )
-        mapped[switch] = _named("network", network, list(cluster.networks.values())).id if network else None
+        mapped[switch] = _find_by_name("network", network, list(cluster.networks.values())).id if network else None
     return mapped
 
 
-def _carried_out(lab: UnattendedLab, plans: Sequence[ImportPlan]) -> list[_Imported]:
+def _run_imports(lab: UnattendedLab, plans: Sequence[ImportPlan]) -> list[_Imported]:
     """Start all imports and run the lab until they have finished. If the command is interrupted, they are canceled."""
     waiting: dict[TaskId, ImportPlan] = {}
     refused: list[tuple[ImportPlan, str]] = []
@@ -264,12 +337,12 @@ def _carried_out(lab: UnattendedLab, plans: Sequence[ImportPlan]) -> list[_Impor
 
 
 def _wait(lab: UnattendedLab, waiting: dict[TaskId, ImportPlan]) -> None:
-    with progress("Importing") as told:
-        whole = len(waiting)
-        lab.wait_for(waiting, lambda _: told.reached(_reached(lab, waiting), whole, format_clock(lab.now_ns)))
+    with progress("Importing") as bar:
+        total = len(waiting)
+        lab.wait_for(waiting, lambda _: bar.reached(_ended_count(lab, waiting), total, format_clock(lab.now_ns)))
 
 
-def _reached(lab: UnattendedLab, waiting: dict[TaskId, ImportPlan]) -> int:
+def _ended_count(lab: UnattendedLab, waiting: dict[TaskId, ImportPlan]) -> int:
     return sum(task in lab.ended for task in waiting)
 
 
@@ -287,12 +360,38 @@ def _refused(plan: ImportPlan, cluster: Cluster, why: str) -> _Imported:
     return _Imported(vm.name, vm.guid, node, vm.state.value, "refused", why.rstrip("."), plan.changed)
 
 
-def run_export(options: Options) -> int:
-    """Write the folder. Raises BadInputError."""
-    if options.lab is None:
-        raise BadInputError("enter the name of the lab.")
+def add_export_arguments(parser: argparse.ArgumentParser) -> None:
+    """Declare the help and the arguments of `hvgui export`."""
+    parser.description = (
+        "Exports a virtual machine of a lab, in its last saved state, to a folder with its name. The lab isn't changed."
+    )
+    parser.epilog = (
+        textwrap.dedent(
+            """\
+            JSON keys:
+              vm, folder, configuration_only, shown_bytes (total size of the files)
+              disks: list of file, kind, size_bytes, file_bytes, parent (empty if there is none)
+            Exporting the same VM of the same lab again creates identical files. Simulated data is mostly empty.
+
+            """
+        )
+        + EXIT_CODES
+    )
+    parser.add_argument("lab", type=Path, metavar="LAB.hvlab", help="the lab")
+    parser.add_argument("vm", metavar="VM", help="the name or unique ID of the virtual machine")
+    parser.add_argument("--into", type=Path, required=True, metavar="DIR", help="the folder to create the export in")
+    parser.add_argument("--configuration-only", action="store_true", help="export without disks and saved memory")
+    parser.add_argument(
+        "--dynamic-disks", action="store_true", help="export empty dynamic disks, which are small even on FAT and exFAT"
+    )
+    parser.add_argument("--json", action="store_true", help="print JSON instead of text")
+    parser.set_defaults(run=run_export)
+
+
+def run_export(options: argparse.Namespace) -> int:
+    """Export the VM to a folder. Raises BadInputError."""
     cluster = Cluster(record_of(options.lab))
-    vm = _meant(cluster, options.vm)
+    vm = _find_vm(cluster, options.vm)
     try:
         plan = plan_export(
             cluster, vm.id, configuration_only=options.configuration_only, dynamic_disks=options.dynamic_disks
@@ -300,12 +399,14 @@ def run_export(options: Options) -> int:
         if note := note_on_space(plan, options.into):
             sys.stderr.write(f"hvgui: {note}\n")
         with progress(f"Exporting {vm.name}") as shown:
-            folder = export_vm(plan, options.into, watch=lambda done, whole: shown.reached(done, whole, _far(done)))
+            folder = export_vm(
+                plan, options.into, watch=lambda done, total: shown.reached(done, total, format_bytes(done))
+            )
     except VhdError as error:
         text = str(error)
         raise BadInputError(f"{text[:1].upper()}{text[1:]}.") from None
     if options.json:
-        print_json(_for_programs(plan, str(folder)))
+        print_json(_export_json(plan, str(folder)))
     else:
         disks = f"{len(plan.disks)} disk file{'s' if len(plan.disks) != 1 else ''}"
         size = "empty" if plan.disks and not plan.shown_bytes else f"{format_bytes(plan.shown_bytes)} in total"
@@ -313,25 +414,21 @@ def run_export(options: Options) -> int:
     return SUCCESS
 
 
-def _far(done: int) -> str:
-    return format_bytes(done)
-
-
-def _meant(cluster: Cluster, name: str) -> VirtualMachine:
+def _find_vm(cluster: Cluster, name: str) -> VirtualMachine:
     """Return the VM with this unique ID or name, ignoring case."""
     found = [vm for vm in cluster.vms.values() if vm.guid.lower() == name.lower()]
     found = found or [vm for vm in cluster.vms.values() if vm.name.casefold() == name.casefold()]
     if len(found) > 1:
         raise BadInputError(f"{len(found)} virtual machines are named {one_line(name)}. Use the unique ID instead.")
     if not found:
-        some = ", ".join(sorted(vm.name for vm in cluster.vms.values())[:8])
+        available = ", ".join(sorted(vm.name for vm in cluster.vms.values())[:8])
         raise BadInputError(
-            f"The virtual machine '{one_line(name)[:60]}' wasn't found in this lab. Available: {some or 'none'}."
+            f"The virtual machine '{one_line(name)[:60]}' wasn't found in this lab. Available: {available or 'none'}."
         )
     return found[0]
 
 
-def _for_programs(plan: ExportPlan, folder: str) -> dict[str, object]:
+def _export_json(plan: ExportPlan, folder: str) -> dict[str, object]:
     return {
         "vm": plan.vm.name,
         "folder": folder,

@@ -2,14 +2,16 @@
 
 from __future__ import annotations
 
+import argparse
 import tempfile
+import textwrap
 from collections import Counter
 from collections.abc import Callable
 from pathlib import Path
 
-from hvgui.cli.arguments import Options
+from hvgui.cli.commands.sizing import add_table_arguments, planned_lab, sizing_json, sizing_lines
 from hvgui.cli.files import check_output, record_of, write_lab
-from hvgui.cli.terminal import SUCCESS, BadInputError, print_json, print_line, print_lines, progress
+from hvgui.cli.terminal import EXIT_CODES, SUCCESS, BadInputError, print_json, print_line, print_lines, progress
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.events import Level
@@ -24,17 +26,38 @@ from hvgui.exchange.inventory.reading import read_inventory
 from hvgui.exchange.recognition import INSTEAD, FileKind, UnknownFileError, recognize_file
 from hvgui.requests.checks.assessment import assess
 
-_WORDS = {Level.ERROR: "left out", Level.WARNING: "doubtful", Level.INFORMATION: "assumed"}
+_SEVERITY_LABELS = {Level.ERROR: "left out", Level.WARNING: "to check", Level.INFORMATION: "assumed"}
+_SEVERITY_IN_JSON = {Level.ERROR: "left out", Level.WARNING: "doubtful", Level.INFORMATION: "assumed"}
 _TABLES = (FileKind.TABLE, FileKind.RVTOOLS_FOLDER)
 
 
-def run_inventory(options: Options) -> int:
+def add_inventory_arguments(parser: argparse.ArgumentParser) -> None:
+    """Declare the help and the arguments of `hvgui inventory`."""
+    parser.description = (
+        "Converts the inventory of a real cluster to a lab, and lists the findings. From a table of VMs (an RVTools\n"
+        "export as .xlsx or as a folder of CSV files, or any list of VMs), it plans a cluster and reports whether the\n"
+        "VMs fit, with and without N-1 capacity, and proposes the smallest number of nodes."
+    )
+    parser.epilog = EXIT_CODES
+    parser.add_argument("file", type=Path, metavar="FILE", help="the inventory, the table, or RVTools' folder")
+    parser.add_argument("-o", "--lab", type=Path, required=True, metavar="LAB.hvlab", help="the lab to create")
+    parser.add_argument("--force", action="store_true", help="replace LAB.hvlab if it exists")
+    parser.add_argument("--json", action="store_true", help="print JSON instead of text")
+    parser.add_argument(
+        "--since",
+        type=Path,
+        metavar="LAB.hvlab",
+        help="list what has changed since this lab was created, and keep its policies and notes",
+    )
+    add_table_arguments(parser)
+    parser.set_defaults(run=run_inventory)
+
+
+def run_inventory(options: argparse.Namespace) -> int:
     """Read the inventory, write the lab and print what was found."""
     path = options.lab
-    if path is None:
-        raise BadInputError("enter the lab to create with -o LAB.hvlab.")
     check_output(path, overwrite=options.force)
-    if _kind(options.file) in _TABLES:
+    if _file_kind(options.file) in _TABLES:
         return _plan_for_table(options, path)
     try:
         imported = read_inventory(options.file)
@@ -43,11 +66,11 @@ def run_inventory(options: Options) -> int:
     record, lab = imported.record, None if options.since is None else record_of(options.since)
     write_lab(record if lab is None else with_lab_settings(record, lab), path, seed=1, name=record.name)
     changes = None if lab is None else changes_between(lab, record)
-    _tell(options, path, record, imported.findings, {}, (), changes)
+    _print_result(options, path, record, imported.findings, {}, (), changes)
     return SUCCESS
 
 
-def _kind(file: Path) -> FileKind:
+def _file_kind(file: Path) -> FileKind:
     """Return the type of the file. Raises BadInputError if hvgui can't read it, or if it is for another command."""
     try:
         kind = recognize_file(file)
@@ -58,13 +81,11 @@ def _kind(file: Path) -> FileKind:
     return kind
 
 
-def _plan_for_table(options: Options, path: Path) -> int:
-    from hvgui.cli.commands.sizing import planned_lab, sizing_json, sizing_lines
-
+def _plan_for_table(options: argparse.Namespace, path: Path) -> int:
     plan = planned_lab(options)
     lab = plan.lab
     write_lab(lab.record, path, seed=1, name=lab.record.name)
-    _tell(
+    _print_result(
         options,
         path,
         lab.record,
@@ -76,8 +97,8 @@ def _plan_for_table(options: Options, path: Path) -> int:
     return SUCCESS
 
 
-def _tell(
-    options: Options,
+def _print_result(
+    options: argparse.Namespace,
     path: Path,
     record: ClusterRecord,
     findings: tuple[Finding, ...],
@@ -93,7 +114,9 @@ def _tell(
             print_lines(f"  {change}" for change in changes)
         print_line(f"The lab was saved as {path}.")
         return
-    found = [{"severity": _WORDS[one.severity], "where": one.where, "sentence": one.sentence} for one in findings]
+    found = [
+        {"severity": _SEVERITY_IN_JSON[one.severity], "where": one.where, "sentence": one.sentence} for one in findings
+    ]
     counts = {"nodes": len(record.nodes), "vms": len(record.vms), "volumes": len(record.volumes)}
     about: dict[str, object] = {"lab": str(path), "cluster": record.name, "platform": record.profile.name, **counts}
     since = {} if changes is None else {"changes": changes}
@@ -117,12 +140,53 @@ def report_lines(record: ClusterRecord, findings: tuple[Finding, ...]) -> list[s
     if not findings:
         return [*lines, "Everything was imported."]
     totals = Counter(finding.severity for finding in findings)
-    lines.append(", ".join(f"{totals[level]:,} {word}" for level, word in _WORDS.items() if totals[level]) + ":")
-    return [*lines, *(f"  {_WORDS[finding.severity]}: {finding}" for finding in findings)]
+    lines.append(
+        ", ".join(f"{totals[level]:,} {word}" for level, word in _SEVERITY_LABELS.items() if totals[level]) + ":"
+    )
+    return [*lines, *(f"  {_SEVERITY_LABELS[finding.severity]}: {finding}" for finding in findings)]
 
 
-def run_collect(options: Options) -> int:
-    """Read the cluster or a file, replace names on request, and list what couldn't be read."""
+def add_collect_arguments(parser: argparse.ArgumentParser) -> None:
+    """Declare the help and the arguments of `hvgui collect`."""
+    parser.description = (
+        "Reads a real cluster and saves its inventory as a JSON file. Nothing is changed on the cluster."
+    )
+    parser.epilog = (
+        textwrap.dedent(
+            """\
+            examples:
+              hvgui collect OFFICE -o office.json
+              hvgui collect OFFICE -o office.json --anonymize
+              hvgui collect --file office.json --anonymize -o to-share.json
+            The collector runs in Windows PowerShell with your own account. On a computer without Windows PowerShell,
+            the command shows which line to run on a node of the cluster.
+
+            """
+        )
+        + EXIT_CODES
+    )
+    parser.add_argument("cluster", nargs="?", default="", metavar="CLUSTER", help="the cluster, or one of its nodes")
+    parser.add_argument(
+        "--file", type=Path, dest="collected", metavar="FILE", help="use this inventory instead of reading a cluster"
+    )
+    parser.add_argument(
+        "-o", "--output", type=Path, metavar="FILE.json", help="the file to create (default: CLUSTER-inventory.json)"
+    )
+    parser.add_argument(
+        "--anonymize", action="store_true", help="replace names, addresses, MAC addresses and notes with generated ones"
+    )
+    parser.add_argument(
+        "--key",
+        type=Path,
+        metavar="FILE",
+        help="the file for the original names (default: FILE.key.json); an existing key is used again",
+    )
+    parser.add_argument("--force", action="store_true", help="replace FILE.json if it exists")
+    parser.set_defaults(run=run_collect)
+
+
+def run_collect(options: argparse.Namespace) -> int:
+    """Read the cluster or a file, anonymize it if requested, and list what couldn't be read."""
     if bool(options.cluster) == (options.collected is not None):
         raise BadInputError("enter the name of the cluster, or use --file with an inventory.")
     if options.collected is not None and not options.anonymize:
@@ -131,10 +195,10 @@ def run_collect(options: Options) -> int:
     check_output(path, overwrite=options.force)
     try:
         with tempfile.TemporaryDirectory(prefix="hvgui-") as folder:
-            collected = options.collected or _collected(options.cluster, Path(folder) / "inventory.json")
-            content = collected.read_bytes() if not options.anonymize else _replaced(collected, path, options.key)
-            with atomic_write(path) as beside:
-                beside.write_bytes(content)
+            collected = options.collected or _read_cluster(options.cluster, Path(folder) / "inventory.json")
+            content = collected.read_bytes() if not options.anonymize else _anonymize(collected, path, options.key)
+            with atomic_write(path) as temporary:
+                temporary.write_bytes(content)
         imported = read_inventory(path)
     except InventoryError as error:
         raise BadInputError(str(error)) from None
@@ -147,20 +211,20 @@ def run_collect(options: Options) -> int:
     return SUCCESS
 
 
-def _collected(cluster: str, path: Path) -> Path:
-    with progress(f"Reading {cluster}") as told:
+def _read_cluster(cluster: str, path: Path) -> Path:
+    with progress(f"Reading {cluster}") as bar:
 
-        def tell(step: CollectorStep) -> None:
-            told.reached(step.done, step.whole, step.text)
+        def show_step(step: CollectorStep) -> None:
+            bar.reached(step.done, step.whole, step.text)
 
-        collect(cluster, path, tell)
+        collect(cluster, path, show_step)
     return path
 
 
-def _replaced(collected: Path, path: Path, key_path: Path | None) -> bytes:
+def _anonymize(collected: Path, path: Path, key_path: Path | None) -> bytes:
     """Return the inventory with replaced names. The key file is written first, so that it can't be missing."""
-    place = key_path or default_key_path(path)
-    content, key = anonymize_inventory(collected, read_key(place) if place.exists() else None)
-    with atomic_write(place) as beside:
-        beside.write_bytes(key_bytes(key))
+    key_file = key_path or default_key_path(path)
+    content, key = anonymize_inventory(collected, read_key(key_file) if key_file.exists() else None)
+    with atomic_write(key_file) as temporary:
+        temporary.write_bytes(key_bytes(key))
     return content

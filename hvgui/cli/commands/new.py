@@ -2,21 +2,48 @@
 
 from __future__ import annotations
 
+import argparse
 from collections.abc import Callable
+from pathlib import Path
 from typing import Any
 
 from msgspec.structs import replace
 
-from hvgui.cli.arguments import Options
 from hvgui.cli.files import check_output, write_lab
-from hvgui.cli.terminal import SUCCESS, BadInputError, print_line
+from hvgui.cli.terminal import EXIT_CODES, SUCCESS, BadInputError, print_line
 from hvgui.cluster.records.network import NetworkRole
 from hvgui.cluster.values.units import format_bytes, parse_bytes, parse_duration, parse_rate
 from hvgui.exchange.building.hardware import PROCESSORS
 from hvgui.exchange.building.lab_plan import ARTICLE, LARGER, ROLES, LabPlan, NetworkPlan, VmGroup, typical_vm_mix
 from hvgui.exchange.building.new_lab import build_lab_cluster
 
-_READ: dict[str, tuple[str, Callable[[str], Any]]] = {
+_VALUE_OPTIONS = (
+    ("--name", "cluster_name", "NAME", "name of the cluster"),
+    ("--profile", "profile", "PLATFORM", "platform: '2008 R2 SP1', '2012 R2', '2019' ..."),
+    ("--domain", "domain", "DOMAIN", "domain of the nodes"),
+    ("--nodes", "node_count", "N", "number of servers"),
+    ("--node-prefix", "node_prefix", "TEXT", "prefix of the server names"),
+    ("--processor", "processor", "MODEL", "processor model: xeon-e5540, '2 x xeon-gold-6326', epyc-7452 ..."),
+    ("--sockets", "sockets", "N", "processors per server"),
+    ("--memory", "memory", "SIZE", "memory per server, such as 64GB"),
+    ("--san", "san", "NAME", "name of the storage system"),
+    ("--san-speed", "san_speed", "RATE", "its speed, such as '1 Gbit/s' or '400 MB/s'"),
+    ("--san-iops", "san_iops", "N", "its operations per second"),
+    ("--san-latency", "san_latency", "TIME", "its latency, such as 1ms"),
+    ("--volumes", "volumes", "N", "number of Cluster Shared Volumes"),
+    ("--volume-size", "volume_size", "SIZE", "size of each; 0 to fit the disks on it"),
+    ("--vms", "vms", "N", "number of virtual machines in a typical mix"),
+    ("--sites", "sites", "N", "number of sites that the servers are in"),
+    ("--seed", "seed", "N", "seed for random numbers"),
+)
+_OMIT_OPTIONS = (
+    ("--no-domain-controller", "no domain controller in the lab"),
+    ("--no-hardware-virtualisation", "hardware virtualization disabled, so that virtual machines can't start"),
+    ("--no-csv", "no Cluster Shared Volumes: a dedicated LUN for each virtual machine"),
+    ("--no-witness", "no disk witness"),
+    ("--no-video", "no client with a video stream"),
+)
+_VALUE_FIELDS: dict[str, tuple[str, Callable[[str], Any]]] = {
     "cluster_name": ("cluster", str),
     "profile": ("profile", str),
     "domain": ("domain", str),
@@ -34,7 +61,7 @@ _READ: dict[str, tuple[str, Callable[[str], Any]]] = {
     "seed": ("seed", int),
 }
 """The field that each text option sets, and its parser."""
-_FLAGS = {
+_OMIT_FIELDS = {
     "no_domain_controller": "domain_controller",
     "no_hardware_virtualisation": "hardware_virtualisation",
     "no_csv": "shared_volumes",
@@ -43,10 +70,50 @@ _FLAGS = {
 }
 
 
-def run_new(options: Options) -> int:
+def add_new_arguments(parser: argparse.ArgumentParser) -> None:
+    """Declare the help and the arguments of `hvgui new`."""
+    parser.description = (
+        "Creates a lab like the wizard 'Create a test lab'. Defaults are those of the two-node test lab: a "
+        "domain controller,\nan iSCSI SAN, and a file server with a video stream."
+    )
+    parser.epilog = EXIT_CODES
+    parser.add_argument("lab", type=Path, metavar="LAB.hvlab", help="the lab to create")
+    parser.add_argument("--larger", action="store_true", help="start with four nodes from 2021 and no virtual machines")
+    for option, name, metavar, meaning in _VALUE_OPTIONS:
+        parser.add_argument(option, dest=name, metavar=metavar, help=meaning)
+    parser.add_argument(
+        "--network",
+        dest="networks",
+        nargs="+",
+        metavar="NAME=SPEED:ROLE",
+        help="'Client=1 Gbit/s:cluster and client' 'Cluster=10 Gbit/s:cluster only'; replaces the default networks",
+    )
+    parser.add_argument(
+        "--vm",
+        dest="machines",
+        nargs="+",
+        metavar="KIND=N",
+        help="'web server=10' 'database server=2'; replaces the default virtual machines",
+    )
+    for option, meaning in _OMIT_OPTIONS:
+        parser.add_argument(option, action="store_true", help=meaning)
+    parser.add_argument(
+        "--domain-controller-vm",
+        dest="controller_is_vm",
+        action="store_true",
+        help="create the domain controller as a virtual machine on the first node",
+    )
+    parser.add_argument(
+        "--storage-per-site",
+        action="store_true",
+        help="a storage system in each site, which fails with it, instead of one that is mirrored between them",
+    )
+    parser.add_argument("--force", action="store_true", help="replace LAB.hvlab if it exists")
+    parser.set_defaults(run=run_new)
+
+
+def run_new(options: argparse.Namespace) -> int:
     """Plan the lab and write it. Raises BadInputError before anything is written."""
-    if options.lab is None:
-        raise BadInputError("enter the lab to create, such as lab.hvlab.")
     check_output(options.lab, overwrite=options.force)
     try:
         plan = plan_of(options)
@@ -65,15 +132,15 @@ def run_new(options: Options) -> int:
     return SUCCESS
 
 
-def plan_of(options: Options) -> LabPlan:
+def plan_of(options: argparse.Namespace) -> LabPlan:
     """Return the plan of the lab that the options describe. Raises ValueError."""
     plan = LARGER if options.larger else ARTICLE
     changes: dict[str, Any] = {}
-    for name, (field, read) in _READ.items():
+    for name, (field, read) in _VALUE_FIELDS.items():
         text = getattr(options, name)
         if text is not None:
-            changes[field] = _value(name, text, read)
-    for name, field in _FLAGS.items():
+            changes[field] = _parse_value(name, text, read)
+    for name, field in _OMIT_FIELDS.items():
         if getattr(options, name):
             changes[field] = False
     if options.controller_is_vm:
@@ -82,29 +149,29 @@ def plan_of(options: Options) -> LabPlan:
     if options.storage_per_site:
         changes["storage_per_site"] = True
     if options.processor is not None:
-        changes.update(_processor(options.processor, sockets=options.sockets is not None))
+        changes.update(_parse_processor(options.processor, sockets=options.sockets is not None))
     if options.networks is not None:
-        changes["networks"] = tuple(_network(text) for text in options.networks)
+        changes["networks"] = tuple(_parse_network(text) for text in options.networks)
     if options.vms is not None:
-        changes["machines"] = typical_vm_mix(_value("vms", options.vms, int))
+        changes["machines"] = typical_vm_mix(_parse_value("vms", options.vms, int))
     if options.machines is not None:
-        changes["machines"] = tuple(group for text in options.machines if (group := _group(text)).count)
+        changes["machines"] = tuple(group for text in options.machines if (group := _parse_vm_group(text)).count)
     plan = replace(plan, **changes)
     if plan.storage_per_site and plan.sites == 1:
         raise ValueError("--storage-per-site needs at least two sites. Enter their number with --sites")
     return plan
 
 
-def _value(name: str, text: str, read: Callable[[str], Any]) -> Any:
+def _parse_value(name: str, text: str, read: Callable[[str], Any]) -> Any:
     option = "--" + {"node_count": "nodes", "cluster_name": "name"}.get(name, name).replace("_", "-")
     try:
         return read(text)
     except ValueError as error:
-        said = f"'{text[:60]}' isn't a whole number" if read is int else str(error)
-        raise ValueError(f"{option}: {said}") from None
+        reason = f"'{text[:60]}' isn't a whole number" if read is int else str(error)
+        raise ValueError(f"{option}: {reason}") from None
 
 
-def _processor(text: str, *, sockets: bool) -> dict[str, Any]:
+def _parse_processor(text: str, *, sockets: bool) -> dict[str, Any]:
     """Read a processor model: `xeon-e5540`, or `2 x xeon-e5540` for two sockets."""
     count, cross, key = text.rpartition(" x ")
     if not cross:
@@ -114,7 +181,7 @@ def _processor(text: str, *, sockets: bool) -> dict[str, Any]:
     return {"processor": key, "sockets": int(count)}
 
 
-def _network(text: str) -> NetworkPlan:
+def _parse_network(text: str) -> NetworkPlan:
     """Read a network: `Cluster=10 Gbit/s:cluster only`. The role is optional."""
     name, equals, rest = text.partition("=")
     speed, colon, role = rest.partition(":")
@@ -124,10 +191,10 @@ def _network(text: str) -> NetworkPlan:
             f"--network: '{text[:60]}' isn't valid. Use 'Cluster=1 Gbit/s:cluster only' with one of the roles "
             f"{', '.join(ROLES)}"
         )
-    return NetworkPlan(name.strip(), _value("network", speed, parse_rate), found)
+    return NetworkPlan(name.strip(), _parse_value("network", speed, parse_rate), found)
 
 
-def _group(text: str) -> VmGroup:
+def _parse_vm_group(text: str) -> VmGroup:
     kind, equals, count = text.rpartition("=")
     if not equals or not count.strip().isdigit():
         raise ValueError(f"--vm: '{text[:60]}' isn't valid. Use 'web server=10'")

@@ -2,16 +2,18 @@
 
 from __future__ import annotations
 
+import argparse
 import re
+import textwrap
 import time
 from collections.abc import Callable, Iterable, Sequence
 from itertools import groupby
 from pathlib import Path
 from typing import TypeVar
 
-from hvgui.cli.arguments import Options
 from hvgui.cli.files import check_output
 from hvgui.cli.terminal import (
+    EXIT_CODES,
     FAILURE,
     SUCCESS,
     BadInputError,
@@ -51,7 +53,7 @@ _REQUEST_HEADINGS = (
 )
 _MAX_INCIDENTS = 20
 _MAX_NAMES = 4
-_MAX_ALIKE = 3
+_MAX_SIMILAR = 3
 
 T = TypeVar("T")
 
@@ -63,52 +65,104 @@ _MAX_DIFFERENCES = 30
 _RELEASE = re.compile(r"Windows Server 20\d\d( R2)?( SP1)?")
 
 
-def run_rehearse(options: Options) -> int:
+def add_rehearse_arguments(parser: argparse.ArgumentParser) -> None:
+    """Declare the help and the arguments of `hvgui rehearse`."""
+    parser.description = "Runs the requests of a scenario in a simulated cluster and reports the result of each."
+    parser.epilog = (
+        textwrap.dedent(
+            """\
+            JSON keys (null if a value doesn't apply):
+              requests: list of do, vm, from, to, node, result, message, warnings, duration_seconds, passes,
+                blackout_seconds, sent_bytes, converged, streams_stalled, stall_seconds, connections_lost,
+                at_seconds, ended_at_seconds (result is succeeded, failed, cancelled, refused or unfinished, once the
+                request's work has ended; node is the volume, LUN, SAN, site, affinity rule or set if the request is
+                about one),
+                vms: location of VMs afterwards (list of vm, node, state, reason: why it couldn't be moved),
+                network: the one that a live migration used (duration_seconds is without the time in a queue,
+                and vm is also the one that a request creates)
+              incidents: list of at_seconds, level, code, message
+              interruptions: count (VMs that didn't run for more than a second), longest_seconds, still_down (names)
+              scenario, seed, ended_at_seconds, saved_kilowatt_hours (an estimate), wall_seconds
+            With --each-platform: platforms, a list of platform and these keys.
+            The same scenario and seed produce the same output, except for wall_seconds.
+
+            """
+        )
+        + _shipped_scenarios()
+        + EXIT_CODES
+    )
+    parser.add_argument(
+        "file", type=Path, metavar="SCENARIO.toml", help="the scenario file, or the name of an included scenario"
+    )
+    parser.add_argument("--json", action="store_true", help="print JSON instead of a table")
+    parser.add_argument("--strict", action="store_true", help="exit with 1 unless all requests succeed")
+    which = parser.add_mutually_exclusive_group()
+    which.add_argument(
+        "--platform", metavar="RELEASE", help="the platform, instead of the scenario's: '2012 R2', '2019' ..."
+    )
+    which.add_argument(
+        "--each-platform", action="store_true", help="run the scenario on every platform, and compare the results"
+    )
+    parser.add_argument(
+        "--lab", type=Path, metavar="OUT.hvlab", help="save the simulation as a lab that can be opened in the window"
+    )
+    parser.add_argument("--force", action="store_true", help="replace OUT.hvlab if it exists")
+    parser.set_defaults(run=run_rehearse)
+
+
+def _shipped_scenarios() -> str:
+    """Return the names of the scenarios that come with hvgui, for the help."""
+    folder = shipped_folder() / "scenarios"
+    names = "".join(f"  {path.stem}\n" for path in sorted(folder.glob("*.toml")))
+    return f"scenarios included with hvgui, in {folder}:\n{names}\n" if names else ""
+
+
+def run_rehearse(options: argparse.Namespace) -> int:
     """Run the scenario. Returns 1 with `--strict` unless everything succeeded."""
     if options.lab is not None and options.each_platform:
         raise BadInputError("--lab can't be used with --each-platform. Select one platform with --platform.")
     if options.lab is not None:
         check_output(options.lab, overwrite=options.force)
-    begun = time.perf_counter()
+    started = time.perf_counter()
     try:
         if options.each_platform:
-            return _compare_platforms(options, begun)
+            return _compare_platforms(options, started)
         platform = None if options.platform is None else profile_named(options.platform)
-        scenario = read_scenario(_meant(options.file), platform)
+        scenario = read_scenario(_scenario_path(options.file), platform)
     except (ScenarioError, ValueError) as error:
         raise BadInputError(str(error)) from None
-    rehearsal = _run(scenario, None) if options.lab is None else _kept(scenario, options.lab)
+    rehearsal = _run(scenario, None) if options.lab is None else _run_and_save(scenario, options.lab)
     if options.json:
-        print_json(_for_programs(rehearsal, time.perf_counter() - begun))
+        print_json(_json_value(rehearsal, time.perf_counter() - started))
     else:
-        print_lines(_for_people(rehearsal))
+        print_lines(_text_lines(rehearsal))
         if options.lab is not None:
             print_line(f"The lab was saved as {options.lab}.")
-    went_well = all(outcome.result == DONE for outcome in rehearsal.requests)
-    return SUCCESS if went_well or not options.strict else FAILURE
+    succeeded = all(outcome.result == DONE for outcome in rehearsal.requests)
+    return SUCCESS if succeeded or not options.strict else FAILURE
 
 
-def _compare_platforms(options: Options, begun: float) -> int:
+def _compare_platforms(options: argparse.Namespace, started: float) -> int:
     """Run the scenario on every platform and compare the results."""
-    runs = run_on_each(_meant(options.file))
+    runs = run_on_each_platform(_scenario_path(options.file))
     if options.json:
-        print_json(platforms_json(runs, lambda one: _for_programs(one, time.perf_counter() - begun)))
+        print_json(platforms_json(runs, lambda one: _json_value(one, time.perf_counter() - started)))
     else:
-        print_lines(platforms_lines(runs, _asked))
-    went_well = all(outcome.result == DONE for _, rehearsal in runs for outcome in rehearsal.requests)
-    return SUCCESS if went_well or not options.strict else FAILURE
+        print_lines(platforms_lines(runs, _request_title))
+    succeeded = all(outcome.result == DONE for _, rehearsal in runs for outcome in rehearsal.requests)
+    return SUCCESS if succeeded or not options.strict else FAILURE
 
 
-def _meant(path: Path) -> Path:
+def _scenario_path(path: Path) -> Path:
     """Return the file itself, or else the scenario of that name that comes with hvgui."""
     shipped = {one.stem: one for one in (shipped_folder() / "scenarios").glob("*.toml")}
     return path if str(path) not in shipped or path.exists() else shipped[str(path)]
 
 
-def _kept(scenario: Scenario, lab: Path) -> Rehearsal:
+def _run_and_save(scenario: Scenario, lab: Path) -> Rehearsal:
     try:
-        with atomic_lab_write(lab) as beside:
-            return _run(scenario, beside)
+        with atomic_lab_write(lab) as temporary:
+            return _run(scenario, temporary)
     except LabError as error:
         raise BadInputError(str(error)) from None
 
@@ -127,7 +181,7 @@ def _run(scenario: Scenario, lab: Path | None) -> Rehearsal:
         return run_rehearsal(scenario, watch, lab=lab)
 
 
-def _for_programs(rehearsal: Rehearsal, wall_seconds: float) -> dict[str, object]:
+def _json_value(rehearsal: Rehearsal, wall_seconds: float) -> dict[str, object]:
     return {
         "scenario": rehearsal.title,
         "seed": rehearsal.seed,
@@ -135,7 +189,7 @@ def _for_programs(rehearsal: Rehearsal, wall_seconds: float) -> dict[str, object
         "incidents": [_incident(event) for event in rehearsal.incidents],
         "interruptions": rehearsal.interruptions,
         "ended_at_seconds": rehearsal.ended_at_seconds,
-        "saved_kilowatt_hours": _saved(rehearsal)[1],
+        "saved_kilowatt_hours": _power_savings(rehearsal)[1],
         "assessment": assess_world(rehearsal.world).for_programs(),
         "wall_seconds": wall_seconds,
     }
@@ -150,19 +204,19 @@ def _incident(event: Event) -> dict[str, object]:
     }
 
 
-def _for_people(rehearsal: Rehearsal) -> list[str]:
+def _text_lines(rehearsal: Rehearsal) -> list[str]:
     lines = [f"{rehearsal.title} (seed {rehearsal.seed})", ""]
     if rehearsal.requests:
         lines += [*format_table(_REQUEST_HEADINGS, [_row(outcome) for outcome in rehearsal.requests]), ""]
     else:
         lines += ["The scenario contains no requests.", ""]
     remarks = _remarks(rehearsal.requests)
-    told = {outcome.message for outcome in rehearsal.requests}
+    reported = {outcome.message for outcome in rehearsal.requests}
     longer = [outcome.message for outcome in rehearsal.requests if outcome.vms]
-    incidents = _folded(
+    incidents = _collapse_similar(
         event
         for event in rehearsal.incidents
-        if event.message not in told and not any(message.startswith(event.message) for message in longer)
+        if event.message not in reported and not any(message.startswith(event.message) for message in longer)
     )
     if len(incidents) > _MAX_INCIDENTS:
         more = len(incidents) - _MAX_INCIDENTS
@@ -170,37 +224,37 @@ def _for_people(rehearsal: Rehearsal) -> list[str]:
     for head, found in (("Notes", remarks), ("Incidents", incidents)):
         if found:
             lines += [f"{head}:", *(f"  {sentence}" for sentence in found), ""]
-    lines += _interrupted(rehearsal)
-    seconds, energy = _saved(rehearsal)
+    lines += _interruption_lines(rehearsal)
+    seconds, energy = _power_savings(rehearsal)
     if seconds:
         off = format_seconds(seconds)
         lines += [f"Power optimization has saved about {energy:.2f} kWh. Nodes were off for {off} in total.", ""]
-    lines.append(f"Ended at {format_clock(nanoseconds(rehearsal.ended_at_seconds))} of the lab's clock.")
+    lines.append(f"Ended at {format_clock(nanoseconds(rehearsal.ended_at_seconds))} on the lab's clock.")
     return lines
 
 
-def _folded(events: Iterable[Event]) -> list[str]:
+def _collapse_similar(events: Iterable[Event]) -> list[str]:
     """Return a line for each event. If many events at the same moment say the same about different objects, only the
     first ones are included."""
     lines: list[str] = []
-    for (time_ns, _), alike in groupby(events, key=lambda event: (event.time_ns, event.code)):
-        messages = [event.message for event in alike]
-        shown = messages if len(messages) <= _MAX_ALIKE + 1 else messages[:_MAX_ALIKE]
+    for (time_ns, _), similar in groupby(events, key=lambda event: (event.time_ns, event.code)):
+        messages = [event.message for event in similar]
+        shown = messages if len(messages) <= _MAX_SIMILAR + 1 else messages[:_MAX_SIMILAR]
         lines += [f"{format_clock(time_ns)} {message}" for message in shown]
         if len(messages) > len(shown):
             lines.append(f"{format_clock(time_ns)} ... and {len(messages) - len(shown)} more like these")
     return lines
 
 
-def _interrupted(rehearsal: Rehearsal) -> list[str]:
+def _interruption_lines(rehearsal: Rehearsal) -> list[str]:
     found = rehearsal.interruptions
     if not found.count:
         return []
-    who = "One virtual machine was interrupted" if found.count == 1 else f"{found.count} VMs were interrupted"
-    return [f"{who}, for up to {format_seconds(found.longest_seconds)}.", ""]
+    subject = "One virtual machine was interrupted" if found.count == 1 else f"{found.count} VMs were interrupted"
+    return [f"{subject}, for up to {format_seconds(found.longest_seconds)}.", ""]
 
 
-def _saved(rehearsal: Rehearsal) -> tuple[float, float]:
+def _power_savings(rehearsal: Rehearsal) -> tuple[float, float]:
     """Return how long nodes were off to save power, in seconds, and about how many kWh this has saved."""
     cluster, now_ns = rehearsal.world.cluster, rehearsal.world.now_ns
     nodes = tuple(cluster.nodes.values())
@@ -211,19 +265,19 @@ def _saved(rehearsal: Rehearsal) -> tuple[float, float]:
 def _row(outcome: RequestOutcome) -> tuple[str, ...]:
     return (
         format_clock(nanoseconds(outcome.at_seconds)),
-        _asked(outcome),
+        _request_title(outcome),
         result_label(outcome.result) + ("" if outcome.converged is not False else ", didn't converge"),
-        _shown(outcome.duration_seconds, format_seconds),
-        _shown(outcome.passes, str),
-        _shown(outcome.blackout_seconds, format_seconds),
-        _shown(outcome.sent_bytes, format_bytes),
-        _shown(outcome.streams_stalled, str),
-        _shown(outcome.stall_seconds, format_seconds),
-        _shown(outcome.connections_lost, str),
+        _format_optional(outcome.duration_seconds, format_seconds),
+        _format_optional(outcome.passes, str),
+        _format_optional(outcome.blackout_seconds, format_seconds),
+        _format_optional(outcome.sent_bytes, format_bytes),
+        _format_optional(outcome.streams_stalled, str),
+        _format_optional(outcome.stall_seconds, format_seconds),
+        _format_optional(outcome.connections_lost, str),
     )
 
 
-def _asked(outcome: RequestOutcome) -> str:
+def _request_title(outcome: RequestOutcome) -> str:
     what = " ".join(part for part in (outcome.do, outcome.vm or outcome.node) if part)
     if not outcome.to:
         return what
@@ -231,7 +285,7 @@ def _asked(outcome: RequestOutcome) -> str:
     return f"{what}: {outcome.source} to {outcome.to}{over}"
 
 
-def _shown(value: T | None, form: Callable[[T], str]) -> str:
+def _format_optional(value: T | None, form: Callable[[T], str]) -> str:
     return "" if value is None else form(value)
 
 
@@ -245,20 +299,20 @@ def _remarks(outcomes: Sequence[RequestOutcome]) -> list[str]:
             shared.setdefault(outcome.message, []).append(outcome)
         elif outcome.vms:
             shared.setdefault(" ".join(vm_locations_text(outcome.vms)), []).append(outcome)
-    return [f"{_who(about)}: {sentence}" for sentence, about in shared.items()]
+    return [f"{_remark_subject(about)}: {sentence}" for sentence, about in shared.items()]
 
 
-def _who(outcomes: Sequence[RequestOutcome]) -> str:
+def _remark_subject(outcomes: Sequence[RequestOutcome]) -> str:
     first = outcomes[0]
     clock = format_clock(nanoseconds(first.at_seconds))
     names = list(dict.fromkeys(name for outcome in outcomes if (name := outcome.vm or outcome.node)))
     if len(outcomes) == 1 or not names:
-        return f"{clock} {_asked(first)}"
+        return f"{clock} {_request_title(first)}"
     more = f" and {len(names) - _MAX_NAMES} more" if len(names) > _MAX_NAMES else ""
     return f"{clock} {first.do} {', '.join(names[:_MAX_NAMES])}{more}"
 
 
-def run_on_each(path: Path) -> list[Run]:
+def run_on_each_platform(path: Path) -> list[Run]:
     """Return the rehearsal of the scenario on each platform.
 
     Raises ScenarioError if one doesn't support its cluster.
@@ -290,7 +344,10 @@ def platforms_lines(runs: list[Run], title_of: Callable[[RequestOutcome], str]) 
         return lines + _differences(runs, title_of)
     heads = ("Request", *(profile.title for profile, _ in runs))
     rows = [
-        (title_of(_typical(runs, number)), *(_ended(rehearsal.requests[number]) for _, rehearsal in runs))
+        (
+            title_of(_representative_outcome(runs, number)),
+            *(_result_cell(rehearsal.requests[number]) for _, rehearsal in runs),
+        )
         for number in range(len(first.requests[:_MAX_REQUESTS]))
     ]
     lines += ["", *format_table(heads, rows)]
@@ -299,7 +356,7 @@ def platforms_lines(runs: list[Run], title_of: Callable[[RequestOutcome], str]) 
     return lines + _differences(runs, title_of)
 
 
-def _typical(runs: list[Run], number: int) -> RequestOutcome:
+def _representative_outcome(runs: list[Run], number: int) -> RequestOutcome:
     """Return the outcome that names a request's objects: that of the newest release that accepted it."""
     outcomes = [rehearsal.requests[number] for _, rehearsal in reversed(runs)]
     return next((one for one in outcomes if one.result != REFUSED), outcomes[0])
@@ -312,14 +369,16 @@ def _differences(runs: list[Run], title_of: Callable[[RequestOutcome], str]) -> 
     """
     found: dict[tuple[int | str, str], tuple[float, str, list[str]]] = {}
     for profile, rehearsal in runs:
-        for number, asked in enumerate(rehearsal.requests):
-            if asked.message and asked.result != DONE:
+        for number, outcome in enumerate(rehearsal.requests):
+            if outcome.message and outcome.result != DONE:
                 # Many reasons name the release, and are the same otherwise.
-                reason = _RELEASE.sub("", asked.message)
-                sentence = f"{title_of(_typical(runs, number))}: {asked.message}"
-                found.setdefault((number, reason), (asked.at_seconds, sentence, []))[2].append(profile.title)
-        told = {asked.message for asked in rehearsal.requests}
-        for code, event in {one.code: one for one in reversed(rehearsal.incidents) if one.message not in told}.items():
+                reason = _RELEASE.sub("", outcome.message)
+                sentence = f"{title_of(_representative_outcome(runs, number))}: {outcome.message}"
+                found.setdefault((number, reason), (outcome.at_seconds, sentence, []))[2].append(profile.title)
+        reported = {outcome.message for outcome in rehearsal.requests}
+        for code, event in {
+            one.code: one for one in reversed(rehearsal.incidents) if one.message not in reported
+        }.items():
             found.setdefault((code, _RELEASE.sub("", event.message)), (in_seconds(event.time_ns), event.message, []))[
                 2
             ].append(profile.title)
@@ -328,12 +387,12 @@ def _differences(runs: list[Run], title_of: Callable[[RequestOutcome], str]) -> 
         if isinstance(key[0], int) or len(releases) < len(runs):
             groups.setdefault(tuple(releases), []).append((at_seconds, sentence))
     lines: list[str] = []
-    for names, told_there in groups.items():
+    for names, entries in groups.items():
         lines += ["", f"Only on {', '.join(names)}:" if len(names) < len(runs) else "On all releases:"]
-        told_there.sort(key=lambda one: one[0])
-        lines += [f"  {format_clock(nanoseconds(at))} {sentence}" for at, sentence in told_there[:_MAX_DIFFERENCES]]
-        if len(told_there) > _MAX_DIFFERENCES:
-            lines.append(f"  ... and {len(told_there) - _MAX_DIFFERENCES} more. Use --json for all of them.")
+        entries.sort(key=lambda one: one[0])
+        lines += [f"  {format_clock(nanoseconds(at))} {sentence}" for at, sentence in entries[:_MAX_DIFFERENCES]]
+        if len(entries) > _MAX_DIFFERENCES:
+            lines.append(f"  ... and {len(entries) - _MAX_DIFFERENCES} more. Use --json for all of them.")
     return lines
 
 
@@ -350,7 +409,7 @@ def _platform_row(profile: Profile, rehearsal: Rehearsal) -> tuple[str, ...]:
     )
 
 
-def _ended(outcome: RequestOutcome) -> str:
+def _result_cell(outcome: RequestOutcome) -> str:
     if outcome.result != DONE or outcome.duration_seconds is None:
         return result_label(outcome.result)
     return format_seconds(outcome.duration_seconds)

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import argparse
 from collections.abc import Iterator, Sequence
 from fnmatch import fnmatchcase
 from pathlib import Path
@@ -9,7 +10,6 @@ from typing import NamedTuple
 
 from msgspec.structs import replace
 
-from hvgui.cli.arguments import Options
 from hvgui.cli.terminal import BadInputError, progress
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.releases.profiles import PROFILES
@@ -33,25 +33,76 @@ from hvgui.exchange.tables.table import ColumnUse, ListedInventory, SourceTable,
 _MAX_NAMED = 5
 _MAX_UNUSED = 12
 """Maximum columns listed per sheet. --json lists all."""
+_CLUSTER_OPTIONS = (
+    ("--name", "cluster_name", "NAME", "name of the planned cluster"),
+    ("--profile", "profile", "PLATFORM", "release of Windows Server: '2019', '2022' (the default), '2025' ..."),
+    ("--nodes", "node_count", "N", "new nodes instead of the hosts in the table (default: the fewest with N-1)"),
+    ("--processor", "processor", "MODEL", "processor model of new nodes: xeon-gold-6430, epyc-9354 ..."),
+    ("--sockets", "sockets", "N", "processors in each new node"),
+    ("--memory", "memory", "SIZE", "memory of each new node, such as 512GB"),
+    ("--storage", "storage", "SIZE", "size of the shared storage (default: as in the table, or as needed)"),
+)
 
 
 class TablePlan(NamedTuple):
-    """What was read, what is planned, and the answers."""
+    """The table that was read, and the cluster that was planned for it."""
 
     listed: ListedInventory
     sizing: Sizing
     proposal: Proposal
     lab: SizedLab
     are_nodes_assumed: bool
-    """Neither the table nor the options say how large the nodes are."""
+    """Whether neither the table nor the options specify the size of the nodes."""
     left_out_off: tuple[str, ...] = ()
     """Names of the VMs that aren't planned because they are off."""
 
 
-def planned_lab(options: Options) -> TablePlan:
+def add_table_arguments(parser: argparse.ArgumentParser) -> None:
+    """Declare the arguments of `hvgui inventory` that apply only to tables."""
+    table = parser.add_argument_group("for tables")
+    table.add_argument(
+        "--cluster",
+        dest="clusters",
+        nargs="+",
+        metavar="NAME",
+        help="only VMs of these clusters; * matches any text",
+    )
+    table.add_argument("--include-off", action="store_true", help="include VMs that are off, with room to start them")
+    table.add_argument("--include-templates", action="store_true", help="include templates")
+    for option, name, metavar, meaning in _CLUSTER_OPTIONS:
+        table.add_argument(option, dest=name, metavar=metavar, help=meaning)
+    table.add_argument(
+        "--vcpus-per-core",
+        type=float,
+        metavar="N",
+        help="maximum number of virtual processors per core (default 4; 0: no limit)",
+    )
+    table.add_argument(
+        "--growth", type=float, default=0.0, metavar="PERCENT", help="expected growth of the VMs in percent"
+    )
+    table.add_argument(
+        "--column",
+        dest="columns",
+        action="extend",
+        nargs="+",
+        metavar="FIELD=HEADING",
+        help="the meaning of a column that wasn't recognized: name, processors, memory, assigned, disk, used, "
+        "state, template, generation, host, cluster, system or network",
+    )
+    table.add_argument(
+        "--answer",
+        dest="answers",
+        nargs="+",
+        action="extend",
+        metavar="SUBJECT=ANSWER",
+        help="the answer to a question about the table, such as Memory=GB",
+    )
+
+
+def planned_lab(options: argparse.Namespace) -> TablePlan:
     """Return whether the VMs fit, and the planned cluster. Raises BadInputError."""
     try:
-        listed = _machines(options)
+        listed = _read_table(options)
         plan = _plan(options, listed)
         proposal = propose_node_count(listed, plan)
         if plan.new_nodes is not None and options.node_count is None and proposal.count is not None:
@@ -73,9 +124,9 @@ def planned_lab(options: Options) -> TablePlan:
     return TablePlan(listed, sizing, proposal, lab, are_nodes_assumed, tuple(listed.vms[vm].name for vm in off))
 
 
-def _machines(options: Options) -> ListedInventory:
-    with progress("Reading") as shown:
-        opened = open_table(Path(options.file), lambda what: shown.reached(0, 1, what), _limit(options))
+def _read_table(options: argparse.Namespace) -> ListedInventory:
+    with progress("Reading") as bar:
+        opened = open_table(Path(options.file), lambda what: bar.reached(0, 1, what), _limit(options))
     columns, disks = dict(opened.columns), []
     for text in options.columns or ():
         name, equals, heading = text.partition("=")
@@ -83,7 +134,7 @@ def _machines(options: Options) -> ListedInventory:
         if field is None or not equals:
             fields = ", ".join(one.value for one in ColumnMeaning)
             raise ValueError(f"--column: '{text[:60]}' isn't valid. Use memory='RAM GB', with one of {fields}")
-        columns = {one: told for one, told in columns.items() if told != heading}
+        columns = {one: chosen for one, chosen in columns.items() if chosen != heading}
         if field is ColumnMeaning.DISK and heading:
             disks.append(heading)
             heading = disks[0]
@@ -123,7 +174,7 @@ def _headings_in(table: SourceTable | None, names: Sequence[str]) -> list[str]:
     return found
 
 
-def _limit(options: Options) -> VmLimit | None:
+def _limit(options: argparse.Namespace) -> VmLimit | None:
     """Return the limit on the VMs that the options select. None: the release is unknown, which the plan reports."""
     profile, patterns = PROFILES.get(options.profile or SizingPlan().profile), options.clusters
 
@@ -141,26 +192,26 @@ def _how_to_answer(question: TableQuestion) -> str:
     return f'--answer "{question.subject}={"|".join(question.options)}"'
 
 
-def _plan(options: Options, listed: ListedInventory) -> SizingPlan:
-    usual, new = SizingPlan(), NewNodes()
+def _plan(options: argparse.Namespace, listed: ListedInventory) -> SizingPlan:
+    default, new = SizingPlan(), NewNodes()
     given = (options.node_count, options.processor, options.sockets, options.memory)
     wants_new = any(one is not None for one in given) or not listed.hosts
     return SizingPlan(
-        cluster=options.cluster_name or usual.cluster,
-        profile=options.profile or usual.profile,
+        cluster=options.cluster_name or default.cluster,
+        profile=options.profile or default.profile,
         clusters=_clusters(options.clusters, listed),
         with_off=options.include_off,
         with_templates=options.include_templates,
         new_nodes=NewNodes(
-            _whole("--nodes", options.node_count, new.count),
+            _parse_integer("--nodes", options.node_count, new.count),
             options.processor or new.processor,
-            _whole("--sockets", options.sockets, new.sockets),
+            _parse_integer("--sockets", options.sockets, new.sockets),
             parse_bytes(options.memory) if options.memory is not None else new.memory_bytes,
         )
         if wants_new
         else None,
         storage_bytes=parse_bytes(options.storage) if options.storage is not None else 0,
-        vcpus_per_core=usual.vcpus_per_core if options.vcpus_per_core is None else options.vcpus_per_core,
+        vcpus_per_core=default.vcpus_per_core if options.vcpus_per_core is None else options.vcpus_per_core,
         growth_percent=options.growth,
     )
 
@@ -173,15 +224,15 @@ def _clusters(patterns: Sequence[str] | None, listed: ListedInventory) -> tuple[
     for pattern in patterns:
         matching = [one for one in listed.clusters if _matches(one, pattern)]
         if not matching:
-            there = ", ".join(one or "''" for one in listed.clusters[:10])
-            raise ValueError(f"The cluster '{pattern[:60]}' wasn't found in {listed.source}. Available: {there}.")
+            available = ", ".join(one or "''" for one in listed.clusters[:10])
+            raise ValueError(f"The cluster '{pattern[:60]}' wasn't found in {listed.source}. Available: {available}.")
         found += matching
     return tuple(found)
 
 
-def _whole(option: str, text: str | None, usual: int) -> int:
+def _parse_integer(option: str, text: str | None, default: int) -> int:
     if text is None:
-        return usual
+        return default
     if not text.isdecimal() or len(text) > 9:
         raise ValueError(f"{option}: '{text[:60]}' isn't a whole number")
     return int(text)
@@ -194,7 +245,7 @@ def sizing_lines(plan: TablePlan) -> Iterator[str]:
         if not one.is_answered:
             yield f"Question: {one.sentence} Assumed: {one.answer}. Use {_how_to_answer(one)}."
     if plan.left_out_off:
-        yield f"VMs that are off aren't counted: {_some(plan.left_out_off)}. To count them, add --include-off."
+        yield f"VMs that are off aren't counted: {_name_list(plan.left_out_off)}. To count them, add --include-off."
     yield from _verdict(plan.sizing, are_nodes_assumed=plan.are_nodes_assumed)
     yield from (one.forecast for one in plan.sizing.overloads[:1])
     yield "Not checked: the load of processors, disks and networks."
@@ -208,9 +259,9 @@ def _columns(columns: Sequence[ColumnUse]) -> Iterator[str]:
         used = [one.heading + ("" if one.used_as == "used" else f" ({one.used_as})") for one in own if one.used_as]
         yield f"Columns{of} used: {', '.join(used) or 'none'}."
         if unused := [one.heading for one in own if not one.used_as]:
-            yield f"Columns{of} not used: {_some(unused, _MAX_UNUSED)}."
+            yield f"Columns{of} not used: {_name_list(unused, _MAX_UNUSED)}."
     if unread := [one.sheet for one in columns if not one.heading]:
-        yield f"Sheets not used: {_some(unread, _MAX_UNUSED)}."
+        yield f"Sheets not used: {_name_list(unread, _MAX_UNUSED)}."
     if any(not one.used_as for one in columns) and any(one.used_as not in ("", "used") for one in columns):
         yield "To use another column, add --column FIELD=HEADING."
 
@@ -224,55 +275,59 @@ def _hardware(proposal: Proposal) -> str:
 def _proposal(plan: TablePlan) -> str:
     proposal = plan.proposal
     if proposal.too_large:
-        return f"Proposal: larger nodes. Too large for nodes with {_hardware(proposal)}: {_some(proposal.too_large)}."
+        return (
+            f"Proposal: larger nodes. Too large for nodes with {_hardware(proposal)}: {_name_list(proposal.too_large)}."
+        )
     if proposal.count is None:
         return f"Proposal: larger nodes, or several clusters. No cluster of nodes with {_hardware(proposal)} is enough."
-    unsure = " This rests on memory sizes that aren't known." if plan.sizing.unknown else ""
-    unsure += "" if plan.sizing.fits_storage else " They also need more storage."
-    return f"Proposal: {proposal.count} nodes with {_hardware(proposal)} are the fewest with N-1 capacity.{unsure}"
+    caveats = " This is based on memory sizes that aren't known." if plan.sizing.unknown else ""
+    caveats += "" if plan.sizing.fits_storage else " They also need more storage."
+    nodes = f"{proposal.count} nodes with {_hardware(proposal)}"
+    return f"Proposal: {nodes} are the fewest with N-1 capacity.{caveats}"
 
 
 def _verdict(sizing: Sizing, *, are_nodes_assumed: bool) -> Iterator[str]:
     if sizing.homeless:
-        yield f"The VMs don't fit. No node has room for {_names(sizing, sizing.homeless)}."
+        yield f"The VMs don't fit. No node has room for {_vm_names(sizing, sizing.homeless)}."
         if sizing.lacks_memory:
-            needed, there = format_bytes(sizing.needed_memory_bytes), format_bytes(sizing.memory_bytes)
-            yield f"They need {needed} of memory, and the nodes provide {there} for VMs."
+            needed, available = format_bytes(sizing.needed_memory_bytes), format_bytes(sizing.memory_bytes)
+            yield f"They need {needed} of memory, and the nodes provide {available} for VMs."
         elif sizing.lacks_processors:
-            most = f"{sizing.most_vcpus:,.0f}"
-            yield f"They have {sizing.vcpus:,} virtual processors, and --vcpus-per-core allows {most}."
-    needed, there = format_bytes(sizing.needed_storage_bytes), format_bytes(sizing.storage_bytes)
+            limit = f"{sizing.most_vcpus:,.0f}"
+            yield f"They have {sizing.vcpus:,} virtual processors, and --vcpus-per-core allows {limit}."
+    needed, available = format_bytes(sizing.needed_storage_bytes), format_bytes(sizing.storage_bytes)
     if sizing.storage_doubt:
         yield f"Enough storage: unknown. It wasn't checked, because {sizing.storage_doubt}."
     else:
-        yield f"Enough storage: {sizing.enough_storage}. The storage has {there}, and the disks may grow to {needed}."
+        sizes = f"The storage has {available}, and the disks may grow to {needed}."
+        yield f"Enough storage: {sizing.enough_storage}. {sizes}"
     if len(sizing.nodes) < 2:
         yield "N-1 capacity: no. There is no other node that could host the VMs."
     elif sizing.losses:
         yield "N-1 capacity: no. If one of these nodes fails, the others can't host all of its VMs:"
-        yield from (f"  {sizing.nodes[one.node].name}: {_names(sizing, one.vms)}" for one in sizing.losses)
+        yield from (f"  {sizing.nodes[one.node].name}: {_vm_names(sizing, one.vms)}" for one in sizing.losses)
     elif sizing.n_minus_1 == "no":
         yield "N-1 capacity: no. The VMs don't fit even without a failure."
     elif sizing.n_minus_1 == "unknown":
-        yield f"N-1 capacity: unknown. The table doesn't tell the memory of {_names(sizing, sizing.unknown)}."
+        yield f"N-1 capacity: unknown. The table doesn't list the memory of {_vm_names(sizing, sizing.unknown)}."
     else:
-        said = "yes. If any one node fails, the others can host all of its VMs."
+        answer = "yes. If any one node fails, the others can host all of its VMs."
         if are_nodes_assumed:
-            said = "yes for the assumed nodes, which aren't from the table."
-        yield f"N-1 capacity: {said}" + ("" if sizing.fits_storage else " But the storage is too small.")
+            answer = "yes for the assumed nodes, which aren't from the table."
+        yield f"N-1 capacity: {answer}" + ("" if sizing.fits_storage else " But the storage is too small.")
 
 
-def _names(sizing: Sizing, vms: Sequence[int]) -> str:
-    return _some([sizing.vms[vm].name for vm in vms])
+def _vm_names(sizing: Sizing, vms: Sequence[int]) -> str:
+    return _name_list([sizing.vms[vm].name for vm in vms])
 
 
-def _some(names: Sequence[str], most: int = _MAX_NAMED) -> str:
-    named = ", ".join(names[:most])
-    return f"{named} and {len(names) - most:,} more" if len(names) > most else named
+def _name_list(names: Sequence[str], limit: int = _MAX_NAMED) -> str:
+    named = ", ".join(names[:limit])
+    return f"{named} and {len(names) - limit:,} more" if len(names) > limit else named
 
 
 def sizing_json(plan: TablePlan) -> dict[str, object]:
-    """Return the result of the plan for programs."""
+    """Return the keys that `--json` prints for the plan."""
     sizing = plan.sizing
     return {
         "fits": sizing.fits,

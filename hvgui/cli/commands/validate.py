@@ -2,14 +2,17 @@
 
 from __future__ import annotations
 
+import argparse
+import textwrap
 from collections.abc import Iterator
 from fnmatch import fnmatchcase
+from pathlib import Path
 
 import msgspec
 
-from hvgui.cli.arguments import Options
 from hvgui.cli.files import check_output
 from hvgui.cli.terminal import (
+    EXIT_CODES,
     FAILURE,
     SUCCESS,
     BadInputError,
@@ -33,61 +36,103 @@ from hvgui.lab.validation.definitions import ValidationTest
 from hvgui.lab.validation.running import ALL_TESTS, ValidationPlan, ValidationProgress, chosen_tests, validate
 
 
-def run_validate(options: Options) -> int:
+def add_validate_arguments(parser: argparse.ArgumentParser) -> None:
+    """Declare the help and the arguments of `hvgui validate`."""
+    parser.description = "Validates the cluster of a lab, an inventory or a sample."
+    parser.epilog = (
+        textwrap.dedent(
+            """\
+            JSON keys:
+              verdict, conclusion, cluster, platform, nodes, started, seconds, lab_time_ns, is_complete
+              results: list of id, category, title, about, verdict, findings (verdict, about, sentence, remedy),
+                listing (heads, rows; only for tests that list objects), seconds
+            A verdict is Success, Warning, Failed, Not applicable or Cancelled. Nothing is changed in the lab.
+
+            """
+        )
+        + EXIT_CODES
+    )
+    parser.add_argument(
+        "validated",
+        metavar="LAB_INVENTORY_OR_SAMPLE",
+        help="a lab (.hvlab), an inventory (.json) or the name of a sample",
+    )
+    parser.add_argument(
+        "--tests",
+        nargs="+",
+        default=[],
+        metavar="TEST",
+        help="run only these tests: IDs, titles or categories (inventory, network, storage, system, cluster)",
+    )
+    parser.add_argument(
+        "--offline",
+        nargs="+",
+        default=[],
+        metavar="DISK",
+        help="LUNs in use that can be taken offline for the tests ('*' for all); others are skipped",
+    )
+    parser.add_argument("--html", type=Path, metavar="OUT.html", help="save the report as this file")
+    parser.add_argument("--json", action="store_true", help="print JSON instead of text")
+    parser.add_argument("--force", action="store_true", help="replace OUT.html if it exists")
+    parser.add_argument("--strict", action="store_true", help="exit with 1 if a test fails")
+    parser.set_defaults(run=run_validate)
+
+
+def run_validate(options: argparse.Namespace) -> int:
     """Run the tests. Returns 1 with `--strict` if one failed. Raises BadInputError."""
     if options.html is not None:
         check_output(options.html, overwrite=options.force)
     try:
         tests = chosen_tests(options.tests) if options.tests else ALL_TESTS
-        present = load_cluster(options.validated)
+        source = load_cluster(options.validated)
     except (LabError, InventoryError, ValueError) as error:
         raise BadInputError(str(error)) from None
-    plan = ValidationPlan(tests, _offline(present.cluster, options.offline), lab_time_ns=present.time_ns)
-    with progress(f"Validating {present.cluster.name}") as shown:
-        report = validate(present.cluster, plan, _Shown(shown, len(tests)))
+    plan = ValidationPlan(tests, _offline_luns(source.cluster, options.offline), lab_time_ns=source.time_ns)
+    with progress(f"Validating {source.cluster.name}") as bar:
+        report = validate(source.cluster, plan, _TerminalProgress(bar, len(tests)))
     if options.html is not None:
-        _write(report, options)
+        _write_report(report, options)
     if options.json:
         print_json({"verdict": report.verdict, "conclusion": report.conclusion, **msgspec.structs.asdict(report)})
     else:
-        print_lines(_for_people(report))
+        print_lines(_text_lines(report))
     if options.html is not None and not options.json:
         print_line(f"The report was saved as {options.html}.")
     return FAILURE if options.strict and report.counts[Verdict.FAILED] else SUCCESS
 
 
-class _Shown(ValidationProgress):
+class _TerminalProgress(ValidationProgress):
     """Shows the progress in the terminal."""
 
-    def __init__(self, shown: Progress, tests: int) -> None:
-        self._shown, self._tests = shown, tests
+    def __init__(self, bar: Progress, tests: int) -> None:
+        self._bar, self._tests = bar, tests
 
     def begins(self, test: ValidationTest, number: int) -> None:
-        self._shown.reached(number, self._tests, test.title)
+        self._bar.reached(number, self._tests, test.title)
 
 
-def _offline(cluster: Cluster, names: list[str]) -> frozenset[LunId]:
+def _offline_luns(cluster: Cluster, names: list[str]) -> frozenset[LunId]:
     found: set[LunId] = set()
     for name in names:
-        meant = [lun.id for lun in cluster.luns.values() if fnmatchcase(lun.name.lower(), name.lower())]
-        if not meant:
-            there = ", ".join(lun.name for lun in list(cluster.luns.values())[:8]) or "none"
-            raise BadInputError(f"the disk '{name[:60]}' to take offline wasn't found; available: {there}.")
-        found.update(meant)
+        matching = [lun.id for lun in cluster.luns.values() if fnmatchcase(lun.name.lower(), name.lower())]
+        if not matching:
+            available = ", ".join(lun.name for lun in list(cluster.luns.values())[:8]) or "none"
+            raise BadInputError(f"the disk '{name[:60]}' to take offline wasn't found; available: {available}.")
+        found.update(matching)
     return frozenset(found)
 
 
-def _write(report: ValidationReport, options: Options) -> None:
+def _write_report(report: ValidationReport, options: argparse.Namespace) -> None:
     if options.html is None:
         return
     try:
-        with atomic_write(options.html) as beside, beside.open("w", encoding="utf-8") as file:
+        with atomic_write(options.html) as temporary, temporary.open("w", encoding="utf-8") as file:
             file.writelines(validation_html_pieces(report))
     except OSError as error:
         raise BadInputError(f"Can't write {options.html}: {(error.strerror or str(error)).lower()}.") from None
 
 
-def _for_people(report: ValidationReport) -> Iterator[str]:
+def _text_lines(report: ValidationReport) -> Iterator[str]:
     rows = [(label(result.category), result.title, label(result.verdict)) for result in report.results]
     yield from format_table(("Category", "Test", "Result"), rows)
     yield ""

@@ -2,40 +2,61 @@
 
 from __future__ import annotations
 
-from hvgui.cli.arguments import Options
-from hvgui.cli.terminal import FAILURE, SUCCESS, BadInputError, print_json, print_line, progress
+import argparse
+import textwrap
+from pathlib import Path
+
+from hvgui.cli.terminal import EXIT_CODES, FAILURE, SUCCESS, BadInputError, print_json, print_line, progress
 from hvgui.cluster.values.units import format_clock
 from hvgui.lab.batch.verification import BranchVerified, Verification
 from hvgui.lab.batch.verification import verify as replay_and_compare
 from hvgui.lab.messages.errors import LabError
 
 
-def run_verify(options: Options) -> int:
+def add_verify_arguments(parser: argparse.ArgumentParser) -> None:
+    """Declare the help and the arguments of `hvgui verify`."""
+    parser.description = "Replays all branches of a lab and compares the results with the saved states and events."
+    parser.epilog = (
+        textwrap.dedent(
+            """\
+            JSON keys:
+              path, agrees, difference (the first one as a sentence, or null)
+              branches: list of id, name, commands, checkpoints, events, last_ns (those that match)
+            The lab isn't changed. With another numpy version, states may differ in their last bits.
+
+            """
+        )
+        + EXIT_CODES
+    )
+    parser.add_argument("file", type=Path, metavar="LAB.hvlab", help="the lab to verify")
+    parser.add_argument("--json", action="store_true", help="print JSON instead of text")
+    parser.set_defaults(run=run_verify)
+
+
+def run_verify(options: argparse.Namespace) -> int:
     """Replay the lab. Returns 1 if there is a difference. Raises BadInputError if the lab can't be read."""
     try:
-        with progress(f"Verifying {options.file}") as shown:
-            found = replay_and_compare(options.file, shown.reached)
+        with progress(f"Verifying {options.file}") as bar:
+            found = replay_and_compare(options.file, bar.reached)
     except LabError as error:
         raise BadInputError(str(error)) from None
     if options.json:
         print_json(found)
     else:
-        for line in _for_people(found):
+        for line in _text_lines(found):
             print_line(line)
     return SUCCESS if found.agrees else FAILURE
 
 
-def _for_people(found: Verification) -> list[str]:
-    lines = [line for branch in found.branches for line in _of_branch(branch)]
+def _text_lines(found: Verification) -> list[str]:
+    lines = [line for branch in found.branches for line in _branch_lines(branch)]
     if found.other_numpy is not None:
         lines.append(
-            f"This lab was also used with another version of numpy ({found.other_numpy}), so moments are compared "
+            f"This lab was also used with another version of numpy ({found.other_numpy}), so times are compared "
             "to the microsecond and values to one billionth."
         )
     if found.other_engine:
-        lines.append(
-            "A part of this lab was simulated by another version of hvgui, so it can't be replayed or compared."
-        )
+        lines.append("Part of this lab was simulated by another version of hvgui, so it can't be replayed or compared.")
     if found.difference is not None:
         return [*lines, found.difference]
     if not any(branch.is_compared for branch in found.branches):
@@ -43,7 +64,7 @@ def _for_people(found: Verification) -> list[str]:
     return [*lines, "The lab is consistent."]
 
 
-def _of_branch(branch: BranchVerified) -> list[str]:
+def _branch_lines(branch: BranchVerified) -> list[str]:
     lines = []
     if branch.older_commands or branch.older_checkpoints or branch.older_events:
         lines.append(

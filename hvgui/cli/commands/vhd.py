@@ -2,13 +2,13 @@
 
 from __future__ import annotations
 
+import argparse
 import sys
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from hvgui.cli.arguments import Options
-from hvgui.cli.terminal import FAILURE, SUCCESS, BadInputError, print_json, print_line, progress
+from hvgui.cli.terminal import EXIT_CODES, FAILURE, SUCCESS, BadInputError, print_json, print_line, progress
 from hvgui.cluster.values.units import format_bytes, one_line, parse_bytes
 from hvgui.exchange.recognition import FileKind, disk_kind, unsupported_file_message
 from hvgui.exchange.vhd import edits
@@ -21,29 +21,82 @@ from hvgui.exchange.vhd.writing import Watch, create_disk, note_on_fixed
 _KINDS = {kind.name.lower(): kind for kind in VhdType}
 
 
-def run_vhd(options: Options) -> int:
-    """Carry out the subcommand. Raises BadInputError."""
+def add_vhd_arguments(parser: argparse.ArgumentParser) -> None:
+    """Declare the help and the arguments of `hvgui vhd` and its actions."""
+    parser.description = (
+        "Works on virtual hard disks (VHD and VHDX), including the parents of differencing disks. The name of a new "
+        "file\ndetermines its format: .vhdx or .vhd. Files are never left incomplete."
+    )
+    parser.epilog = EXIT_CODES
+    parser.set_defaults(run=run_vhd)
+    actions = parser.add_subparsers(metavar="ACTION", required=True)
+
+    def add(name: str, run: Callable[[argparse.Namespace], int], summary: str) -> argparse.ArgumentParser:
+        action = actions.add_parser(name, help=summary, description=summary, allow_abbrev=False)
+        action.add_argument("file", type=Path, metavar="FILE", help="the disk")
+        action.set_defaults(run_action=run)
+        return action
+
+    info = add("info", _info, "show information about a disk")
+    info.add_argument("--json", action="store_true", help="print JSON instead of text")
+
+    check = add("check", _check, "list everything that is wrong with a disk (exit code 1)")
+    check.add_argument("--json", action="store_true", help="print JSON instead of text")
+
+    create = add("create", _create, "create an empty disk")
+    create.add_argument(
+        "--type", choices=["fixed", "dynamic", "differencing"], default="dynamic", help="dynamic by default"
+    )
+    create.add_argument("--size", default="", help="such as 100GiB; a differencing disk has the size of its parent")
+    create.add_argument("--parent", type=Path, metavar="PARENT", help="the parent of a differencing disk")
+    create.add_argument("--force", action="store_true", help="replace the file if it exists")
+
+    convert = add("convert", _convert, "convert a disk to a fixed or dynamic one")
+    convert.add_argument("target", type=Path, metavar="TARGET", help="the file to create")
+    convert.add_argument("--type", choices=["fixed", "dynamic"], default="dynamic", help="dynamic by default")
+    convert.add_argument("--force", action="store_true", help="replace the file if it exists")
+
+    merge = add("merge", _merge, "merge a differencing disk with its parents")
+    merge.add_argument(
+        "--into", dest="target", type=Path, metavar="NEW", help="a new disk; by default the parent itself is changed"
+    )
+    merge.add_argument("--force", action="store_true", help="replace NEW if it exists")
+
+    add("compact", _compact, "remove empty blocks from the file")
+
+    expand = add("expand", _expand, "increase the size of a disk")
+    expand.add_argument("--size", required=True, help="the new size, such as 100GiB")
+
+    reconnect = add("reconnect", _reconnect, "reconnect a differencing disk with its parent")
+    reconnect.add_argument(
+        "--parent", type=Path, required=True, metavar="PARENT", help="the current location of the parent"
+    )
+
+
+def run_vhd(options: argparse.Namespace) -> int:
+    """Run the action. Raises BadInputError."""
     try:
-        return _DOINGS[options.doing](options)
+        action: Callable[[argparse.Namespace], int] = options.run_action
+        return action(options)
     except (VhdError, ValueError) as error:
-        text = _something_else(options.file) or f"{error}."
+        text = _wrong_type_message(options.file) or f"{error}."
         is_named = text.startswith(options.file.name)
         raise BadInputError(text if is_named else f"{text[:1].upper()}{text[1:]}") from None
     except OSError as error:
         raise BadInputError(f"Can't process {options.file}: {(error.strerror or str(error)).lower()}.") from None
 
 
-def _info(options: Options) -> int:
+def _info(options: argparse.Namespace) -> int:
     found = describe_disk(options.file)
     if options.json:
         print_json(found)
     else:
-        for line in _for_people(found):
+        for line in _text_lines(found):
             print_line(line)
     return SUCCESS
 
 
-def _for_people(found: DiskDescription) -> Iterator[str]:
+def _text_lines(found: DiskDescription) -> Iterator[str]:
     yield f"{found.path}"
     yield f"  type         {found.kind} {found.format}"
     yield f"  size         {format_bytes(found.size_bytes)} ({found.size_bytes:,} bytes)"
@@ -58,19 +111,19 @@ def _for_people(found: DiskDescription) -> Iterator[str]:
         yield f"  sectors      {found.sector_bytes:,} bytes"
         yield f"  created      by {found.creator!r}"
     if found.is_open:
-        yield "  log          contains changes, because the disk is in use or its host lost power. They were read."
+        yield "  log          contains changes, because the disk is in use or its host lost power. They are included."
     for number, parent in enumerate(found.parents, start=1):
-        yield f"  {'parent' if number == 1 else 'and its':<12} {parent}"
+        yield f"  {'parent' if number == 1 else 'its parent':<12} {parent}"
     if found.missing_parent:
         yield f"  parent       {found.missing_parent}"
 
 
-def _create(options: Options) -> int:
+def _create(options: argparse.Namespace) -> int:
     size = parse_bytes(options.size) if options.size else None
     if options.type == "fixed" and size:
         _warn(note_on_fixed(options.file, size))
-    create_disk(options.file, _KINDS[options.type or "dynamic"], size, options.parent, overwrite=options.force)
-    return _told(options.file)
+    create_disk(options.file, _KINDS[options.type], size, options.parent, overwrite=options.force)
+    return _print_summary(options.file)
 
 
 def _warn(note: str) -> None:
@@ -78,44 +131,42 @@ def _warn(note: str) -> None:
         sys.stderr.write(f"hvgui: {one_line(note)}\n")
 
 
-def _convert(options: Options) -> int:
+def _convert(options: argparse.Namespace) -> int:
     if options.type == "fixed":
-        _warn(note_on_fixed(_target(options), describe_disk(options.file).size_bytes))
-    with _watched(f"Converting {options.file}") as watch:
-        kind = _KINDS[options.type or "dynamic"]
-        edits.convert(options.file, _target(options), kind, watch=watch, overwrite=options.force)
-    return _told(_target(options))
+        _warn(note_on_fixed(options.target, describe_disk(options.file).size_bytes))
+    with _byte_progress(f"Converting {options.file}") as watch:
+        kind = _KINDS[options.type]
+        edits.convert(options.file, options.target, kind, watch=watch, overwrite=options.force)
+    return _print_summary(options.target)
 
 
-def _merge(options: Options) -> int:
-    with _watched(f"Merging {options.file}") as watch:
-        place = edits.merge(options.file, options.target, watch=watch, overwrite=options.force)
-    return _told(place)
+def _merge(options: argparse.Namespace) -> int:
+    with _byte_progress(f"Merging {options.file}") as watch:
+        merged = edits.merge(options.file, options.target, watch=watch, overwrite=options.force)
+    return _print_summary(merged)
 
 
-def _compact(options: Options) -> int:
-    with _watched(f"Compacting {options.file}") as watch:
-        lost = edits.compact(options.file, watch=watch)
-    print_line(f"The size of {options.file} was reduced by {format_bytes(max(0, lost))}.")
+def _compact(options: argparse.Namespace) -> int:
+    with _byte_progress(f"Compacting {options.file}") as watch:
+        freed = edits.compact(options.file, watch=watch)
+    print_line(f"The size of {options.file} was reduced by {format_bytes(max(0, freed))}.")
     return SUCCESS
 
 
-def _expand(options: Options) -> int:
-    with _watched(f"Expanding {options.file}") as watch:
+def _expand(options: argparse.Namespace) -> int:
+    with _byte_progress(f"Expanding {options.file}") as watch:
         edits.expand(options.file, parse_bytes(options.size), watch=watch)
-    return _told(options.file)
+    return _print_summary(options.file)
 
 
-def _reconnect(options: Options) -> int:
-    if options.parent is None:
-        raise VhdError("the parent is missing")
+def _reconnect(options: argparse.Namespace) -> int:
     edits.reconnect(options.file, options.parent)
-    return _told(options.file)
+    return _print_summary(options.file)
 
 
-def _check(options: Options) -> int:
+def _check(options: argparse.Namespace) -> int:
     found = check_disk(options.file)
-    other = _something_else(options.file) if found else ""
+    other = _wrong_type_message(options.file) if found else ""
     if other:
         raise BadInputError(other)
     if options.json:
@@ -128,8 +179,8 @@ def _check(options: Options) -> int:
     return FAILURE if found else SUCCESS
 
 
-def _something_else(path: Path) -> str:
-    """Return what a file is if it isn't a VHD or VHDX, and what to do with it. Empty: it may be a damaged disk."""
+def _wrong_type_message(path: Path) -> str:
+    """Return what a file is if it isn't a VHD or VHDX, and what to do with it. Empty if it may be a damaged disk."""
     try:
         with path.open("rb") as file:
             kind = disk_kind(file.read(512), b"")
@@ -140,13 +191,7 @@ def _something_else(path: Path) -> str:
     return unsupported_file_message(path, FileKind.DISK)
 
 
-def _target(options: Options) -> Path:
-    if options.target is None:
-        raise VhdError("the file to write is missing")
-    return options.target
-
-
-def _told(path: Path) -> int:
+def _print_summary(path: Path) -> int:
     found = describe_disk(path)
     size, file = format_bytes(found.size_bytes), format_bytes(found.file_bytes)
     print_line(f"{path}: {found.kind} disk, size {size}, file size {file}.")
@@ -154,18 +199,6 @@ def _told(path: Path) -> int:
 
 
 @contextmanager
-def _watched(what: str) -> Iterator[Watch]:
-    with progress(what) as shown:
-        yield lambda done, whole: shown.reached(done, whole, format_bytes(done))
-
-
-_DOINGS: dict[str, Callable[[Options], int]] = {
-    "info": _info,
-    "create": _create,
-    "convert": _convert,
-    "check": _check,
-    "merge": _merge,
-    "compact": _compact,
-    "expand": _expand,
-    "reconnect": _reconnect,
-}
+def _byte_progress(what: str) -> Iterator[Watch]:
+    with progress(what) as bar:
+        yield lambda done, total: bar.reached(done, total, format_bytes(done))

@@ -1,15 +1,17 @@
-"""`hvgui whatif`: tries failures, drains and more load on copies of a cluster."""
+"""`hvgui whatif`: simulates failures, drains and higher load on copies of a cluster."""
 
 from __future__ import annotations
 
+import argparse
+import textwrap
 from collections.abc import Iterator
 from pathlib import Path
 
 import msgspec
 
-from hvgui.cli.arguments import Options
 from hvgui.cli.files import check_output
 from hvgui.cli.terminal import (
+    EXIT_CODES,
     FAILURE,
     SUCCESS,
     BadInputError,
@@ -32,40 +34,95 @@ from hvgui.lab.what_if.analysis import failure_matrix
 from hvgui.simulation import Lab
 from hvgui.simulation.answers import WHAT_IF_HEADS, what_if_row
 
-_MAX_TOLD = 12
-"""Maximum VMs listed per trial. --json lists all."""
+_MAX_LISTED_VMS = 12
+"""Maximum VMs listed per scenario. --json lists all."""
 
 
-def run_what_if(options: Options) -> int:
-    """Try all cases. Returns 1 with `--strict` if the cluster doesn't sustain a failure. Raises BadInputError."""
+def add_what_if_arguments(parser: argparse.ArgumentParser) -> None:
+    """Declare the help and the arguments of `hvgui whatif`."""
+    parser.description = (
+        "Simulates the failure of each node or pair of nodes and of each site and rack, draining each node, and 10 "
+        "percent\nhigher load. The lab itself isn't changed."
+    )
+    parser.epilog = (
+        textwrap.dedent(
+            """\
+            JSON keys:
+              cluster, time_ns, survives (number of simultaneous node failures), conclusion, is_complete
+              room: like, memory_bytes, in_all, covered (capacity for more VMs, in total and with N-1 capacity)
+              outcomes: list of kind, nodes, load_factor, place, sans, has_quorum, overloaded, seconds, refused,
+                fates (vm, node, down_seconds: null if it stays offline, why, connections_lost, streams_stalled,
+                is_clustered: false if it waits for its own node, which doesn't affect N-1 capacity;
+                is_cut_off: true if one of its networks is down on its new node, which costs N-1 capacity;
+                is_storage_lost: true if it is stored on one of the sans that fail)
+
+            """
+        )
+        + EXIT_CODES
+    )
+    parser.add_argument("named", metavar="LAB", help="a lab (.hvlab), an inventory (.json) or the name of a sample")
+    parser.add_argument(
+        "--nodes",
+        type=int,
+        choices=[1, 2],
+        default=1,
+        help="simulate the failure of each node (1), or also of each pair (2)",
+    )
+    parser.add_argument("--crashes-only", action="store_true", help="don't simulate drains and higher load")
+    parser.add_argument(
+        "--like", default="", metavar="VM", help="show the capacity for more virtual machines like this one"
+    )
+    parser.add_argument(
+        "--workers", type=_parse_workers, default=None, metavar="N", help="number of worker processes; 0 for none"
+    )
+    parser.add_argument(
+        "--scheduler", default="", metavar="tcp://HOST:PORT", help="the Dask scheduler to use (requires hvgui[dask])"
+    )
+    parser.add_argument("--html", type=Path, metavar="OUT.html", help="save a report as this file")
+    parser.add_argument("--json", action="store_true", help="print JSON instead of a table")
+    parser.add_argument("--force", action="store_true", help="replace OUT.html if it exists")
+    parser.add_argument(
+        "--strict", action="store_true", help="exit with 1 unless the cluster can sustain the failure of any --nodes"
+    )
+    parser.set_defaults(run=run_what_if)
+
+
+def _parse_workers(text: str) -> int:
+    if not text.isdecimal() or int(text[:4]) > 256:
+        raise argparse.ArgumentTypeError(f"'{text[:20]}' isn't a valid number of processes (0 to 256)")
+    return int(text)
+
+
+def run_what_if(options: argparse.Namespace) -> int:
+    """Run all scenarios. Returns 1 with `--strict` if the cluster can't sustain a failure. Raises BadInputError."""
     if options.html is not None:
         check_output(options.html, overwrite=options.force)
     try:
         lab = Lab.load(options.named)
-        report = _studied(options, lab)
+        report = _analyze(options, lab)
     except (LabError, InventoryError) as error:
         raise BadInputError(str(error)) from None
     cluster = lab.world.cluster
     if options.html is not None:
-        _write(report, cluster, options.html)
+        _write_report(report, cluster, options.html)
     if options.json:
-        print_json(_for_programs(report, cluster))
+        print_json(_json_value(report, cluster))
     else:
-        print_lines(_for_people(report, cluster))
+        print_lines(_text_lines(report, cluster))
         if options.html is not None:
             print_line(f"The report was saved as {options.html}.")
-    return FAILURE if options.strict and report.survives < int(options.nodes) else SUCCESS
+    return FAILURE if options.strict and report.survives < options.nodes else SUCCESS
 
 
-def _studied(options: Options, lab: Lab) -> WhatIfReport:
-    with progress(f"Simulating {lab.world.cluster.name}") as shown:
+def _analyze(options: argparse.Namespace, lab: Lab) -> WhatIfReport:
+    with progress(f"Simulating {lab.world.cluster.name}") as bar:
 
-        def watch(done: int, whole: int) -> bool:
-            shown.reached(done, whole, f"{done} of {whole} scenarios")
+        def watch(done: int, total: int) -> bool:
+            bar.reached(done, total, f"{done} of {total} scenarios")
             return True
 
         return lab.what_if(
-            int(options.nodes),
+            options.nodes,
             crashes_only=options.crashes_only,
             like=options.like,
             processes=options.workers,
@@ -74,21 +131,21 @@ def _studied(options: Options, lab: Lab) -> WhatIfReport:
         )
 
 
-def _write(report: WhatIfReport, cluster: Cluster, path: Path) -> None:
+def _write_report(report: WhatIfReport, cluster: Cluster, path: Path) -> None:
     try:
-        with atomic_write(path) as beside, beside.open("w", encoding="utf-8") as file:
+        with atomic_write(path) as temporary, temporary.open("w", encoding="utf-8") as file:
             file.writelines(what_if_html(report, cluster))
     except OSError as error:
         raise BadInputError(f"Can't write {path}: {(error.strerror or str(error)).lower()}.") from None
 
 
-def _for_programs(report: WhatIfReport, cluster: Cluster) -> dict[str, object]:
+def _json_value(report: WhatIfReport, cluster: Cluster) -> dict[str, object]:
     names = {node.id: node.name for node in cluster.nodes.values()}
-    told: dict[str, object] = {field: getattr(report, field) for field in WhatIfReport.__struct_fields__}
-    told["assessment"] = report.assessment.for_programs()
+    result: dict[str, object] = {field: getattr(report, field) for field in WhatIfReport.__struct_fields__}
+    result["assessment"] = report.assessment.for_programs()
     if report.room is not None:
-        told["room"] = msgspec.structs.asdict(report.room) | {"like": cluster.vms[report.room.like].name}
-    told["outcomes"] = [
+        result["room"] = msgspec.structs.asdict(report.room) | {"like": cluster.vms[report.room.like].name}
+    result["outcomes"] = [
         {
             "kind": one.case.kind.value,
             "nodes": [names[node] for node in one.case.nodes],
@@ -108,17 +165,17 @@ def _for_programs(report: WhatIfReport, cluster: Cluster) -> dict[str, object]:
         }
         for one in report.outcomes
     ]
-    return told
+    return result
 
 
-def _for_people(report: WhatIfReport, cluster: Cluster) -> Iterator[str]:
-    alone = [one for one in report.outcomes if one.case.kind is not WhatIfKind.CRASH or len(one.case.nodes) <= 1]
-    yield from format_table(WHAT_IF_HEADS, [what_if_row(cluster, one) for one in alone])
+def _text_lines(report: WhatIfReport, cluster: Cluster) -> Iterator[str]:
+    singles = [one for one in report.outcomes if one.case.kind is not WhatIfKind.CRASH or len(one.case.nodes) <= 1]
+    yield from format_table(WHAT_IF_HEADS, [what_if_row(cluster, one) for one in singles])
     yield ""
-    if len(alone) < len(report.outcomes):
-        yield from _pairs(report, cluster)
-    for one in alone:
-        yield from _told(one, cluster)
+    if len(singles) < len(report.outcomes):
+        yield from _pair_table(report, cluster)
+    for one in singles:
+        yield from _problem_lines(one, cluster)
     if report.room is not None:
         name, size = cluster.vms[report.room.like].name, format_bytes(report.room.memory_bytes)
         yield (
@@ -130,10 +187,10 @@ def _for_people(report: WhatIfReport, cluster: Cluster) -> Iterator[str]:
     yield report.conclusion
 
 
-def _pairs(report: WhatIfReport, cluster: Cluster) -> Iterator[str]:
+def _pair_table(report: WhatIfReport, cluster: Cluster) -> Iterator[str]:
     """Return a table with the VMs that stay offline for each pair of failed nodes."""
     nodes = [NodeId(node) for node in sorted({node for one in report.outcomes for node in one.case.nodes})]
-    yield "VMs that stay offline if both nodes fail (diagonal: if the one node fails; !: no quorum):"
+    yield "VMs that stay offline if both nodes fail (diagonal: if only that node fails; !: no quorum):"
     rows = []
     for first, cells in zip(nodes, failure_matrix(report, nodes), strict=True):
         row = [cluster.nodes[first].name]
@@ -145,11 +202,11 @@ def _pairs(report: WhatIfReport, cluster: Cluster) -> Iterator[str]:
     yield ""
 
 
-def _told(one: WhatIfOutcome, cluster: Cluster) -> Iterator[str]:
+def _problem_lines(one: WhatIfOutcome, cluster: Cluster) -> Iterator[str]:
     troubles = [*one.stays_down, *one.left_behind]
     if one.refused:
         yield f"{case_title(one, cluster)}: {one.refused}"
-    for fate in troubles[:_MAX_TOLD]:
+    for fate in troubles[:_MAX_LISTED_VMS]:
         yield f"{case_title(one, cluster)}: {fate.why or cluster.vms[fate.vm].name + ' stays down.'}"
-    if len(troubles) > _MAX_TOLD:
-        yield f"{case_title(one, cluster)}: and {len(troubles) - _MAX_TOLD} more VMs. Use --json for all of them."
+    if len(troubles) > _MAX_LISTED_VMS:
+        yield f"{case_title(one, cluster)}: and {len(troubles) - _MAX_LISTED_VMS} more VMs. Use --json for all of them."

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from pathlib import Path
 
 import pytest
@@ -34,7 +35,7 @@ def test_a_plan_is_only_shown(lab: Path, capsys: pytest.CaptureFixture[str]) -> 
     assert cli.main(["balance", str(lab)]) == 0
     out = capsys.readouterr().out
     assert "4 migrations in" in out
-    assert "covered" in out
+    assert re.search(r"^NODE1 .* yes$", out, re.MULTILINE)
     assert lab.read_bytes() == before
 
 

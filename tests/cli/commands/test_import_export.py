@@ -79,7 +79,7 @@ def test_look_option_describes_the_export(folder: Path, capsys: pytest.CaptureFi
     assert (machine["name"], machine["networks"], machine["problems"]) == ("VM00", ["Clients"], [])
     (folder / "Virtual Hard Disks" / "data.vhd").unlink()
     assert run("import", folder, "--look") == 1
-    assert "  stops it   data.vhd of VM00 is missing. Copy its file back" in capsys.readouterr().out
+    assert "  error      data.vhd of VM00 is missing. Copy its file back" in capsys.readouterr().out
 
 
 def test_several_clones_are_imported_in_one_command(
@@ -117,7 +117,7 @@ def test_deleted_vm_is_restored(lab: Path, folder: Path, capsys: pytest.CaptureF
 def test_ovf_and_third_party_export_are_imported(lab: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     (tmp_path / "vm.ovf").write_text(ovf_text(), encoding="utf-8")
     assert run("import", tmp_path / "vm.ovf", lab, "--network", "bridged=", "--generalised") == 0
-    assert "doubtful   disk1.vmdk of Win_2008-R2 is missing." in capsys.readouterr().out
+    assert "warning    disk1.vmdk of Win_2008-R2 is missing." in capsys.readouterr().out
     hyper_v_export(tmp_path / "SQL01")
     assert run("import", tmp_path / "SQL01", lab, "--volume", "local") == 0
     names = {vm.name: vm for vm in cluster_of(lab).vms.values()}
