@@ -6,9 +6,10 @@ the same checks, so what the window disables is what the engine would refuse.
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections.abc import Callable, Hashable, Iterable
+from functools import wraps
 from operator import attrgetter
-from typing import Any
+from typing import Any, TypeVar, TypeVarTuple, cast
 
 from hvgui.cluster.records.balancing import AutoBalancer, LoadWatch, PowerCourse, Tips
 from hvgui.cluster.records.changes import Changes, ClusterRecord, Record
@@ -18,7 +19,7 @@ from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.quorum import HeartbeatSettings, QuorumSettings
 from hvgui.cluster.records.settings import Chaos, MaintenancePlan, MigrationSettings
 from hvgui.cluster.records.storage import DetachedDisk, DiskKey, DiskKind, Lun, San, StoragePath, VirtualDisk, Volume
-from hvgui.cluster.records.tasks import Operations, Task, TaskState
+from hvgui.cluster.records.tasks import Operations, Phase, Task, TaskKind, TaskState
 from hvgui.cluster.records.vms import Copies, VirtualMachine, memory_file_bytes, memory_file_lun
 from hvgui.cluster.releases.profiles import Profile
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, TaskId, VmId, VolumeId
@@ -64,6 +65,9 @@ _SETTINGS: dict[type, str] = {
 _Home = tuple[bool, int]
 """(True, a volume's ID) or (False, a LUN's ID)."""
 
+_Arguments = TypeVarTuple("_Arguments")
+_Result = TypeVar("_Result")
+
 
 class Cluster:
     """The records of a cluster by ID. Only its own methods change it, because they keep sums and indexes up to date."""
@@ -72,10 +76,12 @@ class Cluster:
         *ClusterRecord.__struct_fields__,
         "_assigned_on",
         "_changed",
+        "_coming_to",
         "_copies",
         "_enabled_now",
         "_ended_tasks",
         "_holding_on",
+        "_live_migrations_on",
         "_macs",
         "_on_storage",
         "_removed_disks",
@@ -86,7 +92,9 @@ class Cluster:
         "_tasks_on",
         "_vcpus_on",
         "_vms_on",
+        "_waiting_for_memory",
         "memory_changes",
+        "remembered",
     )
 
     name: str
@@ -135,6 +143,11 @@ class Cluster:
         self._holding_on: dict[NodeId, int] = {}
         self._vcpus_on: dict[NodeId, int] = {}
         self._tasks_on: dict[NodeId, dict[TaskId, None]] = {}
+        self._coming_to: dict[NodeId, int] = {}
+        self._live_migrations_on: dict[NodeId, int] = {}
+        self._waiting_for_memory: dict[TaskId, None] = {}
+        self.remembered: dict[Hashable, object] = {}
+        """The results of functions that are marked with `remembered`."""
         self.memory_changes = 0
         """Increases whenever `free_bytes` may have changed."""
         self._changed: dict[tuple[type, object], Record] = {}
@@ -194,6 +207,8 @@ class Cluster:
                 self.memory_changes += 1
             elif isinstance(record, Volume):
                 self.last_volume_id = max(self.last_volume_id, record.id)
+            if isinstance(record, Node | Network | Link):
+                self.remembered = {}
             getattr(self, _TABLES[kind])[key] = record
         self._changed[(kind, key)] = record
 
@@ -216,6 +231,7 @@ class Cluster:
     def remove_node(self, node: NodeId) -> None:
         """Remove a server without VMs, with its links and paths. Its ID isn't used again."""
         del self.nodes[node]
+        self.remembered = {}
         self.memory_changes += 1
         self._changed.pop((Node, node), None)
         for link in [key for key in self.links if key[0] == node]:
@@ -240,6 +256,7 @@ class Cluster:
     def end_task(self, task: TaskId) -> None:
         """Remove a finished task. A cluster only has tasks that are waiting or running."""
         self._count_task(self.tasks.pop(task), -1)
+        self._waiting_for_memory.pop(task, None)
         self._changed.pop((Task, task), None)
         self._ended_tasks.append(task)
 
@@ -281,9 +298,12 @@ class Cluster:
 
     def _put_vm(self, vm: VirtualMachine) -> None:
         before = self.vms.get(vm.id)
-        self.last_vm_id = max(self.last_vm_id, vm.id)
-        self._on_storage.count_vm(before, vm)
-        self._copies.count(before, vm)
+        if before is None:
+            self.last_vm_id = max(self.last_vm_id, vm.id)
+        if before is None or before.disks is not vm.disks or before.snapshots is not vm.snapshots:
+            self._on_storage.count_vm(before, vm)
+        if before is None or before.guest is not vm.guest or before.guid != vm.guid:
+            self._copies.count(before, vm)
         if before is None or before.adapters is not vm.adapters:
             self._count_macs(before, -1)
             self._count_macs(vm, +1)
@@ -316,23 +336,41 @@ class Cluster:
 
     def _put_task(self, task: Task) -> None:
         before = self.tasks.get(task.id)
-        if before is not None:
-            if (before.source, before.target, before.reserved_bytes) == (task.source, task.target, task.reserved_bytes):
-                self.tasks[task.id] = task
-                return
-            self._count_task(before, -1)
         self.tasks[task.id] = task
-        self._count_task(task, +1)
+        if task.phase is Phase.WAITING_FOR_MEMORY:
+            self._waiting_for_memory[task.id] = None
+        elif self._waiting_for_memory:
+            self._waiting_for_memory.pop(task.id, None)
+        if before is None:
+            self._count_task(task, +1)
+        elif before.source != task.source or before.target != task.target:
+            self._count_task(before, -1)
+            self._count_task(task, +1)
+        else:
+            if before.state is not task.state or before.kind is not task.kind:
+                self._count_live_migration(before, -1)
+                self._count_live_migration(task, +1)
+            if before.reserved_bytes != task.reserved_bytes:
+                self.memory_changes += 1
+                self._reserved_on[task.target] += task.reserved_bytes - before.reserved_bytes
 
     def _count_task(self, task: Task, sign: int) -> None:
         self.memory_changes += 1
         self._reserved_on[task.target] = self._reserved_on.get(task.target, 0) + sign * task.reserved_bytes
+        if task.source != task.target:
+            self._coming_to[task.target] = self._coming_to.get(task.target, 0) + sign
+        self._count_live_migration(task, sign)
         for node in {task.source, task.target}:
             on_node = self._tasks_on.setdefault(node, {})
             if sign > 0:
                 on_node[task.id] = None
             else:
                 on_node.pop(task.id, None)
+
+    def _count_live_migration(self, task: Task, sign: int) -> None:
+        if task.kind is TaskKind.LIVE_MIGRATION and task.state is TaskState.RUNNING:
+            for node in {task.source, task.target}:
+                self._live_migrations_on[node] = self._live_migrations_on.get(node, 0) + sign
 
     # Queries
 
@@ -355,11 +393,31 @@ class Cluster:
 
     def tasks_on(self, node: NodeId) -> tuple[Task, ...]:
         """Return the tasks from or to a node, waiting or running, oldest first."""
-        return tuple(self.tasks[task] for task in self._tasks_on.get(node, ()))
+        return tuple(map(self.tasks.__getitem__, self._tasks_on.get(node, ())))
 
     def running_tasks_on(self, node: NodeId) -> tuple[Task, ...]:
         """Return the running tasks from or to a node."""
         return tuple(task for task in self.tasks_on(node) if task.state is TaskState.RUNNING)
+
+    def vm_count_on(self, node: NodeId) -> int:
+        """Return how many VMs a node owns, in any state."""
+        return len(self._vms_on.get(node, ()))
+
+    def task_count_on(self, node: NodeId) -> int:
+        """Return the number of tasks from or to a node, waiting or running."""
+        return len(self._tasks_on.get(node, ()))
+
+    def coming_to(self, node: NodeId) -> int:
+        """Return how many VMs are on their way to a node from others, including those that wait for their turn."""
+        return self._coming_to.get(node, 0)
+
+    def live_migrations_on(self, node: NodeId) -> int:
+        """Return the number of running live migrations from or to a node."""
+        return self._live_migrations_on.get(node, 0)
+
+    def tasks_waiting_for_memory(self) -> tuple[Task, ...]:
+        """Return the tasks that wait until other VMs have released memory."""
+        return tuple(map(self.tasks.__getitem__, self._waiting_for_memory))
 
     def logical_processors_of(self, node: NodeId) -> int:
         """Return how many of the node's logical processors run VMs: a platform may accept more than it uses."""
@@ -422,6 +480,22 @@ class Cluster:
             if memory_bytes
             else disk_bytes
         )
+
+
+def remembered(calculate: Callable[[Cluster, *_Arguments], _Result]) -> Callable[[Cluster, *_Arguments], _Result]:
+    """Keep the results of a function until a node, a network or a link changes.
+
+    It must read nothing else of the cluster, and nobody may change what it returns.
+    """
+
+    @wraps(calculate)
+    def look_up(cluster: Cluster, *arguments: *_Arguments) -> _Result:
+        known, key = cluster.remembered, (calculate, arguments)
+        if key not in known:
+            known[key] = calculate(cluster, *arguments)
+        return cast("_Result", known[key])
+
+    return look_up
 
 
 class StorageIndex:

@@ -157,7 +157,8 @@ def starts_in_order(world: World) -> bool:
 def _settle(world: World) -> None:
     """Update the speeds of all data transfers at this moment."""
     while not world.flows.sharing.is_settled:
-        for row, rate in world.flows.settle(world.now_ns).items():
+        changed = world.flows.settle(world.now_ns)
+        for row, rate in changed.items() if world.streams else ():
             vm = stream_of(world.flows.owners[row])
             if vm is not None:
                 streams.rate_changed(world, vm, rate)

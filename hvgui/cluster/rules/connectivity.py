@@ -31,8 +31,8 @@ def is_alive(cluster: Cluster, node: NodeId) -> bool:
 
 def are_joined(cluster: Cluster, network: NetworkId, one: NodeId, other: NodeId) -> bool:
     """Return whether a network connects two nodes: both links are up, and they are in the same partition."""
-    ends = (cluster.links.get((one, network)), cluster.links.get((other, network)))
-    return all(_carries(link) for link in ends) and not cluster.networks[network].separates(one, other)
+    are_up = _carries(cluster.links.get((one, network))) and _carries(cluster.links.get((other, network)))
+    return are_up and not cluster.networks[network].separates(one, other)
 
 
 def can_communicate(cluster: Cluster, one: NodeId, other: NodeId) -> bool:

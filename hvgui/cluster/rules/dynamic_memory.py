@@ -97,5 +97,7 @@ def reclaimable_bytes(cluster: Cluster, node: NodeId) -> int:
 
 def promised_bytes(cluster: Cluster, node: NodeId, besides: Collection[VmId] = ()) -> int:
     """Return how much memory of a node is being released for waiting VMs, except for those given."""
-    waiting = (task for task in cluster.tasks_on(node) if task.phase is Phase.WAITING_FOR_MEMORY)
+    waiting = cluster.tasks_waiting_for_memory()
+    if not waiting:
+        return 0
     return sum(cluster.vms[task.vm].memory_bytes for task in waiting if task.target == node and task.vm not in besides)

@@ -7,7 +7,7 @@ from math import inf
 
 from msgspec.structs import replace
 
-from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.cluster import Cluster, remembered
 from hvgui.cluster.records.vm_settings import DeviceKind
 from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import MigrationTimings, Profile, Transport, capabilities
@@ -20,24 +20,22 @@ _PART_OF_PROCESSORS = 0.25
 def transport_of(cluster: Cluster, vm: VirtualMachine | None = None) -> Transport:
     """Return how live migrations carry memory on this cluster; that of a VM with a GPU partition is always
     compressed."""
-    if vm is not None and _has_partition(vm):
+    if vm is not None and vm.devices and _has_partition(vm):
         return Transport.COMPRESSION
     return cluster.migration.transport or cluster.profile.transport
 
 
 def migration_timings(cluster: Cluster, vm: VirtualMachine | None = None) -> MigrationTimings:
     """Return the times and sizes of a live migration with the transport that is set, or that the VM needs."""
-    return _timings(cluster.profile, transport_of(cluster, vm))
+    timings, transport = cluster.profile.timings, transport_of(cluster, vm)
+    return timings if transport is Transport.COMPRESSION else _uncompressed_over(timings, transport is Transport.SMB)
 
 
 @lru_cache(maxsize=64)
-def _timings(profile: Profile, transport: Transport) -> MigrationTimings:
-    timings = profile.timings
-    if transport is Transport.COMPRESSION:
-        return timings
+def _uncompressed_over(timings: MigrationTimings, is_smb: bool) -> MigrationTimings:
     plain = uncompressed(timings)
-    # The adapters copy the data themselves, so no processor limits a single stream.
-    return replace(plain, stream_bytes_per_second=0.0) if transport is Transport.SMB else plain
+    # Over SMB, the adapters copy the data themselves, so no processor limits a single stream.
+    return replace(plain, stream_bytes_per_second=0.0) if is_smb else plain
 
 
 def uncompressed(timings: MigrationTimings) -> MigrationTimings:
@@ -47,11 +45,22 @@ def uncompressed(timings: MigrationTimings) -> MigrationTimings:
 
 def smb_limit(cluster: Cluster, node: NodeId) -> float:
     """Return the total limit for a node's live migrations over SMB (bytes per second). Infinite: no limit is set."""
+    return _smb_limit_share(cluster) * _speed_of_all_links(cluster, node) if has_smb_limit(cluster) else inf
+
+
+def has_smb_limit(cluster: Cluster) -> bool:
+    """Return whether live migrations use SMB, and a limit is set for it."""
+    return bool(_smb_limit_share(cluster)) and transport_of(cluster) is Transport.SMB
+
+
+def _smb_limit_share(cluster: Cluster) -> float:
     asked = cluster.migration.smb_limit_share
-    share = cluster.profile.smb_limit_share if asked is None else asked
-    if not share or transport_of(cluster) is not Transport.SMB:
-        return inf
-    return share * sum(link.goodput_bytes_per_second for key, link in cluster.links.items() if key[0] == node)
+    return cluster.profile.smb_limit_share if asked is None else asked
+
+
+@remembered
+def _speed_of_all_links(cluster: Cluster, node: NodeId) -> float:
+    return sum(link.goodput_bytes_per_second for key, link in cluster.links.items() if key[0] == node)
 
 
 def cores_to_compress(cluster: Cluster, vm: VirtualMachine, idle: float, link_bytes_per_second: float) -> float:

@@ -26,7 +26,7 @@ from hvgui.engine.cluster_service import failover
 from hvgui.engine.cluster_service.failover import FailbackDue, check_failback_in
 from hvgui.engine.procedures import dispatch
 from hvgui.engine.procedures.failover import affinity
-from hvgui.engine.procedures.migration.queue import free_places
+from hvgui.requests.checks.migration_checks import free_places
 from hvgui.engine.state import operations, register
 from hvgui.engine.state.agenda import handles
 from hvgui.engine.state.in_progress import Return

@@ -33,7 +33,7 @@ _NOBODY: dict[int, int] = {}
 class Sharing:
     """Links and flows by number. A flow uses one or two links, and may have a maximum speed."""
 
-    __slots__ = ("_capped", "_changed", "_moved", "capacities", "caps", "levels", "links_of", "members", "rates")
+    __slots__ = ("_changed", "_moved", "capacities", "caps", "levels", "links_of", "members", "rates")
 
     def __init__(self, capacities: list[float]) -> None:
         self.capacities = capacities
@@ -47,8 +47,6 @@ class Sharing:
         self.links_of: dict[int, FlowLinks] = {}
         self.caps: dict[int, float] = {}
         self.rates: dict[int, float] = {}
-        self._capped: dict[int, int] = {}
-        """How many flows with a cap there are on a link."""
         self._changed: dict[int, None] = {}
         self._moved: dict[int, None] = {}
 
@@ -58,7 +56,7 @@ class Sharing:
         copy.capacities, copy.levels = self.capacities.copy(), self.levels.copy()
         copy.members = {link: flows.copy() for link, flows in self.members.items()}
         copy.links_of, copy.caps, copy.rates = self.links_of.copy(), self.caps.copy(), self.rates.copy()
-        copy._capped, copy._changed, copy._moved = self._capped.copy(), self._changed.copy(), self._moved.copy()
+        copy._changed, copy._moved = self._changed.copy(), self._moved.copy()
         return copy
 
     @property
@@ -91,7 +89,6 @@ class Sharing:
             moved[link]: {flow: moved[other] for flow, other in flows.items()} for link, flows in self.members.items()
         }
         self.links_of = {flow: tuple(moved[link] for link in links) for flow, links in self.links_of.items()}
-        self._capped = {moved[link]: count for link, count in self._capped.items() if link in moved}
         self._changed = {moved[link]: None for link in self._changed if link in moved}
 
     # Changing
@@ -102,7 +99,6 @@ class Sharing:
         for link in links:
             self.members.setdefault(link, {})[flow] = self._other(links, link)
             self._changed[link] = None
-        self._count_capped(links, int(cap < inf))
         self._moved[flow] = None
 
     def close(self, flow: int) -> None:
@@ -114,17 +110,14 @@ class Sharing:
             if not flows:
                 del self.members[link]
             self._changed[link] = None
-        self._count_capped(links, -int(self.caps.pop(flow) < inf))
-        del self.rates[flow]
+        del self.caps[flow], self.rates[flow]
         self._moved.pop(flow, None)
 
     def set_cap(self, flow: int, cap: float) -> None:
         """Change the maximum speed of a flow."""
-        before = self.caps[flow]
-        if before == cap:
+        if self.caps[flow] == cap:
             return
         self.caps[flow] = cap
-        self._count_capped(self.links_of[flow], int(cap < inf) - int(before < inf))
         self._moved[flow] = None
         for link in self.links_of[flow]:
             self._changed[link] = None
@@ -141,11 +134,6 @@ class Sharing:
             return len(self.capacities)
         return links[1] if links[0] == link else links[0]
 
-    def _count_capped(self, links: FlowLinks, by: int) -> None:
-        if by:
-            for link in links:
-                self._capped[link] = self._capped.get(link, 0) + by
-
     # Solving
 
     def settle(self) -> dict[int, float]:
@@ -157,7 +145,8 @@ class Sharing:
         for flow in self._moved:
             rate = caps[flow]
             for link in links_of[flow]:
-                rate = min(rate, levels[link])
+                if levels[link] < rate:
+                    rate = levels[link]
             if rate != rates[flow]:
                 rates[flow] = changed[flow] = rate
         self._changed, self._moved = {}, {}
@@ -166,48 +155,48 @@ class Sharing:
     def _ripple(self) -> bool:
         """Update only the flows that a change affects. Returns False if starting from the beginning is faster."""
         levels, members, caps, moved = self.levels, self.members, self.caps, self._moved
-        nowhere = len(self.capacities)
         waiting = [(levels[link], link) for link in self._changed]
         heapq.heapify(waiting)
-        queued = set(self._changed)
+        # The dummy link counts as queued, so that it's never poured.
+        queued = {*self._changed, len(self.capacities)}
         patience = 200 + 20 * len(members)
         while waiting:
             link = heapq.heappop(waiting)[1]
             queued.discard(link)
-            old, new = levels[link], self._poured(link)
+            flows = members.get(link, _NOBODY)
+            old, new = levels[link], self._poured(link, flows)
             if new == old or (old < inf and abs(new - old) <= SAME * old):
                 continue
             patience -= 1
             if patience < 0:
                 return False
             levels[link] = new
-            least = min(old, new)
-            # Flows with a lower limit elsewhere never reach this link's level, before or after the change.
-            for flow, other in members.get(link, _NOBODY).items():
-                if levels[other] > least and caps[flow] > least:
+            rises = new > old
+            least = old if rises else new
+            for flow, other in flows.items():
+                level = levels[other]
+                # Flows with a lower limit elsewhere never reach this link's level, before or after the change.
+                if level > least and caps[flow] > least:
                     moved[flow] = None
-                    if other != nowhere and other not in queued:
+                    # A link that isn't full doesn't fill up when one of its flows gets slower.
+                    if other not in queued and (rises or level < inf):
                         queued.add(other)
-                        heapq.heappush(waiting, (levels[other], other))
+                        heapq.heappush(waiting, (level, other))
         return True
 
-    def _poured(self, link: int) -> float:
+    def _poured(self, link: int, flows: dict[int, int]) -> float:
         """Return the speed that the link's flows get, given their other limits."""
-        flows = self.members.get(link)
-        if not flows:
-            return inf
-        levels = self.levels
-        if self._capped.get(link):
-            caps = self.caps
-            limits = sorted([min(levels[other], caps[flow]) for flow, other in flows.items()])
-        else:
-            limits = sorted([levels[other] for other in flows.values()])
-        left, count = self.capacities[link], len(limits)
+        levels, caps, limits = self.levels, self.caps, []
+        for flow, other in flows.items():
+            level, cap = levels[other], caps[flow]
+            limits.append(level if level < cap else cap)  # This is the innermost loop, and `min` takes twice as long.
+        limits.sort()
+        left, count = self.capacities[link], float(len(limits))
         for limit in limits:
             if limit * count >= left:
                 return left / count
             left -= limit
-            count -= 1
+            count -= 1.0
         return inf
 
     def _solve_afresh(self) -> None:

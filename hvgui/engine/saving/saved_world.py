@@ -164,7 +164,12 @@ def _record(world: World, cluster: ClusterRecord) -> _Columns:
             _Flow(row, flows.owners[row], links, None if sharing.caps[row] == np.inf else sharing.caps[row])
             for row, links in sharing.links_of.items()
         ],
-        flow_rows=(_bytes(flows.remaining), _bytes(flows.rate), _bytes(flows.since_ns), _bytes(flows.end_ns)),
+        flow_rows=(
+            _bytes(np.array(flows.remaining, dtype=np.float64)),
+            _bytes(np.array(flows.rate, dtype=np.float64)),
+            _bytes(np.array(flows.since_ns, dtype=np.int64)),
+            _bytes(flows.end_ns),
+        ),
         free_rows=flows.free_rows,
         levels=_bytes(np.array(sharing.levels)),
         unsettled=sharing.unsettled,
@@ -327,7 +332,7 @@ def _flows(cluster: Cluster, rows: LinkRows, record: _Columns) -> Flows:
         0 <= link < len(levels) - 1 for link in record.unsettled[0]
     ):
         raise ValueError("The saved state is damaged: a change refers to a flow or link that is missing.")
-    rates = {flow.row: float(flows.rate[flow.row]) for flow in record.flows}
+    rates = {flow.row: flows.rate[flow.row] for flow in record.flows}
     flows.sharing.restore(levels, rates, record.unsettled)
     shared = rows.shared_with_storage(cluster)
     for row, capacity in record.storage_capacities.items():

@@ -37,12 +37,13 @@ class Flows:
 
     def __init__(self, capacities: list[float]) -> None:
         self.sharing = Sharing(capacities)
-        self.remaining: NDArray[np.float64] = np.zeros(_FIRST_ROWS)
+        self.remaining = [0.0] * _FIRST_ROWS
         """Bytes still to carry at `since_ns`; inf while parked."""
-        self.rate: NDArray[np.float64] = np.zeros(_FIRST_ROWS)
-        self.since_ns: NDArray[np.int64] = np.zeros(_FIRST_ROWS, dtype=np.int64)
+        self.rate = [0.0] * _FIRST_ROWS
+        self.since_ns = [0] * _FIRST_ROWS
         """May be in the future, in which case the flow starts sending at that time."""
         self.end_ns: NDArray[np.int64] = np.full(_FIRST_ROWS, NEVER, dtype=np.int64)
+        """An array, because it's searched for the first end. The other columns are only used row by row."""
         self.owners: dict[int, int] = {}
         """What is notified when a flow ends: a task's ID, ~ID of the VM for a stream, or a number for redirected
         access.
@@ -76,7 +77,8 @@ class Flows:
         used: int,
     ) -> None:
         """Load saved flows."""
-        self.remaining, self.rate, self.since_ns, self.end_ns = remaining, rate, since_ns, end_ns
+        self.remaining, self.rate, self.since_ns = remaining.tolist(), rate.tolist(), since_ns.tolist()
+        self.end_ns = end_ns
         self._free, self._used, self._first = free, used, None
 
     # Opening and closing
@@ -100,9 +102,9 @@ class Flows:
         row = self._used
         self._used += 1
         if row == len(self.rate):
-            self.remaining = np.concatenate([self.remaining, np.zeros(row)])
-            self.rate = np.concatenate([self.rate, np.zeros(row)])
-            self.since_ns = np.concatenate([self.since_ns, np.zeros(row, dtype=np.int64)])
+            self.remaining += [0.0] * row
+            self.rate += [0.0] * row
+            self.since_ns += [0] * row
             self.end_ns = np.concatenate([self.end_ns, np.full(row, NEVER, dtype=np.int64)])
         return row
 
@@ -110,8 +112,8 @@ class Flows:
 
     def carry(self, row: int, size_bytes: float, from_ns: int) -> None:
         """Give a flow something to send."""
-        self.remaining[row], self.since_ns[row] = size_bytes, from_ns
-        self._set_end(row, _end(size_bytes, float(self.rate[row]), from_ns))
+        self.remaining[row], self.since_ns[row] = float(size_bytes), from_ns
+        self._set_end(row, _end(size_bytes, self.rate[row], from_ns))
 
     def park(self, row: int) -> None:
         """Let a flow keep its share of the links, with nothing to send."""
@@ -120,8 +122,8 @@ class Flows:
 
     def left_bytes(self, row: int, now_ns: int) -> float:
         """Return how much a flow still has to send."""
-        elapsed = max(0, now_ns - int(self.since_ns[row])) / NANOSECONDS
-        return max(0.0, float(self.remaining[row]) - float(self.rate[row]) * elapsed)
+        elapsed = max(0, now_ns - self.since_ns[row]) / NANOSECONDS
+        return max(0.0, self.remaining[row] - self.rate[row] * elapsed)
 
     def settle(self, now_ns: int) -> dict[int, float]:
         """Update the speeds if anything has changed, and return the flows with another speed."""
@@ -129,21 +131,20 @@ class Flows:
             return {}
         changed = self.sharing.settle()
         if changed:
-            self._move(list(changed), list(changed.values()), now_ns)
+            self._move(changed, now_ns)
         return changed
 
-    def _move(self, rows: list[int], rates: list[float], now_ns: int) -> None:
-        index = np.array(rows)
-        since, rate, left = self.since_ns[index], self.rate[index], self.remaining[index]
-        elapsed = np.maximum(now_ns - since, 0) / NANOSECONDS
-        left = np.maximum(left - rate * elapsed, 0.0)
-        since = np.maximum(since, now_ns)
-        rate = np.array(rates)
-        with np.errstate(divide="ignore", invalid="ignore"):
-            spans = np.ceil(left / rate * NANOSECONDS)
-        counts = spans < 2.0**62
-        ends = np.where(counts, since + np.where(counts, spans, 0.0).astype(np.int64), NEVER)
-        self.remaining[index], self.rate[index], self.since_ns[index], self.end_ns[index] = left, rate, since, ends
+    def _move(self, rates: dict[int, float], now_ns: int) -> None:
+        """Count what these flows have sent at their old speeds, and let them continue at the new ones."""
+        remaining, rate, since_ns, end_ns = self.remaining, self.rate, self.since_ns, self.end_ns
+        for row, new_rate in rates.items():
+            left, from_ns = remaining[row], since_ns[row]
+            if from_ns < now_ns:
+                left -= rate[row] * ((now_ns - from_ns) / NANOSECONDS)
+                remaining[row] = left = left if left > 0.0 else 0.0
+                since_ns[row] = from_ns = now_ns
+            rate[row] = new_rate
+            end_ns[row] = _end(left, new_rate, from_ns) if new_rate > 0.0 else NEVER
         self._first = None
 
     # Ending
@@ -151,8 +152,8 @@ class Flows:
     def next_end(self) -> tuple[int, int]:
         """Return when the next flow finishes, and its row. `NEVER`: none does."""
         if self._first is None:
-            row = int(self.end_ns[: self._used].argmin()) if self._used else 0
-            self._first = (int(self.end_ns[row]), row)
+            row = int(self.end_ns.argmin())
+            self._first = (self.end_ns.item(row), row)
         return self._first
 
     def _set_end(self, row: int, end_ns: int) -> None:
@@ -169,7 +170,7 @@ class Flows:
 def _end(size_bytes: float, rate: float, from_ns: int) -> int:
     if size_bytes <= 0.0:
         return from_ns
-    if rate <= 0.0 or size_bytes == inf:
+    if rate <= 0.0:
         return NEVER
     span = size_bytes / rate * NANOSECONDS
     return from_ns + math.ceil(span) if span < 2.0**62 else NEVER

@@ -69,9 +69,28 @@ def keep_vm(world: World, vm: VirtualMachine) -> None:
         is_new = before is None or before.owner != vm.owner or not before.state.holds_memory
         if is_new:
             _call_coordinators(world, vm)
-    _follow(world, vm)
+    if before is None or not _runs_alike(before, vm):
+        _follow(world, vm)
+    else:
+        if vm.memory.settings.dynamic and before.task != vm.task:
+            _follow_memory(world, vm)
+        _follow_stream(world, vm)
     if vm.guest.identity and vm.state is VmState.RUNNING and (before is None or before.state is not VmState.RUNNING):
         _tell_of_twins(world, vm)
+
+
+def _runs_alike(before: VirtualMachine, vm: VirtualMachine) -> bool:
+    """Return whether a VM's new record changes nothing in the tables of processors and memory, apart from its task."""
+    return (
+        before.state is vm.state
+        and before.owner == vm.owner
+        and before.assigned_bytes == vm.assigned_bytes
+        and before.vcpus == vm.vcpus
+        and before.memory is vm.memory
+        and before.scheduling is vm.scheduling
+        and before.guest is vm.guest
+        and before.load is vm.load
+    )
 
 
 def _call_coordinators(world: World, vm: VirtualMachine) -> None:
@@ -137,23 +156,35 @@ def halt(world: World, vm: VmId) -> None:
 
 def resume(world: World, vm: VirtualMachine) -> None:
     """Let the processors of a VM continue. Clients have no contact yet. `vm` is its new record."""
+    before, was_halted = world.cluster.vms[vm.id], vm.id in world.halted
     world.halted.pop(vm.id, None)
     keep_vm(world, vm)
+    if was_halted and _runs_alike(before, vm):
+        _follow(world, vm)
 
 
 def reach(world: World, vm: VmId) -> None:
     """Let clients access a VM again."""
     world.unreachable.pop(vm, None)
-    _follow(world, world.cluster.vms[vm])
+    _follow_stream(world, world.cluster.vms[vm])
 
 
 def _follow(world: World, vm: VirtualMachine) -> None:
-    took_part = bool(world.memory.parts[vm.id])
+    """Bring the tables of processors and memory, and the video stream, up to date with a VM."""
     world.guests.follow(vm, stands_still=vm.id in world.halted)
+    _follow_memory(world, vm)
+    _follow_stream(world, vm)
+
+
+def _follow_memory(world: World, vm: VirtualMachine) -> None:
+    took_part = bool(world.memory.parts[vm.id])
     world.memory.follow(world.cluster, vm, stands_still=vm.id in world.halted)
     if world.lost and not took_part and world.memory.parts[vm.id]:
         # From now on, it can release memory for a waiting VM.
         world.freed[vm.owner] = None
+
+
+def _follow_stream(world: World, vm: VirtualMachine) -> None:
     if vm.clients.video is not None or vm.id in world.streams:
         streams.follow(world, vm)
 
@@ -412,7 +443,7 @@ def _luns_of(world: World, vm: VirtualMachine) -> list[LunId]:
 def follow_memory_file(world: World, before: VirtualMachine | None, after: VirtualMachine | None) -> None:
     """Count the memory file of a VM whose record has changed. None: there was no such VM, or there is none anymore."""
     profile, vm = world.cluster.profile, after or before
-    if vm is None:
+    if vm is None or (before is not None and after is not None and _has_same_memory_file(before, after)):
         return
     old, was_on = (0, None) if before is None else (memory_file_bytes(profile, before), memory_file_volume(before))
     new, is_on = (0, None) if after is None else (memory_file_bytes(profile, after), memory_file_volume(after))
@@ -430,6 +461,16 @@ def follow_memory_file(world: World, before: VirtualMachine | None, after: Virtu
         counted += _count(world, is_on, new - counted, may_help=has_stopped)
     if counted != new:
         world.uncounted_bytes[vm.id] = new - counted
+
+
+def _has_same_memory_file(before: VirtualMachine, after: VirtualMachine) -> bool:
+    """Return whether nothing has changed that the size and place of a VM's memory file depend on."""
+    return (
+        before.state is after.state
+        and before.disks is after.disks
+        and before.automatic is after.automatic
+        and before.memory_bytes == after.memory_bytes
+    )
 
 
 def _count(world: World, volume_id: VolumeId | None, more_bytes: int, *, may_help: bool) -> int:

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 
-from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.cluster import Cluster, remembered
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.network import SLOW_LINK, Network, NetworkRole
 from hvgui.cluster.records.nodes import NodeState
@@ -95,7 +95,7 @@ def target_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[P
             )
         )
     limit = cluster.profile.limits.running_vms_per_node
-    if len(cluster.vms_on(to)) >= limit:
+    if cluster.vm_count_on(to) >= limit:
         running = sum(cluster.vms[other].state.holds_memory for other in cluster.vms_on(to))
         if running >= limit:
             found.append(
@@ -244,7 +244,8 @@ def network_order(cluster: Cluster, vm: VirtualMachine) -> tuple[Network, ...]:
     This is the VM's own order if it has one, or else the cluster's configured order, or else the default order.
     """
     order = vm.migration_networks or cluster.migration.networks
-    return tuple(cluster.networks[one] for one in order if one in cluster.networks) or usual_networks(cluster)
+    chosen = [cluster.networks[one] for one in order if one in cluster.networks] if order else ()
+    return tuple(chosen) or usual_networks(cluster)
 
 
 def usual_networks(cluster: Cluster) -> tuple[Network, ...]:
@@ -254,9 +255,14 @@ def usual_networks(cluster: Cluster) -> tuple[Network, ...]:
     redirected I/O of shared volumes) comes last. Networks without a role are never used. From 2012 on, the faster
     network comes first if the metrics are equal.
     """
+    return _in_usual_order(cluster, cluster.profile.features.prefers_faster_networks)
+
+
+@remembered
+def _in_usual_order(cluster: Cluster, prefers_faster: bool) -> tuple[Network, ...]:
     usable = [network for network in cluster.networks.values() if network.role is not NetworkRole.NONE]
     own = min(usable, key=lambda network: (network.metric, network.id), default=None)
-    speed = _speeds(cluster) if cluster.profile.features.prefers_faster_networks else {}
+    speed = _speeds(cluster) if prefers_faster else {}
     return tuple(
         sorted(
             usable,
@@ -296,12 +302,18 @@ def migration_network(
 
 def _who_refuses(cluster: Cluster, network: Network, nodes: Iterable[NodeId]) -> list[NodeId]:
     """Return the nodes that accept no live migrations on a network."""
-    accepted = {node: cluster.nodes[node].migration_networks for node in nodes}
-    return [node for node, networks in accepted.items() if networks is not None and network.id not in networks]
+    refusing = []
+    for node in nodes:
+        accepted = cluster.nodes[node].migration_networks
+        if accepted is not None and network.id not in accepted and node not in refusing:
+            refusing.append(node)
+    return refusing
 
 
 def _host_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, network: Network) -> Iterator[Problem]:
     """Warn if the hosts' own settings lead a live migration over the management network."""
+    if cluster.nodes[vm.owner].migration_networks is None and cluster.nodes[to].migration_networks is None:
+        return
     joined = (one for one in network_order(cluster, vm) if are_joined(cluster, one.id, vm.owner, to))
     preferred = next(joined, network)
     refusing = _who_refuses(cluster, preferred, (vm.owner, to))
@@ -329,7 +341,8 @@ def network_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, wanted: N
             Problem("no-network", f"{which} {ends}.", "Restore the link, or allow cluster communication on a network."),
         )
     found = tuple(_host_problems(cluster, vm, to, network)) if wanted is None else ()
-    slowest = min(cluster.links[(node, network.id)].bytes_per_second for node in (vm.owner, to))
+    links = cluster.links
+    slowest = min(links[(vm.owner, network.id)].bytes_per_second, links[(to, network.id)].bytes_per_second)
     if slowest >= SLOW_LINK:
         return found
     return (
@@ -376,13 +389,18 @@ def live_migration_limit(cluster: Cluster, node: NodeId) -> int:
     return own
 
 
+def free_places(cluster: Cluster, node: NodeId) -> int:
+    """Return how many more live migrations a node can run."""
+    return live_migration_limit(cluster, node) - cluster.live_migrations_on(node)
+
+
 def concurrency_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, *, may_queue: bool) -> tuple[Problem, ...]:
     """Check that neither node has reached its maximum of simultaneous live migrations."""
     found: list[Problem] = []
     for node in dict.fromkeys((vm.owner, to)):
-        busy = [task for task in cluster.running_tasks_on(node) if task.kind is TaskKind.LIVE_MIGRATION]
-        if len(busy) < live_migration_limit(cluster, node):
+        if free_places(cluster, node) > 0:
             continue
+        busy = [task for task in cluster.running_tasks_on(node) if task.kind is TaskKind.LIVE_MIGRATION]
         names = ", ".join(vm_name(cluster, task.vm) for task in busy[:3])
         message = f"{node_name(cluster, node)} already takes part in {_counted(len(busy))} ({names})."
         message = f"{message} {overridden_limit(cluster, node)}".rstrip()

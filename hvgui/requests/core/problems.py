@@ -42,7 +42,7 @@ def warning(code: str, message: str, remedy: str = "") -> Problem:
 
 def blockers(problems: tuple[Problem, ...]) -> tuple[Problem, ...]:
     """Return the problems that refuse the request."""
-    return tuple(problem for problem in problems if problem.severity is Severity.BLOCKER)
+    return tuple(problem for problem in problems if problem.severity is Severity.BLOCKER) if problems else ()
 
 
 def capitalized(text: str) -> str:

@@ -26,8 +26,9 @@ resumes at the source. Until then, the source keeps everything that it needs to 
 from __future__ import annotations
 
 import enum
+from collections.abc import Iterable
 from math import ceil, inf
-from typing import TYPE_CHECKING, cast
+from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
@@ -38,6 +39,7 @@ from hvgui.cluster.records.vms import VirtualMachine
 from hvgui.cluster.releases.profiles import Transport
 from hvgui.cluster.rules.live_migration import (
     cores_to_compress,
+    has_smb_limit,
     max_cores_to_compress,
     migration_timings,
     smb_limit,
@@ -231,13 +233,13 @@ def set_up(world: World, procedure: LiveMigration) -> None:
 
 def _turn_ns(world: World, procedure: LiveMigration, apart_ns: int) -> int:
     """Return when the source can begin with this VM, because it sets up only one at a time."""
-    others = (world.procedures.get(task.id) for task in world.cluster.running_tasks_on(procedure.source))
-    begun = [
-        one.ready_ns
-        for one in others
-        if isinstance(one, LiveMigration) and one.source == procedure.source and one.step is LiveStep.SETUP
-    ]
-    return max(begun, default=-apart_ns) + apart_ns
+    last_ns, setting_up = -apart_ns, Phase.SETUP
+    for task in world.cluster.tasks_on(procedure.source):
+        if task.phase is setting_up and task.source == procedure.source:
+            other = world.procedures.get(task.id)
+            if isinstance(other, LiveMigration) and other.step is LiveStep.SETUP:
+                last_ns = max(last_ns, other.ready_ns)
+    return last_ns + apart_ns
 
 
 def _join(world: World, procedure: LiveMigration) -> None:
@@ -517,16 +519,16 @@ def make_optional(world: World, task: TaskId | None) -> None:
 
 def path_seconds(world: World, procedure: LiveMigration) -> float:
     """Return the latency between source and target."""
-    ends = (procedure.source, procedure.target)
-    return sum(world.cluster.links[(node, procedure.network)].latency_seconds for node in ends)
+    links, network = world.cluster.links, procedure.network
+    return links[(procedure.source, network)].latency_seconds + links[(procedure.target, network)].latency_seconds
 
 
-def max_rate(world: World, procedure: LiveMigration) -> float:
+def max_rate(world: World, procedure: LiveMigration, smb_shares: dict[NodeId, float] | None = None) -> float:
     """Return the maximum speed at which the source can send.
 
     Data in transit is limited to what sockets and switches can buffer, and buffer space is freed by the acknowledgment
     a round trip later (window / round-trip time, as for any TCP connection). A single stream and compression are
-    limited by the processors, and SMB has a limit per node.
+    limited by the processors, and SMB has a limit per node. `smb_shares` keeps each node's share of it between calls.
     """
     vm = world.cluster.vms[procedure.vm]
     timings, round_trip = migration_timings(world.cluster, vm), 2.0 * path_seconds(world, procedure)
@@ -536,10 +538,13 @@ def max_rate(world: World, procedure: LiveMigration) -> float:
     cores = max_cores(world, procedure)
     if cores:
         rate = min(rate, cores * timings.compression_core_bytes_per_second / timings.idle_compression)
-    if transport_of(world.cluster, vm) is Transport.SMB:
+    if has_smb_limit(world.cluster) and _is_over_smb(world, procedure):
+        shares = {} if smb_shares is None else smb_shares
         for node in (procedure.source, procedure.target):
-            sharing = sum(_is_over_smb(world, one) for one in _copying(world, node))
-            rate = min(rate, smb_limit(world.cluster, node) / max(1, sharing))
+            if node not in shares:
+                sharing = sum(_is_over_smb(world, one) for one in _copying(world, node))
+                shares[node] = smb_limit(world.cluster, node) / max(1, sharing)
+            rate = min(rate, shares[node])
     return rate
 
 
@@ -554,25 +559,32 @@ def max_cores(world: World, procedure: LiveMigration) -> float:
 
 def busy_cores(world: World, procedure: LiveMigration, wire_bytes_per_second: float) -> float:
     """Return how many processors of the source compress memory at this speed."""
+    most = max_cores(world, procedure)
+    if not most:
+        return 0.0
     timings = migration_timings(world.cluster, world.cluster.vms[procedure.vm])
-    read = wire_bytes_per_second * timings.idle_compression
-    return min(read / timings.compression_core_bytes_per_second, max_cores(world, procedure))
+    return min(wire_bytes_per_second * timings.idle_compression / timings.compression_core_bytes_per_second, most)
 
 
-def pass_rate(world: World, procedure: LiveMigration) -> float:
+def pass_rate(world: World, procedure: LiveMigration, smb_shares: dict[NodeId, float] | None = None) -> float:
     """Return the maximum speed while memory is copied, which may be lower."""
-    return min(world.cluster.profile.timings.bandwidth_cap_bytes_per_second or inf, max_rate(world, procedure))
+    cap = world.cluster.profile.timings.bandwidth_cap_bytes_per_second or inf
+    return min(cap, max_rate(world, procedure, smb_shares))
 
 
 def share_limits(world: World, procedure: LiveMigration) -> None:
-    """Divide the node's bandwidth limit for SMB among its migrations again."""
-    if transport_of(world.cluster) is not Transport.SMB:
-        return
-    concerned = {one.task: one for node in (procedure.source, procedure.target) for one in _copying(world, node)}
+    """Divide the bandwidth limit for SMB of the migration's nodes among their migrations again."""
+    if has_smb_limit(world.cluster):
+        follow_smb_limit(world, (procedure.source, procedure.target))
+
+
+def follow_smb_limit(world: World, nodes: Iterable[NodeId]) -> None:
+    """Update the maximum speeds of the migrations from and to these nodes."""
+    concerned = {one.task: one for node in nodes for one in _copying(world, node)}
+    shares: dict[NodeId, float] = {}
     for _, one in sorted(concerned.items()):
-        if one.flow is not None:
-            rate = pass_rate(world, one) if one.blackout is None else max_rate(world, one)
-            world.flows.sharing.set_cap(one.flow, rate)
+        rate = pass_rate(world, one, shares) if one.blackout is None else max_rate(world, one, shares)
+        world.flows.sharing.set_cap(_flow(one), rate)
 
 
 def left(world: World, now: LiveMigration, before: LiveMigration) -> None:
@@ -593,9 +605,8 @@ def _is_over_smb(world: World, procedure: LiveMigration) -> bool:
 
 def _copying(world: World, node: NodeId) -> list[LiveMigration]:
     """Return the live migrations of a node that are sending data."""
-    tasks = (task.id for task in world.cluster.tasks_on(node) if task.kind is TaskKind.LIVE_MIGRATION)
-    found = [cast("LiveMigration", world.procedures[task]) for task in tasks if task in world.procedures]
-    return [one for one in found if one.flow is not None]
+    found = [world.procedures.get(task.id) for task in world.cluster.tasks_on(node)]
+    return [one for one in found if type(one) is LiveMigration and one.flow is not None]
 
 
 def succeed(world: World, procedure: LiveMigration) -> None:

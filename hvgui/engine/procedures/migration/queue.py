@@ -21,7 +21,7 @@ from hvgui.engine.state import streams
 from hvgui.requests.checks.host_rules import without_affinity_rules
 from hvgui.requests.checks.migration_checks import (
     alone_problems,
-    live_migration_limit,
+    free_places,
     memory_problems,
     migration_network,
     network_problems,
@@ -32,12 +32,6 @@ from hvgui.requests.core.problems import blockers
 
 if TYPE_CHECKING:
     from hvgui.engine.state.world import World
-
-
-def free_places(cluster: Cluster, node: NodeId) -> int:
-    """Return how many more live migrations a node can run."""
-    running = sum(task.kind is TaskKind.LIVE_MIGRATION for task in cluster.running_tasks_on(node))
-    return live_migration_limit(cluster, node) - running
 
 
 def start_waiting(world: World, nodes: Iterable[NodeId]) -> None:

@@ -1,4 +1,4 @@
-"""Changes the settings for migrations. They apply from the next one on."""
+"""Changes the settings for migrations. They apply from the next one on, and the limit for SMB at once."""
 
 from __future__ import annotations
 
@@ -7,6 +7,9 @@ from typing import TYPE_CHECKING
 import msgspec
 from msgspec.structs import replace
 
+from hvgui.cluster.releases.profiles import Transport
+from hvgui.cluster.rules.live_migration import transport_of
+from hvgui.engine.procedures.migration.live_migration import follow_smb_limit
 from hvgui.engine.procedures.migration.storage_migration import start_next
 from hvgui.engine.state.agenda import handles
 from hvgui.requests.migration.settings import SetMigrationSettings
@@ -23,6 +26,8 @@ def _set_migration(world: World, request: SetMigrationSettings) -> None:
         # The cluster's order applies. Orders that VMs have from 2008 R2, where each had its own, no longer count.
         for vm in [one for one in world.cluster.vms.values() if one.migration_networks]:
             world.cluster.put(replace(vm, migration_networks=()))
+    if request.smb_limit_share is not None and transport_of(world.cluster) is Transport.SMB:
+        follow_smb_limit(world, world.cluster.nodes)
     # Queued migrations may have a free slot now.
     world.freed = dict.fromkeys(world.cluster.nodes)
     for node in sorted(world.cluster.nodes):
