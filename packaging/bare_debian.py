@@ -1,4 +1,4 @@
-"""A Debian with nothing but its base system, in a chroot: built, shown what of this machine it may see, used, left.
+"""Builds a minimal Debian in a chroot, and mounts folders of this machine in it.
 
 For checks that need a machine with nothing installed yet. Needs root and debootstrap.
 """
@@ -19,8 +19,8 @@ def options(about: str | None) -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser(description=about, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--suite", default="bookworm")
     parser.add_argument("--mirror")
-    parser.add_argument("--folder", help="where the chroot is, or is built")
-    parser.add_argument("--keep", action="store_true", help="leave the chroot there for the next time")
+    parser.add_argument("--folder", help="the folder of the chroot")
+    parser.add_argument("--keep", action="store_true", help="keep the chroot for the next run")
     parser.add_argument("--bind", action="append", default=[], metavar="PATH")
     parser.add_argument("--set", action="append", default=[], metavar="NAME=VALUE")
     return parser
@@ -41,21 +41,21 @@ def mounted(root: Path, paths: list[Path]) -> Iterator[None]:
         for path in [Path("/proc"), Path("/dev"), *paths, Path("/etc/resolv.conf"), Path("/etc/hosts")]:
             if not path.exists():
                 continue
-            place = root / str(path).lstrip("/")
-            _make_room(place, like=path)
-            subprocess.run(["mount", "--rbind", str(path), str(place)], check=True)
-            done.append(place)
+            mount_point = root / str(path).lstrip("/")
+            _create_mount_point(mount_point, like=path)
+            subprocess.run(["mount", "--rbind", str(path), str(mount_point)], check=True)
+            done.append(mount_point)
             # Unmounting inside the chroot must not propagate to the host.
-            subprocess.run(["mount", "--make-rslave", str(place)], check=True)
+            subprocess.run(["mount", "--make-rslave", str(mount_point)], check=True)
         yield
     finally:
-        for place in reversed(done):
-            subprocess.run(["umount", "--lazy", str(place)], check=True)
+        for mount_point in reversed(done):
+            subprocess.run(["umount", "--lazy", str(mount_point)], check=True)
 
 
-def _make_room(place: Path, like: Path) -> None:
+def _create_mount_point(mount_point: Path, like: Path) -> None:
     if like.is_dir():
-        place.mkdir(parents=True, exist_ok=True)
+        mount_point.mkdir(parents=True, exist_ok=True)
     else:
-        place.parent.mkdir(parents=True, exist_ok=True)
-        place.touch()
+        mount_point.parent.mkdir(parents=True, exist_ok=True)
+        mount_point.touch()

@@ -1,10 +1,11 @@
-"""Set hvgui up on this machine and start it, or run all of its checks; needs nothing but Python 3.11.
+"""Set up hvgui on this machine and start it, or run all of its checks. Requires only Python 3.11.
 
-python3 packaging/bootstrap.py run [ARGUMENTS OF hvgui]      the window
-python3 packaging/bootstrap.py test [ARGUMENTS OF pytest]    every test, mypy, ruff and the import contracts
-python3 packaging/bootstrap.py prepare [run|test]            only what the other two need
+python3 packaging/bootstrap.py run [hvgui ARGUMENTS]          open the window
+python3 packaging/bootstrap.py test [pytest ARGUMENTS]        run all tests, mypy, ruff and the import contracts
+python3 packaging/bootstrap.py coverage [pytest ARGUMENTS]    run the tests and measure their coverage
+python3 packaging/bootstrap.py prepare [run|test]             only install what run or test needs
 
-Packages are installed in .venv at the top of the project, or in $HVGUI_VENV. On Debian and Ubuntu missing system
+Packages are installed in .venv in the project folder, or in $HVGUI_VENV. On Debian and Ubuntu missing system
 libraries are installed by apt. The exit code is 0 unless something failed.
 """
 
@@ -29,9 +30,9 @@ def main():  # type: () -> int
             + ". Install Python " + newest + ", and run this with '" + command + "'.\n"
         )  # fmt: skip
         return 2
-    from groundwork.commands import main as begin  # noqa: PLC0415  an old Python could not read it
+    from dev_setup.commands import main as run_command  # noqa: PLC0415  an old Python can't parse it
 
-    return begin(sys.argv[1:], __doc__)
+    return run_command(sys.argv[1:], __doc__)
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""Prove the README's two commands on a Debian that has python3 and nothing else. Needs root and debootstrap.
+"""Test the README's two commands on a minimal Debian with only python3. Needs root and debootstrap.
 
     python3 packaging/check_bare.py [--folder FOLDER] [--keep] [--bind PATH ...] [--set NAME=VALUE ...]
 
@@ -20,12 +20,12 @@ from pathlib import Path
 
 from bare_debian import PATH, build, mounted, options
 
-TOP = Path(__file__).resolve().parents[1]
-INSIDE = "/hvgui"
+ROOT = Path(__file__).resolve().parents[1]
+CHECKOUT_IN_CHROOT = "/hvgui"
 
 
 @dataclass(frozen=True)
-class Tried:
+class CommandResult:
     """The result of one command in the chroot."""
 
     command: str
@@ -36,47 +36,47 @@ class Tried:
 
 def main() -> int:
     """Build the chroot, run the commands and report. Returns 0 if every command succeeded."""
-    wanted = options(__doc__).parse_args()
+    arguments = options(__doc__).parse_args()
     signal.signal(signal.SIGTERM, lambda *_: sys.exit("stopped"))  # so that everything gets unmounted
-    root = Path(wanted.folder or tempfile.mkdtemp(prefix="hvgui-bare-", dir="/var/tmp"))
+    root = Path(arguments.folder or tempfile.mkdtemp(prefix="hvgui-bare-", dir="/var/tmp"))
     if not (root / "usr/bin/python3").exists():
-        build(root, wanted.suite, wanted.mirror)
+        build(root, arguments.suite, arguments.mirror)
     copy_checkout(root)
-    variables = [f"PATH={PATH}", "HOME=/root", "LANG=C.UTF-8", *wanted.set]
-    with mounted(root, [Path(path) for path in wanted.bind]):
-        tried = [attempt(root, verb, variables) for verb in ("run", "run", "test", "test")]
-    for one in tried:
+    variables = [f"PATH={PATH}", "HOME=/root", "LANG=C.UTF-8", *arguments.set]
+    with mounted(root, [Path(path) for path in arguments.bind]):
+        results = [run_in_chroot(root, verb, variables) for verb in ("run", "run", "test", "test")]
+    for one in results:
         print(f"{one.seconds:7.1f} s  exit {one.exit_code}  {one.command}: {one.last_line}")
-    if not wanted.keep:
+    if not arguments.keep:
         shutil.rmtree(root)
-    return 0 if all(one.exit_code == 0 for one in tried) else 1
+    return 0 if all(one.exit_code == 0 for one in results) else 1
 
 
 def copy_checkout(root: Path) -> None:
     """Copy the files that git tracks or would track, which excludes this machine's environments and caches."""
     listed = ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"]
-    names = subprocess.run(listed, cwd=TOP, check=True, capture_output=True).stdout.decode().split("\0")
-    target = root / INSIDE.lstrip("/")
+    names = subprocess.run(listed, cwd=ROOT, check=True, capture_output=True).stdout.decode().split("\0")
+    target = root / CHECKOUT_IN_CHROOT.lstrip("/")
     shutil.rmtree(target, ignore_errors=True)
     for name in names:
-        source = TOP / name
+        source = ROOT / name
         if name and source.is_file():
             (target / name).parent.mkdir(parents=True, exist_ok=True)
             shutil.copy2(source, target / name)
 
 
-def attempt(root: Path, verb: str, variables: list[str]) -> Tried:
+def run_in_chroot(root: Path, verb: str, variables: list[str]) -> CommandResult:
     """Run one of the two commands as root in the chroot, without input and without a display."""
     command = f"python3 packaging/bootstrap.py {verb}"
     print(f"\n##### {command}", flush=True)
-    inside = ["chroot", str(root), "env", "-i", *variables, "sh", "-c", f"cd {INSIDE} && {command} 2>&1"]
-    began = time.monotonic()
+    inside = ["chroot", str(root), "env", "-i", *variables, "sh", "-c", f"cd {CHECKOUT_IN_CHROOT} && {command} 2>&1"]
+    started = time.monotonic()
     last_line = ""
     with subprocess.Popen(inside, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True) as process:
         for line in process.stdout or ():
             sys.stdout.write(line)
             last_line = line.strip() or last_line
-    return Tried(command, process.returncode, time.monotonic() - began, last_line)
+    return CommandResult(command, process.returncode, time.monotonic() - started, last_line)
 
 
 if __name__ == "__main__":

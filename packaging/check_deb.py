@@ -1,6 +1,6 @@
-"""Prove the .deb on a Debian that has nothing but its base system. Needs root, debootstrap and a virtual screen.
+"""Test the .deb on a minimal Debian. Needs root, debootstrap and a virtual screen.
 
-    python3 packaging/check_deb.py PARCEL.deb [--folder FOLDER] [--keep] [--pictures FOLDER] [--bind PATH ...] ...
+    python3 packaging/check_deb.py PACKAGE.deb [--folder FOLDER] [--keep] [--pictures FOLDER] [--bind PATH ...] ...
 
 In a bare chroot, this installs the package with apt, runs its self-test as an ordinary user, opens its window on a
 virtual screen (Xvfb, openbox, xdotool, scrot), migrates a virtual machine from the menu, opens the resulting lab with
@@ -35,21 +35,21 @@ class CheckError(Exception):
 
 def main() -> int:
     """Run the checks in turn, and stop with a message at the first failure."""
-    wanted = _arguments()
-    root = Path(wanted.folder or tempfile.mkdtemp(prefix="hvgui-deb-", dir="/var/tmp"))
+    arguments = _arguments()
+    root = Path(arguments.folder or tempfile.mkdtemp(prefix="hvgui-deb-", dir="/var/tmp"))
     if not (root / "usr/bin/apt-get").exists():
-        build(root, wanted.suite, wanted.mirror, include="")
-    chroot = Chroot(root, wanted.set)
+        build(root, arguments.suite, arguments.mirror, include="")
+    chroot = Chroot(root, arguments.set)
     try:
-        with mounted(root, [X_SOCKETS, *(Path(path) for path in wanted.bind)]):
-            check(chroot, wanted.parcel, wanted.pictures)
+        with mounted(root, [X_SOCKETS, *(Path(path) for path in arguments.bind)]):
+            check(chroot, arguments.package, arguments.pictures)
     except (CheckError, ScreenError) as problem:
         print(f"FAILED: {problem}", file=sys.stderr)
         return 1
     finally:
-        if not wanted.keep:
+        if not arguments.keep:
             shutil.rmtree(root)
-    print("The .deb holds.")
+    print("The .deb passed all checks.")
     return 0
 
 
@@ -60,23 +60,25 @@ class Chroot:
         self.root = root
         self._variables = [f"PATH={PATH}", "LANG=C.UTF-8", "DEBIAN_FRONTEND=noninteractive", *variables]
 
-    def command(self, words: str, *, user: str = "root", display: str = "") -> list[str]:
+    def command(self, command_line: str, *, user: str = "root", display: str = "") -> list[str]:
         """Return the host command that runs a shell command line in the chroot."""
         home = f"HOME=/{_HOME}" if user == _USER else "HOME=/root"
         shown = [f"DISPLAY={display}"] if display else []
         inside = (
             ["chroot", f"--userspec={user}:{user}", str(self.root)] if user != "root" else ["chroot", str(self.root)]
         )
-        return [*inside, "env", "-i", *self._variables, home, *shown, "sh", "-c", f"cd / && {words}"]
+        return [*inside, "env", "-i", *self._variables, home, *shown, "sh", "-c", f"cd / && {command_line}"]
 
-    def run(self, words: str, *, user: str = "root") -> str:
+    def run(self, command_line: str, *, user: str = "root") -> str:
         """Run a command and return its output. Raises CheckError if it fails."""
-        ended = subprocess.run(
-            self.command(words, user=user), capture_output=True, text=True, check=False, stdin=subprocess.DEVNULL
+        result = subprocess.run(
+            self.command(command_line, user=user), capture_output=True, text=True, check=False, stdin=subprocess.DEVNULL
         )
-        if ended.returncode != 0:
-            raise CheckError(f"'{words}' ended with {ended.returncode}: {(ended.stderr or ended.stdout)[-800:]}")
-        return ended.stdout
+        if result.returncode != 0:
+            raise CheckError(
+                f"'{command_line}' exited with {result.returncode}: {(result.stderr or result.stdout)[-800:]}"
+            )
+        return result.stdout
 
     def files(self) -> set[str]:
         """Return all files in the chroot, except the package manager's own records."""
@@ -84,16 +86,16 @@ class Chroot:
         return {line for line in found.splitlines() if "__pycache__" not in line}
 
 
-def check(chroot: Chroot, parcel: Path, pictures: Path) -> None:
+def check(chroot: Chroot, package: Path, pictures: Path) -> None:
     """Run the whole check. Raises CheckError or ScreenError."""
     pictures.mkdir(parents=True, exist_ok=True)
     chroot.run(f"id {_USER} >/dev/null 2>&1 || useradd --create-home {_USER}")
     chroot.run("apt-get update && apt-get purge -y hvgui 2>/dev/null; apt-get autoremove -y --purge")
     shutil.rmtree(chroot.root / _HOME, ignore_errors=True)
     chroot.run(f"install -d -o {_USER} -g {_USER} /{_HOME}")
-    shutil.copyfile(parcel, chroot.root / "var/tmp" / parcel.name)
+    shutil.copyfile(package, chroot.root / "var/tmp" / package.name)
     _step("installing")
-    chroot.run(f"apt-get install -y ./var/tmp/{parcel.name}")
+    chroot.run(f"apt-get install -y ./var/tmp/{package.name}")
     installed = chroot.run("dpkg -L hvgui").splitlines()
     _step("as an ordinary user")
     print(chroot.run("hvgui --version", user=_USER), end="")
@@ -129,25 +131,25 @@ def _migrate_by_menu(chroot: Chroot, screen: Screen, pictures: Path) -> None:
         screen.settle()
         screen.picture(pictures / "3-forecast.png")
         screen.keys("Return")  # the default button
-        wanted = "live-migrate-succeeded"
-        screen.wait(_MIGRATION_SECONDS, lambda: wanted in _event_codes(chroot), f"the lab keeps no '{wanted}'")
+        code = "live-migrate-succeeded"
+        screen.wait(_MIGRATION_SECONDS, lambda: code in _event_codes(chroot), f"the lab has no event '{code}'")
         screen.settle()
         screen.picture(pictures / "4-migrated.png")
 
 
 def _open_by_menu_entry(chroot: Chroot, screen: Screen, pictures: Path) -> None:
-    _step("a lab by the menu entry's command")
+    _step("open a lab with the command of the menu entry")
     entry = (chroot.root / "usr/share/applications/hvgui.desktop").read_text(encoding="utf-8")
     line = next(line for line in entry.splitlines() if line.startswith("Exec="))
     lab = "/" + _lab(chroot).relative_to(chroot.root).as_posix()
-    words = line.removeprefix("Exec=").replace("%f", shlex.quote(lab))
-    with screen.program(chroot.command(f"exec {words}", user=_USER, display=screen.display)) as window:
+    command_line = line.removeprefix("Exec=").replace("%f", shlex.quote(lab))
+    with screen.program(chroot.command(f"exec {command_line}", user=_USER, display=screen.display)) as window:
         window.wait_for_title("article-lab")
         screen.settle()
         screen.picture(pictures / "5-opened.png")
     kinds = chroot.root / "usr/share/applications/mimeinfo.cache"
     if kinds.exists() and "application/x-hvgui-lab=hvgui.desktop" not in kinds.read_text(encoding="utf-8"):
-        raise CheckError("the desktop does not know that hvgui opens .hvlab files.")
+        raise CheckError(".hvlab files aren't associated with hvgui.")
 
 
 def _look_for_leftovers(chroot: Chroot, installed: list[str]) -> None:
@@ -155,13 +157,13 @@ def _look_for_leftovers(chroot: Chroot, installed: list[str]) -> None:
     left = [path for path in ours if (chroot.root / path.lstrip("/")).exists()]
     named = [path for path in chroot.files() if "hvgui" in path and not path.startswith(_HOME)]
     if left or named:
-        raise CheckError(f"after its removal there still are {', '.join([*left, *named])}")
+        raise CheckError(f"these files were left after uninstalling: {', '.join([*left, *named])}")
 
 
 def _lab(chroot: Chroot) -> Path:
     labs = sorted((chroot.root / _HOME / ".local/share/hvgui/labs").glob("*.hvlab"))
     if not labs:
-        raise CheckError("the window has kept no lab in ~/.local/share/hvgui/labs.")
+        raise CheckError("the window didn't save a lab in ~/.local/share/hvgui/labs.")
     return labs[-1]
 
 
@@ -177,7 +179,7 @@ def _step(what: str) -> None:
 
 def _arguments() -> argparse.Namespace:
     parser = options(__doc__)
-    parser.add_argument("parcel", type=Path, metavar="PARCEL.deb")
+    parser.add_argument("package", type=Path, metavar="PACKAGE.deb")
     parser.add_argument("--pictures", type=Path, default=Path("build/check-deb"), help="where the screenshots go")
     return parser.parse_args()
 

@@ -1,6 +1,6 @@
 """Check the Windows build under Wine, on Debian 12 for x86_64. Run it with the project's Python.
 
-    packaging/check_windows.py              the tests, of the stories those of the four main dialogs; then freeze,
+    packaging/check_windows.py              the tests (GUI stories only for the four main dialogs), then freeze,
                                             install, migrate, export, import and uninstall
     packaging/check_windows.py --short      the smoke test, lab files, export and import
     packaging/check_windows.py --tests ...  only pytest, with these arguments
@@ -24,12 +24,12 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
-from groundwork.telling import TOP, SetupError, heading, say
-from shipping import project, windows_installer
-from wine import ExitCodeError, Wine, why_not
+from dev_setup.console import ROOT, SetupError, print_heading, print_status
+from installers import project, windows_installer
+from wine import ExitCodeError, Wine, unavailable_reason
 
 Parts = dict[str, Callable[[], str | None]]
-"""Checks by their names. Each returns details for the summary, if it has any, or raises SetupError."""
+"""Checks by name. Each returns details for the summary, if it has any, or raises SetupError."""
 
 SHORT_TESTS = (
     "tests/lab/file/test_lab_file.py",
@@ -44,7 +44,7 @@ DIALOG_STORIES = (
 )
 """The other stories would double the time."""
 _LONG_SECONDS = 4 * 3_600
-"""For the tests and for freezing. Limits only end what hangs: a busy machine must not reach them."""
+"""For the tests and for freezing. The limits only stop hangs, so they allow for a busy machine."""
 _WAIT_SECONDS = 900
 _TESTS_FAILED = 1
 """Exit code of pytest."""
@@ -70,13 +70,13 @@ request = [
 def main() -> int:
     """Run the checks in turn and return the exit code."""
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--folder", type=Path, default=TOP / "build" / "wine", help="where Wine's files are kept")
+    parser.add_argument("--folder", type=Path, default=ROOT / "build" / "wine", help="where Wine's files are kept")
     part = parser.add_mutually_exclusive_group()
     part.add_argument("--short", action="store_true")
     part.add_argument("--installer", action="store_true")
     part.add_argument("--tests", nargs=argparse.REMAINDER)
-    wanted = parser.parse_args()
-    wine, reason = Wine(wanted.folder.absolute()), why_not()
+    options = parser.parse_args()
+    wine, reason = Wine(options.folder.absolute()), unavailable_reason()
     try:
         if reason:
             raise SetupError(reason)
@@ -84,19 +84,19 @@ def main() -> int:
     except SetupError as problem:
         print(f"The Windows build can't be checked here: {problem}", file=sys.stderr)
         return 2
-    return 0 if run_parts(_parts(wine, wanted), wine.stop) else 1
+    return 0 if run_parts(_parts(wine, options), wine.stop) else 1
 
 
-def _parts(wine: Wine, wanted: argparse.Namespace) -> Parts:
-    if wanted.tests is not None:
-        return {"Tests": lambda: run_tests(wine, *wanted.tests)}
+def _parts(wine: Wine, options: argparse.Namespace) -> Parts:
+    if options.tests is not None:
+        return {"Tests": lambda: run_tests(wine, *options.tests)}
     from_source: Parts = {
         "Migrate, export and import from the source": lambda: use(wine, _SOURCE),
         "Labs between Windows and Linux": lambda: exchange_labs(wine),
-        "Tests": lambda: run_tests(wine, *(SHORT_TESTS if wanted.short else other_stories_ignored())),
+        "Tests": lambda: run_tests(wine, *(SHORT_TESTS if options.short else other_stories_ignored())),
     }
     installed: Parts = {"Freeze, install, use, upgrade and uninstall": lambda: check_installer(wine)}
-    return ({} if wanted.installer else from_source) | ({} if wanted.short else installed)
+    return ({} if options.installer else from_source) | ({} if options.short else installed)
 
 
 def run_parts(parts: Parts, clean_up: Callable[[], None]) -> bool:
@@ -112,8 +112,8 @@ def run_parts(parts: Parts, clean_up: Callable[[], None]) -> bool:
             clean_up()
         lines.append(f"{name}: {verdict} in {(time.monotonic() - began) / 60:.1f} min")
         lines += [f"    {line}" for line in details.splitlines()]
-    heading("Summary")
-    say("\n".join((*lines, f"The Windows build {'passed' if has_passed else 'FAILED'} under Wine.")))
+    print_heading("Summary")
+    print_status("\n".join((*lines, f"The Windows build {'passed' if has_passed else 'FAILED'} under Wine.")))
     return has_passed
 
 
@@ -123,13 +123,13 @@ def run_tests(wine: Wine, *arguments: str) -> str:
     A process takes several times longer to start under Wine, so on a busy machine a test may give up waiting for one.
     If that is all that went wrong, those tests get a second try, one at a time, and the summary names them.
     """
-    heading("Tests under Wine")
+    print_heading("Tests under Wine")
     code, report = _pytest(wine, "tests.xml", "-n", "2", "--dist", "loadfile", "--durations=15", *arguments)
     summary = report.summary()
     if code == _TESTS_FAILED and report.has_only_timeouts:
-        heading("Tests that ran out of time, once more")
+        print_heading("Retrying the tests that timed out")
         code, again = _pytest(wine, "again.xml", *report.failed)
-        summary += f"\nSecond try of those that ran out of time: {again.summary()}"
+        summary += f"\nRetry of the tests that timed out: {again.summary()}"
     if code != 0:
         raise SetupError(f"{summary}\npytest ended with {code}.")
     return summary
@@ -185,13 +185,13 @@ def _test_id(dotted: str, name: str) -> str:
 
 def other_stories_ignored() -> list[str]:
     """Return the options of pytest that leave out all stories but those of the four main dialogs."""
-    stories = sorted(path.relative_to(TOP).as_posix() for path in (TOP / "tests" / "stories").rglob("test_*.py"))
+    stories = sorted(path.relative_to(ROOT).as_posix() for path in (ROOT / "tests" / "stories").rglob("test_*.py"))
     return [f"--ignore={story}" for story in stories if story not in DIALOG_STORIES]
 
 
 def use(wine: Wine, program: tuple[str, ...]) -> None:
     """Migrate a VM in the window, then export one and import it with a new ID on the command line."""
-    heading(f"Migrate, export and import with {' '.join(program)}")
+    print_heading(f"Migrate, export and import with {' '.join(program)}")
     folder = _empty(wine.drive / "my labs")
     wine.run(*program, "--smoke", folder=folder, shown=True)
     _on_linux("-c", "import sys, hvgui; hvgui.Lab.sample('article-lab').save(sys.argv[1])", str(folder / "lab.hvlab"))
@@ -199,7 +199,7 @@ def use(wine: Wine, program: tuple[str, ...]) -> None:
     wine.run(*program, "export", "lab.hvlab", "FS01", "--into", ".", folder=folder, shown=True)
     files = [path.stat() for path in (folder / "FS01").rglob("*")]
     shown_bytes, taken_bytes = sum(one.st_size for one in files), sum(one.st_blocks * 512 for one in files)
-    say(f"The export takes {taken_bytes / 2**20:.0f} MB on the drive.")
+    print_status(f"The export takes {taken_bytes / 2**20:.0f} MB on the drive.")
     _expect(taken_bytes < shown_bytes / 100, "the exported disks aren't sparse.")
     wine.run(*program, "import", "FS01", "lab.hvlab", "--name", "FS02", folder=folder, shown=True)
     _on_linux("-m", "hvgui", "verify", str(folder / "lab.hvlab"))
@@ -208,7 +208,7 @@ def use(wine: Wine, program: tuple[str, ...]) -> None:
 
 def exchange_labs(wine: Wine) -> None:
     """Check that a lab from either system replays on the other one, bit for bit."""
-    heading("Labs between Windows and Linux")
+    print_heading("Labs between Windows and Linux")
     folder = _empty(wine.drive / "exchanged")
     (folder / "hour.toml").write_text(_SCENARIO, encoding="utf-8")
     wine.run(*_SOURCE, "rehearse", "hour.toml", "--lab", "windows.hvlab", folder=folder)
@@ -219,20 +219,20 @@ def exchange_labs(wine: Wine) -> None:
 
 def check_installer(wine: Wine) -> None:
     """Freeze the program, and follow it from its installation to its removal."""
-    heading("Freezing")
+    print_heading("Freezing")
     wine.run("python", "packaging/build.py", "frozen", folder=wine.project, seconds=_LONG_SECONDS, shown=True)
     build, place = wine.project / "build", wine.drive / "Program folder" / "hvgui"
     # This Wine can't run the usual 32-bit installer.
-    setup = windows_installer.compiled(
+    setup = windows_installer.compile_installer(
         build / "frozen" / "hvgui", build / "icons", wine.drive / "hvgui-setup.exe", "-XTarget amd64-unicode"
     )
-    say(f"The installer has {setup.stat().st_size / 1e6:.0f} MB.")
+    print_status(f"The installer has {setup.stat().st_size / 1e6:.0f} MB.")
     shutil.rmtree(place, ignore_errors=True)
     # NSIS takes the rest of the command line as the folder, without quotes.
     install = (r"C:\hvgui-setup.exe", "/S", *f"/D={_INSTALLED}".split())
     uninstall = (rf"{_INSTALLED}\uninstall.exe", "/S")
-    heading("Installing")
-    with _pretending(wine, "win81"):
+    print_heading("Installing")
+    with _windows_version(wine, "win81"):
         wine.run(*install, codes=(_TOO_OLD,))
     wine.run(*install)
     _expect(wine.registry(_UNINSTALL_KEY, "DisplayVersion") == project.version(), "it isn't listed as installed.")
@@ -240,7 +240,7 @@ def check_installer(wine: Wine) -> None:
     _expect(opener == rf'"{_INSTALLED}\hvgui.exe" "%1"', f"labs are opened with '{opener}'.")
     _expect(any(wine.drive.glob("users/*/**/Programs/hvgui/hvgui.lnk")), "it isn't in the Start menu.")
     use(wine, _CONSOLE)
-    heading("Upgrading and uninstalling, with and without a running program")
+    print_heading("Upgrading and uninstalling, with and without a running program")
     files = set(place.rglob("*"))
     for name in ("hvgui.exe", "hvgui-console.exe"):
         with _running(wine, rf"{_INSTALLED}\{name}"):
@@ -260,7 +260,7 @@ def check_installer(wine: Wine) -> None:
 
 
 @contextmanager
-def _pretending(wine: Wine, version: str) -> Iterator[None]:
+def _windows_version(wine: Wine, version: str) -> Iterator[None]:
     wine.run("winecfg", "-v", version)
     try:
         yield
@@ -281,7 +281,7 @@ def _running(wine: Wine, program: str) -> Iterator[None]:
 
 
 def _on_linux(*arguments: str) -> None:
-    ended = subprocess.run([sys.executable, *arguments], cwd=TOP, capture_output=True, text=True, check=False)
+    ended = subprocess.run([sys.executable, *arguments], cwd=ROOT, capture_output=True, text=True, check=False)
     if ended.returncode != 0:
         raise SetupError(f"'python {' '.join(arguments)}' failed on Linux: {(ended.stdout + ended.stderr)[-600:]}")
 

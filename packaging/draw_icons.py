@@ -1,4 +1,4 @@
-"""Draw the program's and the lab file's icon in every size that a system asks for: PNG, ICO and ICNS.
+"""Draw the icons of the program and of lab files in all sizes and formats: PNG, ICO and ICNS.
 
     PYTHON packaging/draw_icons.py FOLDER        with a Python that has PySide6; packaging/build.py calls it
 
@@ -13,10 +13,10 @@ from pathlib import Path
 
 os.environ.setdefault("QT_QPA_PLATFORM", "offscreen")
 
+from installers.icon_formats import icns, ico
 from PySide6.QtCore import QBuffer, QByteArray, QIODevice, QRectF
 from PySide6.QtGui import QGuiApplication, QImage, QPainter
 from PySide6.QtSvg import QSvgRenderer
-from shipping.picture_files import icns, ico
 
 SIZES = (16, 22, 24, 32, 48, 64, 128, 256, 512)
 """The sizes from the icon theme specification that desktops use, in pixels."""

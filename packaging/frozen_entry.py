@@ -1,4 +1,4 @@
-"""Where the frozen program begins: the same door as `python -m hvgui`, for a program that brings its Python along."""
+"""The entry point of the frozen program, equivalent to `python -m hvgui`."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ def _run_without_console(main: Callable[[], int]) -> int:
 
 
 if __name__ == "__main__":
-    # A forecast process runs this same program, and never gets past this line.
+    # Worker processes run this same program, and never get past this line.
     multiprocessing.freeze_support()
     from hvgui.cli import main
 

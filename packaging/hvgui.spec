@@ -1,5 +1,5 @@
-# PyInstaller's recipe for hvgui, the same for Linux, Windows and macOS. packaging/build.py runs it; what goes in and
-# what stays out is decided in packaging/shipping/contents.py, where tests can ask.
+# PyInstaller's spec for Linux, Windows and macOS, run by packaging/build.py. The rules for what is included
+# are in packaging/installers/contents.py, where they can be tested.
 import os
 import sys
 from pathlib import Path
@@ -8,18 +8,18 @@ sys.path.insert(0, SPECPATH)
 
 from PyInstaller.utils.hooks import copy_metadata
 
-from shipping import contents, licences, mac_plist
+from installers import contents, licences, mac_plist
 
-TOP = Path(SPECPATH).parent
+ROOT = Path(SPECPATH).parent
 ICONS = Path(os.environ["HVGUI_ICONS"])  # drawn by build.py: hvgui.ico, hvgui.icns
 VERSION = os.environ["HVGUI_VERSION"]
 
 analysis = Analysis(
     [os.path.join(SPECPATH, "frozen_entry.py")],
-    pathex=[str(TOP)],
+    pathex=[str(ROOT)],
     datas=[
-        (str(TOP / "resources"), "hvgui/resources"),
-        # So that Help, About hvgui can tell the versions of what is bundled.
+        (str(ROOT / "resources"), "hvgui/resources"),
+        # So that Help, About hvgui can show the versions of the bundled packages.
         *(data for part in licences.parts() if part.package for data in copy_metadata(part.package)),
     ],
     hiddenimports=[*contents.HIDDEN_IMPORTS, *contents.own_modules()],
@@ -27,8 +27,8 @@ analysis = Analysis(
     excludes=list(contents.EXCLUDED_MODULES),
     optimize=0,  # docstrings are used: pydoc of the scenario, numpy's own
 )
-analysis.binaries = [one for one in analysis.binaries if contents.is_wanted(one[0], one[1], sys.platform)]
-analysis.datas = [one for one in analysis.datas if contents.is_wanted(one[0], one[1], sys.platform)]
+analysis.binaries = [one for one in analysis.binaries if contents.is_included(one[0], one[1], sys.platform)]
+analysis.datas = [one for one in analysis.datas if contents.is_included(one[0], one[1], sys.platform)]
 pure = PYZ(analysis.pure)
 
 
@@ -47,7 +47,7 @@ def program(name, console):
 
 programs = [program("hvgui", console=sys.platform == "linux")]
 if sys.platform == "win32":
-    # A window program has no terminal to write to; the commands without a window need one that does.
+    # A windowed program can't write to the terminal, so the commands need a console program.
     programs.append(program("hvgui-console", console=True))
 collected = COLLECT(*programs, analysis.binaries, analysis.datas, strip=False, upx=False, name="hvgui")
 if sys.platform == "darwin":

@@ -19,7 +19,7 @@ from PIL import Image
 from PySide6.QtCore import QPoint, QPointF, Qt
 from PySide6.QtGui import QDragEnterEvent, QDragMoveEvent, QDropEvent, QImage
 from PySide6.QtWidgets import QApplication
-from take_guide_pictures import Stage, run
+from take_guide_pictures import Scene, run
 
 from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.gui.tables.tree_model import vms_as_mime
@@ -33,7 +33,7 @@ _UNCHANGED = 255
 """The transparent entry of the palette, for pixels that are unchanged from the previous frame."""
 
 
-class Recording(Stage):
+class OverviewScene(Scene):
     """Plays the scene in the real window, and keeps each frame with its time."""
 
     def play(self) -> None:
@@ -50,22 +50,22 @@ class Recording(Stage):
         cards = panes.details.overview.cards
         vm = next(one.id for one in bridge.cluster.vms.values() if one.name == _VM)
         node = next(one.id for one in bridge.cluster.nodes.values() if one.name == _TARGET)
-        self._film_for(0.7)
+        self._record_for(0.7)
         cards.select((vm_ref(vm),))
-        self._film_for(0.5)
+        self._record_for(0.5)
         target = cards.placed.rect_of(node_ref(node))
         assert target is not None  # noqa: S101  every node has a card
         data, place = vms_as_mime((vm,)), target.center().toPoint()
         held = (Qt.DropAction.MoveAction, data, Qt.MouseButton.LeftButton, Qt.KeyboardModifier.NoModifier)
         QApplication.sendEvent(cards, QDragEnterEvent(QPoint(place), *held))
         QApplication.sendEvent(cards, QDragMoveEvent(place, *held))
-        self._rest(3000)  # for the forecasts of the nodes
-        self._film_for(2.5)
+        self._settle(3000)  # for the forecasts of the nodes
+        self._record_for(2.5)
         QApplication.sendEvent(cards, QDropEvent(QPointF(place), *held))
-        self._film_until(lambda: any(route.migration.copied_share > 0.55 for route in cards.routes))
+        self._record_until(lambda: any(route.migration.copied_share > 0.55 for route in cards.routes))
         still = self._frames[-1][1]
-        self._film_until(lambda: bridge.cluster.vms[vm].owner == node)
-        self._film_for(2.0)
+        self._record_until(lambda: bridge.cluster.vms[vm].owner == node)
+        self._record_for(2.0)
         path = self._into / "overview.png"
         write_animation(still, self._frames, path)
         size = path.stat().st_size
@@ -73,18 +73,18 @@ class Recording(Stage):
         if size >= _MOST_BYTES:
             raise SystemExit(f"{path.name} is too large: it must be under {_MOST_BYTES:,} bytes.")
 
-    def _film_for(self, seconds: float) -> None:
+    def _record_for(self, seconds: float) -> None:
         end = time.monotonic() + seconds * _FASTER
-        self._film_until(lambda: time.monotonic() >= end)
+        self._record_until(lambda: time.monotonic() >= end)
 
-    def _film_until(self, come: Callable[[], bool]) -> None:
-        def has_come() -> bool:
+    def _record_until(self, condition: Callable[[], bool]) -> None:
+        def is_ready() -> bool:
             now = time.monotonic()
             if not self._frames or now - self._frames[-1][0] >= _FRAME_SECONDS:
                 self._frames.append((now, self._app.window.grab().toImage()))
-            return come()
+            return condition()
 
-        self._wait(has_come)
+        self._wait(is_ready)
 
 
 def write_animation(still: QImage, frames: list[tuple[float, QImage]], path: Path) -> None:
@@ -135,4 +135,4 @@ def _picture(image: QImage) -> Image.Image:
 
 
 if __name__ == "__main__":
-    sys.exit(run(Recording, __doc__))
+    sys.exit(run(OverviewScene, __doc__))

@@ -1,4 +1,4 @@
-"""Take the pictures of the user guide anew, from the program as it is, so that they stay true.
+"""Retake the screenshots of the user guide from the current program.
 
     PYTHON packaging/take_guide_pictures.py [--into FOLDER]        with a Python that has hvgui; needs no screen
 
@@ -37,17 +37,17 @@ from hvgui.gui.shell.application import Application, prepare
 from hvgui.gui.shell.panes.lab_panes import LabPanes
 from hvgui.lab.running.session import Session
 
-TOP = Path(__file__).resolve().parents[1]
+ROOT = Path(__file__).resolve().parents[1]
 PICTURES = ("welcome", "window", "migrating", "result", "memory", "add-disk", "import", "plan")
 _WINDOW = (1180, 740)
 _PATIENCE_MS = 120_000
 _VM = VmId(0)
 
 
-def run(stage: type[Stage], description: str | None) -> int:
+def run(scene: type[Scene], description: str | None) -> int:
     """Play a scene in an offscreen window with separate settings."""
     parser = argparse.ArgumentParser(description=description, formatter_class=argparse.RawDescriptionHelpFormatter)
-    parser.add_argument("--into", type=Path, default=TOP / "resources" / "guide" / "images")
+    parser.add_argument("--into", type=Path, default=ROOT / "resources" / "guide" / "images")
     into: Path = parser.parse_args().into
     draw_off_screen()
     into.mkdir(parents=True, exist_ok=True)
@@ -59,7 +59,7 @@ def run(stage: type[Stage], description: str | None) -> int:
         app.theme.apply("light")
         app.window.resize(*_WINDOW)
         try:
-            stage(app, into, Path(folder)).play()
+            scene(app, into, Path(folder)).play()
         finally:
             app.window.close()
             app.close()
@@ -71,7 +71,7 @@ def _has_reached(dialog: DynamicMemoryDialog, seconds: float) -> bool:
     return dialog.now_seconds >= seconds
 
 
-class Stage:
+class Scene:
     """The running program, with helpers that wait for it."""
 
     def __init__(self, app: Application, into: Path, folder: Path) -> None:
@@ -95,25 +95,25 @@ class Stage:
         assert window.panes is not None and self._app.bridge is not None  # noqa: S101  just waited for
         return window.panes, self._app.bridge
 
-    def _wait(self, come: Callable[[], bool]) -> None:
+    def _wait(self, is_ready: Callable[[], bool]) -> None:
         deadline = QDeadlineTimer(_PATIENCE_MS)
-        while not come():
+        while not is_ready():
             if deadline.hasExpired():
-                raise SystemExit("The window did not come to what the next picture shows.")
-            self._turn()
+                raise SystemExit("Timed out waiting for the state that the next screenshot shows.")
+            self._process_events()
 
-    def _rest(self, milliseconds: int) -> None:
+    def _settle(self, milliseconds: int) -> None:
         """Wait for graphs and forecasts to settle. Only the look of a picture depends on this."""
         deadline = QDeadlineTimer(milliseconds)
         while not deadline.hasExpired():
-            self._turn()
+            self._process_events()
 
-    def _turn(self) -> None:
+    def _process_events(self) -> None:
         QApplication.processEvents()
         QThread.msleep(10)
 
 
-class Tale(Stage):
+class GuideScene(Scene):
     """The scene from the first page to the result of a migration, followed by a plan."""
 
     def play(self) -> None:
@@ -122,7 +122,7 @@ class Tale(Stage):
         self._app.open_first(None)
         window.show()
         self._wait(lambda: bool(window.opening_page.first.cards[2].nodes))
-        self._rest(200)
+        self._settle(200)
         self._take("welcome", window)
         panes, bridge = self.open_sample("article-lab")
         session = bridge.session
@@ -132,9 +132,9 @@ class Tale(Stage):
         session.pause()
         session.set_speed(1.0)
         panes.reveal(vm_ref(_VM))
-        self._rest(1500)
+        self._settle(1500)
         self._wait(lambda: any(one.said.tone != "muted" for one in window.findChildren(FailureForecast)))
-        self._rest(300)
+        self._settle(300)
         self._take("window", window)
         self._migrate(session)
         self._take_add_disk(session)
@@ -148,14 +148,14 @@ class Tale(Stage):
         assert dialog is not None  # noqa: S101
         dialog.resize(960, 648)  # the size of a typical screen; the offscreen one is smaller
         self._wait(lambda: dialog.page.forecast is not None and dialog.forecast.is_current)
-        self._rest(1200)
+        self._settle(1200)
         session.set_speed(4.0)
         dialog.migrate_button.click()
         self._wait(lambda: dialog.run is not None and dialog.run.last is not None and dialog.run.last.pass_number > 1)
-        self._rest(800)
+        self._settle(800)
         self._take("migrating", dialog)
         self._wait(lambda: dialog.runs is not None and dialog.runs.are_over)
-        self._rest(600)
+        self._settle(600)
         session.pause()
         self._take("result", dialog)
         dialog.close()
@@ -165,7 +165,7 @@ class Tale(Stage):
         window, (panes, bridge) = self._app.window, self.open_sample("article-lab")
         vm = next(one for one in bridge.cluster.vms.values() if one.name == "APP01")
         panes.reveal(vm_ref(vm.id))
-        self._rest(300)
+        self._settle(300)
         window.registry.actions["vm.memory"].trigger()
         dialog = window.findChild(DynamicMemoryDialog)
         assert dialog is not None  # noqa: S101
@@ -177,7 +177,7 @@ class Tale(Stage):
             self._wait(partial(_has_reached, dialog, dialog.now_seconds + seconds))
         bridge.session.pause()
         dialog.form.buffer.value = 50
-        self._rest(2500)
+        self._settle(2500)
         self._take("memory", dialog)
         dialog.close()
 
@@ -187,7 +187,7 @@ class Tale(Stage):
         self._app.window.panes.reveal(vm_ref(_VM))
         session.set_speed(30.0)
         session.play()
-        self._rest(5000)
+        self._settle(5000)
         session.pause()
         session.set_speed(2.0)
         self._app.window.registry.actions["vm.add-disk"].trigger()
@@ -198,7 +198,7 @@ class Tale(Stage):
         dialog.accept()
         self._wait(lambda: dialog.now_seconds > (dialog.began_seconds or 0.0) + 4.5)
         session.pause()
-        self._rest(600)
+        self._settle(600)
         self._take("add-disk", dialog)
         dialog.close()
 
@@ -224,7 +224,7 @@ class Tale(Stage):
         dialog.buttons.main.click()
         self._wait(lambda: dialog.runs is not None and dialog.runs.runs[0].copied_share > 0.55)
         bridge.session.pause()
-        self._rest(600)
+        self._settle(600)
         self._take("import", dialog)
         dialog.close()
 
@@ -238,7 +238,7 @@ class Tale(Stage):
         self._wait(lambda: plan.run is not None and not plan.asker.is_busy)
         plan.resize(1040, 700)
         plan.sheet.view.setCurrentIndex(plan.sheet.moves.index(0, 0))
-        self._rest(600)
+        self._settle(600)
         self._take("plan", plan)
         plan.reject()
 
@@ -252,4 +252,4 @@ class Tale(Stage):
 
 
 if __name__ == "__main__":
-    sys.exit(run(Tale, __doc__))
+    sys.exit(run(GuideScene, __doc__))

@@ -1,4 +1,4 @@
-"""A virtual screen with a window manager, on which a program is clicked and seen as a person would."""
+"""A virtual screen with a window manager, for testing a program with the mouse, the keyboard and screenshots."""
 
 from __future__ import annotations
 
@@ -12,7 +12,7 @@ from pathlib import Path
 
 X_SOCKETS = Path("/tmp/.X11-unix")  # noqa: S108  where every X server of Unix has its doors
 _TOOLS = ("Xvfb", "openbox", "xdotool", "scrot")
-_PATIENCE_SECONDS = 60.0
+_TIMEOUT_SECONDS = 60.0
 _LOOK_SECONDS = 0.1
 
 
@@ -41,12 +41,12 @@ class Window:
         self._screen.tool("windowsize", "--sync", self._id, *(str(one) for one in self._screen.size))
 
     def _found(self, part: str) -> str:
-        def look() -> str:
+        def condition() -> str:
             if self._process.poll() is not None:
                 raise ScreenError(f"the program ended with {self._process.returncode} before '{part}' was seen.")
             return self._screen.tool("search", "--onlyvisible", "--name", part, check=False)
 
-        return self._screen.wait(_PATIENCE_SECONDS, look, f"no window '{part}'").splitlines()[0]
+        return self._screen.wait(_TIMEOUT_SECONDS, condition, f"no window '{part}'").splitlines()[0]
 
 
 class Screen:
@@ -57,11 +57,11 @@ class Screen:
         self.size = size
         self._env = os.environ | {"DISPLAY": self.display}
 
-    def tool(self, *words: str, check: bool = True) -> str:
+    def tool(self, *arguments: str, check: bool = True) -> str:
         """Run xdotool and return its output."""
-        done = subprocess.run(["xdotool", *words], env=self._env, check=False, capture_output=True, text=True)
+        done = subprocess.run(["xdotool", *arguments], env=self._env, check=False, capture_output=True, text=True)
         if check and done.returncode != 0:
-            raise ScreenError(f"xdotool {words[0]}: {done.stderr.strip()}")
+            raise ScreenError(f"xdotool {arguments[0]}: {done.stderr.strip()}")
         return done.stdout.strip()
 
     def click(self, across: int, down: int, button: int = 1) -> None:
@@ -77,11 +77,11 @@ class Screen:
         """Type a text character by character."""
         self.tool("type", "--delay", "80", text)
 
-    def wait(self, seconds: float, look: Callable[[], object], otherwise: str = "it did not come") -> str:
-        """Wait until `look` returns a value, and return it as text. Raises ScreenError after `seconds`."""
+    def wait(self, seconds: float, condition: Callable[[], object], otherwise: str = "timed out") -> str:
+        """Wait until `condition` returns a value, and return it as text. Raises ScreenError after `seconds`."""
         deadline = time.monotonic() + seconds
         while time.monotonic() < deadline:
-            seen = look()
+            seen = condition()
             if seen:
                 return str(seen)
             time.sleep(_LOOK_SECONDS)
@@ -130,8 +130,8 @@ def virtual_screen(size: tuple[int, int]) -> Iterator[Screen]:
     server = subprocess.Popen(command, pass_fds=[writing], stderr=subprocess.DEVNULL)
     os.close(writing)
     try:
-        with os.fdopen(reading) as told:
-            screen = Screen(int(told.readline()), size)
+        with os.fdopen(reading) as pipe:
+            screen = Screen(int(pipe.readline()), size)
         manager = subprocess.Popen(["openbox"], env=os.environ | {"DISPLAY": screen.display}, stderr=subprocess.DEVNULL)
         try:
             yield screen

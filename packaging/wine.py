@@ -1,4 +1,4 @@
-"""A Windows Python with the pinned Windows wheels under Wine 8, in a folder of its own."""
+"""Windows Python with the pinned Windows wheels under Wine 8, in a separate folder."""
 
 from __future__ import annotations
 
@@ -15,14 +15,14 @@ from collections.abc import Sequence
 from pathlib import Path
 from typing import IO
 
-from groundwork.telling import TOP, SetupError, heading
+from dev_setup.console import ROOT, SetupError, print_heading
 
 PACKAGES = "wine wine64 fonts-wine binutils-mingw-w64-x86-64 nsis"
 """Debian's packages with the tools below."""
 _TOOLS = ("wine", "wineserver", "x86_64-w64-mingw32-ld", "makensis")
 _FONTS = Path("/usr/share/wine/fonts")
-_CONSTRAINTS = TOP / "packaging" / "constraints.txt"
-_FREEZING = TOP / "packaging" / "freeze-requirements.txt"
+_CONSTRAINTS = ROOT / "packaging" / "constraints.txt"
+_FREEZING = ROOT / "packaging" / "freeze-requirements.txt"
 _MICROSOFT_LIBRARIES = ("ucrtbase", "msvcp140", "msvcp140_1", "msvcp140_2", "vcruntime140", "vcruntime140_1")
 _CHECKERS = ("mypy", "ruff", "import-linter", "types-")
 """They give the same answer on every system."""
@@ -36,7 +36,7 @@ class ExitCodeError(SetupError):
         self.code = code
 
 
-def why_not() -> str:
+def unavailable_reason() -> str:
     """Return why Wine can't be set up on this machine, or an empty text."""
     if (sys.platform, platform.machine()) != ("linux", "x86_64"):
         return "it needs Linux on x86_64."
@@ -133,7 +133,7 @@ class Wine:
         self._copy_project()
 
     def _create_prefix(self) -> None:
-        heading("Setting up Wine")
+        print_heading("Setting up Wine")
         self.run("wineboot", "--init")
         self.run("winecfg", "-v", "win10")
         # A crash would open a dialog and wait.
@@ -151,7 +151,7 @@ class Wine:
             shutil.copy(path, self.drive / "windows" / "Fonts")
 
     def _install_python(self) -> None:
-        heading("Installing Python and the wheels for Windows")
+        print_heading("Installing Python and the wheels for Windows")
         python = self.drive / "Python311"
         for folder, package in ((python, "python=3.11"), (self._folder / "icu", "icu")):
             _tool(
@@ -191,9 +191,9 @@ class Wine:
         self.project.mkdir(exist_ok=True)
         for name in ("hvgui", "resources", "tests", "packaging", ".ci", ".github"):
             shutil.rmtree(self.project / name, ignore_errors=True)
-            shutil.copytree(TOP / name, self.project / name, ignore=shutil.ignore_patterns("__pycache__"))
+            shutil.copytree(ROOT / name, self.project / name, ignore=shutil.ignore_patterns("__pycache__"))
         for name in ("pyproject.toml", "README.md", "LICENSE", ".gitignore"):
-            shutil.copy(TOP / name, self.project)
+            shutil.copy(ROOT / name, self.project)
 
 
 def _read(pipe: IO[str], lines: list[str], shown: bool) -> None:
@@ -216,7 +216,7 @@ def _tool(*command: object) -> str:
 
 def _requirements() -> list[str]:
     """Return what hvgui and its tests need. pip evaluates markers for Linux, so it misses Windows-only dependencies."""
-    project = tomllib.loads((TOP / "pyproject.toml").read_text(encoding="utf-8"))["project"]
+    project = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]
     testing = [one for one in project["optional-dependencies"]["test"] if not one.startswith(_CHECKERS)]
     return [*project["dependencies"], *(one for one in testing if "linux" not in one), "colorama", "editables"]
 

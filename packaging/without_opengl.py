@@ -1,7 +1,7 @@
-"""At the start of the frozen program: stands in for Qt's OpenGL modules, which are left out (10 MB).
+"""A runtime hook of the frozen program that replaces Qt's OpenGL modules, which are left out to save 10 MB.
 
-pyqtgraph asks for them as soon as it is imported, but uses them only for curves that are drawn by OpenGL. hvgui draws
-none: without a graphics card that is several times slower.
+pyqtgraph imports them at once, but uses them only for curves that are drawn with OpenGL. hvgui has no such curves,
+because they are several times slower without a graphics card.
 """
 
 from __future__ import annotations
@@ -19,11 +19,10 @@ class WithoutOpenGL(MetaPathFinder, Loader):
     """Provides the two modules, with the one class that pyqtgraph subclasses but never instantiates."""
 
     def find_spec(self, name: str, path: Sequence[str] | None, target: ModuleType | None = None) -> ModuleSpec | None:
-        """See MetaPathFinder."""
         return ModuleSpec(name, self) if name in STANDS_IN_FOR else None
 
     def exec_module(self, module: ModuleType) -> None:
-        """See Loader. Qt is imported now, not when the program starts: commands without a window need none of it."""
+        """Import Qt now instead of at startup, because commands without a window don't need it."""
         from PySide6.QtWidgets import QWidget  # noqa: PLC0415
 
         if module.__name__ == "PySide6.QtOpenGLWidgets":

@@ -1,12 +1,12 @@
 #!/bin/sh
-# Removes a hvgui that its self-extracting installer has installed. Labs and settings stay.
+# Removes an installation made by the self-extracting installer. Labs and settings are kept.
 #   uninstall.sh [--quiet | --refresh-only]
 set -eu
 inside=$(cd "$(dirname "$0")" && pwd)
 prefix=$(cd "$inside/../.." && pwd)
 
 refresh() {
-    # What desktops keep about menus, kinds of file and icons; none of it is there on a bare system.
+    # Update the desktop's caches of menus, file types and icons. A minimal system doesn't have these tools.
     if command -v update-desktop-database >/dev/null; then
         update-desktop-database -q "$prefix/share/applications" || true
     fi
@@ -25,7 +25,7 @@ fi
 while IFS= read -r file; do
     rm -f "$prefix/$file"
     folder=$(dirname "$prefix/$file")
-    # Folders that are left empty go as well, as far up as the prefix.
+    # Also remove folders that are now empty, up to the prefix.
     while [ "$folder" != "$prefix" ] && rmdir "$folder" 2>/dev/null; do
         folder=$(dirname "$folder")
     done
@@ -34,7 +34,7 @@ rm -rf "$inside"
 rmdir "$prefix/lib" 2>/dev/null || true
 mkdir -p "$prefix/share/mime/packages" "$prefix/share/applications"
 refresh
-# What was only made of ours by the refreshing goes as well, if nobody else has anything there.
+# Also remove the caches, unless other programs have entries in them.
 if rmdir "$prefix/share/mime/packages" 2>/dev/null; then
     (cd "$prefix/share/mime" && rm -f XMLnamespaces aliases generic-icons globs globs2 icons magic mime.cache \
         subclasses treemagic types version)
@@ -49,5 +49,5 @@ for folder in mime/application mime applications icons/hicolor icons ""; do
     rmdir "$prefix/share/$folder" 2>/dev/null || true
 done
 if [ "${1:-}" != --quiet ]; then
-    echo "hvgui is removed from $prefix. Labs and settings are kept."
+    echo "hvgui was removed from $prefix. Labs and settings are kept."
 fi

@@ -1,4 +1,4 @@
-"""The guide's section on each command: its arguments and options, and what its help adds to them."""
+"""Generates the guide's section on each command from its arguments and its help."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The guide's tables of platforms: the limits that each release enforces, and what it can do."""
+"""Generates the guide's tables of the limits and features of each release."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The guide's tables of requests: the keys that each takes, found by asking the very functions that read them."""
+"""Generates the guide's tables of requests. The keys of each request are recorded while its parser reads them."""
 
 from __future__ import annotations
 
@@ -47,90 +47,76 @@ _AFTER_THE_FOLDER = {
 """The keys of `import-vm` other than its folder, which has to exist before they are read."""
 
 
-class Questions(Table):
+class RecordingTable(Table):
     """An empty table that remembers which values it was asked for."""
 
     def __init__(self) -> None:
         super().__init__({}, "", ScenarioText(Path(), ""))
-        self.heard: dict[str, str] = {}
+        self.expected_by_key: dict[str, str] = {}
 
-    def _hear(self, key: str, expected: str) -> None:
-        if not self.heard.get(key):
-            self.heard[key] = expected
+    def _record(self, key: str, expected: str) -> None:
+        if not self.expected_by_key.get(key):
+            self.expected_by_key[key] = expected
 
     def has(self, key: str) -> bool:
-        """See Table.has."""
-        self._hear(key, "")
+        self._record(key, "")
         return super().has(key)
 
     def text(self, key: str) -> str | None:
-        """See Table.text."""
-        self._hear(key, {"volume": "a volume", "switch": "a virtual switch", "slot": '"SCSI 0:3"'}.get(key, "text"))
+        self._record(key, {"volume": "a volume", "switch": "a virtual switch", "slot": '"SCSI 0:3"'}.get(key, "text"))
         return None
 
     def is_a_text(self, key: str) -> bool:
         """See Table.is_a_text: a name or a number."""
-        self._hear(key, "a name or a number")
+        self._record(key, "a name or a number")
         return False
 
     def texts(self, key: str) -> tuple[str, ...] | None:
-        """See Table.texts."""
-        self._hear(key, "a list of texts")
+        self._record(key, "a list of texts")
         return None
 
     def text_lists(self, key: str) -> tuple[tuple[str, ...], ...] | None:
-        """See Table.text_lists."""
-        self._hear(key, "a list of lists of texts")
+        self._record(key, "a list of lists of texts")
         return None
 
     def flag(self, key: str) -> bool | None:
-        """See Table.flag."""
-        self._hear(key, "true or false")
+        self._record(key, "true or false")
         return None
 
     def whole(self, key: str, least: int = 0, most: int = 2**31) -> int | None:
-        """See Table.whole."""
-        self._hear(key, _range(least, most))
+        self._record(key, _range(least, most))
         return None
 
     def number(self, key: str, least: float = 0.0, most: float = 1e15) -> float | None:
-        """See Table.number."""
-        self._hear(key, _range(least, most))
+        self._record(key, _range(least, most))
         return None
 
     def numbers(self, key: str) -> tuple[float, ...] | None:
-        """See Table.numbers."""
-        self._hear(key, "a list of numbers")
+        self._record(key, "a list of numbers")
         return None
 
     def choice(self, key: str, choices: Mapping[str, Any]) -> Any:
-        """See Table.choice."""
-        self._hear(key, "a processor model" if len(choices) > 20 else _one_of(list(choices)))
+        self._record(key, "a processor model" if len(choices) > 20 else _one_of(list(choices)))
         return None
 
     def size(self, key: str) -> int | None:
-        """See Table.size."""
-        self._hear(key, "a size")
+        self._record(key, "a size")
         return None
 
     def rate(self, key: str) -> float | None:
-        """See Table.rate."""
-        self._hear(key, "a rate")
+        self._record(key, "a rate")
         return None
 
     def duration(self, key: str) -> float | None:
-        """See Table.duration."""
-        self._hear(key, "a duration")
+        self._record(key, "a duration")
         return None
 
     def table(self, key: str) -> Table | None:
-        """See Table.table."""
-        self._hear(key, "a table")
+        self._record(key, "a table")
         return None
 
     def tables(self, key: str) -> tuple[Table, ...]:
-        """See Table.tables."""
-        self._hear(key, "a list of tables")
+        self._record(key, "a list of tables")
         return ()
 
 
@@ -163,24 +149,24 @@ def keys_of(kind: type[Request]) -> dict[str, tuple[str, bool]]:
 
 
 def _asked(name: str, kind: Any, record: ClusterRecord) -> dict[str, str]:
-    questions = Questions()
+    table = RecordingTable()
     reader = READERS.get(name)
     with suppress(ScenarioError):
         if reader:
-            reader(questions, record, record.vms[0])
+            reader(table, record, record.vms[0])
         else:
-            read_field(questions, name, kind, record)
+            read_field(table, name, kind, record)
     if name == "machine":
-        return questions.heard | _AFTER_THE_FOLDER
+        return table.expected_by_key | _AFTER_THE_FOLDER
     if reader:
-        return questions.heard
+        return table.expected_by_key
     only = next((one for one in get_args(kind) if one not in (NoneType, Ellipsis)), kind)
     several = next((one for one in (kind, only) if get_origin(one) is tuple), None)
     if several is not None:
-        return dict.fromkeys(questions.heard, _list_of(get_args(several)[0]))
+        return dict.fromkeys(table.expected_by_key, _list_of(get_args(several)[0]))
     if only in _NAMED:
-        return dict.fromkeys(questions.heard, f"a {_NAMED[only]}")
-    return questions.heard
+        return dict.fromkeys(table.expected_by_key, f"a {_NAMED[only]}")
+    return table.expected_by_key
 
 
 def _list_of(kind: Any) -> str:

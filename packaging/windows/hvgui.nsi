@@ -1,10 +1,10 @@
-; The installer of hvgui for Windows: for one person, without an administrator. packaging/build.py compiles it.
+; The installer of hvgui for Windows: per user, without administrator rights. packaging/build.py compiles it.
 ;   setup.exe               asks for the folder
-;   setup.exe /S            silently;  /D=C:\Folder as the last word names another folder
+;   setup.exe /S            silently;  /D=C:\Folder as the last argument selects another folder
 ;   uninstall.exe [/S]      removes what was installed; labs and settings stay
 ; Exit codes: 3 hvgui is running, 4 there is no hvgui to remove, 5 this Windows is too old.
-; Told by build.py: VERSION, PAYLOAD (the frozen program), ICONS, LICENCE, SIZE_KIB, OUT.
-; Paths take \ alone: NSIS on Windows finds no files behind a /, and on other systems it takes both.
+; Defined by build.py: VERSION, PAYLOAD (the frozen program), ICONS, LICENCE, SIZE_KIB, OUT.
+; Paths use only backslashes, because NSIS on Windows doesn't accept a /. On other systems it accepts both.
 
 Unicode true
 ManifestDPIAware true
@@ -47,7 +47,7 @@ VIAddVersionKey "LegalCopyright" "The hvgui authors, MIT licence"
 !insertmacro MUI_LANGUAGE "English"
 !insertmacro MUI_LANGUAGE "Dutch"
 
-; Windows doesn't let a running program be written. Replacing or removing the files around it would leave half of it.
+; Windows locks a running program. Replacing or removing its other files would leave a broken installation.
 !macro QUIT_IF_RUNNING PROGRAM
   ${Do}
     ${IfNot} ${FileExists} "$INSTDIR\${PROGRAM}"
@@ -80,7 +80,7 @@ FunctionEnd
 Section "hvgui"
   !insertmacro QUIT_IF_RUNNING hvgui.exe
   !insertmacro QUIT_IF_RUNNING hvgui-console.exe
-  ; What an older version brought and this one does not must not stay between its files.
+  ; Remove the files of an older version first, so that none are left over.
   RMDir /r "$INSTDIR\_internal"
   SetOutPath "$INSTDIR"
   File /r "${PAYLOAD}\*.*"
@@ -93,7 +93,7 @@ Section "hvgui"
     "Cluster manager and simulator for Hyper-V style failover clusters"
   CreateShortcut "$SMPROGRAMS\hvgui\Uninstall hvgui.lnk" "$INSTDIR\uninstall.exe"
 
-  ; Labs open by a double click.
+  ; Associate .hvlab files with hvgui.
   WriteRegStr HKCU "${CLASSES}\.hvlab" "" "${KIND}"
   WriteRegStr HKCU "${CLASSES}\.hvlab" "Content Type" "application/x-hvgui-lab"
   WriteRegStr HKCU "${CLASSES}\.hvlab\OpenWithProgids" "${KIND}" ""
@@ -118,10 +118,10 @@ Section "hvgui"
 SectionEnd
 
 Section "Uninstall"
-  ; Only a folder that is ours is emptied: whoever moved the uninstaller elsewhere loses nothing.
+  ; Only empty a folder that contains hvgui, in case the uninstaller was moved.
   IfFileExists "$INSTDIR\hvgui.exe" ours
     IfSilent +2
-    MessageBox MB_OK|MB_ICONEXCLAMATION "There is no hvgui in $INSTDIR; nothing was removed."
+    MessageBox MB_OK|MB_ICONEXCLAMATION "hvgui wasn't found in $INSTDIR. Nothing was removed."
     SetErrorLevel 4
     Quit
   ours:
@@ -138,7 +138,7 @@ Section "Uninstall"
   Delete "$SMPROGRAMS\hvgui\Uninstall hvgui.lnk"
   RMDir "$SMPROGRAMS\hvgui"
 
-  ; Somebody may have given labs to another program since.
+  ; .hvlab files may have been associated with another program in the meantime.
   ReadRegStr $0 HKCU "${CLASSES}\.hvlab" ""
   StrCmp $0 "${KIND}" 0 others
     DeleteRegKey HKCU "${CLASSES}\.hvlab"

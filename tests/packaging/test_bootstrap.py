@@ -14,10 +14,10 @@ from importlib.util import find_spec
 from pathlib import Path
 
 import pytest
-from groundwork import commands, environment, libraries, system_packages
-from groundwork.environment import Environment
-from groundwork.libraries import FOR_QT, FOR_X, Library
-from groundwork.telling import TOP, SetupError, run_with_progress
+from dev_setup import commands, environment, libraries, system_packages
+from dev_setup.console import ROOT, SetupError, run_with_progress
+from dev_setup.environment import Environment
+from dev_setup.libraries import FOR_QT, FOR_X, Library
 from packaging.requirements import Requirement
 from packaging.utils import canonicalize_name
 
@@ -79,30 +79,30 @@ def test_windows_and_macos_lack_nothing_and_have_a_display(monkeypatch: pytest.M
 class TestSystemPackages:
     def test_root_installs_by_apt(self, monkeypatch: pytest.MonkeyPatch, apt: Installer, tmp_path: Path) -> None:
         on_system_with(monkeypatch, "apt-get", root=True)
-        system_packages.provide((ABSENT,), tmp_path, venv=True)
+        system_packages.install_missing((ABSENT,), tmp_path, venv=True)
         assert apt.commands == [["apt-get", "install", "-y", "--no-install-recommends", "libabsent9"]]
 
     def test_regular_user_installs_with_noninteractive_sudo(
         self, monkeypatch: pytest.MonkeyPatch, apt: Installer, tmp_path: Path
     ) -> None:
         on_system_with(monkeypatch, "apt-get", "sudo", root=False)
-        monkeypatch.setattr(system_packages, "on_a_terminal", lambda: False)
-        system_packages.provide((ABSENT,), tmp_path, venv=True)
+        monkeypatch.setattr(system_packages, "is_interactive", lambda: False)
+        system_packages.install_missing((ABSENT,), tmp_path, venv=True)
         assert apt.commands[0][:3] == ["sudo", "-n", "apt-get"]
 
     def test_without_sudo_the_command_for_root_is_named(
         self, monkeypatch: pytest.MonkeyPatch, apt: Installer, tmp_path: Path
     ) -> None:
         on_system_with(monkeypatch, "apt-get", root=False)
-        with pytest.raises(SetupError, match=r"takes an administrator: 'apt-get install .* libabsent9'"):
-            system_packages.provide((ABSENT,), tmp_path, venv=True)
+        with pytest.raises(SetupError, match=r"requires root: 'apt-get install .* libabsent9'"):
+            system_packages.install_missing((ABSENT,), tmp_path, venv=True)
         assert apt.commands == []
 
     def test_no_privileges_are_needed_when_nothing_is_missing(
         self, monkeypatch: pytest.MonkeyPatch, apt: Installer, tmp_path: Path
     ) -> None:
         on_system_with(monkeypatch, root=False)
-        system_packages.provide((), tmp_path, venv=True)
+        system_packages.install_missing((), tmp_path, venv=True)
         assert apt.commands == []
 
     def test_debians_missing_ensurepip_comes_with_its_venv_package(
@@ -110,7 +110,7 @@ class TestSystemPackages:
     ) -> None:
         on_system_with(monkeypatch, "apt-get", root=True)
         monkeypatch.setattr(system_packages, "_has_venv", lambda: False)
-        system_packages.provide((), tmp_path, venv=True)
+        system_packages.install_missing((), tmp_path, venv=True)
         assert apt.commands[0][-1] == f"python3.{sys.version_info.minor}-venv"
 
     def test_venv_package_is_not_needed_once_the_environment_exists(
@@ -118,7 +118,7 @@ class TestSystemPackages:
     ) -> None:
         on_system_with(monkeypatch, "apt-get", root=True)
         monkeypatch.setattr(system_packages, "_has_venv", lambda: False)
-        system_packages.provide((), tmp_path, venv=False)
+        system_packages.install_missing((), tmp_path, venv=False)
         assert apt.commands == []
 
     def test_missing_package_lists_are_fetched_first(
@@ -126,7 +126,7 @@ class TestSystemPackages:
     ) -> None:
         on_system_with(monkeypatch, "apt-get", root=True)
         (tmp_path / "mirror_Packages").unlink()
-        system_packages.provide((ABSENT,), tmp_path, venv=True)
+        system_packages.install_missing((ABSENT,), tmp_path, venv=True)
         assert [command[1] for command in apt.commands] == ["update", "install"]
 
     def test_stale_package_lists_are_refreshed_and_failure_gives_a_clear_error(
@@ -134,8 +134,8 @@ class TestSystemPackages:
     ) -> None:
         on_system_with(monkeypatch, "apt-get", root=True)
         apt._answers = ["E: gone", None, "E: Unable to locate package libabsent9"]
-        with pytest.raises(SetupError, match=r"apt could not install libabsent9 \(E: Unable to locate") as caught:
-            system_packages.provide((ABSENT,), tmp_path, venv=True)
+        with pytest.raises(SetupError, match=r"apt couldn't install libabsent9 \(E: Unable to locate") as caught:
+            system_packages.install_missing((ABSENT,), tmp_path, venv=True)
         assert [command[1] for command in apt.commands] == ["install", "update", "install"]
         assert "\n" not in str(caught.value)
 
@@ -152,7 +152,7 @@ class TestSystemPackages:
     ) -> None:
         on_system_with(monkeypatch, program, root=True)
         with pytest.raises(SetupError, match=re.escape(told)) as caught:
-            system_packages.provide((ABSENT,), tmp_path, venv=True)
+            system_packages.install_missing((ABSENT,), tmp_path, venv=True)
         assert ABSENT.file in str(caught.value)
         assert apt.commands == []
 
@@ -229,15 +229,15 @@ def test_unreachable_index_gives_a_clear_error_and_leaves_no_stamp(
 
 def test_unwritable_folder_gives_a_clear_error(tmp_path: Path) -> None:
     (tmp_path / "file").touch()
-    with pytest.raises(SetupError, match=r"could not make a virtual environment.*HVGUI_VENV"):
+    with pytest.raises(SetupError, match=r"couldn't create a virtual environment.*HVGUI_VENV"):
         Environment(tmp_path / "file" / "venv").install("")
 
 
 def test_the_environment_can_be_named(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setenv("HVGUI_VENV", str(tmp_path / "elsewhere"))
-    assert environment.chosen().folder == tmp_path / "elsewhere"
+    assert environment.current().folder == tmp_path / "elsewhere"
     monkeypatch.delenv("HVGUI_VENV")
-    assert environment.chosen().folder == TOP / ".venv"
+    assert environment.current().folder == ROOT / ".venv"
 
 
 @pytest.fixture
@@ -249,9 +249,9 @@ def started(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> list[list[str]]:
         begun.append(command[1:])
         return 0
 
-    monkeypatch.setattr(commands, "_hand_over", hand_over)
+    monkeypatch.setattr(commands, "_exec", hand_over)
     monkeypatch.setattr(commands, "prepare", lambda *_args, **_named: Environment(tmp_path))
-    monkeypatch.setattr(commands, "on_a_terminal", lambda: False)
+    monkeypatch.setattr(commands, "is_interactive", lambda: False)
     monkeypatch.setattr(sys, "platform", "linux")
     for name in ("DISPLAY", "WAYLAND_DISPLAY", "QT_QPA_PLATFORM"):
         monkeypatch.delenv(name, raising=False)
@@ -276,7 +276,7 @@ def test_without_a_display_run_says_so_and_rehearses(
     started: list[list[str]], capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert commands.main(["run"], "") == 0
-    assert "There is no display here" in capsys.readouterr().out
+    assert "there is no display" in capsys.readouterr().out
     assert started == [REHEARSED]
 
 
@@ -284,7 +284,7 @@ def test_without_a_display_run_says_so_and_rehearses(
 def test_at_a_terminal_run_asks_first(
     monkeypatch: pytest.MonkeyPatch, started: list[list[str]], answer: str, begun: list[list[str]]
 ) -> None:
-    monkeypatch.setattr(commands, "on_a_terminal", lambda: True)
+    monkeypatch.setattr(commands, "is_interactive", lambda: True)
     monkeypatch.setattr("builtins.input", lambda _question: answer)
     assert commands.main(["run"], "") == 0
     assert started == begun
@@ -326,9 +326,27 @@ def test_tests_run_in_parallel_on_several_cores(
     assert asked[-1][asked[-1].index("-n") + 1] == processes
 
 
+@pytest.mark.parametrize("code", [0, 1])
+def test_coverage_runs_only_pytest_with_its_reports(monkeypatch: pytest.MonkeyPatch, tmp_path: Path, code: int) -> None:
+    extras, ran = [], []
+    monkeypatch.setattr(commands, "prepare", lambda extra: extras.append(extra) or Environment(tmp_path))
+    monkeypatch.setattr(
+        subprocess, "run", lambda line, **_: ran.append(line) or subprocess.CompletedProcess(line, code)
+    )
+    assert commands.main(["coverage", "tests/cli"], "") == code
+    assert extras == ["test,coverage"]
+    assert [line[-4:] for line in ran] == [["--cov", "--cov-report=term", "--cov-report=html", "tests/cli"]]
+
+
+@pytest.mark.skipif(not (ROOT / ".pre-commit-config.yaml").exists(), reason="this isn't a complete checkout")
+def test_pre_commit_uses_the_pinned_ruff() -> None:
+    pin = re.findall(r"^ruff==\S+", environment.CONSTRAINTS.read_text(encoding="utf-8"), re.MULTILINE)
+    assert re.findall(r"ruff==[\d.]+", (ROOT / ".pre-commit-config.yaml").read_text(encoding="utf-8")) == pin * 2
+
+
 def test_unknown_command_lists_the_known_ones(capsys: pytest.CaptureFixture[str]) -> None:
     assert commands.main(["instal"], "") == 2
-    assert capsys.readouterr().err == "There is no command 'instal'; there are run, test, prepare.\n"
+    assert capsys.readouterr().err == "Unknown command 'instal'. Available: run, test, coverage, prepare.\n"
 
 
 def test_setup_failure_is_reported_without_a_traceback(
@@ -346,32 +364,32 @@ def test_old_python_is_told_the_required_version(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.setattr(sys, "version_info", (3, 9, 2))
-    script = runpy.run_path(str(TOP / "packaging" / "bootstrap.py"))
+    script = runpy.run_path(str(ROOT / "packaging" / "bootstrap.py"))
     assert script["main"]() == 2
     assert capsys.readouterr().err == "hvgui needs Python 3.11 or newer; this is Python 3.9.\n"
 
 
 def test_python_too_new_for_qt_is_told_which_version_to_use(monkeypatch, capsys) -> None:
     monkeypatch.setattr(sys, "version_info", (3, 15, 0))
-    assert runpy.run_path(str(TOP / "packaging" / "bootstrap.py"))["main"]() == 2
+    assert runpy.run_path(str(ROOT / "packaging" / "bootstrap.py"))["main"]() == 2
     assert "PySide6 isn't available for Python 3.15. Install Python 3.14" in capsys.readouterr().err
 
 
 def test_old_python_can_parse_the_bootstrap_script() -> None:
-    source = (TOP / "packaging" / "bootstrap.py").read_text(encoding="utf-8")
+    source = (ROOT / "packaging" / "bootstrap.py").read_text(encoding="utf-8")
     ast.parse(source, feature_version=(3, 4))
     assert not re.search(r"\bf['\"]", source)
 
 
 def test_setup_uses_only_the_standard_library() -> None:
     imported = set()
-    for path in (TOP / "packaging" / "groundwork").glob("*.py"):
+    for path in (ROOT / "packaging" / "dev_setup").glob("*.py"):
         for node in ast.walk(ast.parse(path.read_text(encoding="utf-8"))):
             if isinstance(node, ast.Import):
                 imported |= {alias.name.partition(".")[0] for alias in node.names}
             elif isinstance(node, ast.ImportFrom) and node.module:
                 imported.add(node.module.partition(".")[0])
-    assert imported - sys.stdlib_module_names == {"groundwork"}
+    assert imported - sys.stdlib_module_names == {"dev_setup"}
 
 
 def test_progress_is_shown_and_the_reason_of_a_failure_found(
@@ -389,7 +407,7 @@ def test_progress_is_shown_and_the_reason_of_a_failure_found(
 def test_everything_that_gets_installed_is_pinned() -> None:
     pins = dict(re.findall(r"^([\w.-]+)==(\S+)$", environment.CONSTRAINTS.read_text(encoding="utf-8"), re.MULTILINE))
     pinned = {canonicalize_name(name) for name in pins}
-    project = tomllib.loads((TOP / "pyproject.toml").read_text(encoding="utf-8"))["project"]
+    project = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]
     waiting = [Requirement(text) for text in project["dependencies"] + project["optional-dependencies"]["test"]]
     needed: set[str] = set()
     while waiting:

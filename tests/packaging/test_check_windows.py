@@ -7,7 +7,7 @@ from types import SimpleNamespace
 
 import check_windows
 import pytest
-from groundwork.telling import TOP, SetupError
+from dev_setup.console import ROOT, SetupError
 from wine import ExitCodeError
 
 REPORT = """<testsuites><testsuite>
@@ -22,7 +22,7 @@ REPORT = """<testsuites><testsuite>
 
 def test_the_tests_that_it_names_exist() -> None:
     named = (*check_windows.SHORT_TESTS, *check_windows.DIALOG_STORIES)
-    assert [name for name in named if not (TOP / name).is_file()] == []
+    assert [name for name in named if not (ROOT / name).is_file()] == []
     ignored = {option.removeprefix("--ignore=") for option in check_windows.other_stories_ignored()}
     assert ignored
     assert ignored.isdisjoint(named)

@@ -9,10 +9,10 @@ from typing import Any
 
 import pytest
 import yaml
-from groundwork.telling import TOP
-from shipping.goals import GOALS
+from dev_setup.console import ROOT
+from installers.targets import TARGETS
 
-WORKFLOWS = sorted((TOP / ".github" / "workflows").glob("*.yml"))
+WORKFLOWS = sorted((ROOT / ".github" / "workflows").glob("*.yml"))
 
 
 @pytest.fixture(params=WORKFLOWS, ids=lambda path: path.stem)
@@ -28,7 +28,7 @@ def steps(workflow: dict[str, Any]) -> list[dict[str, Any]]:
 
 
 def test_there_is_exactly_one_workflow() -> None:
-    assert [path.name for path in WORKFLOWS] == ["parcels.yml"]
+    assert [path.name for path in WORKFLOWS] == ["build.yml"]
 
 
 def test_tests_come_first_and_everything_has_a_time_limit(workflow: dict[str, Any]) -> None:
@@ -45,17 +45,17 @@ def test_referenced_scripts_and_files_exist(workflow: dict[str, Any]) -> None:
     scripts = {word for line in lines for word in shlex.split(line, posix=False) if word.startswith("packaging/")}
     assert scripts == {"packaging/bootstrap.py", "packaging/build.py"}
     named = {word for line in lines for word in re.findall(r"\b(?:packaging|resources)/[\w./-]+", line)}
-    assert {name for name in named if not (TOP / name).exists()} == set()
+    assert {name for name in named if not (ROOT / name).exists()} == set()
 
 
 def test_every_target_is_built_on_a_capable_system(workflow: dict[str, Any]) -> None:
     families = {"ubuntu": "linux", "windows": "win32", "macos": "darwin"}
     built: set[str] = set()
     for one in workflow["jobs"]["build"]["strategy"]["matrix"]["include"]:
-        for name in one["goals"].split():
-            assert families[one["os"].partition("-")[0]] in GOALS[name].systems
+        for name in one["targets"].split():
+            assert families[one["os"].partition("-")[0]] in TARGETS[name].systems
             built.add(name)
-    assert built == GOALS.keys() - {"frozen"}
+    assert built == TARGETS.keys() - {"frozen"}
 
 
 def test_linux_packages_are_built_on_an_old_c_library(workflow: dict[str, Any]) -> None:
@@ -70,7 +70,7 @@ def test_linux_packages_are_built_on_an_old_c_library(workflow: dict[str, Any]) 
 
 def test_the_oldest_and_the_newest_python_are_tested(workflow: dict[str, Any]) -> None:
     versions = workflow["jobs"]["test"]["strategy"]["matrix"]["python"]
-    (oldest,) = re.findall(r'^requires-python = ">=(.+)"$', (TOP / "pyproject.toml").read_text(), re.MULTILINE)
+    (oldest,) = re.findall(r'^requires-python = ">=(.+)"$', (ROOT / "pyproject.toml").read_text(), re.MULTILINE)
     assert versions[0] == oldest
     assert len(versions) == 2
 

@@ -15,28 +15,28 @@ from pathlib import Path
 from xml.etree import ElementTree
 
 import pytest
-from groundwork.telling import TOP, SetupError
-from shipping import (
+from dev_setup.console import ROOT, SetupError
+from installers import (
     commands,
     contents,
     deb,
     freezing,
-    goals,
     licences,
     linux_tree,
     mac_plist,
-    pictures,
     project,
+    targets,
     windows_installer,
 )
-from shipping.man_page import manual
-from shipping.picture_files import icns, ico
+from installers.icon_formats import icns, ico
+from installers.icons import draw
+from installers.man_page import manual
 
 import hvgui
 from hvgui.cli.arguments import COMMANDS
 from hvgui.lab.file import schema
 
-DESKTOP = TOP / "resources" / "desktop"
+DESKTOP = ROOT / "resources" / "desktop"
 SITE = "/env/lib/python3.11/site-packages"
 
 
@@ -55,7 +55,7 @@ SITE = "/env/lib/python3.11/site-packages"
     ],
 )
 def test_required_files_are_included(place: str, source: str) -> None:
-    assert contents.is_wanted(place, source, "linux")
+    assert contents.is_included(place, source, "linux")
 
 
 @pytest.mark.parametrize(
@@ -74,7 +74,7 @@ def test_required_files_are_included(place: str, source: str) -> None:
     ],
 )
 def test_system_and_unused_files_are_excluded(place: str, source: str) -> None:
-    assert not contents.is_wanted(place, source, "linux")
+    assert not contents.is_included(place, source, "linux")
 
 
 def test_each_system_keeps_its_native_and_offscreen_plugins() -> None:
@@ -86,12 +86,12 @@ def test_each_system_keeps_its_native_and_offscreen_plugins() -> None:
             place = (
                 f"PySide6/Qt/plugins/platforms/{name}" if system == "darwin" else f"PySide6\\plugins\\platforms\\{name}"
             )
-            assert contents.is_wanted(place, f"{SITE}/{place}", system)
-    assert not contents.is_wanted("PySide6\\opengl32sw.dll", "x", "win32")
+            assert contents.is_included(place, f"{SITE}/{place}", system)
+    assert not contents.is_included("PySide6\\opengl32sw.dll", "x", "win32")
 
 
 def test_nothing_that_hvgui_imports_is_excluded() -> None:
-    sources = [path.read_text(encoding="utf-8") for path in (TOP / "hvgui").rglob("*.py")]
+    sources = [path.read_text(encoding="utf-8") for path in (ROOT / "hvgui").rglob("*.py")]
     imported = {name for text in sources for name in re.findall(r"^\s*(?:from|import) ([\w.]+)", text, re.MULTILINE)}
     excluded = [name for name in imported if any(f"{name}.".startswith(f"{one}.") for one in contents.EXCLUDED_MODULES)]
     assert excluded == []
@@ -100,24 +100,24 @@ def test_nothing_that_hvgui_imports_is_excluded() -> None:
 def test_dialogs_that_commands_name_as_text_are_frozen_too() -> None:
     own = set(contents.own_modules())
     assert {"hvgui", "hvgui.cli.commands.rehearse", "hvgui.gui.shell.main_window"} <= own
-    sources = [path.read_text(encoding="utf-8") for path in (TOP / "hvgui" / "gui").rglob("*commands.py")]
+    sources = [path.read_text(encoding="utf-8") for path in (ROOT / "hvgui" / "gui").rglob("*commands.py")]
     named = {name for text in sources for name in re.findall(r'"([\w.]+):\w+"', text)}
     assert named
     assert {f"hvgui.gui.{name}" for name in named} <= own
 
 
 def test_spec_is_valid_python_and_uses_the_tested_rules() -> None:
-    text = (TOP / "packaging" / "hvgui.spec").read_text(encoding="utf-8")
+    text = (ROOT / "packaging" / "hvgui.spec").read_text(encoding="utf-8")
     compile(text, "hvgui.spec", "exec")
     for used in (
-        "contents.is_wanted",
+        "contents.is_included",
         "contents.EXCLUDED_MODULES",
         "contents.HIDDEN_IMPORTS",
         "contents.own_modules",
         "frozen_entry.py",
     ):
         assert used in text
-    assert "freeze_support()" in (TOP / "packaging" / "frozen_entry.py").read_text(encoding="utf-8")
+    assert "freeze_support()" in (ROOT / "packaging" / "frozen_entry.py").read_text(encoding="utf-8")
 
 
 @pytest.mark.parametrize(
@@ -131,8 +131,8 @@ def test_spec_is_valid_python_and_uses_the_tested_rules() -> None:
 )
 def test_an_unused_framework_of_macos_stays_out_as_a_whole(place: str) -> None:
     """Signing fails for half a framework."""
-    assert not contents.is_wanted(place, "site-packages", "darwin")
-    assert contents.is_wanted(place.replace("QtNetwork", "QtWidgets"), "site-packages", "darwin")
+    assert not contents.is_included(place, "site-packages", "darwin")
+    assert contents.is_included(place.replace("QtNetwork", "QtWidgets"), "site-packages", "darwin")
 
 
 @pytest.mark.skipif(sys.platform == "win32", reason="a script stands in for the program")
@@ -142,30 +142,30 @@ def test_build_fails_when_its_smoke_test_fails(tmp_path: Path, monkeypatch: pyte
     program.write_text('#!/bin/sh\n[ -z "$PYTHONPATH" ] || exit 3\necho told\necho "no platform" >&2\nexit 1\n')
     program.chmod(0o755)
     monkeypatch.setenv("PYTHONPATH", "/of/the/builder")
-    with pytest.raises(SetupError, match="ended with 1: no platform"):
-        freezing.smoke(program)
+    with pytest.raises(SetupError, match="exited with 1: no platform"):
+        freezing.run_smoke_test(program)
 
 
 def test_unbuildable_target_gives_a_reason_and_remedy(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
     monkeypatch.setattr(sys, "platform", "linux")
-    monkeypatch.setattr(goals.shutil, "which", lambda _name: None)
-    monkeypatch.setattr(freezing, "why_not", lambda: "")
+    monkeypatch.setattr(targets.shutil, "which", lambda _name: None)
+    monkeypatch.setattr(freezing, "unavailable_reason", lambda: "")
     assert commands.main(["windows"], "") == 2
     told = capsys.readouterr().err
-    assert "windows can't be built here: a program is frozen on the system it is for, Windows; this is Linux." in told
-    assert ".github/workflows/parcels.yml" in told
+    assert "windows can't be built here: it must be built on Windows, and this is Linux." in told
+    assert ".github/workflows/build.yml" in told
     assert commands.main(["run"], "") == 2
     assert "makeself (apt install makeself)" in capsys.readouterr().err
     with pytest.raises(SystemExit) as end:
         commands.main(["rpm"], "")
     assert end.value.code == 2
     assert (
-        "there is no goal 'rpm'; there are frozen, deb, run, appimage, windows, macos, wheel" in capsys.readouterr().err
+        "unknown target 'rpm'; available: frozen, deb, run, appimage, windows, macos, wheel" in capsys.readouterr().err
     )
     assert commands.main(["--list"], "") == 0
-    assert len(capsys.readouterr().out.splitlines()) == len(goals.GOALS)
+    assert len(capsys.readouterr().out.splitlines()) == len(targets.TARGETS)
 
 
 def test_all_builds_every_possible_target_and_reports_failures(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
@@ -174,22 +174,22 @@ def test_all_builds_every_possible_target_and_reports_failures(monkeypatch: pyte
 
     def make(folder: Path) -> Path:
         made = folder / "made"
-        made.write_bytes(b"parcel")
+        made.write_bytes(b"package")
         return made
 
-    monkeypatch.setattr(commands, "TOP", tmp_path)
+    monkeypatch.setattr(commands, "ROOT", tmp_path)
     monkeypatch.setattr(commands, "DIST", tmp_path)
     elsewhere = "darwin" if sys.platform != "darwin" else "linux"
     here = {
-        "one": goals.Goal("one", "one", make, (sys.platform,)),
-        "other": goals.Goal("other", "o", make, (elsewhere,)),
+        "one": targets.Target("one", "one", make, (sys.platform,)),
+        "other": targets.Target("other", "o", make, (elsewhere,)),
     }
-    monkeypatch.setattr(commands, "GOALS", here)
+    monkeypatch.setattr(commands, "TARGETS", here)
     # Whether this machine has the tools for freezing is not what is asked here.
-    monkeypatch.setattr(goals.freezing, "why_not", lambda: "")
+    monkeypatch.setattr(targets.freezing, "unavailable_reason", lambda: "")
     assert commands.main(["all"], "") == 0
     assert (tmp_path / "made.sha256").read_text().endswith("  made\n")
-    here["bad"] = goals.Goal("bad", "bad", fail, (sys.platform,))
+    here["bad"] = targets.Target("bad", "bad", fail, (sys.platform,))
     assert commands.main(["all"], "") == 1
 
 
@@ -201,7 +201,7 @@ def test_all_metadata_has_the_same_version_and_names() -> None:
     assert metainfo.findtext("id") == mac_plist.IDENTIFIER == linux_tree.METAINFO.name.removesuffix(".metainfo.xml")
     assert metainfo.findtext("launchable") == "hvgui.desktop"
     assert metainfo.findtext("summary") == project.SUMMARY
-    pyproject = tomllib.loads((TOP / "pyproject.toml").read_text(encoding="utf-8"))["project"]
+    pyproject = tomllib.loads((ROOT / "pyproject.toml").read_text(encoding="utf-8"))["project"]
     assert metainfo.findtext("project_license") == pyproject["license"]
     assert mac_plist.info("9.9")["CFBundleShortVersionString"] == "9.9"
 
@@ -247,7 +247,7 @@ def test_linux_desktop_file_tree(tmp_path: Path) -> None:
 
 def test_man_page_matches_the_help() -> None:
     told = subprocess.run(
-        [sys.executable, "-m", "hvgui", "--help"], cwd=TOP, capture_output=True, text=True, check=True, timeout=60
+        [sys.executable, "-m", "hvgui", "--help"], cwd=ROOT, capture_output=True, text=True, check=True, timeout=60
     ).stdout
     page = manual(told, "Says what it is.", "1.2", "2026-01-02")
     assert page.startswith('.TH HVGUI 1 "2026-01-02" "hvgui 1.2"')
@@ -265,12 +265,12 @@ def test_every_part_has_its_licence_and_every_licence_a_part() -> None:
     named = {part.package.lower() for part in parts if part.package}
     for requirement in project.dependencies():
         assert re.split(r"[~>=<]", requirement)[0].lower() in named
-    assert (licences.FOLDER / "hvgui.txt").read_text() == (TOP / "LICENSE").read_text()
-    assert (licences.FOLDER / "tabler.txt").read_text() == (TOP / "resources/icons/LICENSE").read_text()
+    assert (licences.FOLDER / "hvgui.txt").read_text() == (ROOT / "LICENSE").read_text()
+    assert (licences.FOLDER / "tabler.txt").read_text() == (ROOT / "resources/icons/LICENSE").read_text()
 
 
 def test_lgpl_parts_name_the_source_archives_of_the_pinned_version() -> None:
-    pins = (TOP / "packaging" / "constraints.txt").read_text(encoding="utf-8")
+    pins = (ROOT / "packaging" / "constraints.txt").read_text(encoding="utf-8")
     (version,) = re.findall(r"^PySide6-Essentials==(\S+)$", pins, re.MULTILINE)
     lgpl = [part for part in licences.parts() if part.licence.startswith("LGPL")]
     assert [part.name for part in lgpl] == ["Qt", "Qt for Python", "Shiboken"]
@@ -316,14 +316,14 @@ def test_the_windows_installer_compiles_around_any_payload(tmp_path: Path) -> No
     (payload / "hvgui.exe").write_bytes(b"MZ")
     (payload / "_internal" / "part").write_bytes(b"part")
     icons.mkdir()
-    drawn = pictures.drawn(Path(sys.executable), icons)
-    made = windows_installer.compiled(payload, drawn, tmp_path / "hvgui-9-setup.exe")
+    drawn = draw(Path(sys.executable), icons)
+    made = windows_installer.compile_installer(payload, drawn, tmp_path / "hvgui-9-setup.exe")
     assert made.read_bytes()[:2] == b"MZ"
     (payload / "hvgui.exe").unlink()
     (payload / "_internal" / "part").unlink()
     (payload / "_internal").rmdir()
-    with pytest.raises(SetupError, match="makensis refused it"):
-        windows_installer.compiled(payload, drawn, tmp_path / "hvgui-9-setup.exe")
+    with pytest.raises(SetupError, match="makensis failed"):
+        windows_installer.compile_installer(payload, drawn, tmp_path / "hvgui-9-setup.exe")
 
 
 def test_windows_uninstaller_removes_what_was_installed() -> None:
@@ -364,7 +364,7 @@ def test_the_self_extracting_installer_and_its_removal(tmp_path: Path) -> None:
     mime.parent.mkdir(parents=True)
     shutil.copyfile(DESKTOP / "hvgui-mime.xml", mime)
     for name in ("install.sh", "uninstall.sh"):
-        shutil.copy(TOP / "packaging" / "linux" / name, stage / name)
+        shutil.copy(ROOT / "packaging" / "linux" / name, stage / name)
     (home / ".local" / "bin").mkdir(parents=True)
     (home / ".local" / "bin" / "mine").write_text("mine")
     for _ in range(2):  # over itself as well
@@ -388,12 +388,12 @@ def test_build_is_skipped_not_failed_when_freezing_tools_are_missing(
     """CI goes on with code 2, and stops with 1."""
 
     def no_index(_folder: Path) -> Path:
-        raise freezing.NotHereError("pip could not install what freezing takes (no index).")
+        raise freezing.MissingToolError("pip couldn't install the build tools (no index).")
 
-    monkeypatch.setattr(commands, "GOALS", {"wheel": goals.Goal("wheel", "wheel", no_index, (sys.platform,))})
+    monkeypatch.setattr(commands, "TARGETS", {"wheel": targets.Target("wheel", "wheel", no_index, (sys.platform,))})
     assert commands.main(["wheel"], "") == 2
-    assert "wheel can't be built here: pip could not install" in capsys.readouterr().err
-    entry = (TOP / ".ci" / "run").read_text(encoding="utf-8")
+    assert "wheel can't be built here: pip couldn't install" in capsys.readouterr().err
+    entry = (ROOT / ".ci" / "run").read_text(encoding="utf-8")
     assert (
         entry.index("bootstrap.py test")
         < entry.index('"$code" -ne 2')
@@ -403,7 +403,7 @@ def test_build_is_skipped_not_failed_when_freezing_tools_are_missing(
 
 @pytest.mark.skipif(not sys.platform.startswith("linux"), reason="elsewhere Python brings its library along")
 def test_python_without_its_library_is_reported(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
-    assert freezing.why_not() == "" or "apt install libpython3" in freezing.why_not()
+    assert freezing.unavailable_reason() == "" or "apt install libpython3" in freezing.unavailable_reason()
     monkeypatch.setattr(freezing.sysconfig, "get_config_var", lambda _key: str(tmp_path))
     name = f"libpython{sys.version_info.major}.{sys.version_info.minor}"
 
@@ -411,6 +411,6 @@ def test_python_without_its_library_is_reported(monkeypatch: pytest.MonkeyPatch,
         raise OSError("no such file")
 
     monkeypatch.setattr(freezing.ctypes, "CDLL", missing)
-    assert freezing.why_not() == f"this Python's shared library {name}.so is missing (apt install {name})."
+    assert freezing.unavailable_reason() == f"this Python's shared library {name}.so is missing (apt install {name})."
     (tmp_path / f"{name}.so.1.0").touch()
-    assert freezing.why_not() == ""
+    assert freezing.unavailable_reason() == ""

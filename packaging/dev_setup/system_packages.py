@@ -1,4 +1,4 @@
-"""Installing what the operating system must bring: by apt where there is one, else by telling the person."""
+"""Installs missing system packages with apt. On other systems, it tells the user what to install."""
 
 from __future__ import annotations
 
@@ -8,14 +8,14 @@ import shutil
 import sys
 from pathlib import Path
 
-from groundwork.libraries import Library, missing
-from groundwork.telling import SetupError, on_a_terminal, run_with_progress, say, spelled
+from dev_setup.console import SetupError, format_command, is_interactive, print_status, run_with_progress
+from dev_setup.libraries import Library, missing
 
 _APT_LISTS = Path("/var/lib/apt/lists")
-_SHOWN = ("Setting up", "Get:", "E:", "Err:")
+_PROGRESS_PREFIXES = ("Setting up", "Get:", "E:", "Err:")
 
 
-def provide(libraries: tuple[Library, ...], log_folder: Path, *, venv: bool) -> None:
+def install_missing(libraries: tuple[Library, ...], log_folder: Path, *, venv: bool) -> None:
     """Install the missing libraries and, with `venv`, Python's venv package if it is missing.
 
     Does nothing, and needs no privileges, if nothing is missing. Raises SetupError if it can't install.
@@ -26,13 +26,13 @@ def provide(libraries: tuple[Library, ...], log_folder: Path, *, venv: bool) -> 
     if not lacking and venv_package is None:
         return
     if shutil.which("apt-get") is None:
-        raise SetupError(_for_other_systems(lacking, venv_package))
+        raise SetupError(_manual_instructions(lacking, venv_package))
     packages = sorted({library.debian for library in lacking} | ({venv_package} if venv_package else set()))
     _apt_install(packages, log_folder)
     still = missing(libraries)
     if still:
         files = ", ".join(library.file for library in still)
-        raise SetupError(f"apt installed {', '.join(packages)}, yet {files} cannot be loaded; see {log_folder}.")
+        raise SetupError(f"apt installed {', '.join(packages)}, but {files} can't be loaded. See {log_folder}.")
 
 
 def _has_venv() -> bool:
@@ -41,40 +41,40 @@ def _has_venv() -> bool:
 
 def _apt_install(packages: list[str], log_folder: Path) -> None:
     install = ["apt-get", "install", "-y", "--no-install-recommends", *packages]
-    rights = _rights(install)
-    say(f"Installing by apt: {' '.join(packages)}")
-    # The translated output of apt could not be told apart from progress.
+    sudo = _sudo_prefix(install)
+    print_status(f"Installing with apt: {' '.join(packages)}")
+    # Progress and errors are recognized by their English prefixes.
     env = os.environ | {"DEBIAN_FRONTEND": "noninteractive", "LC_ALL": "C.UTF-8"}
     if not any(_APT_LISTS.glob("*_Packages*")):
-        run_with_progress([*rights, "apt-get", "update"], _SHOWN, log_folder / "apt-update.log", env)
-    problem = run_with_progress([*rights, *install], _SHOWN, log_folder / "apt-install.log", env)
+        run_with_progress([*sudo, "apt-get", "update"], _PROGRESS_PREFIXES, log_folder / "apt-update.log", env)
+    problem = run_with_progress([*sudo, *install], _PROGRESS_PREFIXES, log_folder / "apt-install.log", env)
     if problem is not None:  # the lists may be older than the archive
-        run_with_progress([*rights, "apt-get", "update"], _SHOWN, log_folder / "apt-update.log", env)
-        problem = run_with_progress([*rights, *install], _SHOWN, log_folder / "apt-install.log", env)
+        run_with_progress([*sudo, "apt-get", "update"], _PROGRESS_PREFIXES, log_folder / "apt-update.log", env)
+        problem = run_with_progress([*sudo, *install], _PROGRESS_PREFIXES, log_folder / "apt-install.log", env)
     if problem is not None:
-        command = spelled([*rights, *install])
+        command = format_command([*sudo, *install])
         raise SetupError(
-            f"apt could not install {' '.join(packages)} ({problem}). Make sure that the network and apt's "
+            f"apt couldn't install {' '.join(packages)} ({problem}). Make sure that the network and apt's "
             f"sources work, try '{command}' yourself, then run this again."
         )
 
 
-def _rights(install: list[str]) -> list[str]:
+def _sudo_prefix(install: list[str]) -> list[str]:
     """Return the prefix that gives apt-get the privileges to install: nothing for root, otherwise sudo."""
     if os.name != "posix" or os.geteuid() == 0:
         return []
     if shutil.which("sudo") is None:
         raise SetupError(
-            f"System packages are missing, and installing them takes an administrator: '{spelled(install)}'. "
+            f"System packages are missing, and installing them requires root: '{format_command(install)}'. "
             "Run that as root, then run this again."
         )
     # If no password can be typed, sudo must not wait for one.
-    return ["sudo"] if on_a_terminal() else ["sudo", "-n"]
+    return ["sudo"] if is_interactive() else ["sudo", "-n"]
 
 
-def _for_other_systems(lacking: list[Library], venv_package: str | None) -> str:
-    wanted = [library.file for library in lacking] + (["Python's venv and ensurepip modules"] if venv_package else [])
-    sentence = f"This system lacks {', '.join(wanted)}."
+def _manual_instructions(lacking: list[Library], venv_package: str | None) -> str:
+    needed = [library.file for library in lacking] + (["Python's venv and ensurepip modules"] if venv_package else [])
+    sentence = f"This system is missing {', '.join(needed)}."
     if shutil.which("dnf"):
         packages = sorted({library.fedora for library in lacking} | ({"python3-pip"} if venv_package else set()))
         return f"{sentence} Install them with 'sudo dnf install {' '.join(packages)}', then run this again."

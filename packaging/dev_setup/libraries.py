@@ -1,4 +1,4 @@
-"""The shared libraries that Qt's wheels expect from a Linux system, and who packages them."""
+"""The shared libraries that Qt's wheels need on Linux, and the packages that contain them."""
 
 from __future__ import annotations
 

@@ -10,9 +10,9 @@ import subprocess
 import textwrap
 from pathlib import Path
 
-from groundwork.telling import SetupError
+from dev_setup.console import SetupError
 
-from shipping import freezing, licences, linux_tree, project
+from installers import freezing, licences, linux_tree, project
 
 ARCHITECTURES = {"x86_64": "amd64", "aarch64": "arm64"}
 
@@ -51,8 +51,8 @@ DEPENDS = (
 """The system's libraries that Qt is linked with or loads, on Debian 12 and later and Ubuntu 22.04 and later."""
 
 _OVERRIDES = """\
-# The program brings its own Python, Qt and numpy along, as the wheels of their makers. They are built elsewhere and
-# lie in a folder of their own: what Debian asks of libraries that it builds itself does not fit them.
+# The program bundles Python and the upstream wheels of Qt and numpy in a private folder. Debian's rules for the
+# libraries that it builds itself don't apply to them.
 hvgui: custom-library-search-path
 hvgui: embedded-library
 hvgui: hardening-no-pie
@@ -67,20 +67,20 @@ def build(folder: Path) -> Path:
     tree = freezing.BUILD / "deb"
     shutil.rmtree(tree, ignore_errors=True)
     usr = linux_tree.lay_out(tree / "usr")
-    _documents(usr / "share")
-    _control(tree)
+    _write_docs(usr / "share")
+    _write_control(tree)
     folder.mkdir(parents=True, exist_ok=True)
-    made = folder / f"hvgui_{project.version()}_{architecture()}.deb"
-    _permit(tree)
-    packed = subprocess.run(
-        ["dpkg-deb", "--root-owner-group", "-Zxz", "--build", str(tree), str(made)],
+    output = folder / f"hvgui_{project.version()}_{architecture()}.deb"
+    _set_permissions(tree)
+    result = subprocess.run(
+        ["dpkg-deb", "--root-owner-group", "-Zxz", "--build", str(tree), str(output)],
         check=False,
         capture_output=True,
         text=True,
     )
-    if packed.returncode != 0:
-        raise SetupError(f"dpkg-deb refused it: {packed.stderr.strip()}")
-    return made
+    if result.returncode != 0:
+        raise SetupError(f"dpkg-deb failed: {result.stderr.strip()}")
+    return output
 
 
 def architecture() -> str:
@@ -104,7 +104,7 @@ def _wrapped(text: str) -> str:
     return "".join(f" {line}\n" for line in textwrap.wrap(text, 76))
 
 
-def _documents(share: Path) -> None:
+def _write_docs(share: Path) -> None:
     doc = share / "doc" / "hvgui"
     doc.mkdir(parents=True)
     (doc / "copyright").write_text(licences.debian_copyright(), encoding="utf-8")
@@ -120,16 +120,16 @@ def _documents(share: Path) -> None:
     overrides.write_text(_OVERRIDES, encoding="utf-8")
 
 
-def _control(tree: Path) -> None:
+def _write_control(tree: Path) -> None:
     size = sum(path.stat().st_size for path in tree.rglob("*") if path.is_file() and not path.is_symlink())
     (tree / "DEBIAN").mkdir()
     (tree / "DEBIAN" / "control").write_text(control(-(-size // 1024)), encoding="utf-8")
 
 
-def _permit(tree: Path) -> None:
+def _set_permissions(tree: Path) -> None:
     """Make everything world-readable, and programs and folders world-executable."""
     for path in tree.rglob("*"):
         if not path.is_symlink():
-            runs = path.is_dir() or (path.name == "hvgui" and path.parent.name == "hvgui")
-            path.chmod(0o755 if runs else 0o644)
+            is_executable = path.is_dir() or (path.name == "hvgui" and path.parent.name == "hvgui")
+            path.chmod(0o755 if is_executable else 0o644)
     tree.chmod(0o755)

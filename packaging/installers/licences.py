@@ -1,4 +1,4 @@
-"""The licences of everything that is bundled, from resources/licences, as Debian wants to read them."""
+"""The licenses of all bundled components, from resources/licences, in Debian's copyright format."""
 
 from __future__ import annotations
 
@@ -7,12 +7,12 @@ import tomllib
 from dataclasses import dataclass
 from pathlib import Path
 
-from groundwork.telling import TOP
+from dev_setup.console import ROOT
 
-from shipping import project
+from installers import project
 
 _GPL = re.compile(r" *GNU GENERAL PUBLIC LICENSE\n.*END OF TERMS AND CONDITIONS", re.DOTALL)
-FOLDER = TOP / "resources" / "licences"
+FOLDER = ROOT / "resources" / "licences"
 
 
 @dataclass(frozen=True)
@@ -68,6 +68,6 @@ def _indented(text: str) -> str:
     """Indent a text as the format requires. GPL and LGPL ship with Debian and are only named; others are quoted."""
     if text == "lgpl-3.txt":
         return " On Debian systems the full text is in /usr/share/common-licenses/LGPL-3.\n"
-    whole = (FOLDER / text).read_text(encoding="utf-8")
-    told = _GPL.sub("On Debian systems the full text is in /usr/share/common-licenses/GPL-3.", whole)
-    return "".join(f" {line.rstrip() or '.'}\n" for line in told.rstrip().splitlines())
+    original = (FOLDER / text).read_text(encoding="utf-8")
+    shortened = _GPL.sub("On Debian systems the full text is in /usr/share/common-licenses/GPL-3.", original)
+    return "".join(f" {line.rstrip() or '.'}\n" for line in shortened.rstrip().splitlines())

@@ -1,4 +1,4 @@
-"""Files of icons that hold one picture in several sizes, as Windows and macOS want them; each picture is a PNG.
+"""The icon files of Windows and macOS, which contain one image in several sizes, each as a PNG.
 
 ICO: Microsoft, "Icons" (directory of 16 bytes per entry; PNG entries since Windows Vista). ICNS: a sequence of chunks
 of four letters, a length that includes the header, and the data (Apple's `icns` types ic04 ... ic14).
@@ -22,12 +22,12 @@ _ICNS_TYPES = {
 
 def ico(pictures: Mapping[int, bytes]) -> bytes:
     """Return an ICO file from PNGs keyed by their size in pixels, 1 to 256."""
-    heads, place = b"", 6 + 16 * len(pictures)
+    entries, offset = b"", 6 + 16 * len(pictures)
     for size, data in sorted(pictures.items()):
         side = size % 256  # 256 is written as 0
-        heads += struct.pack("<BBBBHHII", side, side, 0, 0, 1, 32, len(data), place)
-        place += len(data)
-    return struct.pack("<HHH", 0, 1, len(pictures)) + heads + b"".join(data for _, data in sorted(pictures.items()))
+        entries += struct.pack("<BBBBHHII", side, side, 0, 0, 1, 32, len(data), offset)
+        offset += len(data)
+    return struct.pack("<HHH", 0, 1, len(pictures)) + entries + b"".join(data for _, data in sorted(pictures.items()))
 
 
 def icns(pictures: Mapping[int, bytes]) -> bytes:

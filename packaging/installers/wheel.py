@@ -1,4 +1,4 @@
-"""The wheel, for those who have a Python and pip."""
+"""The wheel, for installation with pip."""
 
 from __future__ import annotations
 
@@ -6,9 +6,9 @@ import subprocess
 import sys
 from pathlib import Path
 
-from groundwork.telling import TOP, SetupError
+from dev_setup.console import ROOT, SetupError
 
-from shipping import freezing, project
+from installers import freezing, project
 
 
 def build(folder: Path) -> Path:
@@ -16,8 +16,8 @@ def build(folder: Path) -> Path:
     python = freezing.environment()
     folder.mkdir(parents=True, exist_ok=True)
     command = [str(python), "-m", "pip", "wheel", "--no-deps", "--disable-pip-version-check", "-w", str(folder)]
-    made = subprocess.run([*command, str(TOP)], check=False, capture_output=True, text=True)
-    if made.returncode != 0:
-        reason = (made.stderr.strip().splitlines() or ["it gave no reason"])[-1]
-        raise SetupError(f"pip could not build the wheel on {sys.platform}: {reason}")
+    result = subprocess.run([*command, str(ROOT)], check=False, capture_output=True, text=True)
+    if result.returncode != 0:
+        reason = (result.stderr.strip().splitlines() or ["no error message"])[-1]
+        raise SetupError(f"pip couldn't build the wheel on {sys.platform}: {reason}")
     return folder / f"hvgui-{project.version()}-py3-none-any.whl"

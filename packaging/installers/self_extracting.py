@@ -1,4 +1,4 @@
-"""The self-extracting installer for other Linux distributions: into ~/.local, without being root."""
+"""The self-extracting installer for other Linux distributions. It installs into ~/.local, without root."""
 
 from __future__ import annotations
 
@@ -8,11 +8,11 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from groundwork.telling import TOP, SetupError
+from dev_setup.console import ROOT, SetupError
 
-from shipping import freezing, linux_tree, project
+from installers import freezing, linux_tree, project
 
-_SCRIPTS = TOP / "packaging" / "linux"
+_SCRIPTS = ROOT / "packaging" / "linux"
 
 
 def build(folder: Path) -> Path:
@@ -24,16 +24,16 @@ def build(folder: Path) -> Path:
         shutil.copyfile(_SCRIPTS / name, tree / name)
         (tree / name).chmod(0o755)
     folder.mkdir(parents=True, exist_ok=True)
-    made = folder / f"hvgui-{project.version()}-linux-{platform.machine()}.run"
-    command = ["makeself", "--xz", "--sha256", "--nox11", "--tar-quietly", str(tree), str(made)]
+    output = folder / f"hvgui-{project.version()}-linux-{platform.machine()}.run"
+    command = ["makeself", "--xz", "--sha256", "--nox11", "--tar-quietly", str(tree), str(output)]
     variables = os.environ | {"XZ_OPT": "-T1"}
-    packed = subprocess.run(
+    result = subprocess.run(
         [*command, f"hvgui {project.version()}", "./install.sh"],
         check=False,
         capture_output=True,
         text=True,
         env=variables,
     )
-    if packed.returncode != 0:
-        raise SetupError(f"makeself refused it: {(packed.stderr or packed.stdout).strip()}")
-    return made
+    if result.returncode != 0:
+        raise SetupError(f"makeself failed: {(result.stderr or result.stdout).strip()}")
+    return output

@@ -1,4 +1,4 @@
-"""The frozen program: hvgui with its Python and its libraries in one folder, built in an environment of its own."""
+"""The frozen program: hvgui with Python and all libraries in one folder, built in a separate environment."""
 
 from __future__ import annotations
 
@@ -12,21 +12,21 @@ import sysconfig
 from functools import cache
 from pathlib import Path
 
-from groundwork.telling import TOP, SetupError, run_with_progress, say
+from dev_setup.console import ROOT, SetupError, print_status, run_with_progress
 
-from shipping import pictures
-from shipping.project import dependencies, version
+from installers import icons
+from installers.project import dependencies, version
 
-BUILD = TOP / "build"
+BUILD = ROOT / "build"
 FROZEN = BUILD / "frozen" / "hvgui"
 """The folder of the frozen program. On macOS, its bundle is next to it."""
 SMOKE_SECONDS = 300
 _ENVIRONMENT = BUILD / "freeze-environment"
-_PINS = (TOP / "packaging" / "constraints.txt", TOP / "packaging" / "freeze-requirements.txt")
+_PINS = (ROOT / "packaging" / "constraints.txt", ROOT / "packaging" / "freeze-requirements.txt")
 _IS_WINDOWS = sys.platform == "win32"
 
 
-class NotHereError(SetupError):
+class MissingToolError(SetupError):
     """Raised if this machine lacks something that freezing needs. The message says how to install it."""
 
 
@@ -37,17 +37,17 @@ def frozen() -> Path:
     Raises SetupError.
     """
     python = environment()
-    icons = pictures.drawn(python, BUILD / "icons")
-    say("Freezing; this takes a minute or two")
+    icon_folder = icons.draw(python, BUILD / "icons")
+    print_status("Freezing; this takes a minute or two")
     command = [str(python), "-m", "PyInstaller", "--noconfirm", "--log-level", "WARN"]
     command += ["--distpath", str(FROZEN.parent), "--workpath", str(BUILD / "pyinstaller")]
-    variables = os.environ | {"HVGUI_ICONS": str(icons), "HVGUI_VERSION": version(), "PYTHONHASHSEED": "1"}
+    variables = os.environ | {"HVGUI_ICONS": str(icon_folder), "HVGUI_VERSION": version(), "PYTHONHASHSEED": "1"}
     log = BUILD / "freeze.log"
-    reason = run_with_progress([*command, str(TOP / "packaging" / "hvgui.spec")], ("ERROR",), log, variables)
+    reason = run_with_progress([*command, str(ROOT / "packaging" / "hvgui.spec")], ("ERROR",), log, variables)
     if reason is not None:
-        raise SetupError(f"PyInstaller failed ({reason}); all of its output is in {log}.")
+        raise SetupError(f"PyInstaller failed ({reason}). The full output is in {log}.")
     _strip()
-    smoke(program())
+    run_smoke_test(program())
     return FROZEN
 
 
@@ -58,7 +58,7 @@ def program() -> Path:
     return FROZEN / ("hvgui-console.exe" if _IS_WINDOWS else "hvgui")
 
 
-def why_not() -> str:
+def unavailable_reason() -> str:
     """Return why this Python can't be frozen and how to fix that, or an empty text if it can."""
     if not sys.platform.startswith("linux"):
         return ""
@@ -77,20 +77,24 @@ def environment() -> Path:
     """Return the Python of an environment with only the pinned packages. It is recreated when they change."""
     python = _ENVIRONMENT / ("Scripts/python.exe" if _IS_WINDOWS else "bin/python")
     stamp = _ENVIRONMENT / "hvgui-pins"
-    wanted = hashlib.sha256(b"".join(path.read_bytes() for path in _PINS) + repr(dependencies()).encode()).hexdigest()
-    if python.exists() and stamp.exists() and stamp.read_text(encoding="utf-8") == wanted:
+    fingerprint = hashlib.sha256(
+        b"".join(path.read_bytes() for path in _PINS) + repr(dependencies()).encode()
+    ).hexdigest()
+    if python.exists() and stamp.exists() and stamp.read_text(encoding="utf-8") == fingerprint:
         return python
-    say(f"Making a clean environment in {_ENVIRONMENT.relative_to(TOP)}")
-    made = subprocess.run([sys.executable, "-m", "venv", "--clear", str(_ENVIRONMENT)], check=False)
-    if made.returncode != 0:
-        raise NotHereError("Python could not make a virtual environment; on Debian: apt install python3-venv.")
+    print_status(f"Creating a clean environment in {_ENVIRONMENT.relative_to(ROOT)}")
+    result = subprocess.run([sys.executable, "-m", "venv", "--clear", str(_ENVIRONMENT)], check=False)
+    if result.returncode != 0:
+        raise MissingToolError(
+            "Python couldn't create a virtual environment. On Debian, run: apt install python3-venv."
+        )
     command = [str(python), "-m", "pip", "install", "--disable-pip-version-check", "--progress-bar", "off"]
     command += ["-c", str(_PINS[0]), "-r", str(_PINS[1]), *dependencies()]
     log = BUILD / "freeze-environment.log"
     reason = run_with_progress(command, ("Installing", "ERROR"), log, dict(os.environ))
     if reason is not None:
-        raise NotHereError(f"pip could not install what freezing takes ({reason}); all of its output is in {log}.")
-    stamp.write_text(wanted, encoding="utf-8")
+        raise MissingToolError(f"pip couldn't install the build tools ({reason}). The full output is in {log}.")
+    stamp.write_text(fingerprint, encoding="utf-8")
     return python
 
 
@@ -103,19 +107,19 @@ def _strip() -> None:
     subprocess.run(["strip", "--strip-unneeded", *(str(path) for path in own if not path.is_symlink())], check=True)
 
 
-def smoke(door: Path) -> None:
+def run_smoke_test(executable: Path) -> None:
     """Run a program's self-test from another folder, isolated from this environment. Raises SetupError."""
-    say("The frozen program tries itself out")
-    nothing = BUILD / "smoke home"
-    shutil.rmtree(nothing, ignore_errors=True)
-    nothing.mkdir(parents=True)
-    kept = ("SYSTEMROOT", "TEMP", "TMP", "PATHEXT", "COMSPEC")
-    variables = {name: os.environ[name] for name in kept if name in os.environ}
-    variables |= {"HOME": str(nothing), "USERPROFILE": str(nothing), "LANG": "C.UTF-8"}
+    print_status("Running the smoke test of the frozen program")
+    home = BUILD / "smoke home"
+    shutil.rmtree(home, ignore_errors=True)
+    home.mkdir(parents=True)
+    inherited = ("SYSTEMROOT", "TEMP", "TMP", "PATHEXT", "COMSPEC")
+    variables = {name: os.environ[name] for name in inherited if name in os.environ}
+    variables |= {"HOME": str(home), "USERPROFILE": str(home), "LANG": "C.UTF-8"}
     try:
-        ended = subprocess.run(
-            [str(door), "--smoke"],
-            cwd=nothing,
+        result = subprocess.run(
+            [str(executable), "--smoke"],
+            cwd=home,
             env=variables,
             capture_output=True,
             text=True,
@@ -123,8 +127,10 @@ def smoke(door: Path) -> None:
             check=False,
         )
     except subprocess.TimeoutExpired:
-        raise SetupError(f"the smoke run did not end within {SMOKE_SECONDS} s.") from None
-    for line in ended.stdout.splitlines():
-        say(f"  {line}")
-    if ended.returncode != 0:
-        raise SetupError(f"its smoke run ended with {ended.returncode}: {ended.stderr.strip() or 'it gave no reason.'}")
+        raise SetupError(f"the smoke test didn't finish within {SMOKE_SECONDS} s.") from None
+    for line in result.stdout.splitlines():
+        print_status(f"  {line}")
+    if result.returncode != 0:
+        raise SetupError(
+            f"the smoke test exited with {result.returncode}: {result.stderr.strip() or 'no error message'}"
+        )

@@ -8,9 +8,9 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from groundwork.telling import SetupError
+from dev_setup.console import SetupError
 
-from shipping import freezing, linux_tree, project
+from installers import freezing, linux_tree, project
 
 _RUN = """\
 #!/bin/sh
@@ -23,17 +23,17 @@ def build(folder: Path) -> Path:
     """Build the AppImage into a folder and return its path. Raises SetupError."""
     tree = lay_out(freezing.BUILD / "AppDir")
     folder.mkdir(parents=True, exist_ok=True)
-    made = folder / f"hvgui-{project.version()}-{platform.machine()}.AppImage"
-    packed = subprocess.run(
-        ["appimagetool", "--no-appstream", str(tree), str(made)],
+    output = folder / f"hvgui-{project.version()}-{platform.machine()}.AppImage"
+    result = subprocess.run(
+        ["appimagetool", "--no-appstream", str(tree), str(output)],
         check=False,
         capture_output=True,
         text=True,
         env=os.environ | {"ARCH": platform.machine()},
     )
-    if packed.returncode != 0:
-        raise SetupError(f"appimagetool refused it: {(packed.stderr or packed.stdout).strip()[-400:]}")
-    return made
+    if result.returncode != 0:
+        raise SetupError(f"appimagetool failed: {(result.stderr or result.stdout).strip()[-400:]}")
+    return output
 
 
 def lay_out(tree: Path) -> Path:

@@ -1,4 +1,4 @@
-"""Speaking to the person at the terminal."""
+"""Console output, errors and progress for the setup and build scripts."""
 
 from __future__ import annotations
 
@@ -8,30 +8,30 @@ import sys
 from collections.abc import Sequence
 from pathlib import Path
 
-TOP = Path(__file__).resolve().parents[2]
+ROOT = Path(__file__).resolve().parents[2]
 
 
 class SetupError(Exception):
     """Something is missing that this script cannot provide; the message says what to do."""
 
 
-def say(line: str) -> None:
+def print_status(line: str) -> None:
     """Print one line of progress."""
     print(line, flush=True)
 
 
-def heading(title: str) -> None:
+def print_heading(title: str) -> None:
     """Print the heading of a section of the output."""
     print(f"\n== {title} ==", flush=True)
 
 
-def on_a_terminal() -> bool:
+def is_interactive() -> bool:
     """Return whether the user can be prompted."""
     return sys.stdin is not None and sys.stdin.isatty() and sys.stdout.isatty()
 
 
-def spelled(command: Sequence[object]) -> str:
-    """The command as a person would type it."""
+def format_command(command: Sequence[object]) -> str:
+    """Return the command, quoted for a shell."""
     return shlex.join(str(part) for part in command)
 
 
@@ -43,24 +43,24 @@ def run_with_progress(command: Sequence[str], shown: Sequence[str], log: Path, e
     log.parent.mkdir(parents=True, exist_ok=True)
     reason = None
     with (
-        log.open("w", encoding="utf-8") as kept,
+        log.open("w", encoding="utf-8") as log_file,
         subprocess.Popen(
             command,
             stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT,
-            cwd=TOP,
+            cwd=ROOT,
             env=env,
             text=True,
             encoding="utf-8",
             errors="replace",
         ) as process,
     ):
-        assert process.stdout is not None  # noqa: S101  a pipe was asked for
+        assert process.stdout is not None  # noqa: S101  stdout is a pipe
         for line in process.stdout:
-            kept.write(line)
+            log_file.write(line)
             if line.lstrip().startswith(tuple(shown)):
-                say("  " + line.strip()[:150])
+                print_status("  " + line.strip()[:150])
             if reason is None and line.lstrip().startswith(("ERROR:", "E:", "Err:")):
                 reason = line.strip()
-    return None if process.returncode == 0 else reason or "it gave no reason"
+    return None if process.returncode == 0 else reason or "no error message"

@@ -1,4 +1,4 @@
-"""What goes into the frozen program, and what stays out though an import or a hook would bring it along."""
+"""Which modules and files are included in the frozen program, and which are excluded."""
 
 from __future__ import annotations
 
@@ -10,7 +10,7 @@ HIDDEN_IMPORTS = ("pyqtgraph", "PySide6.QtSvg")
 
 
 def own_modules() -> tuple[str, ...]:
-    """Every module of hvgui: commands name their dialogs as text, which PyInstaller doesn't follow."""
+    """Return all modules of hvgui. Commands and dialogs are imported by name, which PyInstaller doesn't follow."""
     top = Path(__file__).resolve().parents[2]
     names = (path.relative_to(top).with_suffix("").parts for path in (top / "hvgui").rglob("*.py"))
     return tuple(sorted(".".join(parts).removesuffix(".__init__") for parts in names))
@@ -28,7 +28,7 @@ EXCLUDED_MODULES = (
     # Development tools.
     "pytest", "_pytest", "hypothesis", "mypy", "ruff", "setuptools", "pip", "wheel", "pkg_resources", "PyInstaller",
     "numpy.f2py", "numpy.distutils", "numpy.testing", "numpy._core.tests", "distutils",
-    # Parts of Python that a cluster manager has no use for.
+    # Parts of the standard library that hvgui doesn't use.
     "tkinter", "_tkinter", "turtle", "idlelib", "lib2to3", "ensurepip", "venv", "test", "curses", "readline",
     "xmlrpc", "pydoc_data", "ssl", "_ssl", "_hashlib", "_uuid", "bz2", "_bz2", "lzma", "_lzma",
     "_codecs_cn", "_codecs_hk", "_codecs_iso2022", "_codecs_jp", "_codecs_kr", "_codecs_tw", "_multibytecodec",
@@ -57,7 +57,7 @@ _QT_PLUGINS = {
 }  # fmt: skip
 """Qt's plugins that hvgui uses, by system. All others are left out, along with libraries that only they need."""
 
-_OF_PYTHON = re.compile(r"lib(python3\.\d+|sqlite3|ffi|expat|z|mpdec)[.-]")
+_PYTHON_LIBRARIES = re.compile(r"lib(python3\.\d+|sqlite3|ffi|expat|z|mpdec)[.-]")
 """Libraries that Python itself links to are bundled, because other distributions have other versions.
 
 Every other library from a Linux system's folders is left out: copies of desktop libraries would tie the program to the
@@ -70,7 +70,7 @@ _QT_LIBRARIES_UNUSED = re.compile(
 )
 """Qt libraries that are only pulled in by excluded plugins."""
 
-_NEVER = re.compile(
+_UNUSED_FILES = re.compile(
     r"(^|/)(opengl32sw\.dll|d3dcompiler_47\.dll|libqeglfs.*|translations/.*|qt_.*\.qm|qtbase_.*\.qm"
     r"|pyqtgraph/(colors/maps/.*\.(?:csv|hex|txt)|icons/.*\.(?:png|svg)|examples/.*)|.*\.pyi|.*/tests/.*|[^/]*\.dist-info/(?!METADATA$).*)$"
 )
@@ -79,7 +79,7 @@ renderer, example data, and all package metadata except the version. The license
 """
 
 
-def is_wanted(place: str, source: str, system: str) -> bool:
+def is_included(place: str, source: str, system: str) -> bool:
     """Whether a file goes into the frozen program.
 
     `place` is its path in the program, `source` its path on the build machine, `system` one of `linux`, `win32`,
@@ -91,13 +91,13 @@ def is_wanted(place: str, source: str, system: str) -> bool:
         return text.partition("/plugins/")[2] in _QT_PLUGINS[system]
     # On macOS a library is a folder, and signing fails if only a part of it is there.
     frameworks = (part for part in path.parts if part.endswith(".framework"))
-    if _NEVER.search(text) or any(_QT_LIBRARIES_UNUSED.match(name) for name in (path.name, *frameworks)):
+    if _UNUSED_FILES.search(text) or any(_QT_LIBRARIES_UNUSED.match(name) for name in (path.name, *frameworks)):
         return False
-    return system != "linux" or not _is_of_the_system(path.name, source)
+    return system != "linux" or not _is_system_library(path.name, source)
 
 
-def _is_of_the_system(name: str, source: str) -> bool:
+def _is_system_library(name: str, source: str) -> bool:
     """Return whether a library belongs to the Linux build system rather than to Python or its packages."""
     if ".so" not in name or "site-packages" in source or "lib-dynload" in source:
         return False
-    return _OF_PYTHON.match(name) is None
+    return _PYTHON_LIBRARIES.match(name) is None

@@ -1,4 +1,4 @@
-"""What macOS reads about the bundle: its name, its kind of document, its oldest system."""
+"""The Info.plist of the macOS bundle: its name, document type and minimum system version."""
 
 from __future__ import annotations
 

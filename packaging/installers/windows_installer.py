@@ -1,4 +1,4 @@
-"""The installer for Windows: for one person, without an administrator, with a silent switch."""
+"""The Windows installer. It installs per user, needs no administrator rights, and can run silently."""
 
 from __future__ import annotations
 
@@ -6,48 +6,48 @@ import os
 import subprocess
 from pathlib import Path
 
-from groundwork.telling import TOP, SetupError
+from dev_setup.console import ROOT, SetupError
 
-from shipping import freezing, project
+from installers import freezing, project
 
-SCRIPT = TOP / "packaging" / "windows" / "hvgui.nsi"
+SCRIPT = ROOT / "packaging" / "windows" / "hvgui.nsi"
 
 
 def build(folder: Path) -> Path:
     """Freeze the program and build the installer into a folder. Raises SetupError."""
     frozen = freezing.frozen()
     folder.mkdir(parents=True, exist_ok=True)
-    return compiled(frozen, freezing.BUILD / "icons", folder / f"hvgui-{project.version()}-setup.exe")
+    return compile_installer(frozen, freezing.BUILD / "icons", folder / f"hvgui-{project.version()}-setup.exe")
 
 
-def compiled(payload: Path, icons: Path, made: Path, *options: str) -> Path:
+def compile_installer(payload: Path, icons: Path, output: Path, *options: str) -> Path:
     """Build an installer for any payload that contains hvgui.exe, with extra options for makensis.
 
     Raises SetupError.
     """
     size_kib = -(-sum(path.stat().st_size for path in payload.rglob("*") if path.is_file()) // 1024)
-    packed = subprocess.run(
-        [*_command(), *options, *definitions(payload, icons, made, size_kib), str(SCRIPT)],
+    result = subprocess.run(
+        [*_command(), *options, *definitions(payload, icons, output, size_kib), str(SCRIPT)],
         check=False,
         capture_output=True,
         text=True,
     )
-    if packed.returncode != 0:
-        raise SetupError(f"makensis refused it: {(packed.stdout + packed.stderr).strip()[-600:]}")
-    return made
+    if result.returncode != 0:
+        raise SetupError(f"makensis failed: {(result.stdout + result.stderr).strip()[-600:]}")
+    return output
 
 
-def definitions(payload: Path, icons: Path, made: Path, size_kib: int) -> list[str]:
+def definitions(payload: Path, icons: Path, output: Path, size_kib: int) -> list[str]:
     """Return the definitions for the script, in the syntax of this system's makensis."""
-    told = {
+    values = {
         "VERSION": project.version(),
         "PAYLOAD": str(payload.absolute()),
         "ICONS": str(icons.absolute()),
-        "LICENCE": str(TOP / "LICENSE"),
+        "LICENCE": str(ROOT / "LICENSE"),
         "SIZE_KIB": str(size_kib),
-        "OUT": str(made.absolute()),
+        "OUT": str(output.absolute()),
     }
-    return [f"-D{name}={value}" for name, value in told.items()]
+    return [f"-D{name}={value}" for name, value in values.items()]
 
 
 def _command() -> list[str]:

@@ -1,6 +1,6 @@
-"""What a Linux desktop gets to see of an installed hvgui: command, menu entry, icons, kind of file, manual page.
+"""The files of an installation on Linux: command, menu entry, icons, file type and manual page.
 
-The same tree serves the .deb (under /usr), the self-extracting installer (under ~/.local) and the AppImage.
+The same tree is used for the .deb (under /usr), the self-extracting installer (under ~/.local) and the AppImage.
 """
 
 from __future__ import annotations
@@ -12,12 +12,12 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from groundwork.telling import TOP, SetupError
+from dev_setup.console import ROOT, SetupError
 
-from shipping import freezing, project
-from shipping.man_page import manual
+from installers import freezing, project
+from installers.man_page import manual
 
-DESKTOP = TOP / "resources" / "desktop"
+DESKTOP = ROOT / "resources" / "desktop"
 METAINFO = DESKTOP / "io.github.hvgui.hvgui.metainfo.xml"
 SIZES = (16, 22, 24, 32, 48, 64, 128, 256, 512)
 
@@ -45,9 +45,9 @@ def share(folder: Path, icons: Path, help_text: str) -> None:
     _copy(DESKTOP / "hvgui.svg", theme / "scalable" / "apps" / "hvgui.svg")
     _copy(DESKTOP / "hvgui-lab.svg", theme / "scalable" / "mimetypes" / "application-x-hvgui-lab.svg")
     page = manual(help_text, project.DESCRIPTION, project.version(), released())
-    place = folder / "man" / "man1" / "hvgui.1.gz"
-    place.parent.mkdir(parents=True)
-    place.write_bytes(gzip.compress(page.encode("utf-8"), 9, mtime=0))
+    destination = folder / "man" / "man1" / "hvgui.1.gz"
+    destination.parent.mkdir(parents=True)
+    destination.write_bytes(gzip.compress(page.encode("utf-8"), 9, mtime=0))
 
 
 def released() -> str:
@@ -56,14 +56,16 @@ def released() -> str:
     return found.group(1) if found else datetime.date.today().isoformat()
 
 
-def _copy(source: Path, place: Path) -> None:
-    place.parent.mkdir(parents=True, exist_ok=True)
-    shutil.copyfile(source, place)
-    place.chmod(0o644)
+def _copy(source: Path, destination: Path) -> None:
+    destination.parent.mkdir(parents=True, exist_ok=True)
+    shutil.copyfile(source, destination)
+    destination.chmod(0o644)
 
 
 def _help_of(program: Path) -> str:
-    told = subprocess.run([str(program), "--help"], env={"COLUMNS": "78"}, capture_output=True, text=True, check=False)
-    if told.returncode != 0:
-        raise SetupError(f"the frozen program does not tell its help: {told.stderr.strip()}")
-    return told.stdout
+    result = subprocess.run(
+        [str(program), "--help"], env={"COLUMNS": "78"}, capture_output=True, text=True, check=False
+    )
+    if result.returncode != 0:
+        raise SetupError(f"'hvgui --help' failed in the frozen program: {result.stderr.strip()}")
+    return result.stdout

@@ -1,4 +1,4 @@
-"""The manual page, made from what `hvgui --help` says, so that the two can't differ."""
+"""The manual page. It's generated from `hvgui --help`, so that the two can't differ."""
 
 from __future__ import annotations
 
@@ -27,28 +27,28 @@ hvgui \\- cluster manager and simulator for Hyper\\-V style failover clusters
 .SH FILES
 .TP
 .I ~/.local/share/hvgui/labs
-Labs that were not given a name of their own.
+Labs that haven't been saved under another name.
 .TP
 .I ~/.config/hvgui/hvgui.ini
-What the window remembers.
+The settings of the window.
 .TP
 .I ~/.local/state/hvgui/log
-What went on lately, for a report of a fault.
+The log, for problem reports.
 .SH COPYRIGHT
-The hvgui authors; MIT licence. Help, About hvgui lists the licences of all its parts.
+The hvgui authors; MIT license. Help > About hvgui lists the licenses of all components.
 """
 
 
 def manual(help_text: str, description: str, version: str, date: str) -> str:
-    """The page in troff; `date` as YYYY-MM-DD."""
+    """Return the page in troff format. `date` is YYYY-MM-DD."""
     # The usage is already in the synopsis.
-    told = re.sub(r"\Ausage:.*?\n\n", "", help_text, flags=re.DOTALL)
-    lines = [piece for line in told.splitlines() for piece in _folded(line)]
+    body = re.sub(r"\Ausage:.*?\n\n", "", help_text, flags=re.DOTALL)
+    lines = [piece for line in body.splitlines() for piece in _wrap(line)]
     text = "\n".join(_escaped(line) for line in lines).strip("\n")
     return _FRAME.format(date=date, version=version, description=_escaped(description), help=text)
 
 
-def _folded(line: str) -> list[str]:
+def _wrap(line: str) -> list[str]:
     """Wrap a line to terminal width, indenting the continuation to its last column of text."""
     if len(line) <= _WIDTH:
         return [line]

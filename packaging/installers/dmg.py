@@ -1,4 +1,4 @@
-"""The disk image for macOS: the bundle beside a link to Applications, to be dragged there."""
+"""The disk image for macOS: the application bundle and a link to the Applications folder."""
 
 from __future__ import annotations
 
@@ -7,9 +7,9 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from groundwork.telling import SetupError
+from dev_setup.console import SetupError
 
-from shipping import freezing, project
+from installers import freezing, project
 
 
 def build(folder: Path) -> Path:
@@ -21,9 +21,9 @@ def build(folder: Path) -> Path:
     shutil.copytree(freezing.FROZEN.parent / "hvgui.app", stage / "hvgui.app", symlinks=True)
     (stage / "Applications").symlink_to("/Applications")
     folder.mkdir(parents=True, exist_ok=True)
-    made = folder / f"hvgui-{project.version()}-macos-{platform.machine()}.dmg"
+    output = folder / f"hvgui-{project.version()}-macos-{platform.machine()}.dmg"
     command = ["hdiutil", "create", "-volname", "hvgui", "-srcfolder", str(stage), "-ov", "-format", "UDZO"]
-    packed = subprocess.run([*command, str(made)], check=False, capture_output=True, text=True)
-    if packed.returncode != 0:
-        raise SetupError(f"hdiutil refused it: {packed.stderr.strip()}")
-    return made
+    result = subprocess.run([*command, str(output)], check=False, capture_output=True, text=True)
+    if result.returncode != 0:
+        raise SetupError(f"hdiutil failed: {result.stderr.strip()}")
+    return output

@@ -1,5 +1,5 @@
-# Tests first, then the parcels of each system: built, tried out by themselves, with a checksum, uploaded.
-name: parcels
+# Runs the tests, then builds the packages for each system, smoke-tests them and uploads them with checksums.
+name: Test and build
 
 on:
   push:
@@ -12,7 +12,7 @@ permissions:
   contents: read
 
 concurrency:
-  group: parcels-${{ github.ref }}
+  group: build-${{ github.ref }}
   cancel-in-progress: true
 
 jobs:
@@ -30,7 +30,7 @@ jobs:
       - uses: actions/setup-python@v6
         with:
           python-version: ${{ matrix.python }}
-      - name: Every test, mypy, ruff and the import contracts
+      - name: Run all tests, mypy, ruff and the import contracts
         run: python packaging/bootstrap.py test
 
   build:
@@ -42,19 +42,19 @@ jobs:
           # In a container with an old C library (2.35): what is built there runs on everything newer.
           - os: ubuntu-latest
             container: ubuntu:22.04
-            goals: deb run appimage wheel
+            targets: deb run appimage wheel
           - os: windows-latest
-            goals: windows
+            targets: windows
           - os: macos-latest
-            goals: macos
+            targets: macos
           - os: macos-15-intel
-            goals: macos
+            targets: macos
     runs-on: ${{ matrix.os }}
     container: ${{ matrix.container }}
     timeout-minutes: 60
     steps:
       - uses: actions/checkout@v6
-      - name: Python, Qt's system libraries and the tools of Linux
+      - name: Install Python, Qt's system libraries and the build tools
         if: runner.os == 'Linux'
         run: |
           apt-get update
@@ -69,7 +69,7 @@ jobs:
         if: runner.os != 'Linux'
         with:
           python-version: "3.11"
-      - name: The tool that makes AppImages
+      - name: Install appimagetool
         if: runner.os == 'Linux'
         run: |
           curl --fail --location --output /usr/local/bin/appimagetool \
@@ -77,29 +77,29 @@ jobs:
           chmod +x /usr/local/bin/appimagetool
         env:
           APPIMAGE_EXTRACT_AND_RUN: "1"
-      - name: The tool that makes Windows installers
+      - name: Install NSIS
         if: runner.os == 'Windows'
         shell: pwsh
         run: |
           choco install nsis --no-progress --yes
           echo "C:\Program Files (x86)\NSIS" >> $env:GITHUB_PATH
-      - name: Build; the frozen program tries itself out
-        run: python packaging/build.py ${{ matrix.goals }}
+      - name: Build the packages and smoke-test the frozen program
+        run: python packaging/build.py ${{ matrix.targets }}
         env:
           APPIMAGE_EXTRACT_AND_RUN: "1"
-      - name: What desktops read is valid
+      - name: Validate the desktop files and the Debian package
         if: runner.os == 'Linux'
         run: |
           desktop-file-validate resources/desktop/hvgui.desktop
           appstreamcli validate --no-net resources/desktop/io.github.hvgui.hvgui.metainfo.xml
           lintian --fail-on error dist/*.deb
-      - name: The installed package tries itself out
+      - name: Install the Debian package and smoke-test it
         if: runner.os == 'Linux'
         run: |
           apt-get install -y ./dist/hvgui_*.deb
           cd / && hvgui --version && hvgui --smoke
           apt-get purge -y hvgui
-      - name: The installed program tries itself out
+      - name: Run the Windows installer and smoke-test the program
         if: runner.os == 'Windows'
         shell: pwsh
         run: |

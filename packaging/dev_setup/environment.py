@@ -1,4 +1,4 @@
-"""The virtual environment: made once, filled once for each state of pyproject.toml and the pins."""
+"""The virtual environment. Packages are installed again whenever pyproject.toml or the pinned versions change."""
 
 from __future__ import annotations
 
@@ -10,10 +10,10 @@ import sys
 from dataclasses import dataclass
 from pathlib import Path
 
-from groundwork.telling import TOP, SetupError, run_with_progress, say
+from dev_setup.console import ROOT, SetupError, print_status, run_with_progress
 
-CONSTRAINTS = TOP / "packaging" / "constraints.txt"
-_SHOWN = ("Collecting", "Downloading", "Building", "Installing", "Successfully", "ERROR")
+CONSTRAINTS = ROOT / "packaging" / "constraints.txt"
+_PROGRESS_PREFIXES = ("Collecting", "Downloading", "Building", "Installing", "Successfully", "ERROR")
 
 
 @dataclass(frozen=True)
@@ -42,34 +42,34 @@ class Environment:
         return self.folder / "hvgui-set-up.json"
 
     def has(self, extra: str) -> bool:
-        """Return whether the current hvgui, with `extra` ('' for none), is completely installed here."""
+        """Return whether the current hvgui, with the extras in `extra` (comma-separated), is installed here."""
         try:
             stamp = json.loads(self._stamp.read_text(encoding="utf-8"))
         except (OSError, ValueError):
             return False
-        complete = isinstance(stamp, dict) and stamp.get("state") == _state()
-        return complete and self._is_whole() and (not extra or extra in stamp.get("extras", []))
+        complete = isinstance(stamp, dict) and stamp.get("state") == _fingerprint()
+        return complete and self._is_usable() and (not extra or set(extra.split(",")) <= set(stamp.get("extras", [])))
 
     def install(self, extra: str) -> None:
         """Create the environment if necessary, and install hvgui with `extra` into it. Raises SetupError."""
-        if not self._is_whole():
-            self._make()
+        if not self._is_usable():
+            self._create()
         target = f".[{extra}]" if extra else "."
-        say(f"Installing the packages of hvgui{' and its checks' if extra else ''} into {self.folder} (some 200 MB)")
+        print_status(f"Installing hvgui{' and its test tools' if extra else ''} into {self.folder} (about 200 MB)")
         command = [str(self.python), "-m", "pip", "install", "--disable-pip-version-check", "--progress-bar", "off"]
         command += ["-c", str(CONSTRAINTS), "-e", target]
         log = self.log_folder / "pip-install.log"
-        problem = run_with_progress(command, _SHOWN, log, os.environ | {"PYTHONUTF8": "1"})
+        problem = run_with_progress(command, _PROGRESS_PREFIXES, log, os.environ | {"PYTHONUTF8": "1"})
         if problem is not None:
             raise SetupError(
-                f"pip could not install what hvgui needs ({problem}). Check that this machine reaches a package index "
-                f"('{self.python} -m pip config list' shows which one), then run this again; all of its output is "
+                f"pip couldn't install the dependencies ({problem}). Check that this machine can reach a package index "
+                f"('{self.python} -m pip config list' shows which one), then run this again. The full output is "
                 f"in {log}."
             )
-        stamp = {"state": _state(), "extras": [extra] if extra else []}
+        stamp = {"state": _fingerprint(), "extras": extra.split(",") if extra else []}
         self._stamp.write_text(json.dumps(stamp), encoding="utf-8")
 
-    def _is_whole(self) -> bool:
+    def _is_usable(self) -> bool:
         """Return whether its Python exists and still has the version that it was created with."""
         try:
             lines = (self.folder / "pyvenv.cfg").read_text(encoding="utf-8").splitlines()
@@ -77,31 +77,31 @@ class Environment:
             return False
         settings = {name.strip(): value.strip() for name, _, value in (line.partition("=") for line in lines)}
         same_home = Path(settings.get("home", "")) == Path(getattr(sys, "_base_executable", sys.executable)).parent
-        made_with = tuple(settings.get("version", "").split(".")[:2])
+        created_with = tuple(settings.get("version", "").split(".")[:2])
         now = (str(sys.version_info.major), str(sys.version_info.minor))
-        return self.python.exists() and (not same_home or made_with == now)
+        return self.python.exists() and (not same_home or created_with == now)
 
-    def _make(self) -> None:
-        say(f"Making a virtual environment in {self.folder}")
+    def _create(self) -> None:
+        print_status(f"Creating a virtual environment in {self.folder}")
         command = [sys.executable, "-m", "venv", "--clear", str(self.folder)]
-        made = subprocess.run(command, check=False, capture_output=True, text=True)
-        if made.returncode != 0:
-            reason = (made.stderr or made.stdout).strip().splitlines()[-1:] or ["it gave no reason"]
+        result = subprocess.run(command, check=False, capture_output=True, text=True)
+        if result.returncode != 0:
+            reason = (result.stderr or result.stdout).strip().splitlines()[-1:] or ["no error message"]
             raise SetupError(
-                f"Python could not make a virtual environment in {self.folder} ({reason[0]}). Make the folder "
-                "writable or name another one in HVGUI_VENV, then run this again."
+                f"Python couldn't create a virtual environment in {self.folder} ({reason[0]}). Make the folder "
+                "writable or specify another one in HVGUI_VENV, then run this again."
             )
 
 
-def chosen() -> Environment:
-    """The environment of this checkout: $HVGUI_VENV, or .venv at its top."""
+def current() -> Environment:
+    """Return the environment of this checkout: $HVGUI_VENV, or .venv in the project folder."""
     named = os.environ.get("HVGUI_VENV")
-    return Environment(Path(named).expanduser().absolute() if named else TOP / ".venv")
+    return Environment(Path(named).expanduser().absolute() if named else ROOT / ".venv")
 
 
-def _state() -> str:
+def _fingerprint() -> str:
     """Return a fingerprint that changes when the requirements change or the checkout is moved."""
-    digest = hashlib.sha256(str(TOP).encode())
-    for file in (TOP / "pyproject.toml", CONSTRAINTS):
+    digest = hashlib.sha256(str(ROOT).encode())
+    for file in (ROOT / "pyproject.toml", CONSTRAINTS):
         digest.update(file.read_bytes())
     return digest.hexdigest()

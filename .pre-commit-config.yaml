@@ -1,0 +1,16 @@
+# Runs ruff on the changed files before each commit. The version is that of packaging/constraints.txt.
+repos:
+  - repo: local
+    hooks:
+      - id: ruff-check
+        name: ruff check
+        entry: ruff check --fix --force-exclude
+        language: python
+        additional_dependencies: [ruff==0.17.6]
+        types: [python]
+      - id: ruff-format
+        name: ruff format
+        entry: ruff format --force-exclude
+        language: python
+        additional_dependencies: [ruff==0.17.6]
+        types: [python]

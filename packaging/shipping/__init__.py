@@ -1,1 +1,0 @@
-"""What is shipped: the frozen program and the parcels made of it, one module each. Standard library only."""
