@@ -135,6 +135,12 @@ def _inventory_machines(
     type(self).__init__(self, nodes, roles, devices, migration_order, profile, findings)
 
 
+def _machines(nodes: Any, profile: Any, random: Any, volumes: int, load_factor: float) -> Any:
+    record = now("cluster.records.changes:ClusterRecord")(profile=profile, nodes=nodes)
+    cluster = now("exchange.building.cluster_builder:ClusterBuilder")(record)
+    return now("exchange.building.generated:VmGenerator")(cluster, random, volumes, load_factor)
+
+
 def _sans(self: Any) -> Any:
     return self.placed(now("exchange.inventory.powershell_json:PsObject")({}, "", now("exchange.findings:Findings")()))[
         0
@@ -263,6 +269,7 @@ SAME_NAMES: dict[str, SameName] = {
         ),
         lambda values, named: len(values) + len(named) == 3,
     ),
+    "exchange.generated:Machines": SameName(_machines, lambda values, named: len(values) + len(named) == 5),
     "exchange.inventory_machines:InventoryMachines.__init__": SameName(_inventory_machines, _has(5, "system", str)),
     "exchange.inventory_quorum:quorum_of": SameName(
         lambda root, luns, findings: now("exchange.inventory.failover:quorum_of")(

@@ -13,7 +13,8 @@ from pathlib import Path
 sys.path.insert(0, str(Path(__file__).parents[1] / "harness"))
 
 from hvgui.exchange.tables.opening import open_table
-from hvgui.exchange.tables.sizing import SizingPlan, build_sized_lab, calculate_sizing
+from hvgui.exchange.tables.sized_lab import build_sized_lab
+from hvgui.exchange.tables.sizing import SizingPlan, calculate_sizing
 from rvtools_export import rvtools_sheets
 from workbook_writing import write_workbook
 

@@ -17,13 +17,12 @@ from hvgui.cluster.values.units import format_bytes, parse_bytes
 from hvgui.exchange.findings import Finding
 from hvgui.exchange.tables.any_table import ColumnMeaning, OpenQuestionError
 from hvgui.exchange.tables.opening import open_table
+from hvgui.exchange.tables.sized_lab import SizedLab, build_sized_lab
 from hvgui.exchange.tables.sizing import (
     NewNodes,
     Proposal,
-    SizedLab,
     Sizing,
     SizingPlan,
-    build_sized_lab,
     calculate_sizing,
     chosen_vms,
     propose_node_count,

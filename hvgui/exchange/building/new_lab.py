@@ -11,18 +11,20 @@ from functools import lru_cache
 from random import Random
 
 import msgspec
+from msgspec.structs import replace
 
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.network import LabSurroundings, Link, MachineRole, Network, NetworkRole, OutsideMachine
 from hvgui.cluster.records.nodes import MIN_NODE_BYTES, Node, usual_root_reserve_bytes
 from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings
-from hvgui.cluster.records.storage import Lun, LunUse, San, VirtualDisk, Volume
+from hvgui.cluster.records.storage import LunUse, San
 from hvgui.cluster.records.vms import VirtualMachine, is_computer_name, memory_files
 from hvgui.cluster.releases.processors import PROCESSOR_MODELS, Processor
 from hvgui.cluster.releases.profiles import PROFILES, Profile, profile_named
-from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VmId, VolumeId
+from hvgui.cluster.values.ids import NetworkId, NodeId, SanId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB, MIB, format_bytes
-from hvgui.exchange.building.generated import VmBuilder, load_factor, node_address
+from hvgui.exchange.building.cluster_builder import ClusterBuilder, node_address
+from hvgui.exchange.building.generated import VmGenerator, load_factor
 from hvgui.exchange.building.lab_plan import (
     MAX_NETWORKS,
     MAX_NODES,
@@ -56,122 +58,82 @@ def build_lab_cluster(plan: LabPlan) -> ClusterRecord:
     problems = plan_problems(plan)
     if problems:
         raise ValueError(problems[0].sentence)
-    return _Builder(plan).record()
-
-
-class _Builder:
-    def __init__(self, plan: LabPlan) -> None:
-        self._plan = plan
-        self._layout: LabLayout = layout_of(plan)
-        self._nodes = _nodes(plan)
-        self._networks = _networks(plan)
-        kinds = [vm.kind for vm in self._layout.placed]
-        sizes = [(vm.memory_bytes, vm.vcpus) for vm in self._layout.placed]
-        self._machines = VmBuilder(
-            self._nodes,
-            profile_named(plan.profile),
-            Random(plan.seed),
-            max(1, plan.volumes),
-            load_factor(kinds, sizes, self._nodes),
-        )
-        self._luns: list[Lun] = []
-        self._volumes: list[Volume] = []
-
-    def record(self) -> ClusterRecord:
-        """Assemble the whole cluster."""
-        plan = self._plan
-        vms = tuple(self._vm(VmId(row), vm) for row, vm in enumerate(self._layout.placed))
-        if plan.shared_volumes:
-            self._shared_storage(vms)
-        else:
-            vms = tuple(self._on_its_own_lun(vm) for vm in vms)
-        if plan.witness and plan.storage_systems == 1:
-            self._luns.append(Lun(LunId(len(self._luns)), "Witness", SanId(0), GIB, LunUse.WITNESS, NodeId(0)))
-        return ClusterRecord(
+    layout, networks = layout_of(plan), _networks(plan)
+    cluster = ClusterBuilder(
+        ClusterRecord(
             name=plan.cluster,
             domain=plan.domain,
             profile=profile_named(plan.profile),
-            nodes=self._nodes,
-            vms=vms,
+            nodes=_nodes(plan),
             sans=_sans(plan),
-            luns=tuple(self._luns),
-            volumes=tuple(self._volumes),
-            networks=self._networks,
+            networks=networks,
             links=_links(plan),
             shared_volumes_enabled=plan.shared_volumes,
-            surroundings=_surroundings(plan, self._networks),
+            surroundings=_surroundings(plan, networks),
             quorum=_quorum(plan),
         )
+    )
+    _add_vms(cluster, plan, layout)
+    if plan.shared_volumes:
+        _add_volumes(cluster, plan, layout)
+    if plan.witness and plan.storage_systems == 1:
+        cluster.add_witness()
+    return cluster.record()
 
-    def _vm(self, vm: VmId, placed: PlacedVm) -> VirtualMachine:
+
+def _add_vms(cluster: ClusterBuilder, plan: LabPlan, layout: LabLayout) -> None:
+    kinds, sizes = [vm.kind for vm in layout.placed], [(vm.memory_bytes, vm.vcpus) for vm in layout.placed]
+    factor, network = load_factor(kinds, sizes, cluster.base.nodes), _client_network(cluster.base.networks)
+    machines = VmGenerator(cluster, Random(plan.seed), max(1, plan.volumes), factor)
+    for row, placed in enumerate(layout.placed):
         owner = NodeId(placed.node)
         # The usual size of its data disk, so that volumes are as large as was planned.
-        kind = msgspec.structs.replace(placed.kind, data_gib=placed.kind.data_gib[:1])
-        made = self._machines.build(
-            vm, kind, placed.memory_bytes, placed.vcpus, owner, running=True, volume=self._plan.volume_of(vm, owner)
-        )
-        network = _client_network(self._networks)
-        changes: dict[str, object] = {
-            "adapters": tuple(msgspec.structs.replace(one, network=network) for one in made.adapters)
-        }
+        kind, volume = replace(placed.kind, data_gib=placed.kind.data_gib[:1]), plan.volume_of(row, owner)
+        vm = machines.build(VmId(row), kind, placed.memory_bytes, placed.vcpus, owner, running=True, volume=volume)
+        vm = replace(vm, adapters=tuple(replace(one, network=network) for one in vm.adapters))
+        if vm.clients.video is not None and not plan.video:
+            vm = replace(vm, clients=replace(vm.clients, video=None))
         if placed.is_controller:
-            changes["highly_available"] = False
-            changes["disks"] = tuple(_moved(disk, f"D:\\Hyper-V\\{made.name}", owner) for disk in made.disks)
-            changes["notes"] = f"Domain controller of {self._plan.domain}, which the cluster needs to start."
-        if made.clients.video is not None and not self._plan.video:
-            changes["clients"] = msgspec.structs.replace(made.clients, video=None)
-        return msgspec.structs.replace(made, **changes)
-
-    def _shared_storage(self, vms: tuple[VirtualMachine, ...]) -> None:
-        """Create a LUN and a volume for each planned volume. Coordinators are assigned round-robin."""
-        used = [0] * self._plan.volumes
-        for vm in vms:
-            for disk in vm.disks:
-                if disk.volume is not None:
-                    used[disk.volume] += disk.file_bytes
-        needed = clustered_disk_bytes(self._plan, self._layout)
-        files = memory_files(profile_named(self._plan.profile), vms)
-        needed = [disks + files[VolumeId(row)] for row, disks in enumerate(needed)]
-        if not any(needed):
-            # Future VMs are unknown, so leave space for the memory files of as many as the nodes can run.
-            needed = [self._plan.nodes * self._plan.memory_bytes]
-        for row, disk_bytes in enumerate(used):
-            size = self._plan.volume_bytes or _stepped(max(*needed, _STEP_BYTES))
-            used_bytes = min(size, disk_bytes + files[VolumeId(row)])
-            san = SanId(row % self._plan.storage_systems)
-            node = self._coordinator(row, san)
-            self._luns.append(Lun(LunId(row), f"LUN{row + 1}", san, size, LunUse.SHARED_VOLUME, node))
-            self._volumes.append(Volume(VolumeId(row), f"Volume{row + 1}", LunId(row), node, size, used_bytes))
-
-    def _coordinator(self, volume: int, san: SanId) -> NodeId:
-        """Choose a coordinator round-robin. With storage per site, only nodes in the volume's site are used."""
-        nodes = range(self._plan.nodes)
-        near = [node for node in nodes if not self._plan.storage_per_site or self._plan.site_of(node) == san]
-        return NodeId(near[volume // self._plan.storage_systems % len(near)])
-
-    def _on_its_own_lun(self, vm: VirtualMachine) -> VirtualMachine:
-        """Give a VM a dedicated LUN so that it can move alone.
-
-        It is mounted in a folder, because drive letters run out.
-        """
-        if not vm.highly_available:
-            return vm
-        lun = LunId(len(self._luns))
-        size = _stepped(sum(disk.size_bytes for disk in vm.disks) + vm.memory.settings.most_bytes)
-        san = SanId(self._plan.site_of(vm.owner) if self._plan.storage_per_site else 0)
-        self._luns.append(Lun(lun, f"LUN {vm.name}", san, size, LunUse.VM, vm.owner))
-        return msgspec.structs.replace(
-            vm,
-            disks=tuple(
-                msgspec.structs.replace(disk, path=f"C:\\VMStorage\\{vm.name}\\{disk.name}", volume=None, lun=lun)
-                for disk in vm.disks
-            ),
-        )
+            vm = _as_domain_controller(vm, plan.domain)
+        elif not plan.shared_volumes:
+            vm = _on_dedicated_lun(cluster, vm, SanId(plan.site_of(owner) if plan.storage_per_site else 0))
+        cluster.vms[vm.id] = vm
 
 
-def _moved(disk: VirtualDisk, folder: str, node: NodeId) -> VirtualDisk:
-    """Return the disk moved to a node's local storage."""
-    return msgspec.structs.replace(disk, path=f"{folder}\\{disk.name}", volume=None, local_node=node)
+def _as_domain_controller(vm: VirtualMachine, domain: str) -> VirtualMachine:
+    """Return the VM outside the cluster, on its node's local storage."""
+    disks = tuple(
+        replace(disk, path=f"D:\\Hyper-V\\{vm.name}\\{disk.name}", volume=None, local_node=vm.owner)
+        for disk in vm.disks
+    )
+    notes = f"Domain controller of {domain}, which the cluster needs to start."
+    return replace(vm, highly_available=False, disks=disks, notes=notes)
+
+
+def _on_dedicated_lun(cluster: ClusterBuilder, vm: VirtualMachine, san: SanId) -> VirtualMachine:
+    """Give a VM a dedicated LUN so that it can move alone. It is mounted in a folder, because drive letters run out."""
+    size = _stepped(sum(disk.size_bytes for disk in vm.disks) + vm.memory.settings.most_bytes)
+    lun = cluster.add_lun(f"LUN {vm.name}", size, LunUse.VM, vm.owner, san)
+    disks = (replace(disk, path=f"C:\\VMStorage\\{vm.name}\\{disk.name}", volume=None, lun=lun) for disk in vm.disks)
+    return replace(vm, disks=tuple(disks))
+
+
+def _add_volumes(cluster: ClusterBuilder, plan: LabPlan, layout: LabLayout) -> None:
+    """Add the planned volumes, each large enough for the disks and memory files of the fullest."""
+    used, files = cluster.disk_bytes()[1], memory_files(cluster.base.profile, cluster.vms.values())
+    needed = max(disks + files[VolumeId(row)] for row, disks in enumerate(clustered_disk_bytes(plan, layout)))
+    # Without VMs, leave space for the memory files of as many as the nodes can run.
+    size = plan.volume_bytes or _stepped(max(needed or plan.nodes * plan.memory_bytes, _STEP_BYTES))
+    for row in range(plan.volumes):
+        san, used_bytes = SanId(row % plan.storage_systems), min(size, used[row] + files[VolumeId(row)])
+        node = _coordinator(plan, row, san)
+        cluster.add_volume(f"Volume{row + 1}", f"LUN{row + 1}", size, node, san=san, used_bytes=used_bytes)
+
+
+def _coordinator(plan: LabPlan, volume: int, san: SanId) -> NodeId:
+    """Choose a coordinator round-robin. With storage per site, only nodes in the volume's site are used."""
+    near = [node for node in range(plan.nodes) if not plan.storage_per_site or plan.site_of(node) == san]
+    return NodeId(near[volume // plan.storage_systems % len(near)])
 
 
 def _stepped(size_bytes: int) -> int:
@@ -204,8 +166,7 @@ def _sans(plan: LabPlan) -> tuple[San, ...]:
     if not plan.storage_per_site or not plan.site_names:
         return (san,)
     return tuple(
-        msgspec.structs.replace(san, id=SanId(row), name=f"{name} {site}", site=site)
-        for row, site in enumerate(plan.site_names)
+        replace(san, id=SanId(row), name=f"{name} {site}", site=site) for row, site in enumerate(plan.site_names)
     )
 
 

@@ -16,7 +16,7 @@ from hvgui.cluster.records.balancing import LoadWatch, WatchMode
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.network import LabSurroundings, Link, MachineRole, Network, NetworkRole, OutsideMachine
 from hvgui.cluster.records.nodes import Node
-from hvgui.cluster.records.storage import Controller, DiskKind, Lun, LunUse, San, VirtualDisk, Volume
+from hvgui.cluster.records.storage import Controller, DiskKind, LunUse, San, VirtualDisk
 from hvgui.cluster.records.vm_settings import (
     Clients,
     Guest,
@@ -25,16 +25,16 @@ from hvgui.cluster.records.vm_settings import (
     LoadCurve,
     MemoryRegion,
     MemorySettings,
-    NetworkAdapter,
     VideoStream,
     WritePattern,
 )
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
-from hvgui.cluster.releases.processors import Processor, seen_with_compatibility
+from hvgui.cluster.releases.processors import Processor
 from hvgui.cluster.releases.profiles import profile_named
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB, PAGE_BYTES, parse_bytes, parse_duration, parse_rate
-from hvgui.exchange.building.generated import MacPools, Platform, generate_cluster, random_guid
+from hvgui.exchange.building.cluster_builder import ClusterBuilder, random_guid
+from hvgui.exchange.building.generated import generate_cluster
 from hvgui.exchange.building.hardware import PROCESSORS
 from hvgui.exchange.building.workloads import Workload, regions_of, workload_named
 from hvgui.requests.checks.disk_plan import lun_root
@@ -299,32 +299,20 @@ class _Listed:
     def __init__(self, definition: SampleDefinition, seed: int) -> None:
         self._definition = definition
         self._random = Random(seed)
-        self._profile = profile_named(definition.profile)
         sans = definition.san
         self._san_tables = sans if isinstance(sans, tuple) else () if sans is None else (sans,)
-        self._platform = Platform.of(self._profile)
-        self._nodes = tuple(self._node(row, table) for row, table in enumerate(definition.node))
-        self._node_ids = {node.name: node.id for node in self._nodes}
+        nodes = tuple(self._node(row, table) for row, table in enumerate(definition.node))
+        self._node_ids = {node.name: node.id for node in nodes}
         self._network_ids = {table.name: NetworkId(row) for row, table in enumerate(definition.network)}
         self._volume_ids = {table.name: VolumeId(row) for row, table in enumerate(definition.volume)}
         alone = (table.name for table in definition.vm if table.own_lun)
         self._lun_ids = {name: LunId(row) for row, name in enumerate(alone, start=len(definition.volume))}
-        self._macs = MacPools(table.address for table in definition.node)
-        self._used_bytes = [0] * len(definition.volume)
-
-    def record(self) -> ClusterRecord:
-        """The definition as records."""
-        definition = self._definition
-        vms = tuple(self._vm(VmId(row), table) for row, table in enumerate(definition.vm))
-        return ClusterRecord(
+        base = ClusterRecord(
             name=definition.cluster,
             domain=definition.domain,
-            profile=self._profile,
-            nodes=self._nodes,
-            vms=vms,
+            profile=profile_named(definition.profile),
+            nodes=nodes,
             sans=self._sans(),
-            luns=self._luns(),
-            volumes=self._volumes(),
             networks=tuple(
                 Network(NetworkId(row), one.name, _ROLES[one.role], one.gateway, one.metric, one.address)
                 for row, one in enumerate(definition.network)
@@ -333,6 +321,15 @@ class _Listed:
             surroundings=self._surroundings(),
             load_watch=_load_watch(definition.load_watch),
         )
+        self._cluster = ClusterBuilder(base, (table.address for table in definition.node))
+        self._platform = self._cluster.platform
+
+    def record(self) -> ClusterRecord:
+        """Return the definition as records."""
+        for row, table in enumerate(self._definition.vm):
+            self._cluster.add_vm(self._vm(VmId(row), table))
+        self._add_storage()
+        return self._cluster.record()
 
     def _surroundings(self) -> LabSurroundings:
         definition = self._definition
@@ -385,43 +382,19 @@ class _Listed:
             raise ValueError(f"{table.name}: there is no SAN '{table.san}' in this sample")
         return SanId(names.index(table.san) if table.san else 0)
 
-    def _luns(self) -> tuple[Lun, ...]:
-        volumes = self._definition.volume
-        luns = [
-            Lun(
-                LunId(row),
-                f"LUN{row + 1}",
-                self._san_of(table),
-                parse_bytes(table.size),
-                LunUse.SHARED_VOLUME,
-                self._owner(table.coordinator, table.name),
-            )
-            for row, table in enumerate(volumes)
-        ]
+    def _add_storage(self) -> None:
+        cluster, used = self._cluster, self._cluster.disk_bytes()[1]
+        for row, table in enumerate(self._definition.volume):
+            size, node = parse_bytes(table.size), self._owner(table.coordinator, table.name)
+            cluster.add_volume(table.name, f"LUN{row + 1}", size, node, san=self._san_of(table), used_bytes=used[row])
         for vm in self._definition.vm:
             if vm.own_lun:
                 size = sum(parse_bytes(one) for one in (vm.system_disk, vm.data_disk) if one) + _SPARE_BYTES
-                owner = self._owner(vm.owner, vm.name)
-                luns.append(Lun(self._lun_ids[vm.name], f"LUN {vm.name}", SanId(0), size, LunUse.VM, owner))
+                cluster.add_lun(f"LUN {vm.name}", size, LunUse.VM, self._owner(vm.owner, vm.name))
         for spare in self._definition.lun:
-            size = parse_bytes(spare.size)
-            luns.append(Lun(LunId(len(luns)), spare.name, SanId(0), size, LunUse.AVAILABLE, NodeId(0)))
+            cluster.add_lun(spare.name, parse_bytes(spare.size), LunUse.AVAILABLE, NodeId(0))
         if self._definition.witness:
-            luns.append(Lun(LunId(len(luns)), "Witness", SanId(0), GIB, LunUse.WITNESS, NodeId(0)))
-        return tuple(luns)
-
-    def _volumes(self) -> tuple[Volume, ...]:
-        return tuple(
-            Volume(
-                VolumeId(row),
-                table.name,
-                LunId(row),
-                self._owner(table.coordinator, table.name),
-                parse_bytes(table.size),
-                self._used_bytes[row],
-            )
-            for row, table in enumerate(self._definition.volume)
-        )
+            cluster.add_witness()
 
     def _links(self) -> tuple[Link, ...]:
         links: list[Link] = []
@@ -443,8 +416,6 @@ class _Listed:
         kind = workload_named(table.kind)
         owner = self._owner(table.owner, table.name)
         memory_bytes = parse_bytes(table.memory)
-        running = table.state.holds_memory
-        processor = self._nodes[owner].processor
         system = self._platform.desktop if kind.desktop else self._platform.server
         possible = table.possible_owners
         return VirtualMachine(
@@ -455,10 +426,9 @@ class _Listed:
             state=table.state,
             vcpus=table.vcpus,
             memory=_guest_memory(table, kind, memory_bytes),
-            assigned_bytes=memory_bytes if running else 0,
             load=self._load(table, kind),
             disks=self._disks(table, owner),
-            adapters=(NetworkAdapter("Network Adapter", self._macs.take(owner), NetworkId(0)),),
+            adapters=(self._cluster.new_adapter(owner),),
             guest=Guest(
                 table.guest or system,
                 integration_components=table.integration_components,
@@ -466,8 +436,6 @@ class _Listed:
             ),
             clients=_clients(table, kind),
             processor_compatibility=table.processor_compatibility,
-            seen_features=_seen(processor, table) if running else (),
-            booted_vendor=processor.vendor if running else "",
             preferred_owners=tuple(self._owner(node, table.name) for node in table.preferred_owners),
             possible_owners=None if possible is None else tuple(self._owner(node, table.name) for node in possible),
             anti_affinity=table.anti_affinity,
@@ -498,8 +466,6 @@ class _Listed:
         volume = self._volume_ids.get(table.volume)
         if volume is None and table.volume:
             raise ValueError(f"{table.name}: the volume '{table.volume}' isn't in this sample")
-        if volume is not None:
-            self._used_bytes[volume] += used
         lun = self._lun_ids.get(table.name)
         root = "D:\\Hyper-V" if volume is None else f"C:\\ClusterStorage\\{table.volume}"
         if lun is not None:
@@ -516,10 +482,6 @@ class _Listed:
             lun=lun,
             local_node=owner if volume is None and lun is None else None,
         )
-
-
-def _seen(processor: Processor, table: VmTable) -> tuple[str, ...]:
-    return seen_with_compatibility(processor.features) if table.processor_compatibility else processor.features
 
 
 def _steady(load: Load) -> Load:

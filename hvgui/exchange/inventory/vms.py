@@ -29,7 +29,7 @@ from hvgui.cluster.records.vms import FailoverPolicy, Priority, VirtualMachine, 
 from hvgui.cluster.releases.profiles import Profile
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 from hvgui.cluster.values.units import GIB
-from hvgui.exchange.building.generated import Platform
+from hvgui.exchange.building.cluster_builder import Platform
 from hvgui.exchange.building.workloads import (
     KnownGuest,
     assumed_clients,

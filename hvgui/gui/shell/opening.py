@@ -116,7 +116,7 @@ def open_lab(wanted: WhatToOpen, on_part: Callable[[str], None]) -> Opened | Tab
     # The simulation, numpy and SQLite aren't needed before the first paint.
     from hvgui.exchange.building.new_lab import build_lab_cluster  # noqa: PLC0415
     from hvgui.exchange.building.samples import sample, sample_title  # noqa: PLC0415
-    from hvgui.exchange.tables.sizing import build_sized_lab  # noqa: PLC0415
+    from hvgui.exchange.tables.sized_lab import build_sized_lab  # noqa: PLC0415
     from hvgui.lab.running.session import Session  # noqa: PLC0415
 
     if wanted.path is not None:

@@ -13,7 +13,7 @@ from hvgui.cluster.records.failover import ResiliencySettings
 from hvgui.cluster.records.network import NetworkRole
 from hvgui.cluster.records.nodes import Node
 from hvgui.cluster.records.quorum import HeartbeatSettings
-from hvgui.cluster.records.storage import DiskKind, Lun, LunUse, VirtualDisk, Volume
+from hvgui.cluster.records.storage import DiskKind, LunUse, VirtualDisk, Volume
 from hvgui.cluster.records.vm_settings import (
     Clients,
     CurveKind,
@@ -35,9 +35,9 @@ from hvgui.cluster.releases.processors import PROCESSOR_MODELS
 from hvgui.cluster.releases.profiles import Profile, capabilities
 from hvgui.cluster.rules.switches import mac_text
 from hvgui.cluster.rules.versions import runs_version
-from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId, VolumeId
+from hvgui.cluster.values.ids import NodeId, SanId, VmId, VolumeId
 from hvgui.cluster.values.units import GIB, PAGE_BYTES, TIB, format_bytes
-from hvgui.exchange.building.generated import random_guid
+from hvgui.exchange.building.cluster_builder import ClusterBuilder, random_guid
 from hvgui.lab.scenarios.fields import with_given_fields
 from hvgui.lab.scenarios.toml_tables import MAX_VMS, Table, find_matching, find_one, is_pattern, printable_name
 from hvgui.requests.failover.resiliency import period_problems
@@ -102,21 +102,19 @@ class _Draft:
         self._random = random
         self._nodes: Sequence[Node] = record.nodes
         self._before = {vm.id: vm for vm in record.vms}
-        self._vms = self._before.copy()
+        self._cluster = ClusterBuilder(record)
         self._names = {vm.name.casefold() for vm in record.vms}
-        self._luns = list(record.luns)
-        self._volumes = list(record.volumes)
 
     def record(self) -> ClusterRecord:
         """Return the cluster with everything that was read.
 
         Running guests get their owner's current processor features.
         """
-        vms = tuple(self._booted(vm) for vm in self._vms.values())
+        vms = tuple(self._booted(vm) for vm in self._cluster.vms.values())
         files = memory_files(self._record.profile, vms)
         files.subtract(memory_files(self._record.profile, self._before.values()))
-        volumes = tuple(self._with_memory_files(volume, files[volume.id]) for volume in self._volumes)
-        return msgspec.structs.replace(self._record, vms=vms, luns=tuple(self._luns), volumes=volumes)
+        volumes = tuple(self._with_memory_files(volume, files[volume.id]) for volume in self._cluster.volumes)
+        return msgspec.structs.replace(self._cluster.record(), vms=vms, volumes=volumes)
 
     @staticmethod
     def _with_memory_files(volume: Volume, more_bytes: int) -> Volume:
@@ -127,8 +125,8 @@ class _Draft:
 
     def change(self, table: Table, name: str) -> None:
         """Override every VM that the name or pattern matches."""
-        for vm in find_matching(table, "name", name, "VM", tuple(self._vms.values())):
-            self._vms[vm.id] = self._changed(table, vm)
+        for vm in find_matching(table, "name", name, "VM", tuple(self._cluster.vms.values())):
+            self._cluster.vms[vm.id] = self._changed(table, vm)
 
     def add(self, table: Table, name: str) -> None:
         """Add a new VM with one disk."""
@@ -137,7 +135,7 @@ class _Draft:
         if name.casefold() in self._names:
             raise table.error(f"a virtual machine named '{printable_name(name)}' already exists.", "name")
         self._names.add(name.casefold())
-        number = VmId(max(self._vms, default=-1) + 1)
+        number = VmId(max(self._cluster.vms, default=-1) + 1)
         owner = find_one(table, "node", table.needed("node", table.text("node")), "node", self._nodes)
         memory = read_memory(table, None)
         blank = VirtualMachine(
@@ -151,7 +149,7 @@ class _Draft:
             disks=(self._disk(table, name, owner, memory.settings.most_bytes),),
             adapters=self._adapters(number),
         )
-        self._vms[number] = self._changed(table, blank)
+        self._cluster.vms[number] = self._changed(table, blank)
 
     def _changed(self, table: Table, vm: VirtualMachine) -> VirtualMachine:
         memory = read_memory(table, vm.memory)
@@ -209,11 +207,11 @@ class _Draft:
             raise table.error("there is no SAN for its disk. Use 'storage = \"local\"', or add a [[san]].", "storage")
         san = self._san(table)
         if storage == "lun":
-            lun = self._add_lun(f"LUN-{name}", size + memory_bytes, LunUse.VM, owner, san)
+            lun = self._cluster.add_lun(f"LUN-{name}", size + memory_bytes, LunUse.VM, owner.id, self._or_first(san))
             return msgspec.structs.replace(disk, path=f"E:\\{name}\\{disk.name}", lun=lun)
         volume = self._volume(owner, san, is_share=storage == "share")
-        self._volumes[volume] = self._filled(self._volumes[volume], size)
-        path = f"{self._volumes[volume].path}\\{name}\\{disk.name}"
+        self._cluster.volumes[volume] = self._filled(self._cluster.volumes[volume], size)
+        path = f"{self._cluster.volumes[volume].path}\\{name}\\{disk.name}"
         return msgspec.structs.replace(disk, path=path, volume=volume)
 
     def _san(self, table: Table) -> SanId | None:
@@ -223,32 +221,25 @@ class _Draft:
 
     def _volume(self, owner: Node, san: SanId | None, *, is_share: bool) -> VolumeId:
         """Return the first Cluster Shared Volume or SMB 3 share of the SAN, creating one if there is none."""
-        fitting = (volume for volume in self._volumes if bool(volume.share) == is_share)
-        sans = {lun.id: lun.san for lun in self._luns}
+        fitting = (volume for volume in self._cluster.volumes if bool(volume.share) == is_share)
+        sans = {lun.id: lun.san for lun in self._cluster.luns}
         found = next((one for one in fitting if san in (None, sans[one.lun])), None)
         if found is not None:
             return found.id
-        count = sum(bool(volume.share) == is_share for volume in self._volumes)
+        count = sum(bool(volume.share) == is_share for volume in self._cluster.volumes)
+        name, share = f"Volume{count + 1}", ""
         if is_share:
-            return self._add_volume(f"VMs{count + 1 if count else ''}", owner, san, f"\\\\SOFS{count + 1}\\VMs")
-        return self._add_volume(f"Volume{count + 1}", owner, san)
+            name, share = f"VMs{count + 1 if count else ''}", f"\\\\SOFS{count + 1}\\VMs"
+        return self._cluster.add_volume(name, f"LUN-{name}", 2 * TIB, owner.id, san=self._or_first(san), share=share)
 
-    def _add_volume(self, name: str, owner: Node, san: SanId | None, share: str = "") -> VolumeId:
-        lun = self._add_lun(f"LUN-{name}", 2 * TIB, LunUse.SHARED_VOLUME, owner, san)
-        volume = VolumeId(len(self._volumes))
-        self._volumes.append(Volume(volume, name, lun, owner.id, 2 * TIB, share=share))
-        return volume
+    def _or_first(self, san: SanId | None) -> SanId:
+        return self._record.sans[0].id if san is None else san
 
     @staticmethod
     def _filled(volume: Volume, size: int) -> Volume:
         """Return the volume with one more disk on it, enlarged if necessary."""
         used = volume.used_bytes + size
         return msgspec.structs.replace(volume, used_bytes=used, size_bytes=max(volume.size_bytes, used))
-
-    def _add_lun(self, name: str, size: int, use: LunUse, owner: Node, san: SanId | None) -> LunId:
-        lun = LunId(len(self._luns))
-        self._luns.append(Lun(lun, name, self._record.sans[0].id if san is None else san, size, use, owner.id))
-        return lun
 
 
 def _adapters_as_written(table: Table, vm: VirtualMachine) -> tuple[NetworkAdapter, ...]:

@@ -17,7 +17,7 @@ from hvgui.cluster.results.validation import Category, Listing, ValidationFindin
 from hvgui.cluster.rules.quorum import model_of
 from hvgui.cluster.rules.storage_access import is_working, lun_is_online
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId
-from hvgui.exchange.building.generated import Platform
+from hvgui.exchange.building.cluster_builder import Platform
 
 T = TypeVar("T")
 _BETWEEN_BREATHS = 64

@@ -13,10 +13,10 @@ from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.rules.consistency import inconsistencies
 from hvgui.cluster.values.units import GIB, TIB
 from hvgui.exchange.tables.opening import open_table
+from hvgui.exchange.tables.sized_lab import build_sized_lab
 from hvgui.exchange.tables.sizing import (
     NewNodes,
     SizingPlan,
-    build_sized_lab,
     calculate_sizing,
     plan_problem,
     propose_node_count,

@@ -30,7 +30,8 @@ from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world
 from hvgui.exchange.building.samples import sample
 from hvgui.exchange.reports.cluster_report import cluster_html
-from hvgui.exchange.tables.sizing import NewNodes, SizingPlan, build_sized_lab, calculate_sizing, propose_node_count
+from hvgui.exchange.tables.sized_lab import build_sized_lab
+from hvgui.exchange.tables.sizing import NewNodes, SizingPlan, calculate_sizing, propose_node_count
 from hvgui.exchange.tables.table import ListedInventory, ListedVm
 from hvgui.gui.details.summary_tab import failure_forecast_of
 from hvgui.gui.features.analysis.what_if.outcomes import Grade, grade_of

@@ -1,0 +1,234 @@
+"""Puts a cluster together from VMs, LUNs and volumes, with defaults for its networks and addresses.
+
+Samples, generated clusters, new labs, sized clusters and scenarios each decide what their cluster contains, and all
+build it with `ClusterBuilder`.
+
+A Hyper-V host's pool of MAC addresses is 00-15-5D, the last two octets of its own address, and 00..FF: 256 addresses
+(KB2804678). Virtual Machine Manager has a pool of its own, 00-1D-D8-B7-1C-00 to 00-1D-D8-F4-1F-FF, which is used when
+the hosts' pools are used up.
+"""
+
+from __future__ import annotations
+
+from collections import Counter
+from collections.abc import Iterable
+from random import Random
+
+import msgspec
+from msgspec.structs import replace
+
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.network import GIGABIT, Link, Network, NetworkRole
+from hvgui.cluster.records.nodes import Node
+from hvgui.cluster.records.quorum import QuorumModel, recommended_model
+from hvgui.cluster.records.storage import Controller, Lun, LunUse, San, Volume
+from hvgui.cluster.records.vm_settings import (
+    NetworkAdapter,
+)
+from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.releases.processors import seen_with_compatibility
+from hvgui.cluster.releases.profiles import Profile
+from hvgui.cluster.rules.switches import first_of_pool, mac_text
+from hvgui.cluster.rules.versions import usual_generation
+from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId, VolumeId
+from hvgui.cluster.values.units import GIB
+
+CLIENT_NETWORK = NetworkId(0)
+VMS_PER_VOLUME = 40
+_FIRST_SAN = SanId(0)
+
+POOL_SIZE = 256
+_MANAGER_FIRST = 0x001DD8B71C00
+_MANAGER_LAST = 0x001DD8F41FFF
+
+
+class Platform(msgspec.Struct, frozen=True):
+    """The guest operating systems and virtual disk formats that go with a profile."""
+
+    server: str
+    desktop: str
+    disk_extension: str
+    modern: bool
+    generation: int = 1
+
+    @property
+    def system_controller(self) -> Controller:
+        """Return the controller of the system disk. Generation 2 VMs boot from SCSI."""
+        return Controller.SCSI if self.generation == 2 else Controller.IDE
+
+    @property
+    def data_location(self) -> int:
+        """Return the location of the data disk on the SCSI controller."""
+        return 1 if self.generation == 2 else 0
+
+    @classmethod
+    def of(cls, profile: Profile) -> Platform:
+        """Return the platform's typical guests. Releases before 2012 support only VHD files."""
+        if "R2" in profile.name and "2012" not in profile.name:
+            return cls("Windows Server 2008 R2", "Windows 7", "vhd", modern=False)
+        desktop = "Windows 8.1" if profile.name == "2012 R2" else "Windows 10"
+        return cls(f"Windows Server {profile.name}", desktop, "vhdx", modern=True, generation=usual_generation(profile))
+
+
+class ClusterBuilder:
+    """Adds VMs, LUNs and volumes to a cluster, and hands out their IDs and MAC addresses."""
+
+    def __init__(self, base: ClusterRecord, host_addresses: Iterable[str] | None = None) -> None:
+        """`base` has the nodes and all that isn't added here. `host_addresses`: if they aren't the generated ones."""
+        self.base, self.platform = base, Platform.of(base.profile)
+        self.vms = {vm.id: vm for vm in base.vms}
+        self.luns, self.volumes = list(base.luns), list(base.volumes)
+        generated = (node_address(row) for row in range(len(base.nodes)))
+        self._macs = MacPools(generated if host_addresses is None else host_addresses)
+
+    def record(self) -> ClusterRecord:
+        """Return the cluster with everything that was added."""
+        return replace(self.base, vms=tuple(self.vms.values()), luns=tuple(self.luns), volumes=tuple(self.volumes))
+
+    # VMs
+
+    def add_vm(self, vm: VirtualMachine) -> VirtualMachine:
+        """Add a VM and return it. If its state holds memory, it is as if it had been started on its owner."""
+        if vm.state.holds_memory:
+            processor = self.base.nodes[vm.owner].processor
+            seen = seen_with_compatibility(processor.features) if vm.processor_compatibility else processor.features
+            memory_bytes = vm.memory.settings.startup_bytes
+            vm = replace(vm, assigned_bytes=memory_bytes, seen_features=seen, booted_vendor=processor.vendor)
+        self.vms[vm.id] = vm
+        return vm
+
+    def new_adapter(self, owner: NodeId, name: str = "") -> NetworkAdapter:
+        """Return a VM's adapter on the client network, with the next MAC address of its owner."""
+        return NetworkAdapter(name or "Network Adapter", self._macs.take(owner), CLIENT_NETWORK)
+
+    def disk_bytes(self) -> tuple[Counter[int], Counter[int]]:
+        """Return for each volume the maximum size of the VMs' disks on it, and the size of their files."""
+        sizes, files = Counter[int](), Counter[int]()
+        for disk in (disk for vm in self.vms.values() for disk in vm.disks):
+            if disk.volume is not None:
+                sizes[disk.volume] += disk.size_bytes
+                files[disk.volume] += disk.file_bytes
+        return sizes, files
+
+    # Storage
+
+    def add_lun(self, name: str, size_bytes: int, use: LunUse, owner: NodeId, san: SanId = _FIRST_SAN) -> LunId:
+        """Add a LUN."""
+        self.luns.append(Lun(LunId(len(self.luns)), name, san, size_bytes, use, owner))
+        return self.luns[-1].id
+
+    def add_witness(self) -> None:
+        """Add the LUN of a disk witness."""
+        self.add_lun("Witness", GIB, LunUse.WITNESS, NodeId(0))
+
+    def add_volume(
+        self,
+        name: str,
+        lun_name: str,
+        size_bytes: int,
+        coordinator: NodeId,
+        *,
+        san: SanId = _FIRST_SAN,
+        used_bytes: int = 0,
+        share: str = "",
+    ) -> VolumeId:
+        """Add a Cluster Shared Volume, or an SMB 3 share with that path, and the LUN under it."""
+        volume = VolumeId(len(self.volumes))
+        lun = self.add_lun(lun_name, size_bytes, LunUse.SHARED_VOLUME, coordinator, san)
+        self.volumes.append(Volume(volume, name, lun, coordinator, size_bytes, used_bytes, share=share))
+        return volume
+
+    def add_default_storage(self, volume_bytes: Iterable[int]) -> None:
+        """Add numbered volumes of these sizes for the VMs' disks, and a witness if the release recommends one.
+
+        Coordinators are assigned round-robin.
+        """
+        nodes, files = len(self.base.nodes), self.disk_bytes()[1]
+        for row, size in enumerate(volume_bytes):
+            self.add_volume(f"Volume{row + 1}", f"LUN{row + 1:03d}", size, NodeId(row % nodes), used_bytes=files[row])
+        if default_quorum(nodes, self.base.profile).needs_disk:
+            self.add_witness()
+
+
+def default_cluster(
+    name: str, domain: str, profile: Profile, nodes: tuple[Node, ...], vms: int, link_bytes_per_second: float
+) -> ClusterRecord:
+    """Return an empty cluster of these nodes with the default networks, and a SAN that is fast enough for `vms`."""
+    return ClusterRecord(
+        name=name,
+        domain=domain,
+        profile=profile,
+        nodes=nodes,
+        sans=(San(_FIRST_SAN, "SAN1", max(4, len(nodes)) * GIGABIT * 4, max(50_000.0, vms * 150.0)),),
+        networks=default_networks(),
+        links=default_links(len(nodes), link_bytes_per_second),
+    )
+
+
+def default_volume_count(nodes: int, vms: int) -> int:
+    """Return a number of volumes that gives each node one to coordinate, and none more than `VMS_PER_VOLUME`."""
+    return max(1, -(-vms // VMS_PER_VOLUME), min(nodes, vms))
+
+
+def node_address(row: int, second_octet: int = 0) -> str:
+    """Return the address of a generated node. The last two octets are unique, so that MAC pools differ."""
+    return f"10.{second_octet}.{row // 200}.{11 + row % 200}"
+
+
+def random_guid(random: Random) -> str:
+    """Return a random (version 4) GUID in Windows format, from the sample's own random generator."""
+    number = random.getrandbits(128) & ~(0xF000 << 64) & ~(0xC000 << 48) | (0x4000 << 64) | (0x8000 << 48)
+    digits = f"{number:032x}"
+    return f"{digits[:8]}-{digits[8:12]}-{digits[12:16]}-{digits[16:20]}-{digits[20:]}"
+
+
+def default_quorum(nodes: int, profile: Profile) -> QuorumModel:
+    """Return the quorum model of a generated cluster: the one that its release recommends, with a disk as witness."""
+    return recommended_model(nodes, has_disk=True, dynamic_witness=profile.failures.dynamic_witness)
+
+
+def default_networks() -> tuple[Network, ...]:
+    """Return the networks for clients, live migration and cluster traffic."""
+    return (
+        Network(CLIENT_NETWORK, "Client", NetworkRole.CLUSTER_AND_CLIENT, True, 10_000, "10.0.0.0/16"),
+        Network(NetworkId(1), "Live Migration", NetworkRole.CLUSTER_ONLY, False, 1_100, "10.1.0.0/16"),
+        Network(NetworkId(2), "Cluster", NetworkRole.CLUSTER_ONLY, False, 1_000, "10.2.0.0/16"),
+    )
+
+
+def default_links(nodes: int, bytes_per_second: float) -> tuple[Link, ...]:
+    """Return each node's links to the usual networks. The client link has at least 1 Gbit/s."""
+    return tuple(
+        Link(
+            NodeId(row),
+            NetworkId(network),
+            max(GIGABIT, bytes_per_second) if network == 0 else bytes_per_second,
+            adapter=adapter,
+            address=node_address(row, network),
+        )
+        for row in range(nodes)
+        for network, adapter in enumerate(("Client team", "Migration port", "Cluster port"))
+    )
+
+
+class MacPools:
+    """The pools of some hosts, each used from its first address on; no address is handed out twice."""
+
+    def __init__(self, host_addresses: Iterable[str]) -> None:
+        self._next = [first_of_pool(address) for address in host_addresses]
+        if len(set(self._next)) != len(self._next):
+            raise ValueError(
+                "The IP addresses of two hosts end with the same two octets, so their MAC address ranges are identical."
+            )
+        self._end = [first + POOL_SIZE for first in self._next]
+        self._next_of_manager = _MANAGER_FIRST
+
+    def take(self, host: int) -> str:
+        """A fresh address from the host's pool, or from Virtual Machine Manager's once that is empty."""
+        if self._next[host] < self._end[host]:
+            self._next[host] += 1
+            return mac_text(self._next[host] - 1)
+        if self._next_of_manager > _MANAGER_LAST:
+            raise ValueError("All MAC address ranges are exhausted.")
+        self._next_of_manager += 1
+        return mac_text(self._next_of_manager - 1)

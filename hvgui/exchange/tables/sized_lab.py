@@ -1,0 +1,198 @@
+"""Builds the cluster of a sizing plan, so that it can be opened as a lab, and lists what was assumed for it."""
+
+from __future__ import annotations
+
+import heapq
+import re
+import uuid
+
+import msgspec
+
+from hvgui.cluster.records.changes import ClusterRecord
+from hvgui.cluster.records.events import Level
+from hvgui.cluster.records.storage import Controller, DiskKind, VirtualDisk
+from hvgui.cluster.records.vm_settings import Guest, GuestMemory, Load, MemorySettings
+from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.results.assessment import UNKNOWN_MEMORY_NOTE
+from hvgui.cluster.rules.consistency import beyond_limits
+from hvgui.cluster.rules.guests import system_of
+from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
+from hvgui.cluster.values.units import GIB
+from hvgui.exchange.building.cluster_builder import (
+    ClusterBuilder,
+    default_volume_count,
+)
+from hvgui.exchange.building.workloads import (
+    KnownGuest,
+    assumed_clients,
+    assumed_cold_zero_share,
+    assumed_load,
+    assumed_regions,
+)
+from hvgui.exchange.findings import Finding, Findings
+from hvgui.exchange.tables.sizing import Sizing, SizingPlan, calculate_sizing, empty_cluster
+from hvgui.exchange.tables.table import ListedInventory, ListedVm
+
+_PLACES_PER_CONTROLLER = 64
+_MAX_LIMITS_NAMED = 20
+_NAMESPACE = uuid.UUID("2f9f1b0a-64c1-4d67-9a35-5a5e0d2a3c10")
+"""VMs without an ID get one derived from this namespace, their position and their name."""
+_NO_FILE_NAME = re.compile(r'[<>:"/\\|?*\x00-\x1f]+')
+_WINDOWS = re.compile(r"Windows (?:Server )?(?:20\d\d(?: R2)?|NT|XP|Vista|7|8(?:\.1)?|10|11)(?!\d)")
+_BITS = re.compile(r"\s*\((?:32|64)[- ]?bit\)|^Microsoft ", re.IGNORECASE)
+
+
+class SizedLab(msgspec.Struct, frozen=True):
+    """The cluster, and what was assumed or didn't fit."""
+
+    record: ClusterRecord
+    findings: tuple[Finding, ...]
+
+
+def build_sized_lab(listed: ListedInventory, plan: SizingPlan, sizing: Sizing | None = None) -> SizedLab:
+    """Return the plan as a cluster. VMs that don't fit are off. Raises ValueError."""
+    findings = Findings()
+    record = _PlannedCluster(plan, sizing or calculate_sizing(listed, plan), findings).record()
+    excesses = beyond_limits(record)
+    for sentence in excesses[:_MAX_LIMITS_NAMED]:
+        findings.note("limits", sentence)
+    if len(excesses) > _MAX_LIMITS_NAMED:
+        findings.note("limits", f"{len(excesses) - _MAX_LIMITS_NAMED:,} more platform limits are exceeded.")
+    found = (*findings.gathered(), *listed.findings)
+    return SizedLab(record, tuple(sorted(found, key=lambda one: -one.severity)))
+
+
+class _PlannedCluster:
+    def __init__(self, plan: SizingPlan, sizing: Sizing, findings: Findings) -> None:
+        self._sizing, self._findings = sizing, findings
+        self._cluster = ClusterBuilder(empty_cluster(sizing, plan))
+        self._platform = self._cluster.platform
+        self._guids: set[str] = set()
+        self._memory: dict[tuple[int, float, float], tuple[GuestMemory, Load]] = {}
+        self._systems: dict[str, Guest] = {}
+        self._emptiest = [(0, number) for number in range(default_volume_count(len(sizing.nodes), len(sizing.vms)))]
+        """A heap of the volumes: the maximum size of their disks, and their number."""
+
+    def record(self) -> ClusterRecord:
+        """Assemble the whole cluster."""
+        for place, vm in enumerate(self._sizing.vms):
+            self._cluster.add_vm(self._vm(place, vm))
+        self._add_storage()
+        if self._sizing.is_storage_assumed:
+            self._findings.doubt(
+                "storage", "Its capacity isn't given, so it wasn't checked. As much as the disks need was assumed."
+            )
+        if self._sizing.is_use_estimated:
+            self._findings.note("disks", "Where the table doesn't give the used space, disks count as half full.")
+        self._findings.note(
+            "guests",
+            "Tables don't contain memory activity or clients of VMs. They were assumed from the memory and "
+            "processor usage of each VM, with a few connections for each running VM.",
+        )
+        self._findings.note(
+            "networks",
+            "Three networks with 10 Gbit/s were assumed: client access, live migration and cluster communication.",
+        )
+        return self._cluster.record()
+
+    def _vm(self, place: int, vm: ListedVm) -> VirtualMachine:
+        owner = self._sizing.owners[place]
+        if owner is None:
+            self._findings.assumed("No node has enough capacity for this VM. It is off.", vm.name, Level.ERROR)
+        runs = vm.runs and owner is not None
+        node = NodeId(owner or 0)
+        memory, load = self._guest(vm, runs=runs)
+        generation = vm.generation if self._platform.modern else 1
+        return VirtualMachine(
+            id=VmId(place),
+            name=vm.name,
+            guid=self._guid(place, vm),
+            owner=node,
+            state=VmState.RUNNING if runs else VmState.OFF,
+            vcpus=vm.vcpus,
+            memory=memory,
+            load=load,
+            disks=self._disks(place, vm, generation),
+            adapters=tuple(self._cluster.new_adapter(node, name) for name in vm.networks or ("",)),
+            guest=self._system(vm.system),
+            clients=assumed_clients(KnownGuest(vm.memory_bytes, running=runs)),
+            generation=generation,
+            is_template=vm.is_template,
+            notes="" if vm.is_memory_known or vm.is_template else UNKNOWN_MEMORY_NOTE,
+        )
+
+    def _guid(self, place: int, vm: ListedVm) -> str:
+        """Return the VM's own ID if it has a unique one. Copies of VMs can share an ID."""
+        try:
+            guid = str(uuid.UUID(vm.guid))
+        except ValueError:
+            guid = ""
+        if not guid or guid in self._guids:
+            guid = str(uuid.uuid5(_NAMESPACE, f"{place} {vm.name}"))
+        self._guids.add(guid)
+        return guid
+
+    def _guest(self, vm: ListedVm, *, runs: bool) -> tuple[GuestMemory, Load]:
+        """Return the guest. Similar VMs share one memory description, which keeps a large cluster small."""
+        busy = round(vm.busy_share, 2) if vm.busy_share is not None and runs else -1.0
+        used = round(vm.used_memory_bytes / vm.memory_bytes, 1) if vm.used_memory_bytes and runs else 0.0
+        key = (vm.memory_bytes, busy, used)
+        if key not in self._memory:
+            known = KnownGuest(
+                vm.memory_bytes, round(used * vm.memory_bytes) or None, busy if busy >= 0 else None, running=runs
+            )
+            settings = MemorySettings(vm.memory_bytes)
+            memory = GuestMemory(settings, assumed_regions(known), assumed_cold_zero_share(known))
+            self._memory[key] = memory, assumed_load(known)
+        return self._memory[key]
+
+    def _system(self, text: str) -> Guest:
+        """Return the guest's system under Microsoft's name.
+
+        Integration components are built in or assumed installed.
+        """
+        if text not in self._systems:
+            windows = _WINDOWS.search(text)
+            name = windows[0] if windows is not None else _BITS.sub("", text).strip()
+            guest = Guest(name or self._platform.server)
+            self._systems[text] = msgspec.structs.replace(
+                guest, integration_components=system_of(guest).components != "none"
+            )
+        return self._systems[text]
+
+    def _disks(self, place: int, vm: ListedVm, generation: int) -> tuple[VirtualDisk, ...]:
+        """Put all disks on the least used volume. A generation 1 VM boots from IDE."""
+        size, number = self._emptiest[0]
+        heapq.heapreplace(self._emptiest, (size + vm.disk_bytes, number))
+        name = _NO_FILE_NAME.sub("_", vm.name).strip(" .") or "VM"
+        folder = f"C:\\ClusterStorage\\Volume{number + 1}\\{name} {place + 1}"
+        disks = []
+        for row, disk in enumerate(vm.disks):
+            file = f"{name}{'' if row == 0 else f'-{row + 1}'}.{self._platform.disk_extension}"
+            on_ide = generation == 1 and row == 0
+            scsi = row - (generation == 1)
+            disks.append(
+                VirtualDisk(
+                    file,
+                    disk.size_bytes,
+                    DiskKind.DYNAMIC if disk.is_thin else DiskKind.FIXED,
+                    disk.used_bytes,
+                    f"{folder}\\{file}",
+                    Controller.IDE if on_ide else Controller.SCSI,
+                    0 if on_ide else scsi // _PLACES_PER_CONTROLLER,
+                    0 if on_ide else scsi % _PLACES_PER_CONTROLLER,
+                    volume=VolumeId(number),
+                )
+            )
+        return tuple(disks)
+
+    def _add_storage(self) -> None:
+        """Split the capacity into equal volumes, none smaller than its contents."""
+        each = self._sizing.storage_bytes // len(self._emptiest)
+        if not self._sizing.fits_storage:
+            self._findings.doubt(
+                "storage", "The disks can grow to more than the capacity of the storage. Volumes can become full."
+            )
+        sizes, files = self._cluster.disk_bytes()
+        contents = sizes if self._sizing.fits_storage else files
+        self._cluster.add_default_storage(max(each, contents[row], 64 * GIB) for row in range(len(self._emptiest)))
