@@ -27,9 +27,9 @@ pytest_plugins = ["strictness"]
 @pytest.fixture
 def first_sample(monkeypatch: pytest.MonkeyPatch) -> None:
     """The sample `article-lab`, asked for by its name, is the unchanging lab of `first_lab`."""
-    from first_lab import put_in_place  # noqa: PLC0415  brings the whole exchange along
+    from first_lab import replace_article_sample  # noqa: PLC0415  brings the whole exchange along
 
-    put_in_place(monkeypatch)
+    replace_article_sample(monkeypatch)
 
 
 def pytest_collection_finish() -> None:

@@ -14,7 +14,7 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).parents[1] / "harness"))
 
-from hbal_text import ask_hbal, drawn, population_of
+from hbal_text import hbal_cluster, population_of, run_hbal
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.engine.balancing.planner import plan
@@ -44,7 +44,7 @@ def plans() -> None:
             f"plan {nodes:>5} nodes x {vms:>6} VMs: {min(took):.2f} s, {len(made.moves)} moves in "
             f"{made.rounds} rounds, score {made.score_before:.4f} -> {made.score_after:.4f}"
         )
-        of, took = population_of(drawn(nodes, vms, 1)), []
+        of, took = population_of(hbal_cluster(nodes, vms, 1)), []
         for _ in range(3):
             place = ChangingOwners(of)
             before, began = place.score(), time.perf_counter()
@@ -62,7 +62,7 @@ def hbal() -> None:
     for nodes, vms, seed, most in DRAWN:
         began = time.perf_counter()
         with tempfile.TemporaryDirectory() as folder:
-            found = ask_hbal(program, drawn(nodes, vms, seed), Path(folder), most)
+            found = run_hbal(program, hbal_cluster(nodes, vms, seed), Path(folder), most)
         say(f"{nodes},{vms},{seed},{most or ''},{found.before},{found.after},{found.moves}")
         say(f"  took {time.perf_counter() - began:.0f} s")
 

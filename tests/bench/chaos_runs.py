@@ -2,7 +2,7 @@
 does every VM run again that ran and that nobody stopped?
 
 Run by hand: `python tests/bench/chaos_runs.py --runs 10000`, or with `--weeks` for weeks instead of hours; also
-`--first 0`, `--processes 2`. Each run draws a cluster and a course of faults from its number (`chaos_course`).
+`--first 0`, `--processes 2`. Each run draws a cluster and a course of faults from its number (`chaos_run`).
 """
 
 from __future__ import annotations
@@ -19,12 +19,12 @@ import msgspec
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "harness"))
 
-from chaos_course import HOUR, WEEK, Course, Outcome, run
+from chaos_run import HOUR, WEEK, Outcome, RunSettings, run
 
 TOLD = ("chaos", "node-removed", "quorum-lost", "failover-began", "failover-succeeded", "group-failed")
 
 
-def guarded(number: int, course: Course) -> Outcome:
+def guarded(number: int, course: RunSettings) -> Outcome:
     """A run, whatever comes of it."""
     try:
         return run(number, course)

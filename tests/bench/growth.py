@@ -24,7 +24,7 @@ from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from hvgui.lab.running.session import Session
 from hvgui.requests.storage.sans import FailSan
 from hvgui.requests.vms.lifecycle import ShutDownVm
-from mass_events import CASES, SAN, Course, TooLongError, go_through, lab_of
+from mass_events import CASES, SAN, CaseRun, TooLongError, lab_of, run_case
 
 NODES = {100: 4, 1000: 16, 8000: 64}
 
@@ -47,10 +47,10 @@ def measured(job: tuple[str, int, float]) -> Spent:
     case, vms, limit_seconds = job
     if case == UNDO:
         return _undone(vms)
-    course = Course(lab_of(case, _nodes(vms), vms), limit_seconds)
+    course = CaseRun(lab_of(case, _nodes(vms), vms), limit_seconds)
     is_whole = True
     try:
-        go_through(case, course)
+        run_case(case, course)
     except TooLongError:
         is_whole = False
     return Spent(time.process_time() - course.began, course.longest_seconds, is_whole)

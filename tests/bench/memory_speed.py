@@ -22,14 +22,14 @@ from hvgui.engine import dynamic_memory
 from hvgui.engine.new_world import new_world
 from hvgui.engine.run import advance_to
 from hvgui.engine.state.world import Silent
-from memory_labs import TODAY, breathing
+from memory_labs import TODAY, dynamic_guest
 from small_cluster import small_record
 
 
 def host(vms: int, gigabytes: int, noise: float, nodes: int = 1) -> ClusterRecord:
     """Nodes of so much memory each, VMs dealt round."""
     made = tuple(
-        breathing(one, 800 + one % 7 * 300, weight=one * 37 % 10_000, noise=noise, owner=one % nodes)
+        dynamic_guest(one, 800 + one % 7 * 300, weight=one * 37 % 10_000, noise=noise, owner=one % nodes)
         for one in range(vms)
     )
     record = small_record(made, max(2, nodes), TODAY)

@@ -1,6 +1,6 @@
 """Looks into harmed folders by the thousand: `python tests/bench/mutated_imports.py [--files 5000] [--seed 1]`.
 
-Exports of hvgui and of Hyper-V and an OVF folder are harmed (`import_harms`): bits of disks and configurations are
+Exports of hvgui and of Hyper-V and an OVF folder are harmed (`import_fuzzing`): bits of disks and configurations are
 flipped, headers lie with fitting checksums, figures are absurd, names lead out; entities, links, pipes, circles.
 Each is looked into as the program does, and what comes of it is imported into a cluster, in a worker process whose
 memory and time are limited. Asked of every folder: a sentence, or machines that the rules can judge; no other error, no
@@ -25,8 +25,8 @@ from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).parents[1] / "harness"))
 
-from import_harms import copied, harmed, healthy
-from import_judge import judged, state_of
+from import_checks import check_import, state_of
+from import_fuzzing import copy_folder, corrupt_folder, intact_folders
 
 MAX_SECONDS = 30
 MAX_BYTES = 2_000_000_000
@@ -42,7 +42,7 @@ def work(pipe: Connection) -> None:
             return
         signal.alarm(MAX_SECONDS)  # ends the process: that is how the other side sees it
         try:
-            answer = judged(Path(folder))
+            answer = check_import(Path(folder))
         except BaseException as error:  # noqa: BLE001 - that there is none is what is looked for
             place = traceback.extract_tb(error.__traceback__)[-1]
             answer = f"FAULT: {error!r:.300} at {Path(place.filename).name}:{place.lineno}"
@@ -90,14 +90,14 @@ def main() -> int:
     began, slowest, memory, faults = time.perf_counter(), 0.0, 0, 0
     worker = Worker()
     with tempfile.TemporaryDirectory() as root:
-        wholes = healthy(Path(root) / "wholes")
+        wholes = intact_folders(Path(root) / "wholes")
         outside, one = wholes[0].parents[1] / "outside", Path(root) / "one"
         for number in range(options.files):
             shutil.rmtree(one, ignore_errors=True)
             dice = random.Random(options.seed * 1_000_003 + number)
             whole = dice.choice(wholes)
-            folder = copied(whole, one / whole.name)
-            kind = harmed(folder, outside, dice)
+            folder = copy_folder(whole, one / whole.name)
+            kind = corrupt_folder(folder, outside, dice)
             before = state_of(one), state_of(outside)
             started = time.perf_counter()
             answer, used = worker.look(folder)

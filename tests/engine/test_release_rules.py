@@ -391,7 +391,7 @@ def test_vms_leave_live_before_the_cluster_service_stops_from_2012_r2_on(release
     """`DrainOnShutdown`, which 2012 R2 brought."""
     one = lab(guest(0), profile=release)
     one.ask(StopClusterService(NODE1))
-    one.until_told("service-stopped")
+    one.until_event("service-stopped")
     assert [task.kind for task in one.sink.tasks] == [kind]
 
 
@@ -412,5 +412,5 @@ def test_vms_that_no_node_can_host_are_saved_when_the_cluster_service_stops(rele
     assert (saved in str(said)) is (state is VmState.SAVED)
     for node in (NODE1, NODE2):
         one.ask(StartClusterService(node))
-    one.until_told("failover-succeeded")
+    one.until_event("failover-succeeded")
     assert (one.vm.state, one.vm.saved_bytes) == (VmState.RUNNING, 0)

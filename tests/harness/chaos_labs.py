@@ -56,7 +56,7 @@ MAX_RETRIES = 8
 SAN = SanId(0)
 
 
-def drawn(seed: int) -> ClusterRecord:
+def chaos_record(seed: int) -> ClusterRecord:
     """Two to five nodes, four to ten VMs: on a shared volume, on LUNs of their own or shared by two, on a node's own
     disk; with all kinds of policies, and (where the platform has it) dynamic memory."""
     random = Random(seed)
@@ -65,12 +65,12 @@ def drawn(seed: int) -> ClusterRecord:
     luns = [Lun(LunId(1), "Witness", SAN, GIB, LunUse.WITNESS, NodeId(random.randrange(nodes)))]
     luns += [Lun(LunId(2 + n), f"OWN{n}", SAN, 200 * GIB, LunUse.VM, NodeId(0)) for n in range(2)]
     vms = tuple(_vm(random, number, nodes) for number in range(random.randint(4, 10)))
-    vms = tuple(_breathing(random, vm) for vm in vms)
+    vms = tuple(_random_memory(random, vm) for vm in vms)
     # Who shares a LUN is where the LUN is.
     owners = {lun.id: NodeId(0) for lun in luns if lun.use is LunUse.VM}
     vms = tuple(replace(vm, owner=owners.get(vm.disks[0].lun or LunId(0), vm.owner)) for vm in vms)
     luns = [replace(lun, owner=owners.get(lun.id, lun.owner)) for lun in luns]
-    record = _of_today(replace(record, vms=_fitting(vms, nodes), luns=(*record.luns, *luns)), seed)
+    record = _with_2016_features(replace(record, vms=_turn_off_excess(vms, nodes), luns=(*record.luns, *luns)), seed)
     return _with_files(_uneven(record, Random(f"uneven {seed}")))
 
 
@@ -96,7 +96,7 @@ def _with_files(record: ClusterRecord) -> ClusterRecord:
     return replace(record, volumes=tuple(replace(one, used_bytes=used[one.id]) for one in record.volumes))
 
 
-def _of_today(record: ClusterRecord, seed: int) -> ClusterRecord:
+def _with_2016_features(record: ClusterRecord, seed: int) -> ClusterRecord:
     """With what came in 2016: some clusters have their VMs on a file share, or short isolations; all have sites."""
     if not record.profile.failures.isolates:
         return record
@@ -162,7 +162,7 @@ def _vm(random: Random, number: int, nodes: int) -> VirtualMachine:
     )
 
 
-def _breathing(random: Random, vm: VirtualMachine) -> VirtualMachine:
+def _random_memory(random: Random, vm: VirtualMachine) -> VirtualMachine:
     """One VM in two has dynamic memory, and may want much more or less than it starts with."""
     startup = vm.memory.settings.startup_bytes
     settings = MemorySettings(startup, startup // random.choice([2, 4]), startup * 2, dynamic=random.random() < 0.5)
@@ -180,7 +180,7 @@ def _disk(random: Random, number: int, owner: NodeId) -> VirtualDisk:
     return replace(disk, volume=None, local_node=owner, kind=DiskKind.FIXED)
 
 
-def _fitting(vms: tuple[VirtualMachine, ...], nodes: int) -> tuple[VirtualMachine, ...]:
+def _turn_off_excess(vms: tuple[VirtualMachine, ...], nodes: int) -> tuple[VirtualMachine, ...]:
     """Who does not fit on its node is off."""
     free = dict.fromkeys(range(nodes), 30 * GIB)
     found = []
@@ -191,7 +191,7 @@ def _fitting(vms: tuple[VirtualMachine, ...], nodes: int) -> tuple[VirtualMachin
     return tuple(found)
 
 
-def wrongs(world: World) -> list[str]:
+def violations(world: World) -> list[str]:
     """What must never be so, and is."""
     cluster = world.cluster
     found = list(inconsistencies(cluster.record()))
@@ -199,7 +199,7 @@ def wrongs(world: World) -> list[str]:
     found += [f"{node.name} has given away too much" for node in given]
     for vm in cluster.vms.values():
         if vm.state.holds_memory:
-            found += _wrong_place(cluster, vm)
+            found += _placement_violations(cluster, vm)
     alive = [node for node in cluster.nodes if connectivity.is_alive(cluster, node) and node not in world.missing]
     if alive and len(connectivity.sides(cluster, alive)) > 1:
         found.append(f"two sides are the cluster at once: {connectivity.sides(cluster, alive)}")
@@ -209,7 +209,7 @@ def wrongs(world: World) -> list[str]:
     return found
 
 
-def _wrong_place(cluster: Cluster, vm: VirtualMachine) -> list[str]:
+def _placement_violations(cluster: Cluster, vm: VirtualMachine) -> list[str]:
     """What is wrong about where a VM runs."""
     node, found = cluster.nodes[vm.owner], []
     task = cluster.tasks.get(vm.task) if vm.task is not None else None
@@ -228,7 +228,7 @@ def _wrong_place(cluster: Cluster, vm: VirtualMachine) -> list[str]:
     return found
 
 
-def mend_everything(world: World, sink: Recorder) -> None:
+def repair_everything(world: World, sink: Recorder) -> None:
     """Everything that is broken is mended, and every node resumed, as a person would."""
     cluster = world.cluster
     asked: list[Request] = [StopChaos(), SetLoadWatch(LoadWatch()), CancelMaintenance(), HealNetwork()]
@@ -266,7 +266,7 @@ def _ask_all(world: World, sink: Recorder, requests: list[Request]) -> None:
 
 def settle(world: World, sink: Recorder, seconds: int = AFTERMATH_SECONDS) -> list[str]:
     """Let time pass after everything is mended; gives what is still not as it should be."""
-    mend_everything(world, sink)
+    repair_everything(world, sink)
     advance_to(world, world.now_ns + seconds // 2 * NANOSECONDS, sink)
     # Nodes that were paused when they left have come back as that.
     _ask_all(world, sink, [ResumeNode(node) for node in world.cluster.nodes])
@@ -278,7 +278,7 @@ def settle(world: World, sink: Recorder, seconds: int = AFTERMATH_SECONDS) -> li
         # What was tried again at the very end has its time, too.
         advance_to(world, world.now_ns + AFTERMATH_SECONDS * NANOSECONDS, sink)
     cluster = world.cluster
-    found = [*wrongs(world), *_still_broken(cluster)]
+    found = [*violations(world), *_still_broken(cluster)]
     found += [f"{node.name} is {node.state.value}" for node in cluster.nodes.values() if node.state is not NodeState.UP]
     if not quorum_status(cluster).active:
         found.append("there is no quorum")

@@ -24,7 +24,7 @@ _ELIDED = re.compile(r"P(&(Q(<b?)?)?)?…")
 _HARMED = re.compile(r"P\|?Q|P&+\|?Q|&amp;|&lt;")
 
 
-def harmful(record: ClusterRecord) -> ClusterRecord:
+def with_markup_names(record: ClusterRecord) -> ClusterRecord:
     """The same cluster, with names that are markup to whoever takes them for it."""
     # The profile's name says which platform it is.
     plain = {key: one if key == "profile" else _renamed(one, key) for key, one in msgspec.to_builtins(record).items()}
@@ -53,7 +53,7 @@ def drawn_text(widget: QWidget) -> str:
     return "|".join("".join(text.itertext()) for text in texts)
 
 
-def harms(text: str) -> list[str]:
+def garbled_names(text: str) -> list[str]:
     """Where a text shows a name otherwise than it is written. One that was shortened with dots is well."""
     left = _ELIDED.sub("…", text.replace(HARM, ""))
     return [left[max(0, one.start() - 30) : one.end() + 30] for one in _HARMED.finditer(left)]

@@ -65,7 +65,7 @@ def lab_record(*vms: VirtualMachine, nodes: int = 2, profile: Profile = DEFAULT_
     return small_record(vms, nodes, profile)
 
 
-def _keep_no_figures(sink: Any) -> None:
+def _disable_metrics(sink: Any) -> None:
     """Nobody draws graphs here, and samples for them take a quarter of an idle cluster's time."""
     sink.figures.wants = lambda _: False
 
@@ -76,14 +76,14 @@ class Lab:
     def __init__(self, record: ClusterRecord, seed: int = 1) -> None:
         self.api = hvgui.Lab(record, seed)
         self.sink = self.api.recorder
-        _keep_no_figures(self.sink)
+        _disable_metrics(self.sink)
 
     def fork(self) -> Lab:
         """An independent lab that goes on from this moment."""
         copy = Lab.__new__(Lab)
         copy.api = self.api.fork()
         copy.sink = copy.api.recorder
-        _keep_no_figures(copy.sink)
+        _disable_metrics(copy.sink)
         return copy
 
     @property
@@ -126,7 +126,7 @@ class Lab:
         while self.vm.task is not None:
             self.api.step()
 
-    def until_told(self, code: str, max_seconds: float = 1_000.0) -> Event:
+    def until_event(self, code: str, max_seconds: float = 1_000.0) -> Event:
         """Run to the moment of the next event of that code."""
         told = len(self.sink.events)
         last_ns = self.world.now_ns + nanoseconds(max_seconds)

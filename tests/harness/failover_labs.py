@@ -77,7 +77,7 @@ MOVE = DEFAULT_PROFILE.timings.group_move_seconds
 PATIENT = FailoverPolicy(most_failures=1_000)
 
 
-def failing(
+def failover_lab(
     *vms: VirtualMachine,
     nodes: int = 3,
     heartbeat: HeartbeatSettings = HeartbeatSettings(),  # noqa: B008 - frozen
@@ -99,7 +99,7 @@ def node_states(lab: Lab) -> list[NodeState]:
     return [node.state for node in lab.world.cluster.nodes.values()]
 
 
-def where(lab: Lab) -> list[tuple[int, VmState]]:
+def vm_locations(lab: Lab) -> list[tuple[int, VmState]]:
     """Owner and state of every VM."""
     return [(int(vm.owner), vm.state) for vm in lab.world.cluster.vms.values()]
 

@@ -36,7 +36,7 @@ def first_lab(seed: int = 1) -> ClusterRecord:
     return replace(build_sample(_definition(), seed), profile=FIRST_PROFILE)
 
 
-def put_in_place(monkeypatch: pytest.MonkeyPatch) -> None:
+def replace_article_sample(monkeypatch: pytest.MonkeyPatch) -> None:
     """Whoever asks for the sample `article-lab` by its name, as scenarios and commands do, gets this lab."""
     definitions = {**samples._definitions(), _NAME: _definition()}
     monkeypatch.setattr(samples, "_definitions", lambda: definitions)

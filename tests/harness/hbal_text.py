@@ -22,7 +22,7 @@ NODE_OWN_MIB = 2_048
 _SPEC = "1024,1,1024,1,1,1|1,1,0,0,0,0;1048576,64,1048576,16,16,64|ext|256.0|1024.0"
 
 
-class Drawn(msgspec.Struct, frozen=True):
+class HbalCluster(msgspec.Struct, frozen=True):
     """A cluster out of a seed: uneven enough to be worth balancing."""
 
     node_mib: tuple[int, ...]
@@ -34,7 +34,7 @@ class Drawn(msgspec.Struct, frozen=True):
     owner: tuple[int, ...]
 
 
-def drawn(nodes: int, vms: int, seed: int) -> Drawn:
+def hbal_cluster(nodes: int, vms: int, seed: int) -> HbalCluster:
     """The cluster of a seed."""
     dice = Random(seed)
     memory = tuple(NODE_MEMORY_MIB[dice.random() < 0.25] for _ in range(nodes))
@@ -51,10 +51,10 @@ def drawn(nodes: int, vms: int, seed: int) -> Drawn:
         vcpus.append(dice.choice((1, 2, 4)))
         loads.append(tuple(round(dice.random() * top, 4) for top in (0.08, 0.05, 0.03, 0.02)))
         owner.append(home)
-    return Drawn(memory, cores, tuple(sizes), tuple(vcpus), tuple(loads), tuple(owner))
+    return HbalCluster(memory, cores, tuple(sizes), tuple(vcpus), tuple(loads), tuple(owner))
 
 
-def population_of(cluster: Drawn) -> Population:
+def population_of(cluster: HbalCluster) -> Population:
     """For our balancer: everybody may go everywhere, as hbal has it."""
     nodes, vms = len(cluster.node_mib), len(cluster.vm_mib)
     memory = np.array(cluster.vm_mib, dtype=np.float64) * MIB
@@ -92,7 +92,7 @@ def population_of(cluster: Drawn) -> Population:
     )
 
 
-def write_text(cluster: Drawn, folder: Path) -> tuple[Path, Path]:
+def write_text(cluster: HbalCluster, folder: Path) -> tuple[Path, Path]:
     """hbal's data file (htools(1), "-t") and its file of dynamic loads (hbal(1), "-U")."""
     free = list(cluster.node_mib)
     for size, home in zip(cluster.vm_mib, cluster.owner, strict=True):
@@ -114,7 +114,7 @@ def write_text(cluster: Drawn, folder: Path) -> tuple[Path, Path]:
     return data, loads
 
 
-class Verdict(msgspec.Struct, frozen=True):
+class HbalResult(msgspec.Struct, frozen=True):
     """What hbal came to."""
 
     before: float
@@ -122,20 +122,20 @@ class Verdict(msgspec.Struct, frozen=True):
     moves: int
 
 
-def ask_hbal(program: str, cluster: Drawn, folder: Path, most_moves: int | None = None) -> Verdict:
+def run_hbal(program: str, cluster: HbalCluster, folder: Path, most_moves: int | None = None) -> HbalResult:
     """Runs hbal on the cluster and reads its answer."""
     data, loads = write_text(cluster, folder)
     command = [program, "-t", str(data), "-U", str(loads), "-v", "-v"]
     if most_moves is not None:
         command += ["-l", str(most_moves)]
     told = subprocess.run(command, capture_output=True, text=True, check=True, timeout=3600).stdout
-    return read_verdict(told)
+    return parse_result(told)
 
 
-def read_verdict(told: str) -> Verdict:
+def parse_result(told: str) -> HbalResult:
     """Scores and number of moves out of what hbal prints."""
     scores = [float(number) for number in re.findall(r"coefficients:\s+overall ([0-9.]+)", told)]
     length = re.search(r"Solution length=(\d+)", told)
     if not scores:
         raise ValueError(f"hbal told no score: {told[-300:]}")
-    return Verdict(scores[0], scores[-1], int(length.group(1)) if length else 0)
+    return HbalResult(scores[0], scores[-1], int(length.group(1)) if length else 0)

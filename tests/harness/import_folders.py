@@ -30,7 +30,7 @@ from storage_labs import VOLUME1, busy_guest, storage_record
 VM = VmId(0)
 
 
-def vm_at_rest(*, saved: bool = True) -> VirtualMachine:
+def stopped_vm(*, saved: bool = True) -> VirtualMachine:
     """One with two disks, an adapter, wishes and notes; saved, or off."""
     system = VirtualDisk(
         "system0.vhd",
@@ -68,7 +68,7 @@ def vm_at_rest(*, saved: bool = True) -> VirtualMachine:
 
 def world_with_snapshots(*, saved: bool = True) -> MemoryLab:
     """The VM with two snapshots, one above the other, of which the first has been applied since."""
-    lab = MemoryLab(storage_record(vm_at_rest(saved=saved)))
+    lab = MemoryLab(storage_record(stopped_vm(saved=saved)))
     for name in ("one", "two"):
         lab.ask(TakeSnapshot(VM, name))
     lab.ask(ApplySnapshot(VM, 1))

@@ -7,12 +7,12 @@ from PySide6.QtCore import QPoint, QRect, Qt
 from PySide6.QtGui import QContextMenuEvent
 from PySide6.QtWidgets import QApplication, QMenu
 
-from by_hand import choose
 from cut_text import cut_texts
 from hvgui.gui.graphs.live_chart import MAIN_PLOT_HEIGHT
 from hvgui.gui.shell.panes.tree_view import Tree
 from hvgui.gui.style.plain_text import without_mnemonic
 from hvgui.gui.widgets.live_dialog import SIZE
+from user_actions import select_object
 
 LONG_MS = 60_000
 
@@ -20,7 +20,7 @@ LONG_MS = 60_000
 def right_click(qtbot, app, ref, entry):
     """Right-click an object in the tree of a 1280x800 window, and click an entry at the top level of its menu."""
     app.window.resize(1280, 772)
-    choose(app, ref)
+    select_object(app, ref)
     tree = app.window.findChild(Tree)
     tree.scrollTo(tree.currentIndex())
     place = tree.visualRect(tree.currentIndex()).center()

@@ -45,7 +45,7 @@ class TooLongError(Exception):
     """The case takes longer than anybody waits for."""
 
 
-class Course:
+class CaseRun:
     """A world that goes through a case, and what each step of that takes. It is its own sink."""
 
     def __init__(self, record: ClusterRecord, limit_seconds: float) -> None:
@@ -165,7 +165,7 @@ def lab_of(case: str, nodes: int, vms: int) -> ClusterRecord:
     return replace(record, volumes=tuple(replace(one, used_bytes=one.size_bytes - 201 * MIB) for one in record.volumes))
 
 
-def go_through(case: str, course: Course) -> None:
+def run_case(case: str, course: CaseRun) -> None:
     """The case, from its beginning to its end. Raises TooLongError."""
     for seconds, requests in CASES[case](course.world):
         course.wait(seconds)

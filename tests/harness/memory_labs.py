@@ -23,7 +23,7 @@ TODAY = replace(PROFILES["2019"], transport=Transport.TCP_IP, timings=SP1.timing
 """The memory of 2019, with times that can be worked out by hand."""
 
 
-def breathing(
+def dynamic_guest(
     number: int = 0,
     demand_mib: float = 1000,
     *,

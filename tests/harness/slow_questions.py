@@ -24,7 +24,7 @@ def endless(_: bytes, on_progress: ProgressCallback) -> int:
         pause.wait(0.002)
 
 
-def dying(data: bytes, on_progress: ProgressCallback, marks: Path) -> int:
+def crashing(data: bytes, on_progress: ProgressCallback, marks: Path) -> int:
     """Takes its process with it, the first time."""
     mark = marks / "died"
     if not mark.exists():
@@ -33,6 +33,6 @@ def dying(data: bytes, on_progress: ProgressCallback, marks: Path) -> int:
     return nodes_of(data, on_progress)
 
 
-def wrong(_: bytes, _on_progress: ProgressCallback) -> int:
+def raising(_: bytes, _on_progress: ProgressCallback) -> int:
     """Fails."""
     raise ZeroDivisionError("a bug")

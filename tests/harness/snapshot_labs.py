@@ -44,14 +44,14 @@ def machine(lab: MemoryLab) -> VirtualMachine:
     return lab.world.cluster.vms[VM]
 
 
-def taken(lab: MemoryLab, name: str = "") -> int:
+def take_snapshot(lab: MemoryLab, name: str = "") -> int:
     """Takes a snapshot to its end; gives its number."""
     lab.ask(TakeSnapshot(VM, name))
     lab.until_quiet()
     return machine(lab).current_snapshot
 
 
-def squeezed(lab: MemoryLab, free_bytes: int) -> None:
+def limit_free_space(lab: MemoryLab, free_bytes: int) -> None:
     """Volume1 is only so much larger than what lies on it."""
     volume = lab.world.cluster.volumes[VOLUME1]
     lab.world.cluster.put(replace(volume, size_bytes=volume.used_bytes + free_bytes))

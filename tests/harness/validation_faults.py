@@ -112,12 +112,12 @@ def spare(change: Callable[[Lun], Lun]) -> Callable[[Lun], Lun]:
     return lambda lun: change(lun) if lun.name.startswith("SPARE") else lun
 
 
-def own_disk(vm: VirtualMachine) -> VirtualMachine:
+def local_disk(vm: VirtualMachine) -> VirtualMachine:
     """The VM's disk lies on its node's own disk."""
     return replace(vm, disks=(replace(vm.disks[0], volume=None, local_node=vm.owner),))
 
 
-def seen_apart(lun: Lun) -> Lun:
+def different_failover_owners(lun: Lun) -> Lun:
     """Two disks of one owner, each with another heir."""
     return replace(lun, owner=NodeId(0), paths=(NodeId(0), NodeId(1 if lun.name == "SPARE0" else 2)))
 
@@ -290,7 +290,7 @@ FAULTS: dict[str, tuple[Fault, ...]] = {
     ),
     "storage.arbitration": (Fault(slow_path, "NODE04 can't take"),),
     "storage.failover": (luns_fault("can't fail over", spare(lambda lun: replace(lun, paths=(lun.owner,)))),),  # type: ignore[arg-type]  # theirs has an owner
-    "storage.simultaneous": (luns_fault("at the same time", spare(seen_apart)),),
+    "storage.simultaneous": (luns_fault("at the same time", spare(different_failover_owners)),),
     "storage.reservation": (san_fault("persistent reservations", persistent_reservations=False),),
     "storage.sizes": (
         luns_fault("too small", spare(lambda lun: replace(lun, size_bytes=MIB))),
@@ -377,7 +377,7 @@ FAULTS: dict[str, tuple[Fault, ...]] = {
         ),
     ),
     "cluster.vm-storage": (
-        vm_fault("on a local disk of", own_disk),
+        vm_fault("on a local disk of", local_disk),
         vm_fault("in the DVD drive of", lambda vm: replace(vm, dvd=DvdImage("C:\\ISO\\setup.iso", vm.owner))),
     ),
     "cluster.vm-networks": (

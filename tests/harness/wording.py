@@ -34,12 +34,12 @@ def largest() -> ClusterRecord:
     return small_record(vms, NODES, PROFILES["2022"])
 
 
-def badly_said(title: str) -> str:
+def title_problems(title: str) -> str:
     """The title, where it does not begin as a sentence does, or is too long for a line; else nothing."""
     return title if not title[0].isupper() or len(title) > MAX_LETTERS else ""
 
 
-def badly_told(events: list[Event], cluster: Cluster) -> list[str]:
+def message_problems(events: list[Event], cluster: Cluster) -> list[str]:
     """Messages of events that begin in lower case and not with a name, or are too long. Who is on which side of a
     partition stands nowhere else: that may be long."""
     names = {vm.name for vm in cluster.vms.values()} | {network.name for network in cluster.networks.values()}

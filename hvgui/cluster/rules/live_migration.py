@@ -10,7 +10,7 @@ from msgspec.structs import replace
 from hvgui.cluster.cluster import Cluster, remembered
 from hvgui.cluster.records.vm_settings import DeviceKind
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.releases.profiles import MigrationTimings, Profile, Transport, capabilities
+from hvgui.cluster.releases.profiles import MigrationTimings, Transport, capabilities
 from hvgui.cluster.values.ids import NodeId
 
 _PART_OF_PROCESSORS = 0.25

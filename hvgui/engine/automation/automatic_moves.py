@@ -27,10 +27,10 @@ from hvgui.engine.cluster_service.failover import (
 from hvgui.engine.procedures import dispatch
 from hvgui.engine.procedures.failover import affinity
 from hvgui.engine.procedures.migration.live_migration import make_optional
-from hvgui.requests.checks.migration_checks import free_places
 from hvgui.engine.state import register
 from hvgui.engine.state.agenda import handles
 from hvgui.requests.checks.failover_placement import candidates, hosts_anti_affined
+from hvgui.requests.checks.migration_checks import free_places
 from hvgui.requests.core.problems import blockers, vm_names
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import QuickMigrate

@@ -26,12 +26,11 @@ from hvgui.engine.cluster_service import failover
 from hvgui.engine.cluster_service.failover import FailbackDue, check_failback_in
 from hvgui.engine.procedures import dispatch
 from hvgui.engine.procedures.failover import affinity
-from hvgui.requests.checks.migration_checks import free_places
 from hvgui.engine.state import operations, register
 from hvgui.engine.state.agenda import handles
 from hvgui.engine.state.in_progress import Return
 from hvgui.requests.checks.drain_checks import is_saved_by_drains
-from hvgui.requests.checks.migration_checks import neighbours
+from hvgui.requests.checks.migration_checks import free_places, neighbours
 from hvgui.requests.core.problems import Problem, blockers, vm_names
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import QuickMigrate

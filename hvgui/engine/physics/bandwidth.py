@@ -145,8 +145,7 @@ class Sharing:
         for flow in self._moved:
             rate = caps[flow]
             for link in links_of[flow]:
-                if levels[link] < rate:
-                    rate = levels[link]
+                rate = min(rate, levels[link])
             if rate != rates[flow]:
                 rates[flow] = changed[flow] = rate
         self._changed, self._moved = {}, {}

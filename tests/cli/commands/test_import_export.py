@@ -25,7 +25,7 @@ from hvgui.lab.batch.unattended import UnattendedLab, open_unattended
 from hvgui.lab.batch.verification import verify
 from hvgui.lab.running.session import Session
 from hvgui.requests.vms.create_and_delete import DeleteVm
-from import_folders import hyper_v_export, ovf_text, vm_at_rest
+from import_folders import hyper_v_export, ovf_text, stopped_vm
 from storage_labs import busy_guest, storage_record
 
 VM = VmId(0)
@@ -35,7 +35,7 @@ VM = VmId(0)
 def lab(tmp_path: Path) -> Path:
     """A lab with one VM that is saved."""
     path = tmp_path / "one.hvlab"
-    Session.new(storage_record(vm_at_rest()), seed=1, path=path).close()
+    Session.new(storage_record(stopped_vm()), seed=1, path=path).close()
     return path
 
 
@@ -63,7 +63,7 @@ def cluster_of(lab: Path) -> Cluster:
 
 def test_json_export_does_not_modify_the_lab(lab: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     before = lab.read_bytes()
-    assert run("export", lab, vm_at_rest().guid, "--into", tmp_path, "--json", "--configuration-only") == 0
+    assert run("export", lab, stopped_vm().guid, "--into", tmp_path, "--json", "--configuration-only") == 0
     told = json.loads(capsys.readouterr().out)
     assert (told["vm"], told["configuration_only"], told["disks"]) == ("VM00", True, [])
     assert lab.read_bytes() == before

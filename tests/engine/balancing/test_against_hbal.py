@@ -9,7 +9,7 @@ from pathlib import Path
 import numpy as np
 import pytest
 
-from hbal_text import Drawn, Verdict, ask_hbal, drawn, population_of
+from hbal_text import HbalCluster, HbalResult, hbal_cluster, population_of, run_hbal
 from hvgui.engine.balancing.planner import Wish, arranged
 from hvgui.engine.balancing.search import ChangingOwners
 
@@ -19,7 +19,7 @@ PRINTED = 1e-8
 """hbal prints eight decimals."""
 
 
-def no_worse(cluster: Drawn, verdict: Verdict, most_moves: int | None) -> None:
+def no_worse(cluster: HbalCluster, verdict: HbalResult, most_moves: int | None) -> None:
     of = population_of(cluster)
     assert ChangingOwners(of).score() == pytest.approx(verdict.before, abs=PRINTED)
     place, _ = arranged(of, Wish(keep_covered=False, most_moves=most_moves), of.memory_bytes / 1.25e8)
@@ -35,9 +35,9 @@ def no_worse(cluster: Drawn, verdict: Verdict, most_moves: int | None) -> None:
 @pytest.mark.skipif(HBAL is None, reason="hbal (Debian's ganeti-htools) is not installed")
 @pytest.mark.parametrize("seed", [1, 2, 3])
 def test_ten_node_plans_compare_with_hbal(seed: int, tmp_path: Path) -> None:
-    cluster = drawn(10, 120, seed)
+    cluster = hbal_cluster(10, 120, seed)
     assert HBAL is not None
-    no_worse(cluster, ask_hbal(HBAL, cluster, tmp_path), None)
+    no_worse(cluster, run_hbal(HBAL, cluster, tmp_path), None)
 
 
 def recorded() -> list[dict[str, str]]:
@@ -47,6 +47,6 @@ def recorded() -> list[dict[str, str]]:
 
 @pytest.mark.parametrize("row", recorded(), ids=lambda row: f"{row['nodes']}x{row['vms']}-{row['seed']}")
 def test_large_plans_compare_with_recorded_hbal_results(row: dict[str, str]) -> None:
-    verdict = Verdict(float(row["before"]), float(row["after"]), int(row["moves"]))
+    verdict = HbalResult(float(row["before"]), float(row["after"]), int(row["moves"]))
     most_moves = int(row["most_moves"]) if row["most_moves"] else None
-    no_worse(drawn(int(row["nodes"]), int(row["vms"]), int(row["seed"])), verdict, most_moves)
+    no_worse(hbal_cluster(int(row["nodes"]), int(row["vms"]), int(row["seed"])), verdict, most_moves)

@@ -6,7 +6,6 @@ import pytest
 from hypothesis import HealthCheck, given, settings
 from msgspec.structs import replace
 
-from drawn_clusters import SEEDS, drawn_cluster
 from engine_world import CLIENTS, Lab, guest
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import Policy
@@ -19,6 +18,7 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.engine.balancing.planner import Wish, plan
 from hvgui.engine.balancing.score import usual_loads
 from hvgui.requests.migration.live_migration import LiveMigrate
+from random_clusters import SEEDS, random_cluster
 from small_cluster import small_record, small_vm
 
 PATIENT = settings(max_examples=40, deadline=None, suppress_health_check=[HealthCheck.too_slow])
@@ -47,7 +47,7 @@ def carried_out(record: ClusterRecord, made: BalancePlan) -> Lab:
 @PATIENT
 @given(SEEDS)
 def test_every_plan_step_is_possible(seed: int) -> None:
-    record = drawn_cluster(seed)
+    record = random_cluster(seed)
     for policy in Policy:
         made = plan_of(record, Wish(policy=policy))
         lab = carried_out(record, made)
@@ -59,7 +59,7 @@ def test_every_plan_step_is_possible(seed: int) -> None:
 @PATIENT
 @given(SEEDS)
 def test_plan_keeps_its_guarantees(seed: int) -> None:
-    record = drawn_cluster(seed)
+    record = random_cluster(seed)
     made = plan_of(record)
     paused = {node.id for node in record.nodes if not node.takes_vms}
     if not any(move.source in paused for move in made.moves) and not made.left_out:

@@ -252,7 +252,7 @@ def test_turning_power_saving_off_restarts_all_nodes() -> None:
 def emptying(record: ClusterRecord | None = None) -> tuple[Lab, NodeId]:
     """A node is just being emptied."""
     lab = saving(record or lab_record(*(small(number, number % 5, 6) for number in range(10)), nodes=5))
-    lab.until_told("power-emptying")
+    lab.until_event("power-emptying")
     node = lab.world.cluster.power.node
     assert node is not None
     assert lab.world.cluster.power.step is PowerStep.EMPTYING

@@ -9,7 +9,7 @@ from random import Random
 import pytest
 from msgspec.structs import replace
 
-from chaos_labs import drawn, needs_power, settle, wrongs
+from chaos_labs import chaos_record, needs_power, settle, violations
 from engine_world import NODE1, Lab, guest, lab_record
 from failover_labs import PATIENT
 from hvgui.cluster.records.balancing import LoadWatch, PowerSaving, WatchMode
@@ -65,10 +65,10 @@ def test_node_failure_or_isolation_in_each_phase(dead: NodeId) -> None:
             lab = reached.fork()
             if not apply(lab.world, fault, lab.sink).accepted:
                 continue
-            assert wrongs(lab.world) == []
+            assert violations(lab.world) == []
             twin = restore(snapshot(lab.world))
             lab.until(lab.seconds + 40.0)
-            assert wrongs(lab.world) == []
+            assert violations(lab.world) == []
             assert advance_to(twin, lab.world.now_ns, Recorder())
             assert snapshot(twin) == snapshot(lab.world)
             assert settle(lab.world, lab.sink) == []
@@ -78,7 +78,7 @@ def test_node_failure_or_isolation_in_each_phase(dead: NodeId) -> None:
 def roomy(seed: int) -> ClusterRecord:
     """A cluster of the chaos tests with more nodes, so that some can be off."""
     dice = Random(seed)
-    record = drawn(seed)
+    record = chaos_record(seed)
     if dice.random() < 0.4:
         return record
     nodes = dice.randint(5, 7)
@@ -102,7 +102,7 @@ def in_chaos(seed: int, minutes: int) -> tuple[World, Recorder]:
     since: dict[str, int] = {}
     for step in range(minutes * 3):
         advance_to(world, step * 20 * 10**9, sink)
-        assert wrongs(world) == []
+        assert violations(world) == []
         now = {text: since.get(text, world.now_ns) for text in needs_power(world)}
         assert all(world.now_ns - began < 20 * 10**9 for began in now.values()), now
         since = now

@@ -10,7 +10,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from hbal_text import drawn, population_of
+from hbal_text import hbal_cluster, population_of
 from hvgui.cluster.records.vm_settings import GuestMemory, MemoryRegion, MemorySettings, WritePattern
 from hvgui.cluster.releases.profiles import DEFAULT_PROFILE, PROFILES
 from hvgui.cluster.values.units import GIB, MIB
@@ -41,7 +41,7 @@ def best_by_trying(place: ChangingOwners) -> float:
 @settings(max_examples=40, deadline=None)
 @given(SMALL)
 def test_each_move_is_the_best_available(drawing: tuple[int, int, int]) -> None:
-    place = ChangingOwners(population_of(drawn(*drawing)))
+    place = ChangingOwners(population_of(hbal_cluster(*drawing)))
     table = PossibleMoves(place, np.arange(place.of.nodes), None)
     for _ in range(6):
         before, best = place.score(), best_by_trying(place)
@@ -57,7 +57,7 @@ def test_each_move_is_the_best_available(drawing: tuple[int, int, int]) -> None:
 
 
 def test_grouping_nodes_is_about_as_good_as_a_full_search(monkeypatch: pytest.MonkeyPatch) -> None:
-    cluster = drawn(120, 700, 5)
+    cluster = hbal_cluster(120, 700, 5)
     whole = ChangingOwners(population_of(cluster))
     Descent(whole).run()
     monkeypatch.setattr("hvgui.engine.balancing.search.MAX_PLACES", 1)
@@ -70,7 +70,7 @@ def test_grouping_nodes_is_about_as_good_as_a_full_search(monkeypatch: pytest.Mo
 @settings(max_examples=60, deadline=None)
 @given(SMALL, st.randoms(use_true_random=False))
 def test_guard_allows_only_moves_that_keep_n_minus_1_capacity(drawing: tuple[int, int, int], dice: object) -> None:
-    of = population_of(drawn(*drawing))
+    of = population_of(hbal_cluster(*drawing))
     # Little room, so that cover is at stake.
     of = replace(of, free_bytes=np.minimum(of.free_bytes, 8.0 * GIB))
     place = ChangingOwners(of)
@@ -90,7 +90,7 @@ def test_guard_allows_only_moves_that_keep_n_minus_1_capacity(drawing: tuple[int
 
 def pair_of_full_nodes(third_gib: float) -> Population:
     """Two nodes with 1 GiB free each, a VM of 4 GiB on either, and a third node with some room."""
-    of = population_of(drawn(3, 2, 1))
+    of = population_of(hbal_cluster(3, 2, 1))
     return replace(
         of,
         owner=np.array([0, 1]),

@@ -6,7 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from engine_world import NODE1, NODE2, NODE3, VM, Lab, guest
-from failover_labs import failing, machine, where
+from failover_labs import failover_lab, machine, vm_locations
 from hvgui.cluster.records.storage import LunUse, VirtualDisk
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import Failback, FailoverPolicy, Priority, VirtualMachine, VmState
@@ -31,7 +31,7 @@ AT_ONCE = FailoverPolicy(failback=Failback.IMMEDIATELY)
 def homesick(failback: Failback, from_hour: int = 0, to_hour: int = 0) -> Lab:
     """A VM that prefers NODE1, which has been away and is back."""
     policy = FailoverPolicy(failback=failback, from_hour=from_hour, to_hour=to_hour)
-    lab = failing(replace(guest(0), preferred_owners=(NODE1,), failover=policy), guest(1))
+    lab = failover_lab(replace(guest(0), preferred_owners=(NODE1,), failover=policy), guest(1))
     lab.ask(CrashNode(NODE1))
     lab.until(60.0)
     assert lab.vm.owner != NODE1
@@ -47,7 +47,7 @@ def test_no_failback_by_default() -> None:
 
 def test_vm_fails_back_immediately_when_its_preferred_owner_joins() -> None:
     lab = homesick(Failback.IMMEDIATELY)
-    event = lab.until_told("failback")
+    event = lab.until_event("failback")
     assert event.time_ns / 1e9 == pytest.approx(60.0 + NODE_BOOT_SECONDS)
     lab.until_quiet()
     assert (lab.vm.owner, lab.ended().kind) == (NODE1, TaskKind.LIVE_MIGRATION)
@@ -75,7 +75,7 @@ def test_hours_of_the_day(hours: tuple[int, int], now: float, seconds: float) ->
 def at_home(*others: VirtualMachine, gigabytes: int = 4, count: int = 2, nodes: int = 3) -> Lab:
     """VMs that prefer NODE1, where they are, and fail back at once; and others."""
     homely = [replace(guest(n, gigabytes=gigabytes), preferred_owners=(NODE1,), failover=AT_ONCE) for n in range(count)]
-    return failing(*homely, *others, nodes=nodes)
+    return failover_lab(*homely, *others, nodes=nodes)
 
 
 def away_and_back(lab: Lab, node: NodeId = NODE1) -> None:
@@ -92,7 +92,7 @@ def test_blocked_failback_is_retried() -> None:
     lab = at_home()
     away_and_back(lab)
     lab.until(lab.seconds + 300.0)
-    assert where(lab) == [(0, VmState.RUNNING)] * 2
+    assert vm_locations(lab) == [(0, VmState.RUNNING)] * 2
     assert lab.world.failback_ns == -1, "nobody waits any more"
 
 
@@ -157,7 +157,7 @@ def test_failback_without_room_is_skipped_with_a_reason() -> None:
     lab.ask(PowerOnNode(NODE1))
     lab.until(100.0 + NODE_BOOT_SECONDS - 1.0)
     lab.world.cluster.put(replace(lab.world.cluster.nodes[NODE1], memory_bytes=16 * GIB))
-    event = lab.until_told("failback-refused")
+    event = lab.until_event("failback-refused")
     assert "VM00 can't fail back to NODE1, its preferred owner. " in event.message
     lab.until(lab.seconds + HOUR)
     assert lab.codes.count("failback-refused") == 1
@@ -189,7 +189,7 @@ def test_stopped_vm_also_fails_back() -> None:
 
 
 def test_vms_on_one_lun_with_different_preferences_do_not_ping_pong() -> None:
-    record = failing(nodes=5).world.cluster.record()
+    record = failover_lab(nodes=5).world.cluster.record()
     own = replace(record.luns[0], id=1, name="OWN", use=LunUse.VM)
     disk = VirtualDisk("system", 40 * GIB, lun=own.id)
     wishes = ((NODE1, NODE2), (NODE2, NODE1))
@@ -207,7 +207,7 @@ def test_vms_on_one_lun_with_different_preferences_do_not_ping_pong() -> None:
 
 
 def test_owners_are_set_and_enforced() -> None:
-    lab = failing(guest(0))
+    lab = failover_lab(guest(0))
     lab.ask(SetOwners(VM, (NODE3,), (NODE1, NODE3)))
     assert "not-possible-owner" in {one.code for one in LiveMigrate(VM, NODE2).check(lab.world.cluster)}
     lab.ask(CrashNode(NODE1))
@@ -216,7 +216,7 @@ def test_owners_are_set_and_enforced() -> None:
 
 
 def test_setting_preferred_owner_and_failback_moves_no_vm() -> None:
-    lab = failing(guest(0))
+    lab = failover_lab(guest(0))
     lab.ask(SetOwners(VM, (NODE3,)))
     lab.ask(SetFailoverPolicy(VM, AT_ONCE))
     lab.until(600.0)
@@ -224,7 +224,7 @@ def test_setting_preferred_owner_and_failback_moves_no_vm() -> None:
 
 
 def test_new_policy_lets_a_failed_group_retry() -> None:
-    lab = failing(replace(guest(0), failover=FailoverPolicy(most_failures=0)))
+    lab = failover_lab(replace(guest(0), failover=FailoverPolicy(most_failures=0)))
     lab.ask(CrashNode(NODE1))
     lab.until(60.0)
     assert lab.vm.is_failed
@@ -234,7 +234,7 @@ def test_new_policy_lets_a_failed_group_retry() -> None:
 
 
 def test_policy_request_sets_all_fields() -> None:
-    lab = failing(guest(0))
+    lab = failover_lab(guest(0))
     policy = FailoverPolicy(2, 12.0, Failback.BETWEEN_HOURS, 20, 6)
     lab.ask(SetFailoverPolicy(VM, policy, ("dc", "sql"), 15.0, Priority.LOW))
     vm = lab.vm
@@ -259,11 +259,11 @@ def test_policy_request_sets_all_fields() -> None:
     ],
 )
 def test_invalid_requests_are_refused(wrong: SetOwners) -> None:
-    assert blockers(wrong.check(failing(guest(0)).world.cluster))
+    assert blockers(wrong.check(failover_lab(guest(0)).world.cluster))
 
 
 def test_policy_is_refused_for_nonclustered_vm_and_failback_without_preference_warns() -> None:
-    lab = failing(replace(guest(0), highly_available=False), guest(1))
+    lab = failover_lab(replace(guest(0), highly_available=False), guest(1))
     assert [one.code for one in SetOwners(VM).check(lab.world.cluster)] == ["not-clustered"]
     asked = SetFailoverPolicy(VmId(1), FailoverPolicy(failback=Failback.IMMEDIATELY))
     assert [(one.code, one.severity) for one in asked.check(lab.world.cluster)] == [
@@ -272,7 +272,7 @@ def test_policy_is_refused_for_nonclustered_vm_and_failback_without_preference_w
 
 
 def test_owners_of_a_migrating_vm_must_include_both_nodes() -> None:
-    lab = failing(guest(0, gigabytes=8))
+    lab = failover_lab(guest(0, gigabytes=8))
     lab.ask(LiveMigrate(VM, NODE2))
     lab.until(5.0)
     assert blockers(SetOwners(VM, (), (NODE1, NODE3)).check(lab.world.cluster))

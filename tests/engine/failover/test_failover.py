@@ -8,7 +8,7 @@ import pytest
 from msgspec.structs import replace
 
 from engine_world import NODE1, NODE2, NODE3, VM, Lab, guest, lab_record
-from failover_labs import BOOT, MOVE, PATIENT, failing, machine, node_states, where
+from failover_labs import BOOT, MOVE, PATIENT, failover_lab, machine, node_states, vm_locations
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.quorum import HeartbeatSettings
 from hvgui.cluster.records.storage import LunUse, VirtualDisk
@@ -34,11 +34,11 @@ from hvgui.requests.vms.lifecycle import StartVm, TurnOffVm
 @pytest.mark.parametrize("seed_moment", [0.0, 3.7, 1000.4])
 def test_crash_is_detected_by_missed_heartbeats(delay_ms: int, threshold: int, seed_moment: float) -> None:
     """Delay x threshold after the last heartbeat, and up to one delay more; the restart follows the profile's times."""
-    lab = failing(heartbeat=HeartbeatSettings(delay_ms, threshold))
+    lab = failover_lab(heartbeat=HeartbeatSettings(delay_ms, threshold))
     lab.until(seed_moment)
     lab.ask(CrashNode(NODE1))
     assert (lab.vm.state, lab.world.cluster.nodes[NODE1].is_unnoticed) == (VmState.CRITICAL, True)
-    event = lab.until_told("node-removed", 60.0)
+    event = lab.until_event("node-removed", 60.0)
     waited = event.time_ns / 1e9 - seed_moment
     delay = delay_ms / 1000
     assert delay * threshold <= waited <= delay * (threshold + 1)
@@ -59,35 +59,35 @@ def test_crash_is_detected_by_missed_heartbeats(delay_ms: int, threshold: int, s
 def test_randomness_differs_between_crashes_but_not_between_replays() -> None:
     moments = set()
     for begin in range(8):
-        lab = failing()
+        lab = failover_lab()
         lab.until(float(begin))
         lab.ask(CrashNode(NODE1))
-        moments.add(lab.until_told("node-removed").time_ns % 1_000_000_000)
+        moments.add(lab.until_event("node-removed").time_ns % 1_000_000_000)
     assert len(moments) == 8
-    again = failing()
+    again = failover_lab()
     again.until(7.0)
     again.ask(CrashNode(NODE1))
-    assert again.until_told("node-removed").time_ns % 1_000_000_000 in moments
+    assert again.until_event("node-removed").time_ns % 1_000_000_000 in moments
 
 
 def test_vm_without_preferences_goes_to_the_node_with_the_fewest_vms() -> None:
-    lab = failing(guest(0), guest(1, owner=1), guest(2, owner=1), guest(3, owner=2))
+    lab = failover_lab(guest(0), guest(1, owner=1), guest(2, owner=1), guest(3, owner=2))
     lab.ask(CrashNode(NODE1))
     lab.until(60.0)
     assert (lab.vm.owner, lab.vm.state) == (NODE3, VmState.RUNNING)
 
 
 def test_many_vms_spread_over_the_nodes_that_are_left() -> None:
-    lab = failing(*(guest(number, gigabytes=1) for number in range(9)), nodes=4)
+    lab = failover_lab(*(guest(number, gigabytes=1) for number in range(9)), nodes=4)
     lab.ask(CrashNode(NODE1))
     lab.until(60.0)
-    assert sorted(owner for owner, _ in where(lab)) == [1, 1, 1, 2, 2, 2, 3, 3, 3]
+    assert sorted(owner for owner, _ in vm_locations(lab)) == [1, 1, 1, 2, 2, 2, 3, 3, 3]
 
 
 def test_preferred_owners_come_first_within_possible_owners() -> None:
     preferring = replace(guest(0), preferred_owners=(NODE3, NODE2))
     bound = replace(guest(1), possible_owners=(NODE1, NODE2), preferred_owners=(NODE3,))
-    lab = failing(preferring, bound, guest(2, owner=2), guest(3, owner=2))
+    lab = failover_lab(preferring, bound, guest(2, owner=2), guest(3, owner=2))
     lab.ask(CrashNode(NODE1))
     lab.until(60.0)
     assert [machine(lab, 0).owner, machine(lab, 1).owner] == [NODE3, NODE2]
@@ -97,27 +97,27 @@ def test_vms_start_by_priority_and_the_rest_wait_with_a_reason() -> None:
     """30 GB a node: of two VMs of 20 GB the one of high priority starts; the other does when memory becomes free."""
     low, high = replace(guest(0, gigabytes=20), priority=Priority.LOW), guest(1, gigabytes=8, owner=0)
     high = replace(high, priority=Priority.HIGH)
-    lab = failing(low, high, guest(2, owner=1, gigabytes=18), nodes=2)
+    lab = failover_lab(low, high, guest(2, owner=1, gigabytes=18), nodes=2)
     lab.ask(CrashNode(NODE1))
     lab.until(60.0)
-    assert where(lab)[:2] == [(0, VmState.CRITICAL), (1, VmState.RUNNING)]
+    assert vm_locations(lab)[:2] == [(0, VmState.CRITICAL), (1, VmState.RUNNING)]
     assert machine(lab).pending == (
         "VM00 can't start because no node can host it: NODE1 (down); NODE2 (less than 20 GB of memory available)."
     )
     assert lab.codes.count("failover-pending") == 1
     lab.ask(TurnOffVm(VmId(2)))
     lab.until_quiet()
-    assert (where(lab)[0], machine(lab).pending) == ((1, VmState.RUNNING), "")
+    assert (vm_locations(lab)[0], machine(lab).pending) == ((1, VmState.RUNNING), "")
 
 
 def test_memory_is_reserved_when_a_failover_starts() -> None:
-    lab = failing(guest(0, gigabytes=20), guest(1, gigabytes=20), nodes=2)
+    lab = failover_lab(guest(0, gigabytes=20), guest(1, gigabytes=20), nodes=2)
     lab.ask(CrashNode(NODE1))
-    lab.until_told("node-removed")
+    lab.until_event("node-removed")
     assert [task.vm for task in lab.world.cluster.tasks.values()] == [VM]
     assert lab.world.cluster.free_bytes_on(NODE2) == 10 * GIB
     lab.until(100.0)
-    assert where(lab) == [(1, VmState.RUNNING), (0, VmState.CRITICAL)]
+    assert vm_locations(lab) == [(1, VmState.RUNNING), (0, VmState.CRITICAL)]
 
 
 def test_lun_shared_with_a_nonclustered_vm_respects_possible_owners() -> None:
@@ -131,27 +131,27 @@ def test_lun_shared_with_a_nonclustered_vm_respects_possible_owners() -> None:
     lab.ask(PauseNode(NODE3))
     lab.ask(ResumeNode(NODE3))
     lab.until(120.0)
-    assert where(lab)[0] == (1, VmState.RUNNING)
-    assert where(lab)[1] == (1, VmState.CRITICAL)
+    assert vm_locations(lab)[0] == (1, VmState.RUNNING)
+    assert vm_locations(lab)[1] == (1, VmState.CRITICAL)
     assert "VM00 uses the LUN on another node" in machine(lab, 1).pending
     assert lab.codes.count("failover-pending") == 1, "it is told once what they wait for"
 
 
 def test_waiting_vm_starts_when_its_node_returns() -> None:
-    lab = failing(guest(0, gigabytes=20), guest(1, owner=1, gigabytes=18), nodes=2)
+    lab = failover_lab(guest(0, gigabytes=20), guest(1, owner=1, gigabytes=18), nodes=2)
     lab.ask(CrashNode(NODE1))
     lab.until(60.0)
     assert machine(lab).pending
     lab.ask(PowerOnNode(NODE1))
     lab.until(60.0 + NODE_BOOT_SECONDS + BOOT + 1.0)
-    assert where(lab)[0] == (0, VmState.RUNNING)
+    assert vm_locations(lab)[0] == (0, VmState.RUNNING)
     assert lab.ended().kind is TaskKind.FAILOVER
 
 
 def test_anti_affinity_avoids_nodes_with_the_same_class_if_possible() -> None:
     first = replace(guest(0), anti_affinity=("dc",), possible_owners=(NODE1, NODE2, NODE3))
     second = replace(guest(1, owner=1), anti_affinity=("dc",))
-    lab = failing(first, second, guest(2, owner=2), guest(3, owner=2), guest(4, owner=2), nodes=5)
+    lab = failover_lab(first, second, guest(2, owner=2), guest(3, owner=2), guest(4, owner=2), nodes=5)
     lab.ask(CrashNode(NODE1))
     lab.until(60.0)
     assert machine(lab).owner == NODE3, "fewer VMs on NODE2, but one of its class"
@@ -161,7 +161,7 @@ def test_anti_affinity_avoids_nodes_with_the_same_class_if_possible() -> None:
 
 
 def test_paused_node_receives_no_vms() -> None:
-    lab = failing()
+    lab = failover_lab()
     lab.ask(PauseNode(NODE2))
     lab.ask(CrashNode(NODE1))
     lab.until(60.0)
@@ -170,29 +170,29 @@ def test_paused_node_receives_no_vms() -> None:
 
 def test_stopped_vms_and_vms_without_auto_start_move_but_stay_off() -> None:
     off = replace(guest(0), priority=Priority.NO_AUTO_START)
-    lab = failing(off, guest(1, state=VmState.OFF), guest(2, state=VmState.SAVED), guest(3))
+    lab = failover_lab(off, guest(1, state=VmState.OFF), guest(2, state=VmState.SAVED), guest(3))
     lab.ask(CrashNode(NODE1))
     lab.until(60.0)
-    assert [state for _, state in where(lab)] == [VmState.OFF, VmState.OFF, VmState.SAVED, VmState.RUNNING]
-    assert 0 not in {owner for owner, _ in where(lab)}
+    assert [state for _, state in vm_locations(lab)] == [VmState.OFF, VmState.OFF, VmState.SAVED, VmState.RUNNING]
+    assert 0 not in {owner for owner, _ in vm_locations(lab)}
     lab.ask(StartVm(VmId(2)))
 
 
 def test_a_vm_that_is_not_clustered_waits_for_its_node() -> None:
-    lab = failing(replace(guest(0), highly_available=False), guest(1))
+    lab = failover_lab(replace(guest(0), highly_available=False), guest(1))
     lab.ask(CrashNode(NODE1))
     lab.until(100.0)
-    assert where(lab) == [(0, VmState.CRITICAL), (1, VmState.RUNNING)]
+    assert vm_locations(lab) == [(0, VmState.CRITICAL), (1, VmState.RUNNING)]
     assert lab.vm.pending == "VM00 is waiting for NODE1, because it isn't clustered."
     lab.ask(PowerOnNode(NODE1))
     lab.until(100.0 + NODE_BOOT_SECONDS + BOOT + 1.0)
-    assert where(lab)[0] == (0, VmState.RUNNING)
+    assert vm_locations(lab)[0] == (0, VmState.RUNNING)
 
 
 def test_a_start_delay_lets_others_come_first() -> None:
-    lab = failing(replace(guest(0), start_delay_seconds=30.0), guest(1))
+    lab = failover_lab(replace(guest(0), start_delay_seconds=30.0), guest(1))
     lab.ask(CrashNode(NODE1))
-    removed = lab.until_told("node-removed").time_ns
+    removed = lab.until_event("node-removed").time_ns
     lab.until_quiet()
     ended = {task.vm: (task.ended_ns or 0) - removed for task in lab.sink.tasks}
     assert ended[VmId(0)] - ended[VmId(1)] == pytest.approx(30e9)
@@ -200,9 +200,9 @@ def test_a_start_delay_lets_others_come_first() -> None:
 
 def test_vm_moves_to_the_next_node_when_its_failover_target_fails() -> None:
     for after in (1.0, MOVE + 10.0):
-        lab = failing(replace(guest(0), failover=PATIENT), nodes=5)
+        lab = failover_lab(replace(guest(0), failover=PATIENT), nodes=5)
         lab.ask(CrashNode(NODE1))
-        removed = lab.until_told("node-removed").time_ns / 1e9
+        removed = lab.until_event("node-removed").time_ns / 1e9
         lab.until(removed + after)
         lab.ask(CrashNode(NODE2))
         lab.until(removed + 120.0)
@@ -212,7 +212,7 @@ def test_vm_moves_to_the_next_node_when_its_failover_target_fails() -> None:
 
 def test_too_many_failovers_leave_the_group_failed_until_started_manually() -> None:
     """n - 1 in six hours by default: with three nodes two."""
-    lab = failing(guest(0), nodes=3)
+    lab = failover_lab(guest(0), nodes=3)
     for _ in range(2):
         at = lab.seconds
         lab.ask(CrashNode(lab.vm.owner))
@@ -240,9 +240,9 @@ def test_too_many_failovers_leave_the_group_failed_until_started_manually() -> N
 
 def test_failed_group_is_retried_after_an_hour() -> None:
     """Not on another node, as long as its failures count: it starts once its own is back."""
-    lab = failing(replace(guest(0), failover=replace(PATIENT, most_failures=0)))
+    lab = failover_lab(replace(guest(0), failover=replace(PATIENT, most_failures=0)))
     lab.ask(CrashNode(NODE1))
-    failed = lab.until_told("group-failed").time_ns / 1e9
+    failed = lab.until_event("group-failed").time_ns / 1e9
     lab.until(failed + 3700.0)
     assert (lab.vm.state, lab.vm.is_failed, lab.codes.count("group-retried")) == (VmState.CRITICAL, True, 1)
     lab.ask(PowerOnNode(NODE1))
@@ -257,7 +257,7 @@ def test_failed_group_is_retried_after_an_hour() -> None:
 
 def test_stopped_vm_leaves_a_failed_node_once_another_can_host_it() -> None:
     resting = replace(guest(0, state=VmState.OFF), possible_owners=(NODE1, NODE2))
-    lab = failing(resting, nodes=5)
+    lab = failover_lab(resting, nodes=5)
     lab.ask(CrashNode(NODE2))
     lab.until(30.0)
     lab.ask(CrashNode(NODE1))
@@ -271,7 +271,7 @@ def test_stopped_vm_leaves_a_failed_node_once_another_can_host_it() -> None:
 
 def test_old_failures_no_longer_count() -> None:
     old = replace(guest(0), failed_over_ns=(0,), failover=replace(PATIENT, most_failures=1, period_hours=0.01))
-    lab = failing(old)
+    lab = failover_lab(old)
     lab.until(37.0)
     lab.ask(CrashNode(NODE1))
     lab.until(100.0)
@@ -280,7 +280,7 @@ def test_old_failures_no_longer_count() -> None:
 
 
 def test_crash_mid_migration_is_detected_later_and_the_vm_starts_elsewhere() -> None:
-    lab = failing(guest(0, gigabytes=8))
+    lab = failover_lab(guest(0, gigabytes=8))
     lab.ask(LiveMigrate(VM, NODE2))
     lab.until(20.0)
     lab.ask(CrashNode(NODE1))
@@ -290,9 +290,9 @@ def test_crash_mid_migration_is_detected_later_and_the_vm_starts_elsewhere() -> 
 
 
 def test_vm_is_turned_off_while_the_cluster_starts_it() -> None:
-    lab = failing()
+    lab = failover_lab()
     lab.ask(CrashNode(NODE1))
-    lab.until_told("node-removed")
+    lab.until_event("node-removed")
     lab.until(lab.seconds + MOVE + 5.0)
     assert lab.vm.state is VmState.STARTING
     lab.ask(TurnOffVm(VM))
@@ -301,7 +301,7 @@ def test_vm_is_turned_off_while_the_cluster_starts_it() -> None:
 
 
 def test_forks_and_checkpoints_fail_over_identically_at_every_moment() -> None:
-    lab = failing(guest(0), replace(guest(1), start_delay_seconds=5.0), guest(2, owner=1, gigabytes=28), nodes=3)
+    lab = failover_lab(guest(0), replace(guest(1), start_delay_seconds=5.0), guest(2, owner=1, gigabytes=28), nodes=3)
     lab.ask(CrashNode(NODE1))
     copies: list[World] = []
     for moment in (0.0, 3.0, 5.5, 7.0, 20.0, 50.0):
@@ -314,11 +314,11 @@ def test_forks_and_checkpoints_fail_over_identically_at_every_moment() -> None:
 
 
 def test_consecutive_crashes_are_detected_separately() -> None:
-    lab = failing(*(guest(number) for number in range(3)), nodes=5)
+    lab = failover_lab(*(guest(number) for number in range(3)), nodes=5)
     lab.ask(CrashNode(NODE1))
     lab.until(3.0)
     lab.ask(CrashNode(NODE2))
-    first, second = lab.until_told("node-removed"), lab.until_told("node-removed")
+    first, second = lab.until_event("node-removed"), lab.until_event("node-removed")
     assert (first.node, second.node) == (NODE1, NODE2)
     assert 5.0 <= first.time_ns / 1e9 <= 6.0
     assert 8.0 <= second.time_ns / 1e9 <= 9.0
@@ -345,19 +345,21 @@ def test_memory_freed_on_a_failed_node_is_not_used(monkeypatch: pytest.MonkeyPat
 
     monkeypatch.setattr(failover, "place", place)
     small = [guest(number, gigabytes=1) for number in range(8)]
-    lab = failing(*small, guest(8, gigabytes=14), guest(9, owner=1, gigabytes=24), guest(10, owner=2, gigabytes=24))
+    lab = failover_lab(
+        *small, guest(8, gigabytes=14), guest(9, owner=1, gigabytes=24), guest(10, owner=2, gigabytes=24)
+    )
     lab.ask(CrashNode(NODE1))
-    lab.until_told("failover-pending", 60.0)
+    lab.until_event("failover-pending", 60.0)
     before = len(refused)
     lab.until(300.0)
-    assert sum(state is VmState.RUNNING for _, state in where(lab)) == 10
+    assert sum(state is VmState.RUNNING for _, state in vm_locations(lab)) == 10
     assert lab.world.cluster.vms[VmId(8)].pending
     assert len(refused) - before <= 3, "the memory that they got is looked at, the memory that they had is not"
 
 
 def test_restarted_vm_is_no_longer_lost_while_others_still_wait() -> None:
     """What If and power saving go by who is lost. The other node is full to the last byte: nobody else is looked at."""
-    lab = failing(guest(0, gigabytes=4), guest(1, gigabytes=8), guest(2, owner=1, gigabytes=26), nodes=2)
+    lab = failover_lab(guest(0, gigabytes=4), guest(1, gigabytes=8), guest(2, owner=1, gigabytes=26), nodes=2)
     lab.ask(CrashNode(NODE1))
     lab.until(120.0)
     assert lab.world.cluster.vms[VmId(0)].state is VmState.RUNNING

@@ -7,7 +7,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from chaos_labs import settle, wrongs
+from chaos_labs import settle, violations
 from failover_labs import PATIENT
 from hvgui.cluster.records.tasks import Phase, TaskKind
 from hvgui.cluster.records.vm_settings import Guest
@@ -21,7 +21,7 @@ from hvgui.engine.state.world import Recorder
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.pause_and_drain import PauseNode
 from hvgui.requests.vms.memory_and_processors import SetMemory
-from memory_labs import SP1, MemoryLab, assigned_mib, breathing, fits, memory_record
+from memory_labs import SP1, MemoryLab, assigned_mib, dynamic_guest, fits, memory_record
 
 NODE1, NODE2, NODE3 = NodeId(0), NodeId(1), NodeId(2)
 
@@ -33,7 +33,7 @@ def _lab(*vms: VirtualMachine, gigabytes: int = 4, nodes: int = 2) -> MemoryLab:
 
 def _full(lost_mib: int = 2048) -> MemoryLab:
     """NODE1 runs a VM that wants 3,600 of its 4,096 MB; NODE2 one that starts with 2,048, and fails at 60 s."""
-    lab = _lab(breathing(0, 3000), breathing(1, 100, startup_mib=lost_mib, owner=1))
+    lab = _lab(dynamic_guest(0, 3000), dynamic_guest(1, 100, startup_mib=lost_mib, owner=1))
     lab.run(60)
     assert assigned_mib(lab) == 3600
     lab.ask(CrashNode(NODE2))
@@ -46,7 +46,7 @@ def _state(lab: MemoryLab, vm: int = 1) -> VmState:
 
 def test_failed_vm_starts_after_others_release_memory() -> None:
     lab = _full()
-    waits = lab.until_told("failover-waits")
+    waits = lab.until_event("failover-waits")
     assert waits.message == "VM01 is waiting for 2 GB of memory from other virtual machines on NODE1"
     task = lab.world.cluster.tasks[lab.world.cluster.vms[VmId(1)].task]  # type: ignore[index]  # it has one
     assert (task.phase, task.reserved_bytes) == (Phase.WAITING_FOR_MEMORY, 0)
@@ -61,11 +61,11 @@ def test_failed_vm_starts_after_others_release_memory() -> None:
     lab.until_quiet()
     assert _state(lab) is VmState.RUNNING
     assert lab.world.cluster.vms[VmId(1)].owner == NODE1
-    assert wrongs(lab.world) == []
+    assert violations(lab.world) == []
 
 
 def test_node_with_free_memory_comes_first() -> None:
-    lab = _lab(breathing(0, 3000), breathing(1, 100, startup_mib=2048, owner=1), nodes=3)
+    lab = _lab(dynamic_guest(0, 3000), dynamic_guest(1, 100, startup_mib=2048, owner=1), nodes=3)
     lab.run(60)
     lab.ask(CrashNode(NODE2))
     lab.until_quiet()
@@ -75,7 +75,7 @@ def test_node_with_free_memory_comes_first() -> None:
 
 def test_vm_waits_with_a_reason_when_even_minimums_leave_no_room() -> None:
     lab = _full(lost_mib=3840)
-    lab.until_told("failover-pending")
+    lab.until_event("failover-pending")
     vm = lab.world.cluster.vms[VmId(1)]
     assert (vm.state, vm.task) == (VmState.CRITICAL, None)
     assert "NODE1 (less than 3.75 GB of memory available, even with memory from other VMs)" in vm.pending
@@ -93,27 +93,30 @@ def test_2008_r2_does_not_reclaim_memory() -> None:
 
 
 def test_two_waiting_vms_are_not_promised_the_same_memory() -> None:
-    vms = (breathing(0, 3000), *(breathing(number, 100, startup_mib=2048, owner=1) for number in (1, 2)))
+    vms = (dynamic_guest(0, 3000), *(dynamic_guest(number, 100, startup_mib=2048, owner=1) for number in (1, 2)))
     lab = _lab(*vms)
     lab.run(20)
     lab.ask(CrashNode(NODE2))
-    lab.until_told("failover-waits")
+    lab.until_event("failover-waits")
     tasks = [task for task in lab.world.cluster.tasks.values() if task.kind is TaskKind.FAILOVER]
     assert [task.vm for task in tasks] == [VmId(1)], "3,584 MB can be had, and each wants 2,048"
     lab.until_quiet()
     lab.run(60)
     assert [_state(lab, number) for number in (1, 2)] == [VmState.RUNNING] * 2, "the first gives way once it runs"
-    assert wrongs(lab.world) == []
+    assert violations(lab.world) == []
 
 
 def test_target_fails_or_becomes_unavailable_while_the_vm_waits() -> None:
     for fault in (CrashNode(NODE1), PauseNode(NODE1)):
         lab = _lab(
-            breathing(0, 3000), breathing(1, 100, startup_mib=2048, owner=1), breathing(2, 3000, owner=2), nodes=3
+            dynamic_guest(0, 3000),
+            dynamic_guest(1, 100, startup_mib=2048, owner=1),
+            dynamic_guest(2, 3000, owner=2),
+            nodes=3,
         )
         lab.run(60)
         lab.ask(CrashNode(NODE2))
-        lab.until_told("failover-waits")
+        lab.until_event("failover-waits")
         target = next(task.target for task in lab.world.cluster.tasks.values())
         assert target == NODE1
         lab.ask(fault)
@@ -124,9 +127,9 @@ def test_target_fails_or_becomes_unavailable_while_the_vm_waits() -> None:
 
 def test_vm_is_placed_again_when_the_vm_releasing_memory_leaves() -> None:
     lab = _full()
-    lab.until_told("failover-waits")
+    lab.until_event("failover-waits")
     register.keep_vm(lab.world, replace(lab.world.cluster.vms[VmId(0)], guest=Guest(integration_components=False)))
-    failed = lab.until_told("failover-failed")
+    failed = lab.until_event("failover-failed")
     assert failed.message.endswith("it needs 2 GB of memory, and other virtual machines on NODE1 can't release more")
     lab.run(1)
     assert lab.world.cluster.vms[VmId(1)].pending.endswith("NODE1 (less than 2 GB of memory available).")
@@ -135,7 +138,7 @@ def test_vm_is_placed_again_when_the_vm_releasing_memory_leaves() -> None:
 
 def test_waiting_state_survives_fork_and_checkpoint() -> None:
     lab = _full()
-    lab.until_told("failover-waits")
+    lab.until_event("failover-waits")
     copies = [lab.world.fork(), restore(snapshot(lab.world))]
     lab.until_quiet()
     for copy in copies:
@@ -158,13 +161,13 @@ def test_memory_is_never_assigned_twice_and_runnable_vms_run(
         fits_there = startup <= free[owner]
         free[owner] -= startup if fits_there else 0
         state = VmState.RUNNING if fits_there else VmState.OFF
-        vms.append(breathing(number, wants, startup_mib=startup * 1024, owner=owner, state=state))
+        vms.append(dynamic_guest(number, wants, startup_mib=startup * 1024, owner=owner, state=state))
     lab = _lab(*vms, gigabytes=gigabytes, nodes=3)
     lab.run(40)
     lab.ask(CrashNode(NodeId(dead)))
     for _ in range(90):
         lab.run(1)
-        assert wrongs(lab.world) == []
+        assert violations(lab.world) == []
     assert all(vm.assigned_bytes <= gigabytes * GIB for vm in lab.world.cluster.vms.values())
     assert settle(lab.world, lab.sink) == []
 
@@ -172,7 +175,9 @@ def test_memory_is_never_assigned_twice_and_runnable_vms_run(
 @pytest.mark.parametrize("memory", [3, 4])
 def test_booted_vm_releases_memory_for_the_next(memory: int) -> None:
     """Three VMs that start with 2 GB and need a quarter of it, one node: each makes room for the next."""
-    vms = [breathing(number, 200, startup_mib=2048, minimum_mib=256, owner=1 if number else 0) for number in range(3)]
+    vms = [
+        dynamic_guest(number, 200, startup_mib=2048, minimum_mib=256, owner=1 if number else 0) for number in range(3)
+    ]
     lab = _lab(*vms, gigabytes=memory)
     lab.run(30)
     lab.ask(CrashNode(NODE2))

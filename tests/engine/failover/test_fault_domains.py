@@ -64,8 +64,8 @@ def test_vm_follows_its_volume_to_its_site_after_a_minute() -> None:
     lab.until(lab.seconds + 60.0)
     assert lab.vm.follows_storage_ns == -1, "no node of its site can host it"
     lab.ask(PowerOnNode(NODE1))
-    joined = lab.until_told("node-up")
-    event = lab.until_told("follows-storage")
+    joined = lab.until_event("node-up")
+    event = lab.until_event("follows-storage")
     assert (event.time_ns - joined.time_ns) / 1e9 == pytest.approx(60.0)
     lab.until_quiet()
     assert [site_of(lab, VmId(row)) for row in (0, 1)] == ["North", "South"]
@@ -76,7 +76,7 @@ def test_vm_follows_its_volume_to_its_site_after_a_minute() -> None:
 
 def test_vm_follows_its_storage_in_a_newly_started_lab() -> None:
     lab = Lab(two_sites(replace(stored(0, 2, NORTH), follows_storage_ns=5)))
-    assert lab.until_told("follows-storage").time_ns / 1e9 == pytest.approx(60.0)
+    assert lab.until_event("follows-storage").time_ns / 1e9 == pytest.approx(60.0)
 
 
 @pytest.mark.parametrize(("state", "site"), [(VmState.RUNNING, "North"), (VmState.PAUSED, "South")])
@@ -112,7 +112,7 @@ def test_a_site_fails_with_its_storage_and_is_restored_in_one_step() -> None:
     states = [vm.state for vm in lab.world.cluster.vms.values()]
     assert states == [VmState.CRITICAL, VmState.RUNNING, VmState.PAUSED_CRITICAL, VmState.RUNNING]
     lab.ask(RestorePlace("North"))
-    lab.until_told("node-up")
+    lab.until_event("node-up")
     lab.until_quiet()
     assert all(node.is_up for node in lab.world.cluster.nodes.values())
     assert {vm.state for vm in lab.world.cluster.vms.values()} == {VmState.RUNNING}

@@ -6,7 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from engine_world import NODE1, NODE3, Lab, guest, lab_record
-from failover_labs import failing
+from failover_labs import failover_lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.failover import GroupSet, GroupSets, StartupSetting
 from hvgui.cluster.records.nodes import DrainState
@@ -29,7 +29,7 @@ BOOT = PROFILES["2016"].timings.boot_seconds
 @pytest.mark.parametrize(("startup", "apart"), [(StartupSetting.DELAY, 20.0), (StartupSetting.ONLINE, BOOT + 20.0)])
 def test_a_set_starts_after_the_one_before_and_its_delay(startup: StartupSetting, apart: float) -> None:
     """By default all groups of the set before have to be starting, and 20 seconds have to pass."""
-    lab = failing(guest(0), guest(1), nodes=4, profile=PROFILES["2016"])
+    lab = failover_lab(guest(0), guest(1), nodes=4, profile=PROFILES["2016"])
     lab.ask(SetGroupSet("Base", (BASE,), startup=startup))
     lab.ask(SetGroupSet("Apps", (APP,), after=("Base",)))
     lab.ask(CrashNode(NODE1))
@@ -52,7 +52,7 @@ def test_defaults_of_a_set_are_delay_all_groups_and_20_seconds() -> None:
 def test_the_next_set_waits_for_startup_count_groups_and_startup_delay(count: int, apart: float) -> None:
     """Topic 8: until StartupCount groups are starting, plus StartupDelay seconds. One of them starts a minute later."""
     late = replace(guest(2), start_delay_seconds=60.0)
-    lab = failing(guest(0), guest(1), late, nodes=4, profile=PROFILES["2016"])
+    lab = failover_lab(guest(0), guest(1), late, nodes=4, profile=PROFILES["2016"])
     lab.ask(SetGroupSet("Base", (BASE, VmId(2)), startup_count=count, startup_delay_seconds=30.0))
     lab.ask(SetGroupSet("Apps", (APP,), after=("Base",)))
     lab.ask(CrashNode(NODE1))
@@ -66,7 +66,7 @@ def test_vms_of_one_set_start_by_priority() -> None:
     usual = PROFILES["2016"]
     profile = replace(usual, failures=replace(usual.failures, starts_at_once=1))
     vms = [replace(guest(number), priority=one) for number, one in enumerate((Priority.LOW, Priority.HIGH))]
-    lab = failing(*vms, guest(2), nodes=2, profile=profile)
+    lab = failover_lab(*vms, guest(2), nodes=2, profile=profile)
     lab.ask(SetGroupSet("Base", (VmId(0), VmId(1))))
     lab.ask(CrashNode(NODE1))
     lab.until_quiet()
@@ -75,7 +75,7 @@ def test_vms_of_one_set_start_by_priority() -> None:
 
 def test_sets_depend_on_others_and_global_ones_start_before_all() -> None:
     """Topic 8: Add-ClusterGroupSetDependency; the reference of the API: IsGlobal."""
-    lab = failing(guest(0), guest(1), guest(2), nodes=4, profile=PROFILES["2016"])
+    lab = failover_lab(guest(0), guest(1), guest(2), nodes=4, profile=PROFILES["2016"])
     lab.ask(SetGroupSet("Apps", (APP,)))
     lab.ask(SetGroupSet("Web", (VmId(2),), after=("apps",)))
     lab.ask(SetGroupSet("Directory", (BASE,), is_global=True))
@@ -96,7 +96,7 @@ def test_sets_depend_on_others_and_global_ones_start_before_all() -> None:
 def test_the_last_of_three_sets_waits_for_a_vm_whose_turn_has_just_come(
     startup: StartupSetting, delay_seconds: float, late_seconds: float, apart: float
 ) -> None:
-    lab = failing(
+    lab = failover_lab(
         guest(0), replace(guest(1), start_delay_seconds=late_seconds), guest(2), nodes=4, profile=PROFILES["2016"]
     )
     for number, before in enumerate(((), ("Set 0",), ("Set 1",))):
@@ -110,7 +110,7 @@ def test_the_last_of_three_sets_waits_for_a_vm_whose_turn_has_just_come(
 
 def test_vms_start_in_order_when_their_storage_is_back() -> None:
     """They were all without a node for a while, which kept none of them waiting for another one."""
-    lab = failing(guest(0), guest(1), nodes=3, profile=PROFILES["2012 R2"])
+    lab = failover_lab(guest(0), guest(1), nodes=3, profile=PROFILES["2012 R2"])
     lab.world.cluster.put(GroupSets((GroupSet("Base", (APP,)), GroupSet("Apps", (BASE,), after=("Base",)))))
     lab.ask(FailSan(SanId(0)))
     lab.until(120.0)
@@ -123,7 +123,7 @@ def test_vms_start_in_order_when_their_storage_is_back() -> None:
 
 def test_a_paused_vm_keeps_no_other_set_from_starting() -> None:
     """For the cluster, a VM that a person has paused is online."""
-    lab = failing(guest(0, owner=1), guest(1), nodes=3, profile=PROFILES["2016"])
+    lab = failover_lab(guest(0, owner=1), guest(1), nodes=3, profile=PROFILES["2016"])
     lab.ask(SetGroupSet("Base", (BASE,), startup=StartupSetting.ONLINE))
     lab.ask(SetGroupSet("Apps", (APP,), after=("Base",)))
     lab.ask(PauseVm(BASE))
@@ -133,12 +133,12 @@ def test_a_paused_vm_keeps_no_other_set_from_starting() -> None:
 
 
 def test_each_set_is_examined_once_however_many_vms_wait(monkeypatch: pytest.MonkeyPatch) -> None:
-    lab = failing(*(guest(number, gigabytes=1) for number in range(12)), nodes=3, profile=PROFILES["2016"])
+    lab = failover_lab(*(guest(number, gigabytes=1) for number in range(12)), nodes=3, profile=PROFILES["2016"])
     for number in range(4):
         vms, before = tuple(VmId(3 * number + one) for one in range(3)), (f"Set {number - 1}",) if number else ()
         lab.ask(SetGroupSet(f"Set {number}", vms, before))
     lab.ask(CrashNode(NODE1))
-    lab.until_told("failover-pending")
+    lab.until_event("failover-pending")
     examined: list[str] = []
     usual = group_sets._has_started
     monkeypatch.setattr(group_sets, "_has_started", lambda world, one: examined.append(one.name) or usual(world, one))
@@ -148,7 +148,7 @@ def test_each_set_is_examined_once_however_many_vms_wait(monkeypatch: pytest.Mon
 
 
 def test_existing_set_is_changed_by_its_commands() -> None:
-    lab = failing(guest(0), guest(1), nodes=3, profile=PROFILES["2022"])
+    lab = failover_lab(guest(0), guest(1), nodes=3, profile=PROFILES["2022"])
     lab.ask(SetGroupSet("Base", (BASE,)))
     lab.ask(SetGroupSet("Apps", (APP,), after=("Base",)))
     changed = SetGroupSet("Apps", (BASE, APP), startup=StartupSetting.ONLINE, startup_count=1)
@@ -164,7 +164,7 @@ def test_existing_set_is_changed_by_its_commands() -> None:
 def test_vm_without_a_node_does_not_block_others() -> None:
     large = guest(0, gigabytes=20)
     others = [guest(number, owner=number, gigabytes=20) for number in (2, 3)]
-    lab = failing(large, guest(1), *others, nodes=4, profile=PROFILES["2016"])
+    lab = failover_lab(large, guest(1), *others, nodes=4, profile=PROFILES["2016"])
     lab.world.cluster.put(replace(lab.world.cluster.vms[BASE], possible_owners=(NODE1,)))
     lab.ask(SetGroupSet("Base", (BASE,)))
     lab.ask(SetGroupSet("Apps", (APP,), after=("Base",)))
@@ -175,18 +175,18 @@ def test_vm_without_a_node_does_not_block_others() -> None:
 
 
 def test_sets_cannot_be_circular_and_need_2016() -> None:
-    lab = failing(guest(0), guest(1), nodes=3, profile=PROFILES["2016"])
+    lab = failover_lab(guest(0), guest(1), nodes=3, profile=PROFILES["2016"])
     lab.ask(SetGroupSet("Base", (BASE,)))
     lab.ask(SetGroupSet("Apps", (APP,), after=("Base",)))
     circle = SetGroupSet("Base", (BASE,), after=("Apps",))
     assert [one.code for one in blockers(circle.check(lab.world.cluster))] == ["circle"]
-    old = Cluster(failing(guest(0), nodes=3, profile=PROFILES["2012 R2"]).world.cluster.record())
+    old = Cluster(failover_lab(guest(0), nodes=3, profile=PROFILES["2012 R2"]).world.cluster.record())
     assert [one.code for one in blockers(SetGroupSet("Base", (BASE,)).check(old))] == ["no-sets"]
 
 
 def at_rest() -> Lab:
     """Three VMs that are off, each in a set of its own, on three nodes."""
-    lab = failing(*(guest(row, row, state=VmState.OFF) for row in range(3)), nodes=3, profile=PROFILES["2016"])
+    lab = failover_lab(*(guest(row, row, state=VmState.OFF) for row in range(3)), nodes=3, profile=PROFILES["2016"])
     for row, after in enumerate(((), ("0",), ("1",))):
         lab.ask(SetGroupSet(str(row), (VmId(row),), after=after, startup=StartupSetting.ONLINE))
     return lab

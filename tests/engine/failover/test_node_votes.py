@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from engine_world import NODE1, guest
-from failover_labs import failing
+from failover_labs import failover_lab
 from hvgui.cluster.records.quorum import QuorumModel, Tally
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.rules.quorum import quorum_status
@@ -14,7 +14,7 @@ from hvgui.requests.nodes.failures import CrashNode
 
 def test_nodes_without_a_vote_never_decide_about_quorum() -> None:
     """`NodeWeight` 0, as for the nodes of a recovery site: dynamic quorum doesn't give them a vote."""
-    lab = failing(guest(), nodes=4, profile=PROFILES["2022"])
+    lab = failover_lab(guest(), nodes=4, profile=PROFILES["2022"])
     lab.ask(SetQuorum(QuorumModel.NODE_AND_SHARE, witness_share="\\\\files\\witness"))
     for node in (2, 3):
         lab.ask(SetNodeVote(NodeId(node)))
@@ -36,10 +36,10 @@ def test_nodes_without_a_vote_never_decide_about_quorum() -> None:
 
 
 def test_last_node_vote_cannot_be_removed() -> None:
-    lab = failing(guest(), nodes=2, profile=PROFILES["2022"])
+    lab = failover_lab(guest(), nodes=2, profile=PROFILES["2022"])
     lab.ask(SetNodeVote(NodeId(1)))
     assert [one.code for one in SetNodeVote(NODE1).check(lab.world.cluster)] == ["last-vote"]
     lab.ask(SetNodeVote(NodeId(1), votes=True))
     assert all(node.has_vote for node in lab.world.cluster.nodes.values())
-    older = failing(guest(), nodes=2, profile=PROFILES["2008 R2"])
+    older = failover_lab(guest(), nodes=2, profile=PROFILES["2008 R2"])
     assert [one.code for one in SetNodeVote(NODE1).check(older.world.cluster)] == ["fixed-votes"]

@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from chaos_labs import wrongs
+from chaos_labs import violations
 from engine_world import NODE1, VM, Lab, guest, lab_record
-from failover_labs import PATIENT, where
+from failover_labs import PATIENT, vm_locations
 from hvgui.cluster.records.vms import Priority, VmState
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.ids import VmId
@@ -42,8 +42,8 @@ def test_only_less_important_vms_make_room(
 ) -> None:
     lab = full(year, lost, *others)
     lab.until(600.0)
-    assert [state for _, state in where(lab)] == states
-    assert wrongs(lab.world) == []
+    assert [state for _, state in vm_locations(lab)] == states
+    assert violations(lab.world) == []
 
 
 def test_freed_memory_is_reserved_for_the_waiting_vm() -> None:
@@ -53,7 +53,7 @@ def test_freed_memory_is_reserved_for_the_waiting_vm() -> None:
     lab = Lab(lab_record(*vms, profile=PROFILES["2012 R2"]))
     lab.ask(CrashNode(NODE1))
     lab.until(600.0)
-    assert [state for _, state in where(lab)] == [RUNNING, CRITICAL, RUNNING, SAVED]
+    assert [state for _, state in vm_locations(lab)] == [RUNNING, CRITICAL, RUNNING, SAVED]
 
 
 def test_vms_wait_for_memory_that_a_vm_still_has_while_it_is_saved() -> None:
@@ -63,7 +63,7 @@ def test_vms_wait_for_memory_that_a_vm_still_has_while_it_is_saved() -> None:
     lab = Lab(lab_record(*vms, profile=PROFILES["2012 R2"]))
     lab.ask(CrashNode(NODE1))
     lab.until(600.0)
-    assert [state for _, state in where(lab)] == [RUNNING, RUNNING, RUNNING, SAVED]
+    assert [state for _, state in vm_locations(lab)] == [RUNNING, RUNNING, RUNNING, SAVED]
     assert "failover-failed" not in lab.codes
 
 
@@ -75,10 +75,10 @@ def test_no_more_vms_are_saved_than_the_others_need() -> None:
     lab = Lab(lab_record(*vms, profile=PROFILES["2012 R2"]))
     lab.ask(CrashNode(NODE1))
     lab.until(600.0)
-    states = [state for _, state in where(lab)]
+    states = [state for _, state in vm_locations(lab)]
     assert states[:4] == [RUNNING, RUNNING, RUNNING, SAVED]
     assert sorted(state.value for state in states[4:]) == ["running", "running", "saved", "saved"]
-    assert wrongs(lab.world) == []
+    assert violations(lab.world) == []
 
 
 def test_vms_of_sets_that_start_first_make_no_room_for_later_ones() -> None:
@@ -91,27 +91,27 @@ def test_vms_of_sets_that_start_first_make_no_room_for_later_ones() -> None:
     lab.ask(CrashNode(NODE1))
     lab.until(900.0)
     assert "preempted" not in lab.codes
-    assert [state for _, state in where(lab)] == [CRITICAL, RUNNING, RUNNING]
+    assert [state for _, state in vm_locations(lab)] == [CRITICAL, RUNNING, RUNNING]
 
 
 def test_a_vm_is_deleted_while_another_one_makes_room_for_it() -> None:
     lab = full("2012 R2", Priority.HIGH, Priority.MEDIUM, Priority.LOW)
-    lab.until_told("preempted", 30.0)
+    lab.until_event("preempted", 30.0)
     lab.ask(DeleteVm(VM))
     lab.world = restore(snapshot(lab.world))
     lab.until(600.0)
-    assert [state for _, state in where(lab)] == [RUNNING, RUNNING]
+    assert [state for _, state in vm_locations(lab)] == [RUNNING, RUNNING]
 
 
 def test_preempted_vm_restarts_where_there_is_room() -> None:
     """Also in a lab that was closed in the midst of it."""
     lab = full("2012 R2", Priority.HIGH, Priority.LOW, Priority.LOW)
-    lab.until_told("preempted", 30.0)
+    lab.until_event("preempted", 30.0)
     assert lab.world.preempted
     lab.world = restore(snapshot(lab.world))
     lab.until(600.0)
-    assert sorted(state.value for _, state in where(lab)) == ["running", "running", "saved"]
+    assert sorted(state.value for _, state in vm_locations(lab)) == ["running", "running", "saved"]
     lab.ask(PowerOnNode(NODE1))
     lab.until(1_200.0)
-    assert {state for _, state in where(lab)} == {RUNNING}
+    assert {state for _, state in vm_locations(lab)} == {RUNNING}
     assert not lab.world.preempted

@@ -9,7 +9,7 @@ import pytest
 from msgspec.structs import replace
 
 from engine_world import CLIENTS, MIGRATION, NODE1, NODE2, NODE3, VM, Lab, guest, lab_record
-from failover_labs import BOOT, MOVE, PATIENT, failing, machine, node_states, where
+from failover_labs import BOOT, MOVE, PATIENT, failover_lab, machine, node_states, vm_locations
 from hvgui.cluster.records.nodes import NodeState, ServiceState
 from hvgui.cluster.records.quorum import HeartbeatSettings, QuorumModel, QuorumSettings, Tally
 from hvgui.cluster.records.storage import Lun, LunUse
@@ -49,11 +49,11 @@ def nodes(*numbers: int) -> tuple[NodeId, ...]:
 
 def test_minority_stops_when_the_majority_takes_over() -> None:
     """The lease rule: its VMs are stopped before anybody else starts them."""
-    lab = failing(guest(0), guest(1, owner=1))
+    lab = failover_lab(guest(0), guest(1, owner=1))
     lab.ask(PartitionNetwork((nodes(0),)))
     lab.until(4.9)
-    assert where(lab) == [(0, VmState.RUNNING), (1, VmState.RUNNING)]
-    stopped = lab.until_told("quorum-lost")
+    assert vm_locations(lab) == [(0, VmState.RUNNING), (1, VmState.RUNNING)]
+    stopped = lab.until_event("quorum-lost")
     assert 5.0 <= stopped.time_ns / 1e9 <= 6.0
     codes = lab.codes
     assert codes.index("quorum-lost") < codes.index("vm-lost") < codes.index("node-removed")
@@ -66,7 +66,7 @@ def test_minority_stops_when_the_majority_takes_over() -> None:
 
 
 def test_node_records_when_it_went_missing_and_keeps_it_in_checkpoints() -> None:
-    lab = failing()
+    lab = failover_lab()
     lab.until(10.0)
     lab.ask(CrashNode(NODE1))
     lab.until(13.5)
@@ -83,7 +83,7 @@ def test_node_records_when_it_went_missing_and_keeps_it_in_checkpoints() -> None
 
 
 def test_older_checkpoints_still_restore_when_a_node_went_missing() -> None:
-    lab = failing()
+    lab = failover_lab()
     lab.ask(CrashNode(NODE1))
     lab.until(2.0)
     kept = msgspec.msgpack.decode(snapshot(lab.world))
@@ -95,7 +95,7 @@ def test_older_checkpoints_still_restore_when_a_node_went_missing() -> None:
 
 
 def test_partition_that_heals_in_time_has_no_effect() -> None:
-    lab = failing()
+    lab = failover_lab()
     lab.ask(PartitionNetwork((nodes(0),)))
     lab.until(4.0)
     lab.ask(HealNetwork())
@@ -105,7 +105,7 @@ def test_partition_that_heals_in_time_has_no_effect() -> None:
 
 
 def test_isolated_node_rejoins_when_communication_is_restored() -> None:
-    lab = failing()
+    lab = failover_lab()
     lab.ask(PauseNode(NODE1))
     lab.ask(PartitionNetwork((nodes(0),)))
     lab.until(60.0)
@@ -118,7 +118,7 @@ def test_isolated_node_rejoins_when_communication_is_restored() -> None:
 
 
 def test_one_network_is_enough_for_heartbeats() -> None:
-    lab = failing()
+    lab = failover_lab()
     lab.ask(PartitionNetwork((nodes(0),), MIGRATION))
     lab.until(60.0)
     assert node_states(lab) == [UP] * 3
@@ -128,7 +128,7 @@ def test_one_network_is_enough_for_heartbeats() -> None:
 
 
 def test_without_quorum_every_service_stops_and_the_cluster_forms_again_by_itself() -> None:
-    lab = failing(guest(0), guest(1, owner=1), guest(2, owner=2), nodes=5)
+    lab = failover_lab(guest(0), guest(1, owner=1), guest(2, owner=2), nodes=5)
     for node in (NODE1, NODE2):
         lab.ask(CrashNode(node))
     lab.until(20.0)
@@ -137,13 +137,13 @@ def test_without_quorum_every_service_stops_and_the_cluster_forms_again_by_itsel
     lab.until(30.0)
     assert node_states(lab)[3:] == [ISOLATED, ISOLATED]
     assert not quorum_status(lab.world.cluster).active
-    assert {state for _, state in where(lab)} == {VmState.CRITICAL}
+    assert {state for _, state in vm_locations(lab)} == {VmState.CRITICAL}
     assert machine(lab, 2).pending == "VM02 can't start because the cluster has no quorum."
     lab.ask(PowerOnNode(NODE1))
     lab.until(30.0 + NODE_BOOT_SECONDS)
     assert [node_states(lab)[one] for one in (0, 3, 4)] == [UP] * 3
     lab.until(30.0 + NODE_BOOT_SECONDS + 60.0)
-    assert {state for _, state in where(lab)} == {VmState.RUNNING}
+    assert {state for _, state in vm_locations(lab)} == {VmState.RUNNING}
 
 
 @pytest.mark.parametrize("model", list(QuorumModel))
@@ -178,7 +178,7 @@ def test_side_with_the_witness_wins_a_two_node_split() -> None:
     lab.ask(PartitionNetwork((nodes(0),)))
     lab.until(70.0)
     assert node_states(lab) == [ISOLATED, UP]
-    assert where(lab) == [(1, VmState.RUNNING)] * 2
+    assert vm_locations(lab) == [(1, VmState.RUNNING)] * 2
     lab = Lab(replace(lab_record(guest(), nodes=2), quorum=QuorumSettings(QuorumModel.NODE_MAJORITY)))
     lab.ask(PartitionNetwork((nodes(0),)))
     lab.until(10.0)
@@ -186,7 +186,7 @@ def test_side_with_the_witness_wins_a_two_node_split() -> None:
 
 
 def test_a_witness_share_that_fails_matters_once_a_node_does() -> None:
-    lab = failing(nodes=2)
+    lab = failover_lab(nodes=2)
     lab.ask(FailWitnessShare())
     lab.until(60.0)
     assert node_states(lab) == [UP, UP]
@@ -196,11 +196,11 @@ def test_a_witness_share_that_fails_matters_once_a_node_does() -> None:
     lab.ask(RestoreWitnessShare())
     lab.until(70.0 + REJOIN_SECONDS + MOVE + BOOT)
     assert node_states(lab) == [UP, DOWN]
-    assert where(lab) == [(0, VmState.RUNNING)]
+    assert vm_locations(lab) == [(0, VmState.RUNNING)]
 
 
 def test_force_quorum_starts_a_minority_and_refuses_a_second_cluster() -> None:
-    lab = failing(guest(0), guest(1, owner=3), nodes=5)
+    lab = failover_lab(guest(0), guest(1, owner=3), nodes=5)
     assert "has quorum" in str(blockers(ForceQuorum(NODE1).check(lab.world.cluster))[0])
     for node in nodes(0, 1, 2):
         lab.ask(CrashNode(node))
@@ -212,7 +212,7 @@ def test_force_quorum_starts_a_minority_and_refuses_a_second_cluster() -> None:
     found = quorum_status(lab.world.cluster)
     assert (found.forced, found.active) == (True, nodes(3, 4))
     lab.until(120.0)
-    assert {state for _, state in where(lab)} == {VmState.RUNNING}
+    assert {state for _, state in vm_locations(lab)} == {VmState.RUNNING}
     for node in nodes(0, 1, 2):
         lab.ask(PowerOnNode(node))
     lab.until(120.0 + NODE_BOOT_SECONDS)
@@ -222,7 +222,7 @@ def test_force_quorum_starts_a_minority_and_refuses_a_second_cluster() -> None:
 
 def test_force_quorum_starts_a_node_that_was_away_when_the_others_failed() -> None:
     """It goes by the configuration that it has; the others take over from it what has changed."""
-    lab = failing(guest(0, owner=1), nodes=3, profile=PROFILES["2022"])
+    lab = failover_lab(guest(0, owner=1), nodes=3, profile=PROFILES["2022"])
     lab.ask(SetQuorum(QuorumModel.NODE_MAJORITY))
     lab.ask(CrashNode(NODE1))
     lab.until(300.0)
@@ -234,12 +234,12 @@ def test_force_quorum_starts_a_node_that_was_away_when_the_others_failed() -> No
     lab.ask(ForceQuorum(NODE1))
     lab.until(lab.seconds + REJOIN_SECONDS + MOVE + BOOT)
     assert node_states(lab)[0] is UP
-    assert where(lab) == [(0, VmState.RUNNING)]
+    assert vm_locations(lab) == [(0, VmState.RUNNING)]
 
 
 def test_dynamic_quorum_lets_the_last_node_go_on_where_2008_r2_stops() -> None:
     for profile, left in (("2012 R2", UP), ("2008 R2", ISOLATED)):
-        lab = failing(guest(0, owner=3), nodes=4, profile=PROFILES[profile])
+        lab = failover_lab(guest(0, owner=3), nodes=4, profile=PROFILES[profile])
         for number, moment in ((0, 0.0), (1, 20.0), (2, 40.0)):
             lab.until(moment)
             lab.ask(CrashNode(NodeId(number)))
@@ -251,7 +251,7 @@ def test_dynamic_quorum_lets_the_last_node_go_on_where_2008_r2_stops() -> None:
 @pytest.mark.parametrize("leave", [StopClusterService, EvictNode])
 def test_node_that_leaves_cleanly_hands_over_its_vote(leave: type[NodeRequest]) -> None:
     """Of two nodes without a witness one votes; when it leaves cleanly the other one has the vote before it goes."""
-    lab = failing(nodes=3, profile=PROFILES["2012 R2"])
+    lab = failover_lab(nodes=3, profile=PROFILES["2012 R2"])
     lab.ask(SetQuorum(QuorumModel.NODE_MAJORITY))
     lab.ask(CrashNode(NODE3))
     lab.until(20.0)
@@ -288,7 +288,7 @@ def test_only_a_disk_witness_lets_a_stale_node_start_alone(model: QuorumModel) -
 
 
 def test_dynamic_quorum_gives_votes_back() -> None:
-    lab = failing(nodes=3, profile=PROFILES["2016"])
+    lab = failover_lab(nodes=3, profile=PROFILES["2016"])
     lab.ask(CrashNode(NODE1))
     lab.until(20.0)
     votes = [node.has_vote for node in lab.world.cluster.nodes.values()]
@@ -299,22 +299,22 @@ def test_dynamic_quorum_gives_votes_back() -> None:
 
 
 def test_a_hung_service_is_stopped_by_the_kernel_and_its_vms_start_elsewhere() -> None:
-    lab = failing(replace(guest(0), failover=PATIENT))
+    lab = failover_lab(replace(guest(0), failover=PATIENT))
     lab.ask(HangClusterService(NODE1))
     assert lab.world.cluster.nodes[NODE1].service is ServiceState.HUNG
     assert "service-hangs" in {one.code for one in LiveMigrate(VM, NODE1).check(lab.world.cluster)} | {"service-hangs"}
     lab.until(HANG_SECONDS - 0.1)
-    assert where(lab) == [(0, VmState.RUNNING)]
+    assert vm_locations(lab) == [(0, VmState.RUNNING)]
     lab.until(HANG_SECONDS)
-    assert (where(lab), node_states(lab)[0]) == ([(0, VmState.CRITICAL)], NodeState.JOINING)
+    assert (vm_locations(lab), node_states(lab)[0]) == ([(0, VmState.CRITICAL)], NodeState.JOINING)
     lab.until(HANG_SECONDS + 60.0)
-    assert where(lab) == [(1, VmState.RUNNING)]
+    assert vm_locations(lab) == [(1, VmState.RUNNING)]
     lab.until(HANG_SECONDS + NODE_BOOT_SECONDS)
     assert node_states(lab) == [UP] * 3
 
 
 def test_hung_node_receives_no_vms() -> None:
-    lab = failing(guest(0))
+    lab = failover_lab(guest(0))
     lab.ask(HangClusterService(NODE2))
     assert "service-hangs" in {one.code for one in LiveMigrate(VM, NODE2).check(lab.world.cluster)}
     lab.ask(CrashNode(NODE1))
@@ -323,7 +323,7 @@ def test_hung_node_receives_no_vms() -> None:
 
 
 def test_lost_heartbeats_remove_a_node_now_and_then_and_it_comes_back() -> None:
-    lab = failing(guest(0), guest(1, owner=2), nodes=3)
+    lab = failover_lab(guest(0), guest(1, owner=2), nodes=3)
     lab.ask(SetHeartbeatLoss(CLIENTS, 1.0))
     lab.until(20.0)
     assert node_states(lab) == [UP] * 3, "the other network still carries them"
@@ -341,16 +341,16 @@ def test_lost_heartbeats_remove_a_node_now_and_then_and_it_comes_back() -> None:
 def test_heartbeats_lost_between_sites_count_by_the_threshold_across_sites() -> None:
     """`CrossSiteThreshold`, from 2016 on."""
     beat = HeartbeatSettings(same_subnet_threshold=120, cross_subnet_threshold=120, cross_site_threshold=3)
-    lab = failing(guest(0), heartbeat=beat, profile=PROFILES["2016"])
+    lab = failover_lab(guest(0), heartbeat=beat, profile=PROFILES["2016"])
     for node, site in enumerate(("North", "North", "South")):
         lab.ask(SetFaultDomain(NodeId(node), site))
     lab.ask(SetHeartbeatLoss(CLIENTS, 1.0))
     lab.ask(SetHeartbeatLoss(MIGRATION, 0.5, NODE3))
-    assert lab.until_told("heartbeats-lost", 600.0).message == "3 consecutive heartbeats of NODE3 were lost"
+    assert lab.until_event("heartbeats-lost", 600.0).message == "3 consecutive heartbeats of NODE3 were lost"
 
 
 def test_migration_across_a_partition_fails() -> None:
-    lab = failing(guest(0, gigabytes=8))
+    lab = failover_lab(guest(0, gigabytes=8))
     lab.ask(LiveMigrate(VM, NODE2))
     lab.until(10.0)
     lab.ask(PartitionNetwork((nodes(0),), MIGRATION))
@@ -364,7 +364,7 @@ def test_vms_that_are_not_clustered_run_on_where_the_service_has_stopped() -> No
     lab = Lab(record)
     lab.ask(PartitionNetwork((nodes(0),)))
     lab.until(60.0)
-    assert where(lab) == [(lab.vm.owner, VmState.RUNNING), (0, VmState.RUNNING)]
+    assert vm_locations(lab) == [(lab.vm.owner, VmState.RUNNING), (0, VmState.RUNNING)]
     assert lab.vm.owner != NODE1
 
 
@@ -384,7 +384,7 @@ def test_setting_quorum_changes_the_use_of_the_witness_disk() -> None:
 
 
 def test_heartbeat_ranges_depend_on_the_platform() -> None:
-    lab = failing()
+    lab = failover_lab()
     lab.ask(SetHeartbeat(HeartbeatSettings(2000, 10)))
     assert lab.world.cluster.heartbeat.detection_seconds() == 20.0
     outcome = apply(lab.world, SetHeartbeat(HeartbeatSettings(100, 11)), lab.sink)
@@ -410,12 +410,12 @@ def test_heartbeat_ranges_depend_on_the_platform() -> None:
     ],
 )
 def test_invalid_requests_are_refused(wrong: PartitionNetwork) -> None:
-    lab = failing()
+    lab = failover_lab()
     assert blockers(wrong.check(lab.world.cluster))
 
 
 def test_forks_and_checkpoints_of_a_split_cluster_continue_identically() -> None:
-    lab = failing(*(guest(number, owner=number % 5, gigabytes=4) for number in range(8)), nodes=5)
+    lab = failover_lab(*(guest(number, owner=number % 5, gigabytes=4) for number in range(8)), nodes=5)
     lab.ask(PartitionNetwork((nodes(0, 1),)))
     lab.ask(SetHeartbeatLoss(CLIENTS, 0.3))
     lab.ask(SetHeartbeatLoss(MIGRATION, 0.6))
@@ -436,7 +436,7 @@ def test_forks_and_checkpoints_of_a_split_cluster_continue_identically() -> None
 
 
 def test_links_are_restored_one_by_one() -> None:
-    lab = failing(guest(0), guest(1, owner=1), nodes=3)
+    lab = failover_lab(guest(0), guest(1, owner=1), nodes=3)
     for network in (CLIENTS, MIGRATION):
         lab.ask(CutLink(NODE1, network))
     lab.until(60.0)

@@ -5,9 +5,9 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from chaos_labs import wrongs
+from chaos_labs import violations
 from engine_world import CLIENTS, NODE1, NODE2, NODE3, VM, Lab, guest, lab_record
-from failover_labs import PATIENT, failing, machine, node_states, where
+from failover_labs import PATIENT, failover_lab, machine, node_states, vm_locations
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.failover import ResiliencyLevel, ResiliencySettings
@@ -43,19 +43,19 @@ ISOLATION = 247.5
 def today(*vms_owners: int) -> Lab:
     """Three nodes of Windows Server 2022 that miss five heartbeats, with a VM on each node that is named."""
     vms = (replace(guest(row, owner), failover=PATIENT) for row, owner in enumerate(vms_owners or (0,)))
-    return failing(*vms, profile=TODAY)
+    return failover_lab(*vms, profile=TODAY)
 
 
 def cut_off(lab: Lab, node: NodeId) -> None:
     lab.ask(PartitionNetwork(groups=((node,),)))
-    lab.until_told("node-isolated", 10.0)
+    lab.until_event("node-isolated", 10.0)
 
 
 @pytest.mark.parametrize("year", ["2012 R2", "2022"])
 def test_vms_of_a_crashed_node_start_elsewhere_four_minutes_later_from_2016_on(year: str) -> None:
-    lab = failing(replace(guest(), failover=PATIENT), profile=PROFILES[year])
+    lab = failover_lab(replace(guest(), failover=PATIENT), profile=PROFILES[year])
     lab.ask(CrashNode(NODE1))
-    began = lab.until_told("failover-began", 600.0).time_ns / 1e9
+    began = lab.until_event("failover-began", 600.0).time_ns / 1e9
     expected = 5.0 + (ISOLATION if year == "2022" else 0.0)
     assert expected <= began <= expected + 1.0
     lab.until_quiet()
@@ -67,13 +67,13 @@ def test_node_that_returns_in_time_keeps_its_vms() -> None:
     lab = today(2, 0)
     cut_off(lab, NODE3)
     assert lab.world.cluster.nodes[NODE3].state is NodeState.ISOLATED
-    assert where(lab) == [(2, VmState.PAUSED_CRITICAL), (0, VmState.RUNNING)]
+    assert vm_locations(lab) == [(2, VmState.PAUSED_CRITICAL), (0, VmState.RUNNING)]
     assert machine(lab).assigned_bytes > 0
-    assert wrongs(lab.world) == []
+    assert violations(lab.world) == []
     lab.until(60.0)
     lab.ask(HealNetwork())
-    lab.until_told("runs-on", 20.0)
-    assert where(lab) == [(2, VmState.RUNNING), (0, VmState.RUNNING)]
+    lab.until_event("runs-on", 20.0)
+    assert vm_locations(lab) == [(2, VmState.RUNNING), (0, VmState.RUNNING)]
     assert "isolation-ended" in lab.codes
     assert "vm-lost" not in lab.codes
     assert lab.world.cluster.nodes[NODE3].isolated_since_ns is None
@@ -84,11 +84,11 @@ def test_a_node_that_is_not_back_in_time_loses_its_vms_to_the_others() -> None:
     cut_off(lab, NODE3)
     isolated = lab.seconds
     lab.world = restore(snapshot(lab.world))
-    began = lab.until_told("failover-began", 300.0).time_ns / 1e9
+    began = lab.until_event("failover-began", 300.0).time_ns / 1e9
     assert began == pytest.approx(isolated + ISOLATION)
-    assert wrongs(lab.world) == []
+    assert violations(lab.world) == []
     lab.until_quiet()
-    owner, state = where(lab)[0]
+    owner, state = vm_locations(lab)[0]
     assert (owner in (0, 1), state) == (True, VmState.RUNNING)
 
 
@@ -97,7 +97,7 @@ def test_a_vm_may_have_a_period_of_its_own() -> None:
     lab.ask(SetVmResiliency(VM, resiliency_seconds=30.0))
     cut_off(lab, NODE3)
     isolated = lab.seconds
-    first, second = (lab.until_told("failover-began", 300.0) for _ in range(2))
+    first, second = (lab.until_event("failover-began", 300.0) for _ in range(2))
     assert (first.vm, first.time_ns / 1e9) == (0, pytest.approx(isolated + 37.5))
     assert (second.vm, second.time_ns / 1e9) == (1, pytest.approx(isolated + ISOLATION))
 
@@ -121,9 +121,9 @@ def test_a_node_without_clustered_vms_is_down_and_not_isolated() -> None:
     lab = today(0)
     for node in (NODE2, NODE3):
         lab.ask(PartitionNetwork(groups=((node,),)))
-        lab.until_told("node-removed", 10.0)
+        lab.until_event("node-removed", 10.0)
         lab.ask(HealNetwork())
-        lab.until_told("node-up", 20.0)
+        lab.until_event("node-up", 20.0)
     assert "node-isolated" not in lab.codes
 
 
@@ -132,7 +132,7 @@ def test_isolation_ends_without_promising_failover_when_quorum_is_lost() -> None
     cut_off(lab, NODE3)
     lab.ask(CrashNode(NODE1))
     lab.ask(CrashNode(NODE2))
-    said = lab.until_told("isolation-over", 300.0).message
+    said = lab.until_event("isolation-over", 300.0).message
     assert said.endswith("and its VMs can't start on other nodes because the cluster has no quorum")
     assert "unmonitored-moved" not in lab.codes
     assert machine(lab).state is VmState.CRITICAL
@@ -143,7 +143,7 @@ def test_a_shorter_period_counts_for_nodes_that_are_isolated_already() -> None:
     cut_off(lab, NODE3)
     lab.until(60.0)
     lab.ask(SetResiliency(ResiliencySettings(default_period_seconds=10.0)))
-    assert lab.until_told("failover-began", 1.0).time_ns == 60 * 10**9
+    assert lab.until_event("failover-began", 1.0).time_ns == 60 * 10**9
 
 
 def test_a_migration_from_an_isolated_node_fails_and_its_vm_stays() -> None:
@@ -155,7 +155,7 @@ def test_a_migration_from_an_isolated_node_fails_and_its_vm_stays() -> None:
     lab.until(8.0)
     cut_off(lab, NODE3)
     assert machine(lab).task is None
-    assert where(lab) == [(2, VmState.PAUSED_CRITICAL)]
+    assert vm_locations(lab) == [(2, VmState.PAUSED_CRITICAL)]
 
 
 def test_a_node_is_quarantined_when_it_is_isolated_for_the_third_time_within_an_hour() -> None:
@@ -165,19 +165,19 @@ def test_a_node_is_quarantined_when_it_is_isolated_for_the_third_time_within_an_
         lab.until(turn * 100.0)
         cut_off(lab, NODE3)
         lab.ask(HealNetwork())
-        lab.until_told("isolation-ended", 60.0)
+        lab.until_event("isolation-ended", 60.0)
     assert {"node-quarantined", "quarantined-node-tried"} <= set(lab.codes)
-    lab.until_told("live-migrate-succeeded", 200.0)
+    lab.until_event("live-migrate-succeeded", 200.0)
     lab.until(lab.seconds + 1.0)
     assert "service-stopped" in lab.codes
     node = lab.world.cluster.nodes[NODE3]
-    assert (where(lab)[0][1], where(lab)[0][0] != 2) == (VmState.RUNNING, True)
+    assert (vm_locations(lab)[0][1], vm_locations(lab)[0][0] != 2) == (VmState.RUNNING, True)
     assert node.quarantined_until_ns is not None
     assert [one.code for one in blockers(StartClusterService(NODE3).check(lab.world.cluster))] == ["quarantined"]
     cleared = lab.fork()
     cleared.ask(ClearQuarantine(NODE3))
-    cleared.until_told("node-up", 20.0)
-    lab.until_told("node-up", 7_300.0)
+    cleared.until_event("node-up", 20.0)
+    lab.until_event("node-up", 7_300.0)
     assert lab.world.now_ns >= node.quarantined_until_ns
 
 
@@ -204,8 +204,8 @@ def test_a_quarantined_node_whose_vms_are_gone_does_not_join(settings: Resilienc
     assert said == "NODE3 has started. It didn't join the cluster because it is quarantined."
     node = lab.world.cluster.nodes[NODE3]
     assert (node.state, node.service, node.isolated_since_ns) == (NodeState.DOWN, ServiceState.STOPPED, None)
-    assert (machine(lab).state, where(lab)[0][0] != 2) == (VmState.RUNNING, True)
-    assert wrongs(lab.world) == []
+    assert (machine(lab).state, vm_locations(lab)[0][0] != 2) == (VmState.RUNNING, True)
+    assert violations(lab.world) == []
 
 
 def test_a_quarantine_can_last_until_somebody_clears_it() -> None:
@@ -218,7 +218,7 @@ def test_a_quarantine_can_last_until_somebody_clears_it() -> None:
     lab.until(100_000.0)
     assert node_states(lab)[2] is NodeState.DOWN
     lab.ask(ClearQuarantine(NODE3))
-    lab.until_told("node-up", 20.0)
+    lab.until_event("node-up", 20.0)
 
 
 CUT, HEAL = PartitionNetwork(((NODE1,),)), HealNetwork()
@@ -236,7 +236,7 @@ CUT, HEAL = PartitionNetwork(((NODE1,),)), HealNetwork()
 )
 def test_returning_node_is_paused_only_if_paused_manually(before: tuple[Request, ...], state: NodeState) -> None:
     """Its VM takes two minutes to leave. The last one is isolated three times, and quarantined for two hours."""
-    lab = failing(guest(gigabytes=16), profile=TODAY)
+    lab = failover_lab(guest(gigabytes=16), profile=TODAY)
     for number, request in enumerate(before):
         lab.until(30.0 * number)
         lab.ask(request)
@@ -258,7 +258,7 @@ def test_no_more_than_a_quarter_of_the_nodes_is_quarantined_at_a_time() -> None:
 def test_estimates_of_resiliency_are_settings_of_the_platform() -> None:
     """How many nodes can be quarantined, and when a crashed Cluster service restarts: nobody has published it."""
     rules = replace(TODAY.failures, quarantined_share=0.7, service_restart_seconds=10.0)
-    lab = failing(guest(), profile=replace(TODAY, failures=rules))
+    lab = failover_lab(guest(), profile=replace(TODAY, failures=rules))
     lab.ask(SetResiliency(ResiliencySettings(quarantine_threshold=1)))
     for node in (NODE2, NODE3):
         lab.ask(CrashClusterService(node))
@@ -272,7 +272,7 @@ def test_estimates_of_resiliency_are_settings_of_the_platform() -> None:
     ("year", "outage", "survives"), [("2012 R2", 90.0, False), ("2022", 90.0, True), ("2022", 1_801.0, False)]
 )
 def test_vms_without_storage_pause_for_half_an_hour_from_2016_on(year: str, outage: float, survives: bool) -> None:
-    lab = failing(replace(guest(), failover=PATIENT), profile=PROFILES[year])
+    lab = failover_lab(replace(guest(), failover=PATIENT), profile=PROFILES[year])
     lab.ask(FailSan(SanId(0)))
     lab.until(1.0)
     assert machine(lab).state is VmState.PAUSED_CRITICAL
@@ -288,7 +288,7 @@ def test_vm_set_not_to_pause_fails_without_its_disks() -> None:
     back = lab.fork()
     lab.ask(FailSan(SanId(0)))
     assert machine(lab).state is VmState.RUNNING
-    assert lab.until_told("vm-lost", 70.0).time_ns == 60 * 10**9
+    assert lab.until_event("vm-lost", 70.0).time_ns == 60 * 10**9
     back.ask(FailSan(SanId(0)))
     back.until(30.0)
     back.ask(RestoreSan(SanId(0)))
@@ -311,7 +311,7 @@ def test_storage_timeout_can_be_extended_while_a_vm_is_paused() -> None:
     lab.ask(FailSan(SanId(0)))
     lab.until(30.0)
     lab.ask(SetVmResiliency(VM, storage_pause_seconds=120.0))
-    assert lab.until_told("vm-lost", 200.0).time_ns == 120 * 10**9
+    assert lab.until_event("vm-lost", 200.0).time_ns == 120 * 10**9
     assert machine(lab).resiliency_seconds == 600.0
 
 
@@ -338,21 +338,21 @@ def test_vms_on_a_file_share_run_on_unmonitored_while_their_node_is_isolated() -
     lab = Lab(on_share(today(2, 0).world.cluster.record()))
     cut_off(lab, NODE3)
     assert "vms-unmonitored" in lab.codes
-    assert where(lab) == [(2, VmState.RUNNING), (0, VmState.RUNNING)]
-    assert wrongs(lab.world) == []
+    assert vm_locations(lab) == [(2, VmState.RUNNING), (0, VmState.RUNNING)]
+    assert violations(lab.world) == []
     assert [one.code for one in LiveMigrate(VM, NODE1).check(lab.world.cluster)] == ["isolated"]
     assert "Wait until its VMs have started" in str(EvictNode(NODE3).check(lab.world.cluster)[0])
     isolated = lab.seconds
     back = lab.fork()
     back.ask(HealNetwork())
-    back.until_told("vms-monitored", 20.0)
-    assert where(back)[0] == (2, VmState.RUNNING)
-    began = lab.until_told("failover-began", 300.0).time_ns / 1e9
+    back.until_event("vms-monitored", 20.0)
+    assert vm_locations(back)[0] == (2, VmState.RUNNING)
+    began = lab.until_event("failover-began", 300.0).time_ns / 1e9
     assert began == pytest.approx(isolated + ISOLATION)
     lab.until_quiet()
     assert "unmonitored-moved" in lab.codes
     assert "vm-lost" in lab.codes, "turned off on the isolated node as it starts elsewhere"
-    assert (where(lab)[0][0] != 2, where(lab)[0][1]) == (True, VmState.RUNNING)
+    assert (vm_locations(lab)[0][0] != 2, vm_locations(lab)[0][1]) == (True, VmState.RUNNING)
 
 
 def test_a_lun_becomes_a_file_share_and_has_no_coordinator_to_move() -> None:
@@ -372,7 +372,7 @@ def test_vms_start_in_their_own_site_first() -> None:
     """The nodes of the other site have fewer VMs, and would be chosen otherwise."""
     sites = ("North", "North", "South")
     vms = tuple(replace(guest(row, owner), failover=PATIENT) for row, owner in enumerate((0, 1, 1)))
-    lab = failing(*vms, profile=TODAY)
+    lab = failover_lab(*vms, profile=TODAY)
     for node, site in enumerate(sites):
         lab.ask(SetFaultDomain(NodeId(node), site))
     preferring = lab.fork()
@@ -380,7 +380,7 @@ def test_vms_start_in_their_own_site_first() -> None:
     for one, owner in ((lab, 1), (preferring, 2)):
         one.ask(CrashNode(NODE1))
         one.until_quiet()
-        assert where(one)[0] == (owner, VmState.RUNNING)
+        assert vm_locations(one)[0] == (owner, VmState.RUNNING)
 
 
 def test_what_if_counts_the_time_for_which_a_failed_node_is_isolated() -> None:
@@ -393,26 +393,26 @@ def test_no_vm_starts_without_quorum() -> None:
     """Isolation is for who has lost a cluster that continues; without one the cluster services stop as ever."""
     lab = today(2)
     lab.ask(PartitionNetwork(groups=((NODE1,), (NODE2,), (NODE3,))))
-    lab.until_told("quorum-lost", 20.0)
+    lab.until_event("quorum-lost", 20.0)
     assert machine(lab).state is VmState.CRITICAL
 
 
 def test_restored_witness_votes_again_within_15_minutes() -> None:
     """`WitnessRestartInterval`; meanwhile those that are there share its vote."""
-    lab = failing(guest(), nodes=2, profile=TODAY)
+    lab = failover_lab(guest(), nodes=2, profile=TODAY)
     lab.ask(SetQuorum(QuorumModel.NODE_AND_SHARE, witness_share="\\\\files\\witness"))
     assert quorum_status(lab.world.cluster).tally.votes == 3
     lab.ask(FailWitnessShare())
     assert quorum_status(lab.world.cluster).tally.votes == 1
     lab.until(60.0)
     lab.ask(RestoreWitnessShare())
-    assert lab.until_told("witness-online", 900.0).time_ns == 900 * 10**9
+    assert lab.until_event("witness-online", 900.0).time_ns == 900 * 10**9
     assert quorum_status(lab.world.cluster).tally.votes == 3
 
 
 def test_unreachable_file_share_witness_logs_event_1564() -> None:
     """The nodes still communicate over the other network."""
-    lab = failing(guest(), nodes=2, profile=TODAY)
+    lab = failover_lab(guest(), nodes=2, profile=TODAY)
     lab.ask(SetQuorum(QuorumModel.NODE_AND_SHARE, witness_share="\\\\files\\witness", share_network=CLIENTS))
     for node in (NODE1, NODE2):
         lab.ask(CutLink(node, CLIENTS))
@@ -421,7 +421,7 @@ def test_unreachable_file_share_witness_logs_event_1564() -> None:
 
 
 def test_unreachable_cloud_witness_logs_event_1658() -> None:
-    lab = failing(guest(), nodes=2, profile=TODAY)
+    lab = failover_lab(guest(), nodes=2, profile=TODAY)
     lab.ask(SetQuorum(QuorumModel.NODE_AND_CLOUD, cloud_account="witness"))
     lab.ask(FailWitnessShare())
     assert [event.number for event in lab.sink.events if event.level is Level.ERROR] == [1658]
@@ -433,37 +433,37 @@ def test_crash_forecast_breaks_down_the_downtime() -> None:
     assert said.startswith("1 virtual machine will be restarted within 5 min")
     assert "until the heartbeats have run out" in said
     assert "4 min while the node is isolated" in said
-    before = failing(replace(guest(), failover=PATIENT), profile=PROFILES["2012 R2"])
+    before = failover_lab(replace(guest(), failover=PATIENT), profile=PROFILES["2012 R2"])
     said = before.api.forecast("crash-node", node="NODE1").message
     assert said.endswith("(5.0 s until the heartbeats have run out, 47 s to start).")
-    older = failing(replace(guest(), failover=PATIENT), profile=PROFILES["2008 R2"])
+    older = failover_lab(replace(guest(), failover=PATIENT), profile=PROFILES["2008 R2"])
     assert "isolated" not in older.api.forecast("crash-node", node="NODE1").message
 
 
 @pytest.mark.parametrize("year", ["2012 R2", "2022"])
 def test_a_crashed_cluster_service_is_a_short_pause_from_2016_on(year: str) -> None:
     """The others learn of it at once, and Windows starts the service again; before, the VMs start elsewhere."""
-    lab = failing(replace(guest(0, 2), failover=PATIENT), profile=PROFILES[year])
+    lab = failover_lab(replace(guest(0, 2), failover=PATIENT), profile=PROFILES[year])
     lab.ask(CrashClusterService(NODE3))
     node = lab.world.cluster.nodes[NODE3]
     assert (node.state, node.service) == (NodeState.ISOLATED, ServiceState.CRASHED)
     if year == "2022":
-        assert where(lab) == [(2, VmState.PAUSED_CRITICAL)]
-        assert wrongs(lab.world) == []
+        assert vm_locations(lab) == [(2, VmState.PAUSED_CRITICAL)]
+        assert violations(lab.world) == []
         lab.world = restore(snapshot(lab.world))
-    joined = lab.until_told("node-up", 200.0).time_ns / 1e9
+    joined = lab.until_event("node-up", 200.0).time_ns / 1e9
     assert joined == 60.0 + REJOIN_SECONDS
     lab.until_quiet()
     assert ("failover-began" in lab.codes) is (year == "2012 R2")
-    assert (machine(lab).state, where(lab)[0][0] == 2) == (VmState.RUNNING, year == "2022")
+    assert (machine(lab).state, vm_locations(lab)[0][0] == 2) == (VmState.RUNNING, year == "2022")
 
 
 def test_vms_on_a_file_share_run_on_while_the_cluster_service_restarts() -> None:
     lab = Lab(on_share(today(2).world.cluster.record()))
     lab.ask(CrashClusterService(NODE3))
-    assert where(lab) == [(2, VmState.RUNNING)]
-    lab.until_told("vms-monitored", 100.0)
-    assert where(lab) == [(2, VmState.RUNNING)]
+    assert vm_locations(lab) == [(2, VmState.RUNNING)]
+    lab.until_event("vms-monitored", 100.0)
+    assert vm_locations(lab) == [(2, VmState.RUNNING)]
     assert not {"paused-critical", "vm-lost", "failover-began"} & set(lab.codes)
 
 
@@ -474,10 +474,10 @@ def test_level_1_isolates_nodes_only_with_a_known_cause() -> None:
     crashed, silent = lab.fork(), lab.fork()
     crashed.ask(CrashClusterService(NODE3))
     assert crashed.world.cluster.nodes[NODE3].isolated_since_ns is not None
-    crashed.until_told("runs-on", 100.0)
-    assert where(crashed) == [(2, VmState.RUNNING)]
+    crashed.until_event("runs-on", 100.0)
+    assert vm_locations(crashed) == [(2, VmState.RUNNING)]
     silent.ask(PartitionNetwork(groups=((NODE3,),)))
-    assert silent.until_told("failover-began", 10.0).time_ns / 1e9 == pytest.approx(5.0, abs=1.0)
+    assert silent.until_event("failover-began", 10.0).time_ns / 1e9 == pytest.approx(5.0, abs=1.0)
     assert "node-isolated" not in silent.codes
 
 
@@ -486,5 +486,5 @@ def test_a_world_begins_with_the_isolated_nodes_of_its_record() -> None:
     lab = today(2)
     cut_off(lab, NODE3)
     anew = Lab(lab.world.cluster.record())
-    assert wrongs(anew.world) == []
-    assert anew.until_told("failover-began", 300.0).time_ns / 1e9 == pytest.approx(ISOLATION)
+    assert violations(anew.world) == []
+    assert anew.until_event("failover-began", 300.0).time_ns / 1e9 == pytest.approx(ISOLATION)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from chaos_labs import wrongs
+from chaos_labs import violations
 from engine_world import NODE1, NODE2, NODE3, VM, Lab
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.storage import DiskKind, San, VirtualDisk
@@ -52,7 +52,7 @@ def test_files_move_at_the_speed_of_the_slower_side_while_the_vm_runs() -> None:
     assert (disk.volume, disk.path) == (VOLUME2, "C:\\ClusterStorage\\Volume2\\VM00\\system0.vhd")
     assert used(one) == (0, 12), "its memory file has moved as well"
     assert one.ended().message == "Moving the storage of VM00 to Volume2 succeeded in 1 min 26 s: 10 GB moved"
-    assert wrongs(one.world) == []
+    assert violations(one.world) == []
 
 
 def test_third_storage_migration_waits_for_the_first_two() -> None:
@@ -122,7 +122,7 @@ def test_a_vm_moves_with_its_files_to_another_nodes_own_disk() -> None:
     result = one.ended().result
     assert result is not None and result.blackout_seconds < 1.0 < result.duration_seconds
     assert result.sent_bytes > 10 * GIB, "its files went over the network as well"
-    assert wrongs(one.world) == []
+    assert violations(one.world) == []
 
 
 def test_files_moving_to_another_node_survive_changes_to_other_storage() -> None:
@@ -188,7 +188,7 @@ def test_file_copy_does_not_count_as_a_live_migration_but_the_vm_move_does() -> 
     assert at_once == 1
     assert [task.state for task in one.sink.tasks] == 2 * [TaskState.SUCCEEDED]
     assert "live-migrate-queued" in one.codes
-    assert wrongs(one.world) == []
+    assert violations(one.world) == []
 
 
 @pytest.mark.parametrize("at", [20.0, 112.0])
@@ -208,7 +208,7 @@ def test_smb_live_migration_limit_does_not_apply_to_files() -> None:
         one = alone()
         one.ask(SetMigrationSettings(Transport.SMB, smb_limit_share=share))
         one.ask(MoveStorage(VM, to=NODE2))
-        one.until_told("live-migrate-began", 600.0)
+        one.until_event("live-migrate-began", 600.0)
         took.append(one.seconds)
     assert took[0] == took[1]
 

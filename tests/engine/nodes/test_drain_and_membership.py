@@ -6,7 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from engine_world import CLIENTS, MIGRATION, NODE1, NODE2, NODE3, VM, Lab, guest, lab_record
-from failover_labs import failing, machine, node_states, where
+from failover_labs import failover_lab, machine, node_states, vm_locations
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.nodes import DrainState, NodeState, ServiceState
 from hvgui.cluster.records.storage import VirtualDisk
@@ -39,10 +39,10 @@ def drain(lab: Lab, number: int = 0) -> DrainState:
 
 def test_drain_live_migrates_vms_one_at_a_time_by_priority() -> None:
     vms = [guest(0, gigabytes=1), replace(guest(1, gigabytes=1), priority=Priority.HIGH), guest(2, gigabytes=1)]
-    lab = failing(*vms, replace(guest(3), state=VmState.OFF, assigned_bytes=0))
+    lab = failover_lab(*vms, replace(guest(3), state=VmState.OFF, assigned_bytes=0))
     lab.ask(DrainNode(NODE1))
     assert (node_states(lab)[0], drain(lab)) == (PAUSED, DrainState.IN_PROGRESS)
-    lab.until_told("drain-completed")
+    lab.until_event("drain-completed")
     assert drain(lab) is DrainState.COMPLETED
     assert not [vm for vm in lab.world.cluster.vms.values() if vm.owner == NODE1]
     assert [task.kind for task in lab.sink.tasks] == [TaskKind.LIVE_MIGRATION] * 3
@@ -51,14 +51,14 @@ def test_drain_live_migrates_vms_one_at_a_time_by_priority() -> None:
     ended = [task.ended_ns or 0 for task in lab.sink.tasks]
     assert all(later >= earlier for earlier, later in zip(ended, began[1:], strict=False)), "2008 R2: one at a time"
     assert lab.world.cluster.volumes[VolumeId(0)].coordinator != NODE1
-    assert where(lab)[3][1] is VmState.OFF
+    assert vm_locations(lab)[3][1] is VmState.OFF
     lab.ask(ResumeNode(NODE1))
     assert (node_states(lab)[0], drain(lab)) == (UP, DrainState.NONE)
 
 
 def test_drain_work_grows_only_with_the_vms_of_the_node(monkeypatch: pytest.MonkeyPatch) -> None:
     """What a drain looks at grows with its VMs, not with VMs times nodes at each step of each migration."""
-    lab = failing(*(guest(number, gigabytes=1) for number in range(10)), nodes=8)
+    lab = failover_lab(*(guest(number, gigabytes=1) for number in range(10)), nodes=8)
     asked, check = 0, LiveMigrate.check
 
     def counted(request: LiveMigrate, cluster: Cluster) -> tuple[Problem, ...]:
@@ -68,16 +68,16 @@ def test_drain_work_grows_only_with_the_vms_of_the_node(monkeypatch: pytest.Monk
 
     monkeypatch.setattr(LiveMigrate, "check", counted)
     lab.ask(DrainNode(NODE1))
-    lab.until_told("drain-completed")
+    lab.until_event("drain-completed")
     assert len(lab.sink.tasks) == 10
     assert asked <= 3 * len(lab.sink.tasks)
 
 
 def test_later_platforms_drain_two_at_once() -> None:
-    lab = failing(*(guest(number, gigabytes=1) for number in range(4)), profile=PROFILES["2012 R2"])
+    lab = failover_lab(*(guest(number, gigabytes=1) for number in range(4)), profile=PROFILES["2012 R2"])
     lab.ask(DrainNode(NODE1))
     assert len(lab.world.cluster.running_tasks_on(NODE1)) == 2
-    lab.until_told("drain-completed")
+    lab.until_event("drain-completed")
 
 
 @pytest.mark.parametrize(
@@ -106,9 +106,9 @@ def test_drains_quick_migrate_vms_below_the_threshold(
 
 
 def test_drain_reports_vms_that_find_no_room() -> None:
-    lab = failing(guest(0, gigabytes=20), guest(1, gigabytes=2), guest(2, owner=1, gigabytes=20), nodes=2)
+    lab = failover_lab(guest(0, gigabytes=20), guest(1, gigabytes=2), guest(2, owner=1, gigabytes=20), nodes=2)
     lab.ask(DrainNode(NODE1))
-    event = lab.until_told("drain-failed")
+    event = lab.until_event("drain-failed")
     assert event.message == (
         "NODE1 is paused, but not all of its virtual machines could be moved. VM00 can't leave NODE1 because "
         "NODE2 has 8 GB of memory available and it needs 20 GB. Free memory on NODE2, or shut VM00 down."
@@ -123,9 +123,9 @@ def test_vms_that_share_a_lun_leave_by_quick_migration_together() -> None:
     disk = VirtualDisk("system", 40 * GIB, lun=own.id)
     lab = Lab(replace(record, luns=(*record.luns, own), vms=tuple(replace(guest(n), disks=(disk,)) for n in range(2))))
     lab.ask(DrainNode(NODE1))
-    lab.until_told("drain-completed")
+    lab.until_event("drain-completed")
     assert {task.kind for task in lab.sink.tasks} == {TaskKind.QUICK_MIGRATION}
-    assert len({owner for owner, _ in where(lab)} - {0}) == 1
+    assert len({owner for owner, _ in vm_locations(lab)} - {0}) == 1
 
 
 @pytest.mark.parametrize("kind", [QuickMigrate, MoveVm])
@@ -139,13 +139,13 @@ def test_vm_does_not_take_its_neighbor_on_the_lun_to_a_node_with_too_few_process
 
 
 def test_failed_migration_is_retried_up_to_three_times() -> None:
-    lab = failing(guest(0, gigabytes=8), nodes=3)
+    lab = failover_lab(guest(0, gigabytes=8), nodes=3)
     lab.ask(DrainNode(NODE1))
     lab.until(10.0)
     lab.ask(CrashNode(NODE2))
-    lab.until_told("drain-completed")
+    lab.until_event("drain-completed")
     assert (lab.vm.owner, lab.vm.state) == (NODE3, VmState.RUNNING)
-    lab = failing(guest(0, gigabytes=8), nodes=2)
+    lab = failover_lab(guest(0, gigabytes=8), nodes=2)
     lab.ask(DrainNode(NODE1))
     for network in (MIGRATION, CLIENTS):
         lab.until(lab.seconds + 5.0)
@@ -155,33 +155,33 @@ def test_failed_migration_is_retried_up_to_three_times() -> None:
 
 
 def test_resume_cancels_a_drain() -> None:
-    lab = failing(*(guest(number, gigabytes=4) for number in range(4)))
+    lab = failover_lab(*(guest(number, gigabytes=4) for number in range(4)))
     lab.ask(DrainNode(NODE1))
     lab.until(5.0)
     lab.ask(ResumeNode(NODE1))
     lab.until_quiet()
     assert (node_states(lab)[0], drain(lab)) == (UP, DrainState.NONE)
-    assert sum(owner == 0 for owner, _ in where(lab)) == 3, "what was on its way went on"
+    assert sum(owner == 0 for owner, _ in vm_locations(lab)) == 3, "what was on its way went on"
 
 
 def test_node_fails_during_a_drain() -> None:
-    lab = failing(*(guest(number, gigabytes=4) for number in range(3)))
+    lab = failover_lab(*(guest(number, gigabytes=4) for number in range(3)))
     lab.ask(DrainNode(NODE1))
     lab.until(5.0)
     lab.ask(CrashNode(NODE1))
     assert (drain(lab), lab.world.drains) == (DrainState.NONE, {})
     lab.until(100.0)
-    assert {state for _, state in where(lab)} == {VmState.RUNNING}
+    assert {state for _, state in vm_locations(lab)} == {VmState.RUNNING}
 
 
 def test_stopping_the_service_quick_migrates_vms_without_detection_delay() -> None:
-    lab = failing(guest(0), replace(guest(1), highly_available=False, disks=()))
+    lab = failover_lab(guest(0), replace(guest(1), highly_available=False, disks=()))
     lab.ask(StopClusterService(NODE1))
-    lab.until_told("service-stopped")
+    lab.until_event("service-stopped")
     node = lab.world.cluster.nodes[NODE1]
     assert (node.state, node.service, node.has_power, node.is_unnoticed) == (DOWN, ServiceState.STOPPED, True, False)
     assert lab.sink.tasks[0].kind is TaskKind.QUICK_MIGRATION
-    assert where(lab) == [(lab.vm.owner, VmState.RUNNING), (0, VmState.RUNNING)]
+    assert vm_locations(lab) == [(lab.vm.owner, VmState.RUNNING), (0, VmState.RUNNING)]
     assert lab.vm.owner != NODE1
     assert "node-removed" not in lab.codes
     at = lab.seconds
@@ -191,17 +191,17 @@ def test_stopping_the_service_quick_migrates_vms_without_detection_delay() -> No
 
 
 def test_vm_that_cannot_move_stops_with_the_service_and_restarts_where_possible() -> None:
-    lab = failing(guest(0, gigabytes=20), guest(1, owner=1, gigabytes=20), nodes=2)
+    lab = failover_lab(guest(0, gigabytes=20), guest(1, owner=1, gigabytes=20), nodes=2)
     lab.ask(StopClusterService(NODE1))
     assert "service-stopped" in lab.codes, "nobody can leave, so it stops at once"
     assert machine(lab).state is VmState.CRITICAL
     lab.ask(StartClusterService(NODE1))
     lab.until(lab.seconds + REJOIN_SECONDS + 60.0)
-    assert where(lab)[0] == (0, VmState.RUNNING)
+    assert vm_locations(lab)[0] == (0, VmState.RUNNING)
 
 
 def test_stopping_one_node_too_many_stops_the_cluster_and_warns_first() -> None:
-    lab = failing(guest(0, owner=2), nodes=3)
+    lab = failover_lab(guest(0, owner=2), nodes=3)
     lab.ask(CrashNode(NODE1))
     lab.until(20.0)
     assert "stops-cluster" in {one.code for one in StopClusterService(NODE2).check(lab.world.cluster)}
@@ -214,7 +214,7 @@ def test_stopping_one_node_too_many_stops_the_cluster_and_warns_first() -> None:
 
 
 def test_a_node_is_evicted_and_added_again() -> None:
-    lab = failing(guest(0, owner=1), nodes=3)
+    lab = failover_lab(guest(0, owner=1), nodes=3)
     assert "vms-there" in {one.code for one in EvictNode(NODE2).check(lab.world.cluster)}
     lab.ask(EvictNode(NODE1))
     assert members(lab.world.cluster) == (NODE2, NODE3)
@@ -236,7 +236,7 @@ def test_a_node_is_evicted_and_added_again() -> None:
 
 
 def test_failed_node_is_evicted_and_its_vms_are_placed() -> None:
-    lab = failing(guest(0, gigabytes=20), guest(1, owner=1, gigabytes=20), guest(2, state=VmState.OFF), nodes=2)
+    lab = failover_lab(guest(0, gigabytes=20), guest(1, owner=1, gigabytes=20), guest(2, state=VmState.OFF), nodes=2)
     lab.ask(CrashNode(NODE1))
     lab.until(20.0)
     lab.ask(EvictNode(NODE1))
@@ -258,27 +258,27 @@ def test_failed_node_is_evicted_and_its_vms_are_placed() -> None:
     ],
 )
 def test_invalid_requests_are_refused(request_type: type[DrainNode], node: int, code: str) -> None:
-    lab = failing(nodes=3)
+    lab = failover_lab(nodes=3)
     lab.ask(CrashNode(NODE3))
     assert [one.code for one in blockers(request_type(NodeId(node)).check(lab.world.cluster))] == [code]
 
 
 def test_hung_service_accepts_no_requests() -> None:
-    lab = failing(nodes=3)
+    lab = failover_lab(nodes=3)
     lab.ask(HangClusterService(NODE1))
     for request_type in (DrainNode, StopClusterService):
         assert "service-hangs" in {one.code for one in blockers(request_type(NODE1).check(lab.world.cluster))}
 
 
 def test_last_node_is_not_drained_and_a_pinned_vm_stays() -> None:
-    lab = failing(replace(guest(0, state=VmState.OFF), possible_owners=(NODE1,)), nodes=2)
+    lab = failover_lab(replace(guest(0, state=VmState.OFF), possible_owners=(NODE1,)), nodes=2)
     assert "only-owner" in {one.code for one in blockers(EvictNode(NODE1).check(lab.world.cluster))}
     lab.ask(PauseNode(NODE2))
     assert "no-other" in {one.code for one in blockers(DrainNode(NODE1).check(lab.world.cluster))}
 
 
 def test_forks_and_checkpoints_drain_identically() -> None:
-    lab = failing(*(guest(number, gigabytes=2) for number in range(4)))
+    lab = failover_lab(*(guest(number, gigabytes=2) for number in range(4)))
     lab.ask(DrainNode(NODE1))
     copies = []
     for moment in (0.0, 10.0, 40.0, 90.0):
@@ -292,7 +292,7 @@ def test_forks_and_checkpoints_drain_identically() -> None:
 
 
 def test_drain_in_a_partition_uses_only_reachable_nodes() -> None:
-    lab = failing(guest(0, gigabytes=1), nodes=3)
+    lab = failover_lab(guest(0, gigabytes=1), nodes=3)
     lab.ask(PartitionNetwork(((NODE2,),)))
     lab.ask(DrainNode(NODE1))
     lab.until(60.0)

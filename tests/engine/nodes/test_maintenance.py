@@ -6,7 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from engine_world import NODE1, NODE2, NODE3, VM, guest, lab_record
-from failover_labs import failing, node_states, where
+from failover_labs import failover_lab, node_states, vm_locations
 from hvgui.cluster.records.nodes import DrainState, NodeState
 from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings
 from hvgui.cluster.records.settings import PlanState, PlanStep
@@ -30,7 +30,7 @@ UP = NodeState.UP
 
 
 def test_every_node_is_drained_restarted_and_resumed_and_no_vm_stops() -> None:
-    lab = failing(*(guest(number, owner=number % 3, gigabytes=1) for number in range(6)))
+    lab = failover_lab(*(guest(number, owner=number % 3, gigabytes=1) for number in range(6)))
     lab.ask(PatchNodes(offline_seconds=100.0))
     lab.until_quiet()
     plan = lab.world.cluster.maintenance
@@ -40,11 +40,11 @@ def test_every_node_is_drained_restarted_and_resumed_and_no_vm_stops() -> None:
     assert lab.seconds > 3 * (100.0 + NODE_BOOT_SECONDS)
     assert {task.kind for task in lab.sink.tasks} == {TaskKind.LIVE_MIGRATION}
     assert not {"vm-lost", "node-removed", "quorum-lost", "failover-began"} & set(lab.codes)
-    assert {state for _, state in where(lab)} == {VmState.RUNNING}
+    assert {state for _, state in vm_locations(lab)} == {VmState.RUNNING}
 
 
 def test_without_a_restart_nodes_are_only_drained_and_resumed() -> None:
-    lab = failing(guest(0), guest(1, owner=1))
+    lab = failover_lab(guest(0), guest(1, owner=1))
     lab.ask(PatchNodes((NODE2, NODE1), restarts=False))
     lab.until_quiet()
     assert lab.world.cluster.maintenance.done == (NODE2, NODE1)
@@ -52,7 +52,7 @@ def test_without_a_restart_nodes_are_only_drained_and_resumed() -> None:
 
 
 def test_a_node_that_cannot_be_drained_ends_the_plan_and_is_resumed() -> None:
-    lab = failing(guest(0, gigabytes=20), guest(1, owner=1, gigabytes=20), nodes=2)
+    lab = failover_lab(guest(0, gigabytes=20), guest(1, owner=1, gigabytes=20), nodes=2)
     assert "no-room" in {one.code for one in PatchNodes().check(lab.world.cluster)}
     foretold = repr(lab.api.forecast(PatchNodes()))
     lab.ask(PatchNodes())
@@ -66,7 +66,7 @@ def test_a_node_that_cannot_be_drained_ends_the_plan_and_is_resumed() -> None:
 
 @pytest.mark.parametrize("gigabytes", [4, 20])
 def test_drained_node_hosts_the_vms_of_later_nodes(gigabytes: int) -> None:
-    lab = failing(guest(0, gigabytes=gigabytes), nodes=2)
+    lab = failover_lab(guest(0, gigabytes=gigabytes), nodes=2)
     lab.ask(DrainNode(NODE1))
     lab.until_quiet()
     assert PatchNodes().check(lab.world.cluster) == ()
@@ -81,7 +81,7 @@ def test_drained_node_hosts_the_vms_of_later_nodes(gigabytes: int) -> None:
 
 @pytest.mark.parametrize("fault", [CrashNode(NODE1), ResumeNode(NODE1)])
 def test_interruption_during_a_drain_ends_the_plan(fault: CrashNode) -> None:
-    lab = failing(guest(0, gigabytes=8))
+    lab = failover_lab(guest(0, gigabytes=8))
     lab.ask(PatchNodes())
     lab.until(5.0)
     lab.ask(fault)
@@ -91,7 +91,7 @@ def test_interruption_during_a_drain_ends_the_plan(fault: CrashNode) -> None:
 
 
 def test_crash_during_restart_only_delays_the_plan() -> None:
-    lab = failing(guest(0, owner=1))
+    lab = failover_lab(guest(0, owner=1))
     lab.ask(PatchNodes((NODE1,), offline_seconds=10.0))
     lab.until(60.0)
     assert lab.world.cluster.maintenance.step is PlanStep.RESTARTING
@@ -104,7 +104,7 @@ def test_crash_during_restart_only_delays_the_plan() -> None:
 
 
 def test_a_plan_is_cancelled_and_its_node_comes_back_unpaused() -> None:
-    lab = failing(guest(0, owner=1))
+    lab = failover_lab(guest(0, owner=1))
     lab.ask(PatchNodes(offline_seconds=10.0))
     lab.until(5.0)
     lab.ask(CancelMaintenance())
@@ -114,33 +114,33 @@ def test_a_plan_is_cancelled_and_its_node_comes_back_unpaused() -> None:
 
 
 def test_vms_that_are_not_clustered_start_again_with_their_node() -> None:
-    lab = failing(guest(0, owner=1), replace(guest(1), highly_available=False, disks=()))
+    lab = failover_lab(guest(0, owner=1), replace(guest(1), highly_available=False, disks=()))
     assert "not-clustered" in {one.code for one in PatchNodes((NODE1,)).check(lab.world.cluster)}
     lab.ask(PatchNodes((NODE1,), offline_seconds=10.0))
     lab.until(400.0)
-    assert where(lab)[1] == (0, VmState.RUNNING)
+    assert vm_locations(lab)[1] == (0, VmState.RUNNING)
 
 
 def test_restart_waits_for_a_vm_that_is_not_clustered_and_busy() -> None:
-    lab = failing(guest(0, owner=1), replace(guest(1), highly_available=False))
+    lab = failover_lab(guest(0, owner=1), replace(guest(1), highly_available=False))
     lab.ask(ShutDownVm(VmId(1)))
     lab.ask(PatchNodes((NODE1,), offline_seconds=10.0))
-    assert where(lab)[1] == (0, VmState.STOPPING)
+    assert vm_locations(lab)[1] == (0, VmState.STOPPING)
     assert lab.world.cluster.nodes[NODE1].has_power
-    lab.until_told("node-restarts")
+    lab.until_event("node-restarts")
     assert lab.ended().state is TaskState.SUCCEEDED
     lab.until(600.0)
-    assert where(lab)[1] == (0, VmState.OFF), "it was shut down, and stays off"
+    assert vm_locations(lab)[1] == (0, VmState.OFF), "it was shut down, and stays off"
 
 
 def test_vm_saved_for_a_restart_starts_again_when_the_plan_is_cancelled() -> None:
-    lab = failing(guest(0, owner=1), replace(guest(1), highly_available=False))
+    lab = failover_lab(guest(0, owner=1), replace(guest(1), highly_available=False))
     lab.ask(PatchNodes((NODE1,), offline_seconds=60.0))
-    lab.until_told("node-restarts")
-    assert where(lab)[1] == (0, VmState.SAVED)
+    lab.until_event("node-restarts")
+    assert vm_locations(lab)[1] == (0, VmState.SAVED)
     lab.ask(CancelMaintenance())
     lab.until(600.0)
-    assert where(lab)[1] == (0, VmState.RUNNING)
+    assert vm_locations(lab)[1] == (0, VmState.RUNNING)
     assert lab.world.cluster.maintenance.saved == ()
 
 
@@ -154,7 +154,7 @@ def test_vm_saved_for_a_restart_starts_again_when_the_plan_is_cancelled() -> Non
     ],
 )
 def test_invalid_requests_are_refused(wrong: PatchNodes, code: str) -> None:
-    assert [one.code for one in blockers(wrong.check(failing().world.cluster))] == [code]
+    assert [one.code for one in blockers(wrong.check(failover_lab().world.cluster))] == [code]
 
 
 def test_two_nodes_without_a_witness_cannot_be_restarted_in_turn() -> None:
@@ -165,7 +165,7 @@ def test_two_nodes_without_a_witness_cannot_be_restarted_in_turn() -> None:
 
 
 def test_forks_and_checkpoints_run_the_plan_identically() -> None:
-    lab = failing(*(guest(number, owner=number % 3, gigabytes=1) for number in range(3)))
+    lab = failover_lab(*(guest(number, owner=number % 3, gigabytes=1) for number in range(3)))
     lab.ask(PatchNodes(offline_seconds=30.0))
     copies = []
     for moment in (0.0, 20.0, 60.0, 250.0, 500.0):
@@ -179,7 +179,7 @@ def test_forks_and_checkpoints_run_the_plan_identically() -> None:
 
 
 def test_plan_matches_its_forecast() -> None:
-    lab = failing(*(guest(number, owner=number % 3, gigabytes=1) for number in range(4)))
+    lab = failover_lab(*(guest(number, owner=number % 3, gigabytes=1) for number in range(4)))
     request = PatchNodes(offline_seconds=60.0)
     foretold = forecast_of(reduced_state(lab.world, request), request)
     lab.ask(request)
@@ -192,7 +192,7 @@ def test_plan_matches_its_forecast() -> None:
 
 
 def test_forecast_counts_a_repeatedly_moved_vm_once() -> None:
-    lab = failing(guest(0, gigabytes=1), nodes=2)
+    lab = failover_lab(guest(0, gigabytes=1), nodes=2)
     foretold = forecast(lab.world, PatchNodes(offline_seconds=60.0))
     assert len(foretold.tasks) == 2
     assert " 1 virtual machine will be moved." in foretold.message
@@ -200,14 +200,14 @@ def test_forecast_counts_a_repeatedly_moved_vm_once() -> None:
 
 def test_maintenance_names_all_vms_that_its_drains_save() -> None:
     low = [replace(guest(number, owner=number % 2, gigabytes=1), priority=Priority.LOW) for number in range(3)]
-    cluster = failing(*low, guest(3, gigabytes=1), nodes=2, profile=PROFILES["2019"]).world.cluster
+    cluster = failover_lab(*low, guest(3, gigabytes=1), nodes=2, profile=PROFILES["2019"]).world.cluster
     told = {one.code: one.message for one in PatchNodes().check(cluster)}
     assert told["saved-by-drain"].startswith("VM00, VM01 and VM02 have low priority, so they will be saved")
     assert "VM01" not in str(PatchNodes((NODE1,)).check(cluster))
 
 
 def test_crash_forecast_includes_the_outcome_for_each_vm() -> None:
-    lab = failing(guest(0, gigabytes=1), guest(1, gigabytes=28), guest(2, owner=1, gigabytes=20), nodes=2)
+    lab = failover_lab(guest(0, gigabytes=1), guest(1, gigabytes=28), guest(2, owner=1, gigabytes=20), nodes=2)
     crashed = forecast(lab.world, CrashNode(NODE1))
     assert crashed.message.startswith("1 virtual machine will be restarted within")
     assert " VM01 won't be able to start." in crashed.message

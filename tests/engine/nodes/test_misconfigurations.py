@@ -6,7 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from engine_world import NODE1, NODE2, Lab, guest
-from failover_labs import failing, node_states, where
+from failover_labs import failover_lab, node_states, vm_locations
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.releases.profiles import PROFILES
@@ -33,7 +33,7 @@ def _in_a_domain(lab: Lab) -> Lab:
 
 
 def test_a_firewall_that_blocks_cluster_traffic_cuts_a_node_off() -> None:
-    lab = failing(guest(0), guest(1, owner=1))
+    lab = failover_lab(guest(0), guest(1, owner=1))
     asked = MisconfigureNode(NODE1, Misconfiguration.FIREWALL)
     assert [one.code for one in asked.check(lab.world.cluster)] == ["cut-off"]
     lab.ask(asked)
@@ -42,8 +42,8 @@ def test_a_firewall_that_blocks_cluster_traffic_cuts_a_node_off() -> None:
     twin = restore(snapshot(lab.world))
     lab.until(60.0)
     assert node_states(lab) == [ISOLATED, UP, UP]
-    assert where(lab)[0][1] is VmState.RUNNING, "it runs elsewhere"
-    assert where(lab)[0][0] != NODE1
+    assert vm_locations(lab)[0][1] is VmState.RUNNING, "it runs elsewhere"
+    assert vm_locations(lab)[0][0] != NODE1
     advance_to(twin, lab.world.now_ns, Recorder())
     assert snapshot(twin) == snapshot(lab.world)
     lab.ask(SetNodeRight(NODE1, Misconfiguration.FIREWALL))
@@ -52,7 +52,7 @@ def test_a_firewall_that_blocks_cluster_traffic_cuts_a_node_off() -> None:
 
 
 def test_node_removed_from_its_domain_keeps_running_but_cannot_rejoin() -> None:
-    lab = _in_a_domain(failing())
+    lab = _in_a_domain(failover_lab())
     lab.ask(MisconfigureNode(NODE1, Misconfiguration.DOMAIN))
     lab.until(30.0)
     assert node_states(lab) == [UP] * 3, "who is in stays in"
@@ -71,7 +71,7 @@ def test_node_removed_from_its_domain_keeps_running_but_cannot_rejoin() -> None:
 
 
 def test_firmware_change_applies_at_the_next_start() -> None:
-    lab = failing(guest(0, state=VmState.OFF))
+    lab = failover_lab(guest(0, state=VmState.OFF))
     lab.ask(MisconfigureNode(NODE1, Misconfiguration.VIRTUALISATION))
     assert "after its next start" in lab.sink.events[-1].message
     assert blockers(StartVm(lab.vm.id).check(lab.world.cluster)) == ()
@@ -86,7 +86,7 @@ def test_firmware_change_applies_at_the_next_start() -> None:
 
 
 def test_manual_cluster_service_stays_stopped_after_a_restart() -> None:
-    lab = failing()
+    lab = failover_lab()
     lab.ask(MisconfigureNode(NODE2, Misconfiguration.CLUSTER_SERVICE))
     lab.ask(CrashNode(NODE2))
     lab.until(20.0)
@@ -102,7 +102,7 @@ def test_manual_cluster_service_stays_stopped_after_a_restart() -> None:
 
 @pytest.mark.parametrize("wrong", list(Misconfiguration), ids=lambda one: one.value)
 def test_each_misconfiguration_is_applied_once_and_fixed_once(wrong: Misconfiguration) -> None:
-    lab = _in_a_domain(failing(profile=PROFILES["2012 R2"]))
+    lab = _in_a_domain(failover_lab(profile=PROFILES["2012 R2"]))
     before = lab.world.cluster.nodes[LAST]
     assert blockers(SetNodeRight(LAST, wrong).check(lab.world.cluster))
     lab.ask(MisconfigureNode(LAST, wrong))
@@ -114,7 +114,7 @@ def test_each_misconfiguration_is_applied_once_and_fixed_once(wrong: Misconfigur
 
 
 def test_leaving_the_domain_is_refused_without_a_domain() -> None:
-    lab = failing()
+    lab = failover_lab()
     for node in list(lab.world.cluster.nodes.values()):
         lab.world.cluster.put(replace(node, domain=""))
     assert [one.code for one in MisconfigureNode(NODE1, Misconfiguration.DOMAIN).check(lab.world.cluster)] == [

@@ -9,9 +9,9 @@ from hypothesis import settings
 from hypothesis import strategies as st
 from hypothesis.stateful import RuleBasedStateMachine, initialize, invariant, precondition, rule
 
-from chaos_labs import drawn, settle, wrongs
+from chaos_labs import chaos_record, settle, violations
 from engine_world import Lab
-from failover_labs import failing, node_states
+from failover_labs import failover_lab, node_states
 from hvgui.cluster.records.balancing import LoadWatch, PowerSaving, WatchMode
 from hvgui.cluster.records.events import EVENT_NUMBERS, Event, Level
 from hvgui.cluster.records.network import NetworkRole
@@ -58,7 +58,7 @@ HOUR = 3600.0
 def test_random_failures_depend_only_on_the_seed() -> None:
     nights = []
     for seed in (1, 1, 2):
-        lab = failing(nodes=4)
+        lab = failover_lab(nodes=4)
         lab.ask(StartChaos(20.0, chaos_seed=seed))
         lab.until(HOUR)
         nights.append([event for event in lab.sink.events if event.code == "chaos"])
@@ -68,7 +68,7 @@ def test_random_failures_depend_only_on_the_seed() -> None:
 
 
 def test_faults_occur_at_the_requested_rate() -> None:
-    lab = failing(nodes=4)
+    lab = failover_lab(nodes=4)
     lab.ask(StartChaos(60.0, (FaultKind.WITNESS, FaultKind.PATH), mended_after_seconds=5.0))
     lab.until(20 * HOUR)
     assert lab.world.cluster.chaos.last_fault == pytest.approx(1200, rel=0.1)
@@ -76,7 +76,7 @@ def test_faults_occur_at_the_requested_rate() -> None:
 
 @pytest.mark.parametrize("kind", list(FaultKind), ids=lambda kind: kind.value)
 def test_every_fault_kind_occurs_alone_and_is_repaired(kind: FaultKind) -> None:
-    lab = failing(nodes=4)
+    lab = failover_lab(nodes=4)
     lab.ask(StartChaos(10.0, (kind,), mended_after_seconds=60.0))
     lab.until(2 * HOUR)
     said = {event.message.split()[1] for event in lab.sink.events if event.code == "chaos"}
@@ -92,7 +92,7 @@ def test_every_fault_kind_occurs_alone_and_is_repaired(kind: FaultKind) -> None:
 
 
 def test_new_chaos_replaces_the_old_and_stopping_ends_it() -> None:
-    lab = failing(nodes=3)
+    lab = failover_lab(nodes=3)
     lab.ask(StartChaos(3600.0, (FaultKind.LINK,)))
     lab.until(10.0)
     lab.ask(StartChaos(1.0, (FaultKind.WITNESS,)))
@@ -114,11 +114,11 @@ def test_new_chaos_replaces_the_old_and_stopping_ends_it() -> None:
     ],
 )
 def test_invalid_requests_are_refused(wrong: StartChaos) -> None:
-    assert blockers(wrong.check(failing().world.cluster))
+    assert blockers(wrong.check(failover_lab().world.cluster))
 
 
 def test_forks_and_checkpoints_get_the_same_faults() -> None:
-    lab = failing(nodes=4)
+    lab = failover_lab(nodes=4)
     lab.ask(StartChaos(60.0))
     copies = []
     for moment in (0.0, 100.0, 900.0, 1800.0):
@@ -133,11 +133,11 @@ def test_forks_and_checkpoints_get_the_same_faults() -> None:
 @pytest.mark.parametrize("seed", range(6))
 def test_all_runnable_vms_run_after_an_hour_of_chaos(seed: int) -> None:
     """A dozen of what `chaos_runs` does by the thousand."""
-    world, sink = new_world(drawn(seed), seed), Recorder()
+    world, sink = new_world(chaos_record(seed), seed), Recorder()
     apply(world, StartChaos(30.0, chaos_seed=seed, mended_after_seconds=120.0), sink)
     for minute in range(60):
         advance_to(world, minute * 60 * 10**9, sink)
-        assert wrongs(world) == []
+        assert violations(world) == []
     assert settle(world, sink) == []
 
 
@@ -192,13 +192,13 @@ class AnythingMayHappen(RuleBasedStateMachine):
 
     def __init__(self) -> None:
         super().__init__()
-        self.lab = Lab(drawn(0))
+        self.lab = Lab(chaos_record(0))
         self.fork: World | None = None
 
     @initialize(seed=st.integers(0, 10_000))
     def begin(self, seed: int) -> None:
         """A cluster."""
-        self.lab = Lab(drawn(seed), seed)
+        self.lab = Lab(chaos_record(seed), seed)
 
     @rule(request=REQUESTS, seconds=st.sampled_from([0.0, 0.3, 2.0, 5.5, 20.0, 70.0, 200.0]))
     def ask(self, request: Request, seconds: float) -> None:
@@ -223,7 +223,7 @@ class AnythingMayHappen(RuleBasedStateMachine):
     @invariant()
     def nothing_is_wrong(self) -> None:
         """At every moment."""
-        assert wrongs(self.lab.world) == []
+        assert violations(self.lab.world) == []
 
     def teardown(self) -> None:
         """The copy has met the same; and once all is mended, all runs that can."""

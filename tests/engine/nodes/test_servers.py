@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 from msgspec.structs import replace
 
 from engine_world import CLIENTS, MIGRATION, NODE1, NODE2, NODE3, VM, Lab, guest, lab_record
-from failover_labs import failing, node_states
+from failover_labs import failover_lab, node_states
 from hvgui.cluster.records.balancing import LoadWatch, PowerSaving, WatchMode
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.events import Event
@@ -237,7 +237,7 @@ def test_balancing_and_power_saving_ignore_an_idle_server() -> None:
     )
     busy = LoadCurve(CurveKind.BURSTY, level=0.1, swing=0.9, period_seconds=900.0, burst_share=0.5)
     vms = [replace(guest(number, number % 2, 1, cpu=busy), vcpus=4) for number in range(6)]
-    labs = [failing(*vms, nodes=5, profile=PROFILES["2022"]) for _ in range(2)]
+    labs = [failover_lab(*vms, nodes=5, profile=PROFILES["2022"]) for _ in range(2)]
     for lab in labs:
         lab.ask(SetLoadWatch(watch))
         lab.until(30.0)
@@ -283,7 +283,7 @@ def test_growing_and_shrinking_world_forks_and_replays_exactly(script: Script, c
 
 
 def test_mirror_follows_added_and_removed_servers() -> None:
-    lab = failing(nodes=3)
+    lab = failover_lab(nodes=3)
     mirror = lab.world.cluster.fork()
     lab.world.cluster.drain_changes()
     for request in (NewServer("NODE4", paths=()), NewServer("NODE5"), RemoveServer(NodeId(3))):
@@ -301,7 +301,7 @@ def test_mirror_follows_added_and_removed_servers() -> None:
 
 
 def test_new_server_joins_hosts_vms_and_fails_over() -> None:
-    lab = failing(guest(0), guest(1), nodes=2)
+    lab = failover_lab(guest(0), guest(1), nodes=2)
     lab.ask(NewServer("NODE3", model="xeon-x5650", sockets=2, memory_bytes=64 * GIB))
     node = lab.world.cluster.nodes[NODE3]
     assert (node.state, node.is_member, node.has_power) == (NodeState.DOWN, False, True)
@@ -309,7 +309,7 @@ def test_new_server_joins_hosts_vms_and_fails_over() -> None:
     assert {key for key in lab.world.cluster.links if key[0] == NODE3} == {(NODE3, CLIENTS), (NODE3, MIGRATION)}
     assert not apply(lab.world, LiveMigrate(VM, NODE3), Recorder()).accepted
     lab.ask(AddNode(NODE3))
-    lab.until_told("node-up")
+    lab.until_event("node-up")
     assert node_states(lab) == [NodeState.UP] * 3
     assert quorum_status(lab.world.cluster).tally.votes == 3, "three nodes, and no witness is needed any more"
     lab.ask(LiveMigrate(VM, NODE3))
@@ -325,27 +325,27 @@ def test_new_server_joins_hosts_vms_and_fails_over() -> None:
 
 def test_dynamic_votes_follow_the_new_node() -> None:
     """Two nodes and a witness have three votes; with a third node the witness's is withdrawn."""
-    lab = failing(nodes=2, profile=PROFILES["2012 R2"])
+    lab = failover_lab(nodes=2, profile=PROFILES["2012 R2"])
     lab.ask(SetQuorum(QuorumModel.NODE_AND_SHARE, witness_share="\\\\files\\witness"))
     before = quorum_status(lab.world.cluster)
     assert (before.tally.votes, lab.world.cluster.quorum.witness_votes) == (3, True)
     lab.ask(NewServer("NODE3"))
     assert quorum_status(lab.world.cluster) == before, "a server beside the cluster has no vote"
     lab.ask(AddNode(NODE3))
-    lab.until_told("node-up")
+    lab.until_event("node-up")
     assert (quorum_status(lab.world.cluster).tally.votes, lab.world.cluster.quorum.witness_votes) == (3, False)
     assert all(node.has_vote for node in lab.world.cluster.nodes.values())
 
 
 def test_a_server_that_is_off_is_powered_on_first() -> None:
-    lab = failing(nodes=2)
+    lab = failover_lab(nodes=2)
     lab.ask(NewServer("NODE3", has_power=False))
     assert [one.code for one in AddNode(NODE3).check(lab.world.cluster)] == ["no-power"]
     lab.ask(PowerOnNode(NODE3))
     assert [one.code for one in RemoveServer(NODE3).check(lab.world.cluster)] == ["boots"]
-    lab.until_told("node-on")
+    lab.until_event("node-on")
     lab.ask(AddNode(NODE3))
-    lab.until_told("node-up")
+    lab.until_event("node-up")
     assert members(lab.world.cluster) == (NODE1, NODE2, NODE3)
 
 
@@ -353,7 +353,7 @@ def test_missing_path_is_down_and_slow_path_is_slower() -> None:
     lab = Lab(storage_record(busy_guest(0, iops=500.0)))
     lab.ask(NewServer("NODE4", paths=()))
     lab.ask(AddNode(NodeId(3)))
-    lab.until_told("node-up")
+    lab.until_event("node-up")
     lab.ask(LiveMigrate(VM, NodeId(3)))
     lab.until_quiet()
     assert lab.vm.owner == 3
@@ -390,7 +390,7 @@ def test_evicted_server_is_removed_from_all_references(victim: NodeId) -> None:
         replace(guest(0, owner=(victim + 1) % 3), preferred_owners=(victim,)),
         guest(1, (victim + 2) % 3, clients=film),
     )
-    lab = failing(*vms, nodes=3)
+    lab = failover_lab(*vms, nodes=3)
     assert [one.code for one in RemoveServer(victim).check(lab.world.cluster)] == ["member"]
     lab.ask(EvictNode(victim))
     lab.until(60.0)
@@ -414,7 +414,7 @@ def test_evicted_server_is_removed_from_all_references(victim: NodeId) -> None:
 
 def test_a_node_that_is_off_for_its_patches_may_be_evicted_and_removed() -> None:
     """What was to switch it on again finds nobody."""
-    lab = failing(nodes=3)
+    lab = failover_lab(nodes=3)
     lab.ask(PatchNodes((NODE3,), offline_seconds=60.0))
     assert "node-restarts" in lab.codes
     lab.ask(CancelMaintenance())
@@ -427,7 +427,7 @@ def test_a_node_that_is_off_for_its_patches_may_be_evicted_and_removed() -> None
 
 
 def test_tips_and_columns_are_removed_with_their_server() -> None:
-    lab = failing(guest(0), nodes=2)
+    lab = failover_lab(guest(0), nodes=2)
     lab.ask(SetLoadWatch(LoadWatch(WatchMode.MANUAL)))
     lab.ask(NewServer("NODE3"))
     lab.until(120.0)
@@ -439,7 +439,7 @@ def test_tips_and_columns_are_removed_with_their_server() -> None:
 
 @pytest.mark.parametrize("last", [-2, 2**22, 2**62])
 def test_file_with_absurd_server_ids_is_refused(last: int) -> None:
-    lab = failing(nodes=2)
+    lab = failover_lab(nodes=2)
     raw = msgspec.msgpack.decode(snapshot(lab.world))
     raw["cluster"]["last_node_id"] = last
     with pytest.raises(ValueError, match="an id is out of range"):

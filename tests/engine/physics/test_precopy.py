@@ -9,12 +9,12 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from alone_on_a_link import Outcome, migrate_alone
 from hvgui.cluster.records.vm_settings import GuestMemory, MemoryRegion, MemorySettings, WritePattern
 from hvgui.cluster.releases.profiles import MigrationTimings, PassRule, StopRule
 from hvgui.cluster.values.units import GIB, MIB, PAGE_BYTES
 from hvgui.engine.physics import precopy
 from hvgui.engine.physics.precopy import LOG_PASSES, Precopy, Step, StepKind, StopReason
+from single_migration import Outcome, migrate_alone
 
 GIGABIT = 117e6
 TIMINGS = MigrationTimings()

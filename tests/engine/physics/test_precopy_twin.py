@@ -12,13 +12,13 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from alone_on_a_link import Outcome, migrate_alone
-from bitmap_twin import PAGE_WIRE_BYTES, BitmapTwin, TwinOutcome, TwinWriter, migrate_twin
+from bitmap_model import PAGE_WIRE_BYTES, BitmapModel, BitmapOutcome, PageWriter, migrate_bitmap
 from hvgui.cluster.records.vm_settings import GuestMemory, MemoryRegion, MemorySettings, WritePattern
 from hvgui.cluster.releases.profiles import MigrationTimings, PassRule, StopRule
 from hvgui.cluster.values.units import PAGE_BYTES
 from hvgui.engine.physics import precopy
 from hvgui.engine.physics.precopy import LOOK_SECONDS, StepKind
+from single_migration import Outcome, migrate_alone
 
 BARE = MigrationTimings(
     setup_seconds=0.0,
@@ -50,19 +50,19 @@ def guest_of(pages: int, rate: float, habits: Sequence[Habit]) -> GuestMemory:
     return GuestMemory(MemorySettings(pages * PAGE_BYTES), regions)
 
 
-def twin_of(guest: GuestMemory, phases: Sequence[float], seed: int) -> BitmapTwin:
-    writers: list[TwinWriter] = []
+def twin_of(guest: GuestMemory, phases: Sequence[float], seed: int) -> BitmapModel:
+    writers: list[PageWriter] = []
     first = 0
     for region, phase in zip(guest.regions, phases, strict=True):
         pages = region.size_bytes // PAGE_BYTES
         cyclic = region.pattern is WritePattern.CYCLIC
-        writers.append(TwinWriter(first, pages, region.write_bytes_per_second / PAGE_BYTES, cyclic, phase * pages))
+        writers.append(PageWriter(first, pages, region.write_bytes_per_second / PAGE_BYTES, cyclic, phase * pages))
         first += pages
-    return BitmapTwin(guest.settings.startup_bytes // PAGE_BYTES, writers, np.random.default_rng(seed))
+    return BitmapModel(guest.settings.startup_bytes // PAGE_BYTES, writers, np.random.default_rng(seed))
 
 
 def differences(
-    guest: GuestMemory, phases: Sequence[float], rate: float, target_seconds: float, twin: BitmapTwin
+    guest: GuestMemory, phases: Sequence[float], rate: float, target_seconds: float, twin: BitmapModel
 ) -> list[tuple[float, float]]:
     """By how many pages model and twin differ after each pass, in what is unsent and in the rest.
 
@@ -155,7 +155,7 @@ def test_random_writers_match_on_average(
         assert rest <= 3 * spread * math.sqrt(number) + 2 * number
 
 
-def lottery(load: float, share: float, pattern: WritePattern) -> tuple[list[Outcome], list[TwinOutcome]]:
+def lottery(load: float, share: float, pattern: WritePattern) -> tuple[list[Outcome], list[BitmapOutcome]]:
     """The same guest with the writer at sixteen places, by the model and by the twin."""
     pages, rate, target = 16_384, 32e6, 0.3
     guest = guest_of(pages, rate, [Habit(share, load, pattern)])
@@ -167,7 +167,7 @@ def lottery(load: float, share: float, pattern: WritePattern) -> tuple[list[Outc
         )
         for phase in phases
     ]
-    by_twin = [migrate_twin(twin_of(guest, (phase,), 7), rate, target, LOOK_SECONDS, 25.0) for phase in phases]
+    by_twin = [migrate_bitmap(twin_of(guest, (phase,), 7), rate, target, LOOK_SECONDS, 25.0) for phase in phases]
     return by_model, by_twin
 
 

@@ -59,7 +59,7 @@ def test_a_lost_path_redirects_a_node_and_a_lost_san_pauses_volumes() -> None:
         "Cluster Shared Volume Volume1 is no longer directly accessible from NODE2."
     )
     lab.ask(FailPath(NODE1, SAN))
-    assert lab.until_told("volume-redirected", 5.0).node == NODE1
+    assert lab.until_event("volume-redirected", 5.0).node == NODE1
     assert "volume-paused" in lab.codes
     assert [state(lab, 0), state(lab, 1)] == [VmState.RUNNING] * 2
     paused = other.codes.count("volume-paused")
@@ -138,7 +138,7 @@ def test_coordinator_that_loses_its_path_is_replaced() -> None:
 def test_failed_coordinator_is_detected_by_heartbeats() -> None:
     lab = Lab(storage_record(busy_guest(0, owner=1)))
     lab.ask(CrashNode(NODE1))
-    lab.until_told("node-removed", 7.0)
+    lab.until_event("node-removed", 7.0)
     noticed = lab.seconds
     assert 5.0 <= noticed <= 6.0
     lab.until(noticed + COORDINATOR_MOVE_SECONDS - 0.01)

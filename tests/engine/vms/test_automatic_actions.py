@@ -6,7 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from engine_world import NODE1, VM, guest
-from failover_labs import failing
+from failover_labs import failover_lab
 from hvgui.cluster.records.vm_settings import AutomaticActions, IntegrationService, StartAction, StopAction
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import VmId
@@ -23,12 +23,12 @@ ALONE = replace(guest(0), highly_available=False)
     [(StopAction.SAVE, "save-began"), (StopAction.SHUT_DOWN, "shut-down-began"), (StopAction.TURN_OFF, "turned-off")],
 )
 def test_node_stops_its_vm_as_set_and_starts_it_again(stop: StopAction, code: str) -> None:
-    lab = failing(ALONE, guest(1, owner=1))
+    lab = failover_lab(ALONE, guest(1, owner=1))
     lab.ask(SetAutomaticActions(VM, stop=stop))
     lab.ask(PatchNodes((NODE1,), offline_seconds=10.0))
     assert code in lab.codes
     if "node-restarts" not in lab.codes:
-        lab.until_told("node-restarts")
+        lab.until_event("node-restarts")
     assert lab.vm.state is (VmState.SAVED if stop is StopAction.SAVE else VmState.OFF)
     lab.until(600.0)
     assert lab.vm.state is VmState.RUNNING
@@ -37,7 +37,7 @@ def test_node_stops_its_vm_as_set_and_starts_it_again(stop: StopAction, code: st
 @pytest.mark.parametrize("stop", StopAction)
 @pytest.mark.parametrize("before", [VmState.OFF, VmState.SAVED])
 def test_vm_that_was_still_starting_runs_after_its_node_restarts(before: VmState, stop: StopAction) -> None:
-    lab = failing(replace(ALONE, automatic=AutomaticActions(stop=stop)), guest(1, owner=1))
+    lab = failover_lab(replace(ALONE, automatic=AutomaticActions(stop=stop)), guest(1, owner=1))
     lab.ask(TurnOffVm(VM) if before is VmState.OFF else SaveVm(VM))
     lab.until(300.0)
     lab.ask(StartVm(VM))
@@ -50,19 +50,21 @@ def test_vm_that_was_still_starting_runs_after_its_node_restarts(before: VmState
 
 def test_vm_that_cant_be_shut_down_is_saved() -> None:
     actions = AutomaticActions(stop=StopAction.SHUT_DOWN)
-    lab = failing(replace(ALONE, automatic=actions, services_off=(IntegrationService.SHUTDOWN,)), guest(1, owner=1))
+    lab = failover_lab(
+        replace(ALONE, automatic=actions, services_off=(IntegrationService.SHUTDOWN,)), guest(1, owner=1)
+    )
     lab.ask(PatchNodes((NODE1,), offline_seconds=10.0))
     assert "save-began" in lab.codes
 
 
 def test_vm_stays_off_when_start_action_is_nothing() -> None:
     nothing = AutomaticActions(StartAction.NOTHING)
-    lab = failing(replace(ALONE, automatic=nothing), replace(guest(1), highly_available=False))
+    lab = failover_lab(replace(ALONE, automatic=nothing), replace(guest(1), highly_available=False))
     lab.ask(CrashNode(NODE1))
     lab.ask(PowerOnNode(NODE1))
     lab.until(600.0)
     assert [lab.world.cluster.vms[VmId(number)].state for number in range(2)] == [VmState.OFF, VmState.RUNNING]
-    lab = failing(replace(ALONE, automatic=nothing), guest(1, owner=1))
+    lab = failover_lab(replace(ALONE, automatic=nothing), guest(1, owner=1))
     lab.ask(PatchNodes((NODE1,), offline_seconds=10.0))
     lab.until(600.0)
     assert lab.vm.state is VmState.SAVED
@@ -71,10 +73,10 @@ def test_vm_stays_off_when_start_action_is_nothing() -> None:
 def test_vm_that_was_off_starts_with_its_node_after_its_delay() -> None:
     always = AutomaticActions(StartAction.ALWAYS, delay_seconds=300.0)
     off = replace(guest(1, state=VmState.OFF), highly_available=False)
-    lab = failing(replace(ALONE, state=VmState.OFF, assigned_bytes=0, automatic=always), off)
+    lab = failover_lab(replace(ALONE, state=VmState.OFF, assigned_bytes=0, automatic=always), off)
     lab.ask(CrashNode(NODE1))
     lab.ask(PowerOnNode(NODE1))
-    began = lab.until_told("failover-began").time_ns
+    began = lab.until_event("failover-began").time_ns
     lab.until_free()
     assert lab.world.now_ns - began >= 300 * 10**9
     assert lab.vm.state is VmState.RUNNING

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 
 from engine_world import NODE1, NODE2, VM, Lab, guest, lab_record
-from failover_labs import failing
+from failover_labs import failover_lab
 from hvgui.cluster.records.vm_settings import DvdImage
 from hvgui.cluster.records.vms import VmState
 from hvgui.requests.core.problems import blockers
@@ -39,10 +39,10 @@ def test_vm_cant_leave_its_node_with_an_image_on_its_disk() -> None:
 
 
 def test_vm_waits_for_its_image_after_a_failure_until_it_is_ejected() -> None:
-    lab = failing(guest(), guest(1, owner=1))
+    lab = failover_lab(guest(), guest(1, owner=1))
     lab.ask(SetDvdDrive(VM, LOCAL))
     lab.ask(CrashNode(NODE1))
-    lab.until_told("failover-pending")
+    lab.until_event("failover-pending")
     assert "no access to its disks" in lab.vm.pending
     lab.ask(SetDvdDrive(VM))
     lab.until_quiet()
@@ -51,7 +51,7 @@ def test_vm_waits_for_its_image_after_a_failure_until_it_is_ejected() -> None:
 
 
 def test_drain_names_the_disc_that_blocks_a_vm() -> None:
-    lab = failing(guest(), guest(1, owner=1))
+    lab = failover_lab(guest(), guest(1, owner=1))
     lab.ask(SetDvdDrive(VM, LOCAL))
     (warned,) = [one for one in DrainNode(NODE1).check(lab.world.cluster) if "DVD drive" in one.message]
     assert "VM00 can't leave NODE1 because NODE2 and NODE3 can't access the disc in its DVD drive" in warned.message

@@ -29,18 +29,28 @@ from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.storage.sans import FailSan
 from hvgui.requests.vms.lifecycle import ResetVm, SaveVm, StartVm, TurnOffVm
 from hvgui.requests.vms.memory_and_processors import SetMemory
-from memory_labs import SP1, MemoryLab, assigned_mib, breathing, demand, fits, memory_lab, memory_record, now_seconds
+from memory_labs import (
+    SP1,
+    MemoryLab,
+    assigned_mib,
+    demand,
+    dynamic_guest,
+    fits,
+    memory_lab,
+    memory_record,
+    now_seconds,
+)
 
 
 def test_vm_gets_its_demand_plus_buffer() -> None:
-    lab = memory_lab(breathing(demand_mib=1000))
+    lab = memory_lab(dynamic_guest(demand_mib=1000))
     lab.run(30)
     assert assigned_mib(lab) == 1200
     assert pressure(1000, assigned_mib(lab)) == pytest.approx(83.3, abs=0.05)
 
 
 def test_memory_moves_at_its_rates_and_does_not_jump() -> None:
-    lab = memory_lab(breathing(demand_mib=1000))
+    lab = memory_lab(dynamic_guest(demand_mib=1000))
     lab.run(30)
     demand(lab, 0, 4000)
     grown = [_after(lab, 1) for _ in range(20)]
@@ -60,7 +70,7 @@ def _after(lab: MemoryLab, seconds: float) -> float:
 
 
 def test_guest_without_integration_components_keeps_its_memory_and_reports_why() -> None:
-    vm = replace(breathing(demand_mib=3000), guest=Guest(integration_components=False))
+    vm = replace(dynamic_guest(demand_mib=3000), guest=Guest(integration_components=False))
     lab = memory_lab(vm)
     lab.run(30)
     assert assigned_mib(lab) == 1024
@@ -68,14 +78,16 @@ def test_guest_without_integration_components_keeps_its_memory_and_reports_why()
 
 
 def test_a_platform_without_dynamic_memory_has_none() -> None:
-    record = replace(memory_record([breathing(demand_mib=3000)]), profile=replace(SP1, features=type(SP1.features)()))
+    record = replace(
+        memory_record([dynamic_guest(demand_mib=3000)]), profile=replace(SP1, features=type(SP1.features)())
+    )
     lab = MemoryLab(record)
     lab.run(30)
     assert assigned_mib(lab) == 1024
 
 
 def test_live_migration_copies_and_freezes_assigned_memory() -> None:
-    lab = memory_lab(breathing(demand_mib=2000), breathing(1, 1000))
+    lab = memory_lab(dynamic_guest(demand_mib=2000), dynamic_guest(1, 1000))
     lab.run(30)
     task = lab.ask(LiveMigrate(VmId(0), NODE2)).task
     lab.run(10)
@@ -91,7 +103,7 @@ def test_live_migration_copies_and_freezes_assigned_memory() -> None:
 
 
 def test_a_saved_state_holds_what_was_assigned() -> None:
-    lab = memory_lab(breathing(demand_mib=2000))
+    lab = memory_lab(dynamic_guest(demand_mib=2000))
     lab.run(30)
     lab.ask(SaveVm(VmId(0)))
     lab.until_quiet()
@@ -105,7 +117,7 @@ def test_a_saved_state_holds_what_was_assigned() -> None:
 
 
 def test_weight_decides_when_the_host_is_short_of_memory() -> None:
-    lab = memory_lab(breathing(0, 4000, weight=8000), breathing(1, 4000, weight=4000), gigabytes=6)
+    lab = memory_lab(dynamic_guest(0, 4000, weight=8000), dynamic_guest(1, 4000, weight=4000), gigabytes=6)
     lab.run(120)
     heavy, light = assigned_mib(lab, 0), assigned_mib(lab, 1)
     # 6,144 MB less twice the minimum of 512; asked beyond it: 4,288 each. Twice the weight, twice the part.
@@ -116,7 +128,7 @@ def test_weight_decides_when_the_host_is_short_of_memory() -> None:
 
 
 def test_a_noisy_demand_leaves_memory_alone() -> None:
-    lab = memory_lab(breathing(demand_mib=2000, noise=0.03))
+    lab = memory_lab(dynamic_guest(demand_mib=2000, noise=0.03))
     lab.run(120)
     seen = {_after(lab, 1) for _ in range(300)}
     assert len(seen) <= 8, "some settling, no to and fro"
@@ -128,7 +140,7 @@ def test_a_noisy_demand_leaves_memory_alone() -> None:
 
 
 def _full() -> MemoryLab:
-    lab = memory_lab(breathing(0, 3000), breathing(1, 100, state=VmState.OFF, startup_mib=2048), gigabytes=4)
+    lab = memory_lab(dynamic_guest(0, 3000), dynamic_guest(1, 100, state=VmState.OFF, startup_mib=2048), gigabytes=4)
     lab.run(60)
     assert assigned_mib(lab) == 3600
     return lab
@@ -162,7 +174,7 @@ def test_start_is_refused_with_amounts_when_the_platform_cannot_reclaim_memory()
 
 
 def test_start_is_refused_when_even_minimums_leave_no_room() -> None:
-    vms = (breathing(0, 3000, minimum_mib=1024), breathing(1, 100, state=VmState.OFF, startup_mib=3584))
+    vms = (dynamic_guest(0, 3000, minimum_mib=1024), dynamic_guest(1, 100, state=VmState.OFF, startup_mib=3584))
     lab = memory_lab(*vms, gigabytes=4)
     lab.run(60)
     outcome = lab.try_to(StartVm(VmId(1)))
@@ -200,7 +212,7 @@ def test_waiting_start_survives_a_checkpoint_and_rechecks_its_disks() -> None:
 
 def _squeezed() -> MemoryLab:
     """VM00 has been pressed far below what it starts with, and VM01 has the rest of the node."""
-    lab = memory_lab(breathing(0, 300, startup_mib=2048, minimum_mib=256), breathing(1, 6000), gigabytes=4)
+    lab = memory_lab(dynamic_guest(0, 300, startup_mib=2048, minimum_mib=256), dynamic_guest(1, 6000), gigabytes=4)
     lab.run(90)
     assert assigned_mib(lab, 0) < 1000
     assert lab.world.cluster.free_bytes_on(NodeId(0)) < 100 * MIB
@@ -220,7 +232,7 @@ def test_reset_never_overcommits_memory() -> None:
 
 
 def test_move_reboots_and_needs_startup_memory() -> None:
-    lab = MemoryLab(memory_record([breathing(0, 300, startup_mib=3072), breathing(1, 2000, owner=1)], 4))
+    lab = MemoryLab(memory_record([dynamic_guest(0, 300, startup_mib=3072), dynamic_guest(1, 2000, owner=1)], 4))
     lab.run(60)
     assert assigned_mib(lab, 0) < 600
     refused = lab.try_to(MoveVm(VmId(0), NodeId(1)))
@@ -243,7 +255,7 @@ DOINGS = st.lists(
 
 def _guests(asked: list[tuple[int, int, int, float]]) -> list[VirtualMachine]:
     return [
-        breathing(number, wants, weight=weight, buffer_percent=buffer, noise=noise)
+        dynamic_guest(number, wants, weight=weight, buffer_percent=buffer, noise=noise)
         for number, (wants, weight, buffer, noise) in enumerate(asked)
     ]
 
@@ -274,7 +286,7 @@ def test_memory_always_stays_within_vm_and_node_limits(
 @settings(max_examples=60, deadline=None)
 @given(st.lists(st.tuples(st.integers(50, 6000), st.integers(0, 10_000)), min_size=2, max_size=7), st.integers(8, 16))
 def test_constant_demand_settles_in_time_without_oscillating(asked: list[tuple[int, int]], gigabytes: int) -> None:
-    guests = [breathing(number, wants, weight=weight) for number, (wants, weight) in enumerate(asked)]
+    guests = [dynamic_guest(number, wants, weight=weight) for number, (wants, weight) in enumerate(asked)]
     lab = memory_lab(*guests, gigabytes=gigabytes)
     # Longest way at each of the two rates one after the other, and two seconds to be heard.
     way = 8192 * MIB
@@ -293,7 +305,9 @@ def test_constant_demand_settles_in_time_without_oscillating(asked: list[tuple[i
 
 
 def test_memory_change_in_progress_survives_fork_and_checkpoint() -> None:
-    lab = memory_lab(breathing(0, 3000, noise=0.05), breathing(1, 200), breathing(2, 5000, weight=100), gigabytes=8)
+    lab = memory_lab(
+        dynamic_guest(0, 3000, noise=0.05), dynamic_guest(1, 200), dynamic_guest(2, 5000, weight=100), gigabytes=8
+    )
     lab.run(7)
     worlds = [lab.world.fork(), saved_world.restore(saved_world.snapshot(lab.world))]
     lab.run(50)
@@ -309,7 +323,7 @@ def _memory(world: World) -> list[int]:
 
 
 def test_guest_demand_stays_when_startup_memory_changes() -> None:
-    lab = memory_lab(breathing(demand_mib=2000, state=VmState.OFF))
+    lab = memory_lab(dynamic_guest(demand_mib=2000, state=VmState.OFF))
     settings = replace(lab.world.cluster.vms[VmId(0)].memory.settings, startup_bytes=4096 * MIB)
     lab.ask(SetMemory(VmId(0), settings))
     lab.ask(StartVm(VmId(0)))
@@ -319,7 +333,7 @@ def test_guest_demand_stays_when_startup_memory_changes() -> None:
 
 
 def test_checkpoint_with_absurd_claims_is_refused() -> None:
-    lab = memory_lab(breathing())
+    lab = memory_lab(dynamic_guest())
     vm = lab.world.cluster.vms[VmId(0)]
     lab.world.cluster.put(replace(vm, memory=replace(vm.memory, settings=replace(vm.memory.settings, weight=-1))))
     with pytest.raises(ValueError, match="out of range"):
@@ -327,7 +341,7 @@ def test_checkpoint_with_absurd_claims_is_refused() -> None:
 
 
 def test_nearly_finished_adjustment_continues_after_a_checkpoint() -> None:
-    lab = memory_lab(breathing(0, 3000, noise=0.01))
+    lab = memory_lab(dynamic_guest(0, 3000, noise=0.01))
     memory = lab.world.memory
     for _ in range(60):
         lab.run(1)

@@ -5,7 +5,7 @@ from __future__ import annotations
 import pytest
 from msgspec.structs import replace
 
-from chaos_labs import drawn
+from chaos_labs import chaos_record
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.events import Event
 from hvgui.cluster.records.vm_settings import CurveKind, LoadCurve
@@ -16,7 +16,7 @@ from hvgui.engine.run import advance_to, apply
 from hvgui.engine.saving.saved_world import snapshot
 from hvgui.engine.state.world import Recorder
 from hvgui.requests.nodes.random_failures import StartChaos
-from memory_labs import assigned_mib, breathing, memory_lab, memory_record
+from memory_labs import assigned_mib, dynamic_guest, memory_lab, memory_record
 
 CURVES = (
     LoadCurve(level=0.9, noise=0.02),
@@ -50,7 +50,7 @@ def _same_without(monkeypatch: pytest.MonkeyPatch, record: ClusterRecord, seed: 
 
 @pytest.mark.parametrize("seed", range(3))
 def test_hour_of_faults_ends_the_same_when_every_second_is_computed(seed: int, monkeypatch: pytest.MonkeyPatch) -> None:
-    assert _same_without(monkeypatch, drawn(seed), seed, 3600, chaos=True) > 60
+    assert _same_without(monkeypatch, chaos_record(seed), seed, 3600, chaos=True) > 60
 
 
 @pytest.mark.parametrize(("gigabytes", "least"), [(12, 100), (4, 0)])
@@ -58,7 +58,7 @@ def test_demands_that_fluctuate_move_memory_in_the_same_seconds(
     gigabytes: int, least: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     """With room enough, and on nodes that are short."""
-    vms = (breathing(number, owner=number % 2) for number in range(len(CURVES)))
+    vms = (dynamic_guest(number, owner=number % 2) for number in range(len(CURVES)))
     restless = (replace(vm, load=replace(vm.load, memory=curve)) for vm, curve in zip(vms, CURVES, strict=True))
     record = memory_record(tuple(restless), gigabytes)
     assert _same_without(monkeypatch, record, 1, 1500, chaos=False) >= least
@@ -66,7 +66,7 @@ def test_demands_that_fluctuate_move_memory_in_the_same_seconds(
 
 def test_small_lasting_rise_in_demand_is_met() -> None:
     """By less than what memory is moved for while a demand fluctuates, but this one does not."""
-    vm = breathing()
+    vm = dynamic_guest()
     steps = LoadCurve(CurveKind.RECORDED, recorded=(1.0,) * 4 + (1.02,) * 9, period_seconds=10.0)
     lab = memory_lab(replace(vm, load=replace(vm.load, memory=steps)))
     lab.run(39)

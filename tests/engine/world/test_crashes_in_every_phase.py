@@ -12,7 +12,7 @@ from typing import get_args
 import pytest
 from msgspec.structs import replace
 
-from chaos_labs import settle, wrongs
+from chaos_labs import settle, violations
 from engine_world import NODE1, NODE2, VM, Lab, guest
 from failover_labs import PATIENT
 from hvgui.cluster.records.storage import DiskKind, Lun, LunUse, VirtualDisk
@@ -106,10 +106,10 @@ def test_node_failure_or_isolation_in_each_phase(name: str, dead: NodeId) -> Non
             if name == "failover" and dead == NODE1 and isinstance(fault, CrashNode):
                 continue
             lab.ask(fault)
-            assert wrongs(lab.world) == []
+            assert violations(lab.world) == []
             twin = restore(snapshot(lab.world))
             lab.until(lab.seconds + 30.0)
-            assert wrongs(lab.world) == []
+            assert violations(lab.world) == []
             assert advance_to(twin, lab.world.now_ns, Recorder())
             assert snapshot(twin) == snapshot(lab.world)
             assert settle(lab.world, lab.sink) == []

@@ -9,10 +9,11 @@ from random import Random
 import pytest
 from msgspec.structs import replace
 
-from chaos_course import HOUR, run
-from chaos_labs import settle, wrongs
+from chaos_labs import settle, violations
+from chaos_run import HOUR, run
 from engine_world import NODE1, NODE2, NODE3, VM, Lab, guest
-from failover_labs import PATIENT, failing, machine
+from expected_running import ExpectedRunning
+from failover_labs import PATIENT, failover_lab, machine
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.storage import LunUse, VirtualDisk
 from hvgui.cluster.records.vms import Priority, VmState
@@ -34,7 +35,6 @@ from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.storage.sans import FailLun, FailPath, FailSan
 from hvgui.requests.vms.lifecycle import SaveVm, StartVm, TurnOffVm
 from hvgui.requests.vms.snapshots import TakeSnapshot
-from who_runs import WhoRuns
 
 SAN, OWN = SanId(0), LunId(1)
 BEGUN: dict[str, tuple[Request, ...]] = {
@@ -70,17 +70,17 @@ FAULTS: tuple[Request, ...] = (
 def cluster() -> ClusterRecord:
     """Three nodes; a VM on the shared volume and two on one LUN of their own, one of which is never started by itself
     after a failure of its node."""
-    record = failing(nodes=3).world.cluster.record()
+    record = failover_lab(nodes=3).world.cluster.record()
     own = replace(record.luns[0], id=OWN, name="OWN", use=LunUse.VM)
     disk = VirtualDisk("system", 40 * GIB, lun=OWN)
     vms = (guest(0), replace(guest(1), disks=(disk,)), replace(guest(2), disks=(disk,)))
     return replace(record, luns=(*record.luns, own), vms=tuple(replace(vm, failover=PATIENT) for vm in vms))
 
 
-def begun(name: str) -> tuple[Lab, WhoRuns]:
+def begun(name: str) -> tuple[Lab, ExpectedRunning]:
     """The last of the requests has just been made."""
     lab = Lab(cluster())
-    who = WhoRuns(lab.world, lab.sink)
+    who = ExpectedRunning(lab.world, lab.sink)
     *first, last = BEGUN[name]
     for request in first:
         lab.ask(request)
@@ -110,7 +110,7 @@ def test_two_faults_in_any_phase_stop_no_vm_permanently(name: str) -> None:
             apply(lab.world, fault, lab.sink)
             lab.until(lab.seconds + dice.choice([0.0, 0.4, 3.0, 8.0, 30.0, 70.0]))
             apply(lab.world, dice.choice(FAULTS), lab.sink)
-            assert wrongs(lab.world) == []
+            assert violations(lab.world) == []
             twin = restore(snapshot(lab.world))
             lab.until(lab.seconds + dice.choice([5.0, 90.0]))
             assert advance_to(twin, lab.world.now_ns, Recorder())
@@ -131,7 +131,7 @@ def test_vms_run_again_after_an_hour_of_chaos_and_a_full_repair(number: int) -> 
 def without_room() -> Lab:
     """A quick migration has lost its target, and meanwhile another VM has got the memory at its source."""
     vms = (guest(0, gigabytes=4), guest(1, gigabytes=28, state=VmState.OFF), guest(2, owner=2, gigabytes=28))
-    lab = failing(*(replace(vm, failover=PATIENT) for vm in vms))
+    lab = failover_lab(*(replace(vm, failover=PATIENT) for vm in vms))
     lab.ask(QuickMigrate(VM, NODE2))
     while lab.vm.owner == NODE1:
         step(lab.world, lab.sink)
@@ -159,7 +159,7 @@ def test_vm_stays_saved_when_auto_start_is_turned_off() -> None:
 
 
 def test_saved_vm_moves_to_a_node_with_a_compatible_processor() -> None:
-    lab = failing(replace(guest(0), failover=PATIENT), guest(1, owner=3), guest(2, owner=3), nodes=5)
+    lab = failover_lab(replace(guest(0), failover=PATIENT), guest(1, owner=3), guest(2, owner=3), nodes=5)
     other = replace(lab.world.cluster.nodes[NODE3].processor, vendor="other")
     lab.world.cluster.put(replace(lab.world.cluster.nodes[NODE3], processor=other))
     lab.ask(QuickMigrate(VM, NODE2))

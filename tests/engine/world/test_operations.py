@@ -8,7 +8,7 @@ import pytest
 from msgspec.structs import replace
 
 from engine_world import NODE1, NODE2, NODE3, VM, Lab, guest
-from failover_labs import failing
+from failover_labs import failover_lab
 from hvgui.cluster.records.storage import DiskKind
 from hvgui.cluster.records.tasks import KEPT, Operation, Operations, TaskState
 from hvgui.cluster.records.vms import Priority, VmState
@@ -28,7 +28,7 @@ from hvgui.requests.storage.sans import FailPath
 from hvgui.requests.storage.shared_volumes import MoveCoordinator, MoveLun, TakeVolumeOffline, TurnOnMaintenance
 from hvgui.requests.vms.lifecycle import PauseVm
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RevertVm, TakeSnapshot
-from snapshot_labs import R2, TODAY, snapshot_lab, taken
+from snapshot_labs import R2, TODAY, snapshot_lab, take_snapshot
 from storage_labs import SAN, SPARE, VOLUME1, busy_guest, storage_record
 
 
@@ -48,7 +48,7 @@ def begun(lab: Lab, request: Request) -> Callable[[], Operation]:
 
 
 def test_drain_is_cancelled_when_its_node_is_resumed() -> None:
-    lab = failing(guest(0))
+    lab = failover_lab(guest(0))
     drain = begun(lab, DrainNode(NODE1))
     lab.until(5.0)
     assert (drain().state, drain().ended_ns, drain().subject) == (TaskState.RUNNING, None, "NODE1")
@@ -60,7 +60,7 @@ def test_drain_is_cancelled_when_its_node_is_resumed() -> None:
 
 
 def test_drain_fails_when_its_node_crashes() -> None:
-    lab = failing(guest(0))
+    lab = failover_lab(guest(0))
     drain = begun(lab, DrainNode(NODE1))
     lab.until(5.0)
     lab.ask(CrashNode(NODE1))
@@ -71,7 +71,7 @@ def test_drain_fails_when_its_node_crashes() -> None:
 
 
 def test_drain_names_the_network_that_was_used() -> None:
-    lab = failing(guest(0), guest(1, owner=1))
+    lab = failover_lab(guest(0), guest(1, owner=1))
     drain = begun(lab, DrainNode(NODE1))
     lab.until(100.0)
     (task,) = lab.sink.tasks
@@ -81,7 +81,7 @@ def test_drain_names_the_network_that_was_used() -> None:
 
 def test_drain_says_why_vms_are_saved() -> None:
     """By their priority, or because the cluster is set to save more."""
-    lab = failing(replace(guest(0), priority=Priority.LOW), guest(1), profile=PROFILES["2022"])
+    lab = failover_lab(replace(guest(0), priority=Priority.LOW), guest(1), profile=PROFILES["2022"])
     for threshold, start in (
         (2000, "VM00 has low priority"),
         (3001, "The migration settings will save, move and restore VM00"),
@@ -92,7 +92,7 @@ def test_drain_says_why_vms_are_saved() -> None:
 
 
 def test_drain_of_a_paused_vm_says_that_it_has_to_run() -> None:
-    lab = failing(guest(0), guest(1))
+    lab = failover_lab(guest(0), guest(1))
     lab.ask(PauseVm(VmId(1)))
     drain = begun(lab, DrainNode(NODE1))
     lab.until(100.0)
@@ -104,17 +104,17 @@ def test_drain_of_a_paused_vm_says_that_it_has_to_run() -> None:
 
 
 def test_service_has_stopped_once_its_vms_have_left() -> None:
-    lab = failing(guest(0))
+    lab = failover_lab(guest(0))
     stop = begun(lab, StopClusterService(NODE1))
     lab.until(5.0)
     assert stop().state is TaskState.RUNNING
-    lab.until_told("service-stopped")
+    lab.until_event("service-stopped")
     assert stop().state is TaskState.SUCCEEDED
     assert stop().message == "The Cluster service on NODE1 has stopped. VM00 was moved to NODE2."
 
 
 def test_node_is_powered_on_once_it_has_joined_or_fails_when_it_crashes_again() -> None:
-    lab = failing()
+    lab = failover_lab()
     lab.ask(CrashNode(NODE1))
     lab.until(30.0)
     power = begun(lab, PowerOnNode(NODE1))
@@ -123,12 +123,12 @@ def test_node_is_powered_on_once_it_has_joined_or_fails_when_it_crashes_again() 
     lab.ask(CrashNode(NODE1))
     assert power().state is TaskState.FAILED
     again = begun(lab, PowerOnNode(NODE1))
-    lab.until_told("node-up")
+    lab.until_event("node-up")
     assert (again().state, again().message) == (TaskState.SUCCEEDED, "NODE1 has joined the cluster.")
 
 
 def test_start_of_a_service_waits_as_long_as_its_node_finds_no_quorum() -> None:
-    lab = failing()
+    lab = failover_lab()
     for node in (NODE2, NODE3):
         lab.ask(CrashNode(node))
     lab.until(60.0)
@@ -140,7 +140,7 @@ def test_start_of_a_service_waits_as_long_as_its_node_finds_no_quorum() -> None:
 
 @pytest.mark.parametrize("crashes", [False, True])
 def test_maintenance_ends_with_its_plan(crashes: bool) -> None:
-    lab = failing(guest(0))
+    lab = failover_lab(guest(0))
     patch = begun(lab, PatchNodes((NODE1,), offline_seconds=10.0))
     lab.until(5.0)
     assert patch().state is TaskState.RUNNING
@@ -185,7 +185,7 @@ def test_coordinator_and_lun_have_moved_when_their_new_owner_has_them() -> None:
 
 def test_snapshot_deletion_ends_when_files_are_merged_or_need_manual_action() -> None:
     lab = snapshot_lab(busy_guest(growth=20e6), TODAY, VmState.RUNNING)
-    one = taken(lab)
+    one = take_snapshot(lab)
     lab.run(120)
     deleted = lab.ask(DeleteSnapshot(VM, one)).operation
     assert deleted is not None
@@ -198,14 +198,14 @@ def test_snapshot_deletion_ends_when_files_are_merged_or_need_manual_action() ->
         "The checkpoint of VM00 was deleted, and its files were merged.",
     )
     before = snapshot_lab(busy_guest(growth=20e6), R2, VmState.RUNNING)
-    before.ask(DeleteSnapshot(VM, taken(before)))
+    before.ask(DeleteSnapshot(VM, take_snapshot(before)))
     (ended,) = before.world.cluster.operations.ended
     assert ended.state is TaskState.SUCCEEDED
     assert "Its files haven't been merged yet" in ended.message
 
 
 def test_operations_are_kept_in_checkpoints_and_the_oldest_are_forgotten() -> None:
-    lab = failing(guest(0))
+    lab = failover_lab(guest(0))
     drain = begun(lab, DrainNode(NODE1))
     again = saved_world.restore(saved_world.snapshot(lab.world))
     assert again.cluster.operations.running == (drain(),)
@@ -228,7 +228,7 @@ def test_operations_are_kept_in_checkpoints_and_the_oldest_are_forgotten() -> No
 )
 def test_work_that_takes_no_time_leaves_a_finished_operation(request_: Request, said: str) -> None:
     lab = snapshot_lab(profile=TODAY)
-    taken(lab, "first")
+    take_snapshot(lab, "first")
     outcome = lab.ask(request_)
     assert (outcome.task, outcome.operation) == (None, None)
     _first, row = lab.world.cluster.operations.ended

@@ -14,7 +14,7 @@ import pytest
 
 from hvgui.cluster.values.units import NANOSECONDS
 from hvgui.engine.run import advance_to
-from mass_events import CASES, Course, go_through, lab_of
+from mass_events import CASES, CaseRun, lab_of, run_case
 
 NODES, VMS, TIMES = 4, 60, 3
 MOST = 1.4
@@ -23,7 +23,7 @@ MOST = 1.4
 
 def calls_of(case: str, nodes: int, vms: int) -> int:
     """Python functions that are called while a case takes its course."""
-    course, calls = Course(lab_of(case, nodes, vms), limit_seconds=inf), 0
+    course, calls = CaseRun(lab_of(case, nodes, vms), limit_seconds=inf), 0
 
     def count(_frame: FrameType, event: str, _argument: object) -> None:
         nonlocal calls
@@ -32,7 +32,7 @@ def calls_of(case: str, nodes: int, vms: int) -> int:
     before = sys.getprofile()
     sys.setprofile(count)
     try:
-        go_through(case, course)
+        run_case(case, course)
     finally:
         sys.setprofile(before)
     return calls
@@ -47,7 +47,7 @@ def test_work_scales_linearly_with_cluster_size(case: str) -> None:
 @pytest.mark.parametrize("case", ["SAN repaired", "quorum repaired", "half of the nodes drained"])
 def test_simultaneous_events_do_not_depend_on_time_slicing(case: str) -> None:
     """Its consequences are worked out once, also where the engine rests in between."""
-    whole, sliced = (Course(lab_of(case, NODES, VMS), limit_seconds=inf) for _ in range(2))
+    whole, sliced = (CaseRun(lab_of(case, NODES, VMS), limit_seconds=inf) for _ in range(2))
     for seconds, requests in CASES[case](whole.world):
         until_ns = whole.world.now_ns + round(seconds * NANOSECONDS)
         assert advance_to(whole.world, until_ns, whole)

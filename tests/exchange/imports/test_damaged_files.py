@@ -12,8 +12,8 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from import_harms import HARMS, copied, harmed, healthy
-from import_judge import judged, state_of
+from import_checks import check_import, state_of
+from import_fuzzing import HARMS, copy_folder, corrupt_folder, intact_folders
 
 pytestmark = pytest.mark.skipif(os.name == "nt", reason="links and pipes as POSIX has them")
 
@@ -21,11 +21,11 @@ pytestmark = pytest.mark.skipif(os.name == "nt", reason="links and pipes as POSI
 @pytest.fixture(scope="module")
 def wholes(tmp_path_factory: pytest.TempPathFactory) -> list[Path]:
     """Whole folders, of each kind one."""
-    return healthy(tmp_path_factory.mktemp("wholes"))
+    return intact_folders(tmp_path_factory.mktemp("wholes"))
 
 
 def test_intact_folders_are_imported(wholes: list[Path]) -> None:
-    assert [judged(folder) for folder in wholes] == ["imported"] * 6
+    assert [check_import(folder) for folder in wholes] == ["imported"] * 6
 
 
 @settings(max_examples=60, deadline=None)
@@ -35,11 +35,11 @@ def test_randomly_damaged_input_is_handled_safely(
 ) -> None:
     root = tmp_path_factory.mktemp("harmed")
     outside = wholes[0].parents[1] / "outside"
-    folder = copied(wholes[kind], root / "one" / wholes[kind].name)
-    harmed(folder, outside, random.Random(seed))
+    folder = copy_folder(wholes[kind], root / "one" / wholes[kind].name)
+    corrupt_folder(folder, outside, random.Random(seed))
     before, beyond = state_of(root), state_of(outside)
     began = time.monotonic()
-    judged(folder)
+    check_import(folder)
     assert time.monotonic() - began < 20
     assert (state_of(root), state_of(outside)) == (before, beyond)
     shutil.rmtree(root)
@@ -52,7 +52,7 @@ def test_each_kind_of_damage_on_each_format(wholes: list[Path], tmp_path: Path, 
     results = set()
     for number, whole in enumerate(wholes):
         for seed in range(3):
-            folder = copied(whole, tmp_path / f"{number}-{seed}" / whole.name)
+            folder = copy_folder(whole, tmp_path / f"{number}-{seed}" / whole.name)
             harm(folder, outside, random.Random(seed))
-            results.add(judged(folder))
+            results.add(check_import(folder))
     assert results - {"imported"} or harm.__name__ in ("_words", "_structure")

@@ -22,7 +22,7 @@ from hvgui.exchange.vhd.edits import convert
 from hvgui.exchange.vhd.image import open_image
 from hvgui.exchange.vhd.vhd_format import VhdType
 from hvgui.requests.vms.snapshots import TakeSnapshot
-from import_folders import VM, exported, vm_at_rest
+from import_folders import VM, exported, stopped_vm
 from large_files import resize
 from memory_labs import MemoryLab
 from storage_labs import OWN, VOLUME1, storage_record
@@ -42,7 +42,7 @@ def room_taken(folder: Path) -> int:
 
 @pytest.mark.skipif(os.name == "nt", reason="NTFS fills holes that nobody asked for")
 def test_mostly_empty_100_gb_disk(tmp_path: Path) -> None:
-    lab = MemoryLab(storage_record(replace(vm_at_rest(saved=False), disks=(large(),))))
+    lab = MemoryLab(storage_record(replace(stopped_vm(saved=False), disks=(large(),))))
     began = time.monotonic()
     folder = exported(lab.world.cluster, tmp_path)
     (found,) = scan_for_vms(folder).machines
@@ -64,7 +64,7 @@ def test_mostly_empty_100_gb_disk(tmp_path: Path) -> None:
 
 
 def test_disk_is_copied_at_storage_speed(tmp_path: Path) -> None:
-    lab = MemoryLab(storage_record(replace(vm_at_rest(saved=False), disks=(large(),))))
+    lab = MemoryLab(storage_record(replace(stopped_vm(saved=False), disks=(large(),))))
     (found,) = scan_for_vms(exported(lab.world.cluster, tmp_path)).machines
     choices = ImportChoices(node=NodeId(0), guid="00000000-0000-4000-8000-00000000c0de", lun=OWN)
     lab.ask(plan_import(found, choices, lab.world.cluster).request)
@@ -77,7 +77,7 @@ def test_disk_is_copied_at_storage_speed(tmp_path: Path) -> None:
 @pytest.mark.skipif(QEMU is None, reason="qemu-img is not installed")
 def test_independent_reader_sees_the_same_data(tmp_path: Path) -> None:
     assert QEMU is not None
-    lab = MemoryLab(storage_record(replace(vm_at_rest(saved=False), disks=(large(size=2 * GIB, data=64 * MIB),))))
+    lab = MemoryLab(storage_record(replace(stopped_vm(saved=False), disks=(large(size=2 * GIB, data=64 * MIB),))))
     path = exported(lab.world.cluster, tmp_path) / "Virtual Hard Disks" / "large.vhd"
     convert(path, tmp_path / "fixed.vhd", VhdType.FIXED)
     resize(tmp_path / "fixed.vhd", 2 * GIB)
@@ -88,7 +88,7 @@ def test_independent_reader_sees_the_same_data(tmp_path: Path) -> None:
 
 def test_differencing_disks_are_read_by_another_reader(tmp_path: Path) -> None:
     pyvhdi = pytest.importorskip("pyvhdi", reason="libvhdi-python is not installed")
-    lab = MemoryLab(storage_record(replace(vm_at_rest(saved=False), disks=(large(size=GIB, data=32 * MIB),))))
+    lab = MemoryLab(storage_record(replace(stopped_vm(saved=False), disks=(large(size=GIB, data=32 * MIB),))))
     lab.ask(TakeSnapshot(VM, "one"))
     vm = lab.world.cluster.vms[VM]
     lab.world.cluster.put(replace(vm, disks=(replace(vm.disks[0], file_bytes=16 * MIB),)))

@@ -36,7 +36,7 @@ from hvgui.exchange.imports.scanning import scan_for_vms
 from hvgui.exchange.vhd.image import open_image
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, TakeSnapshot
-from import_folders import VM, exported, hyper_v_export, ovf_text, vm_at_rest, with_vm, world_with_snapshots
+from import_folders import VM, exported, hyper_v_export, ovf_text, stopped_vm, with_vm, world_with_snapshots
 from memory_labs import MemoryLab
 from storage_labs import OWN, VOLUME1, VOLUME2, storage_record
 
@@ -101,7 +101,7 @@ def test_adapters_are_connected_to_switches_of_the_same_name(tmp_path: Path) -> 
 
 def test_a_copy_shares_no_disk_with_others(tmp_path: Path) -> None:
     """It has a file of its own, of which checkpoints can be taken, and which can move."""
-    lab = MemoryLab(storage_record(vm_at_rest()))
+    lab = MemoryLab(storage_record(stopped_vm()))
     vm = lab.world.cluster.vms[VM]
     lab.world.cluster.put(replace(vm, disks=tuple(replace(disk, shared=True) for disk in vm.disks)))
     plan = whole(found_in(exported(lab.world.cluster, tmp_path)), COPY, lab.world.cluster)
@@ -115,7 +115,7 @@ def test_generalized_copy_gets_its_own_identity(tmp_path: Path) -> None:
 
 
 def test_a_copy_of_a_copy_keeps_the_first_identity(tmp_path: Path) -> None:
-    lab = MemoryLab(storage_record(replace(vm_at_rest(), guest=Guest(identity="first", computer_name="FIRST"))))
+    lab = MemoryLab(storage_record(replace(stopped_vm(), guest=Guest(identity="first", computer_name="FIRST"))))
     plan = whole(found_in(exported(lab.world.cluster, tmp_path)), COPY, lab.world.cluster)
     assert (identity_of(plan.request.machine), computer_name_of(plan.request.machine)) == ("first", "FIRST")
 
@@ -188,7 +188,7 @@ def test_generation_2_is_imported_as_generation_1_when_unsupported(tmp_path: Pat
 
 
 def test_missing_owners_and_networks_are_dropped(tmp_path: Path) -> None:
-    lab = MemoryLab(storage_record(replace(vm_at_rest(), migration_networks=(NetworkId(1),))))
+    lab = MemoryLab(storage_record(replace(stopped_vm(), migration_networks=(NetworkId(1),))))
     found = found_in(exported(lab.world.cluster, tmp_path))
     cluster = Cluster(storage_record(nodes=3))
     renamed = {network.name: network for network in cluster.networks.values()}["Migration"]
@@ -302,7 +302,7 @@ def machines(draw: st.DrawFn) -> VirtualMachine:
         )
     saved = draw(st.integers(0, 2)) * MIB
     return replace(
-        vm_at_rest(),
+        stopped_vm(),
         state=VmState.SAVED if saved else VmState.OFF,
         saved_bytes=saved,
         disks=tuple(disks),

@@ -23,9 +23,9 @@ from hvgui.cluster.values.ids import VmId
 from hvgui.cluster.values.units import GIB, MIB, TIB
 from hvgui.exchange.building.samples import sample
 from hvgui.exchange.imports.found_vms import invalid_values
-from import_folders import VM, vm_at_rest, world_with_snapshots
+from import_folders import VM, stopped_vm, world_with_snapshots
 
-WHOLE = vm_at_rest()
+WHOLE = stopped_vm()
 NAN, ENDLESS = float("nan"), float("inf")
 
 

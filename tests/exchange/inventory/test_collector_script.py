@@ -19,7 +19,7 @@ from hvgui.cluster.values.ids import VolumeId
 from hvgui.cluster.values.units import GIB
 from hvgui.exchange.inventory.reading import FORMAT_NAME, FORMAT_VERSION, read_inventory
 from hvgui.shipped import shipped_file
-from powershell_judge import judge
+from powershell_checker import check_powershell
 from powershell_releases import WINDOWS
 
 COLLECTOR = shipped_file("collector/Collect-HvguiInventory.ps1")
@@ -85,7 +85,7 @@ def test_every_command_exists_in_the_release(profile: str, monkeypatch: pytest.M
     """What older releases lack is asked for only where it is there."""
     for cmdlet, parameters in OTHERS.items():
         monkeypatch.setitem(WINDOWS, cmdlet, parameters)
-    judge(SCRIPT.replace("\n. $Functions\n", "\n"), profile)
+    check_powershell(SCRIPT.replace("\n. $Functions\n", "\n"), profile)
 
 
 def test_collector_writes_the_format_that_the_import_reads() -> None:

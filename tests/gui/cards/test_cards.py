@@ -13,7 +13,7 @@ from PySide6.QtCore import QPoint, QRectF, QSizeF, Qt
 from PySide6.QtGui import QAccessible, QColor, QFont, QImage, QPainter
 from pytestqt.qtbot import QtBot
 
-from cards_by_hand import point_of
+from card_actions import point_of
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.cards import canvas
 from hvgui.gui.cards.layout import CardsLayout, lay_out

@@ -22,7 +22,7 @@ from PySide6.QtWidgets import (
 from pytestqt.qtbot import QtBot
 
 import hvgui
-from drawn_text import drawn_text, harms
+from drawn_text import drawn_text, garbled_names
 from hvgui.gui.shell.application import prepare
 from hvgui.gui.style.plain_text import escape_mnemonic, without_mnemonic
 
@@ -71,7 +71,7 @@ def test_an_escaped_name_is_drawn_as_it_is_written(
     careless = make(NAME)
     qtbot.addWidget(careless)
     careless.resize(400, 60)
-    assert harms(drawn_text(careless)), "the harness would notice"
+    assert garbled_names(drawn_text(careless)), "the harness would notice"
 
 
 def test_labels_message_boxes_and_tooltips_draw_plain_text(qtbot: QtBot, prepared: None) -> None:

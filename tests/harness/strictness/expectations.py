@@ -16,7 +16,7 @@ IGNORED_QT_MESSAGES = re.compile(
 
 
 @dataclass
-class Ear:
+class MessageCollector:
     """Collects one kind of utterance for the running test; those that were expected do not count against it."""
 
     kind: str
@@ -50,12 +50,12 @@ class Ear:
             pytest.fail(f"expected a {self.kind} matching {pattern!r} at least {at_least} times, got {matched}")
 
 
-class LogEar(logging.Handler):
+class LogCollector(logging.Handler):
     """Hears what reaches the root logger at WARNING or above."""
 
     def __init__(self) -> None:
         super().__init__(logging.WARNING)
-        self.ear = Ear("log record")
+        self.ear = MessageCollector("log record")
 
     def emit(self, record: logging.LogRecord) -> None:
         """Note the record; one whose arguments do not fit its format raises in the caller, and so fails the test."""
@@ -64,8 +64,8 @@ class LogEar(logging.Handler):
         self.ear.hear(message, f"{record.levelname} {record.name}: {message} (from {where})")
 
 
-log_ear = LogEar()
-qt_ear = Ear("Qt message")
+log_messages = LogCollector()
+qt_messages = MessageCollector("Qt message")
 
 Expectation = Callable[..., AbstractContextManager[list[str]]]
 
@@ -78,7 +78,7 @@ def expect_log() -> Expectation:
     """
 
     def expect(pattern: str, *, at_least: int = 1) -> AbstractContextManager[list[str]]:
-        return log_ear.ear.expecting(pattern, at_least)
+        return log_messages.ear.expecting(pattern, at_least)
 
     return expect
 
@@ -88,6 +88,6 @@ def expect_qt_message() -> Expectation:
     """`with expect_qt_message("QPixmap"):` Qt must print a warning that matches within; otherwise as `expect_log`."""
 
     def expect(pattern: str, *, at_least: int = 1) -> AbstractContextManager[list[str]]:
-        return qt_ear.expecting(pattern, at_least)
+        return qt_messages.expecting(pattern, at_least)
 
     return expect

@@ -60,7 +60,7 @@ def _remove(path: Path) -> None:
         path.unlink()
 
 
-def use_house_profile_for_hypothesis() -> None:
+def use_hypothesis_profile() -> None:
     """Properties are judged on what they find, not on the time it took, and leave no files."""
     try:
         from hypothesis import HealthCheck, settings  # noqa: PLC0415  the bare engine tests may run without it
@@ -77,7 +77,7 @@ def use_house_profile_for_hypothesis() -> None:
     settings.load_profile("house")
 
 
-def start_processes_from_one() -> None:
+def use_fork_server() -> None:
     """Each process that the program starts beside its window imports the engine anew, which takes a second; hundreds of
     tests start one. Here they are forked from a process that has it. `tests/headless` runs the program as it is."""
     if "forkserver" not in multiprocessing.get_all_start_methods():

@@ -13,8 +13,8 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
-from strictness.expectations import log_ear, qt_ear
-from strictness.isolation import PrivateHome, start_processes_from_one, use_house_profile_for_hypothesis
+from strictness.expectations import log_messages, qt_messages
+from strictness.isolation import PrivateHome, use_fork_server, use_hypothesis_profile
 from strictness.threads import ThreadWatch
 
 if TYPE_CHECKING:
@@ -39,7 +39,7 @@ class Watch:
     _garbage_of_qt: bool = False
     _drawing: int = 0
 
-    def bring_qt_in(self, config: pytest.Config) -> None:
+    def load_qt(self, config: pytest.Config) -> None:
         """Load pytest-qt (put aside at the start) and watch Qt; the second call does nothing."""
         if self.qt is not None:
             return
@@ -53,7 +53,7 @@ class Watch:
         """A test starts; `with_qt` if it draws windows."""
         self.threads.accept_present()
         self._hooks = (sys.excepthook, threading.excepthook)
-        logging.getLogger().addHandler(log_ear)
+        logging.getLogger().addHandler(log_messages)
         self._collecting = gc.isenabled()
         if self.qt is None:
             return
@@ -71,14 +71,14 @@ class Watch:
 
     def said(self) -> list[str]:
         """What was said and not expected, so far."""
-        return log_ear.ear.complaints() + qt_ear.complaints()
+        return log_messages.ear.complaints() + qt_messages.complaints()
 
     def end(self) -> list[str]:
         """A test and its fixtures have ended: what is left?"""
         told = self.qt.complaints() if self.qt is not None else []
         told += self.threads.complaints() + self.said()
         sys.excepthook, threading.excepthook = self._hooks
-        logging.getLogger().removeHandler(log_ear)
+        logging.getLogger().removeHandler(log_messages)
         if self._collecting:
             gc.enable()
         self.home.empty()
@@ -117,8 +117,8 @@ def pytest_configure(config: pytest.Config) -> None:
     """Property tests follow the house's profile."""
     if _WATCH not in config.stash:  # a worker process of pytest-xdist has no command line
         pytest_cmdline_main(config)
-    use_house_profile_for_hypothesis()
-    start_processes_from_one()
+    use_hypothesis_profile()
+    use_fork_server()
 
 
 def pytest_unconfigure(config: pytest.Config) -> None:
@@ -129,11 +129,11 @@ def pytest_unconfigure(config: pytest.Config) -> None:
 def pytest_pycollect_makeitem(collector: pytest.Module | pytest.Class, obj: object) -> None:
     """The first test that needs Qt brings it in."""
     watch = collector.config.stash[_WATCH]
-    if watch.qt is None and (_in_room_with_qt(collector) or _asks_for_qt(obj)):
-        watch.bring_qt_in(collector.config)
+    if watch.qt is None and (_in_module_with_qt(collector) or _asks_for_qt(obj)):
+        watch.load_qt(collector.config)
 
 
-def _in_room_with_qt(node: pytest.Collector | pytest.Item) -> bool:
+def _in_module_with_qt(node: pytest.Collector | pytest.Item) -> bool:
     root = node.config.rootpath
     rooms = node.path.relative_to(root) if node.path.is_relative_to(root) else node.path
     return not _ROOMS_WITH_QT.isdisjoint(rooms.parts)
@@ -158,7 +158,7 @@ def pytest_fixture_setup(
 @pytest.hookimpl(wrapper=True, tryfirst=True)
 def pytest_runtest_setup(item: pytest.Item) -> Generator[None, Any, Any]:
     """Start watching before the first fixture."""
-    with_qt = _in_room_with_qt(item) or not _FIXTURES_WITH_QT.isdisjoint(getattr(item, "fixturenames", ()))
+    with_qt = _in_module_with_qt(item) or not _FIXTURES_WITH_QT.isdisjoint(getattr(item, "fixturenames", ()))
     item.config.stash[_WATCH].begin(with_qt=with_qt)
     return (yield)
 

@@ -22,7 +22,7 @@ from PySide6.QtCore import (
 )
 from PySide6.QtWidgets import QApplication, QToolTip, QWidget
 
-from strictness.expectations import IGNORED_QT_MESSAGES, qt_ear
+from strictness.expectations import IGNORED_QT_MESSAGES, qt_messages
 from strictness.holders import held_by
 from strictness.origins import origin
 from strictness.threads import GRACE_SECONDS
@@ -43,7 +43,7 @@ class QtWatch:
         self._originals = [(QTimer, "start"), (QThread, "start")]
         self._undo = [self._patch(cls, name) for cls, name in self._originals]
         self._undo.append(self._patch_single_shot())
-        qInstallMessageHandler(hear_qt)
+        qInstallMessageHandler(record_qt_message)
 
     def begin(self) -> None:
         """Note which windows are there already."""
@@ -152,11 +152,11 @@ class QtWatch:
         return told
 
 
-def hear_qt(kind: QtMsgType, _context: object, message: str | None) -> None:
+def record_qt_message(kind: QtMsgType, _context: object, message: str | None) -> None:
     """Qt's message handler: warnings and worse count against the running test."""
     text = message or ""
     if kind in _LOUD and not IGNORED_QT_MESSAGES.match(text):
-        qt_ear.hear(text, f"{_LOUD[kind]}: {text} (around {origin()})")
+        qt_messages.hear(text, f"{_LOUD[kind]}: {text} (around {origin()})")
 
 
 def _flush() -> None:

@@ -33,7 +33,7 @@ from hvgui.requests.nodes.membership import EvictNode
 from hvgui.requests.vms.lifecycle import SaveVm
 from hvgui.requests.vms.memory_and_processors import SetLoad
 from hvgui.requests.vms.settings import SetNotes
-from powershell_judge import judge
+from powershell_checker import check_powershell
 
 NAME = "Anna\u2019s [1]"
 """Of the VM that moves."""
@@ -139,7 +139,7 @@ def script(found: Runbook, tmp_path: Path) -> Iterator[Path]:
 
 def test_script_parameters_bind(script: Path) -> None:
     text = script.read_text("utf-8-sig")
-    judge(text, "2019")
+    check_powershell(text, "2019")
     assert "Anna\u2019\u2019s [1]" in text
     assert "'*-Cluster*:CimSession' = $Cluster" in text, "or sets and rules of this computer's cluster would change"
 

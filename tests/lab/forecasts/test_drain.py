@@ -6,7 +6,7 @@ import pytest
 from msgspec.structs import replace
 
 from engine_world import NODE1, Lab, guest
-from failover_labs import failing
+from failover_labs import failover_lab
 from hvgui.cluster.records.tasks import TaskState
 from hvgui.engine.saving import saved_world
 from hvgui.lab.forecasts.forecast import forecast, forecast_of, reduced_state
@@ -20,7 +20,7 @@ def _drained(lab: Lab) -> float:
     """Drains the first node; gives the seconds that took."""
     before = lab.world.now_ns
     lab.ask(DrainNode(NODE1))
-    return (lab.until_told("drain-completed").time_ns - before) / 1e9
+    return (lab.until_event("drain-completed").time_ns - before) / 1e9
 
 
 def _middle(found: Forecast) -> float:
@@ -29,7 +29,7 @@ def _middle(found: Forecast) -> float:
 
 
 def test_drain_matches_its_forecast_duration_and_targets() -> None:
-    lab = failing(*(guest(number, gigabytes=2) for number in range(4)))
+    lab = failover_lab(*(guest(number, gigabytes=2) for number in range(4)))
     found = forecast_of(reduced_state(lab.world, DrainNode(NODE1)), DrainNode(NODE1))
     assert found.result == "succeeded"
     assert found.message.endswith("4 virtual machines will move.")
@@ -40,7 +40,7 @@ def test_drain_matches_its_forecast_duration_and_targets() -> None:
 
 
 def test_forecast_names_vms_that_cannot_leave_and_changes_nothing() -> None:
-    lab = failing(guest(0), replace(guest(1), possible_owners=(NODE1,)))
+    lab = failover_lab(guest(0), replace(guest(1), possible_owners=(NODE1,)))
     before = saved_world.snapshot(lab.world)
     found = forecast(lab.world, DrainNode(NODE1))
     assert saved_world.snapshot(lab.world) == before
@@ -50,17 +50,17 @@ def test_forecast_names_vms_that_cannot_leave_and_changes_nothing() -> None:
 
 
 def test_empty_drain_takes_effect_immediately() -> None:
-    found = forecast(failing().world, DrainNode(replace(guest()).owner))
+    found = forecast(failover_lab().world, DrainNode(replace(guest()).owner))
     assert found.result == "succeeded"
-    lab = failing()
+    lab = failover_lab()
     lab.ask(DrainNode(NODE1))
-    lab.until_told("drain-completed")
+    lab.until_event("drain-completed")
     again = forecast(lab.world, DrainNode(NODE1))
     assert again.message == "Will take effect immediately, because no virtual machines have to be moved."
 
 
 def test_stopping_a_service_quick_migrates_and_refusal_is_reported() -> None:
-    lab = failing(guest(0))
+    lab = failover_lab(guest(0))
     found = forecast(lab.world, StopClusterService(NODE1))
     assert found.message.endswith("will move. The cluster will have 2 of 3 votes, and will stop if one more is lost.")
     lab.ask(CrashNode(NODE1))
@@ -71,7 +71,7 @@ def test_stopping_a_service_quick_migrates_and_refusal_is_reported() -> None:
 
 def test_drain_beyond_the_forecast_horizon_reports_its_progress() -> None:
     ticks = iter(range(1_000_000))
-    lab = failing(*(guest(number, gigabytes=2) for number in range(4)))
+    lab = failover_lab(*(guest(number, gigabytes=2) for number in range(4)))
     found = forecast(lab.world, DrainNode(NODE1), clock=lambda: float(next(ticks)))
     assert found.result == "unfinished"
     assert found.message.startswith("Will take longer than")

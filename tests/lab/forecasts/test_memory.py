@@ -11,11 +11,11 @@ from hvgui.lab.forecasts.forecast import forecast_of, reduced_state
 from hvgui.lab.forecasts.vms import memory_forecast_text
 from hvgui.requests.vms.lifecycle import PauseVm
 from hvgui.requests.vms.memory_and_processors import SetLoad, SetMemory
-from memory_labs import assigned_mib, breathing, memory_lab
+from memory_labs import assigned_mib, dynamic_guest, memory_lab
 
 
 def test_memory_forecast_shows_who_gains_and_loses_and_comes_true() -> None:
-    lab = memory_lab(breathing(0, 3000, weight=9000), breathing(1, 3000, weight=1000), gigabytes=5)
+    lab = memory_lab(dynamic_guest(0, 3000, weight=9000), dynamic_guest(1, 3000, weight=1000), gigabytes=5)
     lab.run(60)
     settings = lab.world.cluster.vms[VmId(1)].memory.settings
     request = SetMemory(VmId(1), replace(settings, weight=9500))
@@ -33,7 +33,7 @@ def test_memory_forecast_shows_who_gains_and_loses_and_comes_true() -> None:
 
 
 def test_memory_forecast_includes_demand() -> None:
-    lab = memory_lab(breathing(0, 1000))
+    lab = memory_lab(dynamic_guest(0, 1000))
     lab.run(30)
     load = lab.world.cluster.vms[VmId(0)].load
     request = SetLoad(VmId(0), replace(load, memory=replace(load.memory, level=2.0)))
@@ -44,6 +44,6 @@ def test_memory_forecast_includes_demand() -> None:
 
 
 def test_other_requests_have_no_memory_forecast() -> None:
-    lab = memory_lab(breathing(0, 1000))
+    lab = memory_lab(dynamic_guest(0, 1000))
     request = PauseVm(VmId(0))
     assert forecast_of(reduced_state(lab.world, request), request).memory is None

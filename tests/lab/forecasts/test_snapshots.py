@@ -10,13 +10,13 @@ from hvgui.engine.saving import saved_world
 from hvgui.lab.forecasts.forecast import forecast, forecast_of, reduced_state
 from hvgui.requests.vms.lifecycle import SaveVm
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RenameSnapshot, RevertVm, TakeSnapshot
-from snapshot_labs import R2, TODAY, VM, machine, snapshot_lab, squeezed, taken
+from snapshot_labs import R2, TODAY, VM, limit_free_space, machine, snapshot_lab, take_snapshot
 from storage_labs import busy_guest
 
 
 def test_forecast_for_a_snapshot_of_a_running_vm() -> None:
     lab = snapshot_lab(state=VmState.RUNNING)
-    squeezed(lab, 10 * GIB)
+    limit_free_space(lab, 10 * GIB)
     found = forecast_of(reduced_state(lab.world, TakeSnapshot(VM)), TakeSnapshot(VM))
     assert found.snapshots is not None
     assert (found.snapshots.written_bytes, found.snapshots.free_bytes) == (2 * GIB, 8 * GIB)
@@ -27,7 +27,7 @@ def test_forecast_for_a_snapshot_of_a_running_vm() -> None:
 
 def test_reverting_frees_later_changes() -> None:
     lab = snapshot_lab(busy_guest(growth=20e6), state=VmState.RUNNING)
-    one = taken(lab)
+    one = take_snapshot(lab)
     lab.run(300)
     grown = machine(lab).disks[0].file_bytes
     for request in (ApplySnapshot(VM, one), RevertVm(VM)):
@@ -43,7 +43,7 @@ def test_reverting_frees_later_changes() -> None:
 @pytest.mark.parametrize("profile", [R2, TODAY])
 def test_deleting_says_when_files_are_merged_and_how_long_that_takes(profile: object) -> None:
     lab = snapshot_lab(busy_guest(growth=20e6, iops=200.0), profile, VmState.RUNNING)  # type: ignore[arg-type]
-    one = taken(lab)
+    one = take_snapshot(lab)
     lab.run(300)
     upper = machine(lab).disks[0]
     before = saved_world.snapshot(lab.world)
@@ -62,7 +62,7 @@ def test_deleting_says_when_files_are_merged_and_how_long_that_takes(profile: ob
 
 def test_forecast_for_a_saved_vm_and_without_space() -> None:
     lab = snapshot_lab(busy_guest(growth=20e6), state=VmState.RUNNING)
-    one = taken(lab)
+    one = take_snapshot(lab)
     lab.run(300)
     lab.ask(SaveVm(VM))
     lab.until_quiet()
@@ -70,7 +70,7 @@ def test_forecast_for_a_saved_vm_and_without_space() -> None:
     assert seen is not None
     assert seen.merge_seconds is not None
     # Its own memory (2 GB) is freed by deleting it: the merge needs more than that.
-    squeezed(lab, 0)
+    limit_free_space(lab, 0)
     seen = forecast(lab.world, DeleteSnapshot(VM, one)).snapshots
     assert seen is not None
     assert seen.merge_seconds is None
@@ -78,6 +78,6 @@ def test_forecast_for_a_saved_vm_and_without_space() -> None:
 
 def test_other_requests_have_no_snapshot_forecast() -> None:
     lab = snapshot_lab()
-    one = taken(lab)
+    one = take_snapshot(lab)
     assert forecast(lab.world, RenameSnapshot(VM, one, "x")).snapshots is None
     assert forecast(lab.world, ApplySnapshot(VM, 77)).snapshots is None

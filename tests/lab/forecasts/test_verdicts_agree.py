@@ -10,7 +10,6 @@ from pathlib import Path
 import pytest
 from msgspec.structs import replace
 
-from drawn_clusters import drawn_cluster
 from hvgui import Lab
 from hvgui.cli import main
 from hvgui.cluster.cluster import Cluster
@@ -53,6 +52,7 @@ from hvgui.requests.checks.n_minus_1 import SpareCapacity
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import QuickMigrate
 from hvgui.requests.nodes.pause_and_drain import DrainNode
+from random_clusters import random_cluster
 from small_cluster import small_record, small_vm
 
 MEDIUM, SMALL = "todays-business", "small-business"
@@ -246,7 +246,7 @@ def _with_obstacles(seed: int) -> ClusterRecord:
 
 def test_answers_without_simulation_match_what_if() -> None:
     answers = []
-    for record in (*map(_with_obstacles, range(24)), *map(drawn_cluster, range(3)), sample(MEDIUM)):
+    for record in (*map(_with_obstacles, range(24)), *map(random_cluster, range(3)), sample(MEDIUM)):
         world = new_world(record, 1)
         spare = SpareCapacity(world.cluster)
         for case in (*crashes_of(up_nodes(world.cluster), 1), *fault_domain_cases(world.cluster)):
@@ -263,7 +263,7 @@ def _not_sustained(cluster: Cluster) -> set[NodeId]:
 
 def test_stars_tell_of_n_minus_1_what_the_assessment_tells_afterwards() -> None:
     costs = []
-    for record in (*map(_with_obstacles, range(24)), *map(drawn_cluster, range(12))):
+    for record in (*map(_with_obstacles, range(24)), *map(random_cluster, range(12))):
         cluster = Cluster(record)
         before = _not_sustained(cluster)
         for vm in [one for one in cluster.vms.values() if one.is_running][:8]:

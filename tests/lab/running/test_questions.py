@@ -19,7 +19,7 @@ from hvgui.engine.state.world import World
 from hvgui.lab.forecasts.forecast_pool import ForecastPool
 from hvgui.lab.messages.errors import LabError
 from hvgui.lab.running.questions import LongQuestions
-from slow_questions import dying, endless, nodes_of, wrong
+from slow_questions import crashing, endless, nodes_of, raising
 
 PATIENCE_SECONDS = 30.0
 
@@ -86,7 +86,7 @@ def test_canceling_a_running_question_frees_its_process(
 def test_thread_takes_over_when_the_process_dies(
     record: ClusterRecord, questions: LongQuestions[int], pool: ForecastPool, tmp_path: Path
 ) -> None:
-    answer = questions.ask(forked(record), partial(dying, marks=tmp_path))
+    answer = questions.ask(forked(record), partial(crashing, marks=tmp_path))
     assert answer.result(PATIENCE_SECONDS) == 2
     assert not pool.are_in_processes
     ended = questions.ask(forked(record), endless)
@@ -106,7 +106,7 @@ def test_thread_answers_when_processes_are_unavailable(
 
 
 def test_failure_is_delivered_to_the_caller(record: ClusterRecord, questions: LongQuestions[int]) -> None:
-    assert isinstance(questions.ask(forked(record), wrong).exception(PATIENCE_SECONDS), ZeroDivisionError)
+    assert isinstance(questions.ask(forked(record), raising).exception(PATIENCE_SECONDS), ZeroDivisionError)
     without_world: Future[World] = Future()
     without_world.set_exception(KeyError(NodeId(3)))
     assert isinstance(questions.ask(without_world, nodes_of).exception(0), KeyError)

@@ -5,7 +5,6 @@ from __future__ import annotations
 import pytest
 from hypothesis import given, settings
 
-from drawn_clusters import SEEDS, drawn_cluster
 from first_lab import first_lab
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.values.ids import NodeId
@@ -15,6 +14,7 @@ from hvgui.exchange.building.samples import sample
 from hvgui.lab.forecasts.balancing import plan_balance
 from hvgui.lab.what_if.analysis import crashes_of, run_study, up_nodes
 from hvgui.lab.what_if.trial import run_trial
+from random_clusters import SEEDS, random_cluster
 
 
 def verdicts(record: ClusterRecord) -> tuple[dict[NodeId, bool], dict[NodeId, bool]]:
@@ -28,7 +28,7 @@ def verdicts(record: ClusterRecord) -> tuple[dict[NodeId, bool], dict[NodeId, bo
 @settings(max_examples=20, deadline=None)
 @given(SEEDS)
 def test_exactly_the_covered_failures_are_survived(seed: int) -> None:
-    said, happened = verdicts(drawn_cluster(seed))
+    said, happened = verdicts(random_cluster(seed))
     assert said == happened
 
 

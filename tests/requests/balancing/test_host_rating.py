@@ -7,7 +7,6 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 from msgspec.structs import replace
 
-from drawn_clusters import SEEDS, drawn_cluster
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import LoadWatch, Policy
 from hvgui.cluster.records.nodes import NodeState
@@ -30,6 +29,7 @@ from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import start_request
 from hvgui.requests.vms.import_and_clone import CloneVm, cloned
 from hvgui.requests.vms.lifecycle import StartVm
+from random_clusters import SEEDS, random_cluster
 from small_cluster import small_record, small_vm
 
 NODES = tuple(NodeId(number) for number in range(3))
@@ -106,7 +106,7 @@ def test_node_with_a_vm_of_the_same_class_is_second_choice() -> None:
 @settings(max_examples=60, deadline=None)
 @given(SEEDS)
 def test_ratings_are_in_half_stars_and_zero_when_refused(seed: int) -> None:
-    record = drawn_cluster(seed)
+    record = random_cluster(seed)
     cluster = Cluster(record)
     vm = record.vms[0]
     for policy in Policy:
@@ -135,7 +135,7 @@ def test_down_node_is_not_suitable(purpose: Purpose) -> None:
 @settings(max_examples=60, deadline=None)
 @given(SEEDS)
 def test_refused_node_gets_no_stars_and_shows_the_refusal(seed: int) -> None:
-    record = drawn_cluster(seed)
+    record = random_cluster(seed)
     resting = replace(record.vms[0], state=VmState.OFF, assigned_bytes=0)
     cluster = Cluster(replace(record, vms=(resting, *record.vms[1:])))
     found = [(one, start_request(resting, one.node)) for one in rate_places(cluster, resting, Purpose.START)]
@@ -176,7 +176,7 @@ def test_more_free_memory_is_never_worse_to_spread_and_never_better_to_pack(
 @settings(max_examples=80, deadline=None)
 @given(SEEDS, st.sampled_from(list(Policy)))
 def test_stars_follow_the_scarcest_resource_and_deductions_are_explained(seed: int, policy: Policy) -> None:
-    cluster = Cluster(drawn_cluster(seed))
+    cluster = Cluster(random_cluster(seed))
     vm = next(iter(cluster.vms.values()))
     for target in rate_targets(cluster, vm.id, LiveMigrate, dict.fromkeys(cluster.nodes, 0.3), policy):
         if not target.is_suitable:
@@ -214,7 +214,7 @@ def test_network_and_disk_decide_where_they_are_scarce() -> None:
 @settings(max_examples=60, deadline=None)
 @given(SEEDS)
 def test_node_that_would_refuse_a_clone_gets_no_stars_and_shows_why(seed: int) -> None:
-    record = drawn_cluster(seed)
+    record = random_cluster(seed)
     resting = replace(record.vms[0], state=VmState.OFF, assigned_bytes=0)
     cluster = Cluster(replace(record, vms=(resting, *record.vms[1:])))
     wish = CloneVm(resting.id, "COPY", "00000000-0000-0000-0000-00000000000c", generalised=True)

@@ -9,14 +9,14 @@ from hvgui.cluster.records.vm_settings import CurveKind, LoadCurve
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import GIB, MIB
 from hvgui.requests.checks.start_checks import overcommitment, room_for, sizes_of
-from memory_labs import breathing, memory_record
+from memory_labs import dynamic_guest, memory_record
 from small_cluster import small_vm
 
 NODE = NodeId(1)
 
 
 def test_dynamic_memory_fits_more_vms_that_are_not_always_busy() -> None:
-    vm = breathing(demand_mib=1000)
+    vm = dynamic_guest(demand_mib=1000)
     curve = LoadCurve(CurveKind.DAILY, level=1000 / 1024, swing=2000 / 1024)
     vm = replace(vm, vcpus=1, load=replace(vm.load, memory=curve))
     assert sizes_of(vm) == (3600 * MIB, 1200 * MIB)
@@ -25,7 +25,7 @@ def test_dynamic_memory_fits_more_vms_that_are_not_always_busy() -> None:
 
 
 def test_virtual_processors_can_be_the_limit() -> None:
-    vm = replace(breathing(demand_mib=100), vcpus=4)
+    vm = replace(dynamic_guest(demand_mib=100), vcpus=4)
     record = memory_record([vm])
     limits = replace(record.profile.limits, vcpus_per_node=40)
     cluster = Cluster(replace(record, profile=replace(record.profile, limits=limits)))
@@ -38,6 +38,6 @@ def test_vm_with_fixed_memory_counts_in_full() -> None:
 
 
 def test_overcommitment_is_based_on_maximum_memory() -> None:
-    cluster = Cluster(memory_record([breathing(0), breathing(1)], gigabytes=8))
+    cluster = Cluster(memory_record([dynamic_guest(0), dynamic_guest(1)], gigabytes=8))
     assert overcommitment(cluster, NodeId(0)) == 2.0
     assert overcommitment(cluster, NODE) == 0.0

@@ -7,7 +7,7 @@ from random import Random
 import pytest
 from msgspec.structs import replace
 
-from chaos_labs import drawn
+from chaos_labs import chaos_record
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -63,7 +63,7 @@ def test_a_server_joins_the_cluster_of_its_domain_only(domain: str, code: str) -
 def test_batch_placement_matches_single_placement() -> None:
     """With rooms that are shared and told of what has been placed, each VM goes where it would go by itself."""
     for seed in range(40):
-        cluster, random = Cluster(drawn(seed)), Random(seed)
+        cluster, random = Cluster(chaos_record(seed)), Random(seed)
         lost = [vm for vm in cluster.vms.values() if random.random() < 0.6]
         for vm in lost:
             cluster.put(replace(vm, state=VmState.CRITICAL, assigned_bytes=0))

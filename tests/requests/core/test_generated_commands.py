@@ -39,7 +39,7 @@ from hvgui.requests.vms.import_and_clone import CloneVm
 from hvgui.requests.vms.memory_and_processors import SetMemory
 from hvgui.requests.vms.settings import SetDvdDrive
 from hvgui.requests.vms.snapshots import ApplySnapshot, TakeSnapshot
-from powershell_judge import code, judge, literals
+from powershell_checker import check_powershell, code, literals
 from small_cluster import MIGRATION, small_record
 
 NAMES = {
@@ -128,7 +128,7 @@ def texts_of(name: str) -> frozenset[tuple[str, str]]:
 def test_every_request_binds_on_every_platform_with_any_names(name: str, part: str) -> None:
     texts = texts_of(name)
     for text, profile in texts:
-        judge(text, profile)
+        check_powershell(text, profile)
     for text in {text for text, _ in texts}:
         assert text.strip()
         assert part not in code(text), text
@@ -147,7 +147,7 @@ def test_a_runbook_of_every_request_binds(profile: str) -> None:
     has, old = cluster.profile.features.drain, not cluster.profile.features.balancing
     runbook = Runbook(name, name, profile, has, has and old, name, "2026-12-24", "", steps, (name,), (), ())
     text = runbook_script(runbook)
-    judge(text, profile)
+    check_powershell(text, profile)
     assert part not in code(text)
     assert all(name in one for one in literals(text) if part in one and "?" not in one)
 

@@ -26,7 +26,7 @@ from hvgui.requests.nodes.maintenance import UpdateFunctionalLevel, UpgradeNodes
 from hvgui.requests.nodes.random_failures import StartChaos
 from hvgui.requests.vms.gpus import SetGpus
 from small_cluster import small_record, small_vm
-from wording import MAX_LETTERS, NODES, badly_told, largest
+from wording import MAX_LETTERS, NODES, largest, message_problems
 
 
 def test_night_of_faults_gives_well_formed_messages() -> None:
@@ -34,7 +34,7 @@ def test_night_of_faults_gives_well_formed_messages() -> None:
     run.apply(world, StartChaos(120.0, chaos_seed=2, mended_after_seconds=60.0), told)
     run.advance_to(world, 900 * 10**9, told)
     assert len({event.code for event in told.events}) > 12
-    assert badly_told(told.events, world.cluster) == []
+    assert message_problems(told.events, world.cluster) == []
 
 
 def test_partition_event_names_every_node() -> None:

@@ -36,7 +36,7 @@ from hvgui.requests.vms.lifecycle import (
 )
 from hvgui.requests.vms.memory_and_processors import SetLoad
 from small_cluster import MIGRATION, small_record, small_vm
-from wording import MAX_LETTERS, WIDE, badly_said, badly_told, largest
+from wording import MAX_LETTERS, WIDE, largest, message_problems, title_problems
 
 VM, NODE = VmId(0), NodeId(0)
 
@@ -143,8 +143,8 @@ def test_every_request_has_a_title_even_for_missing_objects(record: ClusterRecor
 def test_messages_are_short_well_formed_sentences(asked: Request) -> None:
     """In a cluster of 64 nodes: the title, what stands in the way, and what comes of it."""
     world, told = new_world(largest(), seed=1), Recorder()
-    assert badly_said(asked.title(world.cluster)) == ""
+    assert title_problems(asked.title(world.cluster)) == ""
     assert [one.message for one in asked.check(world.cluster) if len(one.message) > 2 * MAX_LETTERS] == []
     apply(world, asked, told)
     advance_to(world, 30 * 10**9, told)
-    assert badly_told(told.events, world.cluster) == []
+    assert message_problems(told.events, world.cluster) == []

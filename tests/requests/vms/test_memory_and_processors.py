@@ -17,7 +17,7 @@ from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.servers import ReplaceProcessors
 from hvgui.requests.vms.lifecycle import StartVm
 from hvgui.requests.vms.memory_and_processors import SetMemory, SetProcessors
-from memory_labs import breathing, memory_record
+from memory_labs import dynamic_guest, memory_record
 from small_cluster import small_record, small_vm
 
 VM = VmId(0)
@@ -26,7 +26,7 @@ VM = VmId(0)
 def cluster_of(profile: str, state: VmState = VmState.RUNNING) -> Cluster:
     """One VM with dynamic memory on a platform."""
     minimum = 512 if PROFILES[profile].features.minimum_memory else 1024
-    vm = breathing(minimum_mib=minimum, state=state)
+    vm = dynamic_guest(minimum_mib=minimum, state=state)
     return Cluster(replace(memory_record([vm]), profile=PROFILES[profile]))
 
 

@@ -8,13 +8,13 @@ from pathlib import Path
 import pytest
 from pytestqt.qtbot import QtBot
 
-from by_hand import choose, give, press
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.gui.features.analysis import report_dialog
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.widgets.dialogs import PageDialog
 from small_cluster import small_record
+from user_actions import press, run_command, select_object
 
 _LONG_MS = 30_000
 
@@ -25,8 +25,8 @@ def test_the_report_opens_in_the_browser_with_its_forecast(
     viewed: list[Path] = []
     monkeypatch.setattr(report_dialog, "view_report", lambda path: viewed.append(path) or "")
     app = furnished(small_record())
-    choose(app, Ref(Kind.CLUSTER))
-    give(app, "cluster.status-report")
+    select_object(app, Ref(Kind.CLUSTER))
+    run_command(app, "cluster.status-report")
     (dialog,) = (one for one in app.window.findChildren(PageDialog) if one.isVisible())
     press(qtbot, dialog)
     qtbot.waitUntil(lambda: bool(viewed), timeout=_LONG_MS)

@@ -7,7 +7,6 @@ from pathlib import Path
 
 from pytestqt.qtbot import QtBot
 
-from by_hand import give, press
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.releases.profiles import PROFILES
 from hvgui.cluster.values.ids import VmId
@@ -16,6 +15,7 @@ from hvgui.gui.shell.application import Application
 from hvgui.gui.widgets.dialogs import PageDialog
 from hvgui.requests.vms.settings import SetNotes
 from small_cluster import small_record
+from user_actions import press, run_command
 
 _LONG_MS = 30_000
 
@@ -28,7 +28,7 @@ def test_completed_steps_are_saved_as_a_runbook(
     assert bridge is not None
     bridge.submit_all((SetNotes(VmId(0), "Ask first."), SetNotes(VmId(0), "Ask the accountants first.")))
     qtbot.waitUntil(lambda: bridge.cluster.vms[VmId(0)].notes.endswith("accountants first."), timeout=_LONG_MS)
-    give(app, "file.save-runbook")
+    run_command(app, "file.save-runbook")
     (dialog,) = (one for one in app.window.findChildren(PageDialog) if one.isVisible())
     page = dialog.page
     assert isinstance(page, RunbookPage)

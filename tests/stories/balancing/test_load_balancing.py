@@ -10,7 +10,6 @@ from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QDialog, QLabel, QWidget
 from pytestqt.qtbot import QtBot
 
-from by_hand import choose, cluster_of, give, in_sight, main_button, page_in_sight, press, words
 from hvgui.cluster.records.balancing import LoadWatch, TipState, WatchedResource, WatchMode
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.values.ids import NodeId
@@ -25,6 +24,16 @@ from hvgui.gui.widgets.forms.request_page import RequestPage
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from hvgui.requests.balancing.load_balancing import SetLoadWatch
 from small_cluster import small_record, small_vm
+from user_actions import (
+    cluster_of,
+    label_text,
+    main_button,
+    press,
+    run_command,
+    select_object,
+    visible_page,
+    visible_widget,
+)
 
 _LONG_MS = 40_000
 WATCH = LoadWatch(WatchMode.MANUAL, window_seconds=60, aggressiveness=5)
@@ -51,9 +60,9 @@ def _pause(qtbot: QtBot, app: Application) -> None:
 
 def _overload(qtbot: QtBot, app: Application, percent: int = 95) -> None:
     """The guests of the first node want so much of its processors, by the command on the node."""
-    choose(app, node_ref(0))
-    give(app, "node.overload")
-    page = page_in_sight(app, "overload")
+    select_object(app, node_ref(0))
+    run_command(app, "node.overload")
+    page = visible_page(app, "overload")
     page["wanted"].value = percent
     press(qtbot, page)
     level = percent / 100 * 16 / 32
@@ -62,9 +71,9 @@ def _overload(qtbot: QtBot, app: Application, percent: int = 95) -> None:
 
 
 def _tips_tab(app: Application) -> TipsTab:
-    choose(app, Ref(Kind.CLUSTER))
-    give(app, "cluster.tips")
-    return in_sight(app, TipsTab)
+    select_object(app, Ref(Kind.CLUSTER))
+    run_command(app, "cluster.tips")
+    return visible_widget(app, TipsTab)
 
 
 def _card(qtbot: QtBot, app: Application, speed: float = AS_FAST_AS_POSSIBLE) -> TipCard:
@@ -116,7 +125,7 @@ def test_overloaded_node_raises_a_tip_that_is_shown_and_implemented(qtbot: QtBot
     shown["show-vm"].trigger()
     assert panes.details.ref == vm_ref(tip.vm)
     qtbot.mouseClick(panes.badge, Qt.MouseButton.LeftButton)
-    assert in_sight(app, TipsTab) is tab
+    assert visible_widget(app, TipsTab) is tab
     press(qtbot, card, "implement")
     qtbot.waitUntil(lambda: card.state.text().startswith("In progress"), timeout=_LONG_MS)
     assert not card.implement.isEnabled()
@@ -141,7 +150,7 @@ def test_dismissed_tip_stays_on_its_card_and_needs_no_action(qtbot: QtBot, furni
     panes = app.window.panes
     assert panes is not None
     qtbot.waitUntil(panes.badge.isHidden, timeout=_LONG_MS)
-    choose(app, node_ref(0))
+    select_object(app, node_ref(0))
     assert "NODE1 has no open recommendation" in app.window.registry.actions["node.implement-tip"].toolTip()
     _overload(qtbot, app, percent=40)
     _play(app)
@@ -150,7 +159,7 @@ def test_dismissed_tip_stays_on_its_card_and_needs_no_action(qtbot: QtBot, furni
 
 def test_tip_is_implemented_from_the_node_menu(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record(WATCH))
-    choose(app, node_ref(0))
+    select_object(app, node_ref(0))
     assert "has no open recommendation" in app.window.registry.actions["node.implement-tip"].toolTip()
     _overload(qtbot, app)
     _card(qtbot, app)
@@ -159,8 +168,8 @@ def test_tip_is_implemented_from_the_node_menu(qtbot: QtBot, furnished: Furnish)
     panes.show_tab(node_ref(0), "summary")
     texts = [one.text() for one in panes.details.tabs.currentWidget().findChildren(QLabel)]
     assert "Live migrate" in next(texts[place + 1] for place, one in enumerate(texts) if one == "Recommended migration")
-    choose(app, node_ref(0))
-    give(app, "node.implement-tip")
+    select_object(app, node_ref(0))
+    run_command(app, "node.implement-tip")
     qtbot.waitUntil(lambda: any(task.kind.is_migration for task in cluster_of(app).tasks.values()), timeout=_LONG_MS)
 
 
@@ -182,9 +191,9 @@ def test_automatic_mode_respects_quiet_hours(qtbot: QtBot, furnished: Furnish) -
 
 
 def _settings(app: Application) -> RequestPage:
-    choose(app, Ref(Kind.CLUSTER))
-    give(app, "cluster.load-watch")
-    return page_in_sight(app, "load watch")
+    select_object(app, Ref(Kind.CLUSTER))
+    run_command(app, "cluster.load-watch")
+    return visible_page(app, "load watch")
 
 
 def test_settings_explain_themselves_and_preview_their_effect(qtbot: QtBot, furnished: Furnish) -> None:
@@ -192,16 +201,16 @@ def test_settings_explain_themselves_and_preview_their_effect(qtbot: QtBot, furn
     cluster = cluster_of(app)
     _overload(qtbot, app)
     page = _settings(app)
-    assert "when the average load has exceeded its limit for 1 min." in words(page, "patience")
+    assert "when the average load has exceeded its limit for 1 min." in label_text(page, "patience")
     page["aggressiveness"].value = 1
-    assert "for 5 min. A VM is only moved to a node that stays 25 % below every limit" in words(page, "patience")
-    assert words(page, "patience").startswith("1 (very conservative)")
+    assert "for 5 min. A VM is only moved to a node that stays 25 % below every limit" in label_text(page, "patience")
+    assert label_text(page, "patience").startswith("1 (very conservative)")
     _play(app)
     said = "These limits are exceeded at the moment by NODE1 (processors: 95 %)."
-    qtbot.waitUntil(lambda: words(page, "preview") == said, timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: label_text(page, "preview") == said, timeout=_LONG_MS)
     _pause(qtbot, app)
     page["limit processors"].value = 0.97
-    assert words(page, "preview").endswith("Highest load: NODE1 (processors: 95 %), limit 97 %.")
+    assert label_text(page, "preview").endswith("Highest load: NODE1 (processors: 95 %), limit 97 %.")
     assert not page["quiet hours"].isEnabled()
     assert page["quiet hours"].toolTip() == "Requires automatic mode."
     page["mode"].value, page["quiet hours"].value = WatchMode.AUTOMATIC, True
@@ -209,7 +218,7 @@ def test_settings_explain_themselves_and_preview_their_effect(qtbot: QtBot, furn
     page["quiet from"].value = 23.5
     page["limit disk"].value = 0.05
     assert not main_button(page).isEnabled()
-    assert words(page, "problems") == "5% isn't a valid limit for disk throughput. Enter 10 % to 100 %."
+    assert label_text(page, "problems") == "5% isn't a valid limit for disk throughput. Enter 10 % to 100 %."
     page["limit disk"].value = 0.7
     assert page.commands is not None
     assert page.commands.text.startswith("# PRO tips of System Center do this")
@@ -233,23 +242,23 @@ def test_hours_with_equal_start_and_end_give_a_warning(qtbot: QtBot, furnished: 
     page = _settings(app)
     page["quiet hours"].value = True
     page["quiet until"].value = page["quiet from"].value
-    assert "no virtual machines are ever moved" in words(page, "advice")
+    assert "no virtual machines are ever moved" in label_text(page, "advice")
 
 
 def test_node_whose_guests_have_too_few_processors_cannot_be_overloaded(qtbot: QtBot, furnished: Furnish) -> None:
     record = _record()
     app = furnished(replace(record, vms=record.vms[:2]))
-    choose(app, node_ref(0))
-    give(app, "node.overload")
-    page = page_in_sight(app, "overload")
+    select_object(app, node_ref(0))
+    run_command(app, "node.overload")
+    page = visible_page(app, "overload")
     assert page["what"].value is WatchedResource.DISK, "what the watch would see"
     page["what"].value, page["wanted"].value = WatchedResource.PROCESSORS, 50
-    assert words(page, "unseen").startswith("This load doesn't exceed the limit of load balancing (85 %)")
+    assert label_text(page, "unseen").startswith("This load doesn't exceed the limit of load balancing (85 %)")
     page["wanted"].value = 90
     said = "The VMs on NODE1 have 8 virtual processors for 16 logical processors"
-    assert words(page, "problems").startswith(said)
+    assert label_text(page, "problems").startswith(said)
     press(qtbot, page, "cancel")
-    choose(app, node_ref(1))
+    select_object(app, node_ref(1))
     assert "No VMs are running on NODE2." in app.window.registry.actions["node.overload"].toolTip()
 
 

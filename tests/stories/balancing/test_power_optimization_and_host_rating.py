@@ -12,7 +12,6 @@ from PySide6.QtGui import QDragLeaveEvent, QDragMoveEvent, QHelpEvent
 from PySide6.QtWidgets import QApplication, QLabel, QWidget
 from pytestqt.qtbot import QtBot
 
-from by_hand import choose, cluster_of, give, in_sight, page_in_sight, press, words
 from engine_world import guest, lab_record
 from hvgui.cluster.records.balancing import LoadWatch, Policy, PowerSaving, WatchMode
 from hvgui.cluster.records.changes import ClusterRecord
@@ -32,6 +31,7 @@ from hvgui.gui.tables.tree_model import vms_as_mime
 from hvgui.gui.widgets.host_rating import TargetList
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from hvgui.requests.balancing.load_balancing import SetLoadWatch
+from user_actions import cluster_of, label_text, press, run_command, select_object, visible_page, visible_widget
 
 _LONG_MS = 60_000
 Furnish = Callable[[ClusterRecord], Application]
@@ -58,9 +58,9 @@ def _saving(app: Application) -> list[NodeId]:
 
 def test_power_saving_turns_a_node_off_and_the_user_turns_it_on_again(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(quiet_record())
-    choose(app, Ref(Kind.CLUSTER))
-    give(app, "cluster.load-watch")
-    page = page_in_sight(app, "load watch")
+    select_object(app, Ref(Kind.CLUSTER))
+    run_command(app, "cluster.load-watch")
+    page = visible_page(app, "load watch")
     saves = page["power saving"]
     assert not saves.isEnabled(), "requires automatic mode"
     assert saves.toolTip() == "Requires automatic mode."
@@ -68,7 +68,7 @@ def test_power_saving_turns_a_node_off_and_the_user_turns_it_on_again(qtbot: QtB
     assert saves.isEnabled()
     saves.value, page["power hours"].value = True, False
     assert not page["power from"].isEnabled()
-    assert words(page, "power meaning") == (
+    assert label_text(page, "power meaning") == (
         "Up to 1 of 5 nodes can be off at the same time, if quorum and N-1 capacity allow it."
     )
     page["node watts"].value = 250.0
@@ -91,7 +91,7 @@ def test_power_saving_turns_a_node_off_and_the_user_turns_it_on_again(qtbot: QtB
     assert rows["Turned off by power optimization"] == record.name
     assert rows["Energy saved"].startswith("about 0.")
     assert rows["Assumption"] == "an idle node uses 250 W"
-    choose(app, Ref(Kind.CLUSTER))
+    select_object(app, Ref(Kind.CLUSTER))
     tabs = panes.details.tabs
     tabs.setCurrentIndex([tabs.tabText(number) for number in range(tabs.count())].index("Properties"))
 
@@ -99,8 +99,8 @@ def test_power_saving_turns_a_node_off_and_the_user_turns_it_on_again(qtbot: QtB
         return {label.text() for label in panes.details.findChildren(QLabel)}
 
     qtbot.waitUntil(lambda: record.name in shown(), timeout=_LONG_MS)
-    choose(app, node_ref(node))
-    give(app, "node.power-on")
+    select_object(app, node_ref(node))
+    run_command(app, "node.power-on")
     qtbot.waitUntil(lambda: not _saving(app), timeout=_LONG_MS)
     _play_until(qtbot, app, lambda: cluster.nodes[node].state is NodeState.UP)
     assert cluster.power.kept_on == (node,)
@@ -110,9 +110,9 @@ def test_untouched_settings_stay_exact_and_unchecked_ones_are_off(qtbot: QtBot, 
     exact = PowerSaving(True, 22.123, 5.987, 3, 1817, 123.4)
     watch = LoadWatch(WatchMode.AUTOMATIC, placement=Policy.PACK, power=exact)
     app = furnished(quiet_record(watch))
-    choose(app, Ref(Kind.CLUSTER))
-    give(app, "cluster.load-watch")
-    page = page_in_sight(app, "load watch")
+    select_object(app, Ref(Kind.CLUSTER))
+    run_command(app, "cluster.load-watch")
+    page = visible_page(app, "load watch")
     assert page.requests() == (SetLoadWatch(watch),)
     page["placement"].value = Policy.SPREAD
     assert page.requests() == (SetLoadWatch(replace(watch, placement=Policy.SPREAD)),)
@@ -136,9 +136,9 @@ def test_the_dialog_says_why_on_hover_and_by_keyboard(
     qtbot: QtBot, furnished: Furnish, policy: Policy, best: int
 ) -> None:
     app = furnished(stars_record(policy))
-    choose(app, vm_ref(VmId(0)))
-    give(app, "vm.live-migrate-ask")
-    targets = in_sight(app, MigrateDialog).findChildren(TargetList)[0]
+    select_object(app, vm_ref(VmId(0)))
+    run_command(app, "vm.live-migrate-ask")
+    targets = visible_widget(app, MigrateDialog).findChildren(TargetList)[0]
     by_node = {row.node: row for row in targets.rows}
     assert targets.rows[0].node == best
     roomy = by_node[NodeId(2)]
@@ -170,10 +170,10 @@ def test_the_dialog_says_why_on_hover_and_by_keyboard(
 
 def test_start_on_rates_every_node_and_starts_the_vm_there(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(stars_record())
-    choose(app, vm_ref(VmId(0)))
+    select_object(app, vm_ref(VmId(0)))
     menu = ChoiceMenu(BY_ID["vm.start-on"], app.window.registry, app.window)
     assert not app.window.registry.checker.verdict(menu.command).enabled, "it runs"
-    choose(app, vm_ref(VmId(3)))
+    select_object(app, vm_ref(VmId(3)))
     menu.fill()
     said = {action.text().split()[0]: action for action in menu.actions() if action.text()}
     assert menu.actions()[0].text().startswith("NODE5    ★★★★★")

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from pytestqt.qtbot import QtBot
 
-from by_hand import cluster_of, in_sight, main_button, page_in_sight, press
 from hvgui.cluster.records.failover import AffinityKind, AffinityRule, GroupSet, StartupSetting
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.values.ids import VmId, VolumeId
@@ -14,6 +13,7 @@ from hvgui.gui.model.objects import Kind, Ref, vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.requests.migration.live_migration import LiveMigrate
+from user_actions import cluster_of, main_button, press, visible_page, visible_widget
 
 SAMPLE = "todays-business"
 _LONG_MS = 20_000
@@ -32,7 +32,7 @@ def test_rules_and_start_order_are_seen_changed_and_ignored(qtbot: QtBot, app: A
     first, second = VmId(0), VmId(1)
     app.window.context.refs = (vm_ref(first), vm_ref(second))
     entry(app, "vm.affinity", "New rule...")
-    page = page_in_sight(app, "affinity rule")
+    page = visible_page(app, "affinity rule")
     page["rule name"].value, page["rule type"].value = "Apart", AffinityKind.DIFFERENT_NODE
     page["rule volumes"].value = (VolumeId(1),)
     qtbot.waitUntil(lambda: main_button(page).isEnabled(), timeout=_LONG_MS)
@@ -46,7 +46,7 @@ def test_rules_and_start_order_are_seen_changed_and_ignored(qtbot: QtBot, app: A
     assert general["Affinity rule"] == "Apart. On different nodes: DC01, DC02 and the coordinator of Volume2"
 
     entry(app, "cluster.affinity-rules", "Apart...")
-    page = page_in_sight(app, "affinity rule")
+    page = visible_page(app, "affinity rule")
     assert not main_button(page).isEnabled()
     page["rule volumes"].value = ()
     qtbot.waitUntil(lambda: main_button(page).isEnabled(), timeout=_LONG_MS)
@@ -55,7 +55,7 @@ def test_rules_and_start_order_are_seen_changed_and_ignored(qtbot: QtBot, app: A
 
     for name, vm in (("Base", first), ("Web", second)):
         entry(app, "cluster.start-order", "New set...")
-        page = page_in_sight(app, "group set")
+        page = visible_page(app, "group set")
         page["set name"].value, page["set vms"].value = name, (vm,)
         if name == "Web":
             page["sets before"].value, page["set startup"].value = ("Base",), StartupSetting.ONLINE
@@ -68,7 +68,7 @@ def test_rules_and_start_order_are_seen_changed_and_ignored(qtbot: QtBot, app: A
     assert told["Affinity rules"][0][0] == "Apart"
     assert told["Start order"][1][1].endswith("The next sets start 1 min after all its VMs are running.")
     entry(app, "cluster.start-order", "Base...")
-    press(qtbot, page_in_sight(app, "group set"), "delete")
+    press(qtbot, visible_page(app, "group set"), "delete")
     qtbot.waitUntil(lambda: len(cluster_of(app).group_sets.sets) == 1, timeout=_LONG_MS)
 
     app.window.context.refs = (vm_ref(second),)
@@ -78,7 +78,7 @@ def test_rules_and_start_order_are_seen_changed_and_ignored(qtbot: QtBot, app: A
 
     target = cluster_of(app).vms[second].owner
     app.window.context.window.ask_migration((first,), TaskKind.LIVE_MIGRATION, target)
-    dialog = in_sight(app, MigrateDialog)
+    dialog = visible_widget(app, MigrateDialog)
     qtbot.waitUntil(lambda: bool(dialog.page.planned), timeout=_LONG_MS)
     assert not dialog.migrate_button.isEnabled()
     assert "ignore affinity rules for this move" in str(dialog.page.planned[0].problems[0])

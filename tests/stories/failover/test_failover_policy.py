@@ -11,7 +11,6 @@ from PySide6.QtCore import QAbstractItemModel, Qt
 from PySide6.QtWidgets import QLabel, QListWidget
 from pytestqt.qtbot import QtBot
 
-from by_hand import cluster_of, main_button, page_in_sight, press, words
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.quorum import HeartbeatSettings, QuorumModel, QuorumSettings
 from hvgui.cluster.records.tasks import Phase
@@ -27,8 +26,9 @@ from hvgui.gui.widgets.forms.form_page import FormPage
 from hvgui.gui.widgets.forms.lists import OwnerList
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from hvgui.requests.nodes.failures import CrashNode
-from memory_labs import breathing, memory_record
+from memory_labs import dynamic_guest, memory_record
 from small_cluster import small_record, small_vm
+from user_actions import cluster_of, label_text, main_button, press, visible_page
 
 _LONG_MS = 40_000
 Furnish = Callable[[ClusterRecord], Application]
@@ -46,7 +46,7 @@ def _open(app: Application, *vms: int) -> FormPage:
     action = app.window.registry.actions["vm.properties"]
     assert action.isEnabled(), action.toolTip()
     action.trigger()
-    return page_in_sight(app, "vm properties")
+    return visible_page(app, "vm properties")
 
 
 def test_the_page_sets_owners_and_policy_of_one_vm(qtbot: QtBot, furnished: Furnish) -> None:
@@ -100,10 +100,10 @@ def test_owners_that_exclude_the_current_node_are_refused(qtbot: QtBot, furnishe
     page = _open(app, 0)
     page["possible owners"].value = (NodeId(1), NodeId(2))
     assert not main_button(page).isEnabled()
-    assert "is running on NODE1" in words(page, "problems")
+    assert "is running on NODE1" in label_text(page, "problems")
     page["possible owners"].value = (NodeId(0), NodeId(1), NodeId(2))
     page["failback"].value = Failback.IMMEDIATELY
-    assert "no preferred owner" in words(page, "advice")
+    assert "no preferred owner" in label_text(page, "advice")
     assert main_button(page).isEnabled(), "a warning does not hinder"
 
 
@@ -134,7 +134,7 @@ def test_a_vm_that_finds_no_node_waits_and_says_so_everywhere(qtbot: QtBot, furn
 
 
 def test_vm_waiting_for_memory_says_so_in_the_task_list(qtbot: QtBot, furnished: Furnish) -> None:
-    app = furnished(memory_record([breathing(0, 3000), breathing(1, 100, startup_mib=2048, owner=1)], 4, 3))
+    app = furnished(memory_record([dynamic_guest(0, 3000), dynamic_guest(1, 100, startup_mib=2048, owner=1)], 4, 3))
     cluster, panes, bridge = cluster_of(app), app.window.panes, app.bridge
     assert panes is not None
     assert bridge is not None

@@ -11,7 +11,6 @@ from PySide6.QtCore import QPoint, Qt
 from PySide6.QtWidgets import QDialog, QLabel, QMenu, QPushButton, QSpinBox
 from pytestqt.qtbot import QtBot
 
-from by_hand import choose, cluster_of, give, in_sight, main_button, page_in_sight, press, words
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.nodes import DrainState, NodeState, ServiceState
 from hvgui.cluster.records.quorum import QuorumModel
@@ -31,6 +30,16 @@ from hvgui.gui.shell.opening import WhatToOpen
 from hvgui.gui.widgets.dialogs import ConfirmDialog, SecondaryWindow
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from small_cluster import MIGRATION, small_record, small_vm
+from user_actions import (
+    cluster_of,
+    label_text,
+    main_button,
+    press,
+    run_command,
+    select_object,
+    visible_page,
+    visible_widget,
+)
 
 _LONG_MS = 40_000
 Furnish = Callable[[ClusterRecord], Application]
@@ -65,9 +74,9 @@ def _quorum_tab(app: Application) -> QuorumTab:
 
 
 def _crash(qtbot: QtBot, app: Application, node: int) -> None:
-    choose(app, node_ref(node))
-    give(app, "node.crash")
-    press(qtbot, in_sight(app, ConfirmDialog), "confirm go")
+    select_object(app, node_ref(node))
+    run_command(app, "node.crash")
+    press(qtbot, visible_widget(app, ConfirmDialog), "confirm go")
     qtbot.waitUntil(lambda: cluster_of(app).nodes[NodeId(node)].state is NodeState.DOWN, timeout=_LONG_MS)
 
 
@@ -81,8 +90,8 @@ def test_a_crash_is_seen_in_the_votes_and_its_vm_starts_elsewhere(qtbot: QtBot, 
     assert tab.diagram.current is not None
     assert tab.diagram.ballots[tab.diagram.current].name == "NODE3"
     assert app.window.context.refs == (node_ref(2),)
-    give(app, "node.crash")
-    asked = in_sight(app, ConfirmDialog)
+    run_command(app, "node.crash")
+    asked = visible_widget(app, ConfirmDialog)
     label = asked.findChild(QLabel, "consequences")
     assert label is not None
     assert "2 of 3 votes, and the cluster stops if one more is lost" in label.text()
@@ -98,7 +107,7 @@ def test_a_crash_is_seen_in_the_votes_and_its_vm_starts_elsewhere(qtbot: QtBot, 
 def test_quorum_is_lost_and_forced(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record())
     cluster, tab = cluster_of(app), _quorum_tab(app)
-    choose(app, node_ref(0))
+    select_object(app, node_ref(0))
     assert "has quorum" in app.window.registry.actions["node.force-quorum"].toolTip()
     _crash(qtbot, app, 2)
     _play(app)
@@ -110,9 +119,9 @@ def test_quorum_is_lost_and_forced(qtbot: QtBot, furnished: Furnish) -> None:
     qtbot.waitUntil(lambda: tab.sentence.text().startswith("TEST has stopped: 1 of 3 votes"), timeout=_LONG_MS)
     assert not app.window.registry.actions["cluster.quorum"].isEnabled()
     assert "no quorum" in app.window.registry.actions["cluster.quorum"].toolTip()
-    choose(app, node_ref(0))
-    give(app, "node.force-quorum")
-    press(qtbot, in_sight(app, ConfirmDialog), "confirm go")
+    select_object(app, node_ref(0))
+    run_command(app, "node.force-quorum")
+    press(qtbot, visible_widget(app, ConfirmDialog), "confirm go")
     qtbot.waitUntil(lambda: cluster.vms[VmId(0)].state is VmState.RUNNING, timeout=_LONG_MS)
     tab = _quorum_tab(app)
     qtbot.waitUntil(lambda: tab.sentence.text().startswith("Running without quorum"), timeout=_LONG_MS)
@@ -121,23 +130,23 @@ def test_quorum_is_lost_and_forced(qtbot: QtBot, furnished: Furnish) -> None:
 def test_quorum_model_choice_shows_what_it_survives(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record(nodes=2))
     cluster = cluster_of(app)
-    choose(app, Ref(Kind.CLUSTER))
-    give(app, "cluster.quorum")
-    page = page_in_sight(app, "quorum settings")
+    select_object(app, Ref(Kind.CLUSTER))
+    run_command(app, "cluster.quorum")
+    page = visible_page(app, "quorum settings")
     model, disk = page["quorum model"], page["disk witness"]
     button = model.control.buttons[QuorumModel.NODE_AND_DISK]  # type: ignore[attr-defined]  # ChoiceButtons
     assert button.text().endswith("(recommended)")
     model.value = QuorumModel.NODE_MAJORITY
     assert not disk.isEnabled()
     assert "doesn't use a disk witness" in disk.toolTip()
-    assert "is recommended" in words(page, "advice")
+    assert "is recommended" in label_text(page, "advice")
     model.value = QuorumModel.NODE_AND_SHARE
     assert not main_button(page).isEnabled(), "without a share"
     page["share witness"].value = "\\\\files\\witness"
     assert main_button(page).isEnabled()
     qtbot.mouseClick(button, Qt.MouseButton.LeftButton)
     assert disk.value == LunId(1), "the one that nobody uses stands first"
-    assert words(page, "outcome") == "With these settings: 3 of 3 votes, and 1 more vote can be lost."
+    assert label_text(page, "outcome") == "With these settings: 3 of 3 votes, and 1 more vote can be lost."
     press(qtbot, page)
     qtbot.waitUntil(lambda: cluster.quorum.model is QuorumModel.NODE_AND_DISK, timeout=_LONG_MS)
     assert cluster.quorum.witness_lun == LunId(1)
@@ -145,15 +154,15 @@ def test_quorum_model_choice_shows_what_it_survives(qtbot: QtBot, furnished: Fur
 
 def test_heartbeats_are_set_and_the_node_page_shows_the_detection_time(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record())
-    choose(app, Ref(Kind.CLUSTER))
-    give(app, "cluster.heartbeat")
-    page = page_in_sight(app, "heartbeat settings")
+    select_object(app, Ref(Kind.CLUSTER))
+    run_command(app, "cluster.heartbeat")
+    page = visible_page(app, "heartbeat settings")
     delay = page["same delay"].control
     assert isinstance(delay, QSpinBox)
     assert (delay.minimum(), delay.maximum()) == (250, 2000)
     delay.setValue(250)
     page["same threshold"].value = 3
-    assert words(page, "noticed") == "A failed node is detected after 750 ms to 1.0 s."
+    assert label_text(page, "noticed") == "A failed node is detected after 750 ms to 1.0 s."
     press(qtbot, page)
     qtbot.waitUntil(lambda: cluster_of(app).heartbeat.same_subnet_threshold == 3, timeout=_LONG_MS)
 
@@ -189,23 +198,23 @@ def test_missed_heartbeats_are_right_after_the_lab_is_opened_again(qtbot: QtBot,
 def test_a_network_is_partitioned_and_healed(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record())
     cluster = cluster_of(app)
-    choose(app, Ref(Kind.NETWORKS))
-    give(app, "network.partition")
-    page, sides = page_in_sight(app, "partition network"), in_sight(app, SidesList)
+    select_object(app, Ref(Kind.NETWORKS))
+    run_command(app, "network.partition")
+    page, sides = visible_page(app, "partition network"), visible_widget(app, SidesList)
     sides.topLevelItem(1).setSelected(True)  # type: ignore[union-attr]
     qtbot.keyClick(sides, Qt.Key.Key_B)
     assert [len(group) for group in sides.groups] == [1, 2]
-    assert "The cluster will keep running on NODE2 and NODE3 (2 of 3 votes" in words(page, "partition forecast")
+    assert "The cluster will keep running on NODE2 and NODE3 (2 of 3 votes" in label_text(page, "partition forecast")
     press(qtbot, page)
     qtbot.waitUntil(lambda: all(one.partition for one in cluster.networks.values()), timeout=_LONG_MS)
     _play(app)
     qtbot.waitUntil(lambda: cluster.nodes[NodeId(0)].state is NodeState.ISOLATED, timeout=_LONG_MS)
     qtbot.waitUntil(lambda: cluster.vms[VmId(0)].owner != NodeId(0), timeout=_LONG_MS)
-    choose(app, Ref(Kind.NETWORK, MIGRATION))
-    give(app, "network.heal")
+    select_object(app, Ref(Kind.NETWORK, MIGRATION))
+    run_command(app, "network.heal")
     qtbot.waitUntil(lambda: not cluster.networks[MIGRATION].partition, timeout=_LONG_MS)
     qtbot.waitUntil(lambda: cluster.nodes[NodeId(0)].state is NodeState.UP, timeout=_LONG_MS)
-    give(app, "network.heal-all")
+    run_command(app, "network.heal-all")
     qtbot.waitUntil(lambda: not any(one.partition for one in cluster.networks.values()), timeout=_LONG_MS)
     heal = app.window.registry.actions["network.heal-all"]
     qtbot.waitUntil(lambda: "No network is partitioned" in heal.toolTip(), timeout=_LONG_MS)
@@ -214,17 +223,17 @@ def test_a_network_is_partitioned_and_healed(qtbot: QtBot, furnished: Furnish) -
 def test_heartbeats_are_lost_and_restored(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record())
     cluster = cluster_of(app)
-    choose(app, Ref(Kind.NETWORK, MIGRATION))
+    select_object(app, Ref(Kind.NETWORK, MIGRATION))
     assert not app.window.registry.actions["network.keep-heartbeats"].isEnabled()
-    give(app, "network.lose-heartbeats")
-    page = page_in_sight(app, "loss")
+    run_command(app, "network.lose-heartbeats")
+    page = visible_page(app, "loss")
     page["heartbeat loss"].value = 0.8
-    assert "5 heartbeats in a row are lost" in words(page, "meaning")
+    assert "5 heartbeats in a row are lost" in label_text(page, "meaning")
     press(qtbot, page)
     qtbot.waitUntil(lambda: cluster.networks[MIGRATION].heartbeat_loss == 0.8, timeout=_LONG_MS)
-    choose(app, Ref(Kind.NETWORK, MIGRATION))
+    select_object(app, Ref(Kind.NETWORK, MIGRATION))
     qtbot.waitUntil(app.window.registry.actions["network.keep-heartbeats"].isEnabled, timeout=_LONG_MS)
-    give(app, "network.keep-heartbeats")
+    run_command(app, "network.keep-heartbeats")
     qtbot.waitUntil(lambda: cluster.networks[MIGRATION].heartbeat_loss == 0.0, timeout=_LONG_MS)
 
 
@@ -235,9 +244,9 @@ def test_enter_presses_the_main_button_and_starts_a_paused_clock(
     app = furnished(_record())
     bridge = app.bridge
     assert bridge is not None
-    choose(app, node_ref(0))
-    give(app, command)
-    dialog = in_sight(app, SecondaryWindow)
+    select_object(app, node_ref(0))
+    run_command(app, command)
+    dialog = visible_widget(app, SecondaryWindow)
     dialog.activateWindow()
     qtbot.waitUntil(dialog.hasFocus, timeout=_LONG_MS)
     cancel = dialog.findChild(QPushButton, "cancel")
@@ -251,8 +260,8 @@ def test_enter_presses_the_main_button_and_starts_a_paused_clock(
     assert not dialog.isVisible()
     assert not bridge.pace.playing
 
-    give(app, command)
-    qtbot.keyClick(in_sight(app, SecondaryWindow), Qt.Key.Key_Return)
+    run_command(app, command)
+    qtbot.keyClick(visible_widget(app, SecondaryWindow), Qt.Key.Key_Return)
     qtbot.waitUntil(lambda: bridge.pace.playing, timeout=_LONG_MS)
     assert bridge.timeline is not None
     assert len(bridge.timeline.commands) == 1
@@ -261,12 +270,12 @@ def test_enter_presses_the_main_button_and_starts_a_paused_clock(
 def test_a_node_is_drained_with_a_forecast_and_resumed(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record())
     cluster = cluster_of(app)
-    choose(app, node_ref(0))
+    select_object(app, node_ref(0))
     assert app.window.registry.actions["node.drain"].text() == "Drain... (added by hvgui)"
-    give(app, "node.drain")
-    page, forecast = page_in_sight(app, "drain"), in_sight(app, DrainForecast)
+    run_command(app, "node.drain")
+    page, forecast = visible_page(app, "drain"), visible_widget(app, DrainForecast)
     qtbot.waitUntil(lambda: forecast.list.topLevelItemCount() == 1, timeout=_LONG_MS)
-    assert words(page, "forecast").startswith("Will take about")
+    assert label_text(page, "forecast").startswith("Will take about")
     head = forecast.list.topLevelItem(0)
     assert head is not None
     assert (head.text(2), head.child(0).text(0)) == ("1 VM will move", "VM00")
@@ -276,8 +285,8 @@ def test_a_node_is_drained_with_a_forecast_and_resumed(qtbot: QtBot, furnished: 
     _play(app)
     qtbot.waitUntil(lambda: cluster.nodes[NodeId(0)].drain is DrainState.COMPLETED, timeout=_LONG_MS)
     assert cluster.vms[VmId(0)].owner != NodeId(0)
-    choose(app, node_ref(0))
-    give(app, "node.resume")
+    select_object(app, node_ref(0))
+    run_command(app, "node.resume")
     qtbot.waitUntil(lambda: cluster.nodes[NodeId(0)].state is NodeState.UP, timeout=_LONG_MS)
 
 
@@ -285,26 +294,26 @@ def test_forecast_names_vms_that_cannot_leave(qtbot: QtBot, furnished: Furnish) 
     record = _record(nodes=2)
     bound = replace(record.vms[0], possible_owners=(NodeId(0),))
     app = furnished(replace(record, vms=(bound, *record.vms[1:])))
-    choose(app, node_ref(0))
-    give(app, "node.drain")
-    page = page_in_sight(app, "drain")
-    qtbot.waitUntil(lambda: "can't leave" in words(page, "forecast"), timeout=_LONG_MS)
-    assert "VM00" in words(page, "forecast")
+    select_object(app, node_ref(0))
+    run_command(app, "node.drain")
+    page = visible_page(app, "drain")
+    qtbot.waitUntil(lambda: "can't leave" in label_text(page, "forecast"), timeout=_LONG_MS)
+    assert "VM00" in label_text(page, "forecast")
 
 
 def test_a_service_is_stopped_started_hung_and_a_node_evicted_and_added(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(_record())
     cluster, node = cluster_of(app), NodeId(2)
-    choose(app, node_ref(2))
-    give(app, "node.stop-service")
-    press(qtbot, in_sight(app, ConfirmDialog), "confirm go")
+    select_object(app, node_ref(2))
+    run_command(app, "node.stop-service")
+    press(qtbot, visible_widget(app, ConfirmDialog), "confirm go")
     _play(app)
     qtbot.waitUntil(lambda: cluster.nodes[node].service is ServiceState.STOPPED, timeout=_LONG_MS)
-    choose(app, node_ref(2))
-    give(app, "node.evict")
-    press(qtbot, in_sight(app, ConfirmDialog), "confirm go")
+    select_object(app, node_ref(2))
+    run_command(app, "node.evict")
+    press(qtbot, visible_widget(app, ConfirmDialog), "confirm go")
     qtbot.waitUntil(lambda: not cluster.nodes[node].is_member, timeout=_LONG_MS)
-    choose(app, Ref(Kind.CLUSTER))
+    select_object(app, Ref(Kind.CLUSTER))
     app.window.registry.actions["cluster.add-node"].trigger()
     wizard = app.window.findChild(AddNodeWizard)
     assert wizard is not None
@@ -316,9 +325,9 @@ def test_a_service_is_stopped_started_hung_and_a_node_evicted_and_added(qtbot: Q
     qtbot.waitUntil(lambda: cluster.nodes[node].state is NodeState.UP, timeout=_LONG_MS)
     _pause(qtbot, app)
     set_speed(app.window.context, 0.01)  # The dialog starts the clock, and a service doesn't hang for long.
-    choose(app, node_ref(2))
-    give(app, "node.hang")
-    press(qtbot, in_sight(app, ConfirmDialog), "confirm go")
+    select_object(app, node_ref(2))
+    run_command(app, "node.hang")
+    press(qtbot, visible_widget(app, ConfirmDialog), "confirm go")
     qtbot.waitUntil(lambda: cluster.nodes[node].service is ServiceState.HUNG, timeout=_LONG_MS)
     panes = app.window.panes
     assert panes is not None

@@ -7,7 +7,6 @@ from collections.abc import Callable
 from msgspec.structs import replace
 from pytestqt.qtbot import QtBot
 
-from by_hand import choose, cluster_of, give, in_sight, page_in_sight, press
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.nodes import ServiceState
 from hvgui.cluster.records.storage import Volume
@@ -27,6 +26,7 @@ from hvgui.gui.tables.vm_columns import VM_TABLE
 from hvgui.gui.widgets.dialogs import ConfirmDialog
 from hvgui.requests.network.cluster_networks import HealNetwork, PartitionNetwork
 from small_cluster import small_record, small_vm
+from user_actions import cluster_of, press, run_command, select_object, visible_page, visible_widget
 
 _LONG_MS = 40_000
 Furnish = Callable[[ClusterRecord], Application]
@@ -35,9 +35,9 @@ Furnish = Callable[[ClusterRecord], Application]
 def _settings(qtbot: QtBot, app: Application) -> None:
     """Every dialog saves what is entered."""
     cluster = cluster_of(app)
-    choose(app, node_ref(2))
-    give(app, "node.fault-domain")
-    page = page_in_sight(app, "fault domain")
+    select_object(app, node_ref(2))
+    run_command(app, "node.fault-domain")
+    page = visible_page(app, "fault domain")
     page["site"].value, page["rack"].value = "South", "Rack 3"
     press(qtbot, page)
     qtbot.waitUntil(lambda: cluster.nodes[NodeId(2)].site == "South", timeout=_LONG_MS)
@@ -45,21 +45,21 @@ def _settings(qtbot: QtBot, app: Application) -> None:
     several = fault_domain((NodeId(2), NodeId(1)), app.window.context)
     several["rack"].value = "Rack 4"
     assert [(one.site, one.rack) for one in several.requests()] == [("South", "Rack 4"), ("", "Rack 4")]  # type: ignore[attr-defined]  # SetFaultDomain
-    choose(app, Ref(Kind.CLUSTER))
-    give(app, "cluster.preferred-site")
-    page = page_in_sight(app, "preferred site")
+    select_object(app, Ref(Kind.CLUSTER))
+    run_command(app, "cluster.preferred-site")
+    page = visible_page(app, "preferred site")
     page["site"].value = "South"
     press(qtbot, page)
     qtbot.waitUntil(lambda: cluster.quorum.preferred_site == "South", timeout=_LONG_MS)
-    give(app, "cluster.resiliency")
-    page = page_in_sight(app, "resiliency settings")
+    run_command(app, "cluster.resiliency")
+    page = visible_page(app, "resiliency settings")
     page["threshold"].value, page["quarantine"].value = 1, 600.0
     press(qtbot, page)
     qtbot.waitUntil(lambda: cluster.resiliency.quarantine_threshold == 1, timeout=_LONG_MS)
     assert (cluster.resiliency.default_period_seconds, cluster.resiliency.quarantine_seconds) == (240.0, 600.0)
-    choose(app, vm_ref(2))
-    give(app, "vm.resiliency")
-    page = page_in_sight(app, "vm resiliency")
+    select_object(app, vm_ref(2))
+    run_command(app, "vm.resiliency")
+    page = visible_page(app, "vm resiliency")
     page["period"].value, page["pause"].value = 600.0, 120.0
     press(qtbot, page)
     qtbot.waitUntil(lambda: cluster.vms[VmId(2)].resiliency_seconds == 600.0, timeout=_LONG_MS)
@@ -89,8 +89,8 @@ def test_window_shows_a_node_being_isolated_and_quarantined(qtbot: QtBot, furnis
     band = status_of(view, node_ref(2))
     assert band is not None
     assert "node.clear-quarantine" in [way.command for way in band.ways]
-    choose(app, node_ref(2))
-    give(app, "node.clear-quarantine")
+    select_object(app, node_ref(2))
+    run_command(app, "node.clear-quarantine")
     qtbot.waitUntil(lambda: cluster.nodes[NodeId(2)].quarantined_until_ns is None, timeout=_LONG_MS)
     assert node_state(cluster.nodes[NodeId(2)]) == "Isolated, keeps its VMs"
     bridge.session.submit(HealNetwork())
@@ -115,9 +115,9 @@ def test_a_crashed_service_and_a_full_volume_are_seen_everywhere(qtbot: QtBot, f
     app = furnished(_full_and_shared())
     cluster, view = cluster_of(app), app.window.context.cluster_view
     assert view is not None
-    choose(app, node_ref(2))
-    give(app, "node.crash-service")
-    dialog = in_sight(app, ConfirmDialog)
+    select_object(app, node_ref(2))
+    run_command(app, "node.crash-service")
+    dialog = visible_widget(app, ConfirmDialog)
     assert dialog.forecast is not None
     line = dialog.forecast
     qtbot.waitUntil(
@@ -136,7 +136,7 @@ def test_a_crashed_service_and_a_full_volume_are_seen_everywhere(qtbot: QtBot, f
     app.bridge.session.play()
     qtbot.waitUntil(lambda: cluster.nodes[NodeId(2)].is_up and cluster.vms[VmId(0)].lacks_room, timeout=_LONG_MS)
     assert state_text(view, vm_ref(3)) == "Running"
-    choose(app, vm_ref(0))
+    select_object(app, vm_ref(0))
     assert columns["doing"].value(view, cluster.vms[VmId(0)]) == "No space for its disks"
     resume = app.window.registry.actions["vm.resume"]
     assert (resume.isEnabled(), "Volume1 has no room for its disks to grow" in resume.toolTip()) == (False, True)

@@ -6,7 +6,6 @@ from collections.abc import Callable
 
 from pytestqt.qtbot import QtBot
 
-from by_hand import choose, cluster_of, give, in_sight, page_in_sight, press
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.rules.quorum import FaultDomain
 from hvgui.cluster.values.ids import SanId
@@ -18,6 +17,7 @@ from hvgui.gui.model.objects import Kind, Ref, place_ref, vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.widgets.dialogs import ConfirmDialog
 from site_labs import SOUTH, stored, two_sites
+from user_actions import cluster_of, press, run_command, select_object, visible_page, visible_widget
 
 _LONG_MS = 40_000
 
@@ -28,27 +28,27 @@ def test_a_site_fails_and_is_restored_from_the_tree(
     app = furnished(two_sites(stored(0, 0, SOUTH), stored(1, 2)))
     cluster, view = cluster_of(app), app.window.context.cluster_view
     assert view is not None
-    choose(app, Ref(Kind.SAN, 0))
-    give(app, "san.fault-domain")
-    page = page_in_sight(app, "san fault domain")
+    select_object(app, Ref(Kind.SAN, 0))
+    run_command(app, "san.fault-domain")
+    page = visible_page(app, "san fault domain")
     page["site"].value = "South"
     press(qtbot, page)
     qtbot.waitUntil(lambda: cluster.sans[SanId(0)].site == "South", timeout=_LONG_MS)
     south = place_ref(FaultDomain("South"))
-    choose(app, south)
+    select_object(app, south)
     assert state_line(view, south).rest == "Site with 2 nodes, 1 virtual machine, 2 storage systems."
     nodes, vms, luns = (list(rows(south, view)) for _, rows in PAGES[Kind.PLACE].tables)
     assert (len(nodes), vms, len(luns)) == (2, [vm_ref(1)], 2)
     rows = dict(row for _, section in properties(view, vm_ref(0)) for row in section)
     assert rows["Site and rack"] == "North, R1, C1, stored in South"
-    give(app, "place.fail")
-    dialog = in_sight(app, ConfirmDialog)
+    run_command(app, "place.fail")
+    dialog = visible_widget(app, ConfirmDialog)
     dialog.accept()
     qtbot.waitUntil(lambda: not cluster.sans[SanId(0)].up, timeout=_LONG_MS)
     assert state_line(view, south).state == "Failed."
     qtbot.waitUntil(app.window.registry.actions["place.restore"].isEnabled, timeout=_LONG_MS)
-    give(app, "place.restore")
+    run_command(app, "place.restore")
     qtbot.waitUntil(lambda: cluster.sans[SanId(0)].up, timeout=_LONG_MS)
-    give(app, "place.what-if")
-    window = in_sight(app, WhatIfWindow)
+    run_command(app, "place.what-if")
+    window = visible_widget(app, WhatIfWindow)
     window.close()

@@ -12,7 +12,6 @@ from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QApplication, QTreeWidget
 from pytestqt.qtbot import QtBot
 
-from by_hand import press
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import in_seconds
 from hvgui.gui.graphs.live_migration_panel import LiveMigrationPanel
@@ -28,6 +27,7 @@ from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import CancelMigration, LiveMigrate
 from hvgui.requests.migration.quick_migration import QuickMigrate
 from hvgui.requests.vms.lifecycle import PauseVm
+from user_actions import press
 
 pytestmark = pytest.mark.usefixtures("first_sample")
 

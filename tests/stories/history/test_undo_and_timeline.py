@@ -15,7 +15,6 @@ from PySide6.QtGui import QAction
 from PySide6.QtWidgets import QApplication, QLabel, QMessageBox, QPushButton
 from pytestqt.qtbot import QtBot
 
-from by_hand import choose
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -39,6 +38,7 @@ from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.vms.lifecycle import PauseVm, ResumeVm
 from small_cluster import small_record
 from strictness.expectations import Expectation
+from user_actions import select_object
 
 pytestmark = pytest.mark.usefixtures("first_sample")
 
@@ -176,7 +176,7 @@ def test_one_undo_reverts_the_speed_of_all_links(story: Story) -> None:
         return [link.bytes_per_second for key, link in story.bridge.cluster.links.items() if key[1] == 0]
 
     before = speeds()
-    choose(story.app, Ref(Kind.NETWORK, 0))
+    select_object(story.app, Ref(Kind.NETWORK, 0))
     command = next(one for one in COMMANDS if one.id == "network.speed")
     assert command.choices is not None
     next(one for one in command.choices(story.window.context) if not one.checked).run(story.window.context)

@@ -11,7 +11,6 @@ from PySide6.QtCore import QEvent
 from PySide6.QtWidgets import QApplication, QWidget
 from pytestqt.qtbot import QtBot
 
-from by_hand import cluster_of, in_sight, press
 from first_lab import first_lab
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.network import Link
@@ -41,6 +40,7 @@ from hvgui.requests.network.cluster_networks import CutLink, SetLinkSpeed
 from hvgui.requests.nodes.failures import CrashNode
 from live_dialogs import LONG_MS, assert_in_view, assert_moves, last_value, pause, right_click
 from small_cluster import small_record, small_vm
+from user_actions import cluster_of, press, visible_widget
 
 FAST = 60.0
 PATIENCE_MS = 40_000
@@ -128,7 +128,7 @@ def test_migration_from_right_click_to_result(
     app = furnished(sample(lab))
     vm = next(one for one in cluster_of(app).vms.values() if one.name == name)
     right_click(qtbot, app, vm_ref(vm.id), "Live migrate...")
-    dialog = in_sight(app, MigrateDialog)
+    dialog = visible_widget(app, MigrateDialog)
     graphs, session = dialog.graphs, dialog.bridge.session
 
     def assert_all_in_view() -> None:

@@ -8,7 +8,6 @@ from msgspec.structs import replace
 from PySide6.QtWidgets import QLabel
 from pytestqt.qtbot import QtBot
 
-from by_hand import main_button, page_in_sight, press
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.storage import LunUse
 from hvgui.cluster.records.tasks import TaskKind
@@ -19,6 +18,7 @@ from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.shell.application import Application
 from storage_labs import OWN, busy_guest, storage_record
+from user_actions import main_button, press, visible_page
 
 _LONG_MS = 20_000
 Furnish = Callable[[ClusterRecord], Application]
@@ -72,7 +72,7 @@ def test_volumes_are_enabled_once_their_notice_is_read(qtbot: QtBot, furnished: 
     panes.reveal(Ref(Kind.CLUSTER))
     assert not registry.actions["csv.add"].isEnabled()
     registry.actions["csv.enable"].trigger()
-    page = page_in_sight(made, "enable csv")
+    page = visible_page(made, "enable csv")
     assert not main_button(page).isEnabled()
     assert "can't disable Cluster Shared Volumes later" in " ".join(label.text() for label in page.findChildren(QLabel))
     page["read notice"].value = True

@@ -6,7 +6,6 @@ from collections.abc import Callable
 
 from pytestqt.qtbot import QtBot
 
-from by_hand import cluster_of, main_button, page_in_sight, press
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.network import NetworkRole
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, SanId
@@ -15,6 +14,7 @@ from hvgui.gui.model.objects import Kind, Ref, link_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.menus.all_commands import BY_ID
 from small_cluster import MIGRATION, small_record
+from user_actions import cluster_of, main_button, press, visible_page
 
 _LONG_MS = 40_000
 Furnish = Callable[[ClusterRecord], Application]
@@ -60,7 +60,7 @@ def test_address_is_entered_and_a_conflict_is_reported(qtbot: QtBot, furnished: 
     app.window.context.refs = (link_ref(NodeId(1), NetworkId(0)),)
     app.window.registry.refresh()
     app.window.registry.actions["link.address"].trigger()
-    page = page_in_sight(app, "link address page")
+    page = visible_page(app, "link address page")
     page["link address"].value = "10.0.0"
     assert not main_button(page).isEnabled()
     page["link address"].value = taken or "10.0.0.9"

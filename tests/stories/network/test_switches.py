@@ -8,7 +8,6 @@ from msgspec.structs import replace
 from PySide6.QtWidgets import QDialog
 from pytestqt.qtbot import QtBot
 
-from by_hand import cluster_of, main_button, page_in_sight, press
 from engine_world import CLIENTS, MIGRATION, NODE1, NODE2, VM, guest, lab_record
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.network import NetworkRole, SwitchKind, VirtualSwitch
@@ -16,6 +15,7 @@ from hvgui.gui.details.pane import PAGES
 from hvgui.gui.model.objects import Kind, Ref, node_ref, switch_ref, vm_ref
 from hvgui.gui.model.tree_text import cell_text
 from hvgui.gui.shell.application import Application
+from user_actions import cluster_of, main_button, press, visible_page
 
 _LONG_MS = 40_000
 Furnish = Callable[[ClusterRecord], Application]
@@ -45,7 +45,7 @@ def test_switch_is_created_for_the_selected_node_and_gets_a_vm(qtbot: QtBot, fur
     app = furnished(_record())
     cluster = cluster_of(app)
     _command(app, node_ref(NODE1), "switch.new")
-    page = page_in_sight(app, "new switch")
+    page = visible_page(app, "new switch")
     page["switch name"].value = "Lab"
     assert page["switch type"].value is SwitchKind.PRIVATE
     press(qtbot, page)
@@ -58,7 +58,7 @@ def test_switch_is_created_for_the_selected_node_and_gets_a_vm(qtbot: QtBot, fur
     assert cell_text(view, switch_ref("Clients"), 1) == "External"
 
     _command(app, lab, "switch.connect")
-    page = page_in_sight(app, "connect vms")
+    page = visible_page(app, "connect vms")
     assert not main_button(page).isEnabled()
     page["adapters to connect"].value = ((VM, 0), (guest(1).id, 0))
     assert page["adapters to connect"].value == ((VM, 0),), "the node of the other has no such switch"
@@ -73,7 +73,7 @@ def test_switch_is_renamed_and_removed_from_a_node(qtbot: QtBot, furnished: Furn
     app = furnished(lab_record(guest()))
     cluster = cluster_of(app)
     _command(app, switch_ref("Clients"), "switch.settings")
-    page = page_in_sight(app, "switch settings")
+    page = visible_page(app, "switch settings")
     assert not main_button(page).isEnabled()
     page["switch nodes"].value = (NODE2,)
     assert not main_button(page).isEnabled(), "VM00 runs on the other"

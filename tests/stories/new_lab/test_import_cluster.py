@@ -13,13 +13,13 @@ from msgspec.structs import replace
 from PySide6.QtWidgets import QDialog, QLabel, QPlainTextEdit
 from pytestqt.qtbot import QtBot
 
-from by_hand import cluster_of, give, in_sight, page_in_sight, press
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.exchange.inventory.writing import inventory_of
 from hvgui.gui.features.new_lab.import_cluster import ChangesPage, ReadBy, ReadClusterPage
 from hvgui.gui.shell.application import Application
 from hvgui.gui.widgets.dialogs import PageDialog
 from small_cluster import small_record
+from user_actions import cluster_of, press, run_command, visible_page, visible_widget
 
 pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="the stand-in is a script of a Unix shell")
 _LONG_MS = 30_000
@@ -53,8 +53,8 @@ def test_cluster_is_read_again_and_lab_notes_are_kept(
     record = small_record()
     first, *others = record.vms
     app = furnished(replace(record, vms=(replace(first, notes="Ask Anna"), *others)))
-    give(app, "file.read-again")
-    page = page_in_sight(app, "read cluster")
+    run_command(app, "file.read-again")
+    page = visible_page(app, "read cluster")
     assert isinstance(page, ReadClusterPage)
     dialog = page.window()
     assert isinstance(dialog, PageDialog)
@@ -79,7 +79,7 @@ def test_cluster_is_read_again_and_lab_notes_are_kept(
     answers(f'cp "{tmp_path}/answer" "$out"')
     press(qtbot, dialog)
     qtbot.waitUntil(lambda: bool(app.window.findChildren(ChangesPage)), timeout=_LONG_MS)
-    changes = in_sight(app, ChangesPage)
+    changes = visible_widget(app, ChangesPage)
     row = changes.list.topLevelItem(0)
     assert row is not None
     assert [row.text(column) for column in range(4)] == ["Changed", f"VM {first.name}", "2 processors", "3 processors"]

@@ -9,7 +9,6 @@ from PySide6.QtCore import QEvent, Qt
 from PySide6.QtWidgets import QApplication, QPushButton, QRadioButton, QWidget
 from pytestqt.qtbot import QtBot
 
-from by_hand import words
 from first_lab import first_lab
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.network import NetworkRole
@@ -19,6 +18,7 @@ from hvgui.cluster.values.units import GIB
 from hvgui.gui.features.new_lab.wizard import LabWizard
 from hvgui.gui.shell.application import Application, prepare
 from hvgui.gui.widgets.dialogs import Page
+from user_actions import label_text
 
 _LONG_MS = 20_000
 Furnish = Callable[[ClusterRecord], Application]
@@ -122,7 +122,7 @@ def test_errors_are_shown_on_their_own_page(qtbot: QtBot, empty_house: Applicati
     _type(qtbot, wizard.nodes["node memory"].control, "16 GB")
     wizard.nodes["processor"].value = "opteron-270"
     assert not wizard.nodes["hardware virtualisation"].isEnabled()
-    assert "no hardware virtualization" in words(wizard.nodes, "nodes in words")
+    assert "no hardware virtualization" in label_text(wizard.nodes, "nodes in words")
     for page in (wizard.networks, wizard.storage, wizard.machines):
         _next(qtbot, wizard, page)
     assert _blocked(wizard, "no hardware virtualization")
@@ -161,7 +161,7 @@ def test_lab_of_any_size_with_all_options_chosen(qtbot: QtBot, furnished: Furnis
     _next(qtbot, wizard, wizard.machines)
     wizard.machines["mixture"].value = 30
     assert sum(field.value for field in wizard.machines.counts.values()) == 30
-    assert "30 VMs on 6 nodes" in words(wizard.machines, "vms in words")
+    assert "30 VMs on 6 nodes" in label_text(wizard.machines, "vms in words")
     assert "6 nodes with 128 GB each" in wizard.picture.accessibleDescription()
     _next(qtbot, wizard, wizard.validation)
     qtbot.waitUntil(wizard.next.isEnabled, timeout=_LONG_MS)

@@ -10,7 +10,6 @@ from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QPushButton, QRadioButton, QWidget
 from pytestqt.qtbot import QtBot
 
-from by_hand import words
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.nodes import NodeState
@@ -30,6 +29,7 @@ from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.membership import AddNode, EvictNode
 from hvgui.requests.nodes.servers import NewServer, RemoveServer
 from small_cluster import CLIENTS, MIGRATION, small_record, small_vm
+from user_actions import label_text
 
 _LONG_MS = 40_000
 NEW = NodeId(2)
@@ -108,7 +108,7 @@ def test_new_server_becomes_a_node_hosts_a_vm_and_is_undone(qtbot: QtBot, furnis
     wizard.hardware["processor"].value = "xeon-e5-2650"
     wizard.hardware["sockets"].value = 1
     _type(qtbot, wizard.hardware["server memory"].control, "96 GB")
-    assert "16 logical processors" in words(wizard.hardware, "server in words")
+    assert "16 logical processors" in label_text(wizard.hardware, "server in words")
     _next(qtbot, wizard, wizard.cables)
     wizard.cables.networks[MIGRATION][1].value = 1.25e9
     _next(qtbot, wizard, wizard.offer)

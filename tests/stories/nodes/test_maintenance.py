@@ -8,7 +8,6 @@ from msgspec.structs import replace
 from PySide6.QtCore import Qt
 from pytestqt.qtbot import QtBot
 
-from by_hand import main_button, page_in_sight, press, words
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.nodes import NodeState
@@ -22,6 +21,7 @@ from hvgui.gui.widgets.dialogs import ConfirmDialog
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from small_cluster import small_record, small_vm
+from user_actions import label_text, main_button, press, visible_page
 
 _LONG_MS = 40_000
 Furnish = Callable[[ClusterRecord], Application]
@@ -37,10 +37,10 @@ def _furnish(furnished: Furnish) -> tuple[Application, Cluster]:
 
 def _begin(qtbot: QtBot, app: Application, *, restarts: bool) -> MaintenanceProgress:
     app.window.registry.actions["cluster.maintenance"].trigger()
-    page = page_in_sight(app, "maintenance")
+    page = visible_page(app, "maintenance")
     page["restarts"].value = restarts
     page["offline"].value = 60.0
-    qtbot.waitUntil(lambda: words(page, "forecast").startswith("3 nodes will take about"), timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: label_text(page, "forecast").startswith("3 nodes will take about"), timeout=_LONG_MS)
     press(qtbot, page)
     progress = app.window.findChild(MaintenanceProgress)
     assert progress is not None
@@ -102,8 +102,8 @@ def test_a_drained_node_gets_its_roles_back_and_the_cluster_stops_and_starts(qtb
     actions["node.fail-back"].trigger()
     qtbot.waitUntil(lambda: bool(cluster.vms_on(first)) and not cluster.operations.running, timeout=_LONG_MS)
     actions["cluster.shut-down"].trigger()
-    page = page_in_sight(app, "shut down cluster")
-    qtbot.waitUntil(lambda: "3 virtual machines will be offline" in words(page, "forecast"), timeout=_LONG_MS)
+    page = visible_page(app, "shut down cluster")
+    qtbot.waitUntil(lambda: "3 virtual machines will be offline" in label_text(page, "forecast"), timeout=_LONG_MS)
     press(qtbot, page)
     _play(app)
     qtbot.waitUntil(lambda: not any(node.has_power for node in cluster.nodes.values()), timeout=_LONG_MS)
@@ -126,10 +126,10 @@ def test_a_plan_is_cancelled_and_its_node_resumed(qtbot: QtBot, furnished: Furni
 def test_plan_needs_at_least_one_node(qtbot: QtBot, furnished: Furnish) -> None:
     app, _ = _furnish(furnished)
     app.window.registry.actions["cluster.maintenance"].trigger()
-    page = page_in_sight(app, "maintenance")
+    page = visible_page(app, "maintenance")
     page["maintained nodes"].value = ()
     assert not main_button(page).isEnabled()
-    assert words(page, "problems") == "Select at least one node."
+    assert label_text(page, "problems") == "Select at least one node."
     assert not app.window.registry.actions["cluster.maintenance-cancel"].isEnabled()
 
 

@@ -10,7 +10,6 @@ from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QPushButton
 from pytestqt.qtbot import QtBot
 
-from by_hand import cluster_of
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.results.validation import Verdict
@@ -23,6 +22,7 @@ from hvgui.gui.widgets.dialogs import ConfirmDialog
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from hvgui.lab.validation.running import BY_ID, ValidationPlan, validate
 from small_cluster import small_record, small_vm
+from user_actions import cluster_of
 
 _LONG_MS = 40_000
 Furnish = Callable[[ClusterRecord], Application]

@@ -8,7 +8,6 @@ from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QPushButton
 from pytestqt.qtbot import QtBot
 
-from by_hand import main_button, page_in_sight, press, words
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.settings import Chaos, FaultKind
@@ -17,6 +16,7 @@ from hvgui.gui.model.objects import Kind, Ref
 from hvgui.gui.shell.application import Application
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from small_cluster import small_record, small_vm
+from user_actions import label_text, main_button, press, visible_page
 
 _LONG_MS = 40_000
 Furnish = Callable[[ClusterRecord], Application]
@@ -31,7 +31,7 @@ def test_random_failures_are_shown_in_a_band_and_stopped(qtbot: QtBot, furnished
     assert not actions["cluster.chaos-stop"].isEnabled()
     assert "Random failures are already off" in actions["cluster.chaos-stop"].toolTip()
     actions["cluster.chaos"].trigger()
-    page = page_in_sight(app, "chaos")
+    page = visible_page(app, "chaos")
     page["chaos kinds"].value = ()
     assert not main_button(page).isEnabled(), "without any kind"
     page["chaos kinds"].value = (FaultKind.LINK,)
@@ -39,7 +39,7 @@ def test_random_failures_are_shown_in_a_band_and_stopped(qtbot: QtBot, furnished
     page["chaos mending"].value = 60.0
     press(qtbot, page, "another seed")
     page["chaos seed"].value = 7
-    assert words(page, "meaning") == "On average one every 10 s, and 6.0 active at the same time."
+    assert label_text(page, "meaning") == "On average one every 10 s, and 6.0 active at the same time."
     press(qtbot, page)
     qtbot.waitUntil(lambda: "link failures, seed 7" in band.text, timeout=_LONG_MS)
     assert cluster.chaos == Chaos(360.0, (FaultKind.LINK,), 7, 60.0, since_ns=cluster.chaos.since_ns)

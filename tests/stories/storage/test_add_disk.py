@@ -6,7 +6,6 @@ import pytest
 from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QPushButton
 
-from by_hand import choose, cluster_of, give, in_sight, main_button, press, words
 from hvgui.cluster.records.storage import Controller, DiskKind
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.guests import guest_disks
@@ -19,6 +18,7 @@ from hvgui.gui.model.objects import disk_ref, vm_ref
 from hvgui.requests.storage.disks import RemoveDisk
 from hvgui.requests.vms.lifecycle import TurnOffVm
 from live_dialogs import LONG_MS, assert_in_view, assert_moves, assert_working, last_value, pause, right_click
+from user_actions import cluster_of, label_text, main_button, press, run_command, select_object, visible_widget
 
 SAMPLE = "article-lab"
 SCSI = Controller.SCSI
@@ -30,7 +30,7 @@ def vm_named(app, name="FS01"):
 
 def until_verdict(qtbot, dialog, text):
     def says():
-        assert text in words(dialog, "verdict")
+        assert text in label_text(dialog, "verdict")
 
     qtbot.waitUntil(says, timeout=LONG_MS)
 
@@ -40,9 +40,9 @@ def click_slot(qtbot, dialog, slot):
 
 
 def opened(app):
-    choose(app, vm_ref(vm_named(app).id))
-    give(app, "vm.add-disk")
-    return in_sight(app, AddDiskDialog)
+    select_object(app, vm_ref(vm_named(app).id))
+    run_command(app, "vm.add-disk")
+    return visible_widget(app, AddDiskDialog)
 
 
 @pytest.mark.parametrize(("lab", "name"), [("article-lab", "FS01"), ("todays-business", "SQL01")])
@@ -50,7 +50,7 @@ def test_new_disk_is_forecast_added_and_measured(qtbot, furnished, lab, name):
     app = furnished(sample(lab))
     vm, bridge = vm_named(app, name), app.bridge
     right_click(qtbot, app, vm_ref(vm.id), "Add disk...")
-    dialog = in_sight(app, AddDiskDialog)
+    dialog = visible_widget(app, AddDiskDialog)
     qtbot.keyClicks(dialog.form["disk size"].control, "0.25 TB")
     until_verdict(qtbot, dialog, f"{name} will see the disk at once. Formatting will take about 8 s.")
     assert_in_view(qtbot, dialog, dialog.chart)
@@ -93,7 +93,7 @@ def test_pass_through_disk_leaves_a_row_in_tasks_and_undo_returns_to_the_form(qt
     assert vm_named(app).disks[-1].kind is DiskKind.PHYSICAL
     qtbot.waitUntil(lambda: app.window.panes.task_model.rowCount() == 1, timeout=LONG_MS)
     qtbot.waitUntil(app.window.registry.actions["edit.undo"].isEnabled, timeout=LONG_MS)
-    give(app, "edit.undo")
+    run_command(app, "edit.undo")
     until_verdict(qtbot, dialog, "FS01 will see the disk at once.")
     assert len(vm_named(app).disks) == 2
 
@@ -107,7 +107,7 @@ def test_controllers_are_added_only_with_the_main_button_and_only_while_the_vm_i
     press(qtbot, dialog, "shut down")
     until_verdict(qtbot, dialog, "FS01 will find the 63 disks when it starts. It will get 3 more SCSI controllers.")
     assert (vm_named(app).state, vm_named(app).scsi_controller_count) == (VmState.OFF, 1)
-    assert words(dialog, "disk count") == "64 of 64 SCSI disks"
+    assert label_text(dialog, "disk count") == "64 of 64 SCSI disks"
     assert_in_view(qtbot, dialog, dialog.chart)
     press(qtbot, dialog)
     until_verdict(qtbot, dialog, "63 disks were added to FS01.")
@@ -154,7 +154,7 @@ def test_removed_disk_is_offered_as_a_file_and_as_a_parent_and_is_never_formatte
     app.bridge.submit(RemoveDisk(vm_named(app).id, (SCSI, 0, 0)))
     dialog.form["disk source"].value = DiskSource.EXISTING
     until_verdict(qtbot, dialog, "The guest will recognize E: with the data on it.")
-    assert words(dialog, "about the file") == "100 GB on LUN FS01"
+    assert label_text(dialog, "about the file") == "100 GB on LUN FS01"
     assert not dialog.form.request().format
     dialog.form["disk source"].value, dialog.form["disk kind"].value = DiskSource.NEW, DiskKind.DIFFERENCING
     press(qtbot, dialog)
@@ -170,7 +170,7 @@ def test_disabled_choices_give_a_reason(qtbot, app):
     click_slot(qtbot, dialog, (SCSI, 1, 0))
     assert form.request().disks[0].slot is None
     form["disk size"].value = "90 TB"
-    qtbot.waitUntil(lambda: "between 3 MB and 1.99 TB" in words(dialog, "verdict"), timeout=LONG_MS)
+    qtbot.waitUntil(lambda: "between 3 MB and 1.99 TB" in label_text(dialog, "verdict"), timeout=LONG_MS)
     assert not main_button(dialog).isEnabled()
     form["disk size"].value = "large"
     until_verdict(qtbot, dialog, "'large'")
@@ -185,14 +185,14 @@ def test_disabled_choices_give_a_reason(qtbot, app):
 
 def test_disks_tab_adds_another_disk_while_one_is_selected(qtbot, app):
     vm, details = vm_named(app), app.window.panes.details
-    choose(app, vm_ref(vm.id))
+    select_object(app, vm_ref(vm.id))
     details.open_tab("table disks")
     remove = details.disks.findChild(QPushButton, "disk.remove")
     assert (remove.isEnabled(), remove.toolTip()) == (False, "Select a disk first.")
     details.disks.table.choose((disk_ref(vm.id, (SCSI, 0, 0)),))
     assert remove.isEnabled()
     press(qtbot, details.disks, "vm.add-disk")
-    dialog = in_sight(app, AddDiskDialog)
+    dialog = visible_widget(app, AddDiskDialog)
     dialog.form["format disk"].value = False
     for count in (3, 4):
         press(qtbot, dialog)

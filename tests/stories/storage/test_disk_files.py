@@ -12,7 +12,6 @@ from PySide6.QtCore import QEvent
 from PySide6.QtWidgets import QApplication
 from pytestqt.qtbot import QtBot
 
-from by_hand import main_button, press, words
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.units import GIB, MIB
@@ -28,6 +27,7 @@ from hvgui.gui.style.theme import Theme
 from hvgui.gui.widgets.forms.file_forms import WorkPage
 from hvgui.gui.widgets.forms.form_page import FormPage
 from storage_labs import busy_guest, storage_record
+from user_actions import label_text, main_button, press
 
 _LONG_MS = 20_000
 Furnish = Callable[[ClusterRecord], Application]
@@ -77,7 +77,7 @@ def test_disk_file_is_created_inspected_and_edited(qtbot: QtBot, window: MainWin
     edit = _open(window, "disk-file.edit", WorkPage)
     edit["disk file"].value = child
     edit["doing"].value = "expand"
-    assert "has the size of its parent" in words(edit, "problems")
+    assert "has the size of its parent" in label_text(edit, "problems")
     edit["new file"].value = tmp_path / "merged.vhd"
     assert _do(qtbot, edit, "merge-new") == "Merged into merged.vhd."
     assert _do(qtbot, edit, "merge-parent") == "Merged into base.vhd."
@@ -142,12 +142,12 @@ def test_damage_is_shown_and_a_lost_parent_is_reconnected(qtbot: QtBot, window: 
     press(qtbot, look, "cancel")
     edit = _open(window, "disk-file.edit", WorkPage)
     edit["disk file"].value = child
-    assert "is missing" in words(edit, "problems")
+    assert "is missing" in label_text(edit, "problems")
     edit["parent file"].value = moved
     assert _do(qtbot, edit, "reconnect") == "Done."
     assert describe_disk(child).parents == (str(moved),)
     edit["disk file"].value = tmp_path / "none.vhd"
-    assert "doesn't exist" in words(edit, "problems")
+    assert "doesn't exist" in label_text(edit, "problems")
     press(qtbot, edit, "cancel")
 
 
@@ -163,9 +163,9 @@ def test_a_vm_is_exported_to_a_real_folder(qtbot: QtBot, furnished: Furnish, tmp
     page["export folder"].value = tmp_path / "none"
     assert not main_button(page).isEnabled()
     page["export folder"].value = tmp_path
-    assert "appears as 10 GB" in words(page, "export about")
+    assert "appears as 10 GB" in label_text(page, "export about")
     press(qtbot, page)
     qtbot.waitUntil(lambda: not page.work.is_busy, timeout=_LONG_MS)
     assert page.told.text() == f"Exported to {tmp_path / 'VM00'}."
     assert describe_disk(tmp_path / "VM00" / "Virtual Hard Disks" / "system0.vhd").size_bytes == 40 * GIB
-    assert words(page, "problems") == "The export is complete."
+    assert label_text(page, "problems") == "The export is complete."

@@ -9,7 +9,6 @@ from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QDialog, QMenu, QTreeWidget
 from pytestqt.qtbot import QtBot
 
-from by_hand import choose, give, in_sight, page_in_sight, press, words
 from hvgui.cluster.records.storage import Controller, DiskKind, LunUse, Slot, VolumeState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.rules.guests import guest_disks
@@ -26,6 +25,7 @@ from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.gui.shell.menus.command_menus import ChoiceMenu
 from hvgui.requests.migration.quick_migration import MoveVm
+from user_actions import label_text, press, run_command, select_object, visible_page, visible_widget
 
 _LONG_MS = 20_000
 SAMPLE = "small-business"
@@ -53,9 +53,9 @@ def _guest_menu(dialog: DiskManagement, chosen: DiskSelection, title: str) -> No
 def test_a_disk_is_added_used_removed_and_found_again(qtbot: QtBot, app: Application) -> None:
     assert app.bridge is not None
     cluster, vm = app.bridge.cluster, _sql(app)
-    choose(app, vm_ref(vm))
-    give(app, "vm.add-disk")
-    page = in_sight(app, AddDisksPage)
+    select_object(app, vm_ref(vm))
+    run_command(app, "vm.add-disk")
+    page = visible_widget(app, AddDisksPage)
     page["disk name"].value = "journal"
     page["disk size"].value = "20 GB"
     page["format disk"].value = False
@@ -65,15 +65,15 @@ def test_a_disk_is_added_used_removed_and_found_again(qtbot: QtBot, app: Applica
     assert cluster.vms[vm].state is VmState.RUNNING
     assert cluster.vms[vm].disks[-1].slot == FIRST_FREE
     # In the guest: not initialised, then a volume of its own.
-    give(app, "vm.disk-management")
-    management = in_sight(app, DiskManagement)
+    run_command(app, "vm.disk-management")
+    management = visible_widget(app, DiskManagement)
     qtbot.waitUntil(lambda: management.bars.disk(2) is not None, timeout=_LONG_MS)
     _guest_menu(management, DiskSelection(2), "Initialize disk")
-    press(qtbot, page_in_sight(app, "initialise disk"))
+    press(qtbot, visible_page(app, "initialise disk"))
     qtbot.waitUntil(lambda: guest_disks(cluster.vms[vm])[2].contents.style is not None, timeout=_LONG_MS)
     qtbot.waitUntil(lambda: _shows(management, 2, initialised=True), timeout=_LONG_MS)
     _guest_menu(management, DiskSelection(2, 0), "New simple volume")
-    volume = page_in_sight(app, "new volume")
+    volume = visible_page(app, "new volume")
     volume["volume label"].value, volume["access"].value = "Journal", "J"
     press(qtbot, volume)
     qtbot.waitUntil(lambda: _letters(app, vm) == ["C", "E", "J"], timeout=_LONG_MS)
@@ -81,14 +81,14 @@ def test_a_disk_is_added_used_removed_and_found_again(qtbot: QtBot, app: Applica
     # Out and in again.
     app.window.context.refs = (disk_ref(vm, FIRST_FREE),)
     app.window.registry.refresh()
-    give(app, "disk.remove")
-    press(qtbot, page_in_sight(app, "remove disk"))
+    run_command(app, "disk.remove")
+    press(qtbot, visible_page(app, "remove disk"))
     qtbot.waitUntil(lambda: len(cluster.detached_disks) == 1, timeout=_LONG_MS)
     assert _letters(app, vm) == ["C", "E"]
     app.window.context.refs = (vm_ref(vm),)
     app.window.registry.refresh()
-    give(app, "vm.add-disk")
-    page = in_sight(app, AddDisksPage)
+    run_command(app, "vm.add-disk")
+    page = visible_widget(app, AddDisksPage)
     page["disk source"].value = DiskSource.EXISTING
     page["disk slot"].value = (Controller.SCSI, 0, 9)
     press(qtbot, page)
@@ -111,15 +111,15 @@ def _letters(app: Application, vm: VmId) -> list[str]:
 def test_a_new_lun_becomes_a_volume(qtbot: QtBot, app: Application) -> None:
     assert app.bridge is not None
     cluster = app.bridge.cluster
-    choose(app, Ref(Kind.STORAGE))
-    give(app, "lun.create")
-    page = page_in_sight(app, "new lun")
+    select_object(app, Ref(Kind.STORAGE))
+    run_command(app, "lun.create")
+    page = visible_page(app, "new lun")
     page["lun name"].value, page["lun size"].value = "ARCHIVE", 2 * TIB
     press(qtbot, page)
     qtbot.waitUntil(lambda: len(cluster.luns) == 4, timeout=_LONG_MS)
-    choose(app, Ref(Kind.VOLUMES))
-    give(app, "csv.add")
-    storage = page_in_sight(app, "add storage")
+    select_object(app, Ref(Kind.VOLUMES))
+    run_command(app, "csv.add")
+    storage = visible_page(app, "add storage")
     listed = storage.findChild(QTreeWidget)
     assert listed is not None
     first, last = listed.topLevelItem(0), listed.topLevelItem(3)
@@ -138,7 +138,7 @@ def test_a_new_lun_becomes_a_volume(qtbot: QtBot, app: Application) -> None:
 
 def _submenu(app: Application, ref: Ref, command: str) -> QMenu:
     """The choices of a command for an object of the tree."""
-    choose(app, ref)
+    select_object(app, ref)
     submenu = ChoiceMenu(BY_ID[command], app.window.registry, app.window)
     submenu.aboutToShow.emit()
     return submenu
@@ -159,10 +159,10 @@ def test_a_path_fails_and_the_volume_is_seen_as_redirected(qtbot: QtBot, app: Ap
     index = panes.model.index_of_ref(Ref(Kind.VOLUME, 0))
     assert panes.model.index(index.row(), 1, index.parent()).data() == "Redirected"
     # What goes over the network is seen in the volume's figures.
-    give(app, "time.play")
+    run_command(app, "time.play")
     app.window.time_row.speed_wanted.emit(60.0)
     qtbot.waitUntil(lambda: _redirected(app) > 0, timeout=_LONG_MS)
-    choose(app, Ref(Kind.VOLUME, 0))
+    select_object(app, Ref(Kind.VOLUME, 0))
     menu = _submenu(app, Ref(Kind.VOLUME, 0), "volume.move")
     assert [action.isEnabled() for action in menu.actions()].count(True) == 1, "not there, and not without a path"
     menu.window().close()
@@ -177,8 +177,8 @@ def _redirected(app: Application) -> float:
 def test_maintenance_saves_the_vms_and_brings_the_volume_back(qtbot: QtBot, app: Application) -> None:
     assert app.bridge is not None
     cluster = app.bridge.cluster
-    choose(app, Ref(Kind.VOLUME, 2))
-    give(app, "volume.maintenance-on")
+    select_object(app, Ref(Kind.VOLUME, 2))
+    run_command(app, "volume.maintenance-on")
     confirm = app.window.findChild(QDialog, "confirm")
     assert isinstance(confirm, QDialog)
     press(qtbot, confirm, "confirm go")
@@ -188,7 +188,7 @@ def test_maintenance_saves_the_vms_and_brings_the_volume_back(qtbot: QtBot, app:
     assert set(users) <= {VmState.SAVED, VmState.OFF}
     assert VmState.SAVED in users
     qtbot.waitUntil(app.window.registry.actions["volume.maintenance-off"].isEnabled, timeout=_LONG_MS)
-    give(app, "volume.maintenance-off")
+    run_command(app, "volume.maintenance-off")
     qtbot.waitUntil(lambda: cluster.volumes[VolumeId(2)].state is VolumeState.DIRECT, timeout=_LONG_MS)
 
 
@@ -199,10 +199,10 @@ def test_removing_a_disk_asks_about_its_file(qtbot: QtBot, app: Application) -> 
     used = cluster.volumes[data.volume].used_bytes if data.volume is not None else 0
     app.window.context.refs = (disk_ref(vm, data.slot),)
     app.window.registry.refresh()
-    give(app, "disk.remove")
-    page = page_in_sight(app, "remove disk")
+    run_command(app, "disk.remove")
+    page = visible_page(app, "remove disk")
     page["delete file"].value = True
-    assert "permanently deleted" in words(page, "advice")
+    assert "permanently deleted" in label_text(page, "advice")
     press(qtbot, page)
     qtbot.waitUntil(lambda: len(cluster.vms[vm].disks) == 1, timeout=_LONG_MS)
     assert not cluster.detached_disks
@@ -213,9 +213,9 @@ def test_removing_a_disk_asks_about_its_file(qtbot: QtBot, app: Application) -> 
 
 def test_four_migrations_show_the_benefit_of_a_shared_volume(qtbot: QtBot, app: Application) -> None:
     vm = _sql(app)
-    choose(app, vm_ref(vm))
-    give(app, "vm.compare-storage")
-    dialog = in_sight(app, StorageComparisonDialog)
+    select_object(app, vm_ref(vm))
+    run_command(app, "vm.compare-storage")
+    dialog = visible_widget(app, StorageComparisonDialog)
     qtbot.waitUntil(lambda: all(way.seconds is not None for way in dialog.ways), timeout=60_000)
     live, live_lun, quick, quick_lun = (way.seconds for way in dialog.ways)
     assert live is not None

@@ -10,7 +10,6 @@ from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QLabel, QTreeWidgetItem, QWidget
 from pytestqt.qtbot import QtBot
 
-from by_hand import choose, give, in_sight, main_button, page_in_sight, press, words
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.snapshots import shown
 from hvgui.cluster.records.tasks import TaskKind
@@ -31,6 +30,7 @@ from hvgui.requests.vms.lifecycle import TurnOffVm
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, TakeSnapshot
 from snapshot_labs import R2, machine, snapshot_lab
 from storage_labs import busy_guest, storage_record
+from user_actions import label_text, main_button, press, run_command, select_object, visible_page, visible_widget
 
 _LONG_MS = 20_000
 VM = VmId(0)
@@ -66,7 +66,7 @@ def _rows(tab: SnapshotsTab) -> list[str]:
 def _take(qtbot: QtBot, app: Application, tab: SnapshotsTab, name: str) -> None:
     count = len(_bridge(app).cluster.vms[VM].snapshots)
     qtbot.mouseClick(tab.buttons["take"], Qt.MouseButton.LeftButton)
-    page = page_in_sight(app, "name snapshot")
+    page = visible_page(app, "name snapshot")
     page["snapshot name"].value = name
     press(qtbot, page)
     vms = _bridge(app).cluster.vms
@@ -100,7 +100,7 @@ def test_a_tree_grows_branches_and_is_pruned(qtbot: QtBot, furnished: Furnish) -
     # Back, and on in another branch.
     _choose(tab, "clean")
     qtbot.mouseClick(tab.buttons["apply"], Qt.MouseButton.LeftButton)
-    dialog = in_sight(app, ApplyPage)
+    dialog = visible_widget(app, ApplyPage)
     assert "will return to its state in 'clean'" in _text(dialog)
     assert "will lose all changes since its last" in _text(dialog)
     qtbot.waitUntil(lambda: "Will take effect immediately" in _text(dialog), timeout=_LONG_MS)
@@ -109,19 +109,19 @@ def test_a_tree_grows_branches_and_is_pruned(qtbot: QtBot, furnished: Furnish) -
     qtbot.waitUntil(lambda: _rows(tab) == ["clean", "  patched", "  Now"], timeout=_LONG_MS)
     _choose(tab, "patched")
     qtbot.keyClick(tab, Qt.Key.Key_F2)
-    rename = page_in_sight(app, "rename snapshot")
+    rename = visible_page(app, "rename snapshot")
     rename["snapshot name"].value = "July patches"
     press(qtbot, rename)
     qtbot.waitUntil(lambda: "  July patches" in _rows(tab), timeout=_LONG_MS)
     qtbot.mouseClick(tab.buttons["settings"], Qt.MouseButton.LeftButton)
-    settings = in_sight(app, ReadingPage)
+    settings = visible_widget(app, ReadingPage)
     said = [label.text() for label in settings.findChildren(QLabel)]
     assert said[said.index("Startup memory") + 1] == "2 GB"
     press(qtbot, settings, "cancel")
     # Deleted: at once where nobody builds on it.
     _choose(tab, "July patches")
     qtbot.keyClick(tab, Qt.Key.Key_Delete)
-    press(qtbot, page_in_sight(app, "delete snapshot"))
+    press(qtbot, visible_page(app, "delete snapshot"))
     qtbot.waitUntil(lambda: _rows(tab) == ["clean", "  Now"], timeout=_LONG_MS)
     assert len(vms[VM].snapshots) == 1
 
@@ -136,9 +136,9 @@ def test_a_merge_waits_until_the_vm_is_off(qtbot: QtBot, furnished: Furnish) -> 
     _take(qtbot, app, tab, "before")
     _choose(tab, "before")
     qtbot.mouseClick(tab.buttons["delete"], Qt.MouseButton.LeftButton)
-    page = page_in_sight(app, "delete snapshot")
-    qtbot.waitUntil(lambda: "Its files will be merged later" in words(page, "forecast"), timeout=_LONG_MS)
-    assert "Merging will copy" in words(page, "forecast")
+    page = visible_page(app, "delete snapshot")
+    qtbot.waitUntil(lambda: "Its files will be merged later" in label_text(page, "forecast"), timeout=_LONG_MS)
+    assert "Merging will copy" in label_text(page, "forecast")
     press(qtbot, page)
     qtbot.waitUntil(lambda: "Merge pending for 1 deleted snapshot" in tab.chain.total.text(), timeout=_LONG_MS)
     assert _rows(tab) == ["before (deleted, merge pending)", "  Now"]
@@ -166,7 +166,7 @@ def test_revert_takes_a_snapshot_of_the_current_state_first(qtbot: QtBot, furnis
     _take(qtbot, app, tab, "one")
     qtbot.waitUntil(app.window.registry.actions["vm.revert"].isEnabled, timeout=_LONG_MS)
     app.window.registry.actions["vm.revert"].trigger()
-    dialog = in_sight(app, ApplyPage)
+    dialog = visible_widget(app, ApplyPage)
     dialog.takes_first.value = True
     press(qtbot, dialog)
     qtbot.waitUntil(lambda: len(vms[VM].snapshots) == 2 and vms[VM].current_snapshot == 1, timeout=_LONG_MS)
@@ -183,9 +183,9 @@ def test_dialogs_say_once_what_is_kept_and_who_is_affected(qtbot: QtBot, furnish
     app = furnished(replace(storage_record(guest), profile=profile))
     bridge = _bridge(app)
     bridge.session.set_speed(600.0)
-    choose(app, vm_ref(VM))
-    give(app, "vm.snapshot")
-    page = page_in_sight(app, "name snapshot")
+    select_object(app, vm_ref(VM))
+    run_command(app, "vm.snapshot")
+    page = visible_page(app, "name snapshot")
     assert ("Saves its memory (2 GB)" in _text(page)) == (profile is R2)
     assert ("its memory isn't saved" in _text(page)) == (profile is not R2)
     press(qtbot, page)
@@ -193,8 +193,8 @@ def test_dialogs_say_once_what_is_kept_and_who_is_affected(qtbot: QtBot, furnish
     qtbot.waitUntil(lambda: bool(bridge.cluster.vms[VM].snapshots), timeout=_LONG_MS)
     assert bridge.pace.playing == (profile is R2)
     qtbot.waitUntil(app.window.registry.actions["vm.revert"].isEnabled, timeout=_LONG_MS)
-    give(app, "vm.revert")
-    page = in_sight(app, ApplyPage)
+    run_command(app, "vm.revert")
+    page = visible_widget(app, ApplyPage)
     clients = "120 client connections will be lost, and its video stream will stop."
     qtbot.waitUntil(lambda: clients in _text(page), timeout=_LONG_MS)
     assert _text(page).count("Start it to continue") == 1
@@ -221,7 +221,7 @@ def test_snapshots_of_a_running_vm_are_taken_applied_and_canceled(qtbot: QtBot, 
     # Slowly now: the memory is on its way for 17 seconds.
     _played(app, 2.0)
     qtbot.keyClick(tab, Qt.Key.Key_Return)
-    dialog = in_sight(app, ApplyPage)
+    dialog = visible_widget(app, ApplyPage)
     dialog.takes_first.value = True
     qtbot.waitUntil(lambda: "2 GB of memory will be saved" in _text(dialog), timeout=_LONG_MS)
     press(qtbot, dialog)
@@ -236,8 +236,8 @@ def test_snapshots_of_a_running_vm_are_taken_applied_and_canceled(qtbot: QtBot, 
     _choose(tab, "clean")
     qtbot.waitUntil(tab.buttons["apply"].isEnabled, timeout=_LONG_MS)
     qtbot.mouseClick(tab.buttons["apply"], Qt.MouseButton.LeftButton)
-    in_sight(app, ApplyPage).takes_first.value = True
-    press(qtbot, in_sight(app, ApplyPage))
+    visible_widget(app, ApplyPage).takes_first.value = True
+    press(qtbot, visible_widget(app, ApplyPage))
     _played(app)
     qtbot.waitUntil(lambda: vms[VM].state is VmState.SAVED, timeout=_LONG_MS)
     qtbot.waitUntil(lambda: len(_rows(tab)) == 3, timeout=_LONG_MS)
@@ -319,7 +319,7 @@ def test_fifty_snapshots_in_ten_branches_show_chains_and_work_by_keyboard(qtbot:
     choices = {one.title: one.reason for one in BY_ID["vm.snapshots"].choices(registry.context)}  # type: ignore[misc]
     assert choices["Delete 'branch 1, 0'..."] == ""
     qtbot.keyClick(tab.tree, Qt.Key.Key_Delete)
-    press(qtbot, page_in_sight(app, "delete snapshot"))
+    press(qtbot, visible_page(app, "delete snapshot"))
     _played(app)
     qtbot.waitUntil(lambda: len(shown(vms[VM].snapshots)) == 49, timeout=_LONG_MS)
     _choose(tab, "Now")
@@ -338,7 +338,7 @@ def test_snapshots_of_several_vms_are_taken_at_once(qtbot: QtBot, furnished: Fur
     app.window.context.refs = tuple(map(vm_ref, vms))
     app.window.registry.refresh()
     app.window.registry.actions["vm.snapshot"].trigger()
-    page = page_in_sight(app, "name snapshot")
+    page = visible_page(app, "name snapshot")
     page["snapshot name"].value = "before the patch"
     press(qtbot, page)
     qtbot.waitUntil(lambda: all([one.name for one in vm.snapshots] == ["before the patch"] for vm in vms.values()))

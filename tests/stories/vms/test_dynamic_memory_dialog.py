@@ -7,7 +7,6 @@ from msgspec.structs import replace
 from PySide6.QtCore import QPoint, Qt
 from PySide6.QtWidgets import QPushButton
 
-from by_hand import choose, cluster_of, give, in_sight, main_button, press, words
 from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import VmId
@@ -17,8 +16,9 @@ from hvgui.gui.features.vms.memory.dynamic_memory_dialog import DynamicMemoryDia
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.vm_settings.window import SettingsWindow
 from live_dialogs import LONG_MS, assert_in_view, assert_moves, assert_working, last_value, pause, right_click
-from memory_labs import breathing, memory_record
+from memory_labs import dynamic_guest, memory_record
 from small_cluster import small_vm
+from user_actions import cluster_of, label_text, main_button, press, run_command, select_object, visible_widget
 
 VM = VmId(0)
 
@@ -30,7 +30,7 @@ def named(app, name):
 def opened(qtbot, app, name, speed=30):
     right_click(qtbot, app, vm_ref(named(app, name).id), "Dynamic Memory...")
     app.bridge.session.set_speed(speed)
-    return in_sight(app, DynamicMemoryDialog)
+    return visible_widget(app, DynamicMemoryDialog)
 
 
 def enter(qtbot, line, text):
@@ -49,7 +49,7 @@ def until(qtbot, condition):
 
 
 def says(qtbot, dialog, text):
-    until(qtbot, lambda: text in words(dialog, "verdict").replace("\N{NO-BREAK SPACE}", " "))
+    until(qtbot, lambda: text in label_text(dialog, "verdict").replace("\N{NO-BREAK SPACE}", " "))
 
 
 def click(qtbot, dialog, name):
@@ -139,14 +139,14 @@ def test_static_vm_of_the_medium_business_is_restarted_with_dynamic_memory(qtbot
     assert named(app, "WEB01").memory.settings == MemorySettings(8 * GIB, 3 * GIB, 24 * GIB, dynamic=True)
     assert dialog.preview.gauge.shares.balloon_bytes > GIB
     assert not main_button(dialog).isEnabled()
-    assert "HOST1 can't be squeezed: it has enough memory." in words(dialog, "trial note")
+    assert "HOST1 can't be squeezed: it has enough memory." in label_text(dialog, "trial note")
     assert dialog.form.trial.squeeze.text() == "&Inflate balloon"
     click(qtbot, dialog, "squeeze")
     until(qtbot, lambda: dialog.preview.gauge.shares.balloon_bytes > 3.5 * GIB)
 
 
 def test_higher_maximum_is_applied_while_the_vm_runs(qtbot, furnished):
-    app = furnished(memory_record([breathing(0, 1000)], gigabytes=64))
+    app = furnished(memory_record([dynamic_guest(0, 1000)], gigabytes=64))
     dialog = opened(qtbot, app, "VM00")
     most = named(app, "VM00").memory.settings.most_bytes
     demand(qtbot, dialog, f"{most // GIB + 1} GB")
@@ -163,7 +163,7 @@ def test_higher_maximum_is_applied_while_the_vm_runs(qtbot, furnished):
 
 
 def test_wrong_sizes_are_explained_and_nothing_is_shut_down(qtbot, furnished):
-    app = furnished(memory_record([breathing(0)], gigabytes=2))
+    app = furnished(memory_record([dynamic_guest(0)], gigabytes=2))
     dialog = opened(qtbot, app, "VM00")
     form, before = dialog.form, named(app, "VM00").memory.settings
     for field, text, reason in (
@@ -181,7 +181,7 @@ def test_wrong_sizes_are_explained_and_nothing_is_shut_down(qtbot, furnished):
         field.value = was
         assert (form.mistake, form.draft) == ("", None)
     demand(qtbot, dialog, "1,5 GB")
-    assert "isn't a size" in words(dialog, "trial note")
+    assert "isn't a size" in label_text(dialog, "trial note")
     assert (named(app, "VM00").memory.settings, named(app, "VM00").state) == (before, VmState.RUNNING)
 
 
@@ -191,7 +191,7 @@ def test_minimum_of_the_test_lab_is_set_and_the_restart_outlasts_the_dialog(qtbo
     enter(qtbot, dialog.form.startup.control, "1.5 GB")
     assert dialog.form.minimum.value == 1536 * MIB, "it follows the startup memory"
     enter(qtbot, dialog.form.minimum.control, "512")
-    assert "only through WMI" in words(dialog, "advice")
+    assert "only through WMI" in label_text(dialog, "advice")
     press(qtbot, dialog)
     dialog.close()
     until(qtbot, lambda: named(app, "WEB01").assigned_bytes == 738 * MIB)
@@ -207,14 +207,14 @@ def test_undo_ends_a_restart(qtbot, furnished):
     says(qtbot, dialog, "VM00 is shutting down")
     assert_working(qtbot, dialog)
     until(qtbot, app.window.registry.actions["edit.undo"].isEnabled)
-    give(app, "edit.undo")
+    run_command(app, "edit.undo")
     says(qtbot, dialog, "VM00 will restart")
     assert restart_of(app.bridge, VM) is None
     assert named(app, "VM00").state is VmState.RUNNING
 
 
 def test_vm_that_is_off_is_changed_started_and_given_a_pattern(qtbot, furnished):
-    off = breathing(0, 500, state=VmState.OFF)
+    off = dynamic_guest(0, 500, state=VmState.OFF)
     off = replace(off, memory=replace(off.memory, settings=replace(off.memory.settings, weight=1234)))
     app = furnished(memory_record([off]))
     dialog = opened(qtbot, app, "VM00", speed=100)
@@ -229,9 +229,9 @@ def test_vm_that_is_off_is_changed_started_and_given_a_pattern(qtbot, furnished)
 
 
 def test_one_dialog_per_vm_and_the_settings_for_several(qtbot, furnished):
-    app = furnished(memory_record([breathing(0), breathing(1)]))
+    app = furnished(memory_record([dynamic_guest(0), dynamic_guest(1)]))
     assert opened(qtbot, app, "VM00") is opened(qtbot, app, "VM00")
-    choose(app, vm_ref(0))
+    select_object(app, vm_ref(0))
     app.window.context.refs = (vm_ref(0), vm_ref(1))
-    give(app, "vm.memory")
-    assert in_sight(app, SettingsWindow).subject.vms == (0, 1)
+    run_command(app, "vm.memory")
+    assert visible_widget(app, SettingsWindow).subject.vms == (0, 1)

@@ -11,7 +11,6 @@ from msgspec.structs import replace
 from PySide6.QtCore import Qt
 from pytestqt.qtbot import QtBot
 
-from by_hand import main_button, press, words
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.values.ids import VmId
@@ -26,6 +25,7 @@ from hvgui.gui.shell.application import Application
 from hvgui.gui.shell.menus.all_commands import BY_ID
 from hvgui.requests.vms.snapshots import TakeSnapshot
 from storage_labs import busy_guest, storage_record
+from user_actions import label_text, main_button, press
 
 _LONG_MS = 20_000
 Furnish = Callable[[ClusterRecord], Application]
@@ -68,15 +68,15 @@ def test_several_vms_are_exported_each_with_a_result(qtbot: QtBot, furnished: Fu
     page.folder.value = into
     assert dict(_rows(page))["VM01"].startswith("Can't export VM01 because it is running. Shut it down or save it")
     assert dict(_rows(page))["VM00"] == dict(_rows(page))["VM02"] == "Ready"
-    assert "1 virtual machine can't be exported now" in words(page, "export about")
-    assert "is available there" in words(page, "export about")
+    assert "1 virtual machine can't be exported now" in label_text(page, "export about")
+    assert "is available there" in label_text(page, "export about")
     _go(qtbot, page)
     assert page.told.text() == "2 virtual machines exported."
     assert dict(_rows(page))["VM02"] == f"Exported to {into / 'VM02'}."
     assert {one.name for one in into.iterdir()} == {"VM00", "VM02"}
     # Everything is there now: nothing more to do, and why.
     assert not main_button(page).isEnabled()
-    assert words(page, "problems") == "The export is complete."
+    assert label_text(page, "problems") == "The export is complete."
     model = app.window.panes.task_model  # type: ignore[union-attr]  # a lab is open
     qtbot.waitUntil(lambda: model.rowCount() == 2, timeout=_LONG_MS)
     assert {model.index(row, 2).data() for row in range(2)} == {f"VM0{n} was exported to {into}." for n in (0, 2)}
@@ -84,7 +84,7 @@ def test_several_vms_are_exported_each_with_a_result(qtbot: QtBot, furnished: Fu
     # The folder is remembered.
     again = _open(qtbot, app, 2)
     assert again.folder.value == into
-    assert "already exists" in words(again, "problems")
+    assert "already exists" in label_text(again, "problems")
     press(qtbot, again, "cancel")
 
 
@@ -92,9 +92,9 @@ def test_configuration_only_export_is_small(qtbot: QtBot, furnished: Furnish, in
     app = furnished(storage_record(_off(0)))
     page = _open(qtbot, app, 0)
     page.folder.value = into
-    assert "appears as 10 GB" in words(page, "export about")
+    assert "appears as 10 GB" in label_text(page, "export about")
     page.configuration_only.value = True
-    assert "Exports the configuration to" in words(page, "export about")
+    assert "Exports the configuration to" in label_text(page, "export about")
     _go(qtbot, page)
     assert not list((into / "VM00" / "Virtual Hard Disks").iterdir())
     assert list((into / "VM00" / "Virtual Machines").glob("*.xml"))
@@ -108,7 +108,7 @@ def test_insufficient_space_is_reported_beforehand(
     monkeypatch.setattr(export_dialog, "_free_bytes", lambda _folder: 1000)
     page = _open(qtbot, app, 0)
     page.folder.value = into
-    assert "0.98 KB is available, and about" in words(page, "problems")
+    assert "0.98 KB is available, and about" in label_text(page, "problems")
     assert not main_button(page).isEnabled()
     press(qtbot, page, "cancel")
 
@@ -194,11 +194,11 @@ def test_drive_without_holes_gets_the_true_size_and_dynamic_disks_are_offered(
     assert not page.dynamic_disks.isVisible()
     page.folder.value = into
     assert page.dynamic_disks.isVisible()
-    assert "takes about 10 GB. This drive can't store sparse files" in words(page, "export about")
+    assert "takes about 10 GB. This drive can't store sparse files" in label_text(page, "export about")
     monkeypatch.setattr(export_dialog, "_free_bytes", lambda _folder: GIB)
     page.recheck()
-    assert "about 10 GB is needed" in words(page, "problems")
-    assert "select Empty dynamic disks" in words(page, "problems")
+    assert "about 10 GB is needed" in label_text(page, "problems")
+    assert "select Empty dynamic disks" in label_text(page, "problems")
     assert not main_button(page).isEnabled()
     page.dynamic_disks.value = True
     _go(qtbot, page)

@@ -14,7 +14,6 @@ from PySide6.QtGui import QDropEvent, QGuiApplication
 from PySide6.QtWidgets import QTreeWidget
 from pytestqt.qtbot import QtBot
 
-from by_hand import choose, give, in_sight, press, words
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.vm_settings import NetworkAdapter
@@ -34,8 +33,9 @@ from hvgui.requests.checks.migration_checks import alone_problems
 from hvgui.requests.vms.create_and_delete import DeleteVm
 from live_dialogs import LONG_MS, assert_in_view, assert_moves, assert_working, last_value, pause, right_click
 from small_cluster import CLIENTS
-from snapshot_labs import snapshot_lab, taken
+from snapshot_labs import snapshot_lab, take_snapshot
 from storage_labs import VOLUME2, busy_guest, storage_record
+from user_actions import label_text, press, run_command, select_object, visible_widget
 
 Furnish = Callable[[ClusterRecord], Application]
 IMPORT, COPY = "Import with new ID...", "Copy with new ID..."
@@ -72,14 +72,14 @@ def _drop(app: Application, path: Path) -> None:
 
 def _open(qtbot: QtBot, app: Application, path: Path, ref: Ref | None = None) -> ImportDialog:
     right_click(qtbot, app, ref or Ref(Kind.CLUSTER), IMPORT)
-    dialog = in_sight(app, ImportDialog)
+    dialog = visible_widget(app, ImportDialog)
     dialog.form.source.open(path)
     return dialog
 
 
 def _says(qtbot: QtBot, dialog: ImportDialog, text: str) -> None:
     def check() -> None:
-        assert text in words(dialog, "verdict")
+        assert text in label_text(dialog, "verdict")
 
     qtbot.waitUntil(check, timeout=LONG_MS)
 
@@ -120,15 +120,15 @@ def test_import_from_right_click_to_running_copy(
     app = furnished(sample(lab))
     bridge, original = _bridge(app), _named(app, name)
     if entry == IMPORT:
-        choose(app, vm_ref(original.id))
-        give(app, "vm.export")
-        export = in_sight(app, ExportPage)
+        select_object(app, vm_ref(original.id))
+        run_command(app, "vm.export")
+        export = visible_widget(app, ExportPage)
         export.folder.value, export.configuration_only.value = tmp_path, True
         press(qtbot, export)
         qtbot.waitUntil(export.import_button.isVisible, timeout=LONG_MS)
         press(qtbot, export, "cancel")
     right_click(qtbot, app, Ref(Kind.CLUSTER) if entry == IMPORT else vm_ref(original.id), entry)
-    dialog = in_sight(app, ImportDialog)
+    dialog = visible_widget(app, ImportDialog)
     _says(qtbot, dialog, f"{new_name} will run on")
     assert_in_view(qtbot, dialog, dialog.chart)
     shown, forecast = dict(dialog.identity.rows), dialog.forecast.preview
@@ -142,7 +142,9 @@ def test_import_from_right_click_to_running_copy(
 
     made, run = _named(app, new_name), dialog.runs.runs[0]
     assert made.state is VmState.RUNNING
-    assert words(dialog, "verdict").startswith(f"{new_name} started on {bridge.cluster.nodes[made.owner].name} after")
+    assert label_text(dialog, "verdict").startswith(
+        f"{new_name} started on {bridge.cluster.nodes[made.owner].name} after"
+    )
     assert [step.done_share for step in dialog.steps.steps] == [1.0] * 4
     for column, vm in enumerate((original, made)):
         values = [shown[caption][column] for caption in ("Name", "Unique ID", "MAC address", "Windows SID")]
@@ -167,18 +169,18 @@ def test_import_from_right_click_to_running_copy(
 
 def test_a_dropped_export_is_copied_twice_and_then_once_more(qtbot: QtBot, furnished: Furnish, exports: Path) -> None:
     app = furnished(storage_record(_off(0), _off(1)))
-    choose(app, Ref(Kind.VOLUME, VOLUME2))
+    select_object(app, Ref(Kind.VOLUME, VOLUME2))
     _drop(app, exports / "VM00")
-    dialog = in_sight(app, ImportDialog)
+    dialog = visible_widget(app, ImportDialog)
     form = dialog.form
     _says(qtbot, dialog, "VM02 will run on")
     assert not dialog.tabs.isVisible()
     form.name.value, form.count.value = "COPY#", 2
     form.generalised.value = form.then_start.value = False
     _says(qtbot, dialog, "2 virtual machines will be on 2 nodes in about")
-    assert "is a copy of VM00" in words(dialog, "verdict")
-    assert words(form, "copy names") == "COPY1, COPY2"
-    assert words(form, "copy room").startswith("Volume2: 1 TB free, 2 MB needed")
+    assert "is a copy of VM00" in label_text(dialog, "verdict")
+    assert label_text(form, "copy names") == "COPY1, COPY2"
+    assert label_text(form, "copy room").startswith("Volume2: 1 TB free, 2 MB needed")
     assert dialog.command.commands.count("Copy the virtual machine") == 2
     _go(qtbot, dialog)
     _until_complete(qtbot, dialog)
@@ -189,7 +191,7 @@ def test_a_dropped_export_is_copied_twice_and_then_once_more(qtbot: QtBot, furni
     assert any("Copy the virtual machine" in line for line in app.window.context.sent_powershell)
     press(qtbot, dialog)
     _says(qtbot, dialog, "will be on")
-    assert words(form, "copy names") == "COPY3, COPY4"
+    assert label_text(form, "copy names") == "COPY3, COPY4"
 
 
 def test_empty_disk_of_an_ovf_file_is_not_called_missing(qtbot: QtBot, furnished: Furnish) -> None:
@@ -208,7 +210,7 @@ def test_restoring_is_offered_once_the_id_is_free(qtbot: QtBot, furnished: Furni
     form = dialog.form
     _says(qtbot, dialog, "will run on")
     assert not form.restore.isEnabled()
-    assert words(form, "about restoring") == "VM00 is in this cluster already"
+    assert label_text(form, "about restoring") == "VM00 is in this cluster already"
     dialog.bridge.submit(DeleteVm(vm=before.id, delete_files=True))
     qtbot.waitUntil(form.restore.isEnabled, timeout=LONG_MS)
     form.restore.click()
@@ -251,18 +253,18 @@ def test_each_of_several_switches_is_mapped(qtbot: QtBot, furnished: Furnish, tm
 
 def test_size_includes_the_files_of_checkpoints(qtbot: QtBot, furnished: Furnish, tmp_path: Path) -> None:
     lab = snapshot_lab(_off(0, 2**28))
-    taken(lab, "first")
+    take_snapshot(lab, "first")
     folder = export_vm(plan_export(lab.world.cluster, VmId(0)), tmp_path)
     dialog = _open(qtbot, furnished(storage_record(_off(5))), folder)
     _says(qtbot, dialog, "VM00 will")
-    assert words(dialog, "reading told").endswith("1 disk of 256 MB")
+    assert label_text(dialog, "reading told").endswith("1 disk of 256 MB")
     assert dialog.steps.steps[2].title == "Copy 256 MB"
 
 
 def test_copies_are_canceled_one_by_one_and_all(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(_off(0, 2**35)))
     right_click(qtbot, app, vm_ref(0), COPY)
-    dialog = in_sight(app, ImportDialog)
+    dialog = visible_widget(app, ImportDialog)
     dialog.form.count.value = 3
     _go(qtbot, dialog, speed=1.0)
     qtbot.waitUntil(dialog.list.cancel_some.isVisible, timeout=LONG_MS)
@@ -280,12 +282,12 @@ def test_copies_are_canceled_one_by_one_and_all(qtbot: QtBot, furnished: Furnish
 def test_undo_returns_the_dialog_to_its_forecast(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(_off(0)))
     right_click(qtbot, app, vm_ref(0), COPY)
-    dialog = in_sight(app, ImportDialog)
+    dialog = visible_widget(app, ImportDialog)
     _go(qtbot, dialog)
     _until_complete(qtbot, dialog)
     shown = dialog.identity.rows
     qtbot.waitUntil(app.window.registry.actions["edit.undo"].isEnabled, timeout=LONG_MS)
-    give(app, "edit.undo")
+    run_command(app, "edit.undo")
     _says(qtbot, dialog, "VM01 will run on")
     assert dialog.form.isEnabled()
     assert dialog.identity.rows["Unique ID"] == shown["Unique ID"]
@@ -297,7 +299,7 @@ def test_copy_that_cannot_start_says_so_before_and_after(qtbot: QtBot, furnished
     settings = replace(vm.memory.settings, startup_bytes=record.nodes[0].memory_bytes)
     app = furnished(replace(record, vms=(replace(vm, memory=replace(vm.memory, settings=settings)),)))
     right_click(qtbot, app, vm_ref(0), COPY)
-    dialog = in_sight(app, ImportDialog)
+    dialog = visible_widget(app, ImportDialog)
     _says(qtbot, dialog, "It won't start: VM01 needs")
     _go(qtbot, dialog)
     _says(qtbot, dialog, "VM01 was added, but not started. VM01 needs")
@@ -305,9 +307,9 @@ def test_copy_that_cannot_start_says_so_before_and_after(qtbot: QtBot, furnished
 
 def test_new_vm_from_a_template_on_a_node(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(_off(0), _off(1, is_template=True), _off(2, is_template=True)))
-    choose(app, node_ref(1))
-    give(app, "new-vm.from-template")
-    dialog = in_sight(app, ImportDialog)
+    select_object(app, node_ref(1))
+    run_command(app, "new-vm.from-template")
+    dialog = visible_widget(app, ImportDialog)
     assert [one.title for one in dialog.form.original.control.choices] == ["VM01", "VM02"]
     dialog.form.original.value = VmId(2)
     dialog.form.name.value = "DESK##"
@@ -322,7 +324,7 @@ def test_new_vm_from_a_template_on_a_node(qtbot: QtBot, furnished: Furnish) -> N
 def test_running_vm_of_2008_r2_is_shut_down_from_the_dialog(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(storage_record(busy_guest(0)))
     right_click(qtbot, app, vm_ref(0), COPY)
-    dialog = in_sight(app, ImportDialog)
+    dialog = visible_widget(app, ImportDialog)
     _refuses(qtbot, dialog, "Can't copy VM00 because it is running.")
     dialog.bridge.session.set_speed(100.0)
     press(qtbot, dialog, "shut down original")
@@ -333,7 +335,7 @@ def test_running_vm_of_2008_r2_is_shut_down_from_the_dialog(qtbot: QtBot, furnis
 def test_dialog_says_why_it_cannot_import(qtbot: QtBot, furnished: Furnish, exports: Path, tmp_path: Path) -> None:
     app = furnished(storage_record(_off(0), _off(1)))
     right_click(qtbot, app, Ref(Kind.VOLUME, VOLUME2), IMPORT)
-    dialog = in_sight(app, ImportDialog)
+    dialog = visible_widget(app, ImportDialog)
     form, source = dialog.form, dialog.form.source
     assert form.place.value == (VOLUME2, None)
     _refuses(qtbot, dialog, "Select an export of hvgui or Hyper-V")
@@ -358,7 +360,7 @@ def test_dialog_says_why_it_cannot_import(qtbot: QtBot, furnished: Furnish, expo
     for name, said in (("VM01", "named VM01 already exists"), ("A:B", "Can't use 'A:B'"), ("", "Can't use ''")):
         form.name.value = name
         _refuses(qtbot, dialog, said)
-        assert words(form, "copy name problem").startswith("Enter ")
+        assert label_text(form, "copy name problem").startswith("Enter ")
     form.name.value, form.count.value, form.node.value = "MANY###", 300, NodeId(0)
     _refuses(qtbot, dialog, "44 of 300 can't be added. All 256 MAC addresses of NODE1")
     dialog.reject()

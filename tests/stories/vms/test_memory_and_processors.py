@@ -12,7 +12,6 @@ from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QDialog, QLineEdit, QTreeWidget
 from pytestqt.qtbot import QtBot
 
-from by_hand import choose, give, in_sight, main_button, page_in_sight, press, words
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.vm_settings import Guest
 from hvgui.cluster.records.vms import VmState
@@ -24,8 +23,9 @@ from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.vm_settings.memory_page import MemoryPage
 from hvgui.requests.migration.live_migration import LiveMigrate
-from memory_labs import breathing, memory_record
+from memory_labs import dynamic_guest, memory_record
 from small_cluster import small_vm
+from user_actions import label_text, main_button, press, run_command, select_object, visible_page, visible_widget
 
 _LONG_MS = 20_000
 D = TypeVar("D", bound=QDialog)
@@ -38,13 +38,13 @@ def _bridge(app: Application) -> Bridge:
 
 
 def _memory(app: Application, vm: int = 0) -> MemoryPage:
-    choose(app, vm_ref(vm))
-    give(app, "vm.settings")
-    return in_sight(app, MemoryPage)
+    select_object(app, vm_ref(vm))
+    run_command(app, "vm.settings")
+    return visible_widget(app, MemoryPage)
 
 
 def test_settings_page_forecasts_what_save_would_do(qtbot: QtBot, furnished: Furnish) -> None:
-    app = furnished(memory_record([breathing(0, 1000), breathing(1, 3000)], gigabytes=8))
+    app = furnished(memory_record([dynamic_guest(0, 1000), dynamic_guest(1, 3000)], gigabytes=8))
     bridge = _bridge(app)
     bridge.session.set_speed(10.0)
     bridge.session.play()
@@ -52,13 +52,13 @@ def test_settings_page_forecasts_what_save_would_do(qtbot: QtBot, furnished: Fur
     qtbot.waitUntil(lambda: vms[VmId(0)].assigned_bytes == 1200 * MIB, timeout=_LONG_MS)
     page = _memory(app)
     assert page.forecast is not None
-    qtbot.waitUntil(lambda: "VM00 has what it needs" in words(page, "verdict"), timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: "VM00 has what it needs" in label_text(page, "verdict"), timeout=_LONG_MS)
     assert page.forecast.pressure.curves[0].measured[1][-1] == pytest.approx(1000 / 1200)
     page["buffer"].value = 50
-    qtbot.waitUntil(lambda: "it will take 1.46\N{NO-BREAK SPACE}GB" in words(page, "verdict"), timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: "it will take 1.46\N{NO-BREAK SPACE}GB" in label_text(page, "verdict"), timeout=_LONG_MS)
     assert "After Save" in page.forecast.preview.chart.legend_figures()
     page["maximum"].control.setText("much")
-    assert "'much' isn't a size" in words(page, "maximum note")
+    assert "'much' isn't a size" in label_text(page, "maximum note")
     assert not main_button(page).isEnabled()
     page["maximum"].control.setText("24 GB")
     press(qtbot, page)
@@ -74,7 +74,7 @@ def _type(qtbot: QtBot, field: QLineEdit, text: str) -> None:
 
 
 def test_typing_a_number_changes_no_other_field(qtbot: QtBot, furnished: Furnish) -> None:
-    app = furnished(memory_record([breathing(0, state=VmState.OFF)]))
+    app = furnished(memory_record([dynamic_guest(0, state=VmState.OFF)]))
     page = _memory(app)
     vm, maximum = _bridge(app).cluster.vms[VmId(0)], page["maximum"].control
     assert isinstance(maximum, QLineEdit)
@@ -84,7 +84,7 @@ def test_typing_a_number_changes_no_other_field(qtbot: QtBot, furnished: Furnish
     _type(qtbot, maximum, "100")
     qtbot.keyClick(maximum, Qt.Key.Key_Tab)
     assert page.wanted(vm) == replace(before, maximum_bytes=100 * MIB)
-    assert "The maximum memory of VM00 can't be 100 MB because its startup memory is" in words(page, "problems")
+    assert "The maximum memory of VM00 can't be 100 MB because its startup memory is" in label_text(page, "problems")
     assert not main_button(page).isEnabled()
     _type(qtbot, maximum, "4 GB")
     qtbot.keyClick(maximum, Qt.Key.Key_Return)
@@ -94,7 +94,7 @@ def test_typing_a_number_changes_no_other_field(qtbot: QtBot, furnished: Furnish
 
 
 def test_disabled_fields_give_a_reason(qtbot: QtBot, furnished: Furnish) -> None:
-    app = furnished(memory_record([breathing(0, state=VmState.OFF), breathing(1)]))
+    app = furnished(memory_record([dynamic_guest(0, state=VmState.OFF), dynamic_guest(1)]))
     page = _memory(app)
     page["dynamic"].value = False
     assert "Enable Dynamic Memory" in page["weight"].toolTip()
@@ -106,23 +106,23 @@ def test_disabled_fields_give_a_reason(qtbot: QtBot, furnished: Furnish) -> None
     running = _memory(app, 1)
     assert "This can't be changed while" in running["startup"].toolTip()
     running["minimum"].value = 800 * MIB
-    assert "can only be decreased" in words(running, "problems")
+    assert "can only be decreased" in label_text(running, "problems")
     assert not main_button(running).isEnabled()
     press(qtbot, running, "cancel")
 
 
 def test_without_components_nothing_moves_and_the_reason_is_shown(qtbot: QtBot, furnished: Furnish) -> None:
-    linux = replace(breathing(0, 3000), guest=Guest("Linux (Debian 6)", integration_components=False))
+    linux = replace(dynamic_guest(0, 3000), guest=Guest("Linux (Debian 6)", integration_components=False))
     app = furnished(memory_record([linux]))
     page = _memory(app)
-    qtbot.waitUntil(lambda: "integration services" in words(page, "verdict"), timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: "integration services" in label_text(page, "verdict"), timeout=_LONG_MS)
     press(qtbot, page, "cancel")
     bridge = _bridge(app)
     assert not app.window.registry.actions["vm.shut-down"].isEnabled()
-    give(app, "vm.install-components")
+    run_command(app, "vm.install-components")
     qtbot.waitUntil(lambda: bridge.cluster.vms[VmId(0)].guest.components_at_restart, timeout=_LONG_MS)
-    choose(app, vm_ref(0))
-    give(app, "vm.reset")
+    select_object(app, vm_ref(0))
+    run_command(app, "vm.reset")
     confirm = app.window.findChild(QDialog, "confirm")
     assert isinstance(confirm, QDialog)
     press(qtbot, confirm, "confirm go")
@@ -133,12 +133,12 @@ def test_without_components_nothing_moves_and_the_reason_is_shown(qtbot: QtBot, 
 
 
 def test_host_shows_a_stack_of_its_vms_and_how_many_more_fit(qtbot: QtBot, furnished: Furnish) -> None:
-    vms = [breathing(number, 500 + 100 * number) for number in range(12)]
+    vms = [dynamic_guest(number, 500 + 100 * number) for number in range(12)]
     app = furnished(memory_record(vms, gigabytes=16))
     bridge = _bridge(app)
     bridge.session.set_speed(60.0)
     bridge.session.play()
-    choose(app, node_ref(0))
+    select_object(app, node_ref(0))
     panes = app.window.panes
     assert panes is not None
     tabs = panes.details.tabs
@@ -159,11 +159,11 @@ def test_host_shows_a_stack_of_its_vms_and_how_many_more_fit(qtbot: QtBot, furni
 
 def test_processor_reserves_and_compatibility_are_set(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(memory_record([small_vm(0), small_vm(1, state=VmState.OFF)]))
-    choose(app, vm_ref(0))
-    give(app, "vm.processors")
-    dialog = page_in_sight(app, "vm processors")
+    select_object(app, vm_ref(0))
+    run_command(app, "vm.processors")
+    dialog = visible_page(app, "vm processors")
     assert "Shut it down first" in dialog["compatibility"].toolTip()
-    assert "logical processors: " in words(dialog, "ratio")
+    assert "logical processors: " in label_text(dialog, "ratio")
     dialog["weight"].value = 300
     dialog["reserve"].value = 50
     dialog["limit"].value = 40
@@ -172,11 +172,11 @@ def test_processor_reserves_and_compatibility_are_set(qtbot: QtBot, furnished: F
     press(qtbot, dialog)
     vms = _bridge(app).cluster.vms
     qtbot.waitUntil(lambda: vms[VmId(0)].scheduling.weight == 300, timeout=_LONG_MS)
-    choose(app, vm_ref(1))
-    give(app, "vm.processors")
-    dialog = page_in_sight(app, "vm processors")
+    select_object(app, vm_ref(1))
+    run_command(app, "vm.processors")
+    dialog = visible_page(app, "vm processors")
     dialog["compatibility"].value = True
-    assert "ssse3, sse4.1, sse4.2, popcnt" in words(dialog, "hidden")
+    assert "ssse3, sse4.1, sse4.2, popcnt" in label_text(dialog, "hidden")
     press(qtbot, dialog)
     qtbot.waitUntil(lambda: vms[VmId(1)].processor_compatibility, timeout=_LONG_MS)
 
@@ -184,19 +184,19 @@ def test_processor_reserves_and_compatibility_are_set(qtbot: QtBot, furnished: F
 def test_a_node_gets_processors_without_slat(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(memory_record([small_vm(0)]))
     bridge = _bridge(app)
-    choose(app, node_ref(0))
-    give(app, "node.processors")
-    dialog = page_in_sight(app, "node processors")
+    select_object(app, node_ref(0))
+    run_command(app, "node.processors")
+    dialog = visible_page(app, "node processors")
     assert not main_button(dialog).isEnabled(), "a VM runs there"
     dialog.window().close()
-    choose(app, node_ref(1))
-    give(app, "node.processors")
-    dialog = page_in_sight(app, "node processors")
+    select_object(app, node_ref(1))
+    run_command(app, "node.processors")
+    dialog = visible_page(app, "node processors")
     models = dialog.findChild(QTreeWidget, "processor models")
     assert models is not None
     found = models.findItems("Intel Xeon E5440", Qt.MatchFlag.MatchExactly)
     models.setCurrentItem(found[0])
-    assert "about 10 % of processor time and 1 MB per VM" in words(dialog, "cost")
+    assert "about 10 % of processor time and 1 MB per VM" in label_text(dialog, "cost")
     dialog["sockets"].value = 3
     models.setCurrentItem(models.topLevelItem(models.indexOfTopLevelItem(found[0]) + 1))
     assert dialog["sockets"].value == 3, "what was entered stays"

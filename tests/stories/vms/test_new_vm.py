@@ -7,7 +7,6 @@ from collections.abc import Callable
 from PySide6.QtCore import Qt
 from pytestqt.qtbot import QtBot
 
-from by_hand import choose, cluster_of, give, in_sight, main_button
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.vms import VirtualMachine
@@ -15,6 +14,7 @@ from hvgui.exchange.building.samples import sample
 from hvgui.gui.features.vms.import_export.new_vm_dialog import NewVmPage
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.application import Application
+from user_actions import cluster_of, main_button, run_command, select_object, visible_widget
 
 SAMPLE = "small-business"
 _LONG_MS = 20_000
@@ -25,9 +25,9 @@ def _named(cluster: Cluster, name: str) -> VirtualMachine | None:
 
 
 def test_name_and_enter_are_enough(qtbot: QtBot, app: Application) -> None:
-    choose(app, Ref(Kind.SERVICES))
-    give(app, "new-vm.create")
-    page = in_sight(app, NewVmPage)
+    select_object(app, Ref(Kind.SERVICES))
+    run_command(app, "new-vm.create")
+    page = visible_widget(app, NewVmPage)
     qtbot.waitUntil(lambda: main_button(page).isEnabled(), timeout=_LONG_MS)
     assert page.name.control.hasFocus() or not page.window().isActiveWindow()
     page.name.value = "PAYROLL"
@@ -45,8 +45,8 @@ def test_generation_2_is_proposed_while_the_guest_can_start_in_it(
     furnished: Callable[[ClusterRecord], Application],
 ) -> None:
     app = furnished(sample("todays-business"))
-    give(app, "new-vm.create")
-    page = in_sight(app, NewVmPage)
+    run_command(app, "new-vm.create")
+    page = visible_widget(app, NewVmPage)
     proposed = [page.generation.value]
     for system in ("Windows 7", "Windows 11"):
         page.system.value = system
@@ -60,9 +60,9 @@ def test_generation_2_is_proposed_while_the_guest_can_start_in_it(
 
 def test_new_vm_is_proposed_for_the_selected_node_and_shows_errors(qtbot: QtBot, app: Application) -> None:
     node = list(cluster_of(app).nodes)[1]
-    choose(app, node_ref(node))
-    give(app, "new-vm.create")
-    page = in_sight(app, NewVmPage)
+    select_object(app, node_ref(node))
+    run_command(app, "new-vm.create")
+    page = visible_widget(app, NewVmPage)
     qtbot.waitUntil(lambda: main_button(page).isEnabled(), timeout=_LONG_MS)
     assert page.request().node == node
     page.name.value = "SQL01"
@@ -74,9 +74,9 @@ def test_new_vm_is_proposed_for_the_selected_node_and_shows_errors(qtbot: QtBot,
 
 
 def test_new_vm_is_installed_from_a_disc_and_shows_free_resources(qtbot: QtBot, app: Application) -> None:
-    choose(app, Ref(Kind.SERVICES))
-    give(app, "new-vm.create")
-    page = in_sight(app, NewVmPage)
+    select_object(app, Ref(Kind.SERVICES))
+    run_command(app, "new-vm.create")
+    page = visible_widget(app, NewVmPage)
     qtbot.waitUntil(lambda: main_button(page).isEnabled(), timeout=_LONG_MS)
     memory, disk = page.rooms
     assert "new 2 GB" in memory.words.text()

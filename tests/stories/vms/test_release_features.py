@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from pytestqt.qtbot import QtBot
 
-from by_hand import choose, cluster_of, give, in_sight, main_button
 from hvgui.cluster.records.failover import AffinityKind
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vm_settings import CheckpointType
@@ -20,6 +19,7 @@ from hvgui.gui.vm_settings.window import open_settings
 from hvgui.gui.widgets.forms.lists import CheckList
 from hvgui.gui.widgets.forms.request_page import RequestPage
 from hvgui.requests.vms.settings import SetCheckpointType
+from user_actions import cluster_of, main_button, run_command, select_object, visible_widget
 
 SAMPLE = "todays-business"
 _LONG_MS = 20_000
@@ -27,19 +27,19 @@ _LONG_MS = 20_000
 
 def opened(qtbot: QtBot, app: Application, command: str) -> RequestPage:
     """Opens a dialog and waits until its main button can be pressed."""
-    give(app, command)
-    page = in_sight(app, RequestPage)
+    run_command(app, command)
+    page = visible_widget(app, RequestPage)
     qtbot.waitUntil(lambda: main_button(page).isEnabled(), timeout=_LONG_MS)
     return page
 
 
 def test_two_vms_share_a_disk(qtbot: QtBot, app: Application) -> None:
-    choose(app, vm_ref(VmId(0)))
+    select_object(app, vm_ref(VmId(0)))
     page = opened(qtbot, app, "vm.add-disk")
     page["shared disk"].value = True
     main_button(page).click()
     qtbot.waitUntil(lambda: cluster_of(app).vms[VmId(0)].disks[-1].shared, timeout=_LONG_MS)
-    choose(app, vm_ref(VmId(1)))
+    select_object(app, vm_ref(VmId(1)))
     page = opened(qtbot, app, "vm.add-disk")
     page["disk source"].value = DiskSource.EXISTING
     main_button(page).click()
@@ -51,7 +51,7 @@ def test_two_vms_share_a_disk(qtbot: QtBot, app: Application) -> None:
 def test_storage_moves_and_rules_are_set_from_the_menus(qtbot: QtBot, app: Application) -> None:
     cluster = cluster_of(app)
     vm = next(one for one in cluster.vms.values() if one.name == "WEB01")
-    choose(app, vm_ref(vm.id))
+    select_object(app, vm_ref(vm.id))
     page = opened(qtbot, app, "vm.move-storage")
     main_button(page).click()
     qtbot.waitUntil(lambda: bool(cluster_of(app).tasks), timeout=_LONG_MS)
@@ -67,7 +67,7 @@ def test_storage_moves_and_rules_are_set_from_the_menus(qtbot: QtBot, app: Appli
     move = BY_ID["vm.move-storage"].run
     assert move is not None
     move(app.window.context)
-    page = in_sight(app, RequestPage)
+    page = visible_widget(app, RequestPage)
     assert page.forecast is not None
     forecast = page.forecast
     qtbot.waitUntil(lambda: forecast.text.startswith("All 2 together will take about"), timeout=_LONG_MS)
@@ -85,9 +85,9 @@ def test_storage_moves_and_rules_are_set_from_the_menus(qtbot: QtBot, app: Appli
     assert [cluster.networks[one].name for one in cluster_of(app).migration.networks] == ["Cluster", "Live Migration"]
     assert cluster_of(app).migration.simultaneous is None, "what nobody has changed stays"
 
-    choose(app, node_ref(NodeId(0)))
-    give(app, "node.gpus")
-    page = in_sight(app, RequestPage)
+    select_object(app, node_ref(NodeId(0)))
+    run_command(app, "node.gpus")
+    page = visible_widget(app, RequestPage)
     assert not main_button(page).isEnabled(), "nothing has been changed"
     page.fields[0].value = 2
     qtbot.waitUntil(lambda: main_button(page).isEnabled(), timeout=_LONG_MS)
@@ -112,9 +112,9 @@ def test_storage_moves_and_rules_are_set_from_the_menus(qtbot: QtBot, app: Appli
     (rule,) = cluster_of(app).affinity.rules
     assert (rule.kind, rule.vms) == (AffinityKind.DIFFERENT_NODE, (VmId(0), VmId(1)))
 
-    choose(app, node_ref(NodeId(0)))
-    give(app, "node.compare-releases")
-    releases = in_sight(app, ReleaseWindow)
+    select_object(app, node_ref(NodeId(0)))
+    run_command(app, "node.compare-releases")
+    releases = visible_widget(app, ReleaseWindow)
     qtbot.waitUntil(lambda: bool(releases.bars.bars), timeout=2 * _LONG_MS)
     seconds = {one.label: one.value for one in releases.bars.bars}
     assert seconds["2012 R2"] < 60, "the node is missed, and its VMs boot"

@@ -6,12 +6,12 @@ from collections.abc import Callable
 
 from pytestqt.qtbot import QtBot
 
-from by_hand import main_button, page_in_sight, press, words
 from first_lab import first_lab
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.model.objects import vm_ref
 from hvgui.gui.shell.application import Application
+from user_actions import label_text, main_button, press, visible_page
 
 _LONG_MS = 20_000
 VM = VmId(0)
@@ -28,11 +28,11 @@ def test_vm_is_renamed_and_the_name_comes_back_with_an_undo(
     before, other = cluster.vms[VM].name, cluster.vms[VmId(1)].name
     app.window.panes.reveal(vm_ref(VM))
     app.window.registry.actions["vm.rename"].trigger()
-    page = page_in_sight(app, "vm name and notes")
+    page = visible_page(app, "vm name and notes")
     button = main_button(page)
     assert not button.isEnabled()
     page["vm name"].value = other
-    qtbot.waitUntil(lambda: other in words(page, "problems"), timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: other in label_text(page, "problems"), timeout=_LONG_MS)
     assert not button.isEnabled()
     page["vm name"].value = "Mail"
     qtbot.waitUntil(button.isEnabled, timeout=_LONG_MS)

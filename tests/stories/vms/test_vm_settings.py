@@ -10,7 +10,6 @@ from PySide6.QtGui import QWheelEvent
 from PySide6.QtWidgets import QApplication
 from pytestqt.qtbot import QtBot
 
-from by_hand import choose, cluster_of, give, in_sight, main_button, page_in_sight, press, words
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.vm_settings import AutomaticActions, NetworkAdapter, Scheduling, StartAction, StartDevice
 from hvgui.cluster.records.vms import VirtualMachine, VmState
@@ -25,8 +24,18 @@ from hvgui.requests.network.adapters import AddAdapter
 from hvgui.requests.vms.memory_and_processors import SetProcessors
 from hvgui.requests.vms.settings import RenameVm, SetNotes
 from hvgui.requests.vms.snapshots import TakeSnapshot
-from memory_labs import breathing, memory_record
+from memory_labs import dynamic_guest, memory_record
 from small_cluster import small_vm
+from user_actions import (
+    cluster_of,
+    label_text,
+    main_button,
+    press,
+    run_command,
+    select_object,
+    visible_page,
+    visible_widget,
+)
 
 _LONG_MS = 20_000
 Furnish = Callable[[ClusterRecord], Application]
@@ -35,11 +44,11 @@ VM = VmId(0)
 
 def _settings(app: Application, *vms: int) -> SettingsWindow:
     """Opened as by Alt+Return."""
-    choose(app, vm_ref(vms[0]))
+    select_object(app, vm_ref(vms[0]))
     app.window.context.refs = tuple(map(vm_ref, vms))
     app.window.registry.refresh()
-    give(app, "vm.settings")
-    return in_sight(app, SettingsWindow)
+    run_command(app, "vm.settings")
+    return visible_widget(app, SettingsWindow)
 
 
 def _page(window: SettingsWindow, name: str) -> SettingsPage:
@@ -54,13 +63,13 @@ def _ask(app: Application, request: Request) -> None:
 
 
 def test_changes_of_all_pages_are_kept_until_save(qtbot: QtBot, furnished: Furnish) -> None:
-    app = furnished(memory_record([breathing(0), breathing(1)]))
+    app = furnished(memory_record([dynamic_guest(0), dynamic_guest(1)]))
     window, vms = _settings(app, 0), cluster_of(app).vms
     assert not main_button(window).isEnabled()
     _page(window, "memory")["buffer"].value = 35
-    assert words(window, "buffer note").startswith("Previously 20 %.")
+    assert label_text(window, "buffer note").startswith("Previously 20 %.")
     _page(window, "name")["vm tags"].value = "database, payroll"
-    assert words(window, "problems") == "2 changes: memory buffer, tags"
+    assert label_text(window, "problems") == "2 changes: memory buffer, tags"
     assert [name for name in window.kinds if window.rows.is_marked(name)] == ["memory", "name"]
     assert vms[VM].memory.settings.buffer_percent == 20, "nothing is asked for before Save"
     press(qtbot, window)
@@ -70,89 +79,90 @@ def test_changes_of_all_pages_are_kept_until_save(qtbot: QtBot, furnished: Furni
 
 
 def test_closing_with_changes_asks_first(qtbot: QtBot, furnished: Furnish) -> None:
-    app = furnished(memory_record([breathing(0)]))
+    app = furnished(memory_record([dynamic_guest(0)]))
     window = _settings(app, 0)
     _page(window, "processor")["weight"].value = 300
     press(qtbot, window, "cancel")
-    question = in_sight(app, UnsavedSettings)
+    question = visible_widget(app, UnsavedSettings)
     assert question.question.text() == "Do you want to save 1 change before the window closes?"
     press(qtbot, question, "cancel")
     assert window.isVisible()
     assert window.changes == ("relative weight",)
     app.window.close()
     assert app.window.isVisible(), "closing the main window would lose them as well"
-    press(qtbot, in_sight(app, UnsavedSettings))
+    press(qtbot, visible_widget(app, UnsavedSettings))
     qtbot.waitUntil(lambda: cluster_of(app).vms[VM].scheduling.weight == 300, timeout=_LONG_MS)
     window = _settings(app, 0)
     _page(window, "processor")["weight"].value = 400
     press(qtbot, window, "cancel")
-    press(qtbot, in_sight(app, UnsavedSettings), "discard settings")
+    press(qtbot, visible_widget(app, UnsavedSettings), "discard settings")
     qtbot.waitUntil(lambda: not app.window.findChildren(SettingsWindow), timeout=_LONG_MS)
     assert cluster_of(app).vms[VM].scheduling.weight == 300
 
 
 def test_system_ends_the_program_without_a_question(qtbot: QtBot, furnished: Furnish) -> None:
-    app = furnished(memory_record([breathing(0)]))
+    app = furnished(memory_record([dynamic_guest(0)]))
     _page(_settings(app, 0), "processor")["weight"].value = 300
     app.end(15, None)
     qtbot.waitUntil(lambda: not app.window.isVisible(), timeout=_LONG_MS)
 
 
 def test_refusal_names_its_page_and_keeps_the_window_open(qtbot: QtBot, furnished: Furnish) -> None:
-    app = furnished(memory_record([breathing(0), breathing(1)]))
+    app = furnished(memory_record([dynamic_guest(0), dynamic_guest(1)]))
     window = _settings(app, 0)
     page = _page(window, "name")
     page["vm name"].value = "VM01"
-    assert words(window, "problems").startswith("Name and notes: A virtual machine named VM01 already exists")
-    assert "A virtual machine named VM01 already exists" in words(page, "vm name note")
+    assert label_text(window, "problems").startswith("Name and notes: A virtual machine named VM01 already exists")
+    assert "A virtual machine named VM01 already exists" in label_text(page, "vm name note")
     assert not main_button(window).isEnabled()
     page["vm name"].value = "Mail"
     # Somebody else takes the name in the moment before Save.
     _ask(app, RenameVm(VmId(1), "Mail"))
     press(qtbot, window)
-    qtbot.waitUntil(lambda: "named Mail" in words(window, "problems"), timeout=_LONG_MS)
-    assert words(window, "problems").startswith("Name and notes:")
+    qtbot.waitUntil(lambda: "named Mail" in label_text(window, "problems"), timeout=_LONG_MS)
+    assert label_text(window, "problems").startswith("Name and notes:")
     assert window.isVisible()
     assert page["vm name"].value == "Mail"
     _ask(app, SetNotes(VM, "Somebody else's"))
     qtbot.waitUntil(lambda: page["vm notes"].value != "", timeout=_LONG_MS)
-    assert "named Mail" in words(window, "problems"), "it can be read for as long as one needs"
+    assert "named Mail" in label_text(window, "problems"), "it can be read for as long as one needs"
     page["vm name"].value = "Post"
-    assert words(window, "problems") == "1 change: name"
+    assert label_text(window, "problems") == "1 change: name"
 
 
 def test_fields_follow_the_cluster_unless_they_are_changed(qtbot: QtBot, furnished: Furnish) -> None:
-    app = furnished(memory_record([breathing(0)]))
+    app = furnished(memory_record([dynamic_guest(0)]))
     window = _settings(app, 0)
     page, vms = _page(window, "processor"), cluster_of(app).vms
     page["weight"].value = 300
     _ask(app, SetProcessors(VM, vms[VM].vcpus, Scheduling(200, 10, 90)))
     qtbot.waitUntil(lambda: page["reserve"].value == 10, timeout=_LONG_MS)
     assert (page["weight"].value, page["limit"].value) == (300, 90)
-    assert words(page, "weight note").startswith("Previously 200.")
+    assert label_text(page, "weight note").startswith("Previously 200.")
     assert window.changes == ("relative weight",)
     press(qtbot, window)
     qtbot.waitUntil(lambda: vms[VM].scheduling == Scheduling(300, 10, 90), timeout=_LONG_MS)
 
 
 def test_settings_of_dynamic_memory_say_why_they_are_gray(qtbot: QtBot, furnished: Furnish) -> None:
-    app = furnished(memory_record([small_vm(0), breathing(1)]))
+    app = furnished(memory_record([small_vm(0), dynamic_guest(1)]))
     static, dynamic = (_page(_settings(app, vm), "memory") for vm in (0, 1))
     for name in ("buffer", "weight"):
         assert not static[name].isEnabled()
-        assert words(static, f"{name} note") == "Enable Dynamic Memory first."
+        assert label_text(static, f"{name} note") == "Enable Dynamic Memory first."
         assert dynamic[name].isEnabled()
-        assert "Enable" not in words(dynamic, f"{name} note")
+        assert "Enable" not in label_text(dynamic, f"{name} note")
 
 
 def test_vm_is_shut_down_changed_and_started_again(qtbot: QtBot, furnished: Furnish) -> None:
-    app = furnished(memory_record([replace(breathing(0), clients=replace(small_vm(0).clients, connections=212))]))
+    app = furnished(memory_record([replace(dynamic_guest(0), clients=replace(small_vm(0).clients, connections=212))]))
     window, vms = _settings(app, 0), cluster_of(app).vms
     page = _page(window, "memory")
     assert not page["startup"].isEnabled()
-    assert words(page, "fixed because") == "These settings can't be changed while the virtual machine is running."
+    assert label_text(page, "fixed because") == "These settings can't be changed while the virtual machine is running."
     assert (
-        words(page, "price of shutting down") == "This will take about 1 min. 212 clients will lose their connections."
+        label_text(page, "price of shutting down")
+        == "This will take about 1 min. 212 clients will lose their connections."
     )
     press(qtbot, page, "shut down and change")
     assert app.bridge is not None
@@ -167,14 +177,14 @@ def test_vm_is_shut_down_changed_and_started_again(qtbot: QtBot, furnished: Furn
 
 
 def test_several_vms_keep_their_unchanged_values(qtbot: QtBot, furnished: Furnish) -> None:
-    first = replace(breathing(0), scheduling=Scheduling(100, 0, 100), tags=("web",))
-    second = replace(breathing(1), scheduling=Scheduling(200, 0, 80), tags=("mail",))
-    app = furnished(memory_record([first, second, breathing(2)]))
+    first = replace(dynamic_guest(0), scheduling=Scheduling(100, 0, 100), tags=("web",))
+    second = replace(dynamic_guest(1), scheduling=Scheduling(200, 0, 80), tags=("mail",))
+    app = furnished(memory_record([first, second, dynamic_guest(2)]))
     window, vms = _settings(app, 0, 1), cluster_of(app).vms
     assert window.windowTitle() == "Settings - 2 virtual machines"
     page = _page(window, "processor")
-    assert words(page, "weight note").startswith("Different values.")
-    assert words(page, "reserve note").startswith("The share of")
+    assert label_text(page, "weight note").startswith("Different values.")
+    assert label_text(page, "reserve note").startswith("The share of")
     assert window.changes == ()
     page["limit"].value = 70
     name = _page(window, "name")
@@ -195,16 +205,16 @@ def test_several_vms_keep_their_unchanged_values(qtbot: QtBot, furnished: Furnis
 
 
 def test_single_pages_have_their_own_commands(qtbot: QtBot, furnished: Furnish) -> None:
-    app = furnished(memory_record([breathing(0)]))
-    choose(app, vm_ref(0))
+    app = furnished(memory_record([dynamic_guest(0)]))
+    select_object(app, vm_ref(0))
     for command, name in (
         ("vm.settings", "vm memory"),
         ("vm.processors", "vm processors"),
         ("vm.properties", "vm properties"),
         ("vm.rename", "vm name and notes"),
     ):
-        give(app, command)
-        assert page_in_sight(app, name).isVisible()
+        run_command(app, command)
+        assert visible_page(app, name).isVisible()
     assert len(app.window.findChildren(SettingsWindow)) == 1, "one window per VM"
 
 
@@ -218,10 +228,10 @@ def test_disc_is_inserted_and_keeps_its_vm_on_the_node(qtbot: QtBot, furnished: 
     window, vms = _settings(app, 0), cluster_of(app).vms
     page = _page(window, "dvd")
     page["dvd image"].value = "setup"
-    assert words(window, "problems").startswith("DVD drive: The path of the image file isn't complete.")
+    assert label_text(window, "problems").startswith("DVD drive: The path of the image file isn't complete.")
     page["dvd image"].value = "C:\\ISO\\setup.iso"
-    assert "can't live migrate" in words(page, "dvd reach")
-    assert "can't migrate or fail over" in words(page, "advice")
+    assert "can't live migrate" in label_text(page, "dvd reach")
+    assert "can't migrate or fail over" in label_text(page, "advice")
     press(qtbot, window)
     qtbot.waitUntil(lambda: vms[VM].dvd is not None, timeout=_LONG_MS)
     assert _settings(app, 0).rows.line("dvd") == "setup.iso"
@@ -237,13 +247,13 @@ def test_vm_without_the_shutdown_service_cant_be_shut_down(qtbot: QtBot, furnish
     window = _settings(app, 0)
     assert window.rows.line("integration") == "4 of 5 turned on"
     page = _page(window, "processor")
-    assert "its shutdown integration service is turned off" in words(page, "price of shutting down")
+    assert "its shutdown integration service is turned off" in label_text(page, "price of shutting down")
 
 
 def test_automatic_actions_are_set_where_the_cluster_doesnt_decide(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(memory_record([small_vm(0), _alone(1)]))
     page = _page(_settings(app, 0), "automatic")
-    assert "the cluster controls when it starts" in words(page, "cluster decides")
+    assert "the cluster controls when it starts" in label_text(page, "cluster decides")
     assert not page["start action"].isEnabled()
     window = _settings(app, 1)
     page = _page(window, "automatic")
@@ -279,7 +289,7 @@ def test_disks_and_controllers_are_removed_on_save(qtbot: QtBot, furnished: Furn
     page = _page(window, "disks")
     page["remove ide 0:0"].value = True
     page["scsi controllers"].value = 3
-    assert words(window, "problems") == f"2 changes: {vm.disks[0].name} removed, SCSI controllers"
+    assert label_text(window, "problems") == f"2 changes: {vm.disks[0].name} removed, SCSI controllers"
     press(qtbot, window)
     qtbot.waitUntil(lambda: vms[VM].scsi_controller_count == 3, timeout=_LONG_MS)
     assert vms[VM].disks == ()
@@ -293,7 +303,7 @@ def test_page_shows_changes_made_meanwhile(qtbot: QtBot, furnished: Furnish) -> 
     _ask(app, TakeSnapshot(VM, name="Before the update"))
     qtbot.waitUntil(lambda: "vlan 0" in {one.control.objectName() for one in page.fields}, timeout=_LONG_MS)
     page = _page(window, "snapshots")
-    qtbot.waitUntil(lambda: "Before the update" in words(page, "snapshot list"), timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: "Before the update" in label_text(page, "snapshot list"), timeout=_LONG_MS)
     assert window.rows.line("snapshots") == "1 checkpoint"
 
 
@@ -308,7 +318,7 @@ def test_start_order_is_changed_while_the_vm_is_off(qtbot: QtBot, furnished: Fur
 
 
 def test_wheel_over_a_field_scrolls_the_page(qtbot: QtBot, furnished: Furnish) -> None:
-    app = furnished(memory_record([breathing(0)]))
+    app = furnished(memory_record([dynamic_guest(0)]))
     window = _settings(app, 0)
     page = _page(window, "failover")
     page["priority"].setFocus()

@@ -11,7 +11,6 @@ from PySide6.QtGui import QAction
 from PySide6.QtWidgets import QDialog, QLabel
 from pytestqt.qtbot import QtBot
 
-from by_hand import choose, cluster_of, give, in_sight, page_in_sight, press, words
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.storage import Controller, DiskKind
 from hvgui.cluster.records.tasks import MigrationResult, Task, TaskKind
@@ -45,6 +44,7 @@ from hvgui.gui.vm_settings.window import SettingsWindow
 from hvgui.gui.widgets.dialogs import ConfirmDialog
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from live_dialogs import right_click
+from user_actions import cluster_of, label_text, press, run_command, select_object, visible_page, visible_widget
 
 SAMPLE = "article-lab"
 """What the fixture `app` opens."""
@@ -68,7 +68,7 @@ class Trainer:
 
     def select(self, name: str) -> VmId:
         vm = self.vm(name).id
-        choose(self.app, vm_ref(vm))
+        select_object(self.app, vm_ref(vm))
         return vm
 
     def play(self, speed: float = AS_FAST_AS_POSSIBLE) -> None:
@@ -109,8 +109,8 @@ class Trainer:
     def open_migration(self, name: str, command: str) -> MigrateDialog:
         """The dialog with its forecast."""
         self.select(name)
-        give(self.app, command)
-        dialog = in_sight(self.app, MigrateDialog)
+        run_command(self.app, command)
+        dialog = visible_widget(self.app, MigrateDialog)
         self.until(lambda: dialog.page.forecast is not None)
         dialog.redraw()
         return dialog
@@ -143,7 +143,7 @@ class Trainer:
         return next(row.text(2) for row in table.findItems(name, Qt.MatchFlag.MatchExactly, 1))
 
     def set_cluster_network(self, entry: str, bytes_per_second: float) -> None:
-        choose(self.app, Ref(Kind.NETWORK, 1))
+        select_object(self.app, Ref(Kind.NETWORK, 1))
         speeds = ChoiceMenu(BY_ID["network.speed"], self.app.window.registry, self.app.window)
         speeds.fill()
         next(one for one in speeds.actions() if one.text().startswith(entry)).trigger()
@@ -193,11 +193,11 @@ def test_every_row_can_be_shown_from_top_to_bottom_in_one_lab(qtbot: QtBot, app:
 def _1_and_2_disks_come_and_go(trainer: Trainer) -> None:
     qtbot, app = trainer.qtbot, trainer.app
     vm = trainer.select("FS01")
-    give(app, "vm.disk-management")
-    management = in_sight(app, DiskManagement)
-    give(app, "vm.add-disk")
-    page = in_sight(app, AddDisksPage)
-    assert "2 of 64 SCSI disks" in words(page, "disk count")
+    run_command(app, "vm.disk-management")
+    management = visible_widget(app, DiskManagement)
+    run_command(app, "vm.add-disk")
+    page = visible_widget(app, AddDisksPage)
+    assert "2 of 64 SCSI disks" in label_text(page, "disk count")
     page["disk source"].value = DiskSource.WHOLE_LUN
     page["format disk"].value = False
     press(qtbot, page)
@@ -210,13 +210,13 @@ def _1_and_2_disks_come_and_go(trainer: Trainer) -> None:
     data = next(one for one in trainer.vm("FS01").disks if one.controller is Controller.SCSI)
     app.window.context.refs = (disk_ref(vm, data.slot),)
     app.window.registry.refresh()
-    give(app, "disk.remove")
-    press(qtbot, page_in_sight(app, "remove disk"))
+    run_command(app, "disk.remove")
+    press(qtbot, visible_page(app, "remove disk"))
     trainer.until(lambda: data.slot not in [one.slot for one in trainer.vm("FS01").disks])
     trainer.until(lambda: management.bars.disk(2) is None)
     trainer.select("FS01")
-    give(app, "vm.add-disk")
-    page = in_sight(app, AddDisksPage)
+    run_command(app, "vm.add-disk")
+    page = visible_widget(app, AddDisksPage)
     page["disk source"].value = DiskSource.EXISTING
     press(qtbot, page)
     trainer.until(lambda: len(trainer.vm("FS01").disks) == 3)
@@ -225,15 +225,15 @@ def _1_and_2_disks_come_and_go(trainer: Trainer) -> None:
     physical = next(one for one in trainer.vm("FS01").disks if one.kind is DiskKind.PHYSICAL)
     app.window.context.refs = (disk_ref(vm, physical.slot),)
     trainer.offered("disk.remove").trigger()
-    press(qtbot, page_in_sight(app, "remove disk"))
+    press(qtbot, visible_page(app, "remove disk"))
     trainer.until(lambda: len(trainer.vm("FS01").disks) == 2)
 
 
 def _3_to_5_address_translation_processors_and_memory(trainer: Trainer) -> None:
     app = trainer.app
-    choose(app, node_ref(NODE1))
-    give(app, "node.compare-slat")
-    slat = in_sight(app, SideBySideDialog)
+    select_object(app, node_ref(NODE1))
+    run_command(app, "node.compare-slat")
+    slat = visible_widget(app, SideBySideDialog)
     trainer.until(lambda: bool(slat.bars.bars))
     values = [bar.value for bar in slat.bars.bars]
     translation, given, _, memory = zip(values[::2], values[1::2], strict=True)  # with and without SLAT
@@ -250,8 +250,8 @@ def _3_to_5_address_translation_processors_and_memory(trainer: Trainer) -> None:
     most = sum(vm.memory.settings.most_bytes for vm in cluster.vms.values() if vm.owner == NODE1)
     assert most > cluster.nodes[NODE1].memory_for_vms_bytes
     trainer.select("BUILD01")
-    give(app, "vm.memory")
-    dialog = in_sight(app, DynamicMemoryDialog)
+    run_command(app, "vm.memory")
+    dialog = visible_widget(app, DynamicMemoryDialog)
     assert _says(dialog, "Service Pack 1")
     least = trainer.vm("BUILD01").assigned_bytes
     trainer.play(_FAST)
@@ -262,14 +262,14 @@ def _3_to_5_address_translation_processors_and_memory(trainer: Trainer) -> None:
 def _6_import_with_a_new_id(trainer: Trainer, folder: Path) -> None:
     qtbot, app = trainer.qtbot, trainer.app
     trainer.select("TEST01")
-    give(app, "vm.export")
-    export = in_sight(app, ExportPage)
+    run_command(app, "vm.export")
+    export = visible_widget(app, ExportPage)
     export.folder.value = folder
     press(qtbot, export)
     trainer.until(lambda: not export.work.is_busy)
     press(qtbot, export, "cancel")
-    give(app, "file.import-vm")
-    dialog = in_sight(app, ImportDialog)
+    run_command(app, "file.import-vm")
+    dialog = visible_widget(app, ImportDialog)
     trainer.until(dialog.buttons.main.isEnabled)
     trainer.play()
     press(qtbot, dialog)
@@ -282,27 +282,27 @@ def _7_linux_before_and_after_the_drivers(trainer: Trainer) -> None:
     qtbot, app = trainer.qtbot, trainer.app
     vm = trainer.select("LINUX01")
     assert "SID" not in trainer.facts(vm_ref(vm))
-    give(app, "vm.compare-enlightenment")
-    dialog = in_sight(app, SideBySideDialog)
+    run_command(app, "vm.compare-enlightenment")
+    dialog = visible_widget(app, SideBySideDialog)
     assert "enlighten" in dialog.windowTitle()
     trainer.until(lambda: bool(dialog.bars.bars))
     assert "uses emulated devices" in dialog.verdict.text()
     assert dialog.bars.bars[2].value > 2 * dialog.bars.bars[3].value, "the network is faster"
     dialog.reject()
-    give(app, "vm.install-components")
+    run_command(app, "vm.install-components")
     trainer.until(lambda: trainer.vm("LINUX01").guest.components_at_restart)
     trainer.play()
-    give(app, "vm.turn-off")
-    press(qtbot, in_sight(app, ConfirmDialog), "confirm go")
+    run_command(app, "vm.turn-off")
+    press(qtbot, visible_widget(app, ConfirmDialog), "confirm go")
     trainer.until(lambda: trainer.vm("LINUX01").state is VmState.OFF)
     app.window.registry.refresh()
-    give(app, "vm.start")
+    run_command(app, "vm.start")
     trainer.until(lambda: trainer.vm("LINUX01").is_running)
     trainer.pause()
     assert trainer.vm("LINUX01").guest.integration_components
     app.window.registry.refresh()
-    give(app, "vm.compare-enlightenment")
-    dialog = in_sight(app, SideBySideDialog)
+    run_command(app, "vm.compare-enlightenment")
+    dialog = visible_widget(app, SideBySideDialog)
     trainer.until(lambda: bool(dialog.bars.bars))
     assert "is enlightened" in dialog.verdict.text()
 
@@ -310,8 +310,8 @@ def _7_linux_before_and_after_the_drivers(trainer: Trainer) -> None:
 def _8_live_and_quick_side_by_side(trainer: Trainer) -> None:
     app = trainer.app
     trainer.select("FS01")
-    give(app, "vm.compare-migrations")
-    live, quick = in_sight(app, ComparisonDialog).sides
+    run_command(app, "vm.compare-migrations")
+    live, quick = visible_widget(app, ComparisonDialog).sides
     trainer.until(lambda: live.forecast is not None and quick.forecast is not None)
     assert "the video keeps playing, no connections lost" in live.figures.text()
     assert "4 connections lost" in quick.figures.text()
@@ -319,9 +319,9 @@ def _8_live_and_quick_side_by_side(trainer: Trainer) -> None:
 
 def _9_a_node_fails(trainer: Trainer) -> None:
     qtbot, app = trainer.qtbot, trainer.app
-    choose(app, node_ref(NODE1))
-    give(app, "node.crash")
-    press(qtbot, in_sight(app, ConfirmDialog), "confirm go")
+    select_object(app, node_ref(NODE1))
+    run_command(app, "node.crash")
+    press(qtbot, visible_widget(app, ConfirmDialog), "confirm go")
     trainer.play(_FAST)
     trainer.until(lambda: cluster_of(app).nodes[NODE1].state is NodeState.DOWN)
     trainer.until(lambda: trainer.vm("FS01").owner == NODE2 and trainer.vm("FS01").is_running)
@@ -351,12 +351,12 @@ def _10_to_13_quick_and_live_migration(trainer: Trainer) -> None:
     dialog.close()
     for entry, kind in (("Live migrate...", TaskKind.LIVE_MIGRATION), ("Quick migrate...", TaskKind.QUICK_MIGRATION)):
         right_click(qtbot, app, vm_ref(trainer.vm("FS01").id), entry)
-        assert in_sight(app, MigrateDialog).page.form.draft.kind is kind
+        assert visible_widget(app, MigrateDialog).page.form.draft.kind is kind
 
 
 def _14_a_vm_leaves_an_overloaded_node(trainer: Trainer) -> None:
     app = trainer.app
-    choose(app, Ref(Kind.CLUSTER))
+    select_object(app, Ref(Kind.CLUSTER))
     assert app.window.panes is not None
     tab = app.window.panes.details.findChild(TipsTab)
     assert tab is not None
@@ -385,18 +385,18 @@ def _15_an_older_processor(trainer: Trainer) -> None:
     assert not action.isEnabled()
     assert "aes" in action.toolTip()
     trainer.play()
-    give(app, "vm.shut-down")
+    run_command(app, "vm.shut-down")
     trainer.until(lambda: trainer.vm("WEB01").state is VmState.OFF)
     app.window.registry.refresh()
-    give(app, "vm.processors")
-    settings = in_sight(app, SettingsWindow)
+    run_command(app, "vm.processors")
+    settings = visible_widget(app, SettingsWindow)
     page = settings.show_page("processor")
     assert page is not None
     page["compatibility"].value = True
     press(qtbot, settings)
     trainer.until(lambda: trainer.vm("WEB01").processor_compatibility)
-    choose(app, vm_ref(vm))
-    give(app, "vm.start")
+    select_object(app, vm_ref(vm))
+    run_command(app, "vm.start")
     trainer.until(lambda: trainer.vm("WEB01").is_running)
     trainer.offered("vm.live-migrate-ask")
 
@@ -404,25 +404,25 @@ def _15_an_older_processor(trainer: Trainer) -> None:
 def _16_and_17_cluster_shared_volumes(trainer: Trainer) -> None:
     qtbot, app = trainer.qtbot, trainer.app
     trainer.select("FS01")
-    give(app, "vm.compare-storage")
-    four = in_sight(app, StorageComparisonDialog)
+    run_command(app, "vm.compare-storage")
+    four = visible_widget(app, StorageComparisonDialog)
     trainer.until(lambda: not four.asker.is_busy)
     assert "saves" in four.gain.text(), four.bars.accessibleDescription()
     four.reject()
     cluster = cluster_of(app)
     assert {disk.path[1:2] for disk in trainer.vm("FS01").disks} == {":"}
     assert not cluster.has_shared_volumes
-    choose(app, Ref(Kind.CLUSTER))
-    give(app, "csv.enable")
-    page = page_in_sight(app, "enable csv")
+    select_object(app, Ref(Kind.CLUSTER))
+    run_command(app, "csv.enable")
+    page = visible_page(app, "enable csv")
     page["read notice"].value = True
     press(qtbot, page)
     trainer.until(lambda: cluster.has_shared_volumes)
     # The container appears in the tree a moment later.
     trainer.until(lambda: trainer.finds(Ref(Kind.VOLUMES)))
-    choose(app, Ref(Kind.VOLUMES))
-    give(app, "csv.add")
-    page = page_in_sight(app, "add storage")
+    select_object(app, Ref(Kind.VOLUMES))
+    run_command(app, "csv.add")
+    page = visible_page(app, "add storage")
     shared = next(lun.id for lun in cluster.luns.values() if lun.name == "LUN Shared")
     page["luns to add"].value = (shared,)
     press(qtbot, page)
@@ -435,8 +435,8 @@ def _18_the_machines_of_the_lab(trainer: Trainer) -> None:
     tab = trainer.network_map()
     assert list(tab.map.places.machines) == ["iSCSI target", "DC01", "CLIENT01"]
     assert [cluster_of(app).nodes[node].name for node in tab.map.places.nodes] == ["NODE1", "NODE2"]
-    give(app, "cluster.validate")
-    wizard = in_sight(app, ValidationWizard)
+    run_command(app, "cluster.validate")
+    wizard = visible_widget(app, ValidationWizard)
     while wizard.page not in (wizard.running, wizard.summary):
         wizard.next.click()
     trainer.until(lambda: wizard.page is wizard.summary)
@@ -454,8 +454,8 @@ def _19_gigabit(trainer: Trainer) -> None:
 def _20_the_video(trainer: Trainer) -> None:
     app = trainer.app
     trainer.select("FS01")
-    give(app, "vm.connect")
-    in_sight(app, ConsoleWindow).video_button.click()
+    run_command(app, "vm.connect")
+    visible_widget(app, ConsoleWindow).video_button.click()
     dialog, live = trainer.migrate("FS01", "vm.live-migrate-ask")
     assert (live.streams_stalled, live.connections_lost) == (0, 0)
     dialog.close()
@@ -467,15 +467,15 @@ def _21_snapshots(trainer: Trainer) -> None:
     qtbot, app = trainer.qtbot, trainer.app
     trainer.play(_FAST)
     trainer.select("WEB01")
-    give(app, "vm.snapshot")
-    press(qtbot, page_in_sight(app, "name snapshot"))
+    run_command(app, "vm.snapshot")
+    press(qtbot, visible_page(app, "name snapshot"))
     trainer.until(lambda: len(trainer.vm("WEB01").snapshots) == 1 and trainer.vm("WEB01").task is None)
     assert app.window.panes is not None
     app.window.panes.details.open_tab("snapshots")
-    tab = in_sight(app, SnapshotsTab)
+    tab = visible_widget(app, SnapshotsTab)
     trainer.until(lambda: any(row[0].endswith(".avhd") for row in tab.chain.texts()))
     trainer.offered("vm.revert").trigger()
-    press(qtbot, in_sight(app, ApplyPage))
+    press(qtbot, visible_widget(app, ApplyPage))
     trainer.until(lambda: trainer.vm("WEB01").state is VmState.SAVED and trainer.vm("WEB01").task is None)
     trainer.offered("vm.start").trigger()
     trainer.until(lambda: trainer.vm("WEB01").is_running)
@@ -488,9 +488,9 @@ def _22_intel_and_amd(trainer: Trainer) -> None:
         if cluster_of(app).vms[vm].is_running:
             trainer.shut_down(cluster_of(app).vms[vm].name)
     trainer.pause()
-    choose(app, node_ref(NODE2))
-    give(app, "node.processors")
-    page = page_in_sight(app, "node processors")
+    select_object(app, node_ref(NODE2))
+    run_command(app, "node.processors")
+    page = visible_page(app, "node processors")
     page["processor models"].value = "opteron-2435"
     press(qtbot, page)
     trainer.until(lambda: cluster_of(app).nodes[NODE2].processor.vendor == "AMD")

@@ -11,7 +11,6 @@ from pytestqt.exceptions import TimeoutError as StillSo
 from pytestqt.qtbot import QtBot
 from shiboken6 import isValid
 
-from by_hand import choose, cluster_of, give
 from cut_text import cut_texts
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.vms import VirtualMachine, VmState
@@ -19,6 +18,7 @@ from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.building.samples import sample
 from hvgui.gui.model.objects import Kind, Ref, node_ref, vm_ref
 from hvgui.gui.shell.application import Application
+from user_actions import cluster_of, run_command, select_object
 
 _LONG_MS = 60_000
 _LAID_OUT_MS = 1_000
@@ -51,10 +51,10 @@ class Day:
 
     def do(self, job: str, ref: Ref, command: str, *, until: Callable[[], bool] | None = None) -> None:
         """Gives a command on an object, reads what opens, goes on with it or closes it, and looks again."""
-        choose(self.app, ref)
+        select_object(self.app, ref)
         self.qtbot.waitUntil(self.app.window.registry.actions[command].isEnabled, timeout=_LONG_MS)
         before = [one for one in QApplication.topLevelWidgets() if one.isVisible()]
-        give(self.app, command)
+        run_command(self.app, command)
         opened = [one for one in QApplication.topLevelWidgets() if one.isVisible() and one not in before]
         self.look(job, *opened)
         for window in opened:
@@ -94,7 +94,7 @@ def test_an_ordinary_day_shows_no_text_cut_off(day: Day) -> None:
     day.do("drain", node_ref(0), "node.drain", until=lambda: not cluster.vms_on(NodeId(0)) or bool(cluster.tasks))
     day.do("crash", node_ref(2), "node.crash", until=lambda: not cluster.nodes[NodeId(2)].is_up)
     day.do("quorum loss", node_ref(1), "node.crash", until=lambda: not cluster.nodes[NodeId(1)].is_up)
-    choose(day.app, Ref(Kind.CLUSTER))
+    select_object(day.app, Ref(Kind.CLUSTER))
     panes = day.app.window.panes
     assert panes is not None
     day.qtbot.waitUntil(lambda: "lost quorum" in panes.page.band.text, timeout=_LONG_MS)

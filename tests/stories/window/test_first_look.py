@@ -7,7 +7,6 @@ from collections.abc import Callable
 from PySide6.QtWidgets import QApplication, QTabBar
 from pytestqt.qtbot import QtBot
 
-from by_hand import choose, cluster_of, give, in_sight, main_button, page_in_sight, press, words
 from cut_text import cut_texts
 from hvgui.cluster.records.balancing import BalancerLevel, WatchMode
 from hvgui.cluster.records.changes import ClusterRecord
@@ -23,6 +22,16 @@ from hvgui.gui.shell.application import Application
 from hvgui.gui.widgets.forms.paged_form import PagedForm
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.pause_and_drain import PauseNode
+from user_actions import (
+    cluster_of,
+    label_text,
+    main_button,
+    press,
+    run_command,
+    select_object,
+    visible_page,
+    visible_widget,
+)
 
 Furnish = Callable[[ClusterRecord], Application]
 _LONG_MS = 40_000
@@ -47,11 +56,11 @@ def test_lab_opens_with_nodes_vms_and_volumes_in_view_and_no_text_cut(furnished:
     tabs = panes.activity.findChild(QTabBar, "tasks tabs")
     assert tabs.visibleRegion().boundingRect().contains(tabs.tabRect(1))
     for ref in (Ref(Kind.CLUSTER), node_ref(0), vm_ref(0), Ref(Kind.VOLUME, 0), Ref(Kind.LUN, 0)):
-        choose(app, ref)
+        select_object(app, ref)
         QApplication.processEvents()
         header = panes.page.header
         assert header.height() == 48
-        assert words(header, "header line").endswith(".")
+        assert label_text(header, "header line").endswith(".")
         assert cut_texts(header) == []
 
 
@@ -59,8 +68,8 @@ def test_summary_forecast_matches_the_failover(qtbot: QtBot, furnished: Furnish)
     app = furnished(sample("small-business"))
     cluster = cluster_of(app)
     vm = next(one for one in cluster.vms.values() if one.is_running and one.highly_available)
-    choose(app, vm_ref(vm.id))
-    forecast = in_sight(app, FailureForecast)
+    select_object(app, vm_ref(vm.id))
+    forecast = visible_widget(app, FailureForecast)
     qtbot.waitUntil(lambda: "restarts" in forecast.said.verdict, timeout=_LONG_MS)
     first = forecast.said.verdict
     target = next(node for node in cluster.nodes.values() if f"restarts on {node.name} " in first)
@@ -87,9 +96,9 @@ def test_summary_forecast_matches_the_failover(qtbot: QtBot, furnished: Furnish)
 def test_settings_save_the_changes_of_several_pages_and_no_others(qtbot: QtBot, furnished: Furnish) -> None:
     app = _medium(furnished)
     cluster = cluster_of(app)
-    choose(app, node_ref(1))
-    give(app, "node.settings")
-    paged = in_sight(app, PagedForm)
+    select_object(app, node_ref(1))
+    run_command(app, "node.settings")
+    paged = visible_widget(app, PagedForm)
     assert not main_button(paged).isEnabled()
     paged.forms["fault domain"].page["site"].value = "West"
     paged.rows.choose("node gpus")
@@ -98,17 +107,17 @@ def test_settings_save_the_changes_of_several_pages_and_no_others(qtbot: QtBot, 
     press(qtbot, paged)
     qtbot.waitUntil(lambda: cluster.nodes[NodeId(1)].gpu_count == 2, timeout=_LONG_MS)
     assert cluster.nodes[NodeId(1)].site == "West"
-    give(app, "cluster.settings")
-    paged = in_sight(app, PagedForm)
+    run_command(app, "cluster.settings")
+    paged = visible_widget(app, PagedForm)
     assert not main_button(paged).isEnabled()
     for key in paged.forms:
         paged.rows.choose(key)
         QApplication.processEvents()
         assert cut_texts(paged) == [], key
     paged.window().close()
-    choose(app, Ref(Kind.VOLUME, 0))
-    give(app, "volume.settings")
-    page = page_in_sight(app, "volume settings")
+    select_object(app, Ref(Kind.VOLUME, 0))
+    run_command(app, "volume.settings")
+    page = visible_page(app, "volume settings")
     page["volume state"].value = VolumeState.REDIRECTED
     press(qtbot, page)
     qtbot.waitUntil(lambda: cluster.volumes[VolumeId(0)].state is VolumeState.REDIRECTED, timeout=_LONG_MS)
@@ -117,18 +126,18 @@ def test_settings_save_the_changes_of_several_pages_and_no_others(qtbot: QtBot, 
 def test_balance_says_which_kind_is_on(qtbot: QtBot, furnished: Furnish) -> None:
     app = _medium(furnished)
     cluster = cluster_of(app)
-    give(app, "cluster.balance")
-    paged = in_sight(app, PagedForm)
+    run_command(app, "cluster.balance")
+    paged = visible_widget(app, PagedForm)
     assert paged.heading.text().startswith("The cluster's own balancing is on.")
     paged.forms["auto balancer"].page["balancer level"].value = BalancerLevel.HIGH
     paged.forms["load watch"].page["mode"].value = WatchMode.MANUAL
     press(qtbot, paged)
     qtbot.waitUntil(lambda: cluster.load_watch.mode is WatchMode.MANUAL, timeout=_LONG_MS)
     assert cluster.auto_balancer.level is BalancerLevel.HIGH
-    give(app, "cluster.balance")
-    paged = in_sight(app, PagedForm)
+    run_command(app, "cluster.balance")
+    paged = visible_widget(app, PagedForm)
     assert paged.heading.text().startswith("Recommendations are on.")
     assert paged.rows.line("auto balancer") == "Replaced by recommendations"
     paged.rows.choose("balance plan")
     press(qtbot, paged, "open plan")
-    in_sight(app, PlanWindow).close()
+    visible_widget(app, PlanWindow).close()

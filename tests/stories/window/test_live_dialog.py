@@ -7,7 +7,6 @@ import pytest
 from msgspec.structs import replace
 from PySide6.QtWidgets import QLabel, QStyleOptionComboBox
 
-from by_hand import press
 from hvgui.cluster.records.vm_settings import LoadCurve
 from hvgui.gui.graphs.axes import Quantity
 from hvgui.gui.graphs.colors import ColorRole
@@ -22,6 +21,7 @@ from hvgui.gui.widgets.progress import BarStep, StepBar
 from hvgui.lab.forecasts.preview import PreviewQuestion
 from hvgui.requests.vms.memory_and_processors import SetLoad
 from live_dialogs import LONG_MS, assert_in_view, assert_moves, last_value, pause
+from user_actions import press
 
 SAMPLE = "small-business"
 

@@ -10,9 +10,8 @@ from PySide6.QtWidgets import QApplication, QLineEdit, QMenu, QPushButton, QTabW
 from pytestqt.qtbot import QtBot
 from shiboken6 import isValid
 
-from by_hand import choose, cluster_of
 from cut_text import cut_texts
-from drawn_text import HARM, drawn_text, harmful, harms, hints
+from drawn_text import HARM, drawn_text, garbled_names, hints, with_markup_names
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.storage import Lun, LunUse
@@ -28,6 +27,7 @@ from hvgui.gui.vm_settings.window import SettingsWindow
 from hvgui.gui.widgets.wizard import Wizard
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.vms.snapshots import TakeSnapshot
+from user_actions import cluster_of, select_object
 
 _LONG_MS = 60_000
 _BRANCH = f"{HARM}branch"
@@ -42,7 +42,7 @@ def app(furnished: Callable[[ClusterRecord], Application], qtbot: QtBot) -> Appl
     """The small business with harmful names, a spare LUN, a snapshot, a migration and a second branch."""
     record = sample("small-business")
     spare = Lun(LunId(90), "Spare", SanId(0), TIB, LunUse.AVAILABLE, NodeId(0))
-    made = furnished(harmful(replace(record, luns=(*record.luns, spare))))
+    made = furnished(with_markup_names(replace(record, luns=(*record.luns, spare))))
     bridge = made.bridge
     assert bridge is not None
     off = next(vm.id for vm in bridge.cluster.vms.values() if vm.state is VmState.OFF)
@@ -80,7 +80,9 @@ def _wrong(widget: QWidget) -> set[str]:
                 tabs.setCurrentIndex(number)
                 QApplication.processEvents()
                 texts += [drawn_text(widget), *hints(tabs)]
-    return {harm for text in texts for harm in harms(text) if not any(one in harm for one in _WRITTEN_OTHERWISE)}
+    return {
+        harm for text in texts for harm in garbled_names(text) if not any(one in harm for one in _WRITTEN_OTHERWISE)
+    }
 
 
 def _menus(menu: QMenu) -> Iterator[QMenu]:
@@ -99,7 +101,7 @@ def test_views_and_menus_show_names_as_they_are_written(app: Application) -> Non
     window.resize(1500, 900)
     seen = ""
     for ref in _objects(cluster_of(app)):
-        choose(app, ref)
+        select_object(app, ref)
         QApplication.processEvents()
         assert _wrong(window) == set(), ref
         seen += drawn_text(window)
@@ -155,7 +157,7 @@ def test_dialogs_and_questions_show_names_as_they_are_written_and_whole(app: App
     left = [one for one in left if one.request is None or one.asks]
     opened, cut = 0, []
     for ref in _objects(cluster_of(app)):
-        choose(app, ref)
+        select_object(app, ref)
         for command in tuple(left):
             if not verdict(command, app.window.context).enabled:
                 continue
@@ -171,7 +173,7 @@ def test_dialogs_and_questions_show_names_as_they_are_written_and_whole(app: App
                     cut += [(command.id, text) for text in cut_texts(window)]
                 if isValid(window):
                     window.close()
-            choose(app, ref)
+            select_object(app, ref)
     assert opened > 50
     assert cut == []
 
@@ -201,7 +203,7 @@ def test_no_field_raises_on_half_typed_text(app: Application, qtbot: QtBot) -> N
     left = [one for one in left if one.request is None or one.asks]
     typed_into = _type_into(app.window, set())
     for ref in _objects(cluster_of(app)):
-        choose(app, ref)
+        select_object(app, ref)
         for command in tuple(left):
             if not verdict(command, app.window.context).enabled:
                 continue
@@ -212,7 +214,7 @@ def test_no_field_raises_on_half_typed_text(app: Application, qtbot: QtBot) -> N
                     typed_into += _type_into(window, seen)
                 if isValid(window):
                     window.close()
-            choose(app, ref)
+            select_object(app, ref)
     assert typed_into > 100
 
 

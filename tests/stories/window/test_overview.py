@@ -11,8 +11,7 @@ from PySide6.QtCore import Qt, QTimer
 from PySide6.QtWidgets import QApplication
 from pytestqt.qtbot import QtBot
 
-from by_hand import cluster_of, give, in_sight
-from cards_by_hand import drag_over, drop_on, outlines_of, point_of, tiles_of
+from card_actions import drag_over, drop_on, outlines_of, point_of, tiles_of
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.vm_settings import Clients
 from hvgui.cluster.values.ids import NodeId, VmId
@@ -29,6 +28,7 @@ from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.nodes.failures import CrashNode
 from hvgui.requests.nodes.pause_and_drain import DrainNode
 from site_labs import NORTH, stored, two_sites
+from user_actions import cluster_of, run_command, visible_widget
 
 _LONG_MS = 90_000
 Furnish = Callable[[ClusterRecord], Application]
@@ -43,7 +43,7 @@ class Story:
         self.qtbot = qtbot
         self.app = furnished(two_sites(*(replace(vm, clients=Clients(connections=10)) for vm in vms)))
         self.app.window.resize(1280, 900)
-        self.tab = in_sight(self.app, OverviewTab)
+        self.tab = visible_widget(self.app, OverviewTab)
         self.cards = self.tab.cards
         assert self.app.session is not None
         self.session: Session = self.app.session
@@ -108,7 +108,7 @@ def test_a_dragged_tile_migrates_its_vm_and_moves_its_storage(story: Story) -> N
     story.qtbot.mouseClick(cards, Qt.MouseButton.LeftButton, pos=point_of(cards, north))
     assert {tile.vm for card in cards.placed.picture.cards for tile in card.tiles if not tile.is_dimmed} == {0}
     story.tab.graphs.graphs[0].click()
-    drawing = in_sight(story.app, TotalPanel).chart.drawing
+    drawing = visible_widget(story.app, TotalPanel).chart.drawing
     assert drawing is not None
     assert len(drawing.lines[0][0])
 
@@ -165,7 +165,7 @@ def test_a_failover_lands_on_its_outlines_and_the_timeline_replays_it(story: Sto
     assert not drag_over(cards, (VmId(4),), node_ref(1))
     assert cards.drops.offers[node_ref(1)].headline == "The past can't be changed"
     drop_on(cards, (VmId(4),), node_ref(1))
-    give(story.app, "time.present")
+    run_command(story.app, "time.present")
     story.until(lambda: tiles_of(cards) == after and not outlines_of(cards))
     assert graphs.totals.series(Total.STORAGE, 0.0)[0][-1] > isolated_ns / 1e9
 
@@ -192,7 +192,7 @@ def test_tiles_keep_their_places_through_a_node_and_the_past(story: Story) -> No
     past.look_at(first_ns)
     story.until(lambda: past.is_looking and story.owners()[2] == 0 and story.agrees())
     assert order() == first
-    give(story.app, "time.present")
+    run_command(story.app, "time.present")
     story.until(lambda: story.owners()[2] == 2 and story.agrees())
     assert order() == last
     panes.reveal(node_ref(1))

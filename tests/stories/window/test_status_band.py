@@ -10,7 +10,6 @@ from PySide6.QtCore import Qt
 from PySide6.QtWidgets import QAbstractButton, QScrollArea
 from pytestqt.qtbot import QtBot
 
-from by_hand import choose, cluster_of, give, words
 from cut_text import cut_texts
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.events import Event
@@ -35,6 +34,7 @@ from hvgui.requests.nodes.pause_and_drain import DrainNode
 from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode
 from hvgui.requests.storage.sans import FailLun, FailPath, FailSan
 from site_labs import NORTH, stored, two_sites
+from user_actions import cluster_of, label_text, run_command, select_object
 
 _LONG_MS = 60_000
 CLUSTER = Ref(Kind.CLUSTER)
@@ -49,7 +49,7 @@ class Story:
         self.qtbot = qtbot
         self.app = furnished(two_sites(*(replace(vm, clients=Clients(connections=10)) for vm in vms)))
         self.app.window.resize(1280, 772)
-        choose(self.app, CLUSTER)
+        select_object(self.app, CLUSTER)
 
     @property
     def panes(self) -> LabPanes:
@@ -86,9 +86,9 @@ class Story:
         self.qtbot.mouseClick(button, Qt.MouseButton.LeftButton)
 
     def on(self, ref: Ref) -> str:
-        choose(self.app, ref)
+        select_object(self.app, ref)
         text = self.band.text
-        choose(self.app, CLUSTER)
+        select_object(self.app, CLUSTER)
         return text
 
     def events(self, code: str) -> list[Event]:
@@ -102,7 +102,7 @@ class Story:
         panes = self.panes
         self.app.open_first(str(path))
         self.until(lambda: self.app.window.panes not in (None, panes))
-        choose(self.app, CLUSTER)
+        select_object(self.app, CLUSTER)
 
 
 @pytest.fixture
@@ -124,7 +124,7 @@ def test_node_failure_is_shown_from_cause_to_result(story: Story) -> None:
     assert "is unavailable. 10 clients are cut off." in story.on(vm_ref(0))
     assert story.on(node_ref(1)) == story.on(vm_ref(6)) == ""
 
-    give(story.app, "time.skip")
+    run_command(story.app, "time.skip")
     story.says("6 VMs are restarting. The last restart ends in")
     assert f"waits {span(story.events('isolation-over')[0].time_ns - isolated_ns)} for NODE1" in isolated
     story.press("band time.skip")
@@ -172,7 +172,7 @@ def test_failed_san_is_named_and_its_events_are_one_row_until_it_is_undone(story
     assert "FLASH-N" in story.app.window.notice.text
     assert story.panes.activity._titles[1] == "Events"
     story.until(story.app.window.registry.actions["edit.redo"].isEnabled)
-    give(story.app, "edit.redo")
+    run_command(story.app, "edit.redo")
     story.says(told)
     assert story.panes.activity._titles[1] == "Events (8 errors)"
 
@@ -201,8 +201,8 @@ def test_drain_shows_progress_and_time_left_and_then_its_result(story: Story) ->
     story.ask(DrainNode(NodeId(0)))
     story.says("NODE1 is draining. 0 of 6 virtual machines have moved.")
     story.says("The remaining VMs have 60 clients.")
-    story.until(lambda: words(story.band, "band aside"))
-    forecast, meter = words(story.band, "band aside"), story.band.findChild(StepMeter)
+    story.until(lambda: label_text(story.band, "band aside"))
+    forecast, meter = label_text(story.band, "band aside"), story.band.findChild(StepMeter)
     assert meter is not None
     assert meter.isVisible()
     story.press("band time.skip")
@@ -219,13 +219,13 @@ def test_drain_shows_progress_and_time_left_and_then_its_result(story: Story) ->
 
 def test_failing_roles_back_has_a_band_until_they_are_back(story: Story) -> None:
     story.ask(DrainNode(NodeId(0)))
-    story.until(lambda: words(story.band, "band aside"))
+    story.until(lambda: label_text(story.band, "band aside"))
     story.press("band time.skip")
     story.offers("node.fail-back")
     story.press("band node.fail-back")
     story.says("NODE1 gets its VMs back. 0 virtual machines are on it.")
-    story.until(lambda: words(story.band, "band aside"))
-    forecast, began_ns = words(story.band, "band aside"), story.now_ns
+    story.until(lambda: label_text(story.band, "band aside"))
+    forecast, began_ns = label_text(story.band, "band aside"), story.now_ns
     story.press("band time.skip")
     story.says("failed back to it.")
     assert forecast == f"About {span(story.events('failed-back')[0].time_ns - began_ns)} left"

@@ -6,7 +6,6 @@ from collections.abc import Callable
 
 from pytestqt.qtbot import QtBot
 
-from by_hand import cluster_of, in_sight, page_in_sight, words
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.values.ids import NodeId
 from hvgui.exchange.building.samples import sample
@@ -16,6 +15,7 @@ from hvgui.gui.model.objects import node_ref, vm_ref
 from hvgui.gui.shell.application import Application
 from live_dialogs import LONG_MS, right_click
 from small_cluster import small_record, small_vm
+from user_actions import cluster_of, label_text, visible_page, visible_widget
 
 Furnish = Callable[[ClusterRecord], Application]
 
@@ -23,12 +23,12 @@ Furnish = Callable[[ClusterRecord], Application]
 def test_drain_that_fills_a_node_and_breaks_a_rule_is_not_green(qtbot: QtBot, furnished: Furnish) -> None:
     app = furnished(sample("todays-business"))
     right_click(qtbot, app, node_ref(NodeId(0)), "Drain...")
-    page, said = page_in_sight(app, "drain"), in_sight(app, DrainForecast).said
+    page, said = visible_page(app, "drain"), visible_widget(app, DrainForecast).said
     qtbot.waitUntil(lambda: said.text().startswith("Will take"), timeout=LONG_MS)
     assert "\n• HOST2 will be low on memory: its VMs will use 752 GB of the 752 GB" in said.text()
     assert "\n• DC01 and DC02 will run together on HOST2" in said.text()
     assert said.property("tone") == "warning"
-    assert "Not checked: applications in the guests" in words(page, "forecast basis")
+    assert "Not checked: applications in the guests" in label_text(page, "forecast basis")
     page.window().close()
 
 
@@ -38,7 +38,7 @@ def test_migration_that_costs_n_minus_1_is_not_green(qtbot: QtBot, furnished: Fu
         small_record((small_vm(0, 0, gigabytes=24), small_vm(1, 1, gigabytes=8), small_vm(2, 1, gigabytes=8)), nodes=3)
     )
     right_click(qtbot, app, vm_ref(cluster_of(app).vms_on(NodeId(1))[0]), "Live migrate...")
-    dialog = in_sight(app, MigrateDialog)
+    dialog = visible_widget(app, MigrateDialog)
     qtbot.waitUntil(lambda: "will have no N-1 capacity: if NODE1 fails" in dialog.verdict.words.text(), timeout=LONG_MS)
     assert dialog.verdict.property("tone") == "warning"
     assert dialog.verdict.toolTip().startswith("Assumed: ")

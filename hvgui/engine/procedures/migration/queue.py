@@ -11,9 +11,8 @@ from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.events import Level
-from hvgui.cluster.records.tasks import Phase, Task, TaskKind, TaskState
+from hvgui.cluster.records.tasks import Phase, Task, TaskState
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import NodeId
 from hvgui.engine.procedures.migration.live_migration import LiveMigration, LiveStep, fail, set_up, title

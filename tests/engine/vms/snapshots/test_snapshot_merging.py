@@ -33,14 +33,14 @@ from hvgui.requests.vms.snapshots import (
     why_pending,
 )
 from memory_labs import MemoryLab
-from snapshot_labs import R2, TODAY, VM, every_byte_is_counted, machine, snapshot_lab, squeezed, taken
+from snapshot_labs import R2, TODAY, VM, every_byte_is_counted, limit_free_space, machine, snapshot_lab, take_snapshot
 from storage_labs import VOLUME1, busy_guest
 
 
 def merging_lab(profile: Profile = R2, growth: float = 20e6, iops: float = 0.0) -> MemoryLab:
     """A merge is 5 s under way: of a VM that is off, or (live) runs."""
     lab = snapshot_lab(busy_guest(growth=growth, iops=iops), profile, VmState.RUNNING)
-    one = taken(lab)
+    one = take_snapshot(lab)
     lab.run(300)
     lab.ask(DeleteSnapshot(VM, one))
     if profile is R2:
@@ -92,7 +92,7 @@ def test_live_merge_yields_to_a_migration_or_pause() -> None:
 
 def test_requests_that_touch_no_files_run_during_a_merge() -> None:
     lab = snapshot_lab(busy_guest(growth=20e6), state=VmState.RUNNING)
-    one, two = taken(lab), taken(lab)
+    one, two = take_snapshot(lab), take_snapshot(lab)
     lab.run(300)
     lab.ask(DeleteSnapshot(VM, two))
     lab.ask(TurnOffVm(VM))
@@ -164,7 +164,7 @@ def test_merge_on_a_local_disk_reports_progress() -> None:
 def test_merge_without_space_for_the_parent_waits_and_reports_once() -> None:
     lab = snapshot_lab(busy_guest(growth=20e6), state=VmState.RUNNING)
     lab.ask(TurnOffVm(VM))
-    one = taken(lab)
+    one = take_snapshot(lab)
     lab.ask(StartVm(VM))
     lab.run(300)
     grown = machine(lab).disks[0].file_bytes
@@ -174,7 +174,7 @@ def test_merge_without_space_for_the_parent_waits_and_reports_once() -> None:
     lab.world.cluster.put(DetachedDisk(big))
     volume = lab.world.cluster.volumes[VOLUME1]
     lab.world.cluster.put(replace(volume, used_bytes=volume.used_bytes + 8 * GIB))
-    squeezed(lab, grown // 2)
+    limit_free_space(lab, grown // 2)
     lab.ask(DeleteSnapshot(VM, one))
     lab.ask(TurnOffVm(VM))
     lab.run(100)
@@ -192,9 +192,9 @@ def test_merge_without_space_for_the_parent_waits_and_reports_once() -> None:
 
 def test_merge_frees_duplicate_data() -> None:
     lab = snapshot_lab(busy_guest(iops=200.0, growth=1e6), state=VmState.RUNNING)
-    one = taken(lab, "one")
+    one = take_snapshot(lab, "one")
     lab.run(600)
-    two = taken(lab, "two")
+    two = take_snapshot(lab, "two")
     lab.run(600)
     upper, lower = machine(lab).disks[0], machine(lab).snapshots[1].disks[0]
     assert upper.rewritten_bytes > GIB
@@ -251,7 +251,7 @@ def test_aborted_merge_leaves_both_files_unchanged(fault: Request, mended: Reque
 )
 def test_reasons_for_not_merging(state: VmState, sentence: str) -> None:
     lab = snapshot_lab(state=VmState.RUNNING)
-    one = taken(lab)
+    one = take_snapshot(lab)
     if state is VmState.SAVED:
         lab.ask(SaveVm(VM))
         lab.until_quiet()

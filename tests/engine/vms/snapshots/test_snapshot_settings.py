@@ -25,7 +25,7 @@ from hvgui.requests.storage.shared_volumes import RemoveSharedVolume
 from hvgui.requests.vms.lifecycle import SaveVm, StartVm
 from hvgui.requests.vms.memory_and_processors import SetMemory, SetProcessors
 from hvgui.requests.vms.snapshots import ApplySnapshot, CancelSnapshot, DeleteSnapshot, RevertVm, TakeSnapshot
-from snapshot_labs import R2, TODAY, VM, every_byte_is_counted, machine, snapshot_lab, squeezed, taken
+from snapshot_labs import R2, TODAY, VM, every_byte_is_counted, limit_free_space, machine, snapshot_lab, take_snapshot
 from storage_labs import OWN, SPARE, VOLUME1, VOLUME2, busy_guest
 
 
@@ -39,7 +39,7 @@ def test_applying_restores_every_changeable_setting() -> None:
         scsi_controllers=2,
     )
     lab = snapshot_lab(guest)
-    one = taken(lab)
+    one = take_snapshot(lab)
     lab.ask(SetMemory(VM, MemorySettings(4 * GIB, 2 * GIB, 8 * GIB, dynamic=False)))
     lab.ask(SetProcessors(VM, vcpus=4, scheduling=Scheduling(weight=7), compatibility=False))
     vm = machine(lab)
@@ -66,7 +66,7 @@ def test_applying_restores_every_changeable_setting() -> None:
 def test_removed_adapter_is_restored_with_a_unique_address_or_none() -> None:
     lab = snapshot_lab()
     before = machine(lab).adapters
-    one = taken(lab)
+    one = take_snapshot(lab)
     lab.world.cluster.put(replace(machine(lab), adapters=()))
     lab.ask(ApplySnapshot(VM, one))
     assert machine(lab).adapters == before
@@ -80,7 +80,7 @@ def test_removed_adapter_is_restored_with_a_unique_address_or_none() -> None:
 
 def test_missing_network_gives_a_warning() -> None:
     lab = snapshot_lab(replace(busy_guest(), adapters=(NetworkAdapter("Old", "00-15-5D-00-01-01", NetworkId(0)),)))
-    one = taken(lab)
+    one = take_snapshot(lab)
     (held,) = machine(lab).snapshots
     assert held.held is not None
     gone = replace(held, held=replace(held.held, adapters=(NetworkAdapter("Old", "x", NetworkId(99)),)))
@@ -93,7 +93,7 @@ def test_missing_network_gives_a_warning() -> None:
 
 def test_snapshot_from_an_older_lab_leaves_unrecorded_settings_alone() -> None:
     lab = snapshot_lab(replace(busy_guest(), notes="today"))
-    one = taken(lab)
+    one = take_snapshot(lab)
     (held,) = machine(lab).snapshots
     lab.world.cluster.put(replace(machine(lab), snapshots=(replace(held, held=None, taken_of=None),)))
     lab.world = saved_world.restore(saved_world.snapshot(lab.world))
@@ -108,7 +108,7 @@ def test_snapshot_from_an_older_lab_leaves_unrecorded_settings_alone() -> None:
 )
 def test_the_kind_of_state_is_kept(state: VmState, kind: TakenOf) -> None:
     lab = snapshot_lab(state=state)
-    taken(lab)
+    take_snapshot(lab)
     assert machine(lab).snapshots[0].state_of is kind
 
 
@@ -116,10 +116,10 @@ def test_snapshot_of_a_saved_vm_copies_its_memory_and_needs_space() -> None:
     lab = snapshot_lab(state=VmState.RUNNING)
     lab.ask(SaveVm(VM))
     lab.until_quiet()
-    squeezed(lab, GIB)
+    limit_free_space(lab, GIB)
     assert blockers(TakeSnapshot(VM).check(lab.world.cluster))[0].code == "no-room"
-    squeezed(lab, 3 * GIB)
-    taken(lab)
+    limit_free_space(lab, 3 * GIB)
+    take_snapshot(lab)
     (one,) = machine(lab).snapshots
     assert (one.state_of, one.memory_bytes) == (TakenOf.SAVED, 2 * GIB)
     every_byte_is_counted(lab)
@@ -127,14 +127,14 @@ def test_snapshot_of_a_saved_vm_copies_its_memory_and_needs_space() -> None:
 
 def test_snapshot_memory_takes_space_on_a_lun_too() -> None:
     lab = snapshot_lab(busy_guest(lun=OWN), state=VmState.RUNNING)
-    taken(lab)
+    take_snapshot(lab)
     assert lab.world.cluster.lun_used_bytes(OWN) == 14 * GIB, "the disk, the memory file, and the saved memory"
     every_byte_is_counted(lab)
 
 
 def test_disk_added_after_the_snapshot_stays_in_place() -> None:
     lab = snapshot_lab(state=VmState.RUNNING)
-    one = taken(lab)
+    one = take_snapshot(lab)
     lab.ask(AddDisks(VM, (NewDisk(DiskKind.FIXED, "data", GIB, volume=VOLUME1),)))
     lab.until_quiet()
     lab.ask(AddDisks(VM, (PassThroughDisk(SPARE),)))
@@ -150,9 +150,9 @@ def test_disk_added_after_the_snapshot_stays_in_place() -> None:
 
 def test_disk_used_only_by_a_deleted_snapshot_is_kept() -> None:
     lab = snapshot_lab()
-    one = taken(lab)
+    one = take_snapshot(lab)
     lab.ask(AddDisks(VM, (NewDisk(DiskKind.DYNAMIC, "data", GIB, volume=VOLUME1),)))
-    two = taken(lab)
+    two = take_snapshot(lab)
     lab.ask(ApplySnapshot(VM, one))
     again = AddDisks(VM, (NewDisk(DiskKind.DYNAMIC, "data", GIB, volume=VOLUME1),))
     assert blockers(again.check(lab.world.cluster))[0].code == "file-exists"
@@ -170,7 +170,7 @@ def test_parent_of_a_frozen_disk_cannot_be_deleted() -> None:
     lab.world.cluster.put(DetachedDisk(golden))
     child = NewDisk(DiskKind.DIFFERENCING, "child", volume=VOLUME1, parent=golden.path)
     lab.ask(AddDisks(VM, (child,)))
-    taken(lab)
+    take_snapshot(lab)
     assert blockers(DeleteDetachedDisk(golden.key).check(lab.world.cluster))[0].code == "is-parent"
     every_byte_is_counted(lab)
 
@@ -178,7 +178,7 @@ def test_parent_of_a_frozen_disk_cannot_be_deleted() -> None:
 def test_a_disk_without_a_path_gets_one() -> None:
     guest = busy_guest()
     lab = snapshot_lab(replace(guest, disks=(replace(guest.disks[0], path=""),)))
-    taken(lab)
+    take_snapshot(lab)
     frozen = machine(lab).snapshots[0].disks[0]
     assert frozen.path == "C:\\ClusterStorage\\Volume1\\VM00\\system0.vhd"
     assert machine(lab).disks[0].parent == frozen.path
@@ -187,15 +187,15 @@ def test_a_disk_without_a_path_gets_one() -> None:
 def test_vhdx_files_get_avhdx_children() -> None:
     guest = busy_guest()
     lab = snapshot_lab(replace(guest, disks=(replace(guest.disks[0], path="C:\\V\\a.vhdx"),)), TODAY)
-    taken(lab)
-    taken(lab)
+    take_snapshot(lab)
+    take_snapshot(lab)
     assert machine(lab).disks[0].path == "C:\\V\\a_0002.avhdx"
 
 
 def test_vm_stopped_by_a_full_volume_can_revert_to_free_space() -> None:
     lab = snapshot_lab(busy_guest(growth=50e6), state=VmState.RUNNING)
-    squeezed(lab, 4 * GIB)
-    one = taken(lab)
+    limit_free_space(lab, 4 * GIB)
+    one = take_snapshot(lab)
     lab.run(600)
     assert machine(lab).state is VmState.PAUSED_CRITICAL
     assert blockers(TakeSnapshot(VM).check(lab.world.cluster))[0].code == "wrong-state"
@@ -209,7 +209,7 @@ def test_vm_stopped_by_a_full_volume_can_revert_to_free_space() -> None:
 
 def test_nothing_is_frozen_or_deleted_without_storage_access() -> None:
     lab = snapshot_lab()
-    one = taken(lab)
+    one = take_snapshot(lab)
     lab.ask(FailSan(SanId(0)))
     for request in (TakeSnapshot(VM), ApplySnapshot(VM, one), RevertVm(VM), DeleteSnapshot(VM, one)):
         assert blockers(request.check(lab.world.cluster))[0].code == "no-way", request
@@ -219,9 +219,9 @@ def test_nothing_is_frozen_or_deleted_without_storage_access() -> None:
 
 def test_snapshot_on_another_nodes_local_disk_is_inaccessible() -> None:
     lab = snapshot_lab()
-    one = taken(lab)
+    one = take_snapshot(lab)
     lab.ask(AddDisks(VM, (NewDisk(DiskKind.DYNAMIC, "local", GIB, local_node=NodeId(0)),)))
-    two = taken(lab)
+    two = take_snapshot(lab)
     lab.ask(ApplySnapshot(VM, one))
     lab.ask(MoveVm(VM, NodeId(1)))
     lab.until_quiet()
@@ -235,7 +235,7 @@ def test_snapshot_on_another_nodes_local_disk_is_inaccessible() -> None:
 
 def test_running_vm_gets_a_snapshot_before_another_is_applied() -> None:
     lab = snapshot_lab(state=VmState.RUNNING)
-    one = taken(lab, "one")
+    one = take_snapshot(lab, "one")
     outcome = lab.ask(ApplySnapshot(VM, one, takes_first=True))
     assert outcome.task is not None
     assert lab.world.cluster.tasks[outcome.task].kind is TaskKind.APPLY_SNAPSHOT
@@ -251,14 +251,14 @@ def test_running_vm_gets_a_snapshot_before_another_is_applied() -> None:
 
 def test_stopped_vm_takes_and_applies_snapshots_immediately() -> None:
     lab = snapshot_lab()
-    one = taken(lab)
+    one = take_snapshot(lab)
     assert lab.ask(ApplySnapshot(VM, one, takes_first=True)).task is None
     assert (machine(lab).current_snapshot, len(machine(lab).snapshots)) == (one, 2)
 
 
 def test_cancel_freezes_and_applies_nothing() -> None:
     lab = snapshot_lab(state=VmState.RUNNING)
-    one = taken(lab)
+    one = take_snapshot(lab)
     before = machine(lab)
     task = lab.ask(ApplySnapshot(VM, one, takes_first=True)).task or TaskId(-1)
     lab.run(3)
@@ -275,7 +275,7 @@ def test_cancel_freezes_and_applies_nothing() -> None:
 )
 def test_fault_while_taking_the_snapshot_applies_nothing(fault: Request, state: VmState) -> None:
     lab = snapshot_lab(state=VmState.RUNNING)
-    one = taken(lab)
+    one = take_snapshot(lab)
     lab.ask(ApplySnapshot(VM, one, takes_first=True))
     lab.run(3)
     lab.ask(fault)
@@ -287,8 +287,8 @@ def test_fault_while_taking_the_snapshot_applies_nothing(fault: Request, state: 
 
 def test_blockers_for_taking_a_snapshot_also_block_take_and_apply() -> None:
     lab = snapshot_lab(state=VmState.RUNNING)
-    one = taken(lab)
-    squeezed(lab, GIB)
+    one = take_snapshot(lab)
+    limit_free_space(lab, GIB)
     assert blockers(ApplySnapshot(VM, one, takes_first=True).check(lab.world.cluster))[0].code == "no-room"
     assert not blockers(ApplySnapshot(VM, one).check(lab.world.cluster))
 
@@ -297,7 +297,7 @@ def test_running_out_of_space_after_writing_memory_freezes_nothing() -> None:
     lab = snapshot_lab(state=VmState.RUNNING)
     lab.ask(TakeSnapshot(VM))
     lab.run(3)
-    squeezed(lab, GIB)
+    limit_free_space(lab, GIB)
     lab.until_quiet()
     assert machine(lab).snapshots == ()
     assert lab.ended().state is TaskState.FAILED
@@ -313,9 +313,9 @@ def test_older_records_keep_their_meaning() -> None:
 
 def test_volume_with_only_snapshot_files_cannot_be_removed() -> None:
     lab = snapshot_lab()
-    one = taken(lab)
+    one = take_snapshot(lab)
     lab.ask(AddDisks(VM, (NewDisk(DiskKind.DYNAMIC, "data", GIB, volume=VOLUME2),)))
-    two = taken(lab)
+    two = take_snapshot(lab)
     lab.ask(ApplySnapshot(VM, one))
     problem = blockers(RemoveSharedVolume(VOLUME2).check(lab.world.cluster))[0]
     assert "it contains disks of VM00" in problem.message

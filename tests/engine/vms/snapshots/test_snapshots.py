@@ -27,7 +27,7 @@ from hvgui.requests.storage.sans import FailSan, RestoreSan
 from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm, TurnOffVm
 from hvgui.requests.vms.snapshots import ApplySnapshot, DeleteSnapshot, RenameSnapshot, RevertVm, TakeSnapshot
 from memory_labs import MemoryLab
-from snapshot_labs import R2, TODAY, VM, every_byte_is_counted, machine, snapshot_lab, taken
+from snapshot_labs import R2, TODAY, VM, every_byte_is_counted, machine, snapshot_lab, take_snapshot
 from storage_labs import OWN, SCSI, VOLUME1, busy_guest, storage_record
 
 
@@ -61,7 +61,7 @@ def test_snapshot_grows_with_overwritten_data() -> None:
     lab = snapshot_lab(busy_guest(iops=100.0), state=VmState.RUNNING)
     lab.run(300)
     assert machine(lab).disks[0].file_bytes == 10 * GIB
-    taken(lab)
+    take_snapshot(lab)
     lab.run(600)
     # 100 operations a second, 30 % of them writing, into the 1,024 blocks of the hot 20 % of 10 GB.
     minutes = (lab.world.now_ns // 10**9) // 60 - 5
@@ -76,16 +76,16 @@ def test_snapshot_grows_with_overwritten_data() -> None:
 
 def test_applying_restores_the_vm() -> None:
     lab = snapshot_lab(state=VmState.RUNNING)
-    first = taken(lab, "one")
+    first = take_snapshot(lab, "one")
     lab.ask(AddDisks(vm=VM, disks=(NewDisk(DiskKind.DYNAMIC, "data", 10 * GIB, volume=VOLUME1),)))
     lab.ask(InitialiseDisk(vm=VM, slot=(SCSI, 0, 0), style=PartitionStyle.MBR))
-    second = taken(lab, "two")
+    second = take_snapshot(lab, "two")
     assert len(machine(lab).disks) == 2
     lab.ask(ApplySnapshot(VM, first))
     vm = machine(lab)
     assert (vm.state, vm.saved_bytes, len(vm.disks), vm.current_snapshot) == (VmState.SAVED, 2 * GIB, 1, first)
     every_byte_is_counted(lab)
-    third = taken(lab, "three")
+    third = take_snapshot(lab, "three")
     tree = by_id(machine(lab).snapshots)
     assert (tree[second].parent, tree[third].parent) == (first, first), "it branches"
     lab.ask(ApplySnapshot(VM, second))
@@ -102,7 +102,7 @@ def test_applying_restores_the_vm() -> None:
 
 def test_deleted_snapshot_is_merged_at_san_speed_once_the_vm_is_off() -> None:
     lab = snapshot_lab(busy_guest(growth=1e6), state=VmState.RUNNING)
-    one = taken(lab)
+    one = take_snapshot(lab)
     lab.run(600)
     grown = machine(lab).disks[0].file_bytes
     problems = DeleteSnapshot(VM, one).check(lab.world.cluster)
@@ -127,7 +127,7 @@ def test_deleted_snapshot_is_merged_at_san_speed_once_the_vm_is_off() -> None:
 
 def test_snapshot_is_merged_live_from_2012_on() -> None:
     lab = snapshot_lab(profile=TODAY, state=VmState.RUNNING)
-    lab.ask(DeleteSnapshot(VM, taken(lab)))
+    lab.ask(DeleteSnapshot(VM, take_snapshot(lab)))
     lab.until_quiet()
     assert machine(lab).snapshots == ()
     assert machine(lab).state is VmState.RUNNING
@@ -136,10 +136,10 @@ def test_snapshot_is_merged_live_from_2012_on() -> None:
 
 def test_deleting_in_a_branch_removes_only_unneeded_files() -> None:
     lab = snapshot_lab()
-    root = taken(lab, "root")
-    left = taken(lab, "left")
+    root = take_snapshot(lab, "root")
+    left = take_snapshot(lab, "left")
     lab.ask(ApplySnapshot(VM, root))
-    right = taken(lab, "right")
+    right = take_snapshot(lab, "right")
     lab.ask(DeleteSnapshot(VM, root))
     lab.until_quiet()
     vm = machine(lab)
@@ -161,7 +161,7 @@ def test_deleting_in_a_branch_removes_only_unneeded_files() -> None:
 
 def test_snapshot_names() -> None:
     lab = snapshot_lab()
-    one = taken(lab, "one")
+    one = take_snapshot(lab, "one")
     lab.ask(RenameSnapshot(VM, one, " another "))
     assert machine(lab).snapshots[0].name == "another"
     for name in ("", "x" * 101, "two\nlines"):
@@ -189,7 +189,7 @@ def test_invalid_requests_are_refused(vm: VirtualMachine, request_: Request, sen
 def test_snapshots_are_limited_to_50_and_their_disks_cannot_be_removed() -> None:
     lab = snapshot_lab()
     for _ in range(50):
-        taken(lab)
+        take_snapshot(lab)
     problem = blockers(TakeSnapshot(VM).check(lab.world.cluster))[0]
     assert "already has 50 snapshots, the maximum on Windows Server 2008 R2 SP1" in problem.message
     removal = RemoveDisk(vm=VM, slot=machine(lab).disks[0].slot)
@@ -202,7 +202,7 @@ def test_full_volume_stops_a_vm_with_a_snapshot() -> None:
     volume = lab.world.cluster.volumes[VOLUME1]
     lab.world.cluster.put(replace(volume, size_bytes=volume.used_bytes + 4 * GIB))
     assert [one.code for one in TakeSnapshot(VM).check(lab.world.cluster)] == []
-    taken(lab)
+    take_snapshot(lab)
     lab.run(600)
     assert machine(lab).state is VmState.PAUSED_CRITICAL
 
@@ -225,7 +225,7 @@ def test_fault_while_taking_a_snapshot_freezes_nothing(fault: Request) -> None:
 )
 def test_interrupted_merge_is_retried(fault: Request, mended: Request) -> None:
     lab = snapshot_lab(busy_guest(growth=20e6), state=VmState.RUNNING)
-    one = taken(lab)
+    one = take_snapshot(lab)
     lab.run(300)
     lab.ask(DeleteSnapshot(VM, one))
     lab.ask(TurnOffVm(VM))

@@ -13,7 +13,6 @@ from hypothesis import HealthCheck, given, settings
 from msgspec.structs import replace
 from PySide6.QtCore import QObject
 
-from drawn_clusters import SEEDS, drawn_cluster
 from hvgui.cluster.records.balancing import Policy
 from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.events import Event, Level
@@ -27,6 +26,7 @@ from hvgui.gui.model.bridge import Bridge
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
 from hvgui.lab.running.session import Session
 from hvgui.requests.migration.live_migration import LiveMigrate
+from random_clusters import SEEDS, random_cluster
 from stand_in import StandInSession
 
 _PATIENCE_SECONDS = 60.0
@@ -69,7 +69,7 @@ def _carried_out(record: ClusterRecord, wish: Wish, folder: Path) -> None:
 def test_every_plan_step_is_possible_when_its_turn_comes(qapp: object, seed: int) -> None:
     policy = (Policy.SPREAD, Policy.PACK)[seed % 2]
     with tempfile.TemporaryDirectory(ignore_cleanup_errors=True) as folder:
-        _carried_out(drawn_cluster(seed), Wish(policy=policy), Path(folder))
+        _carried_out(random_cluster(seed), Wish(policy=policy), Path(folder))
 
 
 class Ear(QObject):

@@ -9,7 +9,7 @@ from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.values.ids import VmId
 from hvgui.gui.features.vms.memory.simulated_demand import plan_squeeze
 from hvgui.requests.vms.memory_and_processors import SetLoad
-from memory_labs import assigned_mib, breathing, memory_lab, now_seconds
+from memory_labs import assigned_mib, dynamic_guest, memory_lab, now_seconds
 from small_cluster import small_vm
 
 VM = VmId(0)
@@ -18,13 +18,13 @@ VM = VmId(0)
 @pytest.mark.parametrize(
     ("vms", "gigabytes", "by_rivals"),
     [
-        pytest.param((breathing(0, 300), breathing(1, 300)), 5, True, id="at its minimum"),
-        pytest.param((breathing(0, 3000), breathing(1, 300)), 5, True, id="large already"),
-        pytest.param((breathing(0, 300, weight=10_000), breathing(1, 300, weight=100)), 5, False, id="heavier"),
-        pytest.param((breathing(0, 300), breathing(1, 300)), 64, False, id="large node"),
-        pytest.param((breathing(0, 300),), 5, False, id="alone"),
-        pytest.param((breathing(0, 9000),), 64, False, id="at its maximum"),
-        pytest.param((breathing(0, 3000), breathing(1, 8192)), 5, False, id="squeezed already"),
+        pytest.param((dynamic_guest(0, 300), dynamic_guest(1, 300)), 5, True, id="at its minimum"),
+        pytest.param((dynamic_guest(0, 3000), dynamic_guest(1, 300)), 5, True, id="large already"),
+        pytest.param((dynamic_guest(0, 300, weight=10_000), dynamic_guest(1, 300, weight=100)), 5, False, id="heavier"),
+        pytest.param((dynamic_guest(0, 300), dynamic_guest(1, 300)), 64, False, id="large node"),
+        pytest.param((dynamic_guest(0, 300),), 5, False, id="alone"),
+        pytest.param((dynamic_guest(0, 9000),), 64, False, id="at its maximum"),
+        pytest.param((dynamic_guest(0, 3000), dynamic_guest(1, 8192)), 5, False, id="squeezed already"),
     ],
 )
 def test_balloon_inflates(vms, gigabytes, by_rivals):
@@ -46,9 +46,9 @@ def test_balloon_inflates(vms, gigabytes, by_rivals):
     ("vm", "gigabytes", "reason"),
     [
         (small_vm(0), 30, "Only a VM with Dynamic Memory"),
-        (breathing(0, state=VmState.OFF), 30, "because VM00 is off"),
-        (breathing(0, minimum_mib=1024, maximum_mib=1024), 30, "between the minimum and the maximum"),
-        (breathing(0, minimum_mib=1024), 1, "NODE1 has no more to give"),
+        (dynamic_guest(0, state=VmState.OFF), 30, "because VM00 is off"),
+        (dynamic_guest(0, minimum_mib=1024, maximum_mib=1024), 30, "between the minimum and the maximum"),
+        (dynamic_guest(0, minimum_mib=1024), 1, "NODE1 has no more to give"),
     ],
 )
 def test_reason_is_given_when_there_can_be_no_balloon(vm, gigabytes, reason):

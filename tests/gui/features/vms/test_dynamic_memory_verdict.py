@@ -10,7 +10,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.vm_settings import MemorySettings
 from hvgui.cluster.values.units import GIB
 from hvgui.gui.features.vms.memory.verdict import MemoryPath, verdict
-from memory_labs import breathing, memory_record
+from memory_labs import dynamic_guest, memory_record
 
 
 @pytest.mark.parametrize(
@@ -33,7 +33,7 @@ from memory_labs import breathing, memory_record
     ],
 )
 def test_verdict_names_what_holds_the_vm_back(assigned, demand, free, tone, text):
-    vm = breathing(0)
+    vm = dynamic_guest(0)
     settings = MemorySettings(GIB, GIB // 2, 4 * GIB, dynamic=True)
     vm = replace(vm, memory=replace(vm.memory, settings=settings), assigned_bytes=int(assigned[0] * GIB))
     path = MemoryPath(*(np.array(one, dtype=float) * GIB for one in (assigned, demand, free)))

@@ -19,13 +19,13 @@ from hvgui.exchange.imports.found_vms import FoundVm, ImportRefusedError, ScanRe
 from hvgui.exchange.imports.plan import ImportChoices, plan_import
 from hvgui.exchange.imports.scanning import scan_for_vms
 from hvgui.requests.core.problems import blockers
-from import_harms import OUTSIDE
+from import_fuzzing import OUTSIDE
 from storage_labs import storage_record
 
 GUID = "00000000-0000-4000-8000-00000000c0de"
 
 
-def judged(path: Path) -> str:
+def check_import(path: Path) -> str:
     """What came of looking into a folder and importing what is there. Raises AssertionError for what must not be."""
     try:
         found = scan_for_vms(path)

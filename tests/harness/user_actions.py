@@ -22,7 +22,7 @@ def cluster_of(app: Application) -> Cluster:
     return app.bridge.cluster
 
 
-def choose(app: Application, ref: Ref) -> None:
+def select_object(app: Application, ref: Ref) -> None:
     """Chooses one object in the tree; commands are judged by it at once."""
     assert app.window.panes is not None
     app.window.panes.reveal(ref)
@@ -30,28 +30,28 @@ def choose(app: Application, ref: Ref) -> None:
     app.window.registry.refresh()
 
 
-def give(app: Application, command: str) -> None:
+def run_command(app: Application, command: str) -> None:
     """Gives a command that can be given."""
     action = app.window.registry.actions[command]
     assert action.isEnabled(), action.toolTip()
     action.trigger()
 
 
-def in_sight(app: Application, kind: type[W]) -> W:
+def visible_widget(app: Application, kind: type[W]) -> W:
     """The newest window or part of its kind that is seen."""
     found = [one for one in app.window.findChildren(kind) if one.isVisible()]
     assert found, f"no {kind.__name__} is in sight"
     return found[-1]
 
 
-def page_in_sight(app: Application, name: str) -> FormPage:
+def visible_page(app: Application, name: str) -> FormPage:
     """The form of that name, which is seen."""
     found = [one for one in app.window.findChildren(FormPage, name) if one.isVisible()]
     assert found, f"no page '{name}' is in sight"
     return found[-1]
 
 
-def words(page: QWidget, name: str) -> str:
+def label_text(page: QWidget, name: str) -> str:
     """What a line of a form says."""
     label = page.findChild(QLabel, name) or page.window().findChild(QLabel, name)
     assert label is not None, f"there is no line '{name}'"

@@ -7,7 +7,8 @@ from random import Random
 
 import msgspec
 
-from chaos_labs import SAN, drawn, settle, wrongs
+from chaos_labs import SAN, chaos_record, settle, violations
+from expected_running import ExpectedRunning, waits_for_room
 from hvgui.cluster.records.quorum import QuorumModel
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vm_settings import MoveType, StopAction
@@ -36,10 +37,9 @@ from hvgui.requests.nodes.shutdown import ShutDownCluster, ShutDownNode, StartCl
 from hvgui.requests.storage.sans import SetSanLatency
 from hvgui.requests.vms.lifecycle import SaveVm, ShutDownVm, StartVm, TurnOffVm
 from hvgui.requests.vms.settings import SetAutomaticActions
-from who_runs import WhoRuns, waits_for_room
 
 
-class Course(msgspec.Struct, frozen=True):
+class RunSettings(msgspec.Struct, frozen=True):
     """What a run is like."""
 
     hours: float
@@ -49,9 +49,9 @@ class Course(msgspec.Struct, frozen=True):
     """Between two looks, at each of which somebody asks for something."""
 
 
-HOUR = Course(1.0, 30.0, 120.0, 60.0)
+HOUR = RunSettings(1.0, 30.0, 120.0, 60.0)
 """Faults come two at a time and more: procedures are hit in every step."""
-WEEK = Course(168.0, 0.5, 1_800.0, 1_200.0)
+WEEK = RunSettings(168.0, 0.5, 1_800.0, 1_200.0)
 """Faults as in a bad week: one is mostly mended before the next, and all that is slow has its time."""
 VOLUME = VolumeId(0)
 _SHARES = [4, 6, 4, 8, 1, 1, 1]
@@ -71,11 +71,11 @@ class Outcome(msgspec.Struct, frozen=True):
     """Those of them for whom no node has room: somebody has started others meanwhile."""
 
 
-def run(number: int, course: Course) -> Outcome:
+def run(number: int, course: RunSettings) -> Outcome:
     """A cluster and its course, both drawn from the number."""
     random, sink = Random(f"requests of {number}"), Recorder()
-    world = new_world(drawn(number), number)
-    who = WhoRuns(world, sink)
+    world = new_world(chaos_record(number), number)
+    who = ExpectedRunning(world, sink)
     chaos = StartChaos(course.faults_an_hour, chaos_seed=number, mended_after_seconds=course.mended_after_seconds)
     apply(world, chaos, sink)
     for ordered in (SetGroupSet("Base", (VmId(0), VmId(1))), SetGroupSet("Apps", (VmId(2),), after=("Base",))):
@@ -86,13 +86,13 @@ def run(number: int, course: Course) -> Outcome:
             world = restore(snapshot(world))
         advance_to(world, nanoseconds((look + 1) * course.look_seconds), sink)
         who.look(world)
-        request = _somebodys(random, world)
+        request = _random_request(random, world)
         if not blockers(request.check(world.cluster)):
             who.asked(world, request)
             apply(world, request, sink)
         if random.random() < 0.02:
             filled = _fill(world, sink, filled)
-        found = [*wrongs(world), *_miscounted(world, unexplained + filled)]
+        found = [*violations(world), *_space_errors(world, unexplained + filled)]
         if found:
             after = f"after {(look + 1) * course.look_seconds / 60:g} minutes"
             return Outcome(number, tuple(f"{after}: {one}" for one in found), {}, 0, 0)
@@ -112,7 +112,7 @@ def _unexplained_bytes(world: World) -> int:
     return cluster.volumes[VOLUME].used_bytes - sum(disks.values()) - files
 
 
-def _miscounted(world: World, others_bytes: int) -> list[str]:
+def _space_errors(world: World, others_bytes: int) -> list[str]:
     """Memory files that came and went have left nothing behind. Not asked while files are being moved."""
     is_moving = any(task.kind is TaskKind.STORAGE_MIGRATION for task in world.cluster.tasks.values())
     more = 0 if is_moving else _unexplained_bytes(world) - others_bytes
@@ -154,7 +154,7 @@ def _on_the_cluster(random: Random, world: World, vm: VmId, node: NodeId) -> Req
     )
 
 
-def _somebodys(random: Random, world: World) -> Request:
+def _random_request(random: Random, world: World) -> Request:
     vm = VmId(random.randrange(len(world.cluster.vms)))
     node = NodeId(random.randrange(len(world.cluster.nodes)))
     kind = random.choices([LiveMigrate, QuickMigrate, MoveVm, StartVm, SaveVm, ShutDownVm, TurnOffVm], _SHARES)[0]

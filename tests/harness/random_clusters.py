@@ -22,7 +22,7 @@ _OLD = Processor(features=("cmov", "sse", "sse2"))
 _SEEN = Processor().features
 
 
-def drawn_cluster(seed: int, most_nodes: int = 6) -> ClusterRecord:
+def random_cluster(seed: int, most_nodes: int = 6) -> ClusterRecord:
     """One cluster: every node has 30 GB for VMs, and who does not fit on its first node goes to the next."""
     dice = Random(seed)
     nodes = dice.randint(2, most_nodes)

@@ -14,7 +14,7 @@ from hvgui.requests.vms.lifecycle import DeleteSavedState, SaveVm, ShutDownVm, T
 _STOPPING = (SaveVm, ShutDownVm, TurnOffVm, DeleteSavedState)
 
 
-class WhoRuns:
+class ExpectedRunning:
     """Follows a world. `stopped`: VMs that may stand still, each with who stopped it and when."""
 
     def __init__(self, world: World, sink: Recorder) -> None:

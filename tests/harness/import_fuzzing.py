@@ -46,7 +46,7 @@ _DOCTYPES = (
 )
 
 
-def healthy(root: Path) -> list[Path]:
+def intact_folders(root: Path) -> list[Path]:
     """Folders to be harmed, of each kind one, and what lies outside of them."""
     outside = root / "outside"
     outside.mkdir(parents=True)
@@ -92,7 +92,7 @@ def _of_others(folder: Path) -> Path:
     return folder
 
 
-def copied(folder: Path, to: Path) -> Path:
+def copy_folder(folder: Path, to: Path) -> Path:
     """The folder again; holes stay holes."""
     for path in sorted(folder.rglob("*")):
         place = to / path.relative_to(folder)
@@ -119,7 +119,7 @@ def _copy_with_holes(path: Path, place: Path) -> None:
         set_length(target, size)
 
 
-def harmed(folder: Path, outside: Path, dice: random.Random) -> str:
+def corrupt_folder(folder: Path, outside: Path, dice: random.Random) -> str:
     """Harms a folder in one to three ways; gives the kind of the first."""
     kinds = []
     for _ in range(dice.choice((1, 1, 2, 3))):
@@ -205,7 +205,7 @@ def _disk_size(folder: Path, outside: Path, dice: random.Random) -> None:
         resize(path, dice.choice((0, 1, 511, 512, size // 2, size + 512, size - 1 if size else 0, 2**42)))
 
 
-def _disk_circle(folder: Path, outside: Path, dice: random.Random) -> None:
+def _disk_cycle(folder: Path, outside: Path, dice: random.Random) -> None:
     """A disk is put in the place of another: parents become children, and their own ancestors."""
     del outside
     disks = _disks(folder)
@@ -226,7 +226,7 @@ def _text(folder: Path, dice: random.Random, change: Callable[[str], str]) -> No
     path.write_bytes(text.encode(encoding, errors="surrogatepass"))
 
 
-def _figures(folder: Path, outside: Path, dice: random.Random) -> None:
+def _numbers(folder: Path, outside: Path, dice: random.Random) -> None:
     """Numbers in a configuration, hvgui's own part included, are others."""
     del outside
 
@@ -270,7 +270,7 @@ def _structure(folder: Path, outside: Path, dice: random.Random) -> None:
     _text(folder, dice, change)
 
 
-def _words(folder: Path, outside: Path, dice: random.Random) -> None:
+def _values(folder: Path, outside: Path, dice: random.Random) -> None:
     """Words are others: true for a number, null for a list, an unknown name for a known one."""
     del outside
 
@@ -347,11 +347,11 @@ HARMS: Sequence[Callable[[Path, Path, random.Random], None]] = (
     _disk_bytes,
     _sealed_disk,
     _disk_size,
-    _disk_circle,
-    _figures,
+    _disk_cycle,
+    _numbers,
     _paths,
     _structure,
-    _words,
+    _values,
     _entities,
     _bytes,
     _links,

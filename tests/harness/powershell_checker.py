@@ -40,11 +40,11 @@ _COMMON = {"confirm", "whatif", "erroraction", "warningaction"}
 """Parameters that every command has."""
 
 
-class JudgeError(AssertionError):
+class InvalidScriptError(AssertionError):
     """The text isn't what PowerShell of that release would run."""
 
 
-class _Given(NamedTuple):
+class _Call(NamedTuple):
     """A command as it is written."""
 
     name: str
@@ -57,7 +57,7 @@ class _Given(NamedTuple):
 
 def literals(text: str) -> list[str]:
     """What every string literal of a text means."""
-    return [_meant(node) for node in _walk(_parsed(text)) if node.type == "string_literal"]
+    return [_literal_value(node) for node in _walk(_parsed(text)) if node.type == "string_literal"]
 
 
 def code(text: str) -> str:
@@ -70,7 +70,7 @@ def code(text: str) -> str:
     return b" ".join([*found, raw[place:]]).decode()
 
 
-def judge(text: str, profile: str) -> None:
+def check_powershell(text: str, profile: str) -> None:
     """Raise JudgeError unless PowerShell on that platform would take every command of a text."""
     nodes = list(_walk(_parsed(text)))
     own = {_text(node.children[1]).strip() for node in nodes if node.type == "function_statement"}
@@ -86,7 +86,7 @@ def _parsed(text: str) -> tree_sitter.Node:
     if root.has_error:
         lines = f"{text}\n$null".split("\n")
         wrong = [lines[one.start_point[0]] for one in _walk(root) if one.is_error or one.is_missing]
-        raise JudgeError(f"This can't be parsed: {list(dict.fromkeys(wrong))}")
+        raise InvalidScriptError(f"This can't be parsed: {list(dict.fromkeys(wrong))}")
     return root
 
 
@@ -99,7 +99,7 @@ def _walk(node: tree_sitter.Node) -> Iterator[tree_sitter.Node]:
             waiting.extend(reversed(one.children))
 
 
-def _meant(node: tree_sitter.Node) -> str:
+def _literal_value(node: tree_sitter.Node) -> str:
     text = (node.text or b"").decode()
     return _DOUBLED.sub(r"\1", text[1:-1]) if text[0] == "'" else text[1:-1]
 
@@ -111,7 +111,7 @@ def _text(node: tree_sitter.Node) -> str:
 # Commands as they are written
 
 
-def _given(node: tree_sitter.Node, profile: str) -> _Given:
+def _given(node: tree_sitter.Node, profile: str) -> _Call:
     name = _text(node.children[0])
     named: dict[str, tree_sitter.Node | None] = {}
     positional: list[tree_sitter.Node] = []
@@ -123,13 +123,13 @@ def _given(node: tree_sitter.Node, profile: str) -> _Given:
         elif one.type == "command_parameter":
             parameter = _text(one)[1:].lower()
             if parameter in named:
-                raise JudgeError(f"{name} has -{parameter} twice.")
+                raise InvalidScriptError(f"{name} has -{parameter} twice.")
             named[parameter] = None
         elif parameter and named[parameter] is None and (is_bound or not _is_switch(name, parameter, profile)):
             named[parameter] = one
         else:
             positional.append(one)
-    return _Given(name, named, positional, _piped(node, profile))
+    return _Call(name, named, positional, _piped(node, profile))
 
 
 def _is_switch(name: str, parameter: str, profile: str) -> bool:
@@ -156,23 +156,23 @@ def _piped(node: tree_sitter.Node, profile: str) -> str:
     if given.name in WINDOWS or sets_of(given.name, profile) is None:
         return _ANYTHING
     if verb not in ("Get", "New", "Import") and "passthru" not in given.named and "Cluster" not in noun:
-        raise JudgeError(f"{given.name} puts nothing into the pipeline without -Passthru.")
+        raise InvalidScriptError(f"{given.name} puts nothing into the pipeline without -Passthru.")
     return _MADE_OF.get(noun, noun if noun.startswith("VM") else "PSObject")
 
 
 # Binding
 
 
-def _bind(given: _Given, profile: str, text: str) -> None:
+def _bind(given: _Call, profile: str, text: str) -> None:
     if given.name in WINDOWS:
         known = WINDOWS[given.name] + " " + WINDOWS_SINCE_2012.get(given.name, "") * PROFILES[profile].features.drain
         wrong = [one for one in given.named if one not in known.lower().split() and one not in _COMMON]
         if wrong:
-            raise JudgeError(f"{given.name} has no -{wrong[0]} on {profile}: {text}")
+            raise InvalidScriptError(f"{given.name} has no -{wrong[0]} on {profile}: {text}")
         return
     sets = sets_of(given.name, profile)
     if sets is None:
-        raise JudgeError(
+        raise InvalidScriptError(
             f"{profile} has no {given.name}: {text}\nWrite a comment that describes the manual step there (see "
             "hvgui/requests/core/powershell.py), or add the cmdlet to tests/harness/powershell_releases.py."
         )
@@ -183,11 +183,11 @@ def _bind(given: _Given, profile: str, text: str) -> None:
         fits = fits[:1]  # the type of what comes decides; tests/runbook runs it
     if len(fits) != 1:
         how = "no parameter set" if not fits else f"{len(fits)} parameter sets"
-        raise JudgeError(f"{given.name} fits {how} of {profile}: {text}")
+        raise InvalidScriptError(f"{given.name} fits {how} of {profile}: {text}")
     _check_patterns(given, fits[0][1], text)
 
 
-def _bound(given: _Given, one: ParameterSet) -> dict[str, tree_sitter.Node | None] | None:
+def _bound(given: _Call, one: ParameterSet) -> dict[str, tree_sitter.Node | None] | None:
     """Which value each parameter of a set gets; None: the command doesn't fit it."""
     bound = {name: value for name, value in given.named.items() if name not in _COMMON}
     if not set(bound) <= set(one.parameters):
@@ -211,13 +211,13 @@ def _takes(parameter: Parameter, piped: str) -> bool:
     return parameter.name == "InputObject" if piped == "PSObject" else parameter.element == piped
 
 
-def _check_patterns(given: _Given, bound: dict[str, tree_sitter.Node | None], text: str) -> None:
+def _check_patterns(given: _Call, bound: dict[str, tree_sitter.Node | None], text: str) -> None:
     """Names of what is there already are read as patterns; those of new objects are taken as they are."""
     if given.name.partition("-")[0] in ("New", "Add") or given.name == "Start-ClusterNode":
         return
     for name in ("name", "vmname", "id"):
         value = bound.get(name)
         if value is not None and any(_PATTERN.search(one) for one in literals(_text(value))):
-            raise JudgeError(
+            raise InvalidScriptError(
                 f"{given.name} would read -{name} as a pattern: {text}\nUse `on` or `get` of powershell.py."
             )

@@ -17,7 +17,7 @@ PAGE_BYTES = 4096
 
 
 @dataclass
-class TwinWriter:
+class PageWriter:
     """One habit of writing: so many pages from `first`, in turn from `place` on, or anywhere."""
 
     first: int
@@ -39,11 +39,11 @@ class TwinWriter:
 
 
 @dataclass
-class BitmapTwin:
+class BitmapModel:
     """A guest of `pages` with its writers."""
 
     pages: int
-    writers: list[TwinWriter]
+    writers: list[PageWriter]
     random: np.random.Generator
     dirty: NDArray[np.bool_] = field(init=False)
     cursor: int = 0
@@ -72,7 +72,7 @@ class BitmapTwin:
 
 
 @dataclass(frozen=True)
-class TwinOutcome:
+class BitmapOutcome:
     """How a whole migration of the twin went."""
 
     completed: bool
@@ -81,9 +81,9 @@ class TwinOutcome:
     passes: int
 
 
-def migrate_twin(
-    twin: BitmapTwin, bytes_per_second: float, target_seconds: float, look_seconds: float, limit_seconds: float
-) -> TwinOutcome:
+def migrate_bitmap(
+    twin: BitmapModel, bytes_per_second: float, target_seconds: float, look_seconds: float, limit_seconds: float
+) -> BitmapOutcome:
     """QEMU's loop: send for one look, gather when the rest fits, stop when it still fits, else go on."""
     now = gathered = 0.0
     sent = passes = 0
@@ -102,5 +102,5 @@ def migrate_twin(
             gathered = now
             if twin.rest_pages() < fits_below:
                 sent += twin.rest_pages()
-                return TwinOutcome(True, now, sent * PAGE_WIRE_BYTES, passes)
-    return TwinOutcome(False, now, sent * PAGE_WIRE_BYTES, passes)
+                return BitmapOutcome(True, now, sent * PAGE_WIRE_BYTES, passes)
+    return BitmapOutcome(False, now, sent * PAGE_WIRE_BYTES, passes)
