@@ -238,8 +238,8 @@ def _text_lines(cluster: Cluster, plan: BalancePlan, outcomes: tuple[MoveOutcome
                 f"{one.memory_after:.0%}",
                 f"{one.processor_before:.0%}",
                 f"{one.processor_after:.0%}",
-                _yes_or_no(one.covered_before),
-                _yes_or_no(one.covered_after),
+                "unknown" if plan.doubt else _yes_or_no(one.covered_before),
+                "unknown" if plan.doubt else _yes_or_no(one.covered_after),
             )
             for one in plan.nodes
         ],

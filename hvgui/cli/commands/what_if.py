@@ -49,11 +49,12 @@ def add_what_if_arguments(parser: argparse.ArgumentParser) -> None:
             """\
             JSON keys:
               cluster, time_ns, survives (number of simultaneous node failures), conclusion, is_complete
+              doubt: why N-1 capacity is unknown although all VMs restarted; survives is then 0
               room: like, memory_bytes, in_all, covered (capacity for more VMs, in total and with N-1 capacity)
               outcomes: list of kind, nodes, load_factor, place, sans, has_quorum, overloaded, seconds, refused,
                 fates (vm, node, down_seconds: null if it stays offline, why, connections_lost, streams_stalled,
                 is_clustered: false if it waits for its own node, which doesn't affect N-1 capacity;
-                is_cut_off: true if one of its networks is down on its new node, which costs N-1 capacity;
+                is_cut_off: true if it has no connection to a network on its new node, which costs N-1 capacity;
                 is_storage_lost: true if it is stored on one of the sans that fail)
 
             """

@@ -230,6 +230,10 @@ class Volume(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     share: str = ""
     """Path of an SMB 3 share, `\\\\server\\share`. Every node with power reaches it by itself, a
     member of the cluster or not, so its coordinator means nothing. Empty: it is a Cluster Shared Volume."""
+    is_use_estimated: bool = False
+    """Whether it was planned from a table without the used space of some disks, which then count as half full."""
+    is_size_assumed: bool = False
+    """Whether it was planned without a given capacity, and made as large as its disks need."""
 
     @property
     def path(self) -> str:

@@ -16,7 +16,7 @@ from hvgui.cluster.values.ids import NodeId, VmId, VolumeId
 
 Answer = Literal["yes", "no", "unknown"]
 UNKNOWN_MEMORY_NOTE = "The table that this VM comes from doesn't tell how much memory it needs."
-"""In the notes of a planned VM. Assessments name such VMs among their assumptions until the note is removed."""
+"""In the notes of a planned VM. No verdict promises N-1 capacity until the note is removed."""
 _MAX_TOLD = 3
 
 

@@ -68,6 +68,8 @@ class BalancePlan(msgspec.Struct, frozen=True):
     """Nodes that have no VMs left and can be turned off."""
     assessment: Assessment = Assessment()
     """The load, the rules and N-1 capacity of the cluster after the plan."""
+    doubt: str = ""
+    """Why N-1 capacity is unknown, as a clause. No node counts as covered then."""
 
     @property
     def rounds(self) -> int:

@@ -70,7 +70,7 @@ class VmFate(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     is_storage_lost: bool = False
     """Whether it doesn't recover because a SAN with its disks has failed too."""
     is_cut_off: bool = False
-    """Whether it ends on another node, on which one of its networks is down."""
+    """Whether it ends on another node, on which it has no connection to one of its networks."""
 
     @property
     def clients_notice(self) -> bool:
@@ -160,18 +160,27 @@ class WhatIfReport(msgspec.Struct, frozen=True):
     """False: it was canceled."""
     room: RoomLeft | None
     survives: int
-    """How many nodes can fail at once, in any combination, as far as that was tried."""
+    """How many nodes can fail at once, in any combination, as far as that was tried. 0 if there is a `doubt`."""
     conclusion: str
     """A sentence."""
     assessment: Assessment = Assessment()
     """The assessment of the current cluster, including the results of any simulated failures."""
     warnings: tuple[str, ...] = ()
     """Sentences on what `conclusion` omits: current problems, and those after the cases."""
+    doubt: str = ""
+    """Why N-1 capacity is unknown although the cluster sustained the simulated failures, as a clause."""
 
     @property
     def has_trouble(self) -> bool:
         """Return whether anything needs attention, now or after the loss or the drain of one node."""
         return bool(self.assessment.troubles or self.warnings)
+
+    @property
+    def tone(self) -> str:
+        """Return the color of the conclusion in a report."""
+        if not self.survives and not self.doubt:
+            return "bad"
+        return "warning" if self.doubt or self.has_trouble else "good"
 
     @property
     def main_warnings(self) -> tuple[str, ...]:

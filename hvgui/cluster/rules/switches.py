@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from functools import lru_cache
 from itertools import islice
 
@@ -13,6 +14,7 @@ from hvgui.cluster.records.network import Network, NetworkRole, SwitchKind, Virt
 from hvgui.cluster.records.tasks import Phase
 from hvgui.cluster.records.vm_settings import NetworkAdapter
 from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.rules.connectivity import can_communicate
 from hvgui.cluster.rules.versions import protects_networks
 from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 
@@ -120,10 +122,47 @@ def vms_on_switch(cluster: Cluster, name: str) -> tuple[VmId, ...]:
     return tuple(found)
 
 
-def down_network(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> str:
-    """Return the name of a network of the VM whose link is down on a node, protected or not. Empty: there is none."""
-    links = (cluster.links.get((node, one.network)) for one in vm.adapters if one.network is not None)
-    return next((cluster.networks[link.network].name for link in links if link is not None and not link.up), "")
+class NetworkOutages:
+    """The nodes on which VMs have no connection to a network, protected or not: its link is down, or a partition
+    separates the node from the clients."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self._cluster = cluster
+        self._down = {key for key, link in cluster.links.items() if not link.up}
+        self._lost = set(self._down)
+        for network in (one for one in cluster.networks.values() if one.partition):
+            side = _side_of_clients(cluster, network)
+            self._lost.update((node, network.id) for node in cluster.nodes if network.group_of(node) != side)
+        self.nodes = sorted({node for node, _ in self._lost})
+
+    def network(self, vm: VirtualMachine, node: NodeId) -> str:
+        """Return the name of a network that the VM doesn't have on a node. Empty: it has all of them."""
+        lost = self._first(vm, node)
+        return "" if lost is None else self._cluster.networks[lost].name
+
+    def cause(self, vm: VirtualMachine, node: NodeId) -> str:
+        """Return why, as a clause such as `Client is down on NODE1`. Empty: the VM has all its networks there."""
+        lost = self._first(vm, node)
+        if lost is None:
+            return ""
+        network, name = self._cluster.networks[lost].name, self._cluster.nodes[node].name
+        is_down = (node, lost) in self._down
+        return f"{network} is down on {name}" if is_down else f"{name} is cut off by a partition of {network}"
+
+    def _first(self, vm: VirtualMachine, node: NodeId) -> NetworkId | None:
+        return next((one.network for one in vm.adapters if (node, one.network) in self._lost), None)
+
+
+def _side_of_clients(cluster: Cluster, network: Network) -> int:
+    """Return the group of a partition that the clients are assumed to be in: the one with the most nodes.
+
+    Nodes that the partition has removed from the cluster don't count. Failed nodes do, because clients don't change
+    sides when a node fails.
+    """
+    up = next((node.id for node in cluster.nodes.values() if node.is_up), None)
+    counted = (one for one in cluster.nodes.values() if up is None or one.is_up or can_communicate(cluster, one.id, up))
+    sizes = Counter(network.group_of(node.id) for node in counted)
+    return min(sizes, key=lambda group: (-sizes[group], group), default=-1)
 
 
 def lost_networks(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> tuple[NetworkId, ...]:

@@ -40,7 +40,8 @@ class NMinus1Capacity:
         self._placement = placement
         self._serves = of.serves.copy()
         self._may_start: Mask = of.allowed if of.may_start is None else of.may_start
-        bound: Mask = np.logical_not(np.asarray(self._may_start[:, of.serves].all(axis=1)))
+        usable = self._may_start if of.no_network is None else self._may_start & ~of.no_network
+        bound: Mask = np.logical_not(np.asarray(usable[:, of.serves].all(axis=1)))
         self._bound: Mask = bound[of.vm_class] if len(of.vm_class) else np.zeros(0, dtype=np.bool_)
         self._looks_at_bound = of.nodes <= _LOOKED_AT_ALWAYS and bool(self._bound.any())
         self._free: Column = placement.free.copy()
@@ -130,6 +131,9 @@ class NMinus1Capacity:
                 fits = self._kept_apart(row, fits, went)
             wanted = next((one for one in vm.preferred if fits[one]), None)
             chosen = int(np.argmin(np.where(fits, crowd, _NOBODY))) if wanted is None else wanted
+            # The cluster doesn't notice a partition, or the loss of a network that isn't protected.
+            if of.no_network is not None and of.no_network[vm.vm_class, chosen]:
+                return False
             left[chosen] -= vm.memory_bytes + of.shadow_bytes[chosen]
             crowd[chosen] += 1
             if row is not None:
@@ -267,5 +271,6 @@ def _with_more(of: Population, places: list[int], memory: float, vcpus: float) -
         allowed=np.concatenate([of.allowed.reshape(-1, of.nodes), anywhere]),
         goes=np.concatenate([of.goes.reshape(-1, of.nodes), anywhere]),
         may_start=None if of.may_start is None else np.concatenate([of.may_start, anywhere]),
+        no_network=None if of.no_network is None else np.concatenate([of.no_network, ~anywhere]),
     )
     return NMinus1Capacity(ChangingOwners(grown)).covered()

@@ -13,6 +13,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from functools import cached_property
+from itertools import groupby
 from typing import NamedTuple
 
 import msgspec
@@ -24,16 +25,16 @@ from hvgui.cluster.records.balancing import ABOVE_AVERAGE, LIMITS, BalancerMode,
 from hvgui.cluster.results.assessment import Aspect, Assessment, Rating, Statement
 from hvgui.cluster.results.balance_plan import BalancePlan, LeftOut, NodeBalance, PlannedMove
 from hvgui.cluster.results.metrics import Column
-from hvgui.cluster.rules.live_migration import migration_timings
+from hvgui.cluster.rules.live_migration import cores_to_compress, migration_timings, uncompressed
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.engine.balancing.drain_and_fill import MIN_NODES, drain, pack, why_it_stays
 from hvgui.engine.balancing.n_minus_1 import NMinus1Capacity
 from hvgui.engine.balancing.population import Mask, Population, Rows, population
 from hvgui.engine.balancing.score import N1_WEIGHT, BalancedColumns, Loads
 from hvgui.engine.balancing.search import BalancingMove, ChangingOwners, Descent, Guard, cheaper
-from hvgui.engine.physics.migration_time import GuestMemoryColumns, guests_of, predicted
+from hvgui.engine.physics.migration_time import guests_of, predicted
 from hvgui.requests.checks.assessment import assess, with_statements
-from hvgui.requests.checks.n_minus_1 import SpareCapacity
+from hvgui.requests.checks.n_minus_1 import SpareCapacity, memory_doubt
 from hvgui.requests.core.problems import listed_names, vm_names
 
 ProgressCallback = Callable[[float], None]
@@ -75,12 +76,19 @@ def _ignore_progress(_: float) -> None:
 
 
 def plan(
-    cluster: Cluster, loads: Loads, wish: Wish | None = None, on_progress: ProgressCallback = _ignore_progress
+    cluster: Cluster,
+    loads: Loads,
+    wish: Wish | None = None,
+    on_progress: ProgressCallback = _ignore_progress,
+    present: Loads | None = None,
 ) -> BalancePlan:
-    """Return the plan for a cluster with these loads. The cluster isn't changed."""
+    """Return the plan for a cluster with these loads. The cluster isn't changed. `present`: the loads while the
+    migrations run, if they differ."""
     wish = wish or Wish()
     on_progress(0.0)
     of = population(cluster, loads, wish.emptied, wish.stay)
+    if of.no_network is not None:
+        of = replace(of, allowed=of.allowed & ~of.no_network, goes=of.goes & ~of.no_network)
     of = replace(of, ceiling=ceilings(cluster, ChangingOwners(of)))
     timing = Timing(cluster, of)
     place, emptied = arranged(of, wish, timing.usual_seconds, on_progress)
@@ -90,7 +98,7 @@ def plan(
     ]
     on_progress(_ARRANGED)
     order = in_rounds(of, steps, timing.usual_seconds)
-    made = _written(cluster, of, wish, order, timing, emptied)
+    made = _written(cluster, of, wish, order, timing, emptied, present or loads)
     made = _with_present_cover(made, population(cluster, loads, absent=wish.stay)) if wish.emptied else made
     return _as_assessed(cluster, _with_those_left(cluster, made, wish, place))
 
@@ -116,15 +124,16 @@ def _with_those_left(cluster: Cluster, made: BalancePlan, wish: Wish, place: Cha
 def _as_assessed(cluster: Cluster, made: BalancePlan) -> BalancePlan:
     """Clear the plan's N-1 capacity where the assessment, which also considers quorum and priorities, denies it."""
     before, after = SpareCapacity(cluster), SpareCapacity(_moved(cluster, made.moves))
+    doubt = memory_doubt(cluster) if made.assessment.n_minus_1 == "unknown" else ""
     rows = (
         replace(
             row,
-            covered_before=row.covered_before and before.without((row.node,)).answer != "no",
-            covered_after=row.covered_after and after.without((row.node,)).answer != "no",
+            covered_before=row.covered_before and not doubt and before.without((row.node,)).answer != "no",
+            covered_after=row.covered_after and not doubt and after.without((row.node,)).answer != "no",
         )
         for row in made.nodes
     )
-    return replace(made, nodes=tuple(rows))
+    return replace(made, nodes=tuple(rows), doubt=doubt)
 
 
 def _moved(cluster: Cluster, moves: tuple[PlannedMove, ...]) -> Cluster:
@@ -186,35 +195,55 @@ class Timing:
     """The durations of live migrations."""
 
     def __init__(self, cluster: Cluster, of: Population) -> None:
-        self._profile, self._timings, self._of = cluster.profile, migration_timings(cluster), of
-        vms = [cluster.vms[vm] for vm in of.vm_ids]
-        self._guests = guests_of([vm.memory for vm in vms], [vm.memory_bytes for vm in vms], migration_timings(cluster))
+        self._cluster, self._of = cluster, of
+        self._vms = vms = [cluster.vms[vm] for vm in of.vm_ids]
+        self._timings = timings = migration_timings(cluster)
+        guests = guests_of([vm.memory for vm in vms], [vm.memory_bytes for vm in vms], timings)
         best = of.rate.max(axis=2) if of.rate.size else np.zeros((1, of.nodes))
         line = best[of.network, of.owner] if vms else np.zeros(0)
-        timings = migration_timings(cluster)
         self.usual_seconds: Column = predicted(
-            self._guests, cluster.profile.pass_rule, timings, line, of.handover_seconds
+            guests, cluster.profile.pass_rule, timings, line, of.handover_seconds
         ).seconds
         """By VM: the duration of a single migration on the fastest network from its node."""
 
-    def of_steps(self, steps: list[BalancingMove], sharing: Column) -> tuple[Column, Column]:
-        """Return the durations and blackouts of moves. `sharing`: how many migrations share the links of each one."""
-        of = self._of
+    def of_steps(
+        self, steps: list[BalancingMove], sharing: Column, busy: Column | None = None
+    ) -> tuple[Column, Column]:
+        """Return the durations and blackouts of moves. `sharing`: how many migrations share the links of each one.
+        `busy`: the processor load of each one's source, which decides how fast it can compress."""
+        of, timings = self._of, self._timings
         rows = np.array([step.vm for step in steps], dtype=np.int64)
         rates = np.array([of.rate[of.network[step.vm], step.source, step.target] for step in steps], dtype=np.float64)
-        whole = self._guests
-        guests = GuestMemoryColumns(whole.first_bytes[rows], whole.size[rows], whole.rate[rows], whole.cyclic[rows])
-        timings = self._timings
-        found = predicted(guests, self._profile.pass_rule, timings, rates / sharing, of.handover_seconds[rows])
-        return found.seconds, found.blackout_seconds
+        cores = self.cores(steps, np.zeros(len(steps)) if busy is None else busy)
+        compressing = cores * timings.compression_core_bytes_per_second / timings.idle_compression
+        rates = np.minimum(rates / sharing, np.where(cores > 0.0, compressing, np.inf))
+        seconds, blackouts = np.zeros((2, len(steps)))
+        for chosen, sent in ((cores > 0.0, timings), (cores <= 0.0, uncompressed(timings))):
+            vms = [self._vms[row] for row in rows[chosen].tolist()]
+            guests = guests_of([vm.memory for vm in vms], [vm.memory_bytes for vm in vms], sent)
+            handovers = of.handover_seconds[rows[chosen]]
+            found = predicted(guests, self._cluster.profile.pass_rule, sent, rates[chosen], handovers)
+            seconds[chosen], blackouts[chosen] = found.seconds, found.blackout_seconds
+        return seconds, blackouts
+
+    def cores(self, steps: list[BalancingMove], busy: Column) -> Column:
+        """Return how many logical processors compress for each move. 0: its memory is sent uncompressed."""
+        of, found = self._of, np.zeros(len(steps))
+        for row, step in enumerate(steps if self._timings.idle_compression > 1.0 else ()):
+            source = of.node_ids[step.source]
+            idle = max(0.0, 1.0 - busy[row]) * self._cluster.logical_processors_of(source)
+            line = float(of.rate[of.network[step.vm], step.source, step.target])
+            found[row] = cores_to_compress(self._cluster, replace(self._vms[step.vm], owner=source), idle, line)
+        return found
 
 
 def _written(
-    cluster: Cluster, of: Population, wish: Wish, order: Order, timing: Timing, emptied: list[int]
+    cluster: Cluster, of: Population, wish: Wish, order: Order, timing: Timing, emptied: list[int], present: Loads
 ) -> BalancePlan:
     """Return the ordered moves as a plan with forecasts."""
     steps = [timed.step for timed in order.timed]
-    seconds, blackouts = timing.of_steps(steps, _sharing(of, order))
+    busy = _source_loads(cluster, of, order, present)
+    seconds, blackouts = timing.of_steps(steps, _sharing(of, order), busy)
     moves = tuple(
         PlannedMove(
             vm=of.vm_ids[timed.step.vm],
@@ -247,18 +276,32 @@ def _written(
         nodes=_balances(cluster, before, after, covers),
         seconds=float(sum(longest.values())),
         emptied=tuple(of.node_ids[node] for node in emptied if not after.on[node]),
-        assessment=_assessed(cluster, moves, after),
+        assessment=_assessed(cluster, moves, after, _assumed_of_times(cluster, moves, timing.cores(steps, busy))),
     )
 
 
-def _assessed(cluster: Cluster, moves: tuple[PlannedMove, ...], after: ChangingOwners) -> Assessment:
+def _assumed_of_times(cluster: Cluster, moves: tuple[PlannedMove, ...], cores: Column) -> tuple[str, ...]:
+    """Return what the forecasts of the moves assume. `cores`: the processors that compress for each one."""
+    steady = ("guests change their memory at their average rate",) if moves else ()
+    if not moves or migration_timings(cluster).idle_compression <= 1.0:
+        return steady
+    slow = [move.vm for move, count in zip(moves, cores, strict=True) if not count]
+    if slow:
+        return (*steady, f"nodes stay too busy to compress the memory of {vm_names(cluster, slow)}, which takes longer")
+    return (*steady, "nodes keep enough idle processors to compress memory")
+
+
+def _assessed(
+    cluster: Cluster, moves: tuple[PlannedMove, ...], after: ChangingOwners, assumed: tuple[str, ...]
+) -> Assessment:
     """Return the remaining placement problems after the plan."""
     moved = _moved(cluster, moves)
     found = assess(
         moved, dict(zip(after.of.node_ids, after.share[BalancedColumns.PROCESSOR_LOAD].tolist(), strict=True))
     )
     told = [one if moves else replace(one, forecast=one.sentence) for one in found.about(*_PLANNED_FOR)]
-    return with_statements(replace(found, statements=tuple(told)), undone(cluster, after))
+    found = replace(found, statements=tuple(told), assumed=(*found.assumed, *assumed))
+    return with_statements(found, undone(cluster, after))
 
 
 def _sharing(of: Population, order: Order) -> Column:
@@ -269,6 +312,19 @@ def _sharing(of: Population, order: Order) -> Column:
         come[timed.round, timed.step.target] += 1
     shared = [max(leave[one.round, one.step.source], come[one.round, one.step.target]) for one in order.timed]
     return np.array(shared, dtype=np.float64)
+
+
+def _source_loads(cluster: Cluster, of: Population, order: Order, present: Loads) -> Column:
+    """Return the processor load of each move's source at the beginning of its round."""
+    wanted = [float(present.processors[sorted(cluster.vms_on(node))].sum()) for node in of.node_ids]
+    loads: list[float] = []
+    for _, of_round in groupby(order.timed, key=lambda timed: timed.round):
+        steps = [timed.step for timed in of_round]
+        loads += [wanted[step.source] * of.scale[BalancedColumns.PROCESSOR_LOAD, step.source] for step in steps]
+        for step in steps:
+            wanted[step.source] -= present.processors[of.vm_ids[step.vm]]
+            wanted[step.target] += present.processors[of.vm_ids[step.vm]]
+    return np.array(loads, dtype=np.float64)
 
 
 def _score(place: ChangingOwners, covered: Mask) -> float:
@@ -528,7 +584,9 @@ class ReliefFinder:
         for one in np.lexsort(keys).tolist():
             step = BalancingMove(int(vms[one]), source, int(nodes[one]))
             if self._guard.keeps(step):
-                took, blackout = timing.of_steps([step], np.ones(1))
+                took, blackout = timing.of_steps(
+                    [step], np.ones(1), place.share[BalancedColumns.PROCESSOR_LOAD, [source]]
+                )
                 return Relief(
                     step,
                     float(took[0]),

@@ -24,7 +24,7 @@ from hvgui.cluster.results.metrics import Column
 from hvgui.cluster.rules.live_migration import migration_timings
 from hvgui.cluster.rules.quorum import storage_site
 from hvgui.cluster.rules.storage_access import is_working, reaches_lun, volume_access
-from hvgui.cluster.rules.switches import lacking_switches, loses_networks
+from hvgui.cluster.rules.switches import NetworkOutages, lacking_switches, loses_networks, lost_networks
 from hvgui.cluster.rules.versions import binding_features, release_of, runs_version, version_of
 from hvgui.cluster.values.ids import LunId, NetworkId, NodeId, VmId, VolumeId
 from hvgui.engine.balancing.score import MEASURES, BalancedColumns, Loads
@@ -112,6 +112,8 @@ class Population(msgspec.Struct, frozen=True, eq=False):
     """By node: the number of immovable VMs, including those that aren't running. None: there are none."""
     ceiling: Column | None = None
     """By measure and node: the maximum share that load balancing may fill. None: as much as fits."""
+    no_network: Mask | None = None
+    """By class and node: whether such a VM has no connection to one of its networks there. None: it has everywhere."""
 
     def __post_init__(self) -> None:
         """Without other rules, VMs may be moved to any node that can host them."""
@@ -179,6 +181,7 @@ def population(
         bound=bound,
         may_start=reach.may_start(),
         others=_others(cluster, movable, nodes),
+        no_network=reach.no_network(),
     )
 
 
@@ -341,7 +344,8 @@ class Reach:
         self._switches_differ = any(switch.nodes is not None for switch in cluster.switches.values())
         self._logical = np.array([cluster.logical_processors_of(node.id) for node in nodes], dtype=np.int64)
         self._fewest_processors = min(self._logical.tolist(), default=0)
-        self._unplugged = sorted({link.node for link in cluster.links.values() if not link.up})
+        self._outages = NetworkOutages(cluster)
+        self._no_network: list[Mask] = []
 
     def class_of(self, vm: VirtualMachine) -> int:
         """Return the number of the VM's class."""
@@ -353,8 +357,8 @@ class Reach:
         version = version_of(self._cluster, vm) if self._is_mixed else 0.0
         ruled = self._in_domains(vm)
         vcpus = vm.vcpus if vm.vcpus > self._fewest_processors else 0
-        cut = self._cut_off(vm)
-        claims = (vm.possible_owners, wanted, vendor, seen, homes, switches, version, ruled, vm.devices, vcpus, cut)
+        cut, avoided, offline = cuts = self._cut_off(vm)
+        claims = (vm.possible_owners, wanted, vendor, seen, homes, switches, version, ruled, vm.devices, vcpus, cuts)
         number = self._classes.get(claims)
         if number is None:
             number = self._classes[claims] = len(self._rows)
@@ -373,16 +377,22 @@ class Reach:
             if version:
                 runs = [runs_version(release_of(self._cluster, node.id), version) for node in self._nodes]
                 row &= np.array(runs, dtype=np.bool_)
-            self._starts.append(row)
+            self._starts.append(row & ~self._among(avoided) if avoided else row)
+            self._no_network.append(self._among(offline))
             row = row & self._processor_row(vm, (vendor, seen))
             row = row & ~self._among(cut) if cut else row
             self._rows.append(row)
             self._goes.append(row if wanted is None else row & self._among(wanted))
         return number
 
-    def _cut_off(self, vm: VirtualMachine) -> tuple[NodeId, ...]:
-        """Return the other nodes on which a protected network of the VM is down."""
-        return tuple(node for node in self._unplugged if loses_networks(self._cluster, vm, node))
+    def _cut_off(self, vm: VirtualMachine) -> tuple[tuple[NodeId, ...], ...]:
+        """Return the nodes on which the VM lacks a network: those that refuse its live migration, those that a failover
+        avoids, and all of them."""
+        if not self._outages.nodes:
+            return (), (), ()
+        offline = tuple(node for node in self._outages.nodes if self._outages.network(vm, node))
+        avoided = tuple(node for node in offline if lost_networks(self._cluster, vm, node))
+        return tuple(node for node in avoided if loses_networks(self._cluster, vm, node)), avoided, offline
 
     def _in_domains(self, vm: VirtualMachine) -> tuple[NodeId, ...] | None:
         """Return the nodes on which the VM breaks no rule about fault domains or volumes. None: there is no such rule
@@ -440,6 +450,11 @@ class Reach:
         """Return which class of VMs can start on which node. The processor that a VM used before doesn't count."""
         return np.array(self._starts, dtype=np.bool_).reshape(len(self._starts), len(self._nodes))
 
+    def no_network(self) -> Mask | None:
+        """Return which class of VMs lacks a network on which node. None: no class does."""
+        found = np.array(self._no_network, dtype=np.bool_).reshape(len(self._no_network), len(self._nodes))
+        return found if found.any() else None
+
     def rates(self) -> Column:
         """Return the speed between nodes for each order of networks, in bytes per second. 0: not connected."""
         size = len(self._nodes)
@@ -488,6 +503,9 @@ class Reach:
             carries = np.array([0.0 if link is None else link.goodput_bytes_per_second for link in links])
             away = np.array([0.0 if link is None else link.latency_seconds for link in links])
             pair = np.minimum(carries[:, np.newaxis], carries)
+            if network.partition:
+                side = np.array([network.group_of(node.id) for node in self._nodes])
+                pair = np.where(side[:, np.newaxis] == side, pair, 0.0)
             if window > 0:
                 trip = 2.0 * (away[:, np.newaxis] + away)
                 pair = np.minimum(pair, np.divide(window, trip, out=np.full_like(trip, np.inf), where=trip > 0.0))

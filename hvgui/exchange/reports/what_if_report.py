@@ -10,8 +10,10 @@ from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.what_if import WhatIfKind, WhatIfOutcome, WhatIfReport
 from hvgui.cluster.values.units import format_bytes, format_seconds
 from hvgui.exchange.reports.rendering import render
+from hvgui.requests.core.problems import listed_names, vm_names
 from hvgui.requests.core.request import node_name, vm_name
 
+_MAX_DRAINS_TOLD = 4
 MAX_FATES = 200
 """Maximum VMs listed per trial. The rest are counted."""
 
@@ -50,8 +52,30 @@ def case_title(outcome: WhatIfOutcome, cluster: Cluster) -> str:
     return f"{case.load_factor - 1.0:.0%} higher load"
 
 
+def _shortfalls(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> Iterator[str]:
+    """Return a sentence for each drain that doesn't empty its node, one for drains that interrupt clients, and one
+    for VMs that a higher load starves."""
+    drains = [one for one in outcomes if one.case.kind is WhatIfKind.DRAIN and (one.left_behind or one.refused)]
+    for one in drains[:_MAX_DRAINS_TOLD]:
+        name, vms = cluster.nodes[one.case.nodes[0]].name, [fate.vm for fate in one.left_behind]
+        if one.refused:
+            yield f"{name} can't be drained. {one.refused}"
+        else:
+            yield f"A drain won't empty {name}: {vm_names(cluster, vms)} will stay on it."
+    if rest := [cluster.nodes[one.case.nodes[0]].name for one in drains[_MAX_DRAINS_TOLD:]]:
+        yield f"A drain won't empty {listed_names(rest, 'or')} either."
+    moved = (fate for one in outcomes if one.case.kind is WhatIfKind.DRAIN for fate in one.fates)
+    if interrupted := sorted({fate.vm for fate in moved if fate.clients_notice}):
+        yield f"A drain will interrupt the clients of {vm_names(cluster, interrupted)}."
+    for one in outcomes:
+        if one.case.kind is WhatIfKind.LOAD and one.left_behind:
+            starved = vm_names(cluster, [fate.vm for fate in one.left_behind])
+            yield f"With {case_title(one, cluster)}, {starved} won't get enough processor time."
+
+
 def trial_warnings(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> Iterator[str]:
     """Return a sentence for each kind of problem caused by the failure or drain of one node, or by higher load."""
+    yield from _shortfalls(cluster, outcomes)
     usual = [one for one in outcomes if len(one.case.nodes) <= 1 and not one.case.kind.is_place]
     for aspect in Aspect:
         found = [(trouble, one) for one in usual for trouble in one.troubles if trouble.aspect is aspect]

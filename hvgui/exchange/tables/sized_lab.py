@@ -93,7 +93,10 @@ class _PlannedCluster:
             "networks",
             "Three networks with 10 Gbit/s were assumed: client access, live migration and cluster communication.",
         )
-        return self._cluster.record()
+        record, replace = self._cluster.record(), msgspec.structs.replace
+        estimated, assumed = self._sizing.is_use_estimated, self._sizing.is_storage_assumed
+        volumes = (replace(one, is_use_estimated=estimated, is_size_assumed=assumed) for one in record.volumes)
+        return replace(record, volumes=tuple(volumes))
 
     def _vm(self, place: int, vm: ListedVm) -> VirtualMachine:
         owner = self._sizing.owners[place]

@@ -10,6 +10,7 @@ from hvgui.cluster.records.nodes import DrainState, Node, NodeState
 from hvgui.cluster.records.settings import PlanStep
 from hvgui.cluster.records.tasks import Task, TaskState
 from hvgui.cluster.records.vms import VirtualMachine
+from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_seconds
 from hvgui.gui.details.status import (
@@ -21,6 +22,7 @@ from hvgui.gui.details.status import (
     listed,
     lost_connections,
     one_bar,
+    remaining_troubles,
     sentence,
     skip_way,
     span,
@@ -31,11 +33,11 @@ from hvgui.gui.model.migration import ProgressStep, share_done
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.style.translate import counted, tr
 from hvgui.lab.messages.incidents import DrainIncident, Ending, Maintenance
-from hvgui.requests.checks.assessment import cpu_shares_of, placement_troubles
 from hvgui.requests.nodes.pause_and_drain import drained_vms
 
 _EVERYWHERE = (Kind.CLUSTER, Kind.NODES)
-_MAX_TROUBLES = 4
+_AFTER_MAINTENANCE = (Aspect.QUORUM, Aspect.NODE_STATE, Aspect.UNAVAILABLE, Aspect.N_MINUS_1, Aspect.POOL)
+"""What should be in order again when all nodes are back, besides the load and the rules of each node."""
 _MAX_STEPS = 8
 """A plan with more nodes shows a single bar instead of one step per node."""
 _PLAN_TITLES = {
@@ -248,7 +250,7 @@ def maintenance_result(view: ClusterView, ref: Ref) -> Status | None:
     if last is None or last.last is None or view.incidents.is_closed(last):
         return None
     took = span(last.last.time_ns - last.first.time_ns)
-    return _drained(view, last, took) if isinstance(last, DrainIncident) else _maintained(cluster, last, took)
+    return _drained(view, last, took) if isinstance(last, DrainIncident) else _maintained(view, last, took)
 
 
 def failback_result(view: ClusterView, ref: Ref) -> Status | None:
@@ -259,8 +261,10 @@ def failback_result(view: ClusterView, ref: Ref) -> Status | None:
     if not _concerns(view.cluster, ref, (failback.first.node,)):
         return None
     title, _, text = failback.first.message.partition(". ")
-    tone, icon = ("good", "circle-check") if failback.first.level is Level.INFORMATION else ("warning", ALERT)
-    return Status(sentence(title), text, tone, icon, result_of=failback)
+    troubles = remaining_troubles(view, view.cluster.nodes)
+    is_good = failback.first.level is Level.INFORMATION and not troubles
+    tone, icon = ("good", "circle-check") if is_good else ("warning", ALERT)
+    return Status(sentence(title), joined(text, troubles), tone, icon, result_of=failback)
 
 
 def _noticed(moves: list[Task]) -> str:
@@ -270,16 +274,6 @@ def _noticed(moves: list[Task]) -> str:
         return ""
     longest = tr("The longest blackout was {span}.", span=format_seconds(max(pauses)))
     return joined(longest, lost_connections(_lost(moves)))
-
-
-def _troubles(view: ClusterView, moves: list[Task]) -> str:
-    """Return what is wrong now on the nodes that took the VMs, as the overview says it. Each kind is named."""
-    shares = cpu_shares_of(view.cluster, view.sample) or {}
-    found = placement_troubles(view.cluster, (task.target for task in moves), shares)
-    told = found if len(found) <= _MAX_TROUBLES else tuple({one.aspect: one for one in found}.values())
-    more = len(found) - len(told)
-    rest = tr("The overview lists {count} more like these.", count=f"{more:,}") if more else ""
-    return joined(*(f"{one.title}." for one in told), rest)
 
 
 def _drained(view: ClusterView, drain: DrainIncident, took: str) -> Status | None:
@@ -307,7 +301,7 @@ def _drained(view: ClusterView, drain: DrainIncident, took: str) -> Status | Non
     if staying:
         one, many = "{names} is still on it.", "{names} are still on it."
         text = joined(text, counted(len(staying), one, many, names=listed(staying)))
-    troubles = _troubles(view, moves)
+    troubles = remaining_troubles(view, (task.target for task in moves), (Aspect.N_MINUS_1, Aspect.POOL))
     tone, icon = ("warning", ALERT) if staying or troubles or _lost(moves) else ("good", "circle-check")
     title = tr("{name} was drained in {span}.", name=node.name, span=took)
     if not node.has_power:
@@ -316,8 +310,8 @@ def _drained(view: ClusterView, drain: DrainIncident, took: str) -> Status | Non
     return Status(title, text, tone, icon, ways=tuple(ways), result_of=drain)
 
 
-def _maintained(cluster: Cluster, maintenance: Maintenance, took: str) -> Status:
-    plan, moves = cluster.maintenance, _moves(maintenance)
+def _maintained(view: ClusterView, maintenance: Maintenance, took: str) -> Status:
+    plan, moves = view.cluster.maintenance, _moves(maintenance)
     done, count = len(plan.done), len(plan.done) + len(plan.nodes)
     nodes = tr("{done} of {all} nodes are done.", done=done, all=count)
     text = joined(
@@ -325,9 +319,11 @@ def _maintained(cluster: Cluster, maintenance: Maintenance, took: str) -> Status
     )
     if maintenance.is_partial:
         text = tr("The task list has the latest migrations.")
+    troubles = remaining_troubles(view, view.cluster.nodes, _AFTER_MAINTENANCE)
+    text = joined(troubles, text)
     if maintenance.ending is Ending.COMPLETED:
         title = tr("{plan} succeeded in {span}.", plan=plan.title(), span=took)
-        tone, icon = ("warning", ALERT) if _lost(moves) else ("good", "circle-check")
+        tone, icon = ("warning", ALERT) if troubles or _lost(moves) else ("good", "circle-check")
     elif maintenance.ending is Ending.CANCELLED:
         title, tone, icon = tr("{plan} was canceled after {span}.", plan=plan.title(), span=took), "warning", ALERT
     else:

@@ -21,6 +21,7 @@ from hvgui.gui.details.status import (
     listed,
     lost_connections,
     one_bar,
+    remaining_troubles,
     sentence,
     skip_way,
     span,
@@ -374,9 +375,12 @@ def outage_result(view: ClusterView, ref: Ref) -> Status | None:
             len(outside), "{names} hasn't joined again.", "{names} haven't joined again.", names=listed(outside)
         )
     is_good = not (lost or outage.left_off or cause.still or coming or cut_off)
+    # A result that is yellow anyway has more urgent things to say.
+    troubles = remaining_troubles(view, cluster.nodes) if is_good and ref.kind is not Kind.VM else ""
+    is_good = is_good and not troubles
     return Status(
         title,
-        joined(told, cause.still, coming) or tr("The failure is over."),
+        joined(told, cause.still, coming, troubles) or tr("The failure is over."),
         "good" if is_good else "warning",
         "circle-check" if is_good else ALERT,
         ways=(*([] if back_ns is None else [skip_way()]), *cause.ways[:_MAX_REPAIRS]),

@@ -3,19 +3,24 @@
 from __future__ import annotations
 
 import math
-from collections.abc import Sequence
+from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 
+from hvgui.cluster.results.assessment import Aspect
+from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_clock, format_seconds, in_seconds
+from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.migration import ProgressStep
 from hvgui.gui.model.objects import Ref
 from hvgui.gui.style.translate import counted, tr
 from hvgui.lab.messages.incidents import Incident
+from hvgui.requests.checks.assessment import cpu_shares_of, placement_troubles
 from hvgui.requests.core.request import Request
 
 SKIP = "time.skip"
 """The command of the button that skips to `Status.next_ns`."""
 ALERT = "alert-triangle"
+_MAX_TROUBLES = 4
 
 
 @dataclass(frozen=True)
@@ -101,3 +106,15 @@ def sentence(text: str) -> str:
 def joined(*sentences: str) -> str:
     """Return the sentences that aren't empty as one text."""
     return " ".join(filter(None, sentences))
+
+
+def remaining_troubles(view: ClusterView, nodes: Iterable[NodeId], aspects: tuple[Aspect, ...] = ()) -> str:
+    """Return what is wrong now on these nodes, and with some aspects of the whole cluster, in the words of the
+    overview. Each kind is named."""
+    shares = cpu_shares_of(view.cluster, view.sample) or {}
+    of_cluster = (one for one in view.incidents.assessment().troubles if one.aspect in aspects) if aspects else ()
+    found = (*placement_troubles(view.cluster, nodes, shares), *of_cluster)
+    told = found if len(found) <= _MAX_TROUBLES else tuple({one.aspect: one for one in found}.values())
+    more = len(found) - len(told)
+    rest = tr("The overview lists {count} more like these.", count=f"{more:,}") if more else ""
+    return joined(*(f"{one.title}." for one in told), rest)

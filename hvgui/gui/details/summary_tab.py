@@ -28,6 +28,7 @@ from hvgui.gui.style.icons import pixmap
 from hvgui.gui.style.translate import counted, tr
 from hvgui.gui.widgets.background_work import LabQuestions
 from hvgui.gui.widgets.controls import WrappedLabel, hbox, vbox
+from hvgui.requests.checks.n_minus_1 import memory_doubt
 
 _TWO_COLUMNS = 780
 """Minimum width for showing cards side by side."""
@@ -165,6 +166,8 @@ def failure_forecast_of(cluster: Cluster, vm: VirtualMachine, outcome: WhatIfOut
         return FailureVerdict(
             "bad" if fate.is_clustered else "warning", tr("If {node} fails: stays offline", node=node), why
         )
+    if doubt := memory_doubt(cluster):
+        return _unknown(node, tr("It restarts in a trial, but {doubt}.", doubt=doubt))
     target = node_name(cluster, fate.node)
     verdict = tr(
         "If {node} fails: restarts on {target} in {span}",
@@ -175,7 +178,8 @@ def failure_forecast_of(cluster: Cluster, vm: VirtualMachine, outcome: WhatIfOut
     lost = counted(fate.connections_lost, "{count} connection is lost.", "{count} connections are lost.")
     overloaded = tr("{node} is overloaded afterwards.", node=target) if fate.node in outcome.overloaded else ""
     rules = (one.forecast for one in outcome.troubles if one.aspect is Aspect.RULES and vm.id in one.vms)
-    troubles = " ".join(filter(None, (overloaded, *rules, tr(POOL_NOT_SIMULATED) if cluster.has_pool else "")))
+    cut_off = tr("It has no network there.") if fate.is_cut_off else ""
+    troubles = " ".join(filter(None, (cut_off, overloaded, *rules, tr(POOL_NOT_SIMULATED) if cluster.has_pool else "")))
     why = " ".join(filter(None, (troubles, lost if fate.connections_lost else "", tr("Tried on a copy of the lab."))))
     return FailureVerdict("warning" if troubles else "good", verdict, why)
 

@@ -26,6 +26,7 @@ from hvgui.cluster.records.quorum import HeartbeatSettings, QuorumSettings
 from hvgui.cluster.records.storage import Lun, San, StoragePath, Volume
 from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.records.vms import VirtualMachine, VmState
+from hvgui.cluster.results.assessment import Assessment
 from hvgui.cluster.results.metrics import MetricsSample, MigrationProgress
 from hvgui.cluster.rules.quorum import QuorumStatus, shown_quorum_status
 from hvgui.cluster.values.ids import NodeId, TaskId, VmId
@@ -38,6 +39,7 @@ from hvgui.gui.style.settings import remember, remembered_list
 from hvgui.gui.style.translate import use_terms_of
 from hvgui.lab.messages.frames import Frame, Milestones, Opening
 from hvgui.lab.messages.incidents import Incident, IncidentLog, Outage, is_restarting
+from hvgui.requests.checks.assessment import assess
 
 _T = TypeVar("_T")
 REFRESH_MS = 200
@@ -384,6 +386,8 @@ class Incidents(QObject):
         self._known_of: tuple[Outage | None, int] = (None, 0)
         """The outage that the answers are about, and the number of its causes."""
         self._revision = -1
+        self._assessment: Assessment | None = None
+        self._is_assessment_old = False
         self._left_at_ask: dict[NodeId, int] = {}
         self._milestones = _UNKNOWN
         self._asked_about: object = None
@@ -404,13 +408,24 @@ class Incidents(QObject):
             self._known_of, self._revision = (outage, len(outage.causes)), self.log.revision
             self._known.clear()
         if ask not in self._known:
-            began = time.thread_time()
-            self._known[ask] = ask(self._bridge.cluster, outage, self.unavailable)
-            seconds = time.thread_time() - began
-            if seconds > _SLOW_SECONDS:
-                self._resting.start(round(1000 * _REST_FOR_WORK * seconds))
+            self._known[ask] = self._paced(lambda: ask(self._bridge.cluster, outage, self.unavailable))
         answer: _T = self._known[ask]
         return answer
+
+    def assessment(self) -> Assessment:
+        """Return the cached assessment of the cluster with its average load. It is renewed after changes."""
+        if self._assessment is None or (self._is_assessment_old and not self._resting.isActive()):
+            self._assessment, self._is_assessment_old = self._paced(lambda: assess(self._bridge.cluster)), False
+        return self._assessment
+
+    def _paced(self, work: Callable[[], _T]) -> _T:
+        """Return the result of some work. If it was slow, cached results are kept for a while."""
+        began = time.thread_time()
+        result = work()
+        seconds = time.thread_time() - began
+        if seconds > _SLOW_SECONDS:
+            self._resting.start(round(1000 * _REST_FOR_WORK * seconds))
+        return result
 
     def milestones(self) -> Milestones:
         """Return when waiting periods will end, as far as is known.
@@ -503,6 +518,8 @@ class Incidents(QObject):
         self.unavailable.difference_update(changes.removed_vms)
         if has_changed:
             self._revision = -1
+        if has_changed or any(isinstance(record, VirtualMachine) for record in changes.records):
+            self._is_assessment_old = True
 
 
 def _is_after(key: str, lab: str, serial: int) -> bool:

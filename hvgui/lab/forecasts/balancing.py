@@ -36,8 +36,10 @@ def plan_balance(
     world: World, wish: Wish, loads: LoadBasis = LoadBasis.USUAL, on_progress: ProgressCallback = lambda _: None
 ) -> BalancePlan:
     """Return the plan for a running cluster, without changing it. `on_progress` receives the progress."""
-    known = present_loads(world) if loads is LoadBasis.NOW else usual_loads(world.cluster)
-    return plan(world.cluster, known, wish, on_progress)
+    present = present_loads(world)
+    return plan(
+        world.cluster, present if loads is LoadBasis.NOW else usual_loads(world.cluster), wish, on_progress, present
+    )
 
 
 def plan_balance_from_state(data: bytes, on_progress: ProgressCallback, wish: Wish, loads: LoadBasis) -> BalancePlan:

@@ -24,7 +24,7 @@ from hvgui.exchange.reports.what_if_report import trial_warnings
 from hvgui.lab.forecasts.consequences import assess_world
 from hvgui.lab.what_if.trial import remaining_capacity, run_trials
 from hvgui.requests.checks.assessment import FURTHER_OVERLOAD, assess, n_minus_1_of, place_statements, with_statements
-from hvgui.requests.checks.n_minus_1 import LossResult
+from hvgui.requests.checks.n_minus_1 import LossResult, memory_doubt
 from hvgui.requests.core.problems import listed_names, vm_names
 
 MORE_LOAD = 1.1
@@ -142,20 +142,39 @@ def report_of(
     of the cluster with its present load."""
     assessment = with_trials(cluster, assess(cluster) if present is None else present, outcomes)
     up, names = len(up_nodes(cluster)), {node.id: node.name for node in cluster.nodes.values()}
+    doubt = memory_doubt(cluster)
+    of_failures = _of_failures(cluster.name, names, up, outcomes, _of_places(cluster, outcomes, doubt))
+    crashes = [one for one in outcomes if one.case.kind is WhatIfKind.CRASH]
+    if not all(one.is_survived for one in _losses(crashes, 1)):
+        doubt = ""  # With more memory it would fail as well.
+    elif doubt and crashes:
+        of_failures = _in_doubt(cluster, outcomes, doubt)
     return WhatIfReport(
         cluster=cluster.name,
         time_ns=time_ns,
         outcomes=tuple(outcomes),
         is_complete=len(outcomes) == whole,
         room=room,
-        survives=tolerated_failures(outcomes, up),
+        survives=0 if doubt else tolerated_failures(outcomes, up),
         assessment=assessment,
         warnings=(*present_warnings(assessment), *trial_warnings(cluster, outcomes)),
-        conclusion=_of_failures(cluster.name, names, up, outcomes, _of_places(cluster, outcomes))
+        conclusion=of_failures
         + _of_unclustered(cluster, outcomes)
         + _of_saving(cluster)
         + (f" {POOL_NOT_SIMULATED}" if cluster.has_pool else ""),
+        doubt=doubt,
     )
+
+
+def _in_doubt(cluster: Cluster, outcomes: Sequence[WhatIfOutcome], doubt: str) -> str:
+    """Return the conclusion if the failures of single nodes ended well, but with memory sizes that may be too small."""
+    told = f"It isn't known whether {cluster.name} can sustain the failure of a node: {doubt}."
+    bad = [one for one in outcomes if one.case.kind is WhatIfKind.CRASH and not one.is_survived]
+    if bad:
+        worst = max(bad, key=_badness)
+        lost = " and ".join(cluster.nodes[node].name for node in worst.case.nodes)
+        told += f" It can't sustain the simultaneous failure of {lost}, which {_damage(worst)}."
+    return told + _of_places(cluster, outcomes, doubt)
 
 
 def _of_failures(
@@ -167,13 +186,15 @@ def _of_failures(
     return f"{conclusion(name, names, up, outcomes)}{places}"
 
 
-def _of_places(cluster: Cluster, outcomes: Sequence[WhatIfOutcome]) -> str:
+def _of_places(cluster: Cluster, outcomes: Sequence[WhatIfOutcome], doubt: str) -> str:
     """Describe whether the cluster survives the loss of each site, rack and chassis, and which VMs are stored there."""
     told, stored = "", dict[VmId, str]()
     for kind, what in _PLACES:
         tried = [one for one in outcomes if one.case.kind is kind]
         bad = [one.case.place for one in tried if not one.is_survived]
-        if tried and not bad:
+        if tried and not bad and doubt:
+            told += f" It may not have enough memory for the loss of a {what}."
+        elif tried and not bad:
             told += f" It can sustain the loss of any {what}."
         elif bad:
             # Each of them alone: "and" would read as if they failed together.
@@ -225,8 +246,9 @@ def with_trials(cluster: Cluster, present: Assessment, outcomes: Sequence[WhatIf
         if one.case.kind is WhatIfKind.CRASH and len(one.case.nodes) == 1
     }
     are_all = len(alone) == sum(node.is_up for node in cluster.nodes.values())
+    doubt = memory_doubt(cluster)
     if alone:
-        answer, statement = n_minus_1_of(alone)
+        answer, statement = n_minus_1_of(alone, doubt)
         if answer != present.n_minus_1 and (answer == "no" or are_all):
             present = replace(with_statements(present.without(Aspect.N_MINUS_1), (statement,)), n_minus_1=answer)
     for kind in PLACE_KINDS:
@@ -235,7 +257,7 @@ def with_trials(cluster: Cluster, present: Assessment, outcomes: Sequence[WhatIf
         known = [one for one in present.about(Aspect.SITES) if one.subject == what]
         if results and not any(one.rating.is_trouble for one in known):
             others = tuple(one for one in present.statements if one not in known)
-            present = with_statements(replace(present, statements=others), place_statements(what, results))
+            present = with_statements(replace(present, statements=others), place_statements(what, results, doubt))
     if are_all:
         present = replace(present, not_checked=tuple(one for one in present.not_checked if one != FURTHER_OVERLOAD))
     return present
@@ -250,7 +272,7 @@ def _result(cluster: Cluster, outcome: WhatIfOutcome) -> LossResult:
     if down:
         return LossResult("no", f"no other node restarts {vm_names(cluster, down)}")
     cut_off = [fate.vm for fate in outcome.cut_off]
-    return LossResult("no", f"the network of {vm_names(cluster, cut_off)} is down") if cut_off else LossResult("yes")
+    return LossResult("no", f"clients can't reach {vm_names(cluster, cut_off)}") if cut_off else LossResult("yes")
 
 
 def present_warnings(present: Assessment) -> Iterator[str]:

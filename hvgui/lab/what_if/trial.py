@@ -18,7 +18,7 @@ from hvgui.cluster.records.vms import VirtualMachine, VmState
 from hvgui.cluster.results.assessment import Aspect
 from hvgui.cluster.results.what_if import RoomLeft, VmFate, WhatIfCase, WhatIfKind, WhatIfOutcome
 from hvgui.cluster.rules.quorum import quorum_status, sans_of
-from hvgui.cluster.rules.switches import down_network
+from hvgui.cluster.rules.switches import NetworkOutages
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import NANOSECONDS, format_bytes, nanoseconds
 from hvgui.engine import run
@@ -28,6 +28,7 @@ from hvgui.engine.metrics import node_cpu_shares
 from hvgui.engine.saving import saved_world
 from hvgui.engine.state.world import Silent, World
 from hvgui.requests.checks.assessment import assess, worsened
+from hvgui.requests.checks.n_minus_1 import memory_doubt
 from hvgui.requests.core.problems import blockers
 from hvgui.requests.core.request import Request
 from hvgui.requests.failover.quorum import FailWitnessShare
@@ -102,20 +103,21 @@ def _assessed(outcome: WhatIfOutcome, before: Cluster, after: World) -> WhatIfOu
     shares = node_cpu_shares(after)
     worse = worsened(before, after.cluster, shares, failures=False)
     overloads = assess(after.cluster, shares, failures=False).about(Aspect.MEMORY, Aspect.PROCESSORS)
+    outages = NetworkOutages(before)
     return replace(
         outcome,
-        fates=tuple(_with_network(fate, before, after.cluster) for fate in outcome.fates),
+        fates=tuple(_with_network(fate, before, outages) for fate in outcome.fates),
         overloaded=tuple(sorted({one.node for one in overloads if one.node is not None})),
         troubles=worse.about(Aspect.MEMORY, Aspect.PROCESSORS, Aspect.RULES, Aspect.NETWORK, Aspect.SPACE),
     )
 
 
-def _with_network(fate: VmFate, before: Cluster, after: Cluster) -> VmFate:
-    """Return the fate of a VM, which has lost its clients if its network is down on its new node."""
+def _with_network(fate: VmFate, before: Cluster, outages: NetworkOutages) -> VmFate:
+    """Return the fate of a VM, which has lost its clients if it has no network on its new node."""
     was = before.vms.get(fate.vm)
     if was is None or fate.node is None or fate.node == was.owner or not was.state.holds_memory:
         return fate
-    if not down_network(after, was, fate.node):
+    if not outages.network(was, fate.node):
         return fate
     streams = int(was.clients.video is not None)
     return replace(fate, is_cut_off=True, connections_lost=was.clients.connections, streams_stalled=streams)
@@ -305,16 +307,20 @@ def remaining_capacity(cluster: Cluster, like: VmId | None = None) -> RoomLeft |
     like = _most_usual(cluster) if like is None else like
     if like is None or like not in cluster.vms or not any(node.is_up for node in cluster.nodes.values()):
         return None
-    vm, usable = cluster.vms[like], cluster.fork()
-    unplugged = [node for node in cluster.nodes.values() if node.takes_vms and down_network(cluster, vm, node.id)]
-    for node in unplugged:
+    vm, usable, outages = cluster.vms[like], cluster.fork(), NetworkOutages(cluster)
+    cut_off = [node for node in cluster.nodes.values() if node.takes_vms and outages.network(vm, node.id)]
+    for node in cut_off:
         usable.put(replace(node, state=NodeState.PAUSED))
     found = more_like(usable, like)
     room = RoomLeft(like, vm.memory_bytes, found.in_all, found.covered, _why(cluster, found, vm.memory_bytes))
-    # The balancer's check of N-1 capacity knows nothing of networks.
-    if unplugged and assess(cluster).n_minus_1 != "yes":
-        network = down_network(cluster, vm, unplugged[0].id)
-        return replace(room, covered=0, why_covered=f"{network} is down on {unplugged[0].name}.")
+    if not (found.covered or cut_off):
+        return replace(room, why_covered=_why_covered(cluster, found))
+    # The count only knows capacity. The assessment also knows quorum, priorities and what a table left open.
+    present = assess(cluster)
+    if present.n_minus_1 == "no" and cut_off:
+        return replace(room, covered=0, why_covered=f"{outages.cause(vm, cut_off[0].id)}.")
+    if present.n_minus_1 == "no" or memory_doubt(cluster):
+        return replace(room, covered=0, why_covered=f"{present.about(Aspect.N_MINUS_1)[0].title}.")
     return replace(room, why_covered=_why_covered(cluster, found))
 
 

@@ -23,7 +23,7 @@ from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.records.balancing import Policy
 from hvgui.cluster.records.nodes import Node, NodeState
 from hvgui.cluster.records.vms import VirtualMachine
-from hvgui.cluster.rules.switches import down_network, macs_left
+from hvgui.cluster.rules.switches import NetworkOutages, macs_left
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_bytes, format_rate
 from hvgui.requests.checks.failover_placement import hosts_anti_affined
@@ -64,6 +64,7 @@ class HostRatings:
         self._cpu = {node: (cpu_shares or {}).get(node, 0.0) for node in cluster.nodes}
         self._knows_cpu = cpu_shares is not None
         self._cover: NMinus1Check | None = None
+        self._outages = NetworkOutages(cluster)
         self._macs: dict[NodeId, int] | None = None
         self._carried: dict[NodeId, _Carried] = {}
         self._placed: Counter[NodeId] = Counter()
@@ -113,7 +114,7 @@ class HostRatings:
         def rank(node: NodeId) -> tuple[float, float, NodeId]:
             left = min(one.share for one in self._main(machine, node))
             stars = stars_of(left, self.policy) - APART_STARS * hosts_anti_affined(self._cluster, machine, node)
-            if down_network(self._cluster, machine, node):
+            if self._outages.network(machine, node):
                 stars = -math.inf
             return -stars, -left if self.policy is Policy.SPREAD else left, node
 
@@ -146,11 +147,10 @@ class HostRatings:
             stars -= COVER_STARS
             names = ", ".join(node_name(cluster, one) for one in uncovered[:3])
             explanation += f", but the other nodes could no longer host all virtual machines of {names} if it failed"
-        if network := down_network(cluster, machine, node):
-            stars, name = MIN_STARS, node_name(cluster, node)
-            explanation = f"{network} is down on {name}, so the virtual machine would have no connection to it"
+        if cause := self._outages.cause(machine, node):
+            stars, explanation = MIN_STARS, f"{cause}, so the virtual machine would have no connection to it"
             if not any(one.code == _NETWORK_DOWN for one in problems):
-                remedy = "Restore the link, or select another node."
+                remedy = "Restore the network, or select another node."
                 problems = (*problems, warning(_NETWORK_DOWN, f"{explanation}.", remedy))
         stars = max(MIN_STARS, stars)
         return Target(
@@ -226,7 +226,7 @@ class HostRatings:
     def _best(self, machine: VirtualMachine, able: Iterable[Node]) -> NodeId | None:
         wanted = _macs_of(machine)
         fitting = [node.id for node in able if self.macs[node.id] >= wanted]
-        fitting = [node for node in fitting if not down_network(self._cluster, machine, node)] or fitting
+        fitting = [node for node in fitting if not self._outages.network(machine, node)] or fitting
         if self.policy is Policy.SPREAD:
             return self._least_given(machine, fitting)
         left = {node: min(one.share for one in self._main(machine, node)) for node in fitting}

@@ -18,7 +18,6 @@ from hvgui.cluster.records.storage import POOL_NOT_SIMULATED, Volume, VolumeStat
 from hvgui.cluster.records.tasks import Task, TaskKind
 from hvgui.cluster.records.vms import VmState
 from hvgui.cluster.results.assessment import (
-    UNKNOWN_MEMORY_NOTE,
     Answer,
     Aspect,
     Assessment,
@@ -37,10 +36,10 @@ from hvgui.cluster.rules.quorum import (
     shown_quorum_status,
 )
 from hvgui.cluster.rules.storage_access import volume_state
-from hvgui.cluster.rules.switches import down_network
+from hvgui.cluster.rules.switches import NetworkOutages
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_bytes
-from hvgui.requests.checks.n_minus_1 import LossResult, SpareCapacity
+from hvgui.requests.checks.n_minus_1 import LossResult, SpareCapacity, memory_doubt
 from hvgui.requests.core.problems import listed_names, member_names, vm_names
 from hvgui.requests.core.request import node_name
 
@@ -54,6 +53,7 @@ FURTHER_OVERLOAD = "overload after a further failure"
 _NOTICEABLE = 0.01
 """An amount has to grow by this much to be worse."""
 _TENSES = re.compile(r"\[([^|\]]*)\|([^\]]*)\]")
+_TO_END_DOUBT = "Enter the memory in the VM's settings, and remove its note."
 _NEVER_CHECKED = ("applications in the guests", "disk and network load")
 
 
@@ -70,15 +70,13 @@ def assess(cluster: Cluster, cpu_shares: CpuShares | None = None, *, failures: b
         *_of_networks(cluster),
         *_of_storage(cluster),
     ]
-    assumed = ["guests have their average load" if cpu_shares is None else "guests keep their load"]
+    assumed = ["guests have their average load" if cpu_shares is None else "guests keep their load", *_assumed(cluster)]
     not_checked = list(_NEVER_CHECKED)
     n_minus_1: Answer = "unknown"
     if failures:
         n_minus_1, found = _of_failures(cluster)
         statements += found
         assumed.append("VMs that are off stay off")
-        if unsure := [vm.id for vm in cluster.vms.values() if UNKNOWN_MEMORY_NOTE in vm.notes]:
-            assumed.append(f"the memory of {vm_names(cluster, unsure)} is enough, although the table didn't tell it")
         if any(vm.memory.settings.dynamic for vm in cluster.vms.values()):
             assumed.append("after a failure, VMs restart with their startup memory")
         if has_witness_without_site(cluster) and any(node.site for node in cluster.nodes.values()):
@@ -95,6 +93,20 @@ def assess(cluster: Cluster, cpu_shares: CpuShares | None = None, *, failures: b
     return Assessment(most_serious_first(statements), n_minus_1, tuple(assumed), tuple(not_checked))
 
 
+def _assumed(cluster: Cluster) -> Iterator[str]:
+    """Return the assumptions that stand in for facts that the lab doesn't have."""
+    if doubt := memory_doubt(cluster):
+        yield f"VMs need no more memory than they have in the lab, although {doubt}"
+    if any(volume.is_use_estimated for volume in cluster.volumes.values()):
+        yield "disks are half full where the imported table doesn't give the used space"
+    if any(volume.is_size_assumed for volume in cluster.volumes.values()):
+        yield "the storage is as large as the disks need"
+    parted = [one for one in cluster.networks.values() if one.partition]
+    used = {adapter.network for vm in cluster.vms.values() for adapter in vm.adapters} if parted else ()
+    if names := [one.name for one in parted if one.id in used]:
+        yield f"the clients on {listed_names(names)} are on the side of the partition with the most nodes"
+
+
 def worsened(
     before: Cluster, after: Cluster, cpu_shares: CpuShares | None = None, *, failures: bool = True
 ) -> Assessment:
@@ -102,6 +114,8 @@ def worsened(
     Processors only count where a node has a higher load, because loads also change by themselves.
     """
     now = assess(after, cpu_shares, failures=failures)
+    if failures and now.n_minus_1 == "unknown":
+        now = replace(now, not_checked=(*now.not_checked, "N-1 capacity, which is unknown"))
     found = [one for one in now.troubles if one.forecast]
     if not found:
         return replace(now, statements=())
@@ -343,20 +357,21 @@ def _broken_rule(cluster: Cluster, rule: AffinityRule) -> Iterator[Statement]:
 
 
 def without_network(cluster: Cluster) -> Iterator[Statement]:
-    """Return a statement for each node with running VMs whose network is down there."""
-    for node in sorted({link.node for link in cluster.links.values() if not link.up}):
+    """Return a statement for each node with running VMs that have no connection to a network there."""
+    outages = NetworkOutages(cluster)
+    for node in outages.nodes:
         running = (vm for vm in map(cluster.vms.__getitem__, sorted(cluster.vms_on(node))) if vm.is_running)
-        vms = {vm.id: network for vm in running if (network := down_network(cluster, vm, node))}
+        vms = {vm.id: network for vm in running if (network := outages.network(vm, node))}
         if vms:
             name, has = node_name(cluster, node), "has" if len(vms) == 1 else "have"
             found = _stated(
                 Aspect.NETWORK,
                 Rating.BAD,
                 f"{len(vms):,} {'VM' if len(vms) == 1 else 'VMs'} on {name} {has} no network",
-                f"{{vms}} [{has}|will have] no connection to {{network}}, because its link is down on {{node}}.",
+                f"{{vms}} [{has}|will have] no connection to {{network}}, because {{cause}}.",
                 vms=vm_names(cluster, list(vms)),
                 network=" or ".join(dict.fromkeys(vms.values())),
-                node=name,
+                cause=outages.cause(cluster.vms[next(iter(vms))], node),
             )
             yield replace(found, subject=f"VMs on {name}", amount=len(vms), node=node, vms=tuple(vms))
 
@@ -423,7 +438,8 @@ def _of_failures(cluster: Cluster) -> tuple[Answer, list[Statement]]:
     if not up or spare.is_unsettled:
         why = "clustered VMs are waiting for a node, or are on one that has left the cluster" if up else "no node is up"
         return "unknown", [_unknown(f"N-1 capacity is unknown: {why}.")]
-    answer, statement = n_minus_1_of({node.name: spare.without((node.id,)) for node in up})
+    doubt = memory_doubt(cluster)
+    answer, statement = n_minus_1_of({node.name: spare.without((node.id,)) for node in up}, doubt)
     results: dict[str, list[tuple[str, LossResult]]] = {}
     for place in places(cluster):
         nodes = [node for node in nodes_in(cluster, place) if cluster.nodes[node].is_up]
@@ -431,11 +447,12 @@ def _of_failures(cluster: Cluster) -> tuple[Answer, list[Statement]]:
         witness = has_witness(cluster, place) and cluster.quorum.share_up
         if nodes or sans or witness:
             results.setdefault(place.kind, []).append((place.name, spare.without(nodes, sans, witness=witness)))
-    return answer, [statement, *(one for kind, found in results.items() for one in place_statements(kind, found))]
+    of_places = (one for kind, found in results.items() for one in place_statements(kind, found, doubt))
+    return answer, [statement, *of_places]
 
 
-def n_minus_1_of(results: Mapping[str, LossResult]) -> tuple[Answer, Statement]:
-    """Return the verdict on N-1 capacity, given what the failure of each node does."""
+def n_minus_1_of(results: Mapping[str, LossResult], doubt: str = "") -> tuple[Answer, Statement]:
+    """Return the verdict on N-1 capacity, given what the failure of each node does. `doubt`: see `memory_doubt`."""
     failed = [name for name, one in results.items() if one.answer == "no"]
     if failed:
         found = _stated(
@@ -448,6 +465,8 @@ def n_minus_1_of(results: Mapping[str, LossResult]) -> tuple[Answer, Statement]:
         )
         others = f" It can't sustain the failure of {listed_names(failed[1:], 'or')} either." if failed[1:] else ""
         return "no", replace(found, sentence=found.sentence + others, amount=len(failed))
+    if doubt:
+        return "unknown", _unknown(f"N-1 capacity is unknown: {doubt}. {_TO_END_DOUBT}")
     for name, one in results.items():
         if one.answer == "unknown":
             return "unknown", _unknown(f"N-1 capacity is unknown: if {name} fails, {one.why}. What if simulates it.")
@@ -459,8 +478,8 @@ def _unknown(why: str) -> Statement:
     return Statement(Aspect.N_MINUS_1, Rating.UNKNOWN, "N-1 capacity is unknown", why)
 
 
-def place_statements(kind: str, results: Sequence[tuple[str, LossResult]]) -> Iterator[Statement]:
-    """Return the statement on sites, racks or chassis, unless each one can fail."""
+def place_statements(kind: str, results: Sequence[tuple[str, LossResult]], doubt: str = "") -> Iterator[Statement]:
+    """Return the statement on sites, racks or chassis, unless each one can fail. `doubt`: see `memory_doubt`."""
     failed = [(name, one) for name, one in results if one.answer == "no"]
     unknown = [(name, one) for name, one in results if one.answer == "unknown"]
     if failed:
@@ -475,6 +494,9 @@ def place_statements(kind: str, results: Sequence[tuple[str, LossResult]]) -> It
             why=failed[0][1].why,
         )
         yield replace(found, subject=kind, amount=len(failed))
+    elif doubt:
+        sentence = f"It isn't known whether any {kind} can fail: {doubt}."
+        yield Statement(Aspect.SITES, Rating.UNKNOWN, f"Loss of a {kind} is unknown", sentence, subject=kind)
     elif unknown:
         name, one = unknown[0]
         sentence = f"It isn't known whether the {kind} {name} can fail: {one.why}. What if simulates it."

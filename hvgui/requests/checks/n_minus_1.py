@@ -22,11 +22,11 @@ from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.storage import VirtualDisk, VolumeState
 from hvgui.cluster.records.tasks import TaskKind
 from hvgui.cluster.records.vms import Priority, VirtualMachine, VmState
-from hvgui.cluster.results.assessment import Answer
+from hvgui.cluster.results.assessment import UNKNOWN_MEMORY_NOTE, Answer
 from hvgui.cluster.rules.connectivity import is_alive
 from hvgui.cluster.rules.quorum import quorum_status_among, witness_host
 from hvgui.cluster.rules.storage_access import reaches_lun
-from hvgui.cluster.rules.switches import down_network
+from hvgui.cluster.rules.switches import NetworkOutages
 from hvgui.cluster.values.ids import LunId, NodeId, SanId, VmId
 from hvgui.requests.checks.failover_placement import Rooms, moving_group, place, refusal
 from hvgui.requests.checks.start_checks import min_vcpus
@@ -52,6 +52,12 @@ class LossResult(msgspec.Struct, frozen=True):
 
 
 _SUSTAINED = LossResult("yes")
+
+
+def memory_doubt(cluster: Cluster) -> str:
+    """Return why no loss can be called sustained, as a clause. Empty: the memory of all VMs is known."""
+    vms = [vm.id for vm in cluster.vms.values() if UNKNOWN_MEMORY_NOTE in vm.notes]
+    return f"the imported table doesn't give the memory of {vm_names(cluster, vms)}" if vms else ""
 
 
 def surely_fit(needs: _Numbers, room: _Numbers) -> bool:
@@ -99,7 +105,8 @@ class SpareCapacity:
         """A row for each of the `hosts`: the memory, virtual processors and VMs that it can still take."""
         self._masks: dict[Hashable, int] = {}
         self._ruled = {vm for rule in cluster.affinity.in_force for vm in rule.vms}
-        self._unplugged = {link.node for link in cluster.links.values() if not link.up}.intersection(self.hosts)
+        self._outages = NetworkOutages(cluster)
+        self._cut_off = [node for node in self._outages.nodes if node in self.hosts]
         self.placed = placed
 
     @property
@@ -187,7 +194,7 @@ class SpareCapacity:
         if is_ruled or vm.devices or vm.scheduling.reserve_percent:
             return 0
         # The cluster may restart it on a node where it has no network, although another one has room.
-        if any(node != vm.owner and down_network(cluster, vm, node) for node in self._unplugged):
+        if any(node != vm.owner and self._outages.network(vm, node) for node in self._cut_off):
             return 0
 
         def accepts(node: NodeId) -> bool:
@@ -241,7 +248,7 @@ def _settled(cluster: Cluster) -> Cluster:
 def _restarted(cluster: Cluster, vms: Sequence[VirtualMachine], nodes: Collection[NodeId]) -> LossResult:
     """Place the VMs of failed nodes on a copy, in the order and with the rules of the Cluster service."""
     after = _after_failure(cluster, vms, nodes)
-    rooms = Rooms(after)
+    rooms, outages = Rooms(after), NetworkOutages(cluster)
     for one in sorted(vms, key=lambda vm: (-vm.priority, vm.id)):
         if not after.vms[one.id].is_awaited:
             continue
@@ -253,8 +260,8 @@ def _restarted(cluster: Cluster, vms: Sequence[VirtualMachine], nodes: Collectio
                 return LossResult("unknown", f"VMs of lower priority have to make room for {one.name}")
             return LossResult("no", f"no other node can host {one.name}", one.id)
         for vm in group:
-            if network := down_network(after, vm, node):
-                return LossResult("no", f"{vm.name} restarts on {after.nodes[node].name}, where {network} is down")
+            if network := outages.network(vm, node):
+                return LossResult("no", f"{vm.name} restarts on {after.nodes[node].name} without the network {network}")
             after.put(replace(vm, owner=node, state=VmState.RUNNING, assigned_bytes=vm.memory_bytes))
         rooms.placed(node)
     return _SUSTAINED
@@ -296,6 +303,7 @@ class NMinus1Check:
         self._able = np.array(takers, dtype=np.bool_).reshape(len(self._nodes), len(now.hosts))
         self._before: dict[NodeId, Answer] = {}
         self._looked_at = self._placed = 0
+        self._is_in_doubt = bool(memory_doubt(cluster))
 
     def lost_by(self, vm: VirtualMachine, to: NodeId, *, leaves: bool) -> tuple[NodeId, ...]:
         """Return the nodes whose failure the cluster could no longer sustain if the VM ran on that node. `leaves`: the
@@ -305,6 +313,7 @@ class NMinus1Check:
     def changed_by(self, vm: VirtualMachine, to: NodeId, *, leaves: bool) -> dict[NodeId, Answer]:
         """Return the nodes of `lost_by` with `no`, and with `unknown` those that may belong to them."""
         found: dict[NodeId, Answer] = {}
+        unsure: dict[NodeId, Answer] = {to: "unknown"} if self._is_in_doubt else {}
         after: SpareCapacity | None = None
         for node in self._doubtful(vm, to):
             if self._before.get(node) == "no":
@@ -318,7 +327,7 @@ class NMinus1Check:
             if self._before[node] != "no":
                 after = after or SpareCapacity(self._with(vm, to, leaves=leaves), self._placed)
                 found[node], self._placed = after.without((node,)).answer, after.placed
-        return {node: answer for node, answer in found.items() if answer != "yes"}
+        return unsure | {node: answer for node, answer in found.items() if answer != "yes"}
 
     def _takers(self, node: NodeId, able: int) -> list[bool]:
         return [host != node and bool(able >> row & 1) for row, host in enumerate(self._now.hosts)]

@@ -7,7 +7,7 @@ from collections.abc import Iterable, Iterator
 from hvgui.cluster.cluster import Cluster
 from hvgui.cluster.labels import label
 from hvgui.cluster.records.nodes import DrainState, NodeState, ServiceState
-from hvgui.cluster.rules.switches import down_network
+from hvgui.cluster.rules.switches import NetworkOutages
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.requests.checks.drain_checks import (
     bound_vm_problems,
@@ -99,14 +99,13 @@ def _apart_problems(cluster: Cluster, node: NodeId) -> Iterator[Problem]:
 
 
 def _network_problems(cluster: Cluster, node: NodeId) -> Iterator[Problem]:
-    """Warn of nodes that the drain may choose although a network of the VMs is down there."""
-    for other in sorted({link.node for link in cluster.links.values() if not link.up} - {node}):
+    """Warn of nodes that the drain may choose although the VMs have no connection to a network there."""
+    outages = NetworkOutages(cluster)
+    for other in (one for one in outages.nodes if one != node):
         vms = still_there(cluster, node) if cluster.nodes[other].takes_vms else ()
-        network = next(filter(None, (down_network(cluster, vm, other) for vm in vms)), "")
-        if network:
-            name = node_name(cluster, other)
-            text = f"{network} is down on {name}, so virtual machines that move there have no connection to it."
-            yield warning("network-down", text, f"Restore the link, or pause {name} first.")
+        if cause := next(filter(None, (outages.cause(vm, other) for vm in vms)), ""):
+            text = f"{cause}, so virtual machines that move there have no connection to it."
+            yield warning("network-down", text, f"Restore the network, or pause {node_name(cluster, other)} first.")
 
 
 def _conflict_problems(cluster: Cluster, node: NodeId) -> Iterator[Problem]:

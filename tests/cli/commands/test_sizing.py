@@ -99,4 +99,7 @@ def test_what_was_left_out_or_assumed_is_said_and_reaches_what_if(
     assert "VMs that are off aren't counted: OLD." in said
     assert "disks count as half full" in said
     assert cli.main(["whatif", str(out), "--crashes-only", "--workers", "1"]) == 0
-    assert "the memory of RDS is enough, although the table didn't tell it" in capsys.readouterr().out
+    said = capsys.readouterr().out
+    assert "can sustain the failure of a node: the imported table doesn't give the memory of RDS." in said
+    assert "disks are half full where the imported table doesn't give the used space" in said
+    assert "the storage is as large as the disks need" in said

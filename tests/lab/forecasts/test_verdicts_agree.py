@@ -4,10 +4,10 @@ from __future__ import annotations
 
 import json
 import random
-from html import escape
 from pathlib import Path
 
 import pytest
+from markupsafe import escape
 from msgspec.structs import replace
 
 from hvgui import Lab
@@ -18,12 +18,17 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.failover import AffinityKind, AffinityRule, AffinityRules
 from hvgui.cluster.records.quorum import QuorumModel, QuorumSettings
 from hvgui.cluster.records.storage import POOL_NOT_SIMULATED
+from hvgui.cluster.records.vm_settings import Clients, NetworkAdapter
 from hvgui.cluster.records.vms import Priority
 from hvgui.cluster.releases.profiles import profile_named
 from hvgui.cluster.results.assessment import Aspect, Assessment, Rating
-from hvgui.cluster.values.ids import NodeId, VmId
+from hvgui.cluster.values.ids import NetworkId, NodeId, VmId
 from hvgui.cluster.values.units import GIB
+from hvgui.engine.balancing.n_minus_1 import NMinus1Capacity
 from hvgui.engine.balancing.planner import Wish
+from hvgui.engine.balancing.population import population
+from hvgui.engine.balancing.score import usual_loads
+from hvgui.engine.balancing.search import ChangingOwners
 from hvgui.engine.metrics import metrics_sample
 from hvgui.engine.new_world import new_world
 from hvgui.engine.saving import saved_world
@@ -47,11 +52,14 @@ from hvgui.lab.what_if.analysis import crashes_of, fault_domain_cases, report_of
 from hvgui.lab.what_if.trial import remaining_capacity, run_trial
 from hvgui.requests.balancing.host_rating import HostRatings, rate_targets
 from hvgui.requests.checks import n_minus_1
-from hvgui.requests.checks.assessment import assess
+from hvgui.requests.checks.assessment import assess, worsened
 from hvgui.requests.checks.n_minus_1 import SpareCapacity
+from hvgui.requests.core.request import Request
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import QuickMigrate
+from hvgui.requests.network.cluster_networks import CutLink, PartitionNetwork
 from hvgui.requests.nodes.pause_and_drain import DrainNode
+from hvgui.requests.vms.settings import SetNotes
 from random_clusters import random_cluster
 from small_cluster import small_record, small_vm
 
@@ -447,3 +455,127 @@ def test_what_if_lists_every_present_trouble() -> None:
     assert report.warnings == tuple(one.sentence for one in present.troubles)
     assert len(report.main_warnings) < len(report.warnings)
     assert any("DC01 and DC02 run together" in one for one in report.main_warnings)
+
+
+def test_no_verdict_promises_n_minus_1_while_the_memory_of_a_vm_is_unknown(
+    tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    table, path = tmp_path / "vms.csv", str(tmp_path / "plan.hvlab")
+    table.write_text("Name,State,Dynamic Memory,Startup RAM,Disk GB\nRDS,Running,Yes,4 GB,80\n")
+    main(["inventory", str(table), "-o", path, "--json"])
+    assert json.loads(capsys.readouterr().out)["plan"]["n_minus_1"] == "unknown"
+    assert main(["whatif", path, "--crashes-only", "--workers", "0", "--json", "--strict"]) == 1
+    told = json.loads(capsys.readouterr().out)
+    assert (told["assessment"]["n_minus_1"], told["survives"], told["room"]["covered"]) == ("unknown", 0, 0)
+
+    lab = Lab.load(path)
+    cluster, report, plan = lab.world.cluster, lab.what_if(crashes_only=True), lab.balance_plan()
+    vm = cluster.vms[VmId(0)]
+    assert verdict_of(report) == ("N-1 capacity is unknown", "muted")
+    assert report.conclusion.startswith("It isn't known whether")
+    assert "N-1 capacity is unknown" in [one.text for one in overview_verdicts(cluster, None)]
+    assert "N-1 capacity is unknown" in "".join(cluster_html(cluster, 0, forecast=report))
+    assert "N-1 capacity is unknown" in plan_verdict(cluster, plan)[0]
+    assert not any(one.covered_after for one in plan.nodes)
+    assert failure_forecast_of(cluster, vm, report.outcomes[vm.owner]).tone == "muted"
+    assert not any(one.is_cover_known for one in rate_targets(cluster, vm.id) if one.is_suitable)
+
+    assert "N-1 capacity, which is unknown" in worsened(cluster, cluster).not_checked
+
+    lab.ask(SetNotes(vm.id, ""))
+    assert (lab.assess().n_minus_1, lab.what_if(crashes_only=True).survives) == ("yes", 1)
+
+
+def test_unknown_memory_does_not_hide_a_failure_that_is_not_sustained() -> None:
+    vms = tuple(ListedVm(f"VM{row}", vcpus=1, memory_bytes=40 * GIB, is_memory_known=False) for row in range(2))
+    plan = SizingPlan(new_nodes=NewNodes(2, memory_bytes=64 * GIB))
+    lab = Lab(build_sized_lab(ListedInventory("table", vms), plan).record)
+    assert lab.assess().n_minus_1 == "no"
+    assert verdict_of(lab.what_if(crashes_only=True)) == ("No N-1 capacity", "bad")
+
+
+def _with_spare_node_cut_off(cut: Request, *, protected: bool = True) -> Lab:
+    """NODE1 and NODE2 are too full to host each other's VMs, and NODE3 is empty."""
+    record = replace(_small((0, 9), (0, 9), (1, 9), (1, 9)), profile=profile_named("2022"))
+    adapters = (NetworkAdapter("Network Adapter", "", NetworkId(0), protected=protected),)
+    lab = Lab(replace(record, vms=tuple(replace(vm, adapters=adapters) for vm in record.vms)))
+    assert _has_spare_capacity(lab.world.cluster)
+    lab.ask(cut)
+    return lab
+
+
+def _has_spare_capacity(cluster: Cluster) -> bool:
+    """The check of power optimization and load balancing."""
+    return bool(NMinus1Capacity(ChangingOwners(population(cluster, usual_loads(cluster)))).covered().all())
+
+
+@pytest.mark.parametrize(
+    ("cut", "protected"),
+    [
+        (CutLink(NodeId(2), NetworkId(0)), True),
+        (CutLink(NodeId(2), NetworkId(0)), False),
+        (PartitionNetwork(((NodeId(2),),), NetworkId(0)), True),
+        (PartitionNetwork(((NodeId(0), NodeId(1)),), NetworkId(0)), True),
+    ],
+)
+def test_no_verdict_counts_a_node_that_is_cut_off_from_the_clients(cut: Request, protected: bool) -> None:
+    lab = _with_spare_node_cut_off(cut, protected=protected)
+    cluster, report = lab.world.cluster, lab.what_if(crashes_only=True)
+    assert (lab.assess().n_minus_1, report.survives, _has_spare_capacity(cluster)) == ("no", 0, False)
+    assert not [move for move in lab.balance_plan().moves if move.target == 2]
+    assert HostRatings(cluster).ranked(cluster.vms[VmId(0)])[-1] == 2
+    assert ("side of the partition" in report.assessment.basis) is isinstance(cut, PartitionNetwork)
+
+
+def test_vms_that_are_drained_across_a_partition_have_no_network() -> None:
+    lab = _with_spare_node_cut_off(PartitionNetwork(((NodeId(2),),), NetworkId(0)))
+    assert "because NODE3 is cut off by a partition of Clients" in lab.forecast("drain-node", node="NODE1").message
+    lab.drain("NODE1")
+    assert "network-down" in [one.code for one in lab.warnings]
+
+
+def test_side_that_keeps_running_after_a_split_has_the_clients() -> None:
+    lab = Lab.sample(MEDIUM)
+    lab.ask(PartitionNetwork(((NodeId(2), NodeId(3)), (NodeId(0), NodeId(1)))))
+    lab.run(minutes=6)
+    cluster = lab.world.cluster
+    assert sum(node.is_up for node in cluster.nodes.values()) == 2
+    assert not [one for one in lab.assess().about(Aspect.NETWORK) if one.vms and cluster.nodes[one.node].is_up]
+
+
+def test_plan_has_no_migration_across_a_partition() -> None:
+    lab = Lab(_small((0, 9), (0, 9), nodes=2))
+    assert lab.balance_plan().moves
+    lab.ask(PartitionNetwork(((NodeId(1),),)))
+    assert not lab.balance_plan().moves
+
+
+def test_plan_forecasts_an_uncompressed_migration_from_a_busy_node() -> None:
+    lab = _drained(MEDIUM, "HOST1")
+    lab.resume_node("HOST1")
+    plan = plan_balance(lab.world, Wish())
+    first = plan.moves[0]
+    task = lab.live_migrate("SQL02", "HOST1")
+    lab.run_until_idle()
+    assert (first.vm, first.target) == (lab.vms["SQL02"].id, 0)
+    assert task.result is not None
+    assert first.seconds == pytest.approx(task.result.duration_seconds, rel=0.15)
+    assert first.blackout_seconds == pytest.approx(task.result.blackout_seconds, rel=0.3)
+    assert "too busy to compress the memory of SQL02" in plan.assessment.basis
+
+
+def test_what_if_and_the_report_name_the_vms_that_a_drain_leaves_behind() -> None:
+    record = _small((0, 2), (1, 2))
+    lab = Lab(replace(record, vms=(replace(record.vms[0], highly_available=False), record.vms[1])))
+    report, sentence = lab.what_if(), "A drain won't empty NODE1: VM00 will stay on it."
+    assert report.warnings == (sentence,)
+    assert verdict_of(report)[1] == "warning"
+    assert "empty NODE1: VM00 will stay on it." in "".join(cluster_html(lab.world.cluster, 0, forecast=report))
+
+
+def test_what_if_is_not_green_when_a_drain_interrupts_clients() -> None:
+    record = replace(_small((0, 8), (1, 2)), profile=profile_named("2012 R2"))
+    quickly_moved = replace(record.vms[0], priority=Priority.LOW, clients=Clients(connections=5))
+    lab = Lab(replace(record, vms=(quickly_moved, record.vms[1])))
+    assert lab.forecast("drain-node", node="NODE1").consequences.about(Aspect.CLIENTS)
+    assert lab.what_if().warnings == ("A drain will interrupt the clients of VM00.",)

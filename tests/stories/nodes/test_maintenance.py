@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable
 
+import pytest
 from msgspec.structs import replace
 from PySide6.QtCore import Qt
 from pytestqt.qtbot import QtBot
@@ -13,13 +14,16 @@ from hvgui.cluster.records.changes import ClusterRecord
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.settings import PlanState, PlanStep
 from hvgui.cluster.values.ids import NodeId
+from hvgui.gui.details.current_status import status_of
 from hvgui.gui.features.nodes.maintenance_dialogs import MaintenanceProgress
 from hvgui.gui.model.cluster_view import Refresh
 from hvgui.gui.model.objects import Kind, Ref, node_ref
 from hvgui.gui.shell.application import Application
 from hvgui.gui.widgets.dialogs import ConfirmDialog
 from hvgui.lab.messages.frames import AS_FAST_AS_POSSIBLE
-from hvgui.requests.nodes.pause_and_drain import DrainNode
+from hvgui.requests.nodes.failures import CrashNode, PowerOnNode
+from hvgui.requests.nodes.maintenance import PatchNodes
+from hvgui.requests.nodes.pause_and_drain import DrainNode, PauseNode, ResumeNode
 from small_cluster import small_record, small_vm
 from user_actions import label_text, main_button, press, visible_page
 
@@ -58,6 +62,40 @@ def _said(progress: MaintenanceProgress, row: int) -> str:
     item = progress.list.topLevelItem(row)
     assert item is not None
     return item.text(1)
+
+
+def test_result_names_the_overload_and_the_missing_capacity_that_remain(qtbot: QtBot, furnished: Furnish) -> None:
+    app = furnished(small_record(vms=(small_vm(0, 0, gigabytes=15), small_vm(1, 1, gigabytes=14)), nodes=2))
+    assert app.bridge is not None
+    assert app.window.panes is not None
+    app.window.panes.reveal(Ref(Kind.CLUSTER))
+    band = app.window.panes.page.band
+    app.bridge.submit(PatchNodes(restarts=False, failback=False))
+    _play(app)
+    qtbot.waitUntil(lambda: band.text.startswith("Rolling maintenance succeeded in "), timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: "NODE1 is low on memory." in band.text, timeout=_LONG_MS)
+    status = status_of(app.window.panes.cluster_view, Ref(Kind.CLUSTER))
+    assert status is not None
+    assert status.tone == "warning"
+    app.bridge.submit(PauseNode(NodeId(1)))
+    qtbot.waitUntil(lambda: "No N-1 capacity" in band.text, timeout=_LONG_MS)
+
+
+@pytest.mark.parametrize("is_failure", [False, True])
+def test_result_of_a_failback_or_a_failure_names_an_overload(
+    qtbot: QtBot, furnished: Furnish, is_failure: bool
+) -> None:
+    app = furnished(small_record(vms=(small_vm(0, 0, gigabytes=1), small_vm(1, 1, gigabytes=28)), nodes=3))
+    assert app.bridge is not None
+    assert app.window.panes is not None
+    app.window.panes.reveal(Ref(Kind.CLUSTER))
+    band, cluster, node = app.window.panes.page.band, app.bridge.cluster, NodeId(0)
+    app.bridge.submit(CrashNode(node) if is_failure else DrainNode(node))
+    _play(app)
+    qtbot.waitUntil(lambda: not cluster.vms_on(node) and not cluster.tasks, timeout=_LONG_MS)
+    app.bridge.submit(PowerOnNode(node) if is_failure else ResumeNode(node, failback=True))
+    qtbot.waitUntil(lambda: cluster.nodes[node].state is NodeState.UP, timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: "NODE2 is low on memory." in band.text and "drained" not in band.text, timeout=_LONG_MS)
 
 
 def test_every_node_is_maintained_in_its_turn(qtbot: QtBot, furnished: Furnish) -> None:

@@ -45,6 +45,8 @@ _ICONS = {"good": "circle-check", "warning": "alert-triangle", "bad": "circle-x"
 
 def verdict_of(report: WhatIfReport) -> tuple[str, str]:
     """Return the result in a few words with its tone. It's only good if nothing needs attention."""
+    if report.doubt:
+        return tr("N-1 capacity is unknown"), "warning" if report.has_trouble else "muted"
     words, tone = _of_losses(report)
     if tone == "good" and report.has_trouble:
         return tr("{verdict}, with warnings", verdict=words), "warning"

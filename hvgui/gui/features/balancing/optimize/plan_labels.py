@@ -46,6 +46,8 @@ def score_explained() -> str:
 def verdict(cluster: Cluster, plan: BalancePlan) -> tuple[str, str]:
     """Describe the plan and the problems that remain, and return the tone."""
     words, tone = plan.assessment.added_to(*_achieved(cluster, plan))
+    if plan.doubt:
+        words, tone = f"{words} {tr('N-1 capacity is unknown: {doubt}.', doubt=plan.doubt)}", ""
     return words, "warning" if plan.assessment.troubles else tone
 
 
@@ -179,7 +181,7 @@ def processor_after(node: NodeBalance) -> float:
     return node.processor_after
 
 
-def node_text(name: str, node: NodeBalance) -> str:
+def node_text(name: str, node: NodeBalance, doubt: str = "") -> str:
     """Describe a node before and after, for the tooltip and screen readers."""
     return "\n".join(
         (
@@ -195,7 +197,7 @@ def node_text(name: str, node: NodeBalance) -> str:
                 before=share_text(node.processor_before),
                 after=share_text(node.processor_after),
             ),
-            _cover_text(node),
+            tr("N-1 capacity is unknown.") if doubt else _cover_text(node),
         )
     )
 
@@ -376,7 +378,7 @@ MOVE_TABLE = TableKind(
             "Forecast",
             lambda run: run.move.seconds,
             11,
-            "Expected duration of the migration.",
+            "Estimated duration. It's longer if the source node is too busy to compress the memory.",
         ),
         _seconds(
             "blackout",

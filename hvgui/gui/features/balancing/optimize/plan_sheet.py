@@ -297,6 +297,8 @@ class PlanTiles(Tiles):
         said = plan_labels.covered(plan.nodes, lambda node: node.covered_after)
         worse = sum(node.covered_after for node in plan.nodes) < sum(node.covered_before for node in plan.nodes)
         cover.show_message(said, tr("currently {before}", before=before), "warning" if worse else "")
+        if plan.doubt:
+            cover.show_message(tr("Unknown"))
 
     def clear(self) -> None:
         """Clear the values."""
@@ -345,13 +347,13 @@ def change_of(cluster: Cluster, plan: BalancePlan) -> ClusterChange:
     """Return what a plan changes. It keeps the current records, so that "before" doesn't change while the plan runs."""
     last = {move.vm: move.target for move in plan.moves}
     targets = {vm: node for vm, node in last.items() if vm in cluster.vms and node in cluster.nodes}
-    words = {node_ref(one.node): node_text(node_name(cluster, one.node), one) for one in plan.nodes}
+    words = {node_ref(one.node): node_text(node_name(cluster, one.node), one, plan.doubt) for one in plan.nodes}
     words |= {vm_ref(vm): tr("Moves to {node}", node=node_name(cluster, node)) for vm, node in targets.items()}
-    dress = partial(_dress, {one.node: one for one in plan.nodes})
+    dress = partial(_dress, {one.node: one for one in plan.nodes}, plan.doubt)
     return ClusterChange(dict(cluster.nodes), dict(cluster.vms), targets, dress, words=words)
 
 
-def _dress(nodes: dict[NodeId, NodeBalance], card: NodeCard, is_after: bool) -> NodeCard:
+def _dress(nodes: dict[NodeId, NodeBalance], doubt: str, card: NodeCard, is_after: bool) -> NodeCard:
     node = nodes.get(NodeId(card.node))
     if node is None:
         return card
@@ -362,7 +364,7 @@ def _dress(nodes: dict[NodeId, NodeBalance], card: NodeCard, is_after: bool) -> 
         cpu_percent=round(100 * (node.processor_after if is_after else node.processor_before)),
         footer=tr("Memory {share}", share=memory),
     )
-    if node.covered_after if is_after else node.covered_before:
+    if doubt or (node.covered_after if is_after else node.covered_before):
         return card
     return replace(card, icon=("alert-triangle", "warning"), state=tr("No N-1 capacity"), tone="warning")
 
