@@ -27,6 +27,10 @@ def _handle(world: World, kind: str, *values: Any, **named: Any) -> Any:
     return now("engine.state.agenda:HANDLERS")[now(kind)](world, now(kind)(*values, **named))
 
 
+def _preemption(world: World, rooms: Any) -> Any:
+    return now("engine.cluster_service.failover:Preemption")(world, rooms)
+
+
 def _reordered(kind: str, fields: str) -> Callable[..., Any]:
     """Return a function that creates a record from values in the old order."""
     return lambda *values, **named: now(kind)(**dict(zip(fields.split(), values, strict=False)), **named)
@@ -180,6 +184,8 @@ CALLS: dict[str, Callable[..., Any]] = {
     "engine.checkpoint_checks:check_entries": _check_entries,
     "engine.checkpoint_checks:check_storage": _check_storage,
     "engine.checkpoint_checks:check_under_way": _check_under_way,
+    "engine.cluster_service.preemption:hold_room": lambda world, rooms: _preemption(world, rooms).hold_room(),
+    "engine.cluster_service.preemption:make_room": lambda world, vm, rooms: _preemption(world, rooms).make_room(vm),
     "engine.drains:go_on": lambda world: now("engine.automation.drain:go_on")(world, (), anywhere=True),
     "engine.due:counts": lambda world, entry: entry.counts(world),
     "engine.failback:due": lambda world: _handle(world, "engine.cluster_service.failover:FailbackDue", 0),

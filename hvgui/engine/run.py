@@ -19,7 +19,7 @@ from hvgui.cluster.records.events import Event, Level
 from hvgui.cluster.values.ids import TaskId
 from hvgui.engine import dynamic_memory
 from hvgui.engine.automation import automatic_moves, drain, failback
-from hvgui.engine.cluster_service import failover, membership
+from hvgui.engine.cluster_service import failover, isolation, membership
 from hvgui.engine.cluster_service.failover import start_queued
 from hvgui.engine.procedures import dispatch
 from hvgui.engine.procedures.balancing import load_balancing, power_optimization
@@ -185,7 +185,14 @@ def _flow_ended(world: World, row: int) -> None:
         world.procedures[task].flow_ended(world)
 
 
-_TOGETHER = (lost_access.DiskDue, coordinators.LunDue, membership.NodeDue, ProcedureDue, coordinators.VolumeDue)
+_TOGETHER = (
+    lost_access.DiskDue,
+    coordinators.LunDue,
+    membership.NodeDue,
+    isolation.IsolationDue,
+    ProcedureDue,
+    coordinators.VolumeDue,
+)
 """Entries that occur in large numbers at one instant, when a SAN fails or a building gets its power back.
 
 Their consequences are processed once for all of them, because each would otherwise examine the whole cluster.
@@ -229,6 +236,9 @@ def _finish_entry(world: World, sink: Sink, should_stop: Callable[[], bool] | No
             _deliver(world, sink)
             return False
     world.finishing = False
+    if world.transfers_began:
+        world.transfers_began = False
+        storage_io.share(world)
     if world.cluster.operations.running:
         operations.look(world)
     _deliver(world, sink)

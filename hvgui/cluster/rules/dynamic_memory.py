@@ -91,7 +91,8 @@ def takes_part(cluster: Cluster, vm: VirtualMachine) -> bool:
 def reclaimable_bytes(cluster: Cluster, node: NodeId) -> int:
     """Return how much memory the VMs of a node would release if each went down to its minimum."""
     vms = (cluster.vms[vm] for vm in cluster.vms_on(node))
-    return sum(max(0, vm.assigned_bytes - vm.memory.settings.least_bytes) for vm in vms if takes_part(cluster, vm))
+    able = [vm for vm in vms if vm.memory.settings.dynamic and takes_part(cluster, vm)]
+    return sum(max(0, vm.assigned_bytes - vm.memory.settings.least_bytes) for vm in able)
 
 
 def promised_bytes(cluster: Cluster, node: NodeId, besides: Collection[VmId] = ()) -> int:

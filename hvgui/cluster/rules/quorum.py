@@ -7,7 +7,7 @@ from collections.abc import Collection, Iterable, Sequence
 import msgspec
 from msgspec.structs import replace
 
-from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.cluster import Cluster, remembered
 from hvgui.cluster.records.failover import isolation_end_ns, isolation_seconds
 from hvgui.cluster.records.network import Network, NetworkRole
 from hvgui.cluster.records.nodes import Node, NodeState
@@ -47,6 +47,7 @@ def model_of(cluster: Cluster) -> QuorumModel:
     )
 
 
+@remembered
 def members(cluster: Cluster) -> tuple[NodeId, ...]:
     """Return the nodes that belong to the cluster, up or down."""
     return tuple(node.id for node in cluster.nodes.values() if node.is_member)

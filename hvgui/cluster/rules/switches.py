@@ -9,7 +9,7 @@ from itertools import islice
 import msgspec
 from msgspec.structs import replace
 
-from hvgui.cluster.cluster import Cluster, LinkKey
+from hvgui.cluster.cluster import Cluster, LinkKey, remembered
 from hvgui.cluster.records.network import Network, NetworkRole, SwitchKind, VirtualSwitch
 from hvgui.cluster.records.tasks import Phase
 from hvgui.cluster.records.vm_settings import NetworkAdapter
@@ -165,9 +165,15 @@ def _side_of_clients(cluster: Cluster, network: Network) -> int:
     return min(sizes, key=lambda group: (-sizes[group], group), default=-1)
 
 
+@remembered
+def is_any_link_down(cluster: Cluster) -> bool:
+    """Return whether a link of any node is down."""
+    return not all(link.up for link in cluster.links.values())
+
+
 def lost_networks(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> tuple[NetworkId, ...]:
     """Return the protected networks of a clustered VM whose link is down on a node."""
-    if not vm.highly_available or not protects_networks(cluster.profile):
+    if not is_any_link_down(cluster) or not vm.highly_available or not protects_networks(cluster.profile):
         return ()
     links = (cluster.links.get((node, one.network)) for one in vm.adapters if one.protected and one.network is not None)
     return tuple(link.network for link in links if link is not None and not link.up)

@@ -22,18 +22,19 @@ from __future__ import annotations
 
 from collections.abc import Container
 from itertools import chain
+from math import inf
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
 
-from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.cluster import Cluster, remembered
 from hvgui.cluster.records.events import Level
 from hvgui.cluster.records.nodes import DrainState
 from hvgui.cluster.records.storage import VolumeState
 from hvgui.cluster.records.tasks import Task, TaskKind, TaskState
 from hvgui.cluster.records.vm_settings import MoveType
 from hvgui.cluster.records.vms import VirtualMachine, VmState
-from hvgui.cluster.rules.switches import lost_networks
+from hvgui.cluster.rules.switches import is_any_link_down, lost_networks
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.engine.cluster_service import failover
 from hvgui.engine.procedures import dispatch
@@ -45,7 +46,7 @@ from hvgui.engine.storage import coordinators
 from hvgui.requests.checks.drain_checks import is_saved_by_drains, not_clustered, stay_texts, still_there
 from hvgui.requests.checks.failover_placement import candidates, hosts_anti_affined
 from hvgui.requests.checks.host_rules import affinity_conflict, belongs_with_vms_of, restarts_to_move
-from hvgui.requests.checks.migration_checks import kept_apart, live_migration_limit, neighbours
+from hvgui.requests.checks.migration_checks import free_places, kept_apart, neighbours
 from hvgui.requests.core.problems import Problem, blockers, vm_names
 from hvgui.requests.migration.live_migration import LiveMigrate
 from hvgui.requests.migration.quick_migration import MoveVm, QuickMigrate
@@ -67,7 +68,6 @@ _KINDS: dict[DrainKind, tuple[type[Way], ...]] = {
 _PASSING = {"node-busy", "busy"}
 """Codes of temporary problems."""
 _KEPT_APART = _PASSING | {"anti-affinity-conflict"}
-_NO_PLACE = -1
 
 
 def go_on(world: World, freed: Container[NodeId], *, anywhere: bool) -> None:
@@ -75,22 +75,23 @@ def go_on(world: World, freed: Container[NodeId], *, anywhere: bool) -> None:
 
     `freed`: nodes on which capacity has just become free. `anywhere`: other changes have happened too.
     """
-    room = _room(world)
+    cluster, all_are_full = world.cluster, _are_all_full(world)
     for node in sorted(world.drains):
         drain = world.drains[node]
-        by_network = _uses_network(world.cluster, drain)
-        if not anywhere and node not in freed and by_network and (room == _NO_PLACE or _is_full(world.cluster, node)):
+        is_held_up = _uses_network(cluster, drain) and (all_are_full or _is_full(cluster, node))
+        if is_held_up and not anywhere and node not in freed:
             # Nothing has changed for this drain. When half of a cluster is being drained, that is true for almost all
             # of them.
             continue
         _start_elsewhere(world, node)
         failover.move_resting(world, node)
         waits = _send(world, node, drain)
-        room = _room(world)
+        all_are_full = _are_all_full(world)
         _release_volumes(world, node)
-        stuck = still_there(world.cluster, node)
-        busy = any(world.cluster.vms[task.vm].highly_available for task in world.cluster.tasks_on(node))
-        if not busy and (not stuck or not waits) and not _save(world, node, stuck):
+        if any(cluster.vms[task.vm].highly_available for task in cluster.tasks_on(node)):
+            continue
+        stuck = still_there(cluster, node)
+        if (not stuck or not waits) and not _save(world, node, stuck):
             _end(world, node, stuck)
 
 
@@ -108,16 +109,17 @@ def _start_elsewhere(world: World, node: NodeId) -> None:
 def _send(world: World, node: NodeId, drain: Drain) -> bool:
     """Start migrations, and return whether VMs are waiting for a temporary problem to end."""
     waits, tries = False, dict(drain.tries)
-    by_network, room = _uses_network(world.cluster, drain), _room(world)
+    by_network, room = _uses_network(world.cluster, drain), inf
+    is_held_up = by_network and (_is_full(world.cluster, node) or _are_all_full(world))
     for vm in still_there(world.cluster, node):
         if vm.task is not None or world.cluster.vms[vm.id].task is not None:
             continue
         if tries.get(vm.id, 0) >= MAX_TRIES or vm.state is not VmState.RUNNING:
             continue
-        if by_network and (room == _NO_PLACE or _is_full(world.cluster, node)):
+        if is_held_up:
             # Skip checking the other nodes: with 64 nodes and a hundred VMs, that would take a second each time.
             return True
-        if by_network and waits and room is not None and vm.memory_bytes > room:
+        if vm.memory_bytes > room:
             # Also skip it for VMs that could only wait as well.
             continue
         found = _way(world, vm, drain)
@@ -125,6 +127,8 @@ def _send(world: World, node: NodeId, drain: Drain) -> bool:
             _set_aside(world, vm)
             continue
         if isinstance(found, bool):
+            if found and by_network and not waits:
+                room = _room(world)
             waits = waits or found
             continue
         tries[vm.id] = tries.get(vm.id, 0) + 1
@@ -134,17 +138,25 @@ def _send(world: World, node: NodeId, drain: Drain) -> bool:
         dispatch.begin(world, found)
         for one in leaving:
             # They are only meant to be elsewhere for the duration of the drain.
-            register.keep_vm(world, replace(world.cluster.vms[one.id], fails_back_to=one.fails_back_to))
-        room = _room(world)
+            if world.cluster.vms[one.id].fails_back_to != one.fails_back_to:
+                register.keep_vm(world, replace(world.cluster.vms[one.id], fails_back_to=one.fails_back_to))
+        is_held_up = by_network and (_is_full(world.cluster, node) or _are_all_full(world))
+        if by_network and waits:
+            room = _room(world)
     return waits
 
 
-def _room(world: World) -> int | None:
-    """Return the most free memory on any node that can run another live migration. `_NO_PLACE`: all are busy. None: no
-    node accepts VMs."""
-    cluster, takers = world.cluster, _takers(world)
-    free = [max(0, cluster.free_bytes_on(node)) for node in takers if not _is_full(cluster, node)]
-    return max(free, default=_NO_PLACE) if takers else None
+def _are_all_full(world: World) -> bool:
+    """Return whether there are nodes that accept VMs, and none of them can run another live migration."""
+    takers = _takers(world)
+    return bool(takers) and all(_is_full(world.cluster, node) for node in takers)
+
+
+def _room(world: World) -> float:
+    """Return the most free memory on any node that can run another live migration. Infinite: there is none."""
+    cluster = world.cluster
+    free = (max(0, cluster.free_bytes_on(node)) for node in _takers(world) if not _is_full(cluster, node))
+    return max(free, default=inf)
 
 
 def _tell_together(world: World, vm: VirtualMachine, to: NodeId) -> None:
@@ -203,25 +215,29 @@ def _save(world: World, node: NodeId, stuck: list[VirtualMachine]) -> bool:
 
 def _is_full(cluster: Cluster, node: NodeId) -> bool:
     """Return whether a node has reached its maximum of simultaneous live migrations."""
-    busy = sum(task.kind is TaskKind.LIVE_MIGRATION for task in cluster.running_tasks_on(node))
-    return busy >= live_migration_limit(cluster, node)
+    return free_places(cluster, node) <= 0
 
 
 def _way(world: World, vm: VirtualMachine, drain: Drain) -> Way | bool:
     """Return how a VM leaves its node. True: it has to wait. False: it can't leave."""
     cluster, soon = world.cluster, False
-    roomy = [node for node in _takers(world) if node != vm.owner and _has_room(cluster, vm, node)]
+    # Memory is checked first, because that is fast and the most frequent reason.
+    free, wanted = cluster.free_bytes(), vm.memory_bytes
+    roomy = [node for node in _takers(world) if node != vm.owner and free[node] >= wanted]
     if drain.kind is DrainKind.SAVE_POWER:
         roomy = [node for node in roomy if (vm.id, node) in drain.targets]
-    full = {node for node in roomy if _is_full(cluster, node)}
     if not roomy:
         return False
     kinds = _kinds(cluster, vm, drain)
-    if LiveMigrate in kinds and len(full) == len(roomy) and _waits_for_one_of(cluster, vm, roomy):
+    all_are_full = LiveMigrate in kinds and all(_is_full(cluster, node) for node in roomy)
+    if all_are_full and _waits_for_one_of(cluster, vm, roomy):
         return True
-    nodes = [node for node in candidates(cluster, (vm,)) if node in roomy]
-    nodes.sort(key=lambda node: (hosts_anti_affined(cluster, vm, node), _draws_others(cluster, vm, node)))
-    nodes.sort(key=lambda node: bool(lost_networks(cluster, vm, node)))
+    able = set(roomy)
+    nodes = [node for node in candidates(cluster, (vm,)) if node in able]
+    if vm.anti_affinity or cluster.affinity.rules:
+        nodes.sort(key=lambda node: (hosts_anti_affined(cluster, vm, node), _draws_others(cluster, vm, node)))
+    if is_any_link_down(cluster):
+        nodes.sort(key=lambda node: bool(lost_networks(cluster, vm, node)))
     breaks_rules = bool(cluster.affinity.rules) and not cluster.profile.failures.hard_affinity_rules
     for one, ignores in ((one, ignores) for ignores in (False, True)[: 1 + breaks_rules] for one in kinds):
         for node in nodes:
@@ -267,13 +283,12 @@ def _waits_for_one_of(cluster: Cluster, vm: VirtualMachine, nodes: list[NodeId])
 
 
 def _takers(world: World) -> list[NodeId]:
-    return [node.id for node in world.cluster.nodes.values() if node.takes_vms and node.id not in world.missing]
+    return [node for node in _taking_vms(world.cluster) if node not in world.missing]
 
 
-def _has_room(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> bool:
-    """Return whether a node has enough memory for a VM. It's checked first, because it's fast and the most frequent
-    reason."""
-    return cluster.free_bytes_on(node) >= vm.memory_bytes
+@remembered
+def _taking_vms(cluster: Cluster) -> tuple[NodeId, ...]:
+    return tuple(node.id for node in cluster.nodes.values() if node.takes_vms)
 
 
 def _passes(problems: tuple[Problem, ...]) -> bool:
@@ -288,8 +303,7 @@ def _release_volumes(world: World, node: NodeId) -> None:
             continue
         if volume.state is VolumeState.OFFLINE or belongs_with_vms_of(cluster, volume.id, node):
             continue
-        able = [one.id for one in cluster.nodes.values() if one.takes_vms and one.id not in world.missing]
-        able = [one for one in able if coordinators.can_coordinate(cluster, one, volume)]
+        able = [one for one in _takers(world) if coordinators.can_coordinate(cluster, one, volume)]
         if able:
             to = coordinators.best_coordinator(cluster, volume, able)
             coordinators.change_coordinator(world, volume, to, coordinators.COORDINATOR_MOVE_SECONDS)

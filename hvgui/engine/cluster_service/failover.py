@@ -34,6 +34,8 @@ from __future__ import annotations
 
 import enum
 from collections.abc import Collection, Iterable
+from functools import partial
+from itertools import takewhile
 from typing import TYPE_CHECKING
 
 from msgspec.structs import replace
@@ -56,7 +58,6 @@ from hvgui.engine.storage import transfers
 from hvgui.requests.checks.failover_placement import (
     Placement,
     Rooms,
-    candidates,
     lacking_bytes,
     moving_group,
     place,
@@ -91,8 +92,12 @@ def place_lost(world: World, freed: Iterable[NodeId] = (), *, anywhere: bool = F
     if world.preempted:
         take_up(world)
     everybody, world.unplaced = world.unplaced, False
+    if not (world.lost or everybody or anywhere):
+        world.hopeful = {}
+        return
     rooms = Rooms(cluster)
-    hold_room(world, rooms)
+    preemption = Preemption(world, rooms)
+    preemption.hold_room()
     if everybody or anywhere:
         _move_left_behind(world, rooms)
     if not world.lost:
@@ -102,9 +107,14 @@ def place_lost(world: World, freed: Iterable[NodeId] = (), *, anywhere: bool = F
     able = [node for node in freed if cluster.nodes[node].is_up]
     room = max((rooms.free(node) + rooms.given_up(node) for node in able), default=0)
     hopeful, world.hopeful = world.hopeful | _waiting_at_home(world, freed), {}
-    concerned = world.lost if everybody or room > 0 else [vm for vm in hopeful if vm in world.lost]
-    if not concerned:
-        return
+    concerned = list(world.lost) if everybody else _who_may_start(world, hopeful, room)
+    if concerned:
+        _place_in_turn(world, concerned, rooms, preemption)
+
+
+def _place_in_turn(world: World, concerned: list[VmId], rooms: Rooms, preemption: Preemption) -> None:
+    """Examine failed VMs by the order of their sets, then by priority."""
+    cluster = world.cluster
     has_quorum, seen, set_out = bool(quorum_status(cluster).active), set[VmId](), 0
     order = group_sets.StartOrder(world)
     ranks = {vm: -cluster.vms[vm].priority if vm in cluster.vms else 0 for vm in concerned}
@@ -118,19 +128,23 @@ def place_lost(world: World, freed: Iterable[NodeId] = (), *, anywhere: bool = F
             world.lost.pop(vm_id, None)
         elif vm_id in seen:
             continue
-        elif (
-            vm.task is None
-            and (everybody or vm_id in hopeful or vm.memory_bytes <= room)
-            and not _unknown_yet(world, vm)
-        ):
+        elif vm.task is None and not _unknown_yet(world, vm):
             in_turn_later = order.waits_for(vm) if vm.highly_available and has_quorum else ""
             if vm.highly_available and not has_quorum:
                 wait(world, vm, f"{vm.name} can't start because the cluster has no quorum.")
             elif in_turn_later:
                 wait(world, vm, in_turn_later)
             else:
-                seen.update(_bring_back(world, vm, rooms, order))
+                seen.update(_bring_back(world, vm, rooms, order, preemption))
                 set_out += world.cluster.vms[vm_id].task is not None
+
+
+def _who_may_start(world: World, hopeful: dict[VmId, None], room_bytes: int) -> list[VmId]:
+    """Return the failed VMs for which something has changed, or that fit into the memory that has become free."""
+    if room_bytes <= 0:
+        return [vm for vm in hopeful if vm in world.lost]
+    vms = world.cluster.vms
+    return [vm for vm in world.lost if vm in hopeful or vm not in vms or vms[vm].memory_bytes <= room_bytes]
 
 
 def _waiting_at_home(world: World, freed: Iterable[NodeId]) -> dict[VmId, None]:
@@ -148,7 +162,9 @@ def _unknown_yet(world: World, vm: VirtualMachine) -> bool:
     return vm.highly_available and (owner.is_unnoticed or vm.owner in world.missing or hangs or stays)
 
 
-def _bring_back(world: World, vm: VirtualMachine, rooms: Rooms, order: group_sets.StartOrder) -> tuple[VmId, ...]:
+def _bring_back(
+    world: World, vm: VirtualMachine, rooms: Rooms, order: group_sets.StartOrder, preemption: Preemption
+) -> tuple[VmId, ...]:
     """Place a VM together with all others that have to move with it. Returns the IDs of all of them."""
     group = moving_group(world.cluster, vm)
     if any(_unknown_yet(world, one) for one in group):
@@ -171,16 +187,17 @@ def _bring_back(world: World, vm: VirtualMachine, rooms: Rooms, order: group_set
         elif found.node is None:
             why = found.why.replace(going[0].name, one.name, 1)
             # Computed once per state, because waiting VMs are examined often.
-            if one.pending != why and len(going) == 1 and make_room(world, one, rooms):
+            if one.pending != why and len(going) == 1 and preemption.make_room(one):
                 why = f"{one.name} waits until VMs of lower priority are saved."
             wait(world, one, why)
-            if one.id not in world.preempted.values():
+            if not preemption.is_for(one.id):
                 world.homeless[one.id] = None
         elif not _has_failed(world, one, found.node):
             fail_over(world, world.cluster.vms[one.id], found.node)
         if found.node is not None:
             world.homeless.pop(one.id, None)
             rooms.placed(found.node)
+            preemption.follow(one.id)
     return tuple(one.id for one in group)
 
 
@@ -301,7 +318,7 @@ def move_resting(world: World, node: NodeId, rooms: Rooms | None = None) -> None
     cluster = world.cluster
     for vm_id in sorted(cluster.vms_on(node)):
         vm = cluster.vms[vm_id]
-        rests = vm.state in (VmState.OFF, VmState.SAVED) and not vm.is_awaited
+        rests = not vm.assigned_bytes and vm.state in (VmState.OFF, VmState.SAVED) and not vm.is_awaited
         if rests and vm.highly_available and vm.task is None:
             _give_away(world, vm, rooms)
 
@@ -310,7 +327,7 @@ def _move_left_behind(world: World, rooms: Rooms) -> None:
     """Try again to move VMs for which there was no node before."""
     for node in list(world.cluster.nodes.values()):
         known = not node.is_unnoticed and node.id not in world.missing and node.isolated_since_ns is None
-        if node.state in (NodeState.DOWN, NodeState.ISOLATED) and known and world.cluster.vms_on(node.id):
+        if node.state in (NodeState.DOWN, NodeState.ISOLATED) and known:
             move_resting(world, node.id, rooms)
 
 
@@ -528,60 +545,111 @@ def _title(world: World, procedure: Failover) -> str:
     return f"Restart of {name} on {node}" if procedure.source == procedure.target else f"Failover of {name} to {node}"
 
 
-def make_room(world: World, vm: VirtualMachine, rooms: Rooms) -> bool:
-    """Save VMs with a lower priority to make room for a VM. Returns False if that doesn't help, or not yet."""
-    cluster = world.cluster
-    if vm.id in world.preempted.values():
-        return True
-    if not cluster.profile.failures.preempts or not vm.highly_available or vm.priority <= rooms.lowest_priority:
-        return False
-    found: list[tuple[int, int, NodeId, list[VirtualMachine]]] = []
-    for rank, node in enumerate(candidates(cluster, (vm,))):
-        if node in world.missing or (node != vm.owner and rooms.unwilling(node)):
-            continue
-        # Saving other VMs may free more than the VM that they are saved for needs. This VM can use the rest.
-        lacks = vm.memory_bytes - rooms.free(node) + min(0, _promised(world, node))
-        giving = _who_gives_way(cluster, vm, node, lacks)
-        is_coming = lacks <= 0 and bool(_to_spare(world, node))
-        if (giving or is_coming) and not refusal(cluster, (vm,), node, could_give_bytes=max(lacks, vm.memory_bytes)):
-            found.append((max((one.priority for one in giving), default=0), rank, node, giving))
-    if not found:
-        return False
-    _, _, node, giving = min(found, key=lambda one: one[:2])
-    if giving:
-        names = vm_names(cluster, [one.id for one in giving])
-        are = "is" if len(giving) == 1 else "are"
-        text = f"{names} {are} saved to make room for {vm.name}, whose priority is higher"
-        world.tell("preempted", text, Level.WARNING, vm=vm.id, node=node)
-    world.preempted.update(dict.fromkeys(_to_spare(world, node), vm.id))
-    for one in giving:
-        world.preempted[one.id] = vm.id
-        HANDLERS[SaveVm](world, SaveVm(one.id))
-    hold_room(world, rooms)
-    return True
+class Preemption:
+    """Saves VMs of a lower priority to make room for others, while many are placed at the same moment.
 
-
-def hold_room(world: World, rooms: Rooms) -> None:
-    """Reserve the free memory of nodes for the VMs that others are being saved for, so that no less important VM takes
-    it in the meantime. Memory that isn't free yet can't be assigned anyway.
+    It keeps `world.preempted` sorted by node, so that the work for one VM doesn't grow with the number of the others.
     """
-    nodes = {world.cluster.vms[one].owner for one in world.preempted}
-    rooms.hold({node: max(0, _promised(world, node)) for node in nodes})
+
+    def __init__(self, world: World, rooms: Rooms) -> None:
+        self._world, self._rooms = world, rooms
+        self._giving: dict[NodeId, dict[VmId, None]] = {}
+        """The VMs that are being saved on each node."""
+        self._awaited_on: dict[VmId, set[NodeId]] = {}
+        """The nodes on which VMs are being saved for a VM."""
+        self._promised: dict[NodeId, tuple[int, list[VmId]]] = {}
+        self._able: dict[NodeId, list[VirtualMachine]] = {}
+        for one, to in world.preempted.items():
+            self._note(one, to)
+
+    def is_for(self, vm: VmId) -> bool:
+        """Return whether others are being saved for a VM."""
+        return vm in self._awaited_on
+
+    def follow(self, vm: VmId) -> None:
+        """Take into account that a VM may no longer wait."""
+        if vm in self._awaited_on and not _still_waits(self._world, vm):
+            for node in self._awaited_on[vm]:
+                self._promised.pop(node, None)
+
+    def hold_room(self) -> None:
+        """Reserve the free memory of nodes for the VMs that others are being saved for, so that no less important VM
+        takes it in the meantime. Memory that isn't free yet can't be assigned anyway."""
+        self._rooms.hold({node: max(0, self._promised_on(node)[0]) for node in self._giving})
+
+    def make_room(self, vm: VirtualMachine) -> bool:
+        """Save VMs with a lower priority to make room for a VM. Returns False if that doesn't help, or not yet."""
+        world, cluster = self._world, self._world.cluster
+        if self.is_for(vm.id):
+            return True
+        may_preempt = cluster.profile.failures.preempts and vm.highly_available
+        found = self._best_node(vm) if may_preempt and vm.priority > self._rooms.lowest_priority else None
+        if found is None:
+            return False
+        node, giving = found
+        if giving:
+            names = vm_names(cluster, [one.id for one in giving])
+            are = "is" if len(giving) == 1 else "are"
+            text = f"{names} {are} saved to make room for {vm.name}, whose priority is higher"
+            world.tell("preempted", text, Level.WARNING, vm=vm.id, node=node)
+        for one_id in (*self._promised_on(node)[1], *(one.id for one in giving)):
+            world.preempted[one_id] = vm.id
+            self._note(one_id, vm.id)
+        for one in giving:
+            self._able[node].remove(one)
+            HANDLERS[SaveVm](world, SaveVm(one.id))
+        self.hold_room()
+        return True
+
+    def _note(self, giving: VmId, to: VmId) -> None:
+        node = self._world.cluster.vms[giving].owner
+        self._giving.setdefault(node, {})[giving] = None
+        self._awaited_on.setdefault(to, set()).add(node)
+        self._promised.pop(node, None)
+
+    def _promised_on(self, node: NodeId) -> tuple[int, list[VmId]]:
+        """Return how much free memory of a node others are already waiting for, and the VMs that are being saved there
+        for others that have found room meanwhile."""
+        if node not in self._promised:
+            world, vms = self._world, self._world.cluster.vms
+            giving = {one: world.preempted[one] for one in self._giving.get(node, ())}
+            waiting = {to for to in set(giving.values()) if _still_waits(world, to)}
+            promised = sum(vms[to].memory_bytes for to in waiting) - sum(vms[one].assigned_bytes for one in giving)
+            self._promised[node] = promised, [one for one, to in giving.items() if to not in waiting]
+        return self._promised[node]
+
+    def _best_node(self, vm: VirtualMachine) -> tuple[NodeId, list[VirtualMachine]] | None:
+        """Return the first node on which only VMs of the lowest possible priority have to give way, and those VMs."""
+        cluster, rooms = self._world.cluster, self._rooms
+        best, best_priority = None, int(vm.priority)
+        for node in rooms.in_order(vm, rooms.takers):
+            promised, to_spare = self._promised_on(node)
+            able = self._able_on(node)
+            if not to_spare and (not able or able[0].priority >= best_priority):
+                continue
+            if node in self._world.missing or (node != vm.owner and rooms.unwilling(node)):
+                continue
+            # Saving other VMs may free more than the VM that they are saved for needs. This VM can use the rest.
+            lacks = vm.memory_bytes - rooms.free(node) + min(0, promised)
+            giving = _who_gives_way(cluster, vm, takewhile(partial(_is_below, best_priority), able), lacks)
+            is_coming = lacks <= 0 and bool(to_spare)
+            if (giving or is_coming) and not refusal(cluster, (vm,), node, max(lacks, vm.memory_bytes)):
+                best, best_priority = (node, giving), giving[-1].priority if giving else 0
+                if not best_priority:
+                    break
+        return best
+
+    def _able_on(self, node: NodeId) -> list[VirtualMachine]:
+        """Return the VMs of a node that could give way, in the order in which they do."""
+        if node not in self._able:
+            there = map(self._world.cluster.vms.__getitem__, self._world.cluster.vms_on(node))
+            able = [one for one in there if one.highly_available and one.is_running and one.task is None]
+            self._able[node] = sorted(able, key=lambda one: (one.priority, -one.assigned_bytes, one.id))
+        return self._able[node]
 
 
-def _promised(world: World, node: NodeId) -> int:
-    """Return how much free memory of a node others are already waiting for."""
-    vms = world.cluster.vms
-    giving = {one: to for one, to in world.preempted.items() if vms[one].owner == node}
-    return sum(vms[to].memory_bytes for to in set(giving.values()) if _still_waits(world, to)) - sum(
-        vms[one].assigned_bytes for one in giving
-    )
-
-
-def _to_spare(world: World, node: NodeId) -> list[VmId]:
-    """Return the VMs that are being saved on a node for others that have found room meanwhile."""
-    vms = world.cluster.vms
-    return [one for one, to in world.preempted.items() if vms[one].owner == node and not _still_waits(world, to)]
+def _is_below(priority: int, vm: VirtualMachine) -> bool:
+    return vm.priority < priority
 
 
 def _still_waits(world: World, vm_id: VmId) -> bool:
@@ -589,23 +657,17 @@ def _still_waits(world: World, vm_id: VmId) -> bool:
     return vm is not None and vm.is_awaited and vm.task is None
 
 
-def _who_gives_way(cluster: Cluster, vm: VirtualMachine, node: NodeId, lacks_bytes: int) -> list[VirtualMachine]:
-    """Return the fewest VMs with the lowest priorities that make enough room on a node. Empty: not even all of them
-    would."""
+def _who_gives_way(
+    cluster: Cluster, vm: VirtualMachine, able: Iterable[VirtualMachine], lacks_bytes: int
+) -> list[VirtualMachine]:
+    """Return the first of these VMs that make enough room for a VM. Empty: not even all of them would."""
     # Without the sets that start before its own, it would have to wait for them again.
     first = {one for before in cluster.group_sets.before(vm.id) for one in before.vms}
-    there = (cluster.vms[one] for one in cluster.vms_on(node) if one not in first)
-    able = [
-        one
-        for one in there
-        if one.priority < vm.priority and one.highly_available and one.state is VmState.RUNNING and one.task is None
-    ]
-    able.sort(key=lambda one: (one.priority, -one.assigned_bytes, one.id))
     giving: list[VirtualMachine] = []
     for one in able:
         if lacks_bytes <= 0:
             break
-        if not blockers(SaveVm(one.id).check(cluster)):
+        if one.id not in first and not blockers(SaveVm(one.id).check(cluster)):
             giving.append(one)
             lacks_bytes -= one.assigned_bytes
     return giving if lacks_bytes <= 0 else []

@@ -129,6 +129,8 @@ class World(PlainState, kw_only=True, eq=False):
     """Nodes on which capacity has become free at this instant. Waiting VMs are examined, and then this is cleared."""
     finishing: bool = False
     """Whether the consequences of the last event are still being processed. False after a completed call of `run`."""
+    transfers_began: bool = False
+    """Whether saved states have begun to be written or read at this instant. Their storage is then shared out once."""
     regroup: bool = False
     """Whether connectivity between nodes has changed at this instant."""
     lost: dict[VmId, None] = {}

@@ -131,11 +131,11 @@ def stay_texts(cluster: Cluster, vms: Sequence[VirtualMachine], absent: Collecti
 def still_there(cluster: Cluster, node: NodeId) -> list[VirtualMachine]:
     """Return the clustered VMs that still use memory on a node: by priority, then those with the fewest possible nodes
     first."""
-    vms = (cluster.vms[vm] for vm in cluster.vms_on(node))
+    vms = map(cluster.vms.__getitem__, cluster.vms_on(node))
     left = [vm for vm in vms if vm.highly_available and vm.state.holds_memory]
     every = len(members(cluster))
-    choice = {vm.id: every if vm.possible_owners is None else len(vm.possible_owners) for vm in left}
-    return sorted(left, key=lambda vm: (-vm.priority, choice[vm.id], vm.id))
+    left.sort(key=lambda vm: (-vm.priority, every if vm.possible_owners is None else len(vm.possible_owners), vm.id))
+    return left
 
 
 def is_saved_by_drains(cluster: Cluster, vm: VirtualMachine) -> bool:

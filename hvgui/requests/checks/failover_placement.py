@@ -9,8 +9,8 @@ on which, from 2012 on, other VMs would have to release some. Soft anti-affinity
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
-from functools import lru_cache
+from collections.abc import Callable, Collection, Iterable, Iterator, Mapping, Sequence
+from functools import cached_property, lru_cache
 
 import msgspec
 
@@ -26,7 +26,7 @@ from hvgui.cluster.rules.switches import lacking_switches, lost_networks
 from hvgui.cluster.values.ids import LunId, NodeId, VmId, VolumeId
 from hvgui.cluster.values.units import format_bytes
 from hvgui.requests.checks.host_rules import affinity_conflict, gpu_problems, rule_problems
-from hvgui.requests.checks.migration_checks import neighbours, processor_problems, storage_problems
+from hvgui.requests.checks.migration_checks import neighbours, own_luns, processor_problems, storage_problems
 from hvgui.requests.checks.start_checks import guests_on, more_vcpus_problems, reserve_problems
 from hvgui.requests.checks.storage_checks import start_room_problems
 from hvgui.requests.core.problems import Problem, blockers
@@ -122,6 +122,20 @@ class Rooms:
             self._unwilling[node] = _not_taking(self._cluster.nodes[node], at_home=False)
         return self._unwilling[node]
 
+    @cached_property
+    def takers(self) -> list[NodeId]:
+        """Return the nodes that accept additional VMs."""
+        return [node for node in self._cluster.nodes if not self.unwilling(node)]
+
+    def fits(self, node: NodeId, wanted_bytes: int) -> bool:
+        """Return whether a node has this much memory, if need be after its VMs have released some."""
+        lacks = wanted_bytes - self.free(node)
+        return lacks <= 0 or lacks <= self.given_up(node)
+
+    def in_order(self, vm: VirtualMachine, others: Iterable[NodeId]) -> Iterator[NodeId]:
+        """Return the VM's owner, its preferred owners and some other nodes, in the order in which they are tried."""
+        return _in_order(self._cluster, vm, others, self.crowd)
+
     def placed(self, node: NodeId) -> None:
         """Subtract a VM that moves to a node."""
         self._free.pop(node, None)
@@ -143,18 +157,19 @@ class Rooms:
     def why_homeless(self, group: Sequence[VirtualMachine]) -> dict[str, list[str]] | None:
         """Return why no node could host an identical VM moments ago. These reasons still hold, because free capacity
         only shrinks here."""
-        return self._homeless.get(_alike(group)) if len(group) == 1 else None
+        return self._homeless.get(self._alike(group[0])) if len(group) == 1 else None
 
     def is_homeless(self, group: Sequence[VirtualMachine], reasons: dict[str, list[str]]) -> None:
         """Remember that no node can host the VM, and why, for identical VMs."""
         of_the_vm = _OF_THE_VM.intersection(reasons) or any(why.startswith((_NO_SWITCH, _RULE)) for why in reasons)
         if len(group) == 1 and not of_the_vm:
-            self._homeless[_alike(group)] = reasons
+            self._homeless[self._alike(group[0])] = reasons
 
-
-def _alike(group: Sequence[VirtualMachine]) -> object:
-    vm = group[0]
-    return vm.owner, vm.memory_bytes, vm.preferred_owners, vm.possible_owners
+    def _alike(self, vm: VirtualMachine) -> object:
+        # Only these nodes are judged differently for their own VMs.
+        owner = self._cluster.nodes[vm.owner]
+        own = vm.owner if owner.state is NodeState.PAUSED or not owner.is_member else None
+        return own, vm.memory_bytes, vm.preferred_owners, vm.possible_owners
 
 
 class Placement(msgspec.Struct, frozen=True):
@@ -203,30 +218,47 @@ def _in_cluster(
     if rooms.is_cut_off(group):
         return Placement(None, f"{group[0].name} can't start because no node can access its disks.")
     wanted = sum(vm.memory_bytes for vm in group)
-    found: dict[tuple[bool, bool], NodeId] = {}
-    reasons: dict[str, list[str]] = {}
-    for node in _in_order(cluster, group, rooms.crowd):
-        lacks = wanted - rooms.free(node)
-        waits = lacks > 0
-        could_give = rooms.given_up(node) if waits else 0
-        why = _NO_HEARTBEATS if node in absent else ""
-        if not why and all(vm.owner != node for vm in group):
-            why = rooms.unwilling(node)
-        why = why or _refusal(cluster, group, node, could_give, lacks, tied)
+
+    def why_not(node: NodeId) -> str:
+        if node in absent:
+            return _NO_HEARTBEATS
+        why = rooms.unwilling(node) if all(vm.owner != node for vm in group) else ""
         if why:
-            reasons.setdefault(why, []).append(cluster.nodes[node].name)
+            return why
+        lacks = wanted - rooms.free(node)
+        return _refusal(cluster, group, node, rooms.given_up(node) if lacks > 0 else 0, lacks, tied)
+
+    found: dict[tuple[bool, bool], NodeId] = {}
+    refused: dict[NodeId, str] = {}
+    for node in rooms.in_order(group[0], rooms.takers):
+        waits = wanted > rooms.free(node)
+        if waits and ((False, True) in found or not rooms.fits(node, wanted)):
             continue
-        affined = node != group[0].owner and any(hosts_anti_affined(cluster, one, node) for one in group)
-        affined = affined or _breaks_soft_rule(cluster, group, node)
-        affined = affined or (node != group[0].owner and any(lost_networks(cluster, one, node) for one in group))
+        refused[node] = why_not(node)
+        if refused[node]:
+            continue
+        affined = _is_last_choice(cluster, group, node)
         if not affined and not waits:
             return Placement(node)
         found.setdefault((affined, waits), node)
     if found:
         return Placement(found[min(found)])
+    # Not in the order in which they were tried, because the text must not change unless a reason does.
+    reasons: dict[str, list[str]] = {}
+    for one in sorted(cluster.nodes.values(), key=lambda node: (node.takes_vms, node.id)):
+        if one.is_member or one.id == group[0].owner or one.id in group[0].preferred_owners:
+            reasons.setdefault(refused.get(one.id) or why_not(one.id), []).append(one.name)
     if not tied:
         rooms.is_homeless(group, reasons)
     return Placement(None, _reasons_text(group[0], reasons))
+
+
+def _is_last_choice(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId) -> bool:
+    """Return whether VMs avoid a node that could host them: for anti-affinity, or because a network is down there."""
+    if _breaks_soft_rule(cluster, group, node):
+        return True
+    avoid = (hosts_anti_affined(cluster, vm, node) or lost_networks(cluster, vm, node) for vm in group)
+    return node != group[0].owner and any(avoid)
 
 
 def _at_home(cluster: Cluster, group: Sequence[VirtualMachine], rooms: Rooms) -> Placement:
@@ -258,15 +290,16 @@ def _names(names: list[str]) -> str:
 
 def candidates(cluster: Cluster, group: Sequence[VirtualMachine]) -> tuple[NodeId, ...]:
     """Return the owner and all other nodes, in the order in which they are tried."""
-    return tuple(_in_order(cluster, group, lambda node: _crowd(cluster, node)))
+    return tuple(_in_order(cluster, group[0], members(cluster), lambda node: _crowd(cluster, node)))
 
 
-def _in_order(cluster: Cluster, group: Sequence[VirtualMachine], crowd_of: Callable[[NodeId], int]) -> Iterator[NodeId]:
+def _in_order(
+    cluster: Cluster, vm: VirtualMachine, others: Iterable[NodeId], crowd_of: Callable[[NodeId], int]
+) -> Iterator[NodeId]:
     """Return the nodes one by one, so that those after the first suitable one needn't be examined."""
-    vm = group[0]
     yield vm.owner
     yield from dict.fromkeys(node for node in vm.preferred_owners if node in cluster.nodes and node != vm.owner)
-    rest = [node for node in members(cluster) if node != vm.owner and node not in vm.preferred_owners]
+    rest = [node for node in others if node != vm.owner and node not in vm.preferred_owners]
     sites = _sites_for(cluster, vm)
     yield from sorted(rest, key=lambda node: (sites.get(cluster.nodes[node].site, len(sites)), crowd_of(node), node))
 
@@ -286,8 +319,7 @@ def _sites_for(cluster: Cluster, vm: VirtualMachine) -> dict[str, int]:
 
 
 def _crowd(cluster: Cluster, node: NodeId) -> int:
-    coming = sum(task.target == node != task.source for task in cluster.tasks_on(node))
-    return len(cluster.vms_on(node)) + coming
+    return cluster.vm_count_on(node) + cluster.coming_to(node)
 
 
 def refusal(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId, could_give_bytes: int = 0) -> str:
@@ -329,6 +361,8 @@ def _not_taking(node: Node, *, at_home: bool) -> str:
 
 def _tied(cluster: Cluster, group: Sequence[VirtualMachine]) -> Ties:
     """Return the VMs that share a LUN with the group and are running or on their way, with their nodes."""
+    if not any(own_luns(cluster, vm) for vm in group):
+        return ()
     ids = {vm.id for vm in group}
     others: dict[VmId, VirtualMachine] = {}
     for vm in group:
@@ -363,7 +397,7 @@ def _no_room(
         even_so = ", even with memory from other VMs" if could_give_bytes else ""
         return f"{_short_of(sum(vm.memory_bytes for vm in group))}{even_so}"
     coming, most = _coming(cluster, node), cluster.profile.limits.running_vms_per_node - len(group)
-    if len(cluster.vms_on(node)) + len(coming) > most and len(guests_on(cluster, node)) + len(coming) > most:
+    if cluster.vm_count_on(node) + len(coming) > most and len(guests_on(cluster, node)) + len(coming) > most:
         return "maximum number of VMs reached"
     if any(more_vcpus_problems(cluster, cluster.nodes[node], group, coming)):
         return _NO_PROCESSORS
@@ -382,8 +416,8 @@ def _short_of(wanted_bytes: int) -> str:
 
 def _coming(cluster: Cluster, node: NodeId) -> list[VirtualMachine]:
     """Return the VMs that are on their way to a node and have memory reserved there."""
-    tasks = (task for task in cluster.tasks_on(node) if task.target == node and task.reserved_bytes)
-    return [cluster.vms[task.vm] for task in tasks if task.vm in cluster.vms]
+    vms, tasks = cluster.vms, cluster.tasks_on(node)
+    return [vms[task.vm] for task in tasks if task.target == node and task.reserved_bytes and task.vm in vms]
 
 
 def _no_switch(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId) -> str:
