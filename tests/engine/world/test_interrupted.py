@@ -139,7 +139,7 @@ def without_room() -> Lab:
     lab.ask(CrashNode(NODE2))
     lab.until(lab.seconds + 100.0)
     assert lab.vm.state is VmState.SAVED
-    assert lab.vm.pending.endswith("NODE1, NODE3 (less than 4 GB of memory available); NODE2 (down).")
+    assert lab.vm.pending.endswith("NODE2 (down); NODE1, NODE3 (less than 4 GB of memory available).")
     return lab
 
 
