@@ -181,10 +181,7 @@ class Workbook:
         self._path, self.title = path, path.name
         if path.stat().st_size > MAX_BYTES:
             size, most = format_bytes(path.stat().st_size), format_bytes(MAX_BYTES)
-            raise TableError(
-                f"{path.name} has {size}, but the maximum for a workbook of VMs is {most}. Save only the sheets "
-                "with VMs."
-            )
+            raise TableError(f"{path.name} has {size}, but the maximum for a workbook is {most}. {TABLE_LIMITS}")
         with _sentences(path.name):
             self._members = _members(path) if zipfile.is_zipfile(path) else {}
             if zipfile.is_zipfile(path) and not self._members:
