@@ -1,4 +1,4 @@
-"""The command line from outside: help at once, sentences instead of tracebacks, exit codes that mean something."""
+"""The command line as a whole: fast help, error messages instead of tracebacks, and exit codes."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ ARTICLE = ROOT / "resources" / "scenarios" / "article-experiment.toml"
 
 
 def hvgui_process(*arguments: str, **environment: str | None) -> subprocess.CompletedProcess[str]:
-    """Runs the command in a process of its own; None takes a variable away."""
+    """Run hvgui in a separate process. None removes an environment variable."""
     wanted = {**os.environ, "PYTHONPATH": str(ROOT), **environment}
     return subprocess.run(
         [sys.executable, "-m", "hvgui", *arguments],
@@ -251,8 +251,8 @@ def test_name_that_the_terminal_cannot_show_is_escaped(monkeypatch: pytest.Monke
     assert screen.read().startswith("Umzug \\xfcber Nacht (seed 1)")
 
 
-def test_files_and_pipes_get_utf_8_whatever_the_code_page(tmp_path: Path) -> None:
-    """As on Windows, where what is piped has the ANSI code page unless a program says otherwise."""
+def test_files_and_pipes_get_utf_8_regardless_of_the_code_page(tmp_path: Path) -> None:
+    """On Windows, pipes use the ANSI code page by default."""
     title = "Umzug über Nacht → 東京"
     scenario = tmp_path / "Nächte.toml"
     scenario.write_text(f'title = "{title}"\nsample = "article-lab"\n', encoding="utf-8")
@@ -293,7 +293,7 @@ def test_terminal_shows_a_progress_bar_and_output_stays_clean() -> None:
 
 
 def test_names_cannot_inject_terminal_control_codes(tmp_path: Path) -> None:
-    """A line break in a name would tear the table, an escape would colour or clear the screen."""
+    """A line break in a name would break the table, and an escape sequence could color or clear the screen."""
     scenario = tmp_path / ("odd name.toml" if sys.platform == "win32" else "odd\nname.toml")
     head = ARTICLE.read_text(encoding="utf-8").replace('"The article', '"\\u001b[31mRed\\nThe article')
     scenario.write_text(head, encoding="utf-8")

@@ -1,4 +1,4 @@
-"""Labs that commands write: whole or not at all, never over something without being told so, and fit to be opened."""
+"""Commands write labs atomically, overwrite nothing without --force, and produce files that open."""
 
 from __future__ import annotations
 
@@ -99,9 +99,7 @@ def test_scenario_can_be_based_on_an_inventory(tmp_path: Path, capsys: pytest.Ca
     assert "line 1: can't use the inventory" in capsys.readouterr().err
 
 
-def test_a_place_that_can_not_even_be_looked_at_gets_a_sentence(
-    tmp_path: Path, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_inaccessible_path_gives_a_clear_error(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     endless = tmp_path / ("x" * 300 + ".hvlab")
     assert rehearse(endless) == BAD_INPUT
     assert cli.main(["inventory", str(INVENTORY), "-o", str(endless)]) == BAD_INPUT
@@ -109,6 +107,6 @@ def test_a_place_that_can_not_even_be_looked_at_gets_a_sentence(
     assert cli.main(["rehearse", "x" * 300]) == BAD_INPUT
     lines = capsys.readouterr().err.splitlines()
     assert len(lines) == 4 and all(line.startswith("hvgui: ") and "xxxxx" in line for line in lines)
-    if sys.platform != "win32":  # The reason is in the system's words, and Wine only says that there is no such file.
+    if sys.platform != "win32":  # The reason comes from the system, and Wine only reports that the file doesn't exist.
         assert all("name too long" in line for line in lines)
     assert list(tmp_path.iterdir()) == []

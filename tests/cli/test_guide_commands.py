@@ -23,13 +23,13 @@ TOP = Path(__file__).resolve().parents[2]
 PAGES = [TOP / "README.md", *sorted((TOP / "resources" / "guide").glob("*/*.md"))]
 BLOCK = re.compile(r"^```(\w*)\n(.*?)^```", re.DOTALL | re.MULTILINE)
 NOT_HERE = ("--scheduler", "--compare", "--help", "hvgui collect OFFICE")
-"""A scheduler of other machines, a transcript of a real cluster, and a cluster to read; all have tests of their own."""
+"""These need a remote scheduler, a transcript or a real cluster, and are tested elsewhere."""
 WRITTEN_TO = ("-o", "--lab", "--html", "--save", "new")
-"""The word after one of these is a file that the command makes."""
+"""The argument after one of these is an output file."""
 
 
 def printed_commands() -> list[str]:
-    """Return each command once: lines of blocks, and those within sentences that name everything they need."""
+    """Return each command once, from code blocks and from inline code that has all its arguments."""
     found: dict[str, None] = {}
     for path in PAGES:
         text = path.read_text(encoding="utf-8")
@@ -46,7 +46,7 @@ def printed_commands() -> list[str]:
 
 @pytest.fixture(scope="module")
 def office(tmp_path_factory: pytest.TempPathFactory) -> Path:
-    """Return a folder with the files that the guide speaks of."""
+    """Return a folder with the files that the guide mentions."""
     folder = tmp_path_factory.mktemp("guide")
     record = sample("small-business")
     write_inventory(record, folder / "our-cluster.json")
@@ -80,7 +80,7 @@ def test_printed_command_works(
 ) -> None:
     words = shlex.split(command)[1:]
     if words[0] == "rehearse" and not words[1].endswith(".toml"):
-        read_scenario(shipped_folder() / "scenarios" / f"{words[1]}.toml")  # other tests play them
+        read_scenario(shipped_folder() / "scenarios" / f"{words[1]}.toml")  # other tests run them
         return
     folder = tmp_path / "office"
     shutil.copytree(office, folder)

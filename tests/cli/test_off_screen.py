@@ -12,13 +12,13 @@ def test_windows_is_told_where_its_fonts_are() -> None:
     assert variables["QT_QPA_FONTDIR"] == "D:\\Windows\\Fonts"
 
 
-def test_a_chosen_folder_of_fonts_stays() -> None:
+def test_configured_font_folder_is_kept() -> None:
     variables = {"QT_QPA_FONTDIR": "E:\\fonts"}
     draw_off_screen(variables, "win32")
     assert variables["QT_QPA_FONTDIR"] == "E:\\fonts"
 
 
-def test_other_systems_find_their_fonts_by_themselves() -> None:
+def test_other_systems_need_no_font_folder() -> None:
     variables: dict[str, str] = {}
     draw_off_screen(variables, "linux")
     assert variables == {"QT_QPA_PLATFORM": "offscreen"}

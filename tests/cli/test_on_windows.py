@@ -1,4 +1,4 @@
-"""What the commands do differently on Windows. Where it can, a test pretends to be there."""
+"""How the commands differ on Windows. Tests simulate Windows where possible."""
 
 from __future__ import annotations
 

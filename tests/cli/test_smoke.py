@@ -1,4 +1,4 @@
-"""`hvgui --smoke`: what proves an installation, proved itself."""
+"""`hvgui --smoke`, which tests an installation."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ ROOT = Path(hvgui.__file__).parents[1]
 
 
 def smoke(home: Path, code: str, folder: Path | None = None) -> subprocess.CompletedProcess[str]:
-    """A Python that runs some lines first and then the smoke run, for a user whose home is there."""
+    """Run some code and then the smoke test in a new process, with the given home folder."""
     names = ("HOME", "XDG_DATA_HOME", "XDG_CONFIG_HOME", "XDG_STATE_HOME", "XDG_CACHE_HOME")
     run = (
         f"import sys\n{code}\nfrom hvgui.cli import main\nif __name__ == '__main__':\n    sys.exit(main(['--smoke']))\n"

@@ -1,7 +1,7 @@
-"""The page-exact twin of the pre-copy: one bit a page, walked and written page by page.
+"""A reference model of pre-copy with one bit per page, which sends and writes every single page.
 
-It shares no line with the model that it judges. The sender goes through the bitmap from its cursor, round and round;
-the writer's pages go to a log that joins the bitmap at a gathering.
+It shares no code with the model that it checks. The sender cycles through the bitmap from its cursor. Written pages go
+to a log, which is merged into the bitmap at each sync.
 """
 
 from __future__ import annotations
@@ -18,7 +18,7 @@ PAGE_BYTES = 4096
 
 @dataclass
 class PageWriter:
-    """One habit of writing: so many pages from `first`, in turn from `place` on, or anywhere."""
+    """A write pattern: a range of pages from `first`, written sequentially from `place` or at random."""
 
     first: int
     pages: int
@@ -27,7 +27,7 @@ class PageWriter:
     place: float = 0.0
 
     def write(self, work_seconds: float, random: np.random.Generator) -> NDArray[np.int64]:
-        """The pages that it writes in so much work."""
+        """Return the pages that are written during this amount of work."""
         if self.cyclic:
             end = self.place + self.pages_per_second * work_seconds
             written = np.arange(math.ceil(self.place), math.ceil(end))[: self.pages] % self.pages
@@ -52,7 +52,7 @@ class BitmapModel:
         self.dirty = np.ones(self.pages, dtype=np.bool_)
 
     def send(self, count: int) -> int:
-        """Send the next `count` dirty pages of the walk; returns how many there were."""
+        """Send the next `count` dirty pages, and return how many were sent."""
         ahead = np.flatnonzero(self.dirty[self.cursor :]) + self.cursor
         behind = np.flatnonzero(self.dirty[: self.cursor])
         sent = np.concatenate((ahead, behind))[:count]
@@ -62,18 +62,18 @@ class BitmapModel:
         return len(sent)
 
     def gather(self, work_seconds: float) -> None:
-        """Join what the guest has written in so much work."""
+        """Merge the pages that the guest has written during this amount of work into the bitmap."""
         for writer in self.writers:
             self.dirty[writer.write(work_seconds, self.random)] = True
 
     def rest_pages(self) -> int:
-        """Dirty pages now."""
+        """The current number of dirty pages."""
         return int(np.count_nonzero(self.dirty))
 
 
 @dataclass(frozen=True)
 class BitmapOutcome:
-    """How a whole migration of the twin went."""
+    """The result of a migration in the bitmap model."""
 
     completed: bool
     seconds: float
@@ -84,7 +84,7 @@ class BitmapOutcome:
 def migrate_bitmap(
     twin: BitmapModel, bytes_per_second: float, target_seconds: float, look_seconds: float, limit_seconds: float
 ) -> BitmapOutcome:
-    """QEMU's loop: send for one look, gather when the rest fits, stop when it still fits, else go on."""
+    """Run QEMU's loop: send for one interval, sync when the rest fits, and stop if it still fits after the sync."""
     now = gathered = 0.0
     sent = passes = 0
     per_look = look_seconds * bytes_per_second / PAGE_WIRE_BYTES

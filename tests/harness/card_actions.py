@@ -15,7 +15,7 @@ _HELD = (Qt.MouseButton.LeftButton, Qt.KeyboardModifier.NoModifier)
 
 
 def tiles_of(cards: CardsCanvas) -> dict[int, int]:
-    """The node on whose card each VM's tile is."""
+    """Return the node whose card has the tile of each VM."""
     found = [
         (one.vm, node) for node, placed in cards.placed.cards.items() for one, _ in placed.tiles() if not one.is_outline
     ]
@@ -24,19 +24,19 @@ def tiles_of(cards: CardsCanvas) -> dict[int, int]:
 
 
 def outlines_of(cards: CardsCanvas) -> dict[int, int]:
-    """The node on whose card each outline is."""
+    """Return the node whose card has each outline."""
     return {one.vm: node for node, placed in cards.placed.cards.items() for one, _ in placed.tiles() if one.is_outline}
 
 
 def point_of(cards: CardsCanvas, ref: Ref) -> QPoint:
-    """The middle of a tile or volume, or the head of a card."""
+    """Return the center of a tile or volume, or the header of a card."""
     rect = cards.placed.rect_of(ref)
     assert rect is not None, f"{ref} isn't in the picture"
     return (QPointF(rect.center().x(), rect.top() + 8) if ref.kind is Kind.NODE else rect.center()).toPoint()
 
 
 def drag_over(cards: CardsCanvas, vms: tuple[VmId, ...], target: Ref) -> bool:
-    """Whether the VMs may be dropped there."""
+    """Drag the VMs over the target, and return whether they can be dropped there."""
     data, point = vms_as_mime(vms), point_of(cards, target)
     QApplication.sendEvent(cards, QDragEnterEvent(point, Qt.DropAction.MoveAction, data, *_HELD))
     move = QDragMoveEvent(point, Qt.DropAction.MoveAction, data, *_HELD)
@@ -45,6 +45,6 @@ def drag_over(cards: CardsCanvas, vms: tuple[VmId, ...], target: Ref) -> bool:
 
 
 def drop_on(cards: CardsCanvas, vms: tuple[VmId, ...], target: Ref) -> None:
-    """Ends a drag that is over the target."""
+    """Drop the dragged VMs on the target."""
     data = vms_as_mime(vms)
     QApplication.sendEvent(cards, QDropEvent(QPointF(point_of(cards, target)), Qt.DropAction.MoveAction, data, *_HELD))

@@ -1,4 +1,4 @@
-"""Small clusters that anything may happen to: drawn by seed, mended by hand, and judged by what must never be so."""
+"""Small random clusters for chaos tests, with their invariants and a function that repairs everything."""
 
 from __future__ import annotations
 
@@ -50,15 +50,18 @@ from hvgui.requests.storage.sans import PresentLun, RestoreLun, RestorePath, Res
 from hvgui.requests.vms.lifecycle import ResumeVm
 
 AFTERMATH_SECONDS = 3_600
-"""After everything is mended: nodes boot, the cluster forms, VMs are placed, one after the other where they must."""
+"""The time that nodes need after a repair to boot, form the cluster and start all VMs."""
 MAX_RETRIES = 8
-"""Hours after which every group that was left failed has been tried again with its failures forgotten."""
+"""Hours until every failed group has been retried with its failure count reset."""
 SAN = SanId(0)
 
 
 def chaos_record(seed: int) -> ClusterRecord:
-    """Two to five nodes, four to ten VMs: on a shared volume, on LUNs of their own or shared by two, on a node's own
-    disk; with all kinds of policies, and (where the platform has it) dynamic memory."""
+    """Return a random cluster of two to five nodes and four to ten VMs.
+
+    The VMs are stored on a shared volume, on LUNs for one or two VMs, or on a local disk. They have all kinds of
+    policies, and Dynamic Memory if the platform supports it.
+    """
     random = Random(seed)
     nodes = random.randint(2, 5)
     record = lab_record(nodes=nodes, profile=PROFILES[random.choice(["2008 R2 SP1", "2012 R2", "2022"])])
@@ -66,7 +69,7 @@ def chaos_record(seed: int) -> ClusterRecord:
     luns += [Lun(LunId(2 + n), f"OWN{n}", SAN, 200 * GIB, LunUse.VM, NodeId(0)) for n in range(2)]
     vms = tuple(_vm(random, number, nodes) for number in range(random.randint(4, 10)))
     vms = tuple(_random_memory(random, vm) for vm in vms)
-    # Who shares a LUN is where the LUN is.
+    # VMs that share a LUN run on its owner node.
     owners = {lun.id: NodeId(0) for lun in luns if lun.use is LunUse.VM}
     vms = tuple(replace(vm, owner=owners.get(vm.disks[0].lun or LunId(0), vm.owner)) for vm in vms)
     luns = [replace(lun, owner=owners.get(lun.id, lun.owner)) for lun in luns]
@@ -75,7 +78,7 @@ def chaos_record(seed: int) -> ClusterRecord:
 
 
 def _uneven(record: ClusterRecord, random: Random) -> ClusterRecord:
-    """Some clusters have a second volume, and a node that is too small for some of the VMs that aren't on it."""
+    """Give some clusters a second volume, and a node that is too small for some of the other nodes' VMs."""
     if random.random() < 0.3:
         lun = Lun(LunId(len(record.luns)), "LUN-Volume2", SAN, 200 * GIB, LunUse.SHARED_VOLUME, NodeId(0))
         volume = replace(record.volumes[0], id=VolumeId(1), name="Volume2", lun=lun.id, size_bytes=200 * GIB)
@@ -88,7 +91,7 @@ def _uneven(record: ClusterRecord, random: Random) -> ClusterRecord:
 
 
 def _with_files(record: ClusterRecord) -> ClusterRecord:
-    """The volumes count the disks of their VMs and the memory files."""
+    """Add the disks and memory files of the VMs to the used space of their volumes."""
     used = memory_files(record.profile, record.vms)
     for disk in {disk.key: disk for vm in record.vms for disk in vm.disks}.values():
         if disk.volume is not None:
@@ -97,7 +100,7 @@ def _with_files(record: ClusterRecord) -> ClusterRecord:
 
 
 def _with_2016_features(record: ClusterRecord, seed: int) -> ClusterRecord:
-    """With what came in 2016: some clusters have their VMs on a file share, or short isolations; all have sites."""
+    """Add features of 2016: sites for all clusters, and a file share or short isolation periods for some."""
     if not record.profile.failures.isolates:
         return record
     random = Random(f"today {seed}")
@@ -133,7 +136,7 @@ def _sharing(vms: tuple[VirtualMachine, ...]) -> tuple[VirtualMachine, ...]:
 
 
 def _rules(random: Random, record: ClusterRecord) -> AffinityRules:
-    """Up to two rules, and perhaps classes that are enforced. VMs may break them from the beginning."""
+    """Add up to two rules, and sometimes enforced classes. VMs may violate them from the start."""
     clustered = [vm.id for vm in record.vms if vm.highly_available]
     kinds = random.sample(list(AffinityKind), random.randint(0, 2)) if len(clustered) > 2 else []
     rules = (AffinityRule(kind.value, kind, tuple(random.sample(clustered, 2))) for kind in kinds)
@@ -163,7 +166,7 @@ def _vm(random: Random, number: int, nodes: int) -> VirtualMachine:
 
 
 def _random_memory(random: Random, vm: VirtualMachine) -> VirtualMachine:
-    """One VM in two has dynamic memory, and may want much more or less than it starts with."""
+    """Give half of the VMs Dynamic Memory, with a demand that may be far from their startup memory."""
     startup = vm.memory.settings.startup_bytes
     settings = MemorySettings(startup, startup // random.choice([2, 4]), startup * 2, dynamic=random.random() < 0.5)
     load = replace(vm.load, memory=LoadCurve(level=random.choice([0.3, 0.8, 1.5])))
@@ -181,7 +184,7 @@ def _disk(random: Random, number: int, owner: NodeId) -> VirtualDisk:
 
 
 def _turn_off_excess(vms: tuple[VirtualMachine, ...], nodes: int) -> tuple[VirtualMachine, ...]:
-    """Who does not fit on its node is off."""
+    """Turn off the VMs that don't fit on their node."""
     free = dict.fromkeys(range(nodes), 30 * GIB)
     found = []
     for vm in vms:
@@ -192,17 +195,17 @@ def _turn_off_excess(vms: tuple[VirtualMachine, ...], nodes: int) -> tuple[Virtu
 
 
 def violations(world: World) -> list[str]:
-    """What must never be so, and is."""
+    """Return the invariants that are violated."""
     cluster = world.cluster
     found = list(inconsistencies(cluster.record()))
     given = [node for node in cluster.nodes.values() if cluster.free_bytes_on(node.id) < 0]
-    found += [f"{node.name} has given away too much" for node in given]
+    found += [f"{node.name} has assigned too much memory" for node in given]
     for vm in cluster.vms.values():
         if vm.state.holds_memory:
             found += _placement_violations(cluster, vm)
     alive = [node for node in cluster.nodes if connectivity.is_alive(cluster, node) and node not in world.missing]
     if alive and len(connectivity.sides(cluster, alive)) > 1:
-        found.append(f"two sides are the cluster at once: {connectivity.sides(cluster, alive)}")
+        found.append(f"two partitions have quorum: {connectivity.sides(cluster, alive)}")
     said = {node.id: node.silent_since_ns for node in cluster.nodes.values() if node.silent_since_ns is not None}
     if said != world.missing:
         found.append(f"heartbeats are missed since {world.missing}, and the nodes' records say {said}")
@@ -210,10 +213,10 @@ def violations(world: World) -> list[str]:
 
 
 def _placement_violations(cluster: Cluster, vm: VirtualMachine) -> list[str]:
-    """What is wrong about where a VM runs."""
+    """Return what is wrong with the placement of a VM."""
     node, found = cluster.nodes[vm.owner], []
     task = cluster.tasks.get(vm.task) if vm.task is not None else None
-    # An isolated node keeps its VMs: those on shares run, those on volumes stand still.
+    # An isolated node keeps its VMs: those on shares run, and those on volumes are paused.
     keeps = node.isolated_since_ns is not None and node.has_power
     keeps = keeps and (vm.state is VmState.PAUSED_CRITICAL or is_unmonitored(cluster, vm))
     works = node.is_up or keeps if vm.highly_available else node.has_power
@@ -229,7 +232,7 @@ def _placement_violations(cluster: Cluster, vm: VirtualMachine) -> list[str]:
 
 
 def repair_everything(world: World, sink: Recorder) -> None:
-    """Everything that is broken is mended, and every node resumed, as a person would."""
+    """Repair everything and resume all nodes, as an administrator would."""
     cluster = world.cluster
     asked: list[Request] = [StopChaos(), SetLoadWatch(LoadWatch()), CancelMaintenance(), HealNetwork()]
     asked.append(RestoreWitnessShare())
@@ -250,7 +253,7 @@ def repair_everything(world: World, sink: Recorder) -> None:
     mended_ns = world.now_ns
     while world.shutdowns and world.now_ns < mended_ns + 4 * AFTERMATH_SECONDS * NANOSECONDS:
         advance_to(world, world.now_ns + 60 * NANOSECONDS, sink)
-    # A node that hangs is stopped by its kernel and boots; one that drains ends that first.
+    # A node that hangs crashes and restarts. A node that is draining finishes that first.
     advance_to(world, world.now_ns + 600 * NANOSECONDS, sink)
     again: list[Request] = [HealNetwork()]
     for node in cluster.nodes:
@@ -265,17 +268,17 @@ def _ask_all(world: World, sink: Recorder, requests: list[Request]) -> None:
 
 
 def settle(world: World, sink: Recorder, seconds: int = AFTERMATH_SECONDS) -> list[str]:
-    """Let time pass after everything is mended; gives what is still not as it should be."""
+    """Let time pass after a full repair, and return the remaining problems."""
     repair_everything(world, sink)
     advance_to(world, world.now_ns + seconds // 2 * NANOSECONDS, sink)
-    # Nodes that were paused when they left have come back as that.
+    # Nodes that were paused when they left are still paused when they return.
     _ask_all(world, sink, [ResumeNode(node) for node in world.cluster.nodes])
     advance_to(world, world.now_ns + seconds // 2 * NANOSECONDS, sink)
     for _ in range(MAX_RETRIES):
         if any(vm.is_failed for vm in world.cluster.vms.values()):
             advance_to(world, world.now_ns + (AFTERMATH_SECONDS + 120) * NANOSECONDS, sink)
     if world.cluster.tasks:
-        # What was tried again at the very end has its time, too.
+        # Leave time for the last retries to finish.
         advance_to(world, world.now_ns + AFTERMATH_SECONDS * NANOSECONDS, sink)
     cluster = world.cluster
     found = [*violations(world), *_still_broken(cluster)]
@@ -290,7 +293,7 @@ def settle(world: World, sink: Recorder, seconds: int = AFTERMATH_SECONDS) -> li
 
 
 def _still_broken(cluster: Cluster) -> list[str]:
-    """What mending has left as it was: then nothing can be said of who should run."""
+    """Return what the repair didn't fix. If there is anything, it's unknown which VMs should be running."""
     broken = [f"link {link.node} to {link.network}" for link in cluster.links.values() if not link.up]
     broken += [one.name for one in (*cluster.sans.values(), *cluster.luns.values()) if not one.up]
     broken += [f"path {path.node} to {path.san}" for path in cluster.paths.values() if not path.up]
@@ -306,21 +309,21 @@ def _still_broken(cluster: Cluster) -> list[str]:
 
 
 def _not_running(cluster: Cluster, vm: VirtualMachine) -> str:
-    """A VM that is to be brought back, and could run somewhere."""
+    """Return a message if the VM should be running and a node could host it, or an empty text."""
     if vm.state is VmState.PAUSED_CRITICAL:
-        return f"{vm.name} stands still, and its disks are there"
+        return f"{vm.name} is paused although its disks are available"
     if any(disk.away for disk in vm.disks):
         return f"{vm.name} is still without its shared disk"
     if vm.is_failed:
-        return f"{vm.name} is still left failed"
+        return f"{vm.name} is still failed"
     if not vm.is_awaited:
         return ""
     node = place(cluster, moving_group(cluster, vm)).node
-    return "" if node is None else f"{vm.name} is lost and could run on {cluster.nodes[node].name}: {vm.pending!r}"
+    return "" if node is None else f"{vm.name} is down but could run on {cluster.nodes[node].name}: {vm.pending!r}"
 
 
 def needs_power(world: World) -> list[str]:
-    """VMs that wait for room while a node that would take them stays off to save power, and none that boots will."""
+    """Return the VMs that only a node turned off by power optimization could host."""
     cluster = world.cluster
     if not quorum_status(cluster).active:
         return []

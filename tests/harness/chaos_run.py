@@ -1,4 +1,4 @@
-"""A small cluster's hour, or week, of random faults and requests, then a full repair: who should run, and doesn't?"""
+"""Runs random failures and requests on a small cluster, repairs it, and finds VMs that should be running but aren't."""
 
 from __future__ import annotations
 
@@ -40,39 +40,39 @@ from hvgui.requests.vms.settings import SetAutomaticActions
 
 
 class RunSettings(msgspec.Struct, frozen=True):
-    """What a run is like."""
+    """The settings of a run."""
 
     hours: float
     faults_an_hour: float
     mended_after_seconds: float
     look_seconds: float
-    """Between two looks, at each of which somebody asks for something."""
+    """The interval between two checks. A random request is made at each."""
 
 
 HOUR = RunSettings(1.0, 30.0, 120.0, 60.0)
-"""Faults come two at a time and more: procedures are hit in every step."""
+"""Failures overlap, so that procedures are interrupted at every step."""
 WEEK = RunSettings(168.0, 0.5, 1_800.0, 1_200.0)
-"""Faults as in a bad week: one is mostly mended before the next, and all that is slow has its time."""
+"""Failures are usually repaired before the next one, and slow procedures have time to finish."""
 VOLUME = VolumeId(0)
 _SHARES = [4, 6, 4, 8, 1, 1, 1]
-"""Of what is asked: mostly what a VM is to survive."""
+"""Weights of the requests. Most are events that a VM should survive."""
 
 
 class Outcome(msgspec.Struct, frozen=True):
-    """How a run has ended."""
+    """The result of a run."""
 
     number: int
     wrong: tuple[str, ...]
     events: dict[str, int]
-    """How often each kind came."""
+    """The number of occurrences of each kind."""
     ran: int
-    """VMs that had run at the end of the faults, with nobody having stopped them."""
+    """VMs that had been running when the failures ended, and that weren't stopped by a request."""
     waiting: int
-    """Those of them for whom no node has room: somebody has started others meanwhile."""
+    """Those that no node has room for, because other VMs were started in the meantime."""
 
 
 def run(number: int, course: RunSettings) -> Outcome:
-    """A cluster and its course, both drawn from the number."""
+    """Run the cluster and the failures that are generated from the number."""
     random, sink = Random(f"requests of {number}"), Recorder()
     world = new_world(chaos_record(number), number)
     who = ExpectedRunning(world, sink)
@@ -104,7 +104,7 @@ def run(number: int, course: RunSettings) -> Outcome:
 
 
 def _unexplained_bytes(world: World) -> int:
-    """What the volume's used space has beside the disks of VMs and their memory files."""
+    """Return the used space of the volume that isn't taken by virtual disks or memory files."""
     cluster = world.cluster
     disks = {disk.key: disk.file_bytes for vm in cluster.vms.values() for disk in vm.disks if disk.volume == VOLUME}
     uncounted = sum(size for vm, size in world.uncounted_bytes.items() if memory_file_volume(cluster.vms[vm]) == VOLUME)
@@ -113,14 +113,14 @@ def _unexplained_bytes(world: World) -> int:
 
 
 def _space_errors(world: World, others_bytes: int) -> list[str]:
-    """Memory files that came and went have left nothing behind. Not asked while files are being moved."""
+    """Check that deleted memory files have released their space. Skipped while files are being moved."""
     is_moving = any(task.kind is TaskKind.STORAGE_MIGRATION for task in world.cluster.tasks.values())
     more = 0 if is_moving else _unexplained_bytes(world) - others_bytes
-    return [f"the volume counts {more} bytes of no file"] if more else []
+    return [f"the volume has {more} used bytes that belong to no file"] if more else []
 
 
 def _fill(world: World, sink: Recorder, filled: int) -> int:
-    """Somebody copies files onto the volume until it is full, or deletes them. Gives what they take now."""
+    """Fill the volume with unrelated files, or delete them. Returns their new size."""
     volume = world.cluster.volumes[VOLUME]
     more = -filled if filled else max(0, volume.size_bytes - volume.used_bytes - 100 * MIB)
     storage_growth.occupy(world, VOLUME, more)
@@ -129,14 +129,14 @@ def _fill(world: World, sink: Recorder, filled: int) -> int:
 
 
 def _moved_storage(random: Random, world: World, vm: VmId, node: NodeId) -> Request:
-    """Files go to the volume or to a LUN; those of a VM that isn't clustered go with it to another node."""
+    """Move a VM's files to the volume or to a LUN. A VM that isn't clustered moves to another node with them."""
     if not world.cluster.vms[vm].highly_available:
         return MoveStorage(vm, to=node)
     return MoveStorage(vm, VOLUME) if random.random() < 0.5 else MoveStorage(vm, lun=LunId(2 + random.randrange(2)))
 
 
 def _on_the_cluster(random: Random, world: World, vm: VmId, node: NodeId) -> Request:
-    """Shutdowns and what ends them, failback, slow storage, and settings that change how a VM moves."""
+    """Cluster-wide requests: shutdown and start, failback, slow storage, and migration settings."""
     sites = sorted({one.site for one in world.cluster.nodes.values()})
     return random.choice(
         [

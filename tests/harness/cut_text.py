@@ -1,6 +1,6 @@
-"""Texts of a window that are cut off: labels, buttons and cells that need more room than they have, or are covered.
+"""Finds text that is cut off or covered in labels, buttons and cells.
 
-What is shortened on purpose must show all of it in its tooltip.
+Text that is shortened on purpose must be shown in full in its tooltip.
 """
 
 from __future__ import annotations
@@ -29,8 +29,8 @@ _MNEMONIC = re.compile(r"&(.)")
 
 
 def cut_texts(widget: QWidget) -> list[str]:
-    """Every text in sight that doesn't fit, with the name of its widget."""
-    # A text that has just changed gets its room in the next turn of the event loop.
+    """Return every visible text that doesn't fit, with the name of its widget."""
+    # The layout adapts to a changed text in the next turn of the event loop.
     for _ in range(3):
         QCoreApplication.sendPostedEvents(None, QEvent.Type.LayoutRequest)
     found = [one for one in widget.findChildren(QWidget) if one.isVisible() and one.width() > 0]
@@ -41,7 +41,7 @@ def cut_texts(widget: QWidget) -> list[str]:
 
 
 def _cut_cells(view: QTreeView | QTableView) -> Iterator[str]:
-    """In the rows that are in sight."""
+    """Return the cells of the visible rows that are cut off."""
     model, bottom = view.model(), view.viewport().height()
     index = view.indexAt(QPoint(1, 1))
     while index.isValid() and view.visualRect(index).top() < bottom:
@@ -57,7 +57,7 @@ def _cut_cells(view: QTreeView | QTableView) -> Iterator[str]:
 
 
 def _is_covered(label: QLabel) -> bool:
-    """Whether a button beside it in the same window lies on its text."""
+    """Return whether a neighboring button in the same window overlaps its text."""
     others = label.parentWidget().findChildren(QPushButton, options=Qt.FindChildOption.FindDirectChildrenOnly)
     return bool(label.text()) and any(one.isVisible() and one.geometry().intersects(label.geometry()) for one in others)
 

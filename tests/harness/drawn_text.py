@@ -1,6 +1,6 @@
-"""What a widget draws: it is painted into an SVG picture, whose texts are read back.
+"""Finds out which texts a widget draws, by painting it into an SVG image and reading them back.
 
-So nothing here knows how Qt treats HTML and mnemonics: it is asked.
+This way, the tests don't have to know how Qt treats HTML and mnemonics.
 """
 
 from __future__ import annotations
@@ -18,14 +18,14 @@ from PySide6.QtWidgets import QAbstractItemView, QListView, QMenu, QWidget
 from hvgui.cluster.records.changes import ClusterRecord
 
 HARM = "P&Q<b>"
-"""What every name begins with: as HTML it is a bold P&Q, and in a menu PQ with an underlined Q."""
+"""The prefix of every name. As HTML it's a bold P&Q, and in a menu it's PQ with an underlined Q."""
 _NAMED = {"name", "parent", "label", "tags", "anti_affinity", "adapter", "witness_share", "last_vm", "notes"}
 _ELIDED = re.compile(r"P(&(Q(<b?)?)?)?…")
 _HARMED = re.compile(r"P\|?Q|P&+\|?Q|&amp;|&lt;")
 
 
 def with_markup_names(record: ClusterRecord) -> ClusterRecord:
-    """The same cluster, with names that are markup to whoever takes them for it."""
+    """Return the same cluster with names that look like markup."""
     # The profile's name says which platform it is.
     plain = {key: one if key == "profile" else _renamed(one, key) for key, one in msgspec.to_builtins(record).items()}
     return msgspec.convert(plain, ClusterRecord)
@@ -40,7 +40,7 @@ def _renamed(value: object, key: str = "") -> object:
 
 
 def drawn_text(widget: QWidget) -> str:
-    """The texts of a widget and of all in it that can be seen, with `|` between them."""
+    """Return the texts of a widget and its visible children, separated by `|`."""
     buffer = QBuffer()
     buffer.open(QIODevice.OpenModeFlag.WriteOnly)
     picture = QSvgGenerator()
@@ -54,13 +54,14 @@ def drawn_text(widget: QWidget) -> str:
 
 
 def garbled_names(text: str) -> list[str]:
-    """Where a text shows a name otherwise than it is written. One that was shortened with dots is well."""
+    """Return the places where a name isn't shown literally. Shortening it with an ellipsis is allowed."""
     left = _ELIDED.sub("…", text.replace(HARM, ""))
     return [left[max(0, one.start() - 30) : one.end() + 30] for one in _HARMED.finditer(left)]
 
 
 def hints(widget: QWidget) -> Iterator[str]:
-    """Tooltips, status tips and what a screen reader says: plain text, so names must stand in it as they are."""
+    """Return tooltips, status tips and screen reader texts. They are plain text, so they must contain names
+    literally."""
     for one in (widget, *widget.findChildren(QWidget)):
         yield from (one.toolTip(), one.accessibleName(), one.accessibleDescription())
         if isinstance(one, QAbstractItemView) and one.model() is not None:
@@ -73,6 +74,6 @@ def hints(widget: QWidget) -> Iterator[str]:
 def _item_hints(view: QAbstractItemView) -> Iterator[str]:
     model, root = view.model(), view.rootIndex()
     for row in range(min(40, model.rowCount(root))):
-        # A list's model does not tell its columns.
+        # A list model doesn't expose its column count.
         for column in range(1 if isinstance(view, QListView) else model.columnCount(root)):
             yield str(model.index(row, column, root).data(Qt.ItemDataRole.ToolTipRole) or "")

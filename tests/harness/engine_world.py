@@ -1,6 +1,6 @@
-"""Worlds for tests of the engine: a two-node lab whose times can be worked out by hand, and ways to run it.
+"""Labs for engine tests: a two-node lab whose timings can be calculated by hand, and ways to run it.
 
-They stand on the public Python API, so that it can't rot.
+They are built on the public Python API, so that it's tested as well.
 """
 
 from __future__ import annotations
@@ -35,7 +35,7 @@ from small_cluster import CLIENTS, MIGRATION, small_record, small_vm
 NODE1, NODE2, NODE3 = NodeId(0), NodeId(1), NodeId(2)
 VM = VmId(0)
 LINK = 125e6 * 1448 / 1538
-"""What TCP's payload gets of a gigabit link, in bytes a second."""
+"""The TCP payload rate of a gigabit link, in bytes per second."""
 
 __all__ = ["CLIENTS", "LINK", "MIGRATION", "NODE1", "NODE2", "NODE3", "VM", "Lab", "guest", "lab_record"]
 
@@ -49,7 +49,7 @@ def guest(
     state: VmState = VmState.RUNNING,
     cpu: LoadCurve | None = None,
 ) -> VirtualMachine:
-    """A VM at a constant load, whose clients come in by the client network."""
+    """Return a VM with a constant load, whose clients use the client network."""
     vm = small_vm(number, owner, state, gigabytes)
     return replace(
         vm,
@@ -66,12 +66,12 @@ def lab_record(*vms: VirtualMachine, nodes: int = 2, profile: Profile = DEFAULT_
 
 
 def _disable_metrics(sink: Any) -> None:
-    """Nobody draws graphs here, and samples for them take a quarter of an idle cluster's time."""
+    """Skip the metrics for graphs, which take a quarter of the time of an idle cluster."""
     sink.figures.wants = lambda _: False
 
 
 class Lab:
-    """A lab of the Python API, with short words for what tests do with it."""
+    """A lab of the Python API, with shortcuts for tests."""
 
     def __init__(self, record: ClusterRecord, seed: int = 1) -> None:
         self.api = hvgui.Lab(record, seed)
@@ -79,7 +79,7 @@ class Lab:
         _disable_metrics(self.sink)
 
     def fork(self) -> Lab:
-        """An independent lab that goes on from this moment."""
+        """Return an independent copy that continues from this moment."""
         copy = Lab.__new__(Lab)
         copy.api = self.api.fork()
         copy.sink = copy.api.recorder
@@ -88,7 +88,7 @@ class Lab:
 
     @property
     def world(self) -> World:
-        """The world of the engine; a test may put another one in its place."""
+        """The engine's world. A test may replace it."""
         return self.api.world
 
     @world.setter
@@ -106,28 +106,28 @@ class Lab:
         return [event.code for event in self.sink.events]
 
     def ask(self, request: Request) -> Outcome:
-        """Ask for something; it must be accepted."""
+        """Make a request, which must be accepted."""
         asked = self.api.ask(request)
         task = asked.id if isinstance(asked, LabTask) else None
         operation = asked.id if isinstance(asked, LabOperation) else None
         return Outcome(True, self.api.warnings, task, operation)
 
     def until(self, seconds: float) -> None:
-        """Run to a moment of the lab's clock."""
+        """Run until this time on the lab's clock."""
         assert advance_to(self.world, nanoseconds(seconds), self.sink)
 
     def until_quiet(self, max_seconds: float = 10_000.0) -> None:
-        """Run until nothing is under way, and on to the next whole second, whose balance is then worked out."""
+        """Run until nothing is in progress, and then to the next whole second, when the loads are recalculated."""
         self.api.run_until_idle(at_most_hours=max_seconds / 3600.0)
         advance_to(self.world, self.world.next_tick_ns, self.sink)
 
     def until_free(self) -> None:
-        """Run until no task has hold of the first VM; heartbeats may still be missed then."""
+        """Run until no task is using the first VM. Heartbeats may still be missing then."""
         while self.vm.task is not None:
             self.api.step()
 
     def until_event(self, code: str, max_seconds: float = 1_000.0) -> Event:
-        """Run to the moment of the next event of that code."""
+        """Run until the next event with this code."""
         told = len(self.sink.events)
         last_ns = self.world.now_ns + nanoseconds(max_seconds)
         while self.world.now_ns < last_ns:

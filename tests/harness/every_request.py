@@ -1,4 +1,4 @@
-"""One request of each type, about the small cluster."""
+"""One request of each type, for the small cluster."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Who is to run: every VM that has run, unless somebody stopped it since, or its own settings keep it off."""
+"""Tracks which VMs should be running: all that have run, unless a request or their own settings turned them off."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ _STOPPING = (SaveVm, ShutDownVm, TurnOffVm, DeleteSavedState)
 
 
 class ExpectedRunning:
-    """Follows a world. `stopped`: VMs that may stand still, each with who stopped it and when."""
+    """Follows a world. `stopped` has the VMs that may be off, with the request that stopped each and its time."""
 
     def __init__(self, world: World, sink: Recorder) -> None:
         self._sink, self._told = sink, len(sink.events)
@@ -23,13 +23,13 @@ class ExpectedRunning:
         self.stopped: dict[VmId, str] = {vm.id: "did not run at first" for vm in resting}
 
     def asked(self, world: World, request: Request) -> None:
-        """Somebody has asked for something, and it was accepted."""
+        """Record an accepted request."""
         self.look(world)
         if isinstance(request, _STOPPING):
             self.stopped[request.vm] = f"{request.title(world.cluster)} at {format_clock(world.now_ns)}"
 
     def look(self, world: World) -> None:
-        """Some time has passed: whoever runs and is free is to run on."""
+        """Record that VMs that are running and have no task are expected to keep running."""
         for event in self._sink.events[self._told :]:
             if event.code == "not-started" and event.vm is not None:
                 self.stopped[event.vm] = f"{event.message} at {format_clock(event.time_ns)}"
@@ -39,18 +39,19 @@ class ExpectedRunning:
                 self.stopped.pop(vm.id, None)
 
     def missed(self, world: World) -> list[str]:
-        """Who is to run and does not, though everything is mended. Whom no node has room for waits, and says so."""
+        """Return the VMs that should be running after a full repair but aren't, except those that report waiting for
+        room."""
         self.look(world)
         vms = (vm for vm in world.cluster.vms.values() if vm.id not in self.stopped)
         return [
-            f"{vm.name} ran, nobody stopped it, and it is {vm.state.value} (pending: {vm.pending!r})"
+            f"{vm.name} wasn't stopped by a request, but is {vm.state.value} (pending: {vm.pending!r})"
             for vm in vms
             if vm.state is not VmState.RUNNING and not waits_for_room(world.cluster, vm)
         ]
 
 
 def waits_for_room(cluster: Cluster, vm: VirtualMachine) -> bool:
-    """Whether a VM is to be brought back (by the cluster, or by maintenance after its node's restart), says why it is
-    not, and truly no node takes it."""
+    """Return whether a VM is waiting to be restarted (by the cluster, or after maintenance), reports why, and really
+    has no node that can host it."""
     is_awaited = vm.is_awaited or vm.id in cluster.maintenance.saved
     return is_awaited and bool(vm.pending) and place(cluster, moving_group(cluster, vm)).node is None

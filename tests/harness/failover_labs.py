@@ -1,4 +1,4 @@
-"""Clusters whose nodes fail: three nodes and more, with VMs that can go anywhere, and words to say how they stand."""
+"""Clusters for failover tests, with three or more nodes and VMs that can run anywhere, and helpers to query them."""
 
 from __future__ import annotations
 
@@ -83,27 +83,27 @@ def failover_lab(
     heartbeat: HeartbeatSettings = HeartbeatSettings(),  # noqa: B008 - frozen
     profile: Profile = DEFAULT_PROFILE,
 ) -> Lab:
-    """A lab of nodes that are going to fail."""
+    """Return a lab for tests of node failures."""
     record = lab_record(*(vms or (guest(),)), nodes=nodes, profile=profile)
     return Lab(replace(record, heartbeat=heartbeat))
 
 
 def partitioned(record: ClusterRecord, *groups: tuple[int, ...]) -> ClusterRecord:
-    """The cluster with every network cut into these groups."""
+    """Return the cluster with every network partitioned into these groups."""
     parts = tuple(tuple(NodeId(node) for node in group) for group in groups)
     return replace(record, networks=tuple(replace(network, partition=parts) for network in record.networks))
 
 
 def node_states(lab: Lab) -> list[NodeState]:
-    """Of every node."""
+    """Return the state of every node."""
     return [node.state for node in lab.world.cluster.nodes.values()]
 
 
 def vm_locations(lab: Lab) -> list[tuple[int, VmState]]:
-    """Owner and state of every VM."""
+    """Return the owner and state of every VM."""
     return [(int(vm.owner), vm.state) for vm in lab.world.cluster.vms.values()]
 
 
 def machine(lab: Lab, number: int = 0) -> VirtualMachine:
-    """A VM as it is now."""
+    """Return the current record of a VM."""
     return lab.world.cluster.vms[VmId(number)]

@@ -1,7 +1,7 @@
-"""A small lab for tests that need any cluster: two nodes, four VMs on one volume, platform as of the first version 3.
+"""A small lab for tests that need any cluster: two nodes, and four VMs on one volume.
 
-The sample `article-lab` grows with what it is to show; this one stays as it is, so that tests may name its VMs, its
-volume and its events.
+Unlike the sample `article-lab`, it never changes, so tests can rely on the names of its VMs, its volume and its events.
+Its platform is the one that the first labs of file version 3 have.
 """
 
 from __future__ import annotations
@@ -24,7 +24,7 @@ FIRST_PROFILE = Profile(
     replace(PROFILES["2008 R2"].limits, disks_per_scsi_controller=16, logical_processors=32),
     Features(),
 )
-"""The platform as labs of version 3 keep it."""
+"""The platform as it's stored in labs of version 3."""
 
 
 def _definition() -> SampleDefinition:
@@ -37,7 +37,7 @@ def first_lab(seed: int = 1) -> ClusterRecord:
 
 
 def replace_article_sample(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Whoever asks for the sample `article-lab` by its name, as scenarios and commands do, gets this lab."""
+    """Make scenarios and commands get this lab when they ask for the sample `article-lab`."""
     definitions = {**samples._definitions(), _NAME: _definition()}
     monkeypatch.setattr(samples, "_definitions", lambda: definitions)
     monkeypatch.setitem(PROFILES, FIRST_PROFILE.name, FIRST_PROFILE)

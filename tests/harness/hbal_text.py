@@ -1,6 +1,6 @@
-"""The same drawn cluster for hbal and for us: hbal's text format and load file, our columns; and hbal's answer read.
+"""Writes a random cluster both for hbal and for our balancer, and parses hbal's output.
 
-Only what hbal(1) and htools(1) say of the format is used. Sizes are mebibytes there and bytes here.
+Only the format documented in hbal(1) and htools(1) is used. Sizes are in mebibytes there and in bytes here.
 """
 
 from __future__ import annotations
@@ -23,7 +23,7 @@ _SPEC = "1024,1,1024,1,1,1|1,1,0,0,0,0;1048576,64,1048576,16,16,64|ext|256.0|102
 
 
 class HbalCluster(msgspec.Struct, frozen=True):
-    """A cluster out of a seed: uneven enough to be worth balancing."""
+    """A random cluster that is uneven enough to be worth balancing."""
 
     node_mib: tuple[int, ...]
     node_cores: tuple[int, ...]
@@ -35,7 +35,7 @@ class HbalCluster(msgspec.Struct, frozen=True):
 
 
 def hbal_cluster(nodes: int, vms: int, seed: int) -> HbalCluster:
-    """The cluster of a seed."""
+    """Return the cluster for a seed."""
     dice = Random(seed)
     memory = tuple(NODE_MEMORY_MIB[dice.random() < 0.25] for _ in range(nodes))
     cores = tuple(16 if one == NODE_MEMORY_MIB[0] else 32 for one in memory)
@@ -55,7 +55,7 @@ def hbal_cluster(nodes: int, vms: int, seed: int) -> HbalCluster:
 
 
 def population_of(cluster: HbalCluster) -> Population:
-    """For our balancer: everybody may go everywhere, as hbal has it."""
+    """Return the cluster for our balancer. As in hbal, every VM can run on every node."""
     nodes, vms = len(cluster.node_mib), len(cluster.vm_mib)
     memory = np.array(cluster.vm_mib, dtype=np.float64) * MIB
     owner = np.array(cluster.owner, dtype=np.int64)
@@ -115,7 +115,7 @@ def write_text(cluster: HbalCluster, folder: Path) -> tuple[Path, Path]:
 
 
 class HbalResult(msgspec.Struct, frozen=True):
-    """What hbal came to."""
+    """The result of hbal."""
 
     before: float
     after: float
@@ -123,7 +123,7 @@ class HbalResult(msgspec.Struct, frozen=True):
 
 
 def run_hbal(program: str, cluster: HbalCluster, folder: Path, most_moves: int | None = None) -> HbalResult:
-    """Runs hbal on the cluster and reads its answer."""
+    """Run hbal on the cluster and parse its output."""
     data, loads = write_text(cluster, folder)
     command = [program, "-t", str(data), "-U", str(loads), "-v", "-v"]
     if most_moves is not None:
@@ -133,7 +133,7 @@ def run_hbal(program: str, cluster: HbalCluster, folder: Path, most_moves: int |
 
 
 def parse_result(told: str) -> HbalResult:
-    """Scores and number of moves out of what hbal prints."""
+    """Parse the scores and the number of moves in hbal's output."""
     scores = [float(number) for number in re.findall(r"coefficients:\s+overall ([0-9.]+)", told)]
     length = re.search(r"Solution length=(\d+)", told)
     if not scores:

@@ -1,4 +1,4 @@
-"""What may come of a harmed import: a sentence, or machines that the rules can judge; nothing else, nothing written."""
+"""Checks that a corrupted import gives either an error message or valid VMs, and that it writes nothing."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ GUID = "00000000-0000-4000-8000-00000000c0de"
 
 
 def check_import(path: Path) -> str:
-    """What came of looking into a folder and importing what is there. Raises AssertionError for what must not be."""
+    """Scan a folder, import its VMs and return the result. Raises AssertionError if the result isn't allowed."""
     try:
         found = scan_for_vms(path)
     except ImportRefusedError as error:
@@ -74,7 +74,8 @@ def _one_imported(one: FoundVm, record: ClusterRecord) -> str:
 
 
 def state_of(folder: Path) -> str:
-    """Everything below a folder: names, kinds, sizes, times of change. Contents are not read: some have no end."""
+    """Return the names, types, sizes and modification times below a folder. Contents aren't read, as some are
+    endless."""
     found = hashlib.sha256()
     for top, folders, files in os.walk(folder):
         for name in sorted([*folders, *files]):

@@ -1,4 +1,4 @@
-"""Folders for tests of imports: as hvgui writes them, and as Hyper-V and others do. All of it is synthetic."""
+"""Synthetic export folders for import tests, in the formats of hvgui, Hyper-V and other hypervisors."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ VM = VmId(0)
 
 
 def stopped_vm(*, saved: bool = True) -> VirtualMachine:
-    """One with two disks, an adapter, wishes and notes; saved, or off."""
+    """Return a VM that is saved or off, with two disks, an adapter, preferences and notes."""
     system = VirtualDisk(
         "system0.vhd",
         8 * GIB,
@@ -67,7 +67,7 @@ def stopped_vm(*, saved: bool = True) -> VirtualMachine:
 
 
 def world_with_snapshots(*, saved: bool = True) -> MemoryLab:
-    """The VM with two snapshots, one above the other, of which the first has been applied since."""
+    """Return the VM with a chain of two snapshots, reverted to the first."""
     lab = MemoryLab(storage_record(stopped_vm(saved=saved)))
     for name in ("one", "two"):
         lab.ask(TakeSnapshot(VM, name))
@@ -76,13 +76,13 @@ def world_with_snapshots(*, saved: bool = True) -> MemoryLab:
 
 
 def exported(cluster: Cluster, into: Path, vm: VmId = VM, *, configuration_only: bool = False) -> Path:
-    """Its folder, below a new one."""
+    """Export the VM into a new folder, and return the folder of the export."""
     into.mkdir(parents=True, exist_ok=True)
     return export_vm(plan_export(cluster, vm, configuration_only=configuration_only), into)
 
 
 def with_vm(record: ClusterRecord, vm: VirtualMachine) -> Cluster:
-    """A cluster that has got the machine of an import: what the engine does, without its time."""
+    """Return the cluster with the imported VM added, as the engine would but instantly."""
     number = max((one.id for one in record.vms), default=-1) + 1
     adapters = tuple(
         one if one.mac else replace(one, mac=f"00-15-5D-77-{number % 256:02X}-{place:02X}")
@@ -102,7 +102,7 @@ def hyper_v_xml(
     kind: str = "Virtual Machines",
     extra: str = "",
 ) -> bytes:
-    """A configuration as Hyper-V 2008 R2 writes it, without anything of hvgui's."""
+    """Return a configuration as Hyper-V 2008 R2 writes it, without hvgui's additions."""
     places: dict[str, dict[int, list[str]]] = {IDE: {}, SCSI: {}}
     for (bus, number, location), path in (drives or {}).items():
         drive = f'<drive{location}><pathname type="string">{escape(path)}</pathname>'
@@ -142,7 +142,8 @@ def hyper_v_xml(
 
 
 def hyper_v_export(folder: Path, *, snapshots: bool = True) -> Path:
-    """What Hyper-V exports: a disk, one above it where a snapshot was taken, another disk, an ISO file in the drive."""
+    """Write a Hyper-V export: a disk with a snapshot's differencing disk, a second disk, and an ISO file in the
+    drive."""
     for name in ("Virtual Machines", "Virtual Hard Disks", "Snapshots"):
         (folder / name).mkdir(parents=True)
     base, data = folder / "Virtual Hard Disks" / "System.vhd", folder / "Virtual Hard Disks" / "data.vhd"
@@ -161,7 +162,7 @@ def hyper_v_export(folder: Path, *, snapshots: bool = True) -> Path:
 
 
 def exp_export(folder: Path) -> Path:
-    """What Hyper-V 2008 R2 exports: an `.exp` file, disks, and a `config.xml` that tells of the export alone."""
+    """Write an export of Hyper-V 2008 R2: an `.exp` file, disks, and a `config.xml` that only describes the export."""
     for name in ("Virtual Machines", "Virtual Hard Disks", "Snapshots"):
         (folder / name).mkdir(parents=True)
     for name in ("old.vhd", "data.vhd"):
@@ -173,7 +174,7 @@ def exp_export(folder: Path) -> Path:
 
 
 def ovf_text(*, disks: str = "", items: str = "", files: str = "", name: str = "Win_2008-R2") -> str:
-    """A virtual system with two processors, 2 GB, two disks and an adapter, in VMware's manner."""
+    """Return a VMware-style virtual system with two processors, 2 GB, two disks and an adapter."""
     return f"""<?xml version="1.0" encoding="UTF-8"?>
 <Envelope xmlns="http://schemas.dmtf.org/ovf/envelope/1" xmlns:ovf="http://schemas.dmtf.org/ovf/envelope/1"
  xmlns:rasd="http://schemas.dmtf.org/wbem/wscim/1/cim-schema/2/CIM_ResourceAllocationSettingData">
@@ -210,7 +211,7 @@ def ovf_text(*, disks: str = "", items: str = "", files: str = "", name: str = "
 
 
 def exp_text(name: str = "OLD01", guid: str = "11111111-2222-3333-4444-555555555555") -> str:
-    """WMI instances of a VM as 2008 R2 writes them into an `.exp` file; synthetic, by the names of the classes."""
+    """Return synthetic WMI instances of a VM, as 2008 R2 writes them into an `.exp` file."""
 
     def instance(kind: str, **properties: str | list[str]) -> str:
         told = "".join(

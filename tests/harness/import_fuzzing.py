@@ -1,4 +1,4 @@
-"""Ways to harm the folder of an import, by chance or by malice: disks, configurations, OVF files, the folder itself."""
+"""Corrupts an import folder, as an accident or an attacker might: its disks, configurations, OVF files and links."""
 
 from __future__ import annotations
 
@@ -19,9 +19,9 @@ from import_folders import exp_export, exported, hyper_v_export, ovf_text, tar_o
 from large_files import resize
 
 OUTSIDE = "do not tell 7c1d"
-"""What lies outside of the folder; no answer may hold it."""
+"""Content outside the folder, which must never appear in a result."""
 _VHDX_PARTS = (65_536, 131_072, 196_608, 262_144, 2_097_152, 2_162_688, 3_145_728)
-"""Where the headers, the region tables, the metadata with their items and the block table lie."""
+"""The offsets of the headers, the region tables, the metadata with their items, and the block table."""
 _NUMBERS = ("-1", "0", "999999999999999999", "1e308", "NaN", "9" * 400, "", "0x7f", "4294967296", "2048")
 _PATHS = (
     "..\\..\\outside\\secret.vhd",
@@ -47,7 +47,7 @@ _DOCTYPES = (
 
 
 def intact_folders(root: Path) -> list[Path]:
-    """Folders to be harmed, of each kind one, and what lies outside of them."""
+    """Create one intact folder of each kind, and the files outside them."""
     outside = root / "outside"
     outside.mkdir(parents=True)
     (outside / "secret.txt").write_text(OUTSIDE, encoding="utf-8")
@@ -83,7 +83,7 @@ def _of_vhdx(folder: Path) -> Path:
 
 
 def _of_others(folder: Path) -> Path:
-    """A domain of libvirt's and an archive, in a folder."""
+    """Create a folder with a libvirt domain and an archive."""
     folder.mkdir()
     disk = "<disk><source file='/vm/x.vhd'/><target dev='sda'/></disk>"
     text = f"<domain><name>VM00</name><memory>1048576</memory><vcpu>2</vcpu><devices>{disk}</devices></domain>"
@@ -93,7 +93,7 @@ def _of_others(folder: Path) -> Path:
 
 
 def copy_folder(folder: Path, to: Path) -> Path:
-    """The folder again; holes stay holes."""
+    """Copy the folder, keeping sparse files sparse."""
     for path in sorted(folder.rglob("*")):
         place = to / path.relative_to(folder)
         if path.is_dir():
@@ -120,7 +120,7 @@ def _copy_with_holes(path: Path, place: Path) -> None:
 
 
 def corrupt_folder(folder: Path, outside: Path, dice: random.Random) -> str:
-    """Harms a folder in one to three ways; gives the kind of the first."""
+    """Corrupt a folder in one to three ways, and return the name of the first."""
     kinds = []
     for _ in range(dice.choice((1, 1, 2, 3))):
         harm = dice.choice(HARMS)
@@ -143,7 +143,7 @@ def _documents(folder: Path) -> list[Path]:
 
 
 def _disk_bytes(folder: Path, outside: Path, dice: random.Random) -> None:
-    """Bits of the structures differ."""
+    """Flip bits in the structures of a disk."""
     del outside
     for path in dice.sample(_disks(folder), min(1, len(_disks(folder)))):
         size = path.stat().st_size
@@ -156,7 +156,7 @@ def _disk_bytes(folder: Path, outside: Path, dice: random.Random) -> None:
 
 
 def _sealed_disk(folder: Path, outside: Path, dice: random.Random) -> None:
-    """A header says what can't be, with a checksum that fits: as somebody would write it who knows how."""
+    """Write impossible values into a header, with a valid checksum."""
     del outside
     for path in dice.sample(_disks(folder), min(1, len(_disks(folder)))):
         if path.stat().st_size < 3 * 1024:
@@ -185,7 +185,7 @@ def _sealed_disk(folder: Path, outside: Path, dice: random.Random) -> None:
 
 
 def _seal_vhdx(path: Path, dice: random.Random) -> None:
-    """Likewise in a VHDX: both headers or both region tables, or the parts without a checksum."""
+    """Do the same in a VHDX: in both headers, both region tables, or the parts without a checksum."""
     twins, length = dice.choice(((vhdx_format.HEADERS_AT, 4_096), (vhdx_format.REGIONS_AT, 65_536), ((), 0)))
     with path.open("r+b") as file:
         for place in twins or dice.sample(_VHDX_PARTS[4:], 1):
@@ -198,7 +198,7 @@ def _seal_vhdx(path: Path, dice: random.Random) -> None:
 
 
 def _disk_size(folder: Path, outside: Path, dice: random.Random) -> None:
-    """Cut off, or longer than any disk."""
+    """Truncate a disk, or make it impossibly long."""
     del outside
     for path in dice.sample(_disks(folder), min(1, len(_disks(folder)))):
         size = path.stat().st_size
@@ -206,7 +206,7 @@ def _disk_size(folder: Path, outside: Path, dice: random.Random) -> None:
 
 
 def _disk_cycle(folder: Path, outside: Path, dice: random.Random) -> None:
-    """A disk is put in the place of another: parents become children, and their own ancestors."""
+    """Replace a disk with another one, so that a disk can become its own ancestor."""
     del outside
     disks = _disks(folder)
     if len(disks) > 1:
@@ -227,7 +227,7 @@ def _text(folder: Path, dice: random.Random, change: Callable[[str], str]) -> No
 
 
 def _numbers(folder: Path, outside: Path, dice: random.Random) -> None:
-    """Numbers in a configuration, hvgui's own part included, are others."""
+    """Change numbers in a configuration, including hvgui's own part."""
     del outside
 
     def change(text: str) -> str:
@@ -240,7 +240,7 @@ def _numbers(folder: Path, outside: Path, dice: random.Random) -> None:
 
 
 def _paths(folder: Path, outside: Path, dice: random.Random) -> None:
-    """Names of files lead elsewhere."""
+    """Make file names point elsewhere."""
     del outside
 
     def change(text: str) -> str:
@@ -255,7 +255,7 @@ def _paths(folder: Path, outside: Path, dice: random.Random) -> None:
 
 
 def _structure(folder: Path, outside: Path, dice: random.Random) -> None:
-    """Elements or keys are missing, twice, of another kind, nested without end."""
+    """Remove, duplicate or deeply nest elements and keys, or change their type."""
     del outside
 
     def change(text: str) -> str:
@@ -271,7 +271,7 @@ def _structure(folder: Path, outside: Path, dice: random.Random) -> None:
 
 
 def _values(folder: Path, outside: Path, dice: random.Random) -> None:
-    """Words are others: true for a number, null for a list, an unknown name for a known one."""
+    """Replace values: true for a number, null for a list, an unknown name for a known one."""
     del outside
 
     def change(text: str) -> str:
@@ -285,7 +285,7 @@ def _values(folder: Path, outside: Path, dice: random.Random) -> None:
 
 
 def _entities(folder: Path, outside: Path, dice: random.Random) -> None:
-    """A document type asks the reader to open something else, or to swell."""
+    """Add a document type with external or expanding entities."""
 
     def change(text: str) -> str:
         doctype = dice.choice(_DOCTYPES).format(secret=outside / "secret.txt")
@@ -297,7 +297,7 @@ def _entities(folder: Path, outside: Path, dice: random.Random) -> None:
 
 
 def _bytes(folder: Path, outside: Path, dice: random.Random) -> None:
-    """Bits of a configuration differ, or it breaks off."""
+    """Flip bits in a configuration, or truncate it."""
     del outside
     documents = _documents(folder)
     if not documents:
@@ -311,7 +311,7 @@ def _bytes(folder: Path, outside: Path, dice: random.Random) -> None:
 
 
 def _links(folder: Path, outside: Path, dice: random.Random) -> None:
-    """A file or a folder is a link out of the folder, to itself, or to nothing; or no plain file at all."""
+    """Replace a file or folder with a special file, or with a link that is external, circular or dangling."""
     paths = [path for path in sorted(folder.rglob("*")) if not path.is_symlink()]
     if not paths:
         return
@@ -333,7 +333,7 @@ def _links(folder: Path, outside: Path, dice: random.Random) -> None:
 
 
 def _missing(folder: Path, outside: Path, dice: random.Random) -> None:
-    """Files are gone, or have each other's names."""
+    """Delete files, or swap their names."""
     del outside
     files = [path for path in sorted(folder.rglob("*")) if path.is_file() and not path.is_symlink()]
     for path in dice.sample(files, min(len(files), 2)):

@@ -1,4 +1,4 @@
-"""What the stories of the four main dialogs share: the right-click, and what must hold for their graphs."""
+"""Helpers for the stories of the four main dialogs: the right-click, and assertions about their graphs."""
 
 from __future__ import annotations
 
@@ -73,5 +73,5 @@ def pause(qtbot, dialog):
 
 
 def last_value(chart, name):
-    """Where a solid line ends."""
+    """Return the last value of a solid line."""
     return float(chart.curve(name).measured[1][-1])

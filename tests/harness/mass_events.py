@@ -1,6 +1,6 @@
-"""What may happen to a whole cluster: every fault and its repair, drains, mass starts and mass migrations.
+"""Events that affect a whole cluster: each failure and its repair, drains, mass starts and mass migrations.
 
-For benchmarks and tests of how the engine's work grows with the cluster.
+For benchmarks, and for tests of how the engine scales with the size of the cluster.
 """
 
 from __future__ import annotations
@@ -38,15 +38,15 @@ from hvgui.requests.vms.lifecycle import ShutDownVm, StartVm
 LINK_BYTES_PER_SECOND = 1.25e9
 SAN, CLIENT = SanId(0), NetworkId(0)
 Step = tuple[float, list[Request]]
-"""Seconds to wait, then what is asked for at once."""
+"""Seconds to wait, and the requests that are then made together."""
 
 
 class TooLongError(Exception):
-    """The case takes longer than anybody waits for."""
+    """The case exceeded its time limit."""
 
 
 class CaseRun:
-    """A world that goes through a case, and what each step of that takes. It is its own sink."""
+    """Runs a case in a world and measures each step. It's also the world's sink."""
 
     def __init__(self, record: ClusterRecord, limit_seconds: float) -> None:
         self.world = new_world(record, 1)
@@ -152,7 +152,7 @@ CASES: dict[str, Callable[[World], list[Step]]] = {
 
 
 def lab_of(case: str, nodes: int, vms: int) -> ClusterRecord:
-    """The cluster that a case begins with."""
+    """Return the cluster at the start of a case."""
     record = generate_cluster(
         nodes,
         vms,
@@ -166,7 +166,7 @@ def lab_of(case: str, nodes: int, vms: int) -> ClusterRecord:
 
 
 def run_case(case: str, course: CaseRun) -> None:
-    """The case, from its beginning to its end. Raises TooLongError."""
+    """Run the whole case. Raises TooLongError."""
     for seconds, requests in CASES[case](course.world):
         course.wait(seconds)
         course.ask(requests)

@@ -1,4 +1,4 @@
-"""The measured migrations as tests want them: what was given, and what came out."""
+"""The measured migrations for tests, with their inputs and results."""
 
 from __future__ import annotations
 
@@ -79,7 +79,7 @@ def _guest(record: dict[str, str]) -> GuestMemory:
 
 
 def _timings(cap_bytes_per_second: float) -> MigrationTimings:
-    """The rig's: no cluster around it, so nothing to hand over."""
+    """Return the timings of the test rig. It has no cluster, so no ownership is transferred."""
     return MigrationTimings(
         setup_seconds=0.002,
         sync_seconds=0.002,

@@ -20,7 +20,7 @@ from small_cluster import small_record, small_vm
 
 SP1 = PROFILES["2008 R2 SP1"]
 TODAY = replace(PROFILES["2019"], transport=Transport.TCP_IP, timings=SP1.timings, failures=SP1.failures)
-"""The memory of 2019, with times that can be worked out by hand."""
+"""The Dynamic Memory of 2019, with timings that can be calculated by hand."""
 
 
 def dynamic_guest(
@@ -36,7 +36,7 @@ def dynamic_guest(
     owner: int = 0,
     state: VmState = VmState.RUNNING,
 ) -> VirtualMachine:
-    """A guest with dynamic memory that wants so much."""
+    """Return a guest with Dynamic Memory and the given demand."""
     settings = MemorySettings(
         startup_mib * MIB,
         minimum_mib * MIB,
@@ -52,36 +52,36 @@ def dynamic_guest(
 
 
 def memory_record(vms: Sequence[VirtualMachine], gigabytes: int = 30, nodes: int = 2) -> ClusterRecord:
-    """A cluster of today whose nodes have so much memory for VMs."""
+    """Return a cluster of a current release whose nodes have the given memory for VMs."""
     record = small_record(tuple(vms), nodes, TODAY)
     smaller = tuple(replace(node, memory_bytes=gigabytes * GIB + node.root_reserve_bytes) for node in record.nodes)
     return replace(record, nodes=smaller)
 
 
 class MemoryLab(Lab):
-    """A lab that runs on by so many seconds, and may be asked for what it refuses."""
+    """A lab that runs for a number of seconds at a time, and allows requests to be refused."""
 
     def run(self, seconds: float) -> None:
         """Let time pass."""
         self.until(self.world.now_ns / NANOSECONDS + seconds)
 
     def try_to(self, request: Request) -> Outcome:
-        """Ask for something that may be refused."""
+        """Make a request that may be refused."""
         return apply(self.world, request, self.sink)
 
 
 def memory_lab(*vms: VirtualMachine, gigabytes: int = 30) -> MemoryLab:
-    """The same as a world that runs."""
+    """Return such a cluster as a running lab."""
     return MemoryLab(memory_record(vms, gigabytes))
 
 
 def assigned_mib(lab: Lab, vm: int = 0) -> float:
-    """What a VM has."""
+    """Return the assigned memory of a VM."""
     return lab.world.cluster.vms[VmId(vm)].assigned_bytes / MIB
 
 
 def demand(lab: Lab, vm: int, demand_mib: float) -> None:
-    """The guest wants another amount from now on."""
+    """Change the memory demand of a guest."""
     record = lab.world.cluster.vms[VmId(vm)]
     level = demand_mib * MIB / record.memory.settings.startup_bytes
     outcome = lab.ask(SetLoad(VmId(vm), replace(record.load, memory=replace(record.load.memory, level=level))))
@@ -94,7 +94,7 @@ def now_seconds(lab: Lab) -> int:
 
 
 def fits(lab: Lab) -> None:
-    """At this instant nobody is outside his limits, and what is given away fits every node."""
+    """Check that every VM is within its limits, and that the assigned memory fits on every node."""
     cluster = lab.world.cluster
     for vm in cluster.vms.values():
         settings = vm.memory.settings

@@ -1,7 +1,7 @@
-"""The judge of generated PowerShell: it parses a text and binds each command to one parameter set of its release.
+"""Checks generated PowerShell by parsing it and binding each command to a parameter set of its release.
 
-A command that a release doesn't know, a parameter that doesn't exist, two sets that don't go together, a mandatory
-parameter that nothing gives, an object piped into a command that takes none: each is a failure that names the command.
+These are errors: an unknown command or parameter, parameters from different sets, a missing mandatory parameter, and an
+object piped into a command that takes no input. Each error names the command.
 """
 
 from __future__ import annotations
@@ -21,7 +21,7 @@ _LANGUAGE = tree_sitter.Language(tree_sitter_powershell.language())
 _DOUBLED = re.compile("(['\u2018\u2019\u201a\u201b])['\u2018\u2019\u201a\u201b]")
 _PATTERN = re.compile(r"[*?\[\]]")
 _ANYTHING = "anything"
-"""What a pipeline carries when the text doesn't say."""
+"""The type of a pipeline's objects if it can't be inferred."""
 _PASSES_ON = {"Where-Object", "Sort-Object", "Select-Object", "Confirm-One"}
 _MADE_OF = {
     "VM": "VirtualMachine",
@@ -35,13 +35,13 @@ _MADE_OF = {
     "VMGpuPartitionAdapter": "VMGpuPartitionAdapter",
     "VMIntegrationService": "VMIntegrationComponent",
 }
-"""What cmdlets of the Hyper-V module put out, by their nouns."""
+"""The output types of the Hyper-V cmdlets, by noun."""
 _COMMON = {"confirm", "whatif", "erroraction", "warningaction"}
 """Parameters that every command has."""
 
 
 class InvalidScriptError(AssertionError):
-    """The text isn't what PowerShell of that release would run."""
+    """PowerShell of that release wouldn't run the text."""
 
 
 class _Call(NamedTuple):
@@ -49,14 +49,14 @@ class _Call(NamedTuple):
 
     name: str
     named: dict[str, tree_sitter.Node | None]
-    """Values by parameters in small letters; None: a switch."""
+    """Values by lowercase parameter name. None for a switch."""
     positional: list[tree_sitter.Node]
     piped: str
-    """What is piped into it; empty: nothing."""
+    """The type of its pipeline input, or empty."""
 
 
 def literals(text: str) -> list[str]:
-    """What every string literal of a text means."""
+    """Return the value of every string literal in a text."""
     return [_literal_value(node) for node in _walk(_parsed(text)) if node.type == "string_literal"]
 
 
@@ -71,7 +71,7 @@ def code(text: str) -> str:
 
 
 def check_powershell(text: str, profile: str) -> None:
-    """Raise JudgeError unless PowerShell on that platform would take every command of a text."""
+    """Raise InvalidScriptError unless PowerShell on that platform would accept every command in a text."""
     nodes = list(_walk(_parsed(text)))
     own = {_text(node.children[1]).strip() for node in nodes if node.type == "function_statement"}
     for node in nodes:
@@ -81,7 +81,7 @@ def check_powershell(text: str, profile: str) -> None:
 
 @functools.lru_cache(maxsize=4096)
 def _parsed(text: str) -> tree_sitter.Node:
-    # The grammar wants a statement beside comments.
+    # The grammar requires at least one statement besides comments.
     root = tree_sitter.Parser(_LANGUAGE).parse(f"{text}\n$null".encode()).root_node
     if root.has_error:
         lines = f"{text}\n$null".split("\n")
@@ -142,7 +142,7 @@ def _is_switch(name: str, parameter: str, profile: str) -> bool:
 
 
 def _piped(node: tree_sitter.Node, profile: str) -> str:
-    """What comes out of the commands before this one in its pipeline."""
+    """Return the output type of the preceding commands in the pipeline."""
     before = [one for one in (node.parent.children if node.parent else []) if one.end_byte <= node.start_byte]
     steps = [one for one in before if one.type != "|"]
     while steps and steps[-1].type == "command" and _text(steps[-1].children[0]) in _PASSES_ON:
@@ -180,7 +180,7 @@ def _bind(given: _Call, profile: str, text: str) -> None:
     if len(fits) > 1:
         fits = [one for one in fits if one[0].is_default] or fits
     if given.piped == _ANYTHING:
-        fits = fits[:1]  # the type of what comes decides; tests/runbook runs it
+        fits = fits[:1]  # depends on the input type; the runbook tests run it
     if len(fits) != 1:
         how = "no parameter set" if not fits else f"{len(fits)} parameter sets"
         raise InvalidScriptError(f"{given.name} fits {how} of {profile}: {text}")
@@ -188,7 +188,7 @@ def _bind(given: _Call, profile: str, text: str) -> None:
 
 
 def _bound(given: _Call, one: ParameterSet) -> dict[str, tree_sitter.Node | None] | None:
-    """Which value each parameter of a set gets; None: the command doesn't fit it."""
+    """Return the value of each parameter in a set, or None if the command doesn't match the set."""
     bound = {name: value for name, value in given.named.items() if name not in _COMMON}
     if not set(bound) <= set(one.parameters):
         return None
@@ -212,7 +212,7 @@ def _takes(parameter: Parameter, piped: str) -> bool:
 
 
 def _check_patterns(given: _Call, bound: dict[str, tree_sitter.Node | None], text: str) -> None:
-    """Names of what is there already are read as patterns; those of new objects are taken as they are."""
+    """Names of existing objects are wildcard patterns. Names of new objects are literal."""
     if given.name.partition("-")[0] in ("New", "Add") or given.name == "Start-ClusterNode":
         return
     for name in ("name", "vmname", "id"):

@@ -31,7 +31,7 @@ class ParameterSet(NamedTuple):
 
     name: str
     parameters: dict[str, Parameter]
-    """By their names in small letters."""
+    """By lowercase name."""
     is_default: bool
 
 
@@ -58,7 +58,7 @@ _UNTIL_2012 = {
     ),
     "Start-ClusterNode": (Parameter("FixQuorum", "Switch", False, False),),
 }
-"""Parameters that have other names since."""
+"""Parameters that have since been renamed."""
 _SINCE_2016 = {"CimSession", "Credential", "EnableEmbeddedTeaming", "CheckpointType", "ClearQuarantine", "CloudWitness"}
 """Parameters that no cmdlet of 2012 R2 has."""
 _NOT_IN_THE_REFERENCE = {

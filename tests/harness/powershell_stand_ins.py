@@ -1,7 +1,7 @@
-"""A real PowerShell 7 with stand-ins for the modules Hyper-V and FailoverClusters: functions with the real parameters.
+"""A real PowerShell 7 with stand-ins for the Hyper-V and FailoverClusters modules, which have the real parameters.
 
-They take no part of the machine into account: whatever could change it (Remove-Item, Restart-Computer, ...) is a
-stand-in as well. One PowerShell runs many scripts, as each start costs a second.
+They never touch this machine: everything that could change it (Remove-Item, Restart-Computer, ...) is a stand-in as
+well. One PowerShell runs many scripts, because it takes a second to start.
 """
 
 from __future__ import annotations
@@ -44,20 +44,20 @@ _CLASSES = {
 """Those that stand_in_cluster.ps1 defines."""
 _SAFE = {"ForEach-Object", "New-Object", "Out-Null", "Out-Host", "Select-Object", "Sort-Object", "Where-Object"}
 _SAFE |= {"Write-Warning", "Get-Location", "Join-Path", "Measure-Object"}
-"""Cmdlets that work on objects alone: the real ones run."""
+"""Cmdlets that only process objects. The real ones are used."""
 
 
 class Run(NamedTuple):
-    """How a script ended."""
+    """The result of a script."""
 
     code: int
     said: str
     commands: list[str]
-    """Those that change something, in their order; `by hand` where it waited for a person."""
+    """The commands that change something, in order. `by hand` marks a manual step."""
 
 
 class StandInCluster:
-    """A PowerShell with the stand-in cluster in it. It plays Windows PowerShell 5.1 unless it is told otherwise."""
+    """A PowerShell process with the stand-in cluster. By default, it imitates Windows PowerShell 5.1."""
 
     def __init__(self, folder: Path) -> None:
         self._script = folder / "night.ps1"
@@ -72,7 +72,7 @@ class StandInCluster:
         self._process.communicate(timeout=60)
 
     def do(self, text: str, given: Any = None) -> Any:
-        """Run PowerShell, in which `$Real` is the state and `$question.given` is what is given. Return its output."""
+        """Run PowerShell code and return its output. `$Real` is the state, and `$question.given` the input."""
         assert self._process.stdin and self._process.stdout
         self._process.stdin.write(json.dumps({"text": text, "given": given}).encode() + b"\n")
         self._process.stdin.flush()

@@ -1,9 +1,8 @@
-"""PowerShell text as PowerShell would cut it up: as much of its rules as decides what is text and what is code.
+"""Splits PowerShell into strings, comments and code.
 
-After the language specification (2.2, 2.3) and about_Quoting_Rules: typographic quotes are quotes; a quote ends a
-string unless it is doubled; `#` begins a comment only where a token may begin, and the comment ends with the line.
-Other line separators of Unicode end it here as well: whoever pastes text can't know what the program in between makes
-of them.
+It follows the language specification (2.2, 2.3) and about_Quoting_Rules. Typographic quotes count as quotes, and a
+quote ends a string unless it's doubled. `#` starts a comment only where a token can start, and the comment ends with
+the line. Other Unicode line separators also end it here, because a program might convert them when text is pasted.
 """
 
 from __future__ import annotations
@@ -16,19 +15,19 @@ _APART = "{}();,|&"
 
 
 class Token(NamedTuple):
-    """`string` (verbatim), `expandable` (within double quotes: variables and commands in it are worked out), `comment`,
-    or `code`."""
+    """A token: `string` (verbatim), `expandable` (in double quotes, where variables and commands are evaluated),
+    `comment` or `code`."""
 
     kind: str
     text: str
 
 
 class UnfinishedError(ValueError):
-    """A string that has no end: whatever follows is swallowed."""
+    """A string has no closing quote."""
 
 
 def tokens(text: str) -> list[Token]:
-    """The text cut up. Raises UnfinishedError."""
+    """Return the tokens of a text. Raises UnfinishedError."""
     found: list[Token] = []
     place = 0
     while place < len(text):
@@ -58,7 +57,7 @@ def tokens(text: str) -> list[Token]:
 
 
 def _string(text: str, place: int, quotes: str) -> tuple[str, int]:
-    """What stands up to the closing quote, and where the text goes on after it. Of two quotes the second counts."""
+    """Return the content of a string and the position after it. A doubled quote stands for the second one."""
     inside = ""
     while place < len(text):
         letter, follower = text[place], text[place + 1 : place + 2]

@@ -1,4 +1,4 @@
-"""Clusters drawn at random for tests of balancing: uneven, with owners, classes and processors that forbid things."""
+"""Random, unbalanced clusters for load balancing tests. Owners, classes and processors restrict their placement."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ _SEEN = Processor().features
 
 
 def random_cluster(seed: int, most_nodes: int = 6) -> ClusterRecord:
-    """One cluster: every node has 30 GB for VMs, and who does not fit on its first node goes to the next."""
+    """Return a cluster with 30 GB for VMs per node. A VM that doesn't fit on its first node goes to the next."""
     dice = Random(seed)
     nodes = dice.randint(2, most_nodes)
     left = [30 * GIB] * nodes
@@ -45,7 +45,7 @@ def random_cluster(seed: int, most_nodes: int = 6) -> ClusterRecord:
         )
         for node in record.nodes
     )
-    # Heartbeats go over the clients' network, which stays whole: no node leaves while a plan is carried out.
+    # Heartbeats use the client network, which never fails, so no node leaves while a plan is running.
     links = tuple(replace(link, up=link.network == CLIENTS or dice.random() > 0.1) for link in record.links)
     return replace(record, nodes=members, links=_faster(links))
 
@@ -75,4 +75,4 @@ def _vm(dice: Random, number: int, home: int, size: int, nodes: int) -> VirtualM
 
 
 SEEDS = st.integers(0, 2**32 - 1)
-"""For hypothesis: seeds rather than clusters, whose length nobody could read in a failure."""
+"""Hypothesis draws seeds, because whole clusters would be too long to read in a failure report."""

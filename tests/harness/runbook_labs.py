@@ -26,7 +26,7 @@ from storage_labs import VOLUME1, VOLUME2, storage_record
 RUNS, OFF, ALONE, ALONE_OFF = (VmId(number) for number in range(4))
 """Two clustered VMs and two on a local disk."""
 NAME = "Anna\u2019s [1]"
-"""Of the first one. PowerShell takes the quote for its own, and the brackets for a pattern."""
+"""The name of the first VM. PowerShell treats the quote as a delimiter and the brackets as a wildcard."""
 LOOSE = "C:\\ClusterStorage\\Volume1\\loose.vhdx"
 
 
@@ -66,13 +66,13 @@ def record_of(profile: str = "2025", **changes: Any) -> ClusterRecord:
 
 
 class Rehearsed(NamedTuple):
-    """What a rehearsal gives."""
+    """The result of a rehearsal."""
 
     runbook: Runbook
     before: State
     after: State
     cluster: Cluster
-    """The lab's, as it was before."""
+    """The lab's cluster before the rehearsal."""
 
     @property
     def script(self) -> str:
@@ -101,7 +101,7 @@ def _finish(lab: Lab) -> None:
 def rehearsed(
     record: ClusterRecord, *requests: Request, given: tuple[Request, ...] = (), waits: bool = True
 ) -> Rehearsed:
-    """Make requests. Those that are `given` have happened before. `waits`: each waits for the one before it."""
+    """Rehearse requests. Those in `given` happen beforehand. With `waits`, each waits for the previous one."""
     lab = Lab(record)
     for request in given:
         lab.ask(request)

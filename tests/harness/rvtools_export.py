@@ -1,6 +1,6 @@
-"""Exports of RVTools as its versions write them, of any size: for tests and for the measurement of how long one takes.
+"""RVTools exports of any size and version, for tests and benchmarks.
 
-Headings follow the tool's own; names and figures are made up.
+The headings are those of RVTools. Names and values are made up.
 """
 
 from __future__ import annotations
@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from workbook_writing import Cell, Rows
 
 WIDTH = 70
-"""Columns that the genuine vInfo has beside those that are read."""
+"""Columns of the real vInfo sheet that hvgui doesn't read."""
 
 
 def rvtools_sheets(vms: int, hosts: int, *, unit: str = "MiB", wide: bool = False) -> dict[str, Rows]:

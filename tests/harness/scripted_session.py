@@ -1,4 +1,4 @@
-"""A session for tests of the window: nothing runs in it, a test says what comes out and how requests are answered."""
+"""A session for GUI tests that simulates nothing. The test supplies its frames and answers its requests."""
 
 from __future__ import annotations
 
@@ -29,7 +29,7 @@ THRESHOLD = 35_310_000
 
 
 class ScriptedSession:
-    """Stands where a Session would: `outbox` is what the bridge drains, `asked` and `forecasts` what it was asked."""
+    """Replaces a Session. The bridge drains `outbox`, and `asked` and `forecasts` record the calls."""
 
     is_read_only = False
     notice = ""
@@ -43,11 +43,11 @@ class ScriptedSession:
         self.previews: list[tuple[PreviewQuestion, Future[Preview]]] = []
 
     def opening(self) -> Opening:
-        """The record, at the beginning of time."""
+        """Return the record at time zero."""
         return Opening(self.record, 0, (), self.name)
 
     def drain(self) -> tuple[Frame, ...]:
-        """What a test has put there."""
+        """Return what the test has put into the outbox."""
         frames, self.outbox = tuple(self.outbox), []
         return frames
 
@@ -71,7 +71,7 @@ class ScriptedSession:
         return future
 
     def watch_figures(self) -> Future[BalancingMetrics]:
-        """Nobody answers."""
+        """Never answered."""
         return Future()
 
     def play(self) -> None:
@@ -96,7 +96,7 @@ def streaming_record(vms: int = 1, nodes: int = 3) -> ClusterRecord:
 
 @dataclass
 class Script:
-    """The course of a live migration over a gigabit link as frames: 4 GB, then 340, 40 and 5 MB, then the blackout."""
+    """The frames of a live migration over a gigabit link: 4 GB, then 340, 40 and 5 MB, then the blackout."""
 
     task: Task
     vm: VirtualMachine = field(default_factory=lambda: streaming_record().vms[0])
@@ -126,7 +126,7 @@ class Script:
         yield self._ended(end, sent + self.rest)
 
     def ended_task(self) -> Task:
-        """The task as it ends, without the way there."""
+        """Return the task in its final state."""
         return list(self.frames())[-1].ended_tasks[0]
 
     def _moments(self, begin: int, end: int) -> Iterator[int]:
@@ -205,7 +205,7 @@ def live_task(number: int = 0, vm: int = 0, source: int = 0, target: int = 1) ->
 
 
 def sample(time_ns: int, nodes: int = 3, vms: int = 1) -> MetricsSample:
-    """Figures that differ by object and move with time."""
+    """Return metrics that differ by object and change over time."""
     wave = 0.1 * np.sin(time_ns / NANOSECONDS / 7)
     node, vm = np.arange(nodes, dtype=float), np.arange(vms, dtype=float)
     return MetricsSample(
@@ -225,7 +225,7 @@ def sample(time_ns: int, nodes: int = 3, vms: int = 1) -> MetricsSample:
 
 
 def forecast_of(task: Task, **changes: object) -> Forecast:
-    """A forecast that a scripted live migration will come true to."""
+    """Return a forecast that matches the scripted live migration."""
     ended = Script(task).ended_task()
     result = ended.result
     assert result is not None
@@ -253,7 +253,7 @@ def mirror(session: ScriptedSession) -> Cluster:
 
 
 def play(bridge: Bridge, session: ScriptedSession, frames: Iterable[Frame]) -> None:
-    """Gives the window one frame a tick."""
+    """Send the window one frame per tick."""
     for frame in frames:
         session.outbox.append(frame)
         bridge.tick()

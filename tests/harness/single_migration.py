@@ -1,7 +1,7 @@
-"""One migration alone on a link of constant rate: the shortest way from a guest to a result.
+"""Runs a single migration over a link with a constant rate, without the engine.
 
-All decisions are `precopy`'s; this only lets time pass. Tests hold it against a page-exact twin and against measured
-runs; the engine's procedure does the same with links that are shared and processors that starve.
+`precopy` makes all decisions, and this module only advances the time. Tests compare it with a page-level model and with
+measured runs. The engine's procedure does the same with shared links and overloaded processors.
 """
 
 from __future__ import annotations
@@ -17,15 +17,15 @@ from hvgui.engine.physics.precopy import PassRecord, StepKind
 
 
 class Outcome(msgspec.Struct, frozen=True):
-    """How a migration alone on its link went."""
+    """The result of a single migration."""
 
     completed: bool
-    """False: the time limit came first."""
+    """False if the time limit was reached first."""
     total_seconds: float
-    """From the order to the guest running on the target."""
+    """From the request until the guest runs on the target."""
     sent_bytes: float
     blackout_seconds: float
-    """0 where it did not complete."""
+    """0 if the migration didn't complete."""
     log: tuple[PassRecord, ...]
 
 
@@ -39,7 +39,7 @@ def migrate_alone(
     phases: Sequence[float],
     limit_seconds: float = float("inf"),
 ) -> Outcome:
-    """Migrate over a link that nobody else uses, at usual load, and give up when `limit_seconds` are over."""
+    """Migrate over an otherwise idle link at the usual load, and give up after `limit_seconds`."""
     cap = timings.bandwidth_cap_bytes_per_second
     rate = min(line_bytes_per_second, cap) if cap > 0.0 else line_bytes_per_second
     state = precopy.begin(

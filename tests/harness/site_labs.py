@@ -15,7 +15,7 @@ from hvgui.cluster.values.units import TIB
 from small_cluster import small_record
 
 MIRRORED, NORTH, SOUTH = VolumeId(0), VolumeId(1), VolumeId(2)
-"""The volumes, by where their SAN is. SANs and LUNs have the same numbers."""
+"""The volumes, by the location of their SAN. SANs and LUNs have the same numbers."""
 PLACES = (("North", "R1", "C1"), ("North", "R1", "C2"), ("South", "R2", ""), ("South", "R3", ""))
 """Site, rack and chassis of each node."""
 

@@ -1,4 +1,4 @@
-"""Questions as processes beside the window get them: one that is answered, one that never is, one that is fatal."""
+"""Jobs for worker processes: one that returns, one that never ends, one that crashes, and one that raises an error."""
 
 from __future__ import annotations
 
@@ -11,13 +11,13 @@ from hvgui.lab.forecasts.forecast_pool import ProgressCallback
 
 
 def nodes_of(data: bytes, on_progress: ProgressCallback) -> int:
-    """How many nodes there are."""
+    """Return the number of nodes."""
     on_progress(1.0)
     return len(saved_world.restore(data).cluster.nodes)
 
 
 def endless(_: bytes, on_progress: ProgressCallback) -> int:
-    """Works until nobody waits any more."""
+    """Run until canceled."""
     pause = threading.Event()
     while True:
         on_progress(0.25)
@@ -25,7 +25,7 @@ def endless(_: bytes, on_progress: ProgressCallback) -> int:
 
 
 def crashing(data: bytes, on_progress: ProgressCallback, marks: Path) -> int:
-    """Takes its process with it, the first time."""
+    """Kill the worker process on the first call."""
     mark = marks / "died"
     if not mark.exists():
         mark.touch()
@@ -34,5 +34,5 @@ def crashing(data: bytes, on_progress: ProgressCallback, marks: Path) -> int:
 
 
 def raising(_: bytes, _on_progress: ProgressCallback) -> int:
-    """Fails."""
+    """Raise an error."""
     raise ZeroDivisionError("a bug")

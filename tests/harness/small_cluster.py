@@ -16,7 +16,7 @@ CLIENTS, MIGRATION = NetworkId(0), NetworkId(1)
 
 
 def small_vm(number: int = 0, owner: int = 0, state: VmState = VmState.RUNNING, gigabytes: int = 4) -> VirtualMachine:
-    """A VM of so many gigabytes with one disk on the Cluster Shared Volume."""
+    """Return a VM with the given memory in gigabytes, and one disk on the Cluster Shared Volume."""
     size = gigabytes * GIB
     return VirtualMachine(
         id=VmId(number),
@@ -34,7 +34,7 @@ def small_vm(number: int = 0, owner: int = 0, state: VmState = VmState.RUNNING, 
 def small_record(
     vms: tuple[VirtualMachine, ...] = (small_vm(),), nodes: int = 2, profile: Profile = DEFAULT_PROFILE
 ) -> ClusterRecord:
-    """Nodes of 32 GB (30 of them for VMs), linked to both networks; the VMs given."""
+    """Return a cluster with the given VMs. Its nodes have 32 GB (30 GB for VMs) and are on both networks."""
     members = tuple(Node(NodeId(one), f"NODE{one + 1}") for one in range(nodes))
     return ClusterRecord(
         name="TEST",

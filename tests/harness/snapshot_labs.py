@@ -1,4 +1,4 @@
-"""Worlds for tests of snapshots: a VM whose disks lie on a volume or a LUN, and a count of every byte of its files."""
+"""Labs for snapshot tests: a VM with disks on a volume or a LUN, and checks of the space that its files use."""
 
 from __future__ import annotations
 
@@ -40,26 +40,26 @@ def snapshot_lab(vm: VirtualMachine | None = None, profile: Profile = R2, state:
 
 
 def machine(lab: MemoryLab) -> VirtualMachine:
-    """The VM as it is now."""
+    """Return the current record of the VM."""
     return lab.world.cluster.vms[VM]
 
 
 def take_snapshot(lab: MemoryLab, name: str = "") -> int:
-    """Takes a snapshot to its end; gives its number."""
+    """Take a snapshot, wait for it, and return its number."""
     lab.ask(TakeSnapshot(VM, name))
     lab.until_quiet()
     return machine(lab).current_snapshot
 
 
 def limit_free_space(lab: MemoryLab, free_bytes: int) -> None:
-    """Volume1 is only so much larger than what lies on it."""
+    """Shrink Volume1 so that only the given space is free."""
     volume = lab.world.cluster.volumes[VOLUME1]
     lab.world.cluster.put(replace(volume, size_bytes=volume.used_bytes + free_bytes))
 
 
 def every_byte_is_counted(lab: MemoryLab) -> None:
-    """Volume and LUN are as full as the files on them; every file has one owner, every parent is there, the snapshots
-    are a tree."""
+    """Check that the used space matches the files, that every file has one owner and an existing parent, and that
+    the snapshots form a tree."""
     vm, cluster = machine(lab), lab.world.cluster
     loose = [one.disk for one in cluster.detached_disks.values()]
     files = [*vm.disks, *(disk for one in vm.snapshots for disk in one.disks)]
@@ -80,7 +80,7 @@ def every_byte_is_counted(lab: MemoryLab) -> None:
 
 
 def every_parent_is_there(vm: VirtualMachine) -> None:
-    """Files build on those of the snapshot before, and that way everybody comes to the first one."""
+    """Check that each file is based on one of the previous snapshot, so that every chain ends at the base disk."""
     tree = by_id(vm.snapshots)
     for parent, disks in [(vm.current_snapshot, vm.disks), *((one.parent, one.disks) for one in vm.snapshots)]:
         below = {disk.path for disk in tree[parent].disks} if parent else set()

@@ -20,7 +20,7 @@ NO_CHANGES = Changes()
 
 
 class StandInSession:
-    """Has the interface of hvgui.lab.running.session.Session; accepts what the checks allow and does nothing."""
+    """Has the interface of `Session`. It accepts the requests that pass their checks, but doesn't run them."""
 
     def __init__(self, record: ClusterRecord) -> None:
         self.cluster = Cluster(record)
@@ -58,7 +58,7 @@ class StandInSession:
         return answer
 
     def forecast(self, request: Request, variant: Variant = Variant.AS_IT_IS) -> Future[Forecast]:
-        """See Session.forecast; never answered."""
+        """Never answered."""
         return Future()
 
     def preview(self, question: object) -> Future[object]:
@@ -66,23 +66,23 @@ class StandInSession:
         return Future()
 
     def watch_figures(self) -> Future[BalancingMetrics]:
-        """See Session.watch_figures; never answered."""
+        """Never answered."""
         return Future()
 
     def try_case(self, case: object) -> Future[object]:
-        """See Session.try_case; never answered."""
+        """Never answered."""
         return Future()
 
     def landings(self) -> Future[object]:
-        """See Session.landings; never answered."""
+        """Never answered."""
         return Future()
 
     def milestones(self) -> Future[object]:
-        """See Session.milestones; never answered."""
+        """Never answered."""
         return Future()
 
     def figures(self, from_ns: int, to_ns: int) -> Future[object]:
-        """See Session.figures; never answered."""
+        """Never answered."""
         return Future()
 
     def keep_arrangement(self, text: str) -> None:
@@ -90,7 +90,7 @@ class StandInSession:
         self.arrangement = text
 
     def play(self) -> None:
-        """See Session.play: told, and nothing goes."""
+        """Report that the clock is running, without advancing it."""
         self.calls.append("play")
         self.pace = Pace(playing=True, wanted_speed=self.pace.wanted_speed, effective_speed=self.pace.wanted_speed)
         self.say()
@@ -116,26 +116,26 @@ class StandInSession:
         frames, self._outbox = tuple(self._outbox), []
         return frames
 
-    # What the test lets happen
+    # Changes that the test makes
 
     def put(self, *records: Record) -> None:
-        """Records become as given."""
+        """Replace these records."""
         for record in records:
             self.cluster.put(record)
         self.say(changes=self.cluster.drain_changes())
 
     def remove(self, vm: VmId) -> None:
-        """A VM goes."""
+        """Remove a VM."""
         self.cluster.remove_vm(vm)
         self.say(changes=self.cluster.drain_changes())
 
     def remove_node(self, node: NodeId) -> None:
-        """A server goes."""
+        """Remove a node."""
         self.cluster.remove_node(node)
         self.say(changes=self.cluster.drain_changes())
 
     def end(self, task: Task) -> None:
-        """A task ends as given."""
+        """End a task with the given result."""
         self.cluster.end_task(task.id)
         self.say(changes=self.cluster.drain_changes(), ended_tasks=(task,))
 
@@ -147,7 +147,7 @@ class StandInSession:
         samples: tuple[MetricsSample, ...] = (),
         migrations: tuple[MigrationProgress, ...] = (),
     ) -> None:
-        """A frame comes."""
+        """Send a frame."""
         self._outbox.append(
             Frame(self.time_ns, self.pace, changes, events, ended_tasks, samples, migrations=migrations)
         )

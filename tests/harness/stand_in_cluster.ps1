@@ -1,8 +1,8 @@
 # A cluster behind the stand-ins for Hyper-V, FailoverClusters and Windows. It keeps state, as stand_in_state.py
-# describes it, refuses what the real one refuses, and touches nothing of this machine: not even files or the clock.
+# describes it, refuses what a real one refuses, and never touches this machine, its files or its clock.
 # The functions with the real parameters are made by powershell_stand_ins.py, and all end in Invoke-StandIn.
 #
-# $Real.quirks makes it difficult:
+# $Real.quirks adds failures and oddities:
 #   fails = 'Restart-Computer'   this command throws
 #   ignores = 'Set-VM'           this command does nothing, silently; 'assignment' stands for setting a property
 #   deserialized = $true         cluster objects are copies whose owners are only names, as in PowerShell 7
@@ -222,7 +222,7 @@ $Commands = @{
     'Write-Host' = { $global:Said.Add("$($b.Object)") }
     'Get-Date' = { $now = ([datetime] '2026-12-24').AddSeconds($Real.seconds); if ($b.Format) { $now.ToString($b.Format) } else { $now } }
     'Start-Sleep' = {
-        # Each pause is longer than the one before, so that patience ends soon.
+        # Each pause is longer than the one before, so that timeouts are reached quickly.
         $global:Pauses++
         $Real.seconds += if ($Real.quirks.ignores) { 7200 } else { $b.Seconds * [math]::Pow(8, [math]::Min($global:Pauses - 1, 4)) }
         if ($global:Pauses -gt 40) { throw 'This never ends.' }
@@ -596,7 +596,7 @@ $Commands = @{
     }
 }
 
-# ----- The line to the tests: a question and its answer are each one line of JSON.
+# ----- Communication with the tests: a request and its response are each one line of JSON.
 
 function Invoke-Script([string] $Path, $Arguments) {
     $global:Log, $global:Said, $global:Pauses = [Collections.Generic.List[string]]::new(), [Collections.Generic.List[string]]::new(), 0

@@ -1,6 +1,6 @@
-"""A lab's cluster as the state of the stand-in cluster (stand_in_cluster.ps1), and what counts when two are compared.
+"""Converts a lab's cluster to the state of the stand-in cluster (stand_in_cluster.ps1), and compares two states.
 
-Keys with a capital letter are properties of the real cmdlets' objects. No code that writes PowerShell is used.
+Capitalized keys are properties of the real cmdlets' objects. None of the code that generates PowerShell is used.
 """
 
 from __future__ import annotations
@@ -52,7 +52,7 @@ def _word(value: str) -> str:
 
 
 def state_of(cluster: Cluster) -> State:
-    """The real cluster that a lab stands for."""
+    """Return the state of the real cluster that a lab represents."""
     has_types = cluster.profile.features.drain
     model, witness = model_of(cluster), witness_lun(cluster)
     blank = [_new_vm(generation) for generation in (1, 2)]
@@ -218,7 +218,7 @@ def _disk(cluster: Cluster, lun: Any) -> State:
 
 
 def _base(vm: VirtualMachine, disk: VirtualDisk) -> VirtualDisk:
-    """The file below those of a VM's checkpoints."""
+    """Return the base file of a VM's checkpoints."""
     known = files(vm.snapshots, ())
     while disk.parent in known:
         disk = known[disk.parent]
@@ -331,12 +331,12 @@ def _role(cluster: Cluster, vm: VirtualMachine) -> State:
 
 _COMPARED = ("cluster", "nodes", "vms", "networks", "disks", "files", "quorum", "vmType", "domains", "rules", "sets")
 _OWN = {"Id", "boots", "started", "merging", "layer", "layers", "hasDvd", "ConfigurationLocation", "RouteHistoryLength"}
-"""What a lab doesn't have, or has under other numbers."""
+"""Keys that a lab doesn't have, or numbers differently."""
 _IN_ANY_ORDER = {"Groups", "GroupNames", "ProviderNames", "possible", "AntiAffinityClassNames"}
 
 
 def differences(real: State, lab: State) -> dict[str, tuple[Any, Any]]:
-    """What the stand-in and a lab disagree on, by its place in the state, such as `vms/SQL01/memory/Startup`."""
+    """Return the differences between the stand-in and a lab, by their path, such as `vms/SQL01/memory/Startup`."""
     one, other = _flat(real), _flat(lab)
     found = {key: (one.get(key), other.get(key)) for key in sorted({*one, *other}) if one.get(key) != other.get(key)}
     return found | ({"harm": (real["harm"], [])} if real["harm"] else {})

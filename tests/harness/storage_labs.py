@@ -52,8 +52,11 @@ SCSI = Controller.SCSI
 
 
 def storage_record(*vms: VirtualMachine, nodes: int = 3) -> ClusterRecord:
-    """LUN1 and LUN2 carry Volume1 and Volume2 (coordinated by nodes 1 and 2); OWN holds VMs' disks without a volume;
-    SPARE and SPARE2 are available storage. The SAN gives 125 MB/s and 20,000 operations a second."""
+    """Return a cluster whose SAN delivers 125 MB/s and 20,000 operations per second.
+
+    LUN1 and LUN2 hold Volume1 and Volume2, coordinated by nodes 1 and 2. OWN holds virtual disks without a volume.
+    SPARE and SPARE2 are available storage.
+    """
     record = small_record(vms, nodes)
     luns = (
         *record.luns,
@@ -67,7 +70,7 @@ def storage_record(*vms: VirtualMachine, nodes: int = 3) -> ClusterRecord:
 
 
 def disk(number: int, volume: VolumeId | None = VOLUME1, lun: LunId | None = None) -> VirtualDisk:
-    """A dynamic disk of 40 GB that has a path, at the next place of the IDE bus."""
+    """Return a dynamic disk of 40 GB with a path, at the next IDE location."""
     root = "C:\\ClusterStorage\\Volume1" if lun is None else "E:"
     return VirtualDisk(
         f"system{number}.vhd",
@@ -134,4 +137,4 @@ ONE_OF_EACH_ON_STORAGE: tuple[Request, ...] = (
     RestorePath(node=_NODE, san=SAN),
     SetPathSpeed(node=_NODE, san=SAN, bytes_per_second=1e8),
 )
-"""A request of each kind on storage."""
+"""One storage request of each kind."""

@@ -1,4 +1,4 @@
-"""What a person's hands do in a story: choose an object, give a command, find what has opened, press a button."""
+"""User actions for GUI stories: select an object, run a command, find the dialog, click a button."""
 
 from __future__ import annotations
 
@@ -17,13 +17,13 @@ W = TypeVar("W", bound=QWidget)
 
 
 def cluster_of(app: Application) -> Cluster:
-    """The cluster as the window shows it."""
+    """Return the cluster that the window shows."""
     assert app.bridge is not None
     return app.bridge.cluster
 
 
 def select_object(app: Application, ref: Ref) -> None:
-    """Chooses one object in the tree; commands are judged by it at once."""
+    """Select an object in the tree, and update the commands immediately."""
     assert app.window.panes is not None
     app.window.panes.reveal(ref)
     app.window.context.refs = (ref,)
@@ -31,42 +31,42 @@ def select_object(app: Application, ref: Ref) -> None:
 
 
 def run_command(app: Application, command: str) -> None:
-    """Gives a command that can be given."""
+    """Run a command, which must be enabled."""
     action = app.window.registry.actions[command]
     assert action.isEnabled(), action.toolTip()
     action.trigger()
 
 
 def visible_widget(app: Application, kind: type[W]) -> W:
-    """The newest window or part of its kind that is seen."""
+    """Return the newest visible window or widget of this type."""
     found = [one for one in app.window.findChildren(kind) if one.isVisible()]
-    assert found, f"no {kind.__name__} is in sight"
+    assert found, f"no {kind.__name__} is visible"
     return found[-1]
 
 
 def visible_page(app: Application, name: str) -> FormPage:
-    """The form of that name, which is seen."""
+    """Return the visible form with this name."""
     found = [one for one in app.window.findChildren(FormPage, name) if one.isVisible()]
-    assert found, f"no page '{name}' is in sight"
+    assert found, f"no page '{name}' is visible"
     return found[-1]
 
 
 def label_text(page: QWidget, name: str) -> str:
-    """What a line of a form says."""
+    """Return the text of a line in a form."""
     label = page.findChild(QLabel, name) or page.window().findChild(QLabel, name)
     assert label is not None, f"there is no line '{name}'"
     return label.text()
 
 
 def main_button(page: QWidget) -> QPushButton:
-    """The button that does what a form stands for."""
+    """Return the main button of a form."""
     button = page.window().findChild(QPushButton, "apply")
     assert button is not None
     return button
 
 
 def press(qtbot: QtBot, holder: QWidget, name: str = "apply") -> None:
-    """Clicks a button that can be clicked."""
+    """Click a button, which must be enabled."""
     button = holder.findChild(QPushButton, name) or holder.window().findChild(QPushButton, name)
     assert button is not None
     assert button.isEnabled(), button.toolTip()

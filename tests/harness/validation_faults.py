@@ -1,4 +1,4 @@
-"""A healthy cluster, and for each test of the validation a fault that it has to find."""
+"""A healthy cluster, and a misconfiguration for each validation test to find."""
 
 from __future__ import annotations
 
@@ -20,11 +20,11 @@ from hvgui.cluster.values.units import GIB, MIB
 from hvgui.exchange.building.generated import generate_cluster
 
 LAST = NodeId(3)
-"""The node that most faults are about."""
+"""The node that most faults affect."""
 
 
 def healthy_record() -> ClusterRecord:
-    """Four nodes alike, forty VMs, three networks, a SAN with volumes, a witness and two LUNs that nobody uses."""
+    """Return four identical nodes, forty VMs, three networks, and a SAN with volumes, a witness and two unused LUNs."""
     record = generate_cluster(4, 40, PROFILES["2008 R2 SP1"], name="SOUND")
     first = len(record.luns)
     spare = tuple(
@@ -38,19 +38,19 @@ Change = Callable[[ClusterRecord], ClusterRecord]
 
 @dataclass(frozen=True)
 class Fault:
-    """What is broken, and a word that the finding has to say."""
+    """A misconfiguration, and a word that its finding must contain."""
 
     change: Change
     says: str
 
 
 def node_fault(says: str, node: int = LAST, **fields: object) -> Fault:
-    """A node whose record says something else."""
+    """Change the record of a node."""
     return Fault(lambda record: _with_node(record, node, lambda one: replace(one, **fields)), says)
 
 
 def installed(says: str, **fields: object) -> Fault:
-    """The last node with another installation."""
+    """Change the installation of the last node."""
 
     def change(node: Node) -> Node:
         return replace(node, installation=replace(node.installation, **fields))
@@ -63,7 +63,7 @@ def _with_node(record: ClusterRecord, number: int, change: Callable[[Node], Node
 
 
 def links_fault(says: str, change: Callable[[Link], Link | None]) -> Fault:
-    """Every link changed, or taken away (None)."""
+    """Change every link, or remove it if the change returns None."""
 
     def apply(record: ClusterRecord) -> ClusterRecord:
         changed = (change(link) for link in record.links)
@@ -73,22 +73,22 @@ def links_fault(says: str, change: Callable[[Link], Link | None]) -> Fault:
 
 
 def of_last(change: Callable[[Link], Link | None], network: int | None = None) -> Callable[[Link], Link | None]:
-    """The change for the last node's links only."""
+    """Apply the change only to the links of the last node."""
     return lambda link: change(link) if link.node == LAST and network in (None, link.network) else link
 
 
 def san_fault(says: str, **fields: object) -> Fault:
-    """Every storage system with other properties."""
+    """Change every storage system."""
     return Fault(lambda record: replace(record, sans=tuple(replace(san, **fields) for san in record.sans)), says)
 
 
 def luns_fault(says: str, change: Callable[[Lun], Lun]) -> Fault:
-    """Every LUN changed."""
+    """Change every LUN."""
     return Fault(lambda record: replace(record, luns=tuple(change(lun) for lun in record.luns)), says)
 
 
 def volume_fault(says: str, change: Callable[[Volume], Volume]) -> Fault:
-    """The first volume changed."""
+    """Change the first volume."""
 
     def apply(record: ClusterRecord) -> ClusterRecord:
         first, *rest = record.volumes
@@ -98,7 +98,7 @@ def volume_fault(says: str, change: Callable[[Volume], Volume]) -> Fault:
 
 
 def vm_fault(says: str, change: Callable[[VirtualMachine], VirtualMachine]) -> Fault:
-    """The first VM changed."""
+    """Change the first VM."""
 
     def apply(record: ClusterRecord) -> ClusterRecord:
         first, *rest = record.vms
@@ -108,27 +108,27 @@ def vm_fault(says: str, change: Callable[[VirtualMachine], VirtualMachine]) -> F
 
 
 def spare(change: Callable[[Lun], Lun]) -> Callable[[Lun], Lun]:
-    """The change for the LUNs that nobody uses only."""
+    """Apply the change only to unused LUNs."""
     return lambda lun: change(lun) if lun.name.startswith("SPARE") else lun
 
 
 def local_disk(vm: VirtualMachine) -> VirtualMachine:
-    """The VM's disk lies on its node's own disk."""
+    """Store the VM's disk on a local disk of its node."""
     return replace(vm, disks=(replace(vm.disks[0], volume=None, local_node=vm.owner),))
 
 
 def different_failover_owners(lun: Lun) -> Lun:
-    """Two disks of one owner, each with another heir."""
+    """Make two disks of the same owner fail over to different nodes."""
     return replace(lun, owner=NodeId(0), paths=(NodeId(0), NodeId(1 if lun.name == "SPARE0" else 2)))
 
 
 def filled(volume: Volume) -> Volume:
-    """A megabyte is left of the volume."""
+    """Leave one megabyte free on the volume."""
     return replace(volume, used_bytes=volume.size_bytes - MIB)
 
 
 def one_network(record: ClusterRecord) -> ClusterRecord:
-    """Only the first network is the cluster's."""
+    """Allow cluster communication only on the first network."""
     return replace(
         record,
         networks=tuple(replace(one, role=NetworkRole.NONE) if one.id else one for one in record.networks),
@@ -142,7 +142,7 @@ def overlapping(record: ClusterRecord) -> ClusterRecord:
 
 
 def too_full(record: ClusterRecord) -> ClusterRecord:
-    """Each node has just the memory that its own VMs take."""
+    """Give each node only the memory that its own VMs need."""
     given = dict.fromkeys((node.id for node in record.nodes), 0)
     for vm in record.vms:
         given[vm.owner] += vm.assigned_bytes
@@ -156,7 +156,7 @@ def slow_path(record: ClusterRecord) -> ClusterRecord:
 
 
 def renamed(record: ClusterRecord) -> ClusterRecord:
-    """The second VM is called as the first one is."""
+    """Give the second VM the name of the first."""
     first, second, *rest = record.vms
     return replace(record, vms=(first, replace(second, name=first.name), *rest))
 
@@ -200,7 +200,7 @@ def _on_2022(fault: Fault) -> Fault:
 
 
 def quorum_fault(says: str, change: Change = lambda record: record, **settings: object) -> Fault:
-    """The cluster with other quorum settings."""
+    """Change the quorum settings."""
     return Fault(lambda record: replace(change(record), quorum=QuorumSettings(**settings)), says)  # type: ignore[arg-type]  # named by the caller
 
 

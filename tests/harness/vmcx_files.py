@@ -9,9 +9,9 @@ from pathlib import Path
 
 Tree = Mapping[str, "str | int | bool | Tree"]
 _SPARE = b"old"
-"""What is left in an entry of a longer value, and isn't part of its checksum."""
+"""Leftover bytes of a longer value in an entry. They aren't part of its checksum."""
 _TEXTS_AT = 0x40000
-"""Where long texts begin, behind the one key table."""
+"""The offset of long texts, after the only key table."""
 
 
 def write_vmcx(path: Path, tree: Tree, *, changes: int = 0, elsewhere: int = 2048, chained: bool = False) -> None:
@@ -37,7 +37,7 @@ def write_vmcx(path: Path, tree: Tree, *, changes: int = 0, elsewhere: int = 204
 
 
 def sealed(record: bytes, checksum_at: int) -> bytes:
-    """The record with its CRC-32 in the place of four zeros."""
+    """Return the record with its CRC-32 in place of four zero bytes."""
     return record[:checksum_at] + struct.pack("<I", zlib.crc32(record)) + record[checksum_at + 4 :]
 
 
@@ -47,7 +47,7 @@ def _objects(*entries: tuple[int, int, int]) -> bytes:
 
 
 def _entries(tree: Tree, at: int, parent: tuple[int, int], long_texts: bytearray, elsewhere: int) -> tuple[bytes, int]:
-    """Entries one after the other, and where the next one begins."""
+    """Return consecutive entries, and the offset of the next one."""
     made = bytearray()
     for name, value in tree.items():
         key = name.encode() + b"\0"

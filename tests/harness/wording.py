@@ -1,4 +1,4 @@
-"""A cluster as large as there is one, and what is wrong with words said of it: not begun as a sentence, or too long."""
+"""A cluster of the maximum size, and checks that titles and messages about it are capitalized and not too long."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ WIDE: tuple[Request, ...] = (
     PatchNodes(ALL),
     SetOwners(VmId(0), ALL, ALL),
 )
-"""Requests that name as much as there is."""
+"""Requests that name as many objects as possible."""
 
 
 def largest() -> ClusterRecord:
@@ -35,13 +35,15 @@ def largest() -> ClusterRecord:
 
 
 def title_problems(title: str) -> str:
-    """The title, where it does not begin as a sentence does, or is too long for a line; else nothing."""
+    """Return the title if it isn't capitalized or doesn't fit on a line, and otherwise nothing."""
     return title if not title[0].isupper() or len(title) > MAX_LETTERS else ""
 
 
 def message_problems(events: list[Event], cluster: Cluster) -> list[str]:
-    """Messages of events that begin in lower case and not with a name, or are too long. Who is on which side of a
-    partition stands nowhere else: that may be long."""
+    """Return the event messages that are too long, or that start in lowercase but not with a name.
+
+    The message about a partition may be long, because nothing else lists the nodes on each side.
+    """
     names = {vm.name for vm in cluster.vms.values()} | {network.name for network in cluster.networks.values()}
     found = []
     for event in events:

@@ -1,4 +1,4 @@
-"""Writes small and large Excel workbooks for tests, as spreadsheets write them: shared texts, rows of numbers."""
+"""Writes Excel workbooks of any size for tests, with shared strings as spreadsheet programs use them."""
 
 from __future__ import annotations
 

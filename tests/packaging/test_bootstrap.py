@@ -1,4 +1,4 @@
-"""Setting up: what a first start installs, what a second one skips, and what is said when it cannot be done."""
+"""bootstrap.py: what the first start installs, what the second one skips, and its error messages."""
 
 from __future__ import annotations
 
@@ -25,7 +25,7 @@ ABSENT = Library("libof-no-system.so.9", "libabsent9", "absent-libs", "absent")
 
 
 class Installer:
-    """Stands in for apt and pip: notes what it was asked to run, answers as told."""
+    """Replaces apt and pip. It records the commands and returns prepared results."""
 
     def __init__(self, *answers: str | None) -> None:
         self.commands: list[list[str]] = []
@@ -38,7 +38,7 @@ class Installer:
 
 @pytest.fixture
 def apt(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Installer:
-    """A Debian whose package lists are there; after an installation the library loads."""
+    """A Debian with package lists, on which the library loads after an installation."""
     installer = Installer()
     (tmp_path / "mirror_Packages").touch()
     monkeypatch.setattr(system_packages, "run_with_progress", installer)
@@ -53,7 +53,7 @@ def on_system_with(monkeypatch: pytest.MonkeyPatch, *programs: str, root: bool) 
     monkeypatch.setattr(os, "geteuid", lambda: 0 if root else 1000, raising=False)
 
 
-def test_the_loader_is_asked_for_each_library() -> None:
+def test_missing_libraries_are_detected() -> None:
     assert libraries.missing((ABSENT,)) == [ABSENT]
     assert libraries.missing(()) == []
 
@@ -67,7 +67,7 @@ def test_x_display_needs_its_own_libraries(monkeypatch: pytest.MonkeyPatch) -> N
 
 
 @pytest.mark.parametrize("platform", ["win32", "darwin"])
-def test_windows_and_macos_lack_nothing_and_have_a_display(monkeypatch: pytest.MonkeyPatch, platform: str) -> None:
+def test_windows_and_macos_need_no_libraries_and_have_a_display(monkeypatch: pytest.MonkeyPatch, platform: str) -> None:
     monkeypatch.setattr(sys, "platform", platform)
     for name in ("DISPLAY", "WAYLAND_DISPLAY", "QT_QPA_PLATFORM"):
         monkeypatch.delenv(name, raising=False)
@@ -77,7 +77,7 @@ def test_windows_and_macos_lack_nothing_and_have_a_display(monkeypatch: pytest.M
 
 @pytest.mark.skipif(os.name != "posix", reason="apt and sudo are of Unix")
 class TestSystemPackages:
-    def test_root_installs_by_apt(self, monkeypatch: pytest.MonkeyPatch, apt: Installer, tmp_path: Path) -> None:
+    def test_root_installs_with_apt(self, monkeypatch: pytest.MonkeyPatch, apt: Installer, tmp_path: Path) -> None:
         on_system_with(monkeypatch, "apt-get", root=True)
         system_packages.install_missing((ABSENT,), tmp_path, venv=True)
         assert apt.commands == [["apt-get", "install", "-y", "--no-install-recommends", "libabsent9"]]
@@ -165,8 +165,8 @@ def pip(monkeypatch: pytest.MonkeyPatch) -> Installer:
 
 
 @pytest.fixture
-def whole(tmp_path: Path) -> Environment:
-    """An environment that looks as the venv module makes it, with nothing installed yet."""
+def empty_venv(tmp_path: Path) -> Environment:
+    """An empty virtual environment, as the venv module creates it."""
     made = Environment(tmp_path / "venv")
     made.programs.mkdir(parents=True)
     made.python.touch()
@@ -176,55 +176,55 @@ def whole(tmp_path: Path) -> Environment:
     return made
 
 
-def test_what_was_installed_is_not_installed_again(pip: Installer, whole: Environment) -> None:
-    assert not whole.has("")
-    whole.install("test")
-    assert whole.has("")
-    assert whole.has("test")
+def test_what_was_installed_is_not_installed_again(pip: Installer, empty_venv: Environment) -> None:
+    assert not empty_venv.has("")
+    empty_venv.install("test")
+    assert empty_venv.has("")
+    assert empty_venv.has("test")
     assert pip.commands[0][-4:] == ["-c", str(environment.CONSTRAINTS), "-e", ".[test]"]
 
 
-def test_run_does_not_install_the_test_tools(pip: Installer, whole: Environment) -> None:
-    whole.install("")
-    assert whole.has("")
-    assert not whole.has("test")
+def test_run_does_not_install_the_test_tools(pip: Installer, empty_venv: Environment) -> None:
+    empty_venv.install("")
+    assert empty_venv.has("")
+    assert not empty_venv.has("test")
 
 
 def test_new_pins_are_installed(
-    monkeypatch: pytest.MonkeyPatch, pip: Installer, whole: Environment, tmp_path: Path
+    monkeypatch: pytest.MonkeyPatch, pip: Installer, empty_venv: Environment, tmp_path: Path
 ) -> None:
-    whole.install("")
+    empty_venv.install("")
     other = tmp_path / "constraints.txt"
     other.write_text("numpy==2.4.6\n")
     monkeypatch.setattr(environment, "CONSTRAINTS", other)
-    assert not whole.has("")
+    assert not empty_venv.has("")
 
 
 @pytest.mark.parametrize("content", ["", "[1]", "{not json", '{"state": 3}'])
-def test_a_damaged_stamp_means_installing_again(pip: Installer, whole: Environment, content: str) -> None:
-    whole.install("")
-    (whole.folder / "hvgui-set-up.json").write_text(content)
-    assert not whole.has("")
+def test_damaged_stamp_causes_a_reinstall(pip: Installer, empty_venv: Environment, content: str) -> None:
+    empty_venv.install("")
+    (empty_venv.folder / "hvgui-set-up.json").write_text(content)
+    assert not empty_venv.has("")
 
 
 def test_environment_is_recreated_after_a_python_upgrade(
-    monkeypatch: pytest.MonkeyPatch, pip: Installer, whole: Environment
+    monkeypatch: pytest.MonkeyPatch, pip: Installer, empty_venv: Environment
 ) -> None:
-    whole.install("")
-    config = whole.folder / "pyvenv.cfg"
+    empty_venv.install("")
+    config = empty_venv.folder / "pyvenv.cfg"
     config.write_text(re.sub(r"version = .*", "version = 3.1.4", config.read_text()))
-    assert not whole.has("")
+    assert not empty_venv.has("")
 
 
 def test_unreachable_index_gives_a_clear_error_and_leaves_no_stamp(
-    monkeypatch: pytest.MonkeyPatch, whole: Environment
+    monkeypatch: pytest.MonkeyPatch, empty_venv: Environment
 ) -> None:
     refusal = "ERROR: Could not find a version that satisfies the requirement hatchling"
     monkeypatch.setattr(environment, "run_with_progress", Installer(refusal))
     with pytest.raises(SetupError, match=r"Could not find a version.*pip config list.*run this again") as caught:
-        whole.install("")
+        empty_venv.install("")
     assert "\n" not in str(caught.value)
-    assert not whole.has("")
+    assert not empty_venv.has("")
 
 
 def test_unwritable_folder_gives_a_clear_error(tmp_path: Path) -> None:
@@ -233,7 +233,7 @@ def test_unwritable_folder_gives_a_clear_error(tmp_path: Path) -> None:
         Environment(tmp_path / "file" / "venv").install("")
 
 
-def test_the_environment_can_be_named(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
+def test_variable_selects_the_environment_folder(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> None:
     monkeypatch.setenv("HVGUI_VENV", str(tmp_path / "elsewhere"))
     assert environment.current().folder == tmp_path / "elsewhere"
     monkeypatch.delenv("HVGUI_VENV")
@@ -242,14 +242,14 @@ def test_the_environment_can_be_named(monkeypatch: pytest.MonkeyPatch, tmp_path:
 
 @pytest.fixture
 def started(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> list[list[str]]:
-    """What `run` would become, with everything set up already and nobody at the terminal."""
+    """The commands that `run` would execute, with everything installed and no terminal."""
     begun: list[list[str]] = []
 
-    def hand_over(command: list[str], folder: Path | None = None) -> int:
+    def fake_exec(command: list[str], folder: Path | None = None) -> int:
         begun.append(command[1:])
         return 0
 
-    monkeypatch.setattr(commands, "_exec", hand_over)
+    monkeypatch.setattr(commands, "_exec", fake_exec)
     monkeypatch.setattr(commands, "prepare", lambda *_args, **_named: Environment(tmp_path))
     monkeypatch.setattr(commands, "is_interactive", lambda: False)
     monkeypatch.setattr(sys, "platform", "linux")
@@ -392,9 +392,7 @@ def test_setup_uses_only_the_standard_library() -> None:
     assert imported - sys.stdlib_module_names == {"dev_setup"}
 
 
-def test_progress_is_shown_and_the_reason_of_a_failure_found(
-    tmp_path: Path, capsys: pytest.CaptureFixture[str]
-) -> None:
+def test_progress_is_shown_and_the_first_error_is_returned(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     talk = "print('noise'); print('Collecting numpy'); print('ERROR: no index'); raise SystemExit(1)"
     log = tmp_path / "logs" / "pip.log"
     problem = run_with_progress([sys.executable, "-c", talk], ("Collecting",), log, dict(os.environ))

@@ -1,4 +1,4 @@
-"""The check under Wine names tests that exist, goes on after a failure, and ends with one summary."""
+"""The check under Wine names tests that exist, continues after a failure, and ends with one summary."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ REPORT = """<testsuites><testsuite>
 </testsuite></testsuites>"""
 
 
-def test_the_tests_that_it_names_exist() -> None:
+def test_listed_tests_exist() -> None:
     named = (*check_windows.SHORT_TESTS, *check_windows.DIALOG_STORIES)
     assert [name for name in named if not (ROOT / name).is_file()] == []
     ignored = {option.removeprefix("--ignore=") for option in check_windows.other_stories_ignored()}
@@ -55,7 +55,7 @@ def test_a_failed_part_does_not_stop_the_next(capsys: pytest.CaptureFixture[str]
     ("messages", "has_passed"),
     [(["TimeoutError", ""], True), (["TimeoutError", "TimeoutError"], False), (["assert 1 == 2"], False)],
 )
-def test_only_a_timeout_gets_a_second_try(tmp_path: Path, messages: list[str], has_passed: bool) -> None:
+def test_only_timeouts_are_retried(tmp_path: Path, messages: list[str], has_passed: bool) -> None:
     commands = []
 
     def run(*command: str, **_: object) -> None:

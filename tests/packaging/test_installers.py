@@ -1,4 +1,4 @@
-"""What is shipped: what goes into the frozen program, what can be built where, and that all papers tell the same."""
+"""The contents of the frozen program, the build targets, and the consistency of the package metadata."""
 
 from __future__ import annotations
 
@@ -97,7 +97,7 @@ def test_nothing_that_hvgui_imports_is_excluded() -> None:
     assert excluded == []
 
 
-def test_dialogs_that_commands_name_as_text_are_frozen_too() -> None:
+def test_modules_imported_by_name_are_included() -> None:
     own = set(contents.own_modules())
     assert {"hvgui", "hvgui.cli.commands.rehearse", "hvgui.gui.shell.main_window"} <= own
     sources = [path.read_text(encoding="utf-8") for path in (ROOT / "hvgui" / "gui").rglob("*commands.py")]
@@ -129,7 +129,7 @@ def test_spec_is_valid_python_and_uses_the_tested_rules() -> None:
         "QtNetwork",
     ],
 )
-def test_an_unused_framework_of_macos_stays_out_as_a_whole(place: str) -> None:
+def test_unused_macos_framework_is_excluded_completely(place: str) -> None:
     """Signing fails for half a framework."""
     assert not contents.is_included(place, "site-packages", "darwin")
     assert contents.is_included(place.replace("QtNetwork", "QtWidgets"), "site-packages", "darwin")
@@ -185,7 +185,7 @@ def test_all_builds_every_possible_target_and_reports_failures(monkeypatch: pyte
         "other": targets.Target("other", "o", make, (elsewhere,)),
     }
     monkeypatch.setattr(commands, "TARGETS", here)
-    # Whether this machine has the tools for freezing is not what is asked here.
+    # This test doesn't depend on whether the freezing tools are installed.
     monkeypatch.setattr(targets.freezing, "unavailable_reason", lambda: "")
     assert commands.main(["all"], "") == 0
     assert (tmp_path / "made.sha256").read_text().endswith("  made\n")
@@ -258,7 +258,7 @@ def test_man_page_matches_the_help() -> None:
     assert max(len(line.replace("\\-", "-")) for line in body.splitlines()) <= 78
 
 
-def test_every_part_has_its_licence_and_every_licence_a_part() -> None:
+def test_components_and_license_texts_match() -> None:
     parts = licences.parts()
     texts = {path.name for path in licences.FOLDER.glob("*.txt")}
     assert {part.text for part in parts} == texts
@@ -310,7 +310,7 @@ def test_icons_for_windows_and_macos() -> None:
 
 
 @pytest.mark.skipif(shutil.which("makensis") is None, reason="makensis is not installed")
-def test_the_windows_installer_compiles_around_any_payload(tmp_path: Path) -> None:
+def test_windows_installer_compiles_with_any_payload(tmp_path: Path) -> None:
     payload, icons = tmp_path / "payload", tmp_path / "icons"
     (payload / "_internal").mkdir(parents=True)
     (payload / "hvgui.exe").write_bytes(b"MZ")
@@ -328,28 +328,28 @@ def test_the_windows_installer_compiles_around_any_payload(tmp_path: Path) -> No
 
 def test_windows_uninstaller_removes_what_was_installed() -> None:
     script = windows_installer.SCRIPT.read_text(encoding="utf-8")
-    brought, taken = script.split('Section "Uninstall"')
-    for key in set(re.findall(r'WriteReg\w+ HKCU "([^"]+)"', brought)):
+    install, uninstall = script.split('Section "Uninstall"')
+    for key in set(re.findall(r'WriteReg\w+ HKCU "([^"]+)"', install)):
         top = key.replace("\\OpenWithProgids", "").replace("\\DefaultIcon", "").replace("\\shell\\open\\command", "")
-        assert f'DeleteRegKey HKCU "{top}"' in taken
-    for link in re.findall(r'CreateShortcut "([^"]+)"', brought):
-        assert f'Delete "{link}"' in taken
-    assert re.findall(r"\$\{(?:PAYLOAD|ICONS)\}/", script) == []  # NSIS on Windows finds nothing behind a /
+        assert f'DeleteRegKey HKCU "{top}"' in uninstall
+    for link in re.findall(r'CreateShortcut "([^"]+)"', install):
+        assert f'Delete "{link}"' in uninstall
+    assert re.findall(r"\$\{(?:PAYLOAD|ICONS)\}/", script) == []  # NSIS on Windows doesn't accept a /
     assert "HKLM" not in script and "RequestExecutionLevel user" in script
     given = set(re.findall(r"\$\{(VERSION|PAYLOAD|ICONS|LICENCE|SIZE_KIB|OUT)\}", script))
     told = {word[2:].partition("=")[0] for word in windows_installer.definitions(Path("p"), Path("i"), Path("o"), 1)}
     assert given == told
 
 
-def installed_from(stage: Path, home: Path) -> subprocess.CompletedProcess[str]:
+def run_install_script(stage: Path, home: Path) -> subprocess.CompletedProcess[str]:
     """Runs the script of the self-extracting installer."""
     variables = {"HOME": str(home), "PATH": os.environ["PATH"]}
     return subprocess.run([str(stage / "install.sh")], env=variables, capture_output=True, text=True, check=False)
 
 
 @pytest.mark.skipif(sys.platform == "win32", reason="its scripts are for Unix")
-def test_the_self_extracting_installer_and_its_removal(tmp_path: Path) -> None:
-    """With a program that only answers its smoke run: what is laid out, and what is left after the removal."""
+def test_self_extracting_installer_installs_and_uninstalls(tmp_path: Path) -> None:
+    """With a dummy program: check which files are installed, and which are left after uninstalling."""
     stage, home = tmp_path / "stage", tmp_path / "my home & co|x"
     (stage / "hvgui" / "lib" / "hvgui").mkdir(parents=True)
     (stage / "hvgui" / "bin").mkdir()
@@ -367,8 +367,8 @@ def test_the_self_extracting_installer_and_its_removal(tmp_path: Path) -> None:
         shutil.copy(ROOT / "packaging" / "linux" / name, stage / name)
     (home / ".local" / "bin").mkdir(parents=True)
     (home / ".local" / "bin" / "mine").write_text("mine")
-    for _ in range(2):  # over itself as well
-        told = installed_from(stage, home)
+    for _ in range(2):  # the second time over an existing installation
+        told = run_install_script(stage, home)
         assert (told.returncode, told.stderr) == (0, "")
     assert "hvgui is installed" in told.stdout
     installed = (home / ".local/share/applications/hvgui.desktop").read_text()
@@ -377,7 +377,7 @@ def test_the_self_extracting_installer_and_its_removal(tmp_path: Path) -> None:
     left = {path.relative_to(home).as_posix() for path in home.rglob("*") if path.is_file() or path.is_symlink()}
     assert left == {".local/bin/mine"}
     program.write_text("#!/bin/sh\necho no libGL >&2\nexit 1\n")
-    told = installed_from(stage, home)
+    told = run_install_script(stage, home)
     assert told.returncode == 1
     assert "does not start on this system" in told.stderr and "no libGL" in told.stderr
 
@@ -385,7 +385,7 @@ def test_the_self_extracting_installer_and_its_removal(tmp_path: Path) -> None:
 def test_build_is_skipped_not_failed_when_freezing_tools_are_missing(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    """CI goes on with code 2, and stops with 1."""
+    """CI continues after exit code 2, and stops after 1."""
 
     def no_index(_folder: Path) -> Path:
         raise freezing.MissingToolError("pip couldn't install the build tools (no index).")

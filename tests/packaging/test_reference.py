@@ -1,4 +1,4 @@
-"""The guide's tables are what the program says of itself."""
+"""The generated tables of the guide match the program."""
 
 from __future__ import annotations
 
@@ -16,7 +16,7 @@ TEXT = "".join(path.read_text(encoding="utf-8") for path in PAGES)
 
 
 @pytest.mark.parametrize("path", PAGES, ids=lambda path: path.name)
-def test_page_has_todays_tables(path):
+def test_generated_tables_are_up_to_date(path):
     page = path.read_text(encoding="utf-8")
     assert with_tables(page) == page, "run packaging/write_reference.py"
 

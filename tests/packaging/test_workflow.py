@@ -1,4 +1,4 @@
-"""The workflow that builds what can't be built here: every script, argument and file that it names is there."""
+"""The GitHub workflow, which can't be run here: every script, argument and file that it names exists."""
 
 from __future__ import annotations
 

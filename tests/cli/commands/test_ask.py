@@ -1,4 +1,4 @@
-"""`hvgui ask`: whatever the window can ask for, on the command line."""
+"""`hvgui ask`: every request of the window, on the command line."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""`hvgui balance` from outside: a plan shown changes nothing, a plan applied is what the lab then holds."""
+"""`hvgui balance`: showing a plan changes nothing, and an applied plan is saved in the lab."""
 
 from __future__ import annotations
 
@@ -24,13 +24,13 @@ def lab(tmp_path: Path) -> Path:
     return path
 
 
-def told(capsys: pytest.CaptureFixture[str], *words: str, code: int = 0) -> dict[str, object]:
+def balance_json(capsys: pytest.CaptureFixture[str], *words: str, code: int = 0) -> dict[str, object]:
     assert cli.main([*words, "--json"]) == code
     found: dict[str, object] = json.loads(capsys.readouterr().out)
     return found
 
 
-def test_a_plan_is_only_shown(lab: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_plan_is_not_applied_by_default(lab: Path, capsys: pytest.CaptureFixture[str]) -> None:
     before = lab.read_bytes()
     assert cli.main(["balance", str(lab)]) == 0
     out = capsys.readouterr().out
@@ -40,7 +40,7 @@ def test_a_plan_is_only_shown(lab: Path, capsys: pytest.CaptureFixture[str]) -> 
 
 
 def test_applied_plan_is_stored_in_the_lab(lab: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    made = told(capsys, "balance", str(lab), "--apply")
+    made = balance_json(capsys, "balance", str(lab), "--apply")
     outcomes = made["outcomes"]
     assert isinstance(outcomes, list)
     assert [one["result"] for one in outcomes] == ["succeeded"] * 4
@@ -48,17 +48,17 @@ def test_applied_plan_is_stored_in_the_lab(lab: Path, capsys: pytest.CaptureFixt
     assert sorted(sum(vm.owner == node.id for vm in record.vms) for node in record.nodes) == [2, 2, 2]
     assert sum(vm.assigned_bytes for vm in record.vms) == 12 * GIB
     assert verify(lab).agrees
-    assert told(capsys, "balance", str(lab))["moves"] == []
+    assert balance_json(capsys, "balance", str(lab))["moves"] == []
 
 
 def test_packing_empties_a_node_of_a_sample(capsys: pytest.CaptureFixture[str]) -> None:
-    made = told(capsys, "balance", "small-business", "--policy", "pack")
+    made = balance_json(capsys, "balance", "small-business", "--policy", "pack")
     assert made["policy"] == "pack"
     assert made["emptied"] == [] or made["moves"]
 
 
 def test_a_named_node_is_emptied(lab: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    made = told(capsys, "balance", str(lab), "--empty", "node1")
+    made = balance_json(capsys, "balance", str(lab), "--empty", "node1")
     moves = made["moves"]
     assert isinstance(moves, list)
     assert len(moves) == 6

@@ -1,4 +1,4 @@
-"""`hvgui collect` from outside, with a stand-in for PowerShell, and what `hvgui inventory` makes of the file."""
+"""`hvgui collect` with a stand-in for PowerShell, and `hvgui inventory` on its output."""
 
 from __future__ import annotations
 
@@ -20,7 +20,7 @@ pytestmark = pytest.mark.skipif(sys.platform == "win32", reason="the stand-in is
 
 @pytest.fixture
 def office(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    """A folder that is the present one, and a PowerShell that finds the small business's cluster."""
+    """A working folder, and a PowerShell stand-in that returns the small business cluster."""
     (tmp_path / "bin").mkdir()
     (tmp_path / "bin" / "cluster.json").write_text(json.dumps(inventory_of(sample("small-business"))), encoding="utf-8")
     stand_in = tmp_path / "bin" / "powershell"
@@ -32,7 +32,7 @@ def office(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return tmp_path
 
 
-def test_a_cluster_is_read_into_a_file(office: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_inventory_of_a_cluster_is_saved(office: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert cli.main(["collect", "OFFICE", "-o", "our.json"]) == 0
     assert "The inventory was saved as our.json." in capsys.readouterr().out
     assert len(read_inventory(office / "our.json").record.vms) == 25

@@ -1,4 +1,4 @@
-"""What `hvgui compare-measured` prints, for people and for programs."""
+"""The text and JSON output of `hvgui compare-measured`."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ MEASURED = Path(__file__).parents[2] / "data" / "measured_migrations.csv"
 HEADS = "run_id,memory_mib,link_limit_MBps,downtime_limit_ms,working_set_mib,dirty_rate_target_MBps"
 
 
-def few(folder: Path) -> Path:
+def first_rows(folder: Path) -> Path:
     """The file's first rows, one of them limited by its link."""
     lines = MEASURED.read_text().splitlines()
     chosen = [lines[0], *lines[1:4], *(line for line in lines if line.startswith("B1-link-m256"))]
@@ -23,7 +23,7 @@ def few(folder: Path) -> Path:
 
 
 def test_json_has_the_keys_that_programs_rely_on(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
-    assert cli.main(["compare-measured", str(few(tmp_path)), "--json"]) == 0
+    assert cli.main(["compare-measured", str(first_rows(tmp_path)), "--json"]) == 0
     told = json.loads(capsys.readouterr().out)
     assert [row["run_id"][:2] for row in told["rows"]] == ["A1", "A1", "A1", "B1"]
     quantities = ("total_seconds", "sent_bytes", "blackout_seconds", "passes", "converged")
@@ -39,7 +39,7 @@ def test_json_has_the_keys_that_programs_rely_on(tmp_path: Path, capsys: pytest.
 def test_text_output_has_a_line_per_run_and_the_distribution(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    assert cli.main(["compare-measured", str(few(tmp_path))]) == 0
+    assert cli.main(["compare-measured", str(first_rows(tmp_path))]) == 0
     printed = capsys.readouterr().out
     assert "The model predicted convergence correctly in 4 of 4 runs. 4 runs were completed." in printed
     assert "Total time: 4 of 4 runs within 5%; error " in printed

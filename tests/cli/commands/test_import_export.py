@@ -1,4 +1,4 @@
-"""`hvgui export` and `hvgui import` as a person at a terminal, and a script, use them."""
+"""`hvgui export` and `hvgui import`, with text and JSON output."""
 
 from __future__ import annotations
 
@@ -41,7 +41,7 @@ def lab(tmp_path: Path) -> Path:
 
 @pytest.fixture
 def folder(lab: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> Path:
-    """Its export."""
+    """The export of that VM."""
     assert run("export", lab, "vm00", "--into", tmp_path) == 0
     told = capsys.readouterr().out
     assert told == f"VM00 was exported to {tmp_path / 'VM00'}: 2 disk files, 130 MB in total.\n"
@@ -53,7 +53,7 @@ def run(*words: object) -> int:
 
 
 def cluster_of(lab: Path) -> Cluster:
-    """A lab's cluster as it was left."""
+    """Return the saved cluster of a lab."""
     session = Session.open(lab)
     try:
         return Cluster(session.opening().record)
@@ -160,7 +160,7 @@ def test_bad_input_gives_a_clear_error_and_changes_nothing(
     assert sorted(path.name for path in lab.parent.iterdir()) == ["VM00", "one.hvlab"]
 
 
-def test_a_lab_that_is_open_elsewhere(lab: Path, folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_lab_that_is_open_elsewhere_is_refused(lab: Path, folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     session = Session.open(lab)
     try:
         assert run("import", folder, lab) == 2
@@ -241,9 +241,9 @@ def test_command_is_killed_midway(lab: Path, folder: Path, moment: str) -> None:
         assert process.stdout.readline() == "there\n"
         process.send_signal(signal.SIGKILL)
         process.communicate()
-    judge(lab, is_there=False)
+    check_lab(lab, is_there=False)
     assert run("import", folder, lab, "--name", "COPY") == 0, "what was killed is in nobody's way"
-    judge(lab, is_there=True)
+    check_lab(lab, is_there=True)
     assert sorted(path.name for path in lab.parent.iterdir()) == ["VM00", "one.hvlab"]
 
 
@@ -261,11 +261,11 @@ def test_import_is_killed_at_any_moment(lab: Path, folder: Path) -> None:
             except subprocess.TimeoutExpired:
                 process.send_signal(signal.SIGKILL)
             process.communicate()
-        judge(lab)
+        check_lab(lab)
 
 
-def judge(lab: Path, *, is_there: bool | None = None) -> None:
-    """The lab opens; what is there of a VM is whole."""
+def check_lab(lab: Path, *, is_there: bool | None = None) -> None:
+    """Check that the lab opens and has no partly imported VM."""
     with open_unattended(lab) as opened:
         before = {vm.name: vm for vm in opened.cluster.vms.values()}
         if is_there is not None:
@@ -278,7 +278,7 @@ def judge(lab: Path, *, is_there: bool | None = None) -> None:
 
 
 @pytest.mark.parametrize("ending", ["vhd", "vhdx"])
-def test_drive_without_holes_is_announced_and_dynamic_disks_fit(
+def test_drive_without_sparse_files_gives_a_warning_and_dynamic_disks_fit(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch, ending: str
 ) -> None:
     vm, lab = replace(busy_guest(0), state=VmState.OFF, assigned_bytes=0), tmp_path / "fixed.hvlab"

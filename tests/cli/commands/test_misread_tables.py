@@ -1,4 +1,4 @@
-"""The smallest file for each way in which tables and descriptions of VMs were misread: tests/data/tables."""
+"""Regression tests for tables and VM descriptions that were misread, with minimal files in tests/data/tables."""
 
 from __future__ import annotations
 
@@ -45,7 +45,7 @@ def file(number: str) -> Path:
         ("18", "--include-off", {"names": ["ALDER"]}),
     ],
 )
-def test_table_is_read_right_and_text_and_json_agree(
+def test_table_is_read_correctly_and_text_and_json_agree(
     number: str, options: str, right: dict[str, Any], tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     command = ["inventory", str(file(number)), "-o", str(tmp_path / "plan.hvlab"), "--force", *options.split()]
@@ -85,7 +85,7 @@ def test_unused_columns_and_questions_are_reported_and_answered(
     assert "there is no question about 'Owner'. Questions: Memory MB." in capsys.readouterr().err
 
 
-def test_descriptions_of_vms_are_read_right() -> None:
+def test_vm_descriptions_are_read_correctly() -> None:
     twice, vmdk, flash, arm = (
         scan_for_vms(path).machines[0] for path in (file("13"), file("14") / "alder.xml", file("15"), file("16"))
     )

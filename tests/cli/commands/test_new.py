@@ -1,4 +1,4 @@
-"""`hvgui new`: labs of any size from the command line, and the command that the wizard shows makes the same lab."""
+"""`hvgui new` creates labs of any size, and the command that the wizard shows creates the same lab as the wizard."""
 
 from __future__ import annotations
 

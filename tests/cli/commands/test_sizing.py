@@ -1,4 +1,4 @@
-"""`hvgui inventory` of tables: the plan, its answer in words and as JSON, and what is refused."""
+"""`hvgui inventory` for tables: the plan as text and as JSON, and invalid input."""
 
 from __future__ import annotations
 
@@ -19,7 +19,7 @@ def export(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return write_workbook(tmp_path_factory.mktemp("export") / "rvtools.xlsx", rvtools_sheets(40, 34))
 
 
-def test_answer_names_vms_that_do_not_fit(export: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_output_names_vms_that_do_not_fit(export: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     out = tmp_path / "plan.hvlab"
     command = ["inventory", str(export), "-o", str(out), "--nodes", "2", "--memory", "176GB", "--cluster", "cluster1"]
     assert cli.main(command) == 0
@@ -89,7 +89,7 @@ def test_storage_is_only_enough_if_all_disks_were_read(
     assert (told["assessment"]["rating"] == "good") is (answer == "yes")
 
 
-def test_what_was_left_out_or_assumed_is_said_and_reaches_what_if(
+def test_omissions_and_assumptions_are_reported_also_by_what_if(
     tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     table, out = tmp_path / "a.csv", tmp_path / "plan.hvlab"

@@ -1,4 +1,4 @@
-"""`hvgui vhd` as a person at a terminal uses it."""
+"""The actions of `hvgui vhd`."""
 
 from __future__ import annotations
 
@@ -56,7 +56,7 @@ def test_extension_selects_the_format(tmp_path: Path, capsys: pytest.CaptureFixt
         (b"<Envelope/>", "description of virtual machines"),
     ],
 )
-def test_other_files_are_named_and_not_called_damaged(
+def test_other_file_types_are_identified_instead_of_reported_as_damaged(
     tmp_path: Path, capsys: pytest.CaptureFixture[str], content: bytes, sentence: str
 ) -> None:
     path = tmp_path / "one.vhd"
@@ -66,7 +66,7 @@ def test_other_files_are_named_and_not_called_damaged(
         assert sentence in capsys.readouterr().err
 
 
-def test_damage_is_named_with_exit_code_1(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
+def test_damage_is_reported_with_exit_code_1(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     path = tmp_path / "one.vhd"
     assert run("create", path, "--size", "1 GB") == 0
     raw = bytearray(path.read_bytes())

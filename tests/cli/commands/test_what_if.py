@@ -1,4 +1,4 @@
-"""`hvgui whatif` from outside."""
+"""`hvgui whatif`: its output, reports and exit codes."""
 
 from __future__ import annotations
 

@@ -1,11 +1,10 @@
-"""A pytest plugin that fails every test which leaves something behind or says something nobody expected.
+"""A pytest plugin that fails every test that leaks a resource or logs an unexpected warning.
 
-What counts: log records at WARNING or above, Qt messages at warning or above, and at the test's end
-threads, QThreads, thread-pool work, active timers, child processes and top-level windows that still
-live. The complaint names the thing and the line of ours that started it. (Python warnings and
-exceptions in threads are made fatal by pytest itself, exceptions in slots by pytest-qt.)
+It checks log records and Qt messages of level WARNING or above. At the end of a test, it looks for threads, QThreads,
+thread pool work, active timers, child processes and top-level windows. The failure names the object and the line that
+created it. Python warnings and exceptions in threads are made fatal by pytest, and exceptions in slots by pytest-qt.
 
-Qt is left alone until a test needs it: the engine's tests run, quickly, on a machine without it.
+Qt isn't imported until a test needs it, so the engine's tests start quickly and run on a machine without Qt.
 """
 
 from __future__ import annotations

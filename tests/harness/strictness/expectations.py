@@ -1,4 +1,4 @@
-"""What was said during a test (log records, Qt messages), and what was expected to be said."""
+"""Collects log records and Qt messages during a test, and lets the test declare the ones that it expects."""
 
 from __future__ import annotations
 
@@ -17,14 +17,14 @@ IGNORED_QT_MESSAGES = re.compile(
 
 @dataclass
 class MessageCollector:
-    """Collects one kind of utterance for the running test; those that were expected do not count against it."""
+    """Collects one kind of message for the current test. Expected messages don't fail it."""
 
     kind: str
     unexpected: list[str] = field(default_factory=list)
     _expected: list[tuple[re.Pattern[str], list[str]]] = field(default_factory=list)
 
-    def hear(self, message: str, told: str) -> None:
-        """Note `message`; `told` is how a complaint would show it."""
+    def record_message(self, message: str, told: str) -> None:
+        """Record `message`. `told` is its text for the failure report."""
         for pattern, matched in self._expected:
             if pattern.search(message):
                 matched.append(message)
@@ -32,13 +32,13 @@ class MessageCollector:
         self.unexpected.append(told)
 
     def complaints(self) -> list[str]:
-        """What was heard and not expected since the last call."""
+        """Return the unexpected messages since the last call."""
         heard, self.unexpected = self.unexpected, []
         return [f"unexpected {self.kind}: {told}" for told in heard]
 
     @contextmanager
     def expecting(self, pattern: str, at_least: int) -> Iterator[list[str]]:
-        """Within, messages that match `pattern` are welcome; fewer than `at_least` of them fail the test."""
+        """Allow messages that match `pattern` within the block. Fewer than `at_least` of them fail the test."""
         matched: list[str] = []
         expectation = (re.compile(pattern), matched)
         self._expected.append(expectation)
@@ -51,17 +51,18 @@ class MessageCollector:
 
 
 class LogCollector(logging.Handler):
-    """Hears what reaches the root logger at WARNING or above."""
+    """Collects the records of the root logger at WARNING or above."""
 
     def __init__(self) -> None:
         super().__init__(logging.WARNING)
-        self.ear = MessageCollector("log record")
+        self.collector = MessageCollector("log record")
 
     def emit(self, record: logging.LogRecord) -> None:
-        """Note the record; one whose arguments do not fit its format raises in the caller, and so fails the test."""
+        """Record the message. If its arguments don't match its format, the caller gets an exception, which fails the
+        test."""
         message = record.getMessage()
         where = f"{record.pathname}:{record.lineno}"
-        self.ear.hear(message, f"{record.levelname} {record.name}: {message} (from {where})")
+        self.collector.record_message(message, f"{record.levelname} {record.name}: {message} (from {where})")
 
 
 log_messages = LogCollector()
@@ -78,7 +79,7 @@ def expect_log() -> Expectation:
     """
 
     def expect(pattern: str, *, at_least: int = 1) -> AbstractContextManager[list[str]]:
-        return log_messages.ear.expecting(pattern, at_least)
+        return log_messages.collector.expecting(pattern, at_least)
 
     return expect
 

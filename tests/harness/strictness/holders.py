@@ -1,4 +1,4 @@
-"""Who still holds an object that should have gone."""
+"""Finds the references that keep a leaked object alive."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Tests never read or write the settings, data or caches of the person who runs them."""
+"""Keeps tests away from the user's own settings, data and caches."""
 
 from __future__ import annotations
 
@@ -30,7 +30,7 @@ class PrivateHome:
         os.environ["HYPOTHESIS_STORAGE_DIRECTORY"] = str(self.root / "hypothesis")
 
     def empty(self) -> None:
-        """Forget what the last test kept, so that no test meets the settings of another."""
+        """Delete what the last test saved, so that no test sees the settings of another."""
         for folder in self._emptied:
             with os.scandir(folder) as entries:
                 left = [entry.path for entry in entries]
@@ -41,7 +41,7 @@ class PrivateHome:
             translate.use_terms_of(translate.DEFAULT_PROFILE)
 
     def remove(self) -> None:
-        """Give the environment back and delete everything that the session wrote."""
+        """Restore the environment and delete everything that the session wrote."""
         os.environ.clear()
         os.environ.update(self._before)
         shutil.rmtree(self.root, ignore_errors=True)
@@ -61,7 +61,7 @@ def _remove(path: Path) -> None:
 
 
 def use_hypothesis_profile() -> None:
-    """Properties are judged on what they find, not on the time it took, and leave no files."""
+    """Configure Hypothesis to have no deadlines and to write no files."""
     try:
         from hypothesis import HealthCheck, settings  # noqa: PLC0415  the bare engine tests may run without it
     except ImportError:
@@ -78,8 +78,10 @@ def use_hypothesis_profile() -> None:
 
 
 def use_fork_server() -> None:
-    """Each process that the program starts beside its window imports the engine anew, which takes a second; hundreds of
-    tests start one. Here they are forked from a process that has it. `tests/headless` runs the program as it is."""
+    """Fork worker processes from a server that has already imported the engine.
+
+    Each new worker would otherwise spend a second on imports, and hundreds of tests start one.
+    """
     if "forkserver" not in multiprocessing.get_all_start_methods():
         return
     original = multiprocessing.get_context

@@ -1,4 +1,4 @@
-"""Which line of ours started a thing: remembered at the start, told when the thing leaks."""
+"""Remembers which line of our code created an object, to report it if the object leaks."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The hooks: what is watched when, and when Qt comes in."""
+"""The pytest hooks, which start and stop the checks and load Qt when it's needed."""
 
 from __future__ import annotations
 
@@ -20,15 +20,15 @@ from strictness.threads import ThreadWatch
 if TYPE_CHECKING:
     from strictness.windows import QtWatch
 
-_ROOMS_WITH_QT = {"gui", "stories"}
+_FOLDERS_WITH_QT = {"gui", "stories"}
 _FIXTURES_WITH_QT = {"qtbot", "qapp", "qtmodeltester", "expect_qt_message"}
 _COLLECTED_EVERY = 8
-"""Among tests that draw windows: a collection looks at all objects of pytest, too."""
+"""Counted in tests that draw windows. A collection is slow because it also scans pytest's objects."""
 
 
 @dataclass
 class Watch:
-    """All that is watched in one pytest session."""
+    """All checks of one pytest session."""
 
     home: PrivateHome = field(default_factory=PrivateHome)
     threads: ThreadWatch = field(default_factory=ThreadWatch)
@@ -40,7 +40,7 @@ class Watch:
     _drawing: int = 0
 
     def load_qt(self, config: pytest.Config) -> None:
-        """Load pytest-qt (put aside at the start) and watch Qt; the second call does nothing."""
+        """Load pytest-qt, which was disabled at startup, and start the Qt checks. A second call does nothing."""
         if self.qt is not None:
             return
         from strictness.windows import QtWatch  # noqa: PLC0415  imports Qt
@@ -50,7 +50,7 @@ class Watch:
             config.pluginmanager.register(_without_options(self.pytest_qt), "pytest-qt")
 
     def begin(self, *, with_qt: bool) -> None:
-        """A test starts; `with_qt` if it draws windows."""
+        """Start checking a test. `with_qt` says whether it draws windows."""
         self.threads.accept_present()
         self._hooks = (sys.excepthook, threading.excepthook)
         logging.getLogger().addHandler(log_messages)
@@ -70,11 +70,11 @@ class Watch:
         self._garbage_of_qt = with_qt
 
     def said(self) -> list[str]:
-        """What was said and not expected, so far."""
-        return log_messages.ear.complaints() + qt_messages.complaints()
+        """Return the unexpected messages so far."""
+        return log_messages.collector.complaints() + qt_messages.complaints()
 
     def end(self) -> list[str]:
-        """A test and its fixtures have ended: what is left?"""
+        """Return what a test and its fixtures have leaked."""
         told = self.qt.complaints() if self.qt is not None else []
         told += self.threads.complaints() + self.said()
         sys.excepthook, threading.excepthook = self._hooks
@@ -104,17 +104,17 @@ _WATCH = pytest.StashKey[Watch]()
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_cmdline_main(config: pytest.Config) -> None:
-    """Put pytest-qt aside before it is configured, because that imports Qt."""
+    """Disable pytest-qt before it's configured, because that imports Qt."""
     config.stash[_WATCH] = Watch()
     plugin = config.pluginmanager.get_plugin("pytest-qt")
     if plugin is not None:
         config.pluginmanager.unregister(plugin)
-        config.option.qt_log = False  # strictness.windows hears Qt from the first fixture to the last
+        config.option.qt_log = False  # strictness.windows collects Qt's messages, including those of fixtures
         config.stash[_WATCH].pytest_qt = plugin
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    """Property tests follow the house's profile."""
+    """Select the project's Hypothesis profile."""
     if _WATCH not in config.stash:  # a worker process of pytest-xdist has no command line
         pytest_cmdline_main(config)
     use_hypothesis_profile()
@@ -127,16 +127,16 @@ def pytest_unconfigure(config: pytest.Config) -> None:
 
 
 def pytest_pycollect_makeitem(collector: pytest.Module | pytest.Class, obj: object) -> None:
-    """The first test that needs Qt brings it in."""
+    """Load Qt for the first test that needs it."""
     watch = collector.config.stash[_WATCH]
-    if watch.qt is None and (_in_module_with_qt(collector) or _asks_for_qt(obj)):
+    if watch.qt is None and (_in_folder_with_qt(collector) or _asks_for_qt(obj)):
         watch.load_qt(collector.config)
 
 
-def _in_module_with_qt(node: pytest.Collector | pytest.Item) -> bool:
+def _in_folder_with_qt(node: pytest.Collector | pytest.Item) -> bool:
     root = node.config.rootpath
     rooms = node.path.relative_to(root) if node.path.is_relative_to(root) else node.path
-    return not _ROOMS_WITH_QT.isdisjoint(rooms.parts)
+    return not _FOLDERS_WITH_QT.isdisjoint(rooms.parts)
 
 
 def _asks_for_qt(obj: object) -> bool:
@@ -148,7 +148,7 @@ def _asks_for_qt(obj: object) -> bool:
 def pytest_fixture_setup(
     fixturedef: pytest.FixtureDef[Any], request: pytest.FixtureRequest
 ) -> Generator[None, Any, Any]:
-    """What a fixture of wider scope starts may live longer than the test that first asked for it."""
+    """Let a fixture of wider scope keep its threads and processes beyond the test that first used it."""
     result = yield
     if fixturedef.scope != "function":
         request.config.stash[_WATCH].threads.accept_present()
@@ -158,14 +158,14 @@ def pytest_fixture_setup(
 @pytest.hookimpl(wrapper=True, tryfirst=True)
 def pytest_runtest_setup(item: pytest.Item) -> Generator[None, Any, Any]:
     """Start watching before the first fixture."""
-    with_qt = _in_module_with_qt(item) or not _FIXTURES_WITH_QT.isdisjoint(getattr(item, "fixturenames", ()))
+    with_qt = _in_folder_with_qt(item) or not _FIXTURES_WITH_QT.isdisjoint(getattr(item, "fixturenames", ()))
     item.config.stash[_WATCH].begin(with_qt=with_qt)
     return (yield)
 
 
 @pytest.hookimpl(wrapper=True, tryfirst=True)
 def pytest_runtest_call(item: pytest.Item) -> Generator[None, Any, Any]:
-    """Words nobody expected fail the test itself; one that failed already gets them as a note."""
+    """Fail a test for unexpected messages. If it has already failed, add them as a note."""
     try:
         result = yield
     except BaseException as error:
@@ -178,7 +178,7 @@ def pytest_runtest_call(item: pytest.Item) -> Generator[None, Any, Any]:
 
 @pytest.hookimpl(wrapper=True, tryfirst=True)
 def pytest_runtest_teardown(item: pytest.Item) -> Generator[None, Any, Any]:
-    """After the last fixture: nothing may be left."""
+    """Check for leaks after the last fixture has ended."""
     try:
         result = yield
     except BaseException as error:

@@ -21,7 +21,7 @@ _ORIGIN = "_strictness_origin"
 
 
 class ThreadWatch:
-    """Knows which threads and processes were there before, so that it can name the ones that stayed."""
+    """Remembers the threads and processes that existed before a test, so that it can report new ones."""
 
     def __init__(self) -> None:
         self._threads: weakref.WeakSet[threading.Thread] = weakref.WeakSet()
@@ -34,13 +34,13 @@ class ThreadWatch:
         ]
 
     def accept_present(self) -> None:
-        """From now on, what lives at this moment is nobody's leak."""
+        """Accept all current threads and processes, so that they aren't reported as leaks."""
         self._threads.update(threading.enumerate())
         self._processes.update(multiprocessing.active_children())
         self._popens[:] = []
 
     def complaints(self) -> list[str]:
-        """Name and end what outlived the test; threads that are about to end get a moment to do so."""
+        """Report and end what outlived the test. Threads that are about to end get a moment to do so."""
         deadline = time.monotonic() + GRACE_SECONDS
         told = [self._end_popen(popen) for popen in self._running_popens()]
         told += [self._end_process(child, deadline) for child in multiprocessing.active_children()]
@@ -49,7 +49,7 @@ class ThreadWatch:
         return [line for line in told if line]
 
     def close(self) -> None:
-        """Take the patches out again."""
+        """Remove the patches."""
         for undo in self._undo:
             undo()
 

@@ -32,12 +32,12 @@ _LOUD = {QtMsgType.QtWarningMsg: "warning", QtMsgType.QtCriticalMsg: "critical",
 
 
 class QtWatch:
-    """Patches what starts things in Qt, remembers who called, and looks at the end of each test what still runs."""
+    """Patches Qt to remember who starts timers and threads, and checks after each test what is still running."""
 
     def __init__(self) -> None:
         self._timers: dict[int, tuple[weakref.ref[QTimer], str]] = {}
         self._shots: dict[int, str] = {}
-        # Strong references: Qt aborts the process when a running QThread is collected, and then names nobody.
+        # Strong references, because Qt aborts without details if a running QThread is garbage collected.
         self._threads: list[tuple[QThread, str]] = []
         self._windows: set[int] = set()
         self._originals = [(QTimer, "start"), (QThread, "start")]
@@ -50,10 +50,10 @@ class QtWatch:
         self._windows = {_address(window) for window in _parentless_windows()}
 
     def complaints(self) -> list[str]:
-        """Flush what waits for deletion, then name and end what outlived the test."""
+        """Process pending deletions, then report and end what outlived the test."""
         _flush()
         if self._active_timers() or self._new_windows():
-            # With the collector off, as in the program itself, garbage in cycles has not gone yet.
+            # The garbage collector is off, as in the program itself, so cycles haven't been collected yet.
             gc.collect()
             _flush()
         told = self._end_threads() + self._end_timers() + self._end_windows()
@@ -62,7 +62,7 @@ class QtWatch:
         return told
 
     def close(self) -> None:
-        """Take the patches and the message handler out again."""
+        """Remove the patches and the message handler."""
         for undo in self._undo:
             undo()
         qInstallMessageHandler(None)
@@ -83,7 +83,7 @@ class QtWatch:
         original: Any = QTimer.singleShot
 
         def single_shot(*args: Any) -> None:
-            # A shot at a QObject dies with the object; one at a bare function fires whoever is still there.
+            # A single-shot timer for a QObject is deleted with the object. One for a plain function always fires.
             callback = args[-1]
             if not isinstance(callback, types.FunctionType | functools.partial) or _has_context(args[:-1]):
                 original(*args)
@@ -153,10 +153,10 @@ class QtWatch:
 
 
 def record_qt_message(kind: QtMsgType, _context: object, message: str | None) -> None:
-    """Qt's message handler: warnings and worse count against the running test."""
+    """Handle a message from Qt. Warnings and errors fail the current test."""
     text = message or ""
     if kind in _LOUD and not IGNORED_QT_MESSAGES.match(text):
-        qt_messages.hear(text, f"{_LOUD[kind]}: {text} (around {origin()})")
+        qt_messages.record_message(text, f"{_LOUD[kind]}: {text} (around {origin()})")
 
 
 def _flush() -> None:
@@ -178,7 +178,7 @@ def _parentless_windows() -> list[QWidget]:
     if not isinstance(QCoreApplication.instance(), QApplication):
         return []
     windows = [w for w in QApplication.topLevelWidgets() if shiboken6.isValid(w) and w.parent() is None]
-    # The one tooltip is Qt's own and goes by itself.
+    # Qt owns the tooltip window and deletes it.
     return [window for window in windows if window.metaObject().className() != "QTipLabel"]
 
 

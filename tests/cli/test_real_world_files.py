@@ -1,4 +1,4 @@
-"""Files of the kinds that people really have, each with its right result: tests/data/files."""
+"""The real-world kinds of files in tests/data/files are read correctly."""
 
 from __future__ import annotations
 
