@@ -17,15 +17,15 @@ The layers, from the bottom up. Each uses only those before it:
 To follow a request: `run.apply` -> `procedures/dispatch` -> its handler in `procedures/<subject>` -> `state/register`
 (keeps records, columns and streams consistent) -> `run.advance_to` (the agenda and the flows advance it) -> the sink.
 
-Codes of events; they never change their meaning
-------------------------------------------------
-- A task: `<request>-began`, `live-migrate-queued`, `live-migrate-waits` (a place is free, but something else is in
-  the way), and at its end `<request>-succeeded`, `-failed`, `-cancelled`
+Event codes, whose meaning never changes
+----------------------------------------
+- A task: `<request>-began`, `live-migrate-queued`, `live-migrate-waits` (a slot is free, but something else blocks
+  it), and at its end `<request>-succeeded`, `-failed`, `-cancelled`
   (requests by their names: live-migrate, quick-migrate, move, start, shut-down, save).
-- A migration on its way: `pass-began`, `blackout-began`, `resumed` (the VM runs on the target), `moving-ownership`,
+- A migration in progress: `pass-began`, `blackout-began`, `resumed` (the VM runs on the target), `moving-ownership`,
   `reading-state`.
-- A VM at once: `paused`, `vm-resumed`, `reset`, `turned-off`, `saved-state-deleted`, `vm-lost`, `load-changed`,
-  `clients-changed`.
+- Immediate changes of a VM: `paused`, `vm-resumed`, `reset`, `turned-off`, `saved-state-deleted`, `vm-lost`,
+  `load-changed`, `clients-changed`.
 - Its clients: `stream-stalled`, `stream-plays`.
 - Nodes and links: `node-down`, `node-boots`, `node-up`, `node-paused`, `node-resumed`, `link-cut`, `link-restored`,
   `link-speed`.
