@@ -155,13 +155,13 @@ def _bar(what: str) -> Iterator[Progress]:
     with RichProgress(*columns, console=Console(stderr=True), transient=True) as bars:
         task = bars.add_task(escape(what), total=None, text="")
 
-        class Bar:
+        class TerminalBar:
             """Forwards the progress to rich."""
 
             def reached(self, done: float, total: float, text: str) -> None:
                 bars.update(task, completed=done, total=total, text=escape(text))
 
-        yield Bar()
+        yield TerminalBar()
 
 
 class BadInputError(Exception):

@@ -72,11 +72,11 @@ class RecordingTable(Table):
         return False
 
     def texts(self, key: str) -> tuple[str, ...] | None:
-        self._record(key, "a list of texts")
+        self._record(key, "a list of strings")
         return None
 
     def text_lists(self, key: str) -> tuple[tuple[str, ...], ...] | None:
-        self._record(key, "a list of lists of texts")
+        self._record(key, "a list of lists of strings")
         return None
 
     def flag(self, key: str) -> bool | None:
@@ -172,7 +172,7 @@ def _asked(name: str, kind: Any, record: ClusterRecord) -> dict[str, str]:
 def _list_of(kind: Any) -> str:
     if kind in _NAMED:
         return f"a list of {_NAMED[kind]}s"
-    return f"a list of {_one_of(list(choice_names(kind)))}" if kind is not str else "a list of texts"
+    return f"a list of {_one_of(list(choice_names(kind)))}" if kind is not str else "a list of strings"
 
 
 def request_keys(*subjects: str) -> str:

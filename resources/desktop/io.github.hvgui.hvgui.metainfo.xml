@@ -9,17 +9,17 @@
   <developer_name>The hvgui authors</developer_name>
   <description>
     <p>
-      A cluster manager with the cluster inside. Load the inventory of your own cluster, or a sample; right-click a
-      virtual machine, live-migrate it and watch every pass; cut links and crash nodes; and see in advance what each of
-      it will do and whose clients will notice. Nothing in a real cluster is touched.
+      A cluster manager with a simulated cluster inside. Load the inventory of your own cluster or a sample, live
+      migrate virtual machines, and simulate link and node failures. See in advance how long each step takes and which
+      clients will notice. Nothing is changed in a real cluster.
     </p>
-    <p>What it does:</p>
+    <p>Features:</p>
     <ul>
-      <li>Live, quick and cold migration with a forecast before and the measured course during it</li>
+      <li>Live, quick and cold migration, with a forecast and real-time graphs</li>
       <li>Disks, snapshots, exports and imports, dynamic memory, processors and Cluster Shared Volumes</li>
-      <li>Crashes, cut links and failing storage, with what becomes of everything that is under way</li>
-      <li>Undo and rewind of anything; every lab is kept in one file that survives a power cut</li>
-      <li>Real virtual hard disk files made, inspected, converted and merged</li>
+      <li>Node, link and storage failures, and their effect on running operations</li>
+      <li>Undo and rewind for every action; each lab is saved in one file that survives a power failure</li>
+      <li>Tools to create, inspect, convert and merge real virtual hard disk files</li>
     </ul>
   </description>
   <launchable type="desktop-id">hvgui.desktop</launchable>
@@ -37,7 +37,7 @@
   <releases>
     <release version="0.2.0" date="2026-12-24">
       <description>
-        <p>Read your own cluster, take home runbooks, and simulate Windows Server up to 2025.</p>
+        <p>Read your own cluster, export runbooks, and simulate Windows Server up to 2025.</p>
       </description>
     </release>
     <release version="0.1.0" date="2026-11-26">

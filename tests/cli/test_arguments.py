@@ -157,13 +157,13 @@ def test_shipped_scenario_is_found_by_name(
 def test_json_has_the_keys_that_programs_rely_on() -> None:
     ended = hvgui_process("rehearse", str(ARTICLE), "--json")
     assert (ended.returncode, ended.stderr) == (0, "")
-    told = json.loads(ended.stdout)
-    live, quick = told["requests"]
+    output = json.loads(ended.stdout)
+    live, quick = output["requests"]
     keys = "do vm from to result duration_seconds passes blackout_seconds sent_bytes streams_stalled stall_seconds"
     for request in (live, quick):
         assert {*keys.split(), "connections_lost", "at_seconds", "ended_at_seconds"} <= request.keys()
-    assert {"ended_at_seconds", "wall_seconds"} <= told.keys()
-    assert told["saved_kilowatt_hours"] == 0.0
+    assert {"ended_at_seconds", "wall_seconds"} <= output.keys()
+    assert output["saved_kilowatt_hours"] == 0.0
     assert (live["from"], live["to"], live["streams_stalled"], live["connections_lost"]) == ("NODE1", "NODE2", 0, 0)
     assert quick["passes"] is None
     assert quick["streams_stalled"] == 1
@@ -188,11 +188,11 @@ def test_bad_files_give_a_clear_error_and_nothing_is_written(
     more = {"rehearse": ["--lab", str(out)], "inventory": ["-o", str(out)]}.get(command, [])
     for path in (tmp_path / "missing", tmp_path, huge, broken):
         assert cli.main([command, str(path), *more]) == BAD_INPUT
-        told = capsys.readouterr()
-        assert told.out == ""
-        assert told.err.startswith("hvgui: ")
-        assert told.err.count("\n") == 1
-        assert path.name in told.err
+        output = capsys.readouterr()
+        assert output.out == ""
+        assert output.err.startswith("hvgui: ")
+        assert output.err.count("\n") == 1
+        assert path.name in output.err
     assert {path.name for path in tmp_path.iterdir()} == {"huge", "broken"}
 
 
@@ -260,8 +260,8 @@ def test_files_and_pipes_get_utf_8_regardless_of_the_code_page(tmp_path: Path) -
     def piped(*arguments: str) -> tuple[int, bytes, bytes]:
         environment = {**os.environ, "PYTHONPATH": str(ROOT), "PYTHONIOENCODING": "cp1252", "PYTHONUTF8": "0"}
         command = [sys.executable, "-m", "hvgui", *arguments]
-        told = subprocess.run(command, env=environment, capture_output=True, timeout=120, check=False)
-        return told.returncode, told.stdout, told.stderr
+        output = subprocess.run(command, env=environment, capture_output=True, timeout=120, check=False)
+        return output.returncode, output.stdout, output.stderr
 
     assert json.loads(piped("rehearse", str(scenario), "--json")[1])["scenario"] == title
     assert title in piped("rehearse", str(scenario))[1].decode()
@@ -297,9 +297,9 @@ def test_names_cannot_inject_terminal_control_codes(tmp_path: Path) -> None:
     scenario = tmp_path / ("odd name.toml" if sys.platform == "win32" else "odd\nname.toml")
     head = ARTICLE.read_text(encoding="utf-8").replace('"The article', '"\\u001b[31mRed\\nThe article')
     scenario.write_text(head, encoding="utf-8")
-    told = hvgui_process("rehearse", str(scenario))
-    assert told.returncode == 0
-    assert told.stdout.startswith("?[31mRed?The article's experiment (seed 1)\n")
+    output = hvgui_process("rehearse", str(scenario))
+    assert output.returncode == 0
+    assert output.stdout.startswith("?[31mRed?The article's experiment (seed 1)\n")
     assert json.loads(hvgui_process("rehearse", str(scenario), "--json").stdout)["scenario"].startswith("\x1b[31mRed\n")
     refused = hvgui_process("rehearse", str(tmp_path / "no\nsuch.toml"))
     assert refused.returncode == BAD_INPUT

@@ -43,8 +43,8 @@ def test_existing_lab_is_not_overwritten_without_asking(tmp_path: Path, capsys: 
     out.write_bytes(b"precious")
     assert rehearse(out) == BAD_INPUT
     assert out.read_bytes() == b"precious"
-    told = capsys.readouterr()
-    assert (told.out, told.err) == ("", f"hvgui: {out} already exists. Use --force to replace it.\n")
+    output = capsys.readouterr()
+    assert (output.out, output.err) == ("", f"hvgui: {out} already exists. Use --force to replace it.\n")
     assert rehearse(out, "--force") == 0
     assert out.read_bytes().startswith(b"SQLite format 3")
 

@@ -140,7 +140,7 @@ class TestSystemPackages:
         assert "\n" not in str(caught.value)
 
     @pytest.mark.parametrize(
-        ("program", "told"),
+        ("program", "output"),
         [
             ("dnf", "sudo dnf install absent-libs"),
             ("pacman", "sudo pacman -S absent"),
@@ -148,10 +148,10 @@ class TestSystemPackages:
         ],
     )
     def test_other_systems_are_told_what_to_install(
-        self, monkeypatch: pytest.MonkeyPatch, apt: Installer, tmp_path: Path, program: str, told: str
+        self, monkeypatch: pytest.MonkeyPatch, apt: Installer, tmp_path: Path, program: str, output: str
     ) -> None:
         on_system_with(monkeypatch, program, root=True)
-        with pytest.raises(SetupError, match=re.escape(told)) as caught:
+        with pytest.raises(SetupError, match=re.escape(output)) as caught:
             system_packages.install_missing((ABSENT,), tmp_path, venv=True)
         assert ABSENT.file in str(caught.value)
         assert apt.commands == []

@@ -153,9 +153,9 @@ def test_unbuildable_target_gives_a_reason_and_remedy(
     monkeypatch.setattr(targets.shutil, "which", lambda _name: None)
     monkeypatch.setattr(freezing, "unavailable_reason", lambda: "")
     assert commands.main(["windows"], "") == 2
-    told = capsys.readouterr().err
-    assert "windows can't be built here: it must be built on Windows, and this is Linux." in told
-    assert ".github/workflows/build.yml" in told
+    output = capsys.readouterr().err
+    assert "windows can't be built here: it must be built on Windows, and this is Linux." in output
+    assert ".github/workflows/build.yml" in output
     assert commands.main(["run"], "") == 2
     assert "makeself (apt install makeself)" in capsys.readouterr().err
     with pytest.raises(SystemExit) as end:
@@ -246,10 +246,10 @@ def test_linux_desktop_file_tree(tmp_path: Path) -> None:
 
 
 def test_man_page_matches_the_help() -> None:
-    told = subprocess.run(
+    output = subprocess.run(
         [sys.executable, "-m", "hvgui", "--help"], cwd=ROOT, capture_output=True, text=True, check=True, timeout=60
     ).stdout
-    page = manual(told, "Says what it is.", "1.2", "2026-01-02")
+    page = manual(output, "Says what it is.", "1.2", "2026-01-02")
     assert page.startswith('.TH HVGUI 1 "2026-01-02" "hvgui 1.2"')
     for name in COMMANDS:
         assert f"hvgui {name}".replace("-", "\\-") in page
@@ -281,11 +281,11 @@ def test_lgpl_parts_name_the_source_archives_of_the_pinned_version() -> None:
 
 
 def test_debian_package_metadata() -> None:
-    told = licences.debian_copyright()
-    used = set(re.findall(r"^License: (\S+)$", told, re.MULTILINE))
-    explained = set(re.findall(r"^License: (\S+)\n ", told, re.MULTILINE))
+    output = licences.debian_copyright()
+    used = set(re.findall(r"^License: (\S+)$", output, re.MULTILINE))
+    explained = set(re.findall(r"^License: (\S+)\n ", output, re.MULTILINE))
     assert used == explained
-    assert "END OF TERMS AND CONDITIONS" not in told
+    assert "END OF TERMS AND CONDITIONS" not in output
     control = deb.control(1000)
     assert f"Version: {hvgui.__version__}\n" in control
     assert "Installed-Size: 1000\n" in control
@@ -337,8 +337,8 @@ def test_windows_uninstaller_removes_what_was_installed() -> None:
     assert re.findall(r"\$\{(?:PAYLOAD|ICONS)\}/", script) == []  # NSIS on Windows doesn't accept a /
     assert "HKLM" not in script and "RequestExecutionLevel user" in script
     given = set(re.findall(r"\$\{(VERSION|PAYLOAD|ICONS|LICENCE|SIZE_KIB|OUT)\}", script))
-    told = {word[2:].partition("=")[0] for word in windows_installer.definitions(Path("p"), Path("i"), Path("o"), 1)}
-    assert given == told
+    output = {word[2:].partition("=")[0] for word in windows_installer.definitions(Path("p"), Path("i"), Path("o"), 1)}
+    assert given == output
 
 
 def run_install_script(stage: Path, home: Path) -> subprocess.CompletedProcess[str]:
@@ -368,18 +368,18 @@ def test_self_extracting_installer_installs_and_uninstalls(tmp_path: Path) -> No
     (home / ".local" / "bin").mkdir(parents=True)
     (home / ".local" / "bin" / "mine").write_text("mine")
     for _ in range(2):  # the second time over an existing installation
-        told = run_install_script(stage, home)
-        assert (told.returncode, told.stderr) == (0, "")
-    assert "hvgui is installed" in told.stdout
+        output = run_install_script(stage, home)
+        assert (output.returncode, output.stderr) == (0, "")
+    assert "hvgui is installed" in output.stdout
     installed = (home / ".local/share/applications/hvgui.desktop").read_text()
     assert f'Exec="{home}/.local/bin/hvgui" %f' in installed
     subprocess.run([str(home / ".local/lib/hvgui/uninstall.sh"), "--quiet"], check=True)
     left = {path.relative_to(home).as_posix() for path in home.rglob("*") if path.is_file() or path.is_symlink()}
     assert left == {".local/bin/mine"}
     program.write_text("#!/bin/sh\necho no libGL >&2\nexit 1\n")
-    told = run_install_script(stage, home)
-    assert told.returncode == 1
-    assert "does not start on this system" in told.stderr and "no libGL" in told.stderr
+    output = run_install_script(stage, home)
+    assert output.returncode == 1
+    assert "does not start on this system" in output.stderr and "no libGL" in output.stderr
 
 
 def test_build_is_skipped_not_failed_when_freezing_tools_are_missing(

@@ -31,15 +31,15 @@ def test_vm_is_created_started_and_kept(lab: Path, capsys: pytest.CaptureFixture
 
 def test_drain_is_awaited_and_reported_as_json(lab: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["ask", str(lab), "drain-node", "node=HV01", "--json"]) == 0
-    told = json.loads(capsys.readouterr().out)
-    assert [one["result"] for one in told["outcomes"]] == ["succeeded"]
+    output = json.loads(capsys.readouterr().out)
+    assert [one["result"] for one in output["outcomes"]] == ["succeeded"]
     assert not [vm for vm in Lab.open(lab).vms_on("HV01") if vm.highly_available]
 
 
 def test_pattern_requests_each_vm_and_reports_refusals(lab: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert main(["ask", str(lab), "start", "vm=DC0*"]) == 1
-    told = capsys.readouterr().out
-    assert told.count("refused") == 2
+    output = capsys.readouterr().out
+    assert output.count("refused") == 2
 
 
 def test_tags_of_several_vms_are_changed(lab: Path) -> None:
@@ -82,9 +82,9 @@ def test_invalid_arguments_give_one_error_and_change_nothing(
 ) -> None:
     before = lab.read_bytes()
     assert main(["ask", str(lab), *arguments]) == 2
-    told = capsys.readouterr().err
-    assert sentence in told
-    assert told.count("\n") == 1
+    output = capsys.readouterr().err
+    assert sentence in output
+    assert output.count("\n") == 1
     assert lab.read_bytes() == before
 
 

@@ -77,6 +77,6 @@ def test_newer_inventory_reports_changes_since_a_lab(office: Path, capsys: pytes
 )
 def test_bad_input_gives_a_clear_error(arguments: list[str], sentence: str, capsys: pytest.CaptureFixture[str]) -> None:
     assert cli.main(["collect", *arguments]) == BAD_INPUT
-    told = capsys.readouterr().err
-    assert sentence in told
-    assert told.count("\n") == 1
+    output = capsys.readouterr().err
+    assert sentence in output
+    assert output.count("\n") == 1

@@ -24,16 +24,16 @@ def first_rows(folder: Path) -> Path:
 
 def test_json_has_the_keys_that_programs_rely_on(tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert cli.main(["compare-measured", str(first_rows(tmp_path)), "--json"]) == 0
-    told = json.loads(capsys.readouterr().out)
-    assert [row["run_id"][:2] for row in told["rows"]] == ["A1", "A1", "A1", "B1"]
+    output = json.loads(capsys.readouterr().out)
+    assert [row["run_id"][:2] for row in output["rows"]] == ["A1", "A1", "A1", "B1"]
     quantities = ("total_seconds", "sent_bytes", "blackout_seconds", "passes", "converged")
-    for row in told["rows"]:
+    for row in output["rows"]:
         assert {f"{name}_{of}" for name in quantities for of in ("measured", "model")} <= row.keys()
         assert row["lottery"] is False
         low, high = row["total_seconds_range"]
         assert low <= row["total_seconds_model"] <= high
-    assert told["summary"]["holds"] is True
-    assert told["summary"]["total_seconds"]["within"] == 4
+    assert output["summary"]["holds"] is True
+    assert output["summary"]["total_seconds"]["within"] == 4
 
 
 def test_text_output_has_a_line_per_run_and_the_distribution(

@@ -43,8 +43,8 @@ def lab(tmp_path: Path) -> Path:
 def folder(lab: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> Path:
     """The export of that VM."""
     assert run("export", lab, "vm00", "--into", tmp_path) == 0
-    told = capsys.readouterr().out
-    assert told == f"VM00 was exported to {tmp_path / 'VM00'}: 2 disk files, 130 MB in total.\n"
+    output = capsys.readouterr().out
+    assert output == f"VM00 was exported to {tmp_path / 'VM00'}: 2 disk files, 130 MB in total.\n"
     return tmp_path / "VM00"
 
 
@@ -64,16 +64,16 @@ def cluster_of(lab: Path) -> Cluster:
 def test_json_export_does_not_modify_the_lab(lab: Path, tmp_path: Path, capsys: pytest.CaptureFixture[str]) -> None:
     before = lab.read_bytes()
     assert run("export", lab, stopped_vm().guid, "--into", tmp_path, "--json", "--configuration-only") == 0
-    told = json.loads(capsys.readouterr().out)
-    assert (told["vm"], told["configuration_only"], told["disks"]) == ("VM00", True, [])
+    output = json.loads(capsys.readouterr().out)
+    assert (output["vm"], output["configuration_only"], output["disks"]) == ("VM00", True, [])
     assert lab.read_bytes() == before
 
 
 def test_look_option_describes_the_export(folder: Path, capsys: pytest.CaptureFixture[str]) -> None:
     assert run("import", folder, "--look") == 0
-    told = capsys.readouterr().out
-    assert "VM00: hvgui export, 2 processors, 2 GB, saved\n" in told
-    assert "  disk       system0.vhd: dynamically expanding, 8 GB, on IDE 0:0\n" in told
+    output = capsys.readouterr().out
+    assert "VM00: hvgui export, 2 processors, 2 GB, saved\n" in output
+    assert "  disk       system0.vhd: dynamically expanding, 8 GB, on IDE 0:0\n" in output
     assert run("import", folder, "--look", "--json") == 0
     (machine,) = json.loads(capsys.readouterr().out)["machines"]
     assert (machine["name"], machine["networks"], machine["problems"]) == ("VM00", ["Clients"], [])
@@ -153,9 +153,9 @@ def test_bad_input_gives_a_clear_error_and_changes_nothing(
     monkeypatch.chdir(lab.parent)
     before = cluster_of(lab).record()
     assert run("import", folder, *words) == 2
-    told = capsys.readouterr()
-    assert sentence in told.err
-    assert (told.out, told.err.count("\n")) == ("", 1)
+    output = capsys.readouterr()
+    assert sentence in output.err
+    assert (output.out, output.err.count("\n")) == ("", 1)
     assert cluster_of(lab).record() == before
     assert sorted(path.name for path in lab.parent.iterdir()) == ["VM00", "one.hvlab"]
 
@@ -173,10 +173,10 @@ def test_vm_that_is_not_off_is_not_exported(lab: Path, tmp_path: Path, capsys: p
     assert run("export", lab, "nobody", "--into", tmp_path) == 2
     assert run("export", lab, "VM00", "--into", tmp_path / "none") == 2
     assert run("export", tmp_path / "no.hvlab", "VM00", "--into", tmp_path) == 2
-    told = capsys.readouterr().err.splitlines()
-    assert "The virtual machine 'nobody' wasn't found in this lab. Available: VM00." in told[0]
-    assert "The folder" in told[1]
-    assert len(told) == 3
+    output = capsys.readouterr().err.splitlines()
+    assert "The virtual machine 'nobody' wasn't found in this lab. Available: VM00." in output[0]
+    assert "The folder" in output[1]
+    assert len(output) == 3
 
 
 def test_interrupt_cancels_the_command(

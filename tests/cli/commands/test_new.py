@@ -120,7 +120,7 @@ def test_bad_input_gives_a_clear_error_and_nothing_is_written(
     arguments: list[str], says: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     assert cli.main(["new", str(tmp_path / "x.hvlab"), *arguments]) == BAD_INPUT
-    told = capsys.readouterr()
-    assert says in told.err
-    assert (told.out, told.err.count("\n")) == ("", 1)
+    output = capsys.readouterr()
+    assert says in output.err
+    assert (output.out, output.err.count("\n")) == ("", 1)
     assert list(tmp_path.iterdir()) == []

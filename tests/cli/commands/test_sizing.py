@@ -28,8 +28,8 @@ def test_output_names_vms_that_do_not_fit(export: Path, tmp_path: Path, capsys: 
     assert "N-1 capacity: no." in said
     assert "  NODE1: vm000" in said
     assert cli.main([*command, "--force", "--memory", "1TB", "--growth", "10", "--json"]) == 0
-    told = json.loads(capsys.readouterr().out)
-    assert (told["vms"], told["plan"]["fits"], told["plan"]["survives_one"], told["plan"]["losses"]) == (
+    output = json.loads(capsys.readouterr().out)
+    assert (output["vms"], output["plan"]["fits"], output["plan"]["survives_one"], output["plan"]["losses"]) == (
         36,
         True,
         True,
@@ -84,9 +84,9 @@ def test_storage_is_only_enough_if_all_disks_were_read(
     (tmp_path / "a.csv").write_text(f"Name,CPU,Memory (GB),{headings}\nA,2,4,600,700\n")
     command = ["inventory", str(tmp_path / "a.csv"), "-o", str(tmp_path / "plan.hvlab"), "--storage", "1TB", "--json"]
     assert cli.main([*command, *more]) == 0
-    told = json.loads(capsys.readouterr().out)
-    assert told["plan"]["enough_storage"] == answer
-    assert (told["assessment"]["rating"] == "good") is (answer == "yes")
+    output = json.loads(capsys.readouterr().out)
+    assert output["plan"]["enough_storage"] == answer
+    assert (output["assessment"]["rating"] == "good") is (answer == "yes")
 
 
 def test_omissions_and_assumptions_are_reported_also_by_what_if(

@@ -48,11 +48,11 @@ def test_chosen_tests_as_json(tmp_path: Path, capsys: pytest.CaptureFixture[str]
     assert (
         cli.main(["validate", str(_broken_lab(tmp_path)), "--json", "--tests", "system.system-drive", "network"]) == 0
     )
-    told = json.loads(capsys.readouterr().out)
-    assert told["verdict"] == "Failed"
-    assert not told["is_complete"]
-    assert {result["category"] for result in told["results"]} == {"Network", "System Configuration"}
-    drive = next(result for result in told["results"] if result["id"] == "system.system-drive")
+    output = json.loads(capsys.readouterr().out)
+    assert output["verdict"] == "Failed"
+    assert not output["is_complete"]
+    assert {result["category"] for result in output["results"]} == {"Network", "System Configuration"}
+    drive = next(result for result in output["results"] if result["id"] == "system.system-drive")
     assert drive["findings"][0]["remedy"] == "Use the same system drive letter on all nodes."
 
 
@@ -88,6 +88,6 @@ def test_an_inventory_is_validated_too(tmp_path: Path, capsys: pytest.CaptureFix
 )
 def test_bad_input_gives_a_clear_error(arguments: list[str], says: str, capsys: pytest.CaptureFixture[str]) -> None:
     assert cli.main(["validate", *arguments]) == BAD_INPUT
-    told = capsys.readouterr()
-    assert says in told.err
-    assert (told.out, told.err.count("\n")) == ("", 1)
+    output = capsys.readouterr()
+    assert says in output.err
+    assert (output.out, output.err.count("\n")) == ("", 1)

@@ -22,8 +22,8 @@ def test_create_inspect_merge_and_check(tmp_path: Path, capsys: pytest.CaptureFi
     assert run("create", child, "--type", "differencing", "--parent", base) == 0
     capsys.readouterr()
     assert run("info", child, "--json") == 0
-    told = json.loads(capsys.readouterr().out)
-    assert (told["kind"], told["size_bytes"], told["parents"]) == ("differencing", 100 * GIB, [str(base)])
+    output = json.loads(capsys.readouterr().out)
+    assert (output["kind"], output["size_bytes"], output["parents"]) == ("differencing", 100 * GIB, [str(base)])
     assert run("info", child) == 0
     assert f"parent       {base}" in capsys.readouterr().out
     assert run("merge", child, "--into", whole) == 0
@@ -112,7 +112,7 @@ def test_invalid_input_gives_a_clear_error(
     monkeypatch.chdir(tmp_path)
     Path("text.vhd").write_text("no disk", encoding="utf-8")
     assert run(*words) == 2
-    told = capsys.readouterr().err
-    assert sentence in told
-    assert told.count("\n") == 1
+    output = capsys.readouterr().err
+    assert sentence in output
+    assert output.count("\n") == 1
     assert not Path("x.vhd").exists()

@@ -38,11 +38,11 @@ def test_json_and_html_in_processes(lab: Path, tmp_path: Path, capsys: pytest.Ca
     report = tmp_path / "report.html"
     words = ["whatif", str(lab), "--crashes-only", "--workers", "2", "--like", "vm01", "--json", "--html", str(report)]
     assert cli.main(words) == 0
-    told = json.loads(capsys.readouterr().out)
-    assert told["survives"] == 1
-    assert [one["nodes"] for one in told["outcomes"]] == [["NODE1"], ["NODE2"], ["NODE3"]]
-    assert told["outcomes"][0]["fates"][0]["vm"] == "VM00"
-    assert told["room"]["like"] == "VM01"
+    output = json.loads(capsys.readouterr().out)
+    assert output["survives"] == 1
+    assert [one["nodes"] for one in output["outcomes"]] == [["NODE1"], ["NODE2"], ["NODE3"]]
+    assert output["outcomes"][0]["fates"][0]["vm"] == "VM00"
+    assert output["room"]["like"] == "VM01"
     assert "NODE1 fails" in report.read_text(encoding="utf-8")
 
 
