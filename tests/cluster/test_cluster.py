@@ -1,4 +1,4 @@
-"""The cluster as a value: sums follow every change, forks part, mirrors follow."""
+"""The cluster as a value: totals follow every change, forks are independent, and mirrors stay in sync."""
 
 from __future__ import annotations
 

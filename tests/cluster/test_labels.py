@@ -1,4 +1,4 @@
-"""The words for enumerations inside sentences: none is missing."""
+"""Every enumeration value has a label for use in sentences."""
 
 from __future__ import annotations
 

@@ -291,7 +291,7 @@ def test_witness_fails_with_its_site(site: str, survives: bool) -> None:
     assert ("loss of the site North" not in str(lab.what_if(crashes_only=True))) is survives
     assessed = assess(lab.world.cluster)
     assert any("North" in one.sentence and "quorum" in one.sentence for one in assessed.statements) is not survives
-    assert ("the file share witness is in none of the sites" in assessed.assumed) is (not site)
+    assert ("the file share witness isn't in any of the sites" in assessed.assumed) is (not site)
     lab.ask("fail-fault-domain", site="North")
     assert ("witness-without-site" in warned(lab)) is (not site)
     lab.run(minutes=1)

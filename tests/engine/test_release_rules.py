@@ -122,7 +122,7 @@ def test_a_rule_for_different_fault_domains_counts_sites_and_is_named() -> None:
     rule(one, AffinityKind.DIFFERENT_FAULT_DOMAIN)
     refused = LiveMigrate(VM, NodeId(3)).check(one.world.cluster)
     assert [problem.code for problem in blockers(refused)] == ["affinity"]
-    assert "the affinity rule Rule keeps it in another fault domain than" in str(refused[0])
+    assert "the affinity rule Rule keeps it in a different fault domain from" in str(refused[0])
     assert why_not(one, LiveMigrate(VM, NODE2)) == []
     places = rate_targets(one.world.cluster, VM)
     assert {place.node for place in places if not blockers(place.problems)} == {NODE2}

@@ -215,7 +215,7 @@ class Tips(msgspec.Struct, frozen=True, omit_defaults=True):
 
 
 class BalancerMode(enum.Enum):
-    """When the cluster balances by itself (`AutoBalancerMode`)."""
+    """When the cluster balances automatically (`AutoBalancerMode`)."""
 
     OFF = "off"
     ON_JOIN = "when a node joins"

@@ -20,7 +20,7 @@ from hvgui.cluster.values.ids import VmId, VolumeId
 from hvgui.cluster.values.units import nanoseconds
 
 UNTIL_CLEARED_SECONDS = float(0xFFFF_FFFF)
-"""A quarantine of this length doesn't end by itself."""
+"""A quarantine of this length never ends automatically."""
 
 HOUR_SECONDS = 3600.0
 """Within this time the failures of a node are counted."""

@@ -229,7 +229,7 @@ class Volume(msgspec.Struct, frozen=True, omit_defaults=True, gc=False):
     """The state that it is changing to, MAINTENANCE or OFFLINE, once every VM that uses it is saved."""
     share: str = ""
     """Path of an SMB 3 share, `\\\\server\\share`. Every node with power reaches it by itself, a
-    member of the cluster or not, so its coordinator means nothing. Empty: it is a Cluster Shared Volume."""
+    member of the cluster or not, so its coordinator is ignored. Empty: it is a Cluster Shared Volume."""
     is_use_estimated: bool = False
     """Whether it was planned from a table without the used space of some disks, which then count as half full."""
     is_size_assumed: bool = False

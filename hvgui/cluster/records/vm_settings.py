@@ -123,7 +123,7 @@ class StopAction(enum.Enum):
 
 
 class MoveType(enum.Enum):
-    """How the cluster moves a VM by itself, as in a drain (`DefaultMoveType`)."""
+    """How the cluster moves a VM automatically, as in a drain (`DefaultMoveType`)."""
 
     LIVE = "live"
     """By live migration, unless its priority is below the cluster's threshold."""

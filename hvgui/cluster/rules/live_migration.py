@@ -92,11 +92,11 @@ def move_type_threshold(cluster: Cluster) -> int:
 
 
 def live_migration_default(cluster: Cluster) -> int:
-    """Return how many live migrations a node takes part in at once unless it is set to another number itself."""
+    """Return the simultaneous live migrations of a node that has no setting of its own."""
     return cluster.migration.simultaneous or cluster.profile.live_migrations_per_node
 
 
 def storage_migration_limit(cluster: Cluster) -> int:
-    """Return how many storage migrations a node takes part in at once; 0: the platform has none."""
+    """Return the simultaneous storage migrations per node. 0: the platform has none."""
     most = capabilities(cluster.profile).storage_migrations_per_node
     return (cluster.migration.storage_simultaneous or most) if most else 0

@@ -280,5 +280,5 @@ def _texts(pool: range) -> tuple[str, ...]:
 
 
 def is_in_pool(cluster: Cluster, node: NodeId, mac: str) -> bool:
-    """Return whether an address is one of those that a node gives out."""
+    """Return whether an address is in a node's pool."""
     return _number(mac) in pool_of(cluster, node)

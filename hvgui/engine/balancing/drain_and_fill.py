@@ -58,7 +58,7 @@ def why_it_stays(cluster: Cluster, placement: ChangingOwners, vm: VirtualMachine
     of = placement.of
     if vm.id not in of.vm_ids:
         unmovable = (
-            (not vm.is_running, "it isn't running, and a plan only has live migrations"),
+            (not vm.is_running, "it isn't running, and plans use only live migration"),
             (not vm.highly_available, "it isn't clustered"),
             (vm.task is not None, "another task is in progress for it"),
             (bool(neighbours(cluster, vm)), "it shares a LUN with other virtual machines"),
@@ -74,7 +74,7 @@ def why_it_stays(cluster: Cluster, placement: ChangingOwners, vm: VirtualMachine
             "no other node is a possible owner with the processor, storage and switches it needs",
         ),
         (of.rate[of.network[row], of.owner[row]] > 0.0, "no network connects its node to one that could host it"),
-        (apart, "every node that could host it has a virtual machine that it is kept apart from"),
+        (apart, "every node that could host it has a virtual machine that it must be kept apart from"),
         (of.memory_bytes[row] <= placement.free, "no node that could host it has enough memory left"),
     )
     able = np.ones(of.nodes, dtype=np.bool_)

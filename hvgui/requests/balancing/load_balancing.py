@@ -71,7 +71,7 @@ def impossible(watch: LoadWatch) -> tuple[Problem, ...]:
 
 def _doubtful(watch: LoadWatch) -> Iterator[Problem]:
     if watch.quiet_from_hour is not None and watch.quiet_from_hour == watch.quiet_until_hour:
-        text = "The migration hours end when they begin, so no virtual machines are ever moved."
+        text = "The migration hours start and end together, so no virtual machines are ever moved."
         yield warning("no-quiet-hours", text, "Set a later end, or remove the hours.")
     power = watch.power
     if power.is_on and watch.mode is not WatchMode.AUTOMATIC:
@@ -81,7 +81,7 @@ def _doubtful(watch: LoadWatch) -> Iterator[Problem]:
         )
         yield warning("power-needs-automatic", text, "Set load balancing to automatic.")
     if power.is_on and power.from_hour is not None and power.from_hour == power.until_hour:
-        text = "The hours for power optimization end when they begin, so no nodes are ever turned off."
+        text = "The power optimization hours start and end together, so no nodes are ever turned off."
         yield warning("no-power-hours", text, "Set a later end, or remove the hours.")
 
 

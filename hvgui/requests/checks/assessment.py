@@ -70,7 +70,10 @@ def assess(cluster: Cluster, cpu_shares: CpuShares | None = None, *, failures: b
         *_of_networks(cluster),
         *_of_storage(cluster),
     ]
-    assumed = ["guests have their average load" if cpu_shares is None else "guests keep their load", *_assumed(cluster)]
+    assumed = [
+        "guests have their average load" if cpu_shares is None else "guests keep their current load",
+        *_assumed(cluster),
+    ]
     not_checked = list(_NEVER_CHECKED)
     n_minus_1: Answer = "unknown"
     if failures:
@@ -80,7 +83,7 @@ def assess(cluster: Cluster, cpu_shares: CpuShares | None = None, *, failures: b
         if any(vm.memory.settings.dynamic for vm in cluster.vms.values()):
             assumed.append("after a failure, VMs restart with their startup memory")
         if has_witness_without_site(cluster) and any(node.site for node in cluster.nodes.values()):
-            assumed.append("the file share witness is in none of the sites")
+            assumed.append("the file share witness isn't in any of the sites")
         if not all(vm.highly_available or not vm.assigned_bytes for vm in cluster.vms.values()):
             not_checked.append("failover of VMs that aren't clustered")
         not_checked.append(FURTHER_OVERLOAD)
@@ -222,7 +225,7 @@ def memory_overload(node: str, used_bytes: int, for_vms_bytes: int, limit: float
         Aspect.MEMORY,
         Rating.WARNING,
         f"{node} is low on memory",
-        "{node} [is|will be] low on memory: its VMs [use|will use] {used} of the {whole} that it has for them.",
+        "{node} [is|will be] low on memory: its VMs [use|will use] {used} of the {whole} available to VMs.",
         node=node,
         used=format_bytes(used_bytes),
         whole=format_bytes(for_vms_bytes),

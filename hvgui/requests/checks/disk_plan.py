@@ -310,7 +310,7 @@ class DiskPlan:
             volume = cluster.volumes[disk.volume]
             state = "" if volume.state is VolumeState.DIRECT else f" (it is {label(volume.state)})"
             text = f"{owner}, the owner of {self.vm.name}, can't access {volume.name}{state}."
-            return Problem("no-way", text, "Restore its storage, or select another place.")
+            return Problem("no-way", text, "Restore its storage, or select another location.")
         if disk.lun is not None:
             lun = cluster.luns[disk.lun]
             holder_text = (

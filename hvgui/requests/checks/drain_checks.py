@@ -52,8 +52,8 @@ _CLAUSES = {
         "the processors of {nodes} lack features that it uses",
     ),
     "processor-vendor": (
-        "{nodes} has a processor of another manufacturer",
-        "{nodes} have processors of another manufacturer",
+        "{nodes} has a processor from another manufacturer",
+        "{nodes} have processors from another manufacturer",
     ),
     "no-path": ("{nodes} can't access its disks", "{nodes} can't access its disks"),
     "local-disk": ("{nodes} can't access its disks", "{nodes} can't access its disks"),
@@ -338,7 +338,7 @@ def saved_problems(cluster: Cluster, vms: Sequence[VmId]) -> Iterator[Problem]:
             f"The migration settings will save, move and restore {vm_names(cluster, vms)}: clients may lose their "
             "connections."
         )
-        yield warning("saved-by-drain", text, "Change what drains quick-migrate to keep them connected.")
+        yield warning("saved-by-drain", text, "To keep them connected, change which VMs a drain quick-migrates.")
     elif vms:
         one = len(vms) == 1
         text = f"{vm_names(cluster, vms)} {'has' if one else 'have'} low priority, so {'it' if one else 'they'}"

@@ -23,9 +23,9 @@ from hvgui.requests.core.problems import Problem, warning
 
 _PLACES = {
     AffinityKind.SAME_NODE: "on the same node as",
-    AffinityKind.DIFFERENT_NODE: "on another node than",
+    AffinityKind.DIFFERENT_NODE: "on a different node from",
     AffinityKind.SAME_FAULT_DOMAIN: "in the same fault domain as",
-    AffinityKind.DIFFERENT_FAULT_DOMAIN: "in another fault domain than",
+    AffinityKind.DIFFERENT_FAULT_DOMAIN: "in a different fault domain from",
 }
 
 
@@ -178,7 +178,7 @@ def place_of_vm(cluster: Cluster, vm: VmId) -> NodeId:
 
 
 def _reason(cluster: Cluster, conflict: Conflict) -> str:
-    """What a rule does: `keeps it on another node than SQL02, which is on NODE2`."""
+    """What a rule does: `keeps it on a different node from SQL02, which is on NODE2`."""
     if conflict.other is not None:
         other, place = cluster.vms[conflict.other].name, place_of_vm(cluster, conflict.other)
     else:
@@ -280,7 +280,7 @@ def other_gpu_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iter
     same = (here.gpu_name, here.gpu_partitions) == (there.gpu_name, there.gpu_partitions)
     if same or not there.gpu_count or not _count(vm.devices, DeviceKind.PARTITION):
         return
-    text = f"Can't migrate {vm.name} while it's running because {there.name} has other GPUs than {here.name}."
+    text = f"Can't migrate {vm.name} while it's running because {there.name} has different GPUs from {here.name}."
     yield Problem("other-gpu", text, "Use Move, which restarts it with a partition of another GPU.")
 
 

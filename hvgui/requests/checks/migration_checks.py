@@ -402,7 +402,7 @@ def concurrency_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, *, ma
             continue
         busy = [task for task in cluster.running_tasks_on(node) if task.kind is TaskKind.LIVE_MIGRATION]
         names = ", ".join(vm_name(cluster, task.vm) for task in busy[:3])
-        message = f"{node_name(cluster, node)} already takes part in {_counted(len(busy))} ({names})."
+        message = f"{node_name(cluster, node)} is already involved in {_counted(len(busy))} ({names})."
         message = f"{message} {overridden_limit(cluster, node)}".rstrip()
         if may_queue:
             ours = "" if cluster.profile.features.queues_live_migrations else " (Windows Server 2008 R2 has no queue)"

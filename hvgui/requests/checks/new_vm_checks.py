@@ -277,7 +277,7 @@ def reach_problems(cluster: Cluster, machine: VirtualMachine) -> Iterator[Proble
     far = [disk.name for disk in machine.disks if disk.local_node not in (None, machine.owner)]
     if far:
         text = f"{far[0]} can't be stored on a local disk of a node other than {node}."
-        yield Problem("no-way", text, "Select a place that the node can access.")
+        yield Problem("no-way", text, "Select a location that the node can access.")
     yield from switch_problems(cluster, machine, machine.owner)
 
 

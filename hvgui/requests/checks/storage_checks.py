@@ -223,7 +223,7 @@ def _losing_shared_disks(cluster: Cluster, then: Cluster, vms: tuple[VmId, ...])
 
 
 def _let_others_coordinate(then: Cluster) -> None:
-    """Give volumes whose coordinator has lost access another one, as the cluster would do a moment later."""
+    """Replace coordinators that have lost access to their volumes, as the cluster would do a moment later."""
     for volume in list(then.volumes.values()):
         lun = then.luns[volume.lun]
         # The coordinator first: hundreds of volumes with dozens of nodes are checked at each click on one of them.
@@ -253,7 +253,7 @@ def loss_warnings(
     sharing = _losing_shared_disks(cluster, _changed(cluster, records), vms)
     if sharing := tuple(vm for vm in sharing if vm not in changed.get(Access.NONE, ())):
         text = f"A shared disk will be detached from {vm_names(cluster, sharing)}."
-        after = "Virtual machines run on without a shared disk, and Hyper-V looks for it every 10 minutes."
+        after = "Virtual machines keep running without a shared disk, and Hyper-V checks for it every 10 minutes."
         found.append(warning("shared-disks-lost", text, after))
     if slower := changed.get(Access.REDIRECTED):
         text = f"{vm_names(cluster, slower)} will use redirected access through the coordinator, which is slower."

@@ -51,7 +51,9 @@ class AddAffinityRule(Request, frozen=True, tag="add-affinity-rule"):
         if not capabilities(cluster.profile).features.affinity_rules:
             return
         if not self.name.strip() or len(self.name) > 100 or not self.name.isprintable():
-            yield Problem("name", "An affinity rule's name has 1 to 100 characters on one line.", "Enter another name.")
+            yield Problem(
+                "name", "An affinity rule's name must have 1 to 100 characters on one line.", "Enter another name."
+            )
         elif any(one.name.casefold() == self.name.casefold() for one in cluster.affinity.rules):
             yield Problem("name-taken", f"There is already an affinity rule named {self.name}.", "Enter another name.")
         yield from _rule_problems(cluster, self.rule())
@@ -165,7 +167,7 @@ def _no_such_rule(name: str) -> Problem:
 def _no_rules(cluster: Cluster) -> Iterator[Problem]:
     if not capabilities(cluster.profile).features.affinity_rules:
         text = f"Windows Server {cluster.profile.title} has no affinity rules."
-        yield Problem("no-rules", text, "They came with 2022.")
+        yield Problem("no-rules", text, "Use Windows Server 2022 or later.")
 
 
 def _no_rules_comment(cluster: Cluster) -> str:
@@ -181,7 +183,7 @@ def _rule_problems(cluster: Cluster, rule: AffinityRule) -> Iterator[Problem]:
     yield from _volume_problems(cluster, rule)
     if not rule.vms or len(rule.vms) + len(rule.volumes) < 2:
         text = "An affinity rule needs two virtual machines, or one and a Cluster Shared Volume."
-        yield Problem("too-few", text, "Select more of them.")
+        yield Problem("too-few", text, "Select more members.")
     alone = next((cluster.vms[vm].name for vm in rule.vms if not cluster.vms[vm].highly_available), None)
     if alone is not None:
         text = f"{alone} can't be part of an affinity rule because it isn't clustered."

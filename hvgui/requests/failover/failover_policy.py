@@ -167,7 +167,7 @@ class SetFailoverPolicy(_PolicyRequest, frozen=True, tag="set-failover-policy"):
 
 
 class SetMoveType(_PolicyRequest, frozen=True, tag="set-move-type"):
-    """Set how the cluster moves a VM by itself, as in a drain: by live or by quick migration."""
+    """Set how the cluster moves a VM automatically, as in a drain: by live or by quick migration."""
 
     move_type: MoveType
 
@@ -226,7 +226,7 @@ class SetGroupSet(Request, frozen=True, tag="set-group-set"):
             yield Problem("no-sets", text, "Use priorities and start delays instead.")
             return
         if not self.name.strip() or len(self.name) > 100 or not self.name.isprintable():
-            yield Problem("name", "The name of a set has 1 to 100 characters on one line.", "Enter another name.")
+            yield Problem("name", "The name of a set must have 1 to 100 characters on one line.", "Enter another name.")
         unknown = next((vm for vm in self.vms if vm not in cluster.vms), None)
         if unknown is not None:
             yield Problem("no-such-vm", f"{vm_name(cluster, unknown)} wasn't found in this cluster.")

@@ -222,7 +222,7 @@ class FailPlace(PlaceRequest, frozen=True, tag="fail-fault-domain"):
 
 
 class RestorePlace(PlaceRequest, frozen=True, tag="restore-fault-domain"):
-    """Give a site, rack or chassis its power back: its SANs are available again, and its servers boot and join."""
+    """Restore power to a site, rack or chassis: its SANs are available again, and its servers boot and join."""
 
     title_text = "Restore {place}"
 

@@ -97,7 +97,7 @@ class SetQuorum(Request, frozen=True, tag="set-quorum"):
                 text = f"Windows Server {cluster.profile.title} doesn't support a cloud witness."
                 yield Problem("no-cloud-witness", text, "Select a disk witness or a file share witness.")
             elif _ACCOUNT.fullmatch(self.cloud_account) is None:
-                text = "The name of a storage account has 3 to 24 lowercase letters and digits."
+                text = "The name of a storage account must have 3 to 24 lowercase letters and digits."
                 yield Problem("no-account", text, "Enter the name of an Azure storage account.")
         if not self.quorum_model.needs_disk:
             return
@@ -117,7 +117,7 @@ class SetQuorum(Request, frozen=True, tag="set-quorum"):
     def _site_problems(self, cluster: Cluster) -> Iterator[Problem]:
         if self.quorum_model is not QuorumModel.NODE_AND_SHARE:
             text = f"Only a file share witness has a site, and {label(self.quorum_model)} has none."
-            yield Problem("no-share", text, "Leave the site out. A disk witness fails with the site of its SAN.")
+            yield Problem("no-share", text, "Don't enter a site. A disk witness fails with the site of its SAN.")
             return
         yield from site_problems(cluster, self.witness_site)
         sites = sites_of(cluster)
@@ -140,7 +140,7 @@ class SetQuorum(Request, frozen=True, tag="set-quorum"):
         domain = cluster.domain.casefold()
         if domain and server in (domain, domain.partition(".")[0]):
             text = f"{self.witness_share} is in a DFS namespace of {cluster.domain}, which can't be a witness."
-            yield Problem("dfs", text, "Enter the share by the name of its server.")
+            yield Problem("dfs", text, "Use the file server's name in the path.")
         host = next((one for one in cluster.nodes.values() if one.name.casefold() == server.partition(".")[0]), None)
         if host is not None and host.is_member:
             text = f"The file share witness is on {host.name}. If this node fails, two votes are lost at once."
@@ -230,7 +230,7 @@ class SetHeartbeat(Request, frozen=True, tag="set-heartbeat"):
 
 
 class SetNodeVote(NodeRequest, frozen=True, tag="set-node-vote"):
-    """Remove the quorum vote of a node, or give it back. Nodes of a recovery site often have none."""
+    """Remove the quorum vote of a node, or restore it. Nodes of a recovery site often have none."""
 
     votes: bool = False
 

@@ -52,8 +52,8 @@ class SetResiliency(Request, frozen=True, tag="set-resiliency"):
             if not 0.0 <= seconds <= LONGEST_PERIOD_SECONDS and not is_endless:
                 yield Problem("range", f"The {what} is 0 s to 7 days, not {format_seconds(seconds)}.")
         if not 0 <= asked.quarantine_threshold <= MAX_ISOLATIONS:
-            text = f"The number of failures before a quarantine is 0 to {MAX_ISOLATIONS:,}."
-            yield Problem("range", text, "Enter 0 to quarantine no node.")
+            text = f"The failures before a quarantine must be 0 to {MAX_ISOLATIONS:,}."
+            yield Problem("range", text, "Enter 0 to turn off quarantine.")
 
     def powershell(self, cluster: Cluster) -> str:
         if not cluster.profile.failures.isolates:
@@ -71,10 +71,10 @@ class SetResiliency(Request, frozen=True, tag="set-resiliency"):
 def period_problems(resiliency_seconds: float, storage_pause_seconds: float) -> Iterator[Problem]:
     """Yield what is wrong with the times for which a VM waits for its node and for its storage."""
     if not 0.0 <= resiliency_seconds <= LONGEST_PERIOD_SECONDS:
-        yield Problem("range", "The time that a VM stays with an isolated node is 0 s to 7 days.")
+        yield Problem("range", "The time that a VM stays with an isolated node must be 0 s to 7 days.")
     if storage_pause_seconds and not MINUTE_SECONDS <= storage_pause_seconds <= LONGEST_PAUSE_SECONDS:
         text = "A virtual machine can stay paused without its storage for 1 to 1,440 minutes."
-        yield Problem("range", text, "Enter 0 if it isn't to be paused.")
+        yield Problem("range", text, "Enter 0 to turn off pausing.")
 
 
 class SetVmResiliency(Request, frozen=True, tag="set-vm-resiliency"):

@@ -89,7 +89,7 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
             yield Problem("clustered", text, "Select a volume or a LUN, which other nodes can access as well.")
         for node in busy_nodes(cluster, vm.owner, vm.owner if self.to is None else self.to):
             most = storage_migration_limit(cluster)
-            text = f"{node_name(cluster, node)} already takes part in {most} storage migrations, its maximum."
+            text = f"{node_name(cluster, node)} is already involved in {most} storage migrations, its maximum."
             yield warning("will-wait", text, "This one starts when another one has ended.")
 
     def _impossible(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
@@ -125,13 +125,15 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
             lun = cluster.luns[self.lun]
             yield Problem("lun-in-use", f"{lun.name} is in use as {label(lun.use)}.", "Select another LUN.")
         elif self.volume is None and self.lun is None and self.to is None:
-            yield Problem("no-home", f"No place is selected for the files of {vm.name}.", "Select a volume or a LUN.")
+            yield Problem(
+                "no-home", f"No location is selected for the files of {vm.name}.", "Select a volume or a LUN."
+            )
         elif not self.takes_vm(vm) and all((one.volume, one.lun) == (self.volume, self.lun) for one in vm.disks):
             text = f"The files of {vm.name} are already on {self._place(cluster)}."
-            yield Problem("same-place", text, "Select another place.")
+            yield Problem("same-place", text, "Select another location.")
         elif not self._reaches(cluster, node):
             text = f"{node_name(cluster, node)} can't access {self._place(cluster)}."
-            yield Problem("no-path", text, "Restore its path, or select another place.")
+            yield Problem("no-path", text, "Restore its path, or select another location.")
 
     def _reaches(self, cluster: Cluster, node: NodeId) -> bool:
         if self.lun is not None and cluster.luns[self.lun].use is LunUse.AVAILABLE:
@@ -154,7 +156,7 @@ class MoveStorage(FreeVmRequest, frozen=True, tag="move-storage"):
         if place is not None and needed_bytes > place[2]:
             needed, free = format_bytes(needed_bytes), format_bytes(place[2])
             text = f"The files of {vm_name(cluster, self.vm)} need {needed}, and {place[0]} has {free} of free space."
-            yield Problem("no-room", text, "Free space there, or select another place.")
+            yield Problem("no-room", text, "Free space there, or select another location.")
 
     def powershell(self, cluster: Cluster) -> str:
         vm = cluster.vms.get(self.vm)
@@ -201,7 +203,7 @@ def _authentication(cluster: Cluster, vm: VirtualMachine) -> str:
 
 
 def busy_nodes(cluster: Cluster, source: NodeId, target: NodeId) -> list[NodeId]:
-    """Return which of two nodes take part in as many storage migrations as they may. Those in the queue don't count."""
+    """Return which of two nodes are at their limit of storage migrations. Those in the queue don't count."""
     most = storage_migration_limit(cluster)
 
     def running_on(node: NodeId) -> int:

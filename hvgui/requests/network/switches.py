@@ -292,7 +292,7 @@ def _adapter_problems(
 
 
 def _rebound(cluster: Cluster, before: VirtualSwitch, made: VirtualSwitch, nodes: Sequence[NodeId]) -> str:
-    """Return the commands that give a switch other physical adapters."""
+    """Return the commands that change the physical adapters of a switch."""
     is_team = len(made.team) > 1
     if is_team != (len(before.team) > 1) or (is_team and not is_2016(cluster)):
         adapters = ", ".join(made.team) or "one adapter"

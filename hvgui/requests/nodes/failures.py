@@ -89,7 +89,7 @@ class HangClusterService(NodeRequest, frozen=True, tag="hang-cluster-service"):
 
 
 class CrashClusterService(NodeRequest, frozen=True, tag="crash-cluster-service"):
-    """Simulate a crash of the Cluster service of a node. It restarts by itself after a minute."""
+    """Simulate a crash of the Cluster service of a node. It restarts automatically after a minute."""
 
     acts_over_time = True
     title_text = "Simulate a crash of the Cluster service on {node}"
@@ -260,7 +260,7 @@ class MisconfigureNode(NodeRequest, frozen=True, tag="misconfigure-node"):
         if self.wrong is Misconfiguration.DOMAIN and not node.domain:
             return (Problem("no-domain", f"Neither {node.name} nor the cluster is joined to a domain."),)
         if self.wrong is Misconfiguration.MIGRATION_NETWORK and not is_2012(cluster):
-            text = f"Hosts of Windows Server {cluster.profile.title} have no networks for live migration of their own."
+            text = f"Hosts of Windows Server {cluster.profile.title} have no live migration networks of their own."
             return (Problem("no-host-networks", text),)
         return tuple(self._warnings(cluster, node))
 

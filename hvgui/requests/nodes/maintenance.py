@@ -228,7 +228,7 @@ class UpgradeNodes(PatchNodes, frozen=True, tag="upgrade-nodes"):
             return (_no_next(cluster, "no-upgrade"),)
         if self.failback:
             text = "Roles can't fail back after an upgrade, because each node is evicted and added again."
-            return (Problem("no-failback", text, "Leave failback out, and balance the load afterwards."),)
+            return (Problem("no-failback", text, "Turn off failback, and balance the load afterwards."),)
         done = next((node for node in self.nodes if node in cluster.nodes and has_next(cluster, node)), None)
         if done is not None:
             return (
@@ -318,7 +318,7 @@ def name_of_next(cluster: Cluster) -> str:
 
 
 def installation_of(cluster: Cluster, node: NodeId) -> tuple[str, ...]:
-    """Return the PowerShell that gives a drained node the next release. A person does the installation itself."""
+    """Return the PowerShell that upgrades a drained node. The installation is a manual step."""
     name, release = node_name(cluster, node), name_of_next(cluster)
     text = f"Install {release} on {name}, with the domain, the roles and the virtual switches that it had."
     return (

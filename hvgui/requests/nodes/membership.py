@@ -224,7 +224,7 @@ def _hardware_problems(cluster: Cluster, node: Node) -> Iterator[Problem]:
 
 
 def processor_warnings(cluster: Cluster, node: Node) -> Iterator[Problem]:
-    """Warn of nodes of another manufacturer, of VMs that can't migrate to the server, and of VMs that couldn't return
+    """Warn of nodes from another manufacturer, of VMs that can't migrate to the server, and of VMs that couldn't return
     from it."""
     others = [cluster.nodes[one] for one in members(cluster) if one != node.id]
     vendors = sorted({one.processor.vendor for one in others})

@@ -13,7 +13,7 @@ _SHORTEST_SECONDS, _LONGEST_SECONDS = 1.0, 7 * 86_400.0
 
 
 class StartChaos(Request, frozen=True, tag="start-chaos"):
-    """Start random failures, a number of them per hour on average. Each one ends by itself after a while."""
+    """Start random failures, a number of them per hour on average. Each one is repaired after a while."""
 
     acts_over_time = True
     cmdlet = "# No cmdlet starts random failures."

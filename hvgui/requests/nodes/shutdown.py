@@ -125,7 +125,7 @@ class StartCluster(Request, frozen=True, tag="start-cluster"):
     def check(self, cluster: Cluster) -> tuple[Problem, ...]:
         if any(cluster.nodes[node].is_up for node in members(cluster)):
             text = f"Can't start {cluster.name} because it's already running."
-            return (Problem("runs-already", text, "Power on single nodes instead."),)
+            return (Problem("runs-already", text, "Power on individual nodes instead."),)
         if not self.parts(cluster):
             return (Problem("runs-already", f"The nodes of {cluster.name} have already been started."),)
         return shutdown_problems(cluster)

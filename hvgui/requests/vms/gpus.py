@@ -1,4 +1,4 @@
-"""Requests that give nodes graphics processors (GPUs), assign them to VMs, and release them."""
+"""Requests that add graphics processors (GPUs) to nodes, assign them to VMs, and release them."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ LONGEST_NAME = 100
 class AssignDevice(FreeVmRequest, frozen=True, tag="assign-device"):
     """Assign a device of its node, or a partition of a graphics processor, to a VM that is off."""
 
-    title_text = "Give {vm} a device of its node"
+    title_text = "Assign a host device to {vm}"
 
     device: str = "GPU"
     """Its display name."""
@@ -42,7 +42,7 @@ class AssignDevice(FreeVmRequest, frozen=True, tag="assign-device"):
             yield Problem("no-devices", f"{release} can't give a virtual machine {what}.")
             return
         if not self.device.strip() or len(self.device) > 100:
-            yield Problem("name", "A device's name has 1 to 100 characters.", "Enter another name.")
+            yield Problem("name", "A device's name must have 1 to 100 characters.", "Enter another name.")
         if vm.state is not VmState.OFF:
             text = f"Can't change the devices of {vm.name} because it's {label(vm.state)}."
             yield Problem("vm-not-off", text, "Shut it down first.")
@@ -106,7 +106,7 @@ def _from_pool(cluster: Cluster, vm: VmId) -> Iterator[str]:
 class ReleaseDevices(FreeVmRequest, frozen=True, tag="release-devices"):
     """Remove all devices of its node from a VM that is off."""
 
-    title_text = "Take its host's devices from {vm}"
+    title_text = "Remove the host devices from {vm}"
 
     def problems_of(self, cluster: Cluster, vm: VirtualMachine) -> Iterator[Problem]:
         if not vm.devices:
@@ -158,7 +158,9 @@ class SetGpus(NodeRequest, frozen=True, tag="set-gpus"):
             return
         if not self.name.strip() or len(self.name) > LONGEST_NAME or not self.name.isprintable():
             yield Problem(
-                "name", f"The name of a GPU has 1 to {LONGEST_NAME} characters on one line.", "Enter another name."
+                "name",
+                f"The name of a GPU must have 1 to {LONGEST_NAME} characters on one line.",
+                "Enter another name.",
             )
         if not 0 <= self.count <= MAX_GPUS:
             yield Problem("count", f"A node can have 0 to {MAX_GPUS} GPUs.", "Enter another number.")

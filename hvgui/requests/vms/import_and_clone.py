@@ -356,7 +356,7 @@ def memory_warnings(vm: VirtualMachine) -> tuple[Problem, ...]:
     """Return the warning that a copy of a VM that isn't off lacks what its guest has in memory."""
     if vm.state is VmState.OFF:
         return ()
-    text = f"{vm.name} stays {label(vm.state)}. Its memory isn't copied, so the copy starts as after a power failure."
+    text = f"{vm.name} stays {label(vm.state)}. Its memory isn't copied, so the copy starts as if it had lost power."
     return (warning("without-memory", text),)
 
 
@@ -508,7 +508,7 @@ class Generalise(FreeVmRequest, frozen=True, tag="generalise"):
             yield Problem("no-integration-components", text, "Install them first.")
         else:
             text = (
-                f"{vm.name} will shut down. Its guest gets another computer name than {computer_name_of(vm)} when it "
+                f"{vm.name} will shut down. Its guest gets a computer name other than {computer_name_of(vm)} when it "
                 "starts again."
             )
             yield warning("shuts-down", text)

@@ -102,7 +102,9 @@ def _platform(cluster: Cluster, vm: VirtualMachine, settings: MemorySettings) ->
     if not settings.dynamic:
         return
     if restarts_to_move(vm):
-        text = f"{vm.name} can't use Dynamic Memory because it has {vm.devices[0].name} of its node alone."
+        text = (
+            f"{vm.name} can't use Dynamic Memory because it has {vm.devices[0].name} of its node for its exclusive use."
+        )
         yield Problem("assigned-device", text, "Remove the device first.")
     if not features.dynamic_memory:
         text = f"{vm.name} can't use Dynamic Memory because Windows Server {name} doesn't support it."
@@ -180,11 +182,11 @@ def _more_while_it_runs(cluster: Cluster, vm: VirtualMachine, settings: MemorySe
     if more > free:
         node = cluster.nodes[vm.owner].name
         text = f"Can't give {vm.name} {format_bytes(more)} more memory: {node} has {format_bytes(free)} free."
-        yield Problem("memory", text, "Enter less, or move another virtual machine away first.")
+        yield Problem("memory", text, "Enter a smaller size, or move another virtual machine off the node first.")
     used = round(vm.load.memory.usual * vm.memory.settings.startup_bytes)
     if more < 0 and settings.startup_bytes < used:
-        text = f"Can't take so much memory from {vm.name} while it's running: its guest uses {format_bytes(used)}."
-        yield Problem("memory-in-use", text, "Enter more, or shut it down first.")
+        text = f"Can't remove that much memory from {vm.name} while it's running: its guest uses {format_bytes(used)}."
+        yield Problem("memory-in-use", text, "Enter a larger size, or shut it down first.")
 
 
 def _needs_wmi(cluster: Cluster, settings: MemorySettings) -> bool:

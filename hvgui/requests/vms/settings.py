@@ -338,8 +338,8 @@ class SetAutomaticActions(Request, frozen=True, tag="set-automatic-actions"):
         if not 0.0 <= self.delay_seconds <= LONGEST_DELAY_SECONDS:
             yield Problem("delay", "The delay of an automatic start must be between 0 seconds and one day.")
         if self.stop is StopAction.SAVE and restarts_to_move(vm):
-            text = f"{vm.name} can't be saved because it has {vm.devices[0].name} of its node alone."
-            yield Problem("assigned-device", text, "Select to shut it down, or to turn it off.")
+            text = f"{vm.name} can't be saved because it has {vm.devices[0].name} of its node for its exclusive use."
+            yield Problem("assigned-device", text, "Select a stop action that shuts it down or turns it off.")
         deaf = not vm.guest.integration_components or IntegrationService.SHUTDOWN in vm.services_off
         if self.stop is StopAction.SHUT_DOWN and deaf:
             text = (

@@ -1,4 +1,4 @@
-"""Every event that the engine can tell is explained, and nothing else."""
+"""Every event that the engine can log has an explanation, and no other event has one."""
 
 from __future__ import annotations
 
@@ -14,7 +14,7 @@ ENDS = [state.value for state in TaskState if state.has_ended]
 
 
 def codes_of_the_engine() -> set[str]:
-    """Codes that stand in the source, and those that are put together from a task's kind and its end."""
+    """Return the codes in the source, and those composed of a task's kind and result."""
     found = {f"{kind.value}-{end}" for kind in TaskKind for end in ENDS}
     found |= {f"maintenance-{end}" for end in ENDS} | {f"{kind}-began" for kind in ("import-vm", "clone-vm", "new-vm")}
     for path in (Path(hvgui.__file__).parent / "engine").rglob("*.py"):

@@ -1,4 +1,4 @@
-"""Quorum by the formula, for every subset of failed nodes and witness, each model and each size; heartbeats' luck."""
+"""Quorum for every model, cluster size and set of failed nodes and witness, and the odds of losing heartbeats."""
 
 from __future__ import annotations
 
@@ -36,7 +36,7 @@ SIZES = range(1, 9)
 
 
 def with_witness(nodes: int, model: QuorumModel | None, *, up: bool = True) -> ClusterRecord:
-    """A small cluster with a disk witness, of which the model makes use or not."""
+    """A small cluster with a disk witness, which the model may or may not use."""
     record = small_record((), nodes)
     lun = Lun(LunId(1), "Witness", SanId(0), GIB, LunUse.WITNESS, NodeId(0), up=up)
     return replace(record, luns=(*record.luns, lun), quorum=QuorumSettings(model, share_up=up))
@@ -45,7 +45,7 @@ def with_witness(nodes: int, model: QuorumModel | None, *, up: bool = True) -> C
 @pytest.mark.parametrize("model", list(QuorumModel))
 @pytest.mark.parametrize("nodes", SIZES)
 def test_every_subset_of_nodes_and_witness_agrees_with_the_formula(model: QuorumModel, nodes: int) -> None:
-    """By hand: more than half of all votes, or the disk and anybody; in the numbers and in a cluster's records."""
+    """Quorum needs more than half of all votes, or the disk and any node. Checked on numbers and on records."""
     for *up, witness in product((False, True), repeat=nodes + 1):
         alive = sum(up)
         votes = nodes + (model.has_witness and model is not QuorumModel.DISK_ONLY)
@@ -64,7 +64,7 @@ def test_every_subset_of_nodes_and_witness_agrees_with_the_formula(model: Quorum
 @pytest.mark.parametrize("model", list(QuorumModel))
 @pytest.mark.parametrize("nodes", SIZES)
 def test_at_most_one_side_of_any_split_keeps_running(model: QuorumModel, nodes: int) -> None:
-    """Every way to cut a cluster in two, on all networks, with the witness up and down."""
+    """Every partition of a cluster into two sides, on all networks, with the witness up and down."""
     for *left, witness in product((False, True), repeat=nodes + 1):
         group = tuple(NodeId(number) for number in range(nodes) if left[number])
         record = with_witness(nodes, model, up=witness)
@@ -82,7 +82,8 @@ def test_at_most_one_side_of_any_split_keeps_running(model: QuorumModel, nodes: 
 
 
 def test_failures_that_each_model_survives() -> None:
-    """Microsoft's words: an even number with its witness survives half of the nodes, without it half less one."""
+    """According to Microsoft, an even number of nodes survives the loss of half with a witness, and one fewer
+    without."""
     for nodes in (2, 4, 6, 8):
         for model in (QuorumModel.NODE_AND_DISK, QuorumModel.NODE_AND_SHARE):
             assert survivable_losses(model, nodes, witness_up=True) == nodes // 2
@@ -123,7 +124,7 @@ def test_dynamic_vote_total_is_odd_and_at_most_one_node_loses_its_vote(nodes: in
 
 
 def test_node_that_cannot_communicate_with_all_others_is_excluded() -> None:
-    """Three nodes of which the outer two share no network: the one that hears fewer drops out, the rest go on."""
+    """The outer two of three nodes share no network. The node with fewer connections leaves, and the rest continue."""
     record = small_record((), 3)
     cut = {(NodeId(0), CLIENTS), (NodeId(2), MIGRATION)}
     links = tuple(replace(link, up=link.key not in cut) for link in record.links)
@@ -195,7 +196,7 @@ def test_route_history_is_twice_the_largest_threshold(name: str, length: int) ->
 
 
 def test_other_sites_detect_a_silent_node_by_cross_site_settings() -> None:
-    """`CrossSiteDelay` and `CrossSiteThreshold`; who is nearer notices it sooner."""
+    """`CrossSiteDelay` and `CrossSiteThreshold`. Nearer nodes notice a failure sooner."""
     record = replace(small_record((), 3), profile=PROFILES["2016"])
     nodes = tuple(replace(node, site=site) for node, site in zip(record.nodes, ("A", "A", "B"), strict=True))
     cluster = Cluster(replace(record, nodes=nodes))
@@ -216,7 +217,7 @@ def test_cross_subnet_keyword_still_works() -> None:
 
 
 def test_runs_of_lost_heartbeats_take_as_long_as_theory_says() -> None:
-    """The mean over all luck is (q^-k - 1) / (1 - q), whatever the way there."""
+    """The mean over all outcomes is (q^-k - 1) / (1 - q), however it is calculated."""
     for share, threshold in ((0.5, 5), (0.7, 3), (0.9, 10)):
         draws = 20_000
         mean = sum(waiting_heartbeats(share, threshold, (n + 0.5) / draws) for n in range(draws)) / draws

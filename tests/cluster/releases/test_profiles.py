@@ -1,4 +1,4 @@
-"""Platform profiles: the figures that administrators know by heart."""
+"""Platform profiles: the values that administrators know by heart."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""What each release does when something fails: each row is a fact of Microsoft's documentation, each test names it."""
+"""How each release handles failures. Each test names the fact from Microsoft's documentation that it checks."""
 
 from __future__ import annotations
 
@@ -104,7 +104,7 @@ def test_older_labs_keep_their_original_rules() -> None:
 
 
 def _with(nodes: int, *, witness: bool, site: str = "") -> Cluster:
-    """A cluster of Windows Server 2022 as it stands after its first count of votes."""
+    """A cluster on Windows Server 2022 after its votes were first counted."""
     record = replace(small_record((), nodes), profile=PROFILES["2022"])
     model = QuorumModel.NODE_AND_SHARE if witness else QuorumModel.NODE_MAJORITY
     cluster = Cluster(replace(record, quorum=QuorumSettings(model, preferred_site=site)))
@@ -118,7 +118,7 @@ def _recount(cluster: Cluster) -> None:
 
 
 def _lose(cluster: Cluster, *nodes: int) -> bool:
-    """Nodes fail together, and those that are left count again. Gives whether the cluster continues."""
+    """Fail nodes at the same time, count the votes again, and return whether the cluster keeps running."""
     for node in nodes:
         cluster.put(replace(cluster.nodes[NodeId(node)], state=NodeState.DOWN))
     _recount(cluster)

@@ -1,4 +1,4 @@
-"""What no cluster can be is found and named; what can be is left in peace."""
+"""Impossible clusters are detected and explained, and valid ones are accepted."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A guest's system is found by the name that files and people give it."""
+"""A guest's operating system is recognized by the names that files and users give it."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Storage as records: how each node reaches each volume and LUN, who has disks where, and what a guest wrote."""
+"""Storage records: how nodes access volumes and LUNs, where VMs have disks, and what guests have written."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""A cluster on another release has what that release has, and nothing of the one before."""
+"""A cluster that is converted to another release has that release's features, and none of the previous one."""
 
 from __future__ import annotations
 
@@ -22,7 +22,7 @@ VM, OTHER = VmId(0), VmId(1)
 
 
 def _of_2022() -> ClusterRecord:
-    """As an inventory of a real cluster has it: each node with the name of its system."""
+    """As in the inventory of a real cluster, each node has the name of its operating system."""
     gpu = HostDevice(DeviceKind.ASSIGNED, "GPU")
     vm = replace(small_vm(), devices=(gpu,), checkpoints=CheckpointType.PRODUCTION_ONLY, highly_available=False)
     record = small_record((vm, small_vm(1)), profile=PROFILES["2022"])

@@ -1,4 +1,4 @@
-"""Units: what people write is read, what is shown is read back, nonsense gets a sentence."""
+"""Units: typed values are parsed, formatted values can be parsed again, and invalid ones get a message."""
 
 import math
 

@@ -1,4 +1,4 @@
-"""Ganeti's own hbal as the judge: on the same data our score is no worse than its, with no more moves."""
+"""Comparison with Ganeti's hbal: on the same data, our score is no worse and needs no more moves."""
 
 from __future__ import annotations
 

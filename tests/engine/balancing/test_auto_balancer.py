@@ -21,7 +21,7 @@ HALF_HOUR = 1800.0
 
 
 def lab(gigabytes: int, settings: AutoBalancer, profile: str = "2022", nodes: int = 2) -> Lab:
-    """Five VMs, all on the first node, that take so much of its 30 GB together."""
+    """Five VMs on the first node that together use this share of its 30 GB."""
     vms = [guest(number, owner=0, gigabytes=gigabytes // 5, cpu=LoadCurve(level=0.01)) for number in range(5)]
     return Lab(replace(lab_record(*vms, nodes=nodes, profile=PROFILES[profile]), auto_balancer=settings))
 
@@ -41,7 +41,7 @@ def moved(one: Lab) -> int:
     ],
 )
 def test_node_above_its_limit_moves_one_vm_away(level: BalancerLevel, gigabytes: int, moves: int) -> None:
-    """Low 80 %, medium 70 %, high 5 % above the average; looked at every 30 minutes."""
+    """Low is 80 %, medium 70 %, and high 5 % above the average. The check runs every 30 minutes."""
     one = lab(gigabytes, AutoBalancer(level=level))
     assert one.world.cluster.nodes[NODE1].memory_for_vms_bytes == 30 * GIB
     one.until(HALF_HOUR - 5.0)
@@ -89,13 +89,13 @@ def test_balancer_runs_when_a_node_joins() -> None:
 
 
 def crowded(*owners: int, gigabytes: int = 5, **settings: object) -> Lab:
-    """Three nodes with a VM of that size for each number of a node, all with the same settings."""
+    """Three nodes, with a VM of this size on each listed node. All VMs have the same settings."""
     vms = (guest(row, owner, gigabytes, cpu=LoadCurve(level=0.01)) for row, owner in enumerate(owners))
     return Lab(lab_record(*(replace(vm, **settings) for vm in vms), nodes=3, profile=PROFILES["2022"]))  # type: ignore[arg-type]
 
 
 def gone_to(one: Lab, *, after: float = HALF_HOUR) -> list[int]:
-    """The nodes to which the first node has given VMs by then."""
+    """Return the nodes that have received VMs from the first node by then."""
     there = [vm.id for vm in one.world.cluster.vms.values() if vm.owner == NODE1]
     one.until(after + 60.0)
     owners = [one.world.cluster.vms[vm].owner for vm in there]
@@ -112,7 +112,7 @@ def test_the_most_loaded_node_comes_first() -> None:
 
 
 def test_vms_moved_per_round_is_configurable() -> None:
-    """One is an estimate. None leaves a node that is below its limit already."""
+    """One VM per check is an estimate. No VM leaves a node that is already below its limit."""
     record = crowded(0, 0, 0, 0, 0, 0, gigabytes=5).world.cluster.record()
     for at_once, gone in ((1, 1), (2, 2), (5, 2)):
         one = Lab(replace(record, profile=replace(record.profile, balanced_at_once=at_once)))
@@ -120,7 +120,7 @@ def test_vms_moved_per_round_is_configurable() -> None:
 
 
 def test_several_nodes_do_not_overload_the_same_target() -> None:
-    """Each of three nodes could give a VM of 9 GB to the fourth one, but not all of them."""
+    """Each of three nodes could move a VM of 9 GB to the fourth, but there isn't room for all three."""
     vms = (guest(row, row // 3, 9, cpu=LoadCurve(level=0.01)) for row in range(9))
     one = Lab(lab_record(*vms, nodes=4, profile=PROFILES["2022"]))
     one.until(HALF_HOUR + 60.0)
@@ -147,7 +147,7 @@ def test_fault_domains_are_respected() -> None:
 
 
 def test_processor_load_is_averaged_over_five_minutes() -> None:
-    """A load that has begun a minute ago moves nothing; half an hour later it does."""
+    """A load that started a minute ago causes no migration, but it does half an hour later."""
     busy = LoadCurve(CurveKind.RAMP, 0.0, 1.0, period_seconds=1.0, peak_seconds=HALF_HOUR - 60.0)
     record = lab_record(*(guest(row, cpu=busy) for row in range(4)), profile=PROFILES["2022"])
     logical = record.nodes[0].processor.logical
@@ -157,7 +157,7 @@ def test_processor_load_is_averaged_over_five_minutes() -> None:
 
 
 def test_full_cluster_is_skipped_without_checking_every_vm(monkeypatch: pytest.MonkeyPatch) -> None:
-    """With thousands of VMs that look would hold up the lab, every half hour in vain."""
+    """With thousands of VMs, a needless check would stall the lab every half hour."""
     looks = []
     monkeypatch.setattr(load_balancing, "population", lambda *_: looks.append(1))
     vms = [guest(number, owner=number // 5, gigabytes=5, cpu=LoadCurve(level=0.01)) for number in range(10)]

@@ -1,4 +1,4 @@
-"""The load watch: tips that say why, moves that help, and a balance that never swings."""
+"""Load balancing: recommendations give reasons, migrations help, and VMs don't move back and forth."""
 
 from __future__ import annotations
 
@@ -38,7 +38,7 @@ AUTOMATIC = replace(MANUAL, mode=WatchMode.AUTOMATIC)
 
 
 def busy(number: int, owner: int, processors: float, gigabytes: int = 1) -> VirtualMachine:
-    """A VM of four virtual processors that wants so many of its node's sixteen."""
+    """A VM with four virtual processors that uses this many of its node's 16 logical processors."""
     vm = guest(number, owner, gigabytes, cpu=LoadCurve(level=processors / 4.0))
     return replace(vm, vcpus=4)
 
@@ -169,7 +169,7 @@ def test_tip_is_withdrawn_when_its_node_fails() -> None:
 
 
 def test_manual_tip_proposes_a_currently_possible_move() -> None:
-    """The target is paused: another one is proposed. With no target left the tip says so, and finds one that comes."""
+    """If the target is paused, another is proposed. With none left, the tip says so until one becomes available."""
     lab = watching(overloaded())
     lab.until(70.0)
     (tip,) = tips(lab)
@@ -325,7 +325,7 @@ def test_at_steady_load_nothing_is_ever_moved_twice(seed: int, aggressiveness: i
 
 
 def overload_seconds(record: ClusterRecord, watch: LoadWatch | None, seconds: int, limit: float) -> list[int]:
-    """By node, for how many of the seconds its guests want more than the limit."""
+    """Return for each node how many seconds its guests' demand exceeds the limit."""
     lab = Lab(record, seed=3)
     if watch is not None:
         lab.ask(SetLoadWatch(watch))
@@ -363,7 +363,7 @@ def test_balancing_shortens_overload_on_every_node_under_random_load(seed: int) 
 
 
 def wanted_shares(record: ClusterRecord, watch: LoadWatch | None, seconds: int) -> NDArray[np.float64]:
-    """By second and node, what its guests want of its sixteen processors."""
+    """Return the guests' demand for the 16 processors, by second and node."""
     lab = Lab(record, seed=3)
     if watch is not None:
         lab.ask(SetLoadWatch(watch))
@@ -378,7 +378,7 @@ def wanted_shares(record: ClusterRecord, watch: LoadWatch | None, seconds: int) 
 
 
 def overloaded_windows(shares: NDArray[np.float64], limit: float) -> NDArray[np.int64]:
-    """By node, at how many seconds the mean of the minute before stands above the limit."""
+    """Return for each node how many seconds the average of the previous minute exceeds the limit."""
     sums = np.cumsum(np.vstack([np.zeros(shares.shape[1]), shares]), axis=0)
     found: NDArray[np.int64] = ((sums[60:] - sums[:-60]) / 60.0 > limit).sum(axis=0)
     return found
@@ -386,7 +386,7 @@ def overloaded_windows(shares: NDArray[np.float64], limit: float) -> NDArray[np.
 
 @pytest.mark.parametrize("seed", [100, 107, 113, 117])
 def test_balancing_a_crowded_cluster_reduces_the_worst_overload(seed: int) -> None:
-    """Seven tenths of all processors are wanted, in bursts: whoever takes a VM is now and then above the limit, too."""
+    """Bursts use 70 % of all processors, so any node that receives a VM sometimes exceeds the limit, too."""
     dice, vms = Random(seed), []
     for number in range(26):
         curve = LoadCurve(
@@ -409,7 +409,7 @@ def test_balancing_a_crowded_cluster_reduces_the_worst_overload(seed: int) -> No
 
 
 def test_node_ids_are_not_confused_with_rows() -> None:
-    """The first node is down, so that rows of the balancer and ids differ."""
+    """The first node is down, so the balancer's rows differ from the node IDs."""
     record = overloaded(4)
     moved = tuple(replace(vm, owner=NodeId(3)) for vm in record.vms)
     down = replace(record.nodes[0], state=NodeState.DOWN)

@@ -1,4 +1,4 @@
-"""Plans carried out by the engine: no step is ever refused or fails, and what was foretold of it comes about."""
+"""Plans that the engine runs: no step is refused or fails, and the forecasts hold."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Automatic power saving: nodes nobody needs are switched off, and are back before anybody misses them."""
+"""Power optimization: nodes that aren't needed are turned off, and are on again in time."""
 
 from __future__ import annotations
 
@@ -43,7 +43,7 @@ def small(number: int, owner: int, gigabytes: int = 2, level: float = 0.05) -> V
 
 
 def quiet(nodes: int = 5, vms_a_node: int = 2) -> ClusterRecord:
-    """Little to do on any node."""
+    """All nodes have a low load."""
     vms = (small(number, number % nodes) for number in range(nodes * vms_a_node))
     return lab_record(*vms, nodes=nodes)
 
@@ -133,7 +133,7 @@ def test_schedule_is_respected_and_nodes_return_when_it_ends() -> None:
 
 
 def test_vm_that_fits_nowhere_else_keeps_its_node_on() -> None:
-    """Any one node's loss has to be covered by those that stay on."""
+    """The nodes that stay on must keep N-1 capacity."""
     lab = saving(lab_record(*(small(number, number, 20) for number in range(5)), nodes=5))
     lab.until(2 * HOUR)
     assert off(lab) == []
@@ -161,7 +161,7 @@ def test_high_load_keeps_all_nodes_on() -> None:
 
 
 def overloaded_seconds(lab: Lab, until: float, limit: float) -> int:
-    """How long some node's guests want more of its processors than the limit."""
+    """Return how long the processor demand on any node exceeds the limit."""
     found = 0
     while lab.seconds < until:
         lab.until(lab.seconds + 10.0)
@@ -250,7 +250,7 @@ def test_turning_power_saving_off_restarts_all_nodes() -> None:
 
 
 def emptying(record: ClusterRecord | None = None) -> tuple[Lab, NodeId]:
-    """A node is just being emptied."""
+    """A node is being drained."""
     lab = saving(record or lab_record(*(small(number, number % 5, 6) for number in range(10)), nodes=5))
     lab.until_event("power-emptying")
     node = lab.world.cluster.power.node
@@ -361,7 +361,7 @@ def test_checkpoint_with_invalid_power_saving_state_gives_a_clear_error() -> Non
 
 @pytest.mark.parametrize("percent", [30, 50, 52, 65])
 def test_load_that_turns_a_node_off_never_turns_it_back_on(percent: int) -> None:
-    """At every steady load: whoever was given VMs stays below what would switch the node on again."""
+    """At any constant load, nodes that received VMs stay below the limit that would turn the node on again."""
     vms = (replace(small(number, number % 5, 1, percent / 100), vcpus=2) for number in range(40))
     lab = saving(lab_record(*vms, nodes=5), with_power(least_nodes=2, rest_seconds=300))
     lab.until(2 * HOUR)
@@ -371,7 +371,7 @@ def test_load_that_turns_a_node_off_never_turns_it_back_on(percent: int) -> None
 
 
 def test_vms_that_share_a_lun_and_find_no_room_bring_the_node_back() -> None:
-    """The cover of any one node is reckoned without them; they wait, and a node is switched on for them."""
+    """N-1 capacity is calculated without them. They wait, and a node is turned on for them."""
     own = LunId(7)
     shared = (replace(small(number, 0, 10), disks=(VirtualDisk("d", GIB, lun=own),)) for number in range(2))
     others = (small(number, number - 1, 12) for number in range(2, 5))
@@ -419,7 +419,7 @@ def test_no_vm_is_named_twice() -> None:
 
 
 def test_power_saving_mark_on_a_running_node_powers_nothing_on() -> None:
-    """A file from elsewhere may say so; the node runs VMs all the same."""
+    """An imported file may claim this, although the node runs VMs."""
     record = quiet()
     nodes = (replace(record.nodes[0], saving_since_ns=0), *record.nodes[1:])
     lab = Lab(replace(record, nodes=nodes))

@@ -1,4 +1,4 @@
-"""Power saving among faults: in every phase of it a node may die, and nobody is left without room because of it."""
+"""Power optimization with failures: a node can fail in any phase, and every VM still finds a node."""
 
 from __future__ import annotations
 
@@ -33,7 +33,7 @@ SAVING = LoadWatch(
 
 
 def night() -> Lab:
-    """Six nodes whose hours end after half an hour."""
+    """Six nodes whose power optimization hours end after half an hour."""
     vms = (guest(number, number % 6, 3, cpu=LoadCurve(level=0.05)) for number in range(12))
     watch = replace(SAVING, power=replace(SAVING.power, from_hour=0.0, until_hour=0.5, least_nodes=0))
     record = lab_record(*(replace(vm, failover=PATIENT) for vm in vms), nodes=6)
@@ -44,7 +44,7 @@ def night() -> Lab:
 
 @cache
 def phases() -> tuple[Lab, ...]:
-    """The lab in the middle of what happens between two steps of a quiet night."""
+    """Return the lab midway between two steps of a night without failures."""
     lab = night()
     lab.until(2100.0)
     codes = ("power-", "drain-", "live-migrate-", "node-", "service-", "pass-")
@@ -76,7 +76,7 @@ def test_node_failure_or_isolation_in_each_phase(dead: NodeId) -> None:
 
 
 def roomy(seed: int) -> ClusterRecord:
-    """A cluster of the chaos tests with more nodes, so that some can be off."""
+    """A cluster from the chaos tests with extra nodes, so that some can be turned off."""
     dice = Random(seed)
     record = chaos_record(seed)
     if dice.random() < 0.4:
@@ -95,7 +95,7 @@ def roomy(seed: int) -> ClusterRecord:
 
 
 def in_chaos(seed: int, minutes: int) -> tuple[World, Recorder]:
-    """Chaos for so many minutes, in which it is judged every twenty seconds."""
+    """Run random failures for this many minutes, and check the cluster every 20 seconds."""
     world, sink = new_world(roomy(seed), seed), Recorder()
     apply(world, SetLoadWatch(SAVING), sink)
     apply(world, StartChaos(20.0, chaos_seed=seed, mended_after_seconds=200.0), sink)
@@ -111,13 +111,13 @@ def in_chaos(seed: int, minutes: int) -> tuple[World, Recorder]:
 
 @pytest.mark.parametrize("seed", range(6))
 def test_power_saving_leaves_no_vm_without_room_and_all_run_in_the_end(seed: int) -> None:
-    """A few of what `tests/bench/chaos_runs.py` does by the hundred."""
+    """A few of the runs that `tests/bench/chaos_runs.py` makes by the hundred."""
     world, sink = in_chaos(seed, 60)
     assert settle(switched_off(world, sink), sink) == []
 
 
 def switched_off(world: World, sink: Recorder) -> World:
-    """Who saves power is to be on again when it is judged whether everybody is up."""
+    """Nodes that were turned off to save power must be on again before the check that all nodes are up."""
     apply(world, SetLoadWatch(LoadWatch()), sink)
     advance_to(world, world.now_ns + round((NODE_BOOT_SECONDS + 60.0) * 1e9), sink)
     return world

@@ -1,4 +1,4 @@
-"""The single steps: each move is the very best one, rounds are possible in their order, cover is what it says it is."""
+"""Single steps of balancing: each move is the best one, rounds are feasible, and N-1 capacity is right."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ SMALL = st.tuples(st.integers(2, 6), st.integers(1, 24), st.integers(0, 10_000))
 
 
 def best_by_trying(place: ChangingOwners) -> float:
-    """The lowest score that any single move leaves, by making every one of them."""
+    """Return the lowest score after any single move, by trying them all."""
     found = [place.score()]
     nodes = range(place.of.nodes)
     for vm, target in itertools.product(range(len(place.owner)), nodes):
@@ -89,7 +89,7 @@ def test_guard_allows_only_moves_that_keep_n_minus_1_capacity(drawing: tuple[int
 
 
 def pair_of_full_nodes(third_gib: float) -> Population:
-    """Two nodes with 1 GiB free each, a VM of 4 GiB on either, and a third node with some room."""
+    """Two nodes with 1 GiB free and a VM of 4 GiB each, and a third node with spare memory."""
     of = population_of(hbal_cluster(3, 2, 1))
     return replace(
         of,

@@ -327,8 +327,8 @@ def test_plan_says_why_each_vm_stays_on_a_node_that_was_to_be_emptied() -> None:
     world = Lab.sample(MEDIUM).world
     plan = plan_balance(world, Wish(emptied=frozenset({NodeId(3)})))
     assert {world.cluster.vms[one.vm].name: one.reason for one in plan.left_out} == {
-        "DC04": "every node that could host it has a virtual machine that it is kept apart from",
-        "TEST12": "it isn't running, and a plan only has live migrations",
+        "DC04": "every node that could host it has a virtual machine that it must be kept apart from",
+        "TEST12": "it isn't running, and plans use only live migration",
     }
     words, tone = plan_verdict(world.cluster, plan)
     assert words.endswith("HOST4 won't be empty: DC04 will still run there.")

@@ -1,4 +1,4 @@
-"""Stars for the four things a place is looked for: what is left decides, what forbids is named, policy turns it."""
+"""Host ratings for all four kinds of placement: free resources decide, blockers are named, and the goal applies."""
 
 from __future__ import annotations
 
@@ -150,7 +150,7 @@ def test_refused_node_gets_no_stars_and_shows_the_refusal(seed: int) -> None:
 
 
 def with_free(gigabytes: tuple[int, int]) -> Cluster:
-    """Two nodes that differ in what is free on them alone, and a third that could take over from both."""
+    """Two nodes that differ only in their free resources, and a third that could take over from either."""
     vms = tuple(small_vm(number, number, gigabytes=30 - free) for number, free in enumerate(gigabytes) if free < 30)
     return Cluster(small_record(vms, nodes=3))
 
@@ -228,12 +228,12 @@ def test_node_that_would_refuse_a_clone_gets_no_stars_and_shows_why(seed: int) -
 
 
 OF_NODES = {"node-down", "no-mac", "no-way"}
-"""Codes of what forbids one node and not another."""
+"""Codes of the blockers that apply to some nodes but not to others."""
 
 
 @pytest.mark.parametrize("vcpus", [1, 4])
 def test_identical_vms_are_spread_even_if_they_use_no_scarce_resource(vcpus: int) -> None:
-    """They have no load that is known, and processors are scarcer than memory: what is left never changes."""
+    """Their load is unknown and processors are scarcer than memory, so the scarcest resource never changes."""
     cluster = Cluster(small_record((small_vm(0, 0),), nodes=3))
     idle = replace(draft_of(9, 1), vcpus=vcpus, load=Load(cpu=LoadCurve(level=0.0)))
     shares = {NODES[0]: 0.6, NODES[1]: 0.5, NODES[2]: 0.4}
@@ -243,7 +243,7 @@ def test_identical_vms_are_spread_even_if_they_use_no_scarce_resource(vcpus: int
 
 
 def test_stopped_copies_count_when_placing_later_ones() -> None:
-    """One clone a time is spread as well as all at once."""
+    """Clones are spread equally well one at a time and all at once."""
     cluster, homes = Cluster(small_record((small_vm(0, 0),), nodes=3)), []
     for number in range(1, 13):
         (home,) = HostRatings(cluster).spread(draft_of(number, 1), 1)

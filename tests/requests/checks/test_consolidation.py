@@ -1,4 +1,4 @@
-"""How many more VMs of a kind fit: by memory static and dynamic, by virtual processors, by number."""
+"""How many more VMs of a kind fit, limited by static or dynamic memory, virtual processors, or their number."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Nodes without hardware virtualisation take no VMs, and servers of another domain join no cluster, whoever asks."""
+"""No request puts a VM on a node without hardware virtualization, or adds a server from another domain."""
 
 from __future__ import annotations
 
@@ -61,7 +61,7 @@ def test_a_server_joins_the_cluster_of_its_domain_only(domain: str, code: str) -
 
 
 def test_batch_placement_matches_single_placement() -> None:
-    """With rooms that are shared and told of what has been placed, each VM goes where it would go by itself."""
+    """With a shared `Rooms` that is updated after each placement, every VM goes where it would go without one."""
     for seed in range(40):
         cluster, random = Cluster(chaos_record(seed)), Random(seed)
         lost = [vm for vm in cluster.vms.values() if random.random() < 0.6]

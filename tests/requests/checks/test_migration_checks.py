@@ -1,4 +1,4 @@
-"""Migration requests: every blocker is found before anything happens, named, and says what clears it."""
+"""Migration requests: every blocker is found in advance, named, and has a remedy."""
 
 from __future__ import annotations
 
@@ -195,7 +195,7 @@ def test_the_clusters_order_of_networks_leaves_others_out(cluster: Cluster) -> N
 
 
 def test_hosts_that_disagree_with_the_cluster_migrate_over_the_management_network(cluster: Cluster) -> None:
-    """Measured on a real cluster: Windows says nothing of it."""
+    """Measured on a real cluster: Windows gives no warning."""
     preferred, managing = MIGRATION, CLIENTS
     cluster.put(msgspec.structs.replace(cluster.networks[managing], has_gateway=True))
     request, vm = LiveMigrate(vm=VM, to=THERE), cluster.vms[VM]
@@ -210,7 +210,7 @@ def test_hosts_that_disagree_with_the_cluster_migrate_over_the_management_networ
 
 @pytest.mark.parametrize(("name", "counts"), [("2012 R2", 4), ("2016", 4), ("2019", 4), ("2022", 1), ("2025", 1)])
 def test_from_2022_on_the_cluster_overrides_what_its_hosts_are_set_to(name: str, counts: int) -> None:
-    """`MaximumParallelMigrations` comes before the hosts' `MaximumVirtualMachineMigrations`."""
+    """`MaximumParallelMigrations` overrides the hosts' `MaximumVirtualMachineMigrations`."""
     cluster = Cluster(msgspec.structs.replace(small_record(()), profile=PROFILES[name]))
     _changed_node(cluster, HERE, live_migrations=4)
     assert live_migration_limit(cluster, HERE) == counts

@@ -1,4 +1,4 @@
-"""Many VMs at once: the verdicts are those of the requests' own checks, one after the other; nodes rated and spread."""
+"""Checks of many new VMs at once match those of the single requests, and nodes are rated and filled evenly."""
 
 from __future__ import annotations
 
@@ -72,7 +72,7 @@ def _cluster(down: int | None, macs: int, most: int) -> Cluster:
 
 
 def _one_after_the_other(cluster: Cluster, machines: tuple[VirtualMachine, ...]) -> list[tuple[Problem, ...]]:
-    """What the engine would say and do."""
+    """Return the engine's answer, and its effect."""
     world, found = cluster.fork(), []
     for machine in machines:
         problems = ImportVm(machine=machine).check(world)

@@ -51,7 +51,7 @@ NAMES = {
     "quote": ('"; rm', "; rm"),
     "line break": ("first\nsecond", "second"),
 }
-"""Names as they stand in inventories, each with the part that gives it away."""
+"""Names as they appear in inventories, each with the part that identifies it."""
 _REMOVING = ("Remove-VMAssignableDevice", "Remove-VMGpuPartitionAdapter")
 _VM, _ONE, _TWO, _VOLUME = VmId(0), NodeId(0), NodeId(1), VolumeId(0)
 _FURTHER = (
@@ -85,13 +85,13 @@ _FURTHER = (
     SetDvdDrive(_VM),
     SetMemory(_VM, MemorySettings(GIB)),
 )
-"""Other ways to ask for the same."""
+"""Other variants of the same requests."""
 _KEPT = {"guid", "identity", "subnet", "address", "model", "letter", "file_system"}
 """Fields that hold no name."""
 
 
 def with_name(record: Any, name: str) -> Any:
-    """A record in which everything is called the same."""
+    """Return a record in which everything has the same name."""
     if isinstance(record, str) and not isinstance(record, enum.Enum):
         return name
     if isinstance(record, tuple):
@@ -115,7 +115,7 @@ def clusters(name: str) -> tuple[Cluster, ...]:
 
 @functools.cache
 def texts_of(name: str) -> frozenset[tuple[str, str]]:
-    """What every request says on every platform where everything has that name, each with its platform."""
+    """Return each request's commands on each platform, with this name for every object."""
     requests = [with_name(one, name) for one in (*ONE_OF_EACH, *_FURTHER)]
     return frozenset(
         (request.powershell(cluster), profile)
@@ -171,7 +171,7 @@ def test_up_to_2019_each_node_limits_its_migrations_over_smb(profile: str, share
     [(True, "Add-VMAssignableDevice -ResourcePoolName GpuChildPool"), (False, "-LocationPath $LocationPath")],
 )
 def test_a_clustered_vm_gets_its_device_from_a_pool_that_every_node_has(is_clustered: bool, expected: str) -> None:
-    """A device at one place of one host would keep it from starting anywhere else."""
+    """A device at a fixed location of one host would prevent the VM from starting elsewhere."""
     vm = replace(small_record().vms[0], highly_available=is_clustered)
     lines = AssignDevice(vm.id).powershell(Cluster(small_record((vm,), profile=PROFILES["2025"]))).splitlines()
     assert lines[0].endswith("Set-VM -AutomaticStopAction TurnOff")

@@ -1,4 +1,4 @@
-"""Names come from strangers' inventories, and the PowerShell that hvgui shows is pasted: no name in it is ever code."""
+"""Names come from untrusted inventories and users paste the PowerShell, so no name may ever run as code."""
 
 from __future__ import annotations
 
@@ -23,7 +23,7 @@ from powershell_tokens import LINE_ENDS, SINGLE, Token, UnfinishedError, tokens
 from small_cluster import small_record
 
 MARK = "Invoke-Harm"
-"""Stands in every hostile name; as code it would be a command."""
+"""Part of every hostile name. As code, it would be a command."""
 HOSTILE = (
     *(f"a{quote}; {MARK}; {quote}b" for quote in SINGLE),
     *(f"a{one}{other}; {MARK} {one}" for one in SINGLE for other in SINGLE),
@@ -39,7 +39,7 @@ HOSTILE = (
 
 
 def named(record: Any, name: str) -> Any:
-    """A record with that in place of every text in it, and in whatever belongs to it."""
+    """Return a record with this text in place of all its texts, including those of nested records."""
     if isinstance(record, str) and not isinstance(record, enum.Enum):
         return name
     if isinstance(record, tuple):
@@ -64,7 +64,7 @@ def _snapshot(vm: VirtualMachine) -> Snapshot:
 
 
 def harmless(text: str) -> list[Token]:
-    """The text's tokens, once no name has been found outside of strings and comments."""
+    """Return the text's tokens, after checking that names occur only in strings and comments."""
     found = tokens(text)
     for token in found:
         assert token.kind in ("string", "comment") or MARK not in token.text, (token, text)

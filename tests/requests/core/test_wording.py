@@ -1,4 +1,4 @@
-"""What is said of partitions and of a night of faults in a cluster as large as there is one."""
+"""The texts for partitions and random failures in a cluster of the maximum size."""
 
 from __future__ import annotations
 

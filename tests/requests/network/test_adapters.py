@@ -1,4 +1,4 @@
-"""Network adapters: which switch they can be connected to, how many there are, and when they come and go."""
+"""Network adapters: which switches they can use, how many a VM can have, and when they can be added or removed."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ def cluster_of(vm: VirtualMachine, release: str = "2019", *switches: VirtualSwit
 
 
 def refused(cluster: Cluster, request: Request) -> list[str]:
-    """The codes of what stands in the way."""
+    """Return the codes of the blockers."""
     return [problem.code for problem in blockers(request.check(cluster))]
 
 

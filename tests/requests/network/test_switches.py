@@ -35,7 +35,7 @@ def cluster_of(*switches: VirtualSwitch, vm: VirtualMachine | None = None, relea
 
 
 def refused(cluster: Cluster, request: Request) -> list[str]:
-    """The codes of what stands in the way."""
+    """Return the codes of the blockers."""
     return [problem.code for problem in blockers(request.check(cluster))]
 
 

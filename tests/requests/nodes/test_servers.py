@@ -1,4 +1,4 @@
-"""What a new server may be, what it is like, and what is said before it becomes a node or goes."""
+"""New servers: valid settings, defaults, and the warnings before they join the cluster or are removed."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""Integration services that are turned off one by one, and what that takes away."""
+"""Turning off single integration services, and which features that disables."""
 
 from __future__ import annotations
 

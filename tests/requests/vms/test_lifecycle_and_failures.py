@@ -1,4 +1,4 @@
-"""The life of a VM and the faults of a cluster: what each state allows, and that every request can say what it does."""
+"""VM states and cluster failures: what each state allows, and that every request has a description."""
 
 from __future__ import annotations
 
@@ -141,7 +141,7 @@ def test_every_request_has_a_title_even_for_missing_objects(record: ClusterRecor
 
 @pytest.mark.parametrize("asked", [*ONE_OF_EACH, *WIDE], ids=lambda one: type(one).__name__)
 def test_messages_are_short_well_formed_sentences(asked: Request) -> None:
-    """In a cluster of 64 nodes: the title, what stands in the way, and what comes of it."""
+    """The title, the blockers and the result in a cluster of 64 nodes."""
     world, told = new_world(largest(), seed=1), Recorder()
     assert title_problems(asked.title(world.cluster)) == ""
     assert [one.message for one in asked.check(world.cluster) if len(one.message) > 2 * MAX_LETTERS] == []

@@ -1,4 +1,4 @@
-"""What may be changed of memory and processors, when, and what is said where it may not."""
+"""Which memory and processor settings can be changed when, and the messages if they can't."""
 
 from __future__ import annotations
 
@@ -31,7 +31,7 @@ def cluster_of(profile: str, state: VmState = VmState.RUNNING) -> Cluster:
 
 
 def said(cluster: Cluster, **changes: object) -> str:
-    """What stands in the way of changing the settings so."""
+    """Return the blockers of this change."""
     before = cluster.vms[VM].memory.settings
     found = blockers(SetMemory(VM, replace(before, **changes)).check(cluster))
     return " ".join(map(str, found))

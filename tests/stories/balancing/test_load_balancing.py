@@ -1,4 +1,4 @@
-"""The load watch through the window: switched on, a node loaded, its tip shown, carried out or dismissed; by itself."""
+"""Load balancing in the window: turn it on, overload a node, and implement or dismiss the recommendation."""
 
 from __future__ import annotations
 
@@ -42,7 +42,7 @@ W = TypeVar("W", bound=QWidget)
 
 
 def _record(watch: LoadWatch = LoadWatch()) -> ClusterRecord:  # noqa: B008  a frozen record
-    """Eight VMs of 1 GB and four virtual processors on the first of three nodes of sixteen."""
+    """Eight VMs with 1 GB and four virtual processors, on the first of three nodes with 16 logical processors."""
     vms = tuple(replace(small_vm(number, owner=0, gigabytes=1), vcpus=4) for number in range(8))
     return replace(small_record(vms=vms, nodes=3), load_watch=watch)
 
@@ -59,7 +59,7 @@ def _pause(qtbot: QtBot, app: Application) -> None:
 
 
 def _overload(qtbot: QtBot, app: Application, percent: int = 95) -> None:
-    """The guests of the first node want so much of its processors, by the command on the node."""
+    """Use the node's command to raise its processor load to this share."""
     select_object(app, node_ref(0))
     run_command(app, "node.overload")
     page = visible_page(app, "overload")
@@ -77,7 +77,7 @@ def _tips_tab(app: Application) -> TipsTab:
 
 
 def _card(qtbot: QtBot, app: Application, speed: float = AS_FAST_AS_POSSIBLE) -> TipCard:
-    """The card of the tip that comes; time stands again by then."""
+    """Wait for a recommendation and return its card. The simulation is paused again by then."""
     tab = _tips_tab(app)
     _play(app, speed)
     qtbot.waitUntil(lambda: bool(tab.cards), timeout=_LONG_MS)
@@ -253,7 +253,7 @@ def test_node_whose_guests_have_too_few_processors_cannot_be_overloaded(qtbot: Q
     page = visible_page(app, "overload")
     assert page["what"].value is WatchedResource.DISK, "what the watch would see"
     page["what"].value, page["wanted"].value = WatchedResource.PROCESSORS, 50
-    assert label_text(page, "unseen").startswith("This load doesn't exceed the limit of load balancing (85 %)")
+    assert label_text(page, "unseen").startswith("This load doesn't exceed the load balancing limit (85 %)")
     page["wanted"].value = 90
     said = "The VMs on NODE1 have 8 virtual processors for 16 logical processors"
     assert label_text(page, "problems").startswith(said)

@@ -1,4 +1,4 @@
-"""Whole tales through the window of the cluster plan: planned, run, stepped, stopped, failed, left, undone."""
+"""Optimize Cluster in the window: plan, run, step, stop, fail, close and undo."""
 
 from __future__ import annotations
 
@@ -34,7 +34,7 @@ Furnish = Callable[[ClusterRecord], Application]
 
 
 def uneven(nodes: int = 3, vms: int = 9) -> ClusterRecord:
-    """Everything on the first node, which takes part in one migration at a time: a plan of several rounds."""
+    """All VMs are on the first node, which runs one migration at a time, so the plan has several rounds."""
     return small_record(tuple(small_vm(number, 0, gigabytes=2 + number % 2) for number in range(vms)), nodes)
 
 
@@ -253,7 +253,7 @@ def test_undo_ends_the_plan(tale: Callable[[ClusterRecord], Tale]) -> None:
     story.until(story.app.window.registry.actions["edit.undo"].isEnabled)
     story.app.window.registry.actions["edit.undo"].trigger()
     story.until_standing(PlanStatus.FAILED)
-    assert "changed to another moment" in story.said("plan standing")
+    assert "the lab was switched to" in story.said("plan standing")
     assert run_of(story.bridge) is story.run
     story.click("plan again")
     story.until(lambda: story.run.standing is PlanStatus.READY and not story.window.asker.is_busy)
@@ -314,6 +314,9 @@ def test_node_in_the_picture_shows_its_moves_and_can_be_emptied(tale: Callable[[
     menu.deleteLater()
     story.until(lambda: story.run is not before and not story.window.asker.is_busy)
     assert story.window.form.said.text() == "1 node to empty"
+    menu = story.window.sheet.menu_of(target)
+    assert [action.text() for action in menu.actions() if action.isChecked()] == ["Empty this node"]
+    menu.deleteLater()
     assert all(move.target != target for move in story.run.plan.moves)
 
 
@@ -373,7 +376,7 @@ def test_a_lab_that_is_read_only_can_be_planned_but_not_run(
 
 
 def test_blocked_round_gives_its_reason(tale: Callable[[ClusterRecord], Tale]) -> None:
-    """Every way to the target is gone, and who knows it goes on all the same."""
+    """All connections to the target are down, and the user continues anyway."""
     story = tale(uneven(nodes=2, vms=6))
     story.bridge.submit(CrashNode(node=NodeId(1)))
     story.play()

@@ -1,4 +1,4 @@
-"""Power saving through the window, and stars that say why: by the mouse, by the keyboard, while dragging."""
+"""Power optimization in the window, and host ratings with their reasons: by mouse, keyboard and drag and drop."""
 
 from __future__ import annotations
 

@@ -113,7 +113,7 @@ COMMANDS = (
         run=opens("features.balancing.settings_dialog:balance"),
         reason=no_lab,
         changes=False,
-        explanation="Says which kind of load balancing is on, sets it up, or plans the whole cluster anew.",
+        explanation="Shows and configures load balancing, or creates a plan for the whole cluster.",
     ),
     Command(
         "cluster.tips",

@@ -35,7 +35,7 @@ def overload(node: NodeId, context: CommandContext) -> RequestPage:
         """Return a warning if the load is too low to trigger load balancing."""
         limit = cluster.load_watch.limit(what.value)
         words = tr(
-            "This load doesn't exceed the limit of load balancing ({limit}). Lower the limit (Load "
+            "This load doesn't exceed the load balancing limit ({limit}). Lower the limit (Load "
             "Balancing...), or move VMs to this node.",
             limit=share_text(limit),
         )

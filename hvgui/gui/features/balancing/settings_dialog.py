@@ -101,7 +101,7 @@ def what_is_on(context: CommandContext) -> str:
     elif _has_own(cluster):
         words = tr("The cluster's own balancing is on. It moves VMs only when a node joins.")
     else:
-        words = tr("No automatic balancing is on.")
+        words = tr("Automatic balancing is off.")
     return f"{words} {tr('A plan is running.')}" if _is_plan_running(context) else words
 
 

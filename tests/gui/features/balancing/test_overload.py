@@ -1,4 +1,4 @@
-"""A node is given more to do: what the dialog works out is what the load watch then sees."""
+"""Simulated overload: load balancing measures the load that the dialog calculates."""
 
 from __future__ import annotations
 
@@ -26,7 +26,7 @@ NODE = NodeId(0)
 
 
 def _seen(record: ClusterRecord, resource: WatchedResource, share: float) -> float:
-    """What the engine's watch sees of the node once the loads are set."""
+    """Return the node's load as load balancing measures it after the loads are set."""
     world, told = new_world(record, 1), Recorder()
     for request in raised(world.cluster, NODE, resource, share):
         assert apply(world, request, told).accepted

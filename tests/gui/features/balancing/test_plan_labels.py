@@ -1,4 +1,4 @@
-"""What the table says of a plan's moves, and what all rounds took."""
+"""The table of a plan's moves, and the total duration of its rounds."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The form of a wish: what each field means to the planner, and what is said of it in the first line."""
+"""The options of a plan: what each field means to the planner, and how the first row summarizes them."""
 
 from __future__ import annotations
 

@@ -1,4 +1,4 @@
-"""The picture of a plan: readable for few nodes and for many, walked, explained, written to files."""
+"""The picture of a plan: layout for few and many nodes, keyboard navigation, tooltips and export."""
 
 from __future__ import annotations
 
@@ -28,7 +28,7 @@ from small_cluster import small_record, small_vm
 
 
 def planned(nodes: int) -> BalancePlan:
-    """All before on the first, a little everywhere afterwards; the second is not covered."""
+    """All load starts on the first node and ends evenly spread. The second node has no N-1 capacity."""
     rows = tuple(
         NodeBalance(
             node=NodeId(number),

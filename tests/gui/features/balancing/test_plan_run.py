@@ -1,4 +1,4 @@
-"""A plan carried out by the window's own hand, on a real session, over drawn clusters: no step is ever impossible."""
+"""Plans that the window runs in a real session on random clusters: every step is possible."""
 
 from __future__ import annotations
 
@@ -73,7 +73,7 @@ def test_every_plan_step_is_possible_when_its_turn_comes(qapp: object, seed: int
 
 
 class Ear(QObject):
-    """Hears what a window would be told."""
+    """Records the signals that a window would receive."""
 
     def __init__(self) -> None:
         super().__init__()
@@ -84,7 +84,7 @@ class Ear(QObject):
 
 
 def _begun(bridge: Bridge, stand_in: StandInSession) -> PlanRun:
-    """One move of a plan of two rounds, under way on a lab without an engine."""
+    """A plan of two rounds with one move in progress, in a lab without an engine."""
     running = [vm for vm in bridge.cluster.vms.values() if vm.state is VmState.RUNNING and vm.possible_owners is None]
     moves = tuple(
         PlannedMove(vm.id, vm.owner, NodeId((vm.owner + 1) % 3), number, 20.0, 0.1, vm.memory_bytes)
@@ -99,7 +99,7 @@ def _begun(bridge: Bridge, stand_in: StandInSession) -> PlanRun:
 
 
 def _task_of(run: MoveRun) -> Task:
-    """The move's task, which the stand-in does not name by itself."""
+    """Supply the move's task, which the stand-in doesn't create."""
     move, run.task = run.move, TaskId(1)
     kind, state = TaskKind.LIVE_MIGRATION, TaskState.RUNNING
     return Task(TaskId(1), kind, move.vm, move.source, move.target, state, Phase.COPYING, 0)

@@ -1,4 +1,4 @@
-"""A plan's sheet and its words, for plans that are seldom: what is left out, what only makes room, what packs."""
+"""The plan sheet for unusual plans: moves that are left out, temporary moves, and emptied nodes."""
 
 from __future__ import annotations
 

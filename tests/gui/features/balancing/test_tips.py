@@ -1,4 +1,4 @@
-"""Tips in words, on cards, and the loads as bars; only what differs is painted."""
+"""Recommendations as text and cards, and loads as bars. Only changes are repainted."""
 
 from __future__ import annotations
 
@@ -68,7 +68,7 @@ def a_tip(number: int = 1, node: int = 0, vm: int | None = 0, target: int | None
 
 
 def figures(*processors: float, counted: int = 30, others: float = 0.1) -> BalancingMetrics:
-    """Every node's processors at a steady share; memory, disk and network a little used."""
+    """Each node has a constant processor load, and little memory, disk and network load."""
     nodes = len(processors)
     now = np.full((4, nodes), others)
     now[0] = processors
@@ -77,7 +77,7 @@ def figures(*processors: float, counted: int = 30, others: float = 0.1) -> Balan
 
 
 class WatchedSession(StandInSession):
-    """Answers at once what its load watch sees."""
+    """Returns the measured loads immediately."""
 
     def __init__(self, record: ClusterRecord) -> None:
         super().__init__(record)
@@ -228,7 +228,7 @@ def test_nodes_are_refreshed_when_their_tips_change(cluster_view: ClusterView, s
 
 
 class PaintCounter(QObject):
-    """Counts who is painted."""
+    """Counts paint events."""
 
     def __init__(self) -> None:
         super().__init__()

@@ -1,6 +1,6 @@
 """Requests a plan from the lab and runs it in rounds, checking before each that the cluster is as expected.
 
-Load balancing that runs by itself has priority: the plan skips the moves that it has overtaken, and goes on.
+Automatic load balancing has priority: the plan skips the moves that it has made obsolete, and continues.
 """
 
 from __future__ import annotations
@@ -62,7 +62,7 @@ class MoveRun(TrackedRequest):
 
     move: PlannedMove
     is_skipped: bool = False
-    """Load balancing has overtaken it. `refused` says how."""
+    """Load balancing has made it obsolete. `refused` says how."""
 
 
 class PlanRun(QObject):
@@ -196,7 +196,7 @@ class PlanRun(QObject):
                 run.is_skipped, run.refused = True, tr("Skipped: {why}", why=why)
 
     def _overtaken(self, run: MoveRun) -> str:
-        """Return why a move is no longer right after what load balancing did. Empty: it still is."""
+        """Return why load balancing has made a move obsolete. Empty: it is still valid."""
         cluster, move = self._bridge.cluster, run.move
         if move.vm in self.balanced:
             return tr("Load balancing has moved {vm}.", vm=run.name)
@@ -284,7 +284,7 @@ class PlanRun(QObject):
         moment = format_clock(opening.time_ns)
         self._rest(
             PlanStatus.FAILED,
-            tr("The plan has ended because the lab changed to another moment, {moment}.", moment=moment),
+            tr("The plan has ended because the lab was switched to {moment}.", moment=moment),
         )
 
     def _take_events(self, events: tuple[Event, ...]) -> None:

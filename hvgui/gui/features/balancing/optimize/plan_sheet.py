@@ -75,13 +75,15 @@ class PlanSheet(QWidget):
         super().__init__(parent)
         self._bridge = bridge
         self.plan: BalancePlan | None = None
+        self.nodes_to_empty: frozenset[NodeId] = frozenset()
+        """Those of the plan's options, for the check mark in a node's menu."""
         self._is_from_picture = False
         self.tiles = PlanTiles(self)
         self.area = BeforeAfter("plan picture", self)
         self.picture = self.area.cards
         self.moves = CheckableTable(MOVE_TABLE, cluster_view, self)
         self.view = MoveView(self.moves, self)
-        self.left_out = text_listing("left out", tr("Not moved, and empty nodes"), self, wraps=True)
+        self.left_out = text_listing("left out", tr("VMs not moved and empty nodes"), self, wraps=True)
         self.filter = with_name(QLineEdit(self), "filter moves", tr("Filter migrations"))
         self.filter.setPlaceholderText(tr("Filter migrations"))
         self.filter.setClearButtonEnabled(True)
@@ -189,11 +191,13 @@ class PlanSheet(QWidget):
         menu.setObjectName("plan node menu")
         menu.setAttribute(Qt.WidgetAttribute.WA_DeleteOnClose)
         menu.setToolTipsVisible(True)
-        give = menu.addAction(tr("Empty this node, or no longer"))
+        give = menu.addAction(tr("Empty this node"))
         give.setObjectName("empty")
+        give.setCheckable(True)
+        give.setChecked(node in self.nodes_to_empty)
         give.setEnabled(not self.view.why_not)
         give.setToolTip(self.view.why_not or tr("Creates a new plan."))
-        give.triggered.connect(partial(self.emptied.emit, node))
+        give.triggered.connect(lambda: self.emptied.emit(node))
         show = menu.addAction(tr("Show in main window"))
         show.setObjectName("reveal")
         show.triggered.connect(partial(self.reveal_wanted.emit, node_ref(node)))

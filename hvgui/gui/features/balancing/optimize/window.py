@@ -173,6 +173,7 @@ class PlanWindow(SecondaryWindow):
     def ask(self) -> None:
         """Create a plan for the current options."""
         if not why_cannot_plan(self.run):
+            self.sheet.nodes_to_empty = frozenset(self.form.emptied.value)
             self.asker.put(self.form.question())
             self._show_all()
 
@@ -416,7 +417,7 @@ class PlanOptionsForm(FormPage):
                 "" if self.policy.value is Policy.PACK else tr("Only available for resource maximization.")
             ),
         )
-        tip = tr("If the other nodes can host all virtual machines of a failed node, this remains so.")
+        tip = tr("Makes no move that would leave too little capacity for the failure of a node.")
         self.covers = check_box(
             "keeps cover", tr("Keep N-1 capacity for all nodes"), True, tip=tip, disabled_reason=not_spread
         )
