@@ -334,5 +334,5 @@ class AvailabilityCheck:
         return (
             self._first
             if more == 0
-            else tr("{reason} ({more} more can't be changed, either.)", reason=self._first, more=f"{more:,}")
+            else tr("{reason} ({more} more can't be changed either.)", reason=self._first, more=f"{more:,}")
         )

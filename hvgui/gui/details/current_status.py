@@ -89,7 +89,7 @@ def _of_vm(cluster_view: ClusterView, vm: VirtualMachine) -> Status | None:
     if vm.is_failed:
         return Status(
             tr("{name} has failed", name=vm.name),
-            vm.pending or tr("The cluster has given up starting it."),
+            vm.pending or tr("The cluster has stopped trying to start it."),
             "bad",
             "circle-x",
             ways=(StatusAction(tr("Start"), "vm.start", me, tr("Starts it on its node."), is_main=True),),
@@ -103,15 +103,15 @@ def _of_vm(cluster_view: ClusterView, vm: VirtualMachine) -> Status | None:
     if conflict:
         return Status(tr("{name} conflicts with another virtual machine", name=vm.name), conflict, "warning", ALERT)
     away = following_text(cluster, vm)
-    return Status(tr("{name} is in another site than its storage", name=vm.name), away) if away else None
+    return Status(tr("{name} isn't in the same site as its storage", name=vm.name), away) if away else None
 
 
 def _unavailable(cluster: Cluster, vm: VirtualMachine) -> Status:
     """Describe a VM that has failed or is paused because of its storage."""
     if vm.lacks_room:
-        tip = tr("Possible as soon as there is room.")
+        tip = tr("Available as soon as there is free space.")
         resume = StatusAction(tr("Resume"), "vm.resume", (vm_ref(vm.id),), tip, is_main=True)
-        text = tr("Its disks had to grow and found no room. Free some space, then resume it.")
+        text = tr("There isn't enough space for its disks to grow. Free some space, then resume it.")
         return Status(tr("{name} is paused", name=vm.name), text, "bad", "circle-x", ways=(resume,))
     text = _why_unavailable(cluster, vm)
     return Status(tr("{name} is unavailable", name=vm.name), text, "bad", "circle-x")
@@ -225,7 +225,9 @@ def _of_node(cluster: Cluster, ref: Ref) -> Status | None:
             else "It failed too often within an hour, and can't join the cluster until its quarantine is cleared.",
             moment=format_clock(node.quarantined_until_ns),
         )
-        way = StatusAction(tr("Clear quarantine"), "node.clear-quarantine", me, tr("The node joins now."), is_main=True)
+        way = StatusAction(
+            tr("Clear quarantine"), "node.clear-quarantine", me, tr("The node rejoins the cluster now."), is_main=True
+        )
         return Status(tr("{name} is quarantined", name=node.name), text, "bad", "lock", ways=(way,))
     if node.state is NodeState.DOWN and not node.saves_power:
         there = len(cluster.vms_on(node.id))

@@ -43,9 +43,9 @@ _MAX_STEPS = 8
 _PLAN_TITLES = {
     (False, PlanStep.DRAINING): "Rolling maintenance: {node} is draining. {done} of {all} nodes are done.",
     (False, PlanStep.RESTARTING): "Rolling maintenance: {node} is restarting. {done} of {all} nodes are done.",
-    (False, PlanStep.RETURNING): "Rolling maintenance: {node} gets its VMs back. {done} of {all} nodes are done.",
+    (False, PlanStep.RETURNING): "Rolling maintenance: VMs are failing back to {node}. {done} of {all} nodes are done.",
     (True, PlanStep.DRAINING): "Upgrade: {node} is draining. {done} of {all} nodes are done.",
-    (True, PlanStep.RESTARTING): "Upgrade: {node} gets the next release. {done} of {all} nodes are done.",
+    (True, PlanStep.RESTARTING): "Upgrade: {node} is being upgraded. {done} of {all} nodes are done.",
 }
 """By whether the plan is an upgrade, and by its step."""
 
@@ -140,7 +140,7 @@ def _failing_back(view: ClusterView, ref: Ref) -> Status | None:
         counted(len(cluster.vms_on(node)), "{count} virtual machine is on it.", "{count} virtual machines are on it."),
         _are_moving(cluster, tasks),
     )
-    title = tr("{node} gets its VMs back.", node=node_name(cluster, node))
+    title = tr("VMs are failing back to {node}.", node=node_name(cluster, node))
     end_ns = view.incidents.milestones().nodes.get(("failed-back", node))
     return Status(title, text, icon="tool", aside=_time_left(view, end_ns), ways=(skip_way(),), next_ns=end_ns)
 
@@ -197,7 +197,7 @@ def _plan(view: ClusterView, node: Node) -> Status:
     elif plan.step is PlanStep.RETURNING:
         end_ns, share, then = None, 1.0, ""
         back = len(cluster.vms_on(node.id))
-        text = counted(back, "{count} virtual machine is on it again.", "{count} virtual machines are on it again.")
+        text = counted(back, "{count} virtual machine is on it now.", "{count} virtual machines are on it now.")
     else:
         end_ns = view.incidents.milestones().nodes.get(("node-up", node.id))
         share = 0.5 if end_ns is None else 1 - (end_ns - view.time_ns) / max(1, end_ns - plan.step_since_ns) / 2
@@ -205,7 +205,7 @@ def _plan(view: ClusterView, node: Node) -> Status:
         moves = [] if maintenance is None or maintenance.is_partial else _moves(maintenance)
         one, many = "{count} migration so far.", "{count} migrations so far."
         text = joined(counted(len(moves), one, many), lost_connections(_lost(moves))) if moves else ""
-        then = "{node} joins the cluster again in {span}."
+        then = "{node} rejoins the cluster in {span}."
     if end_ns is not None and end_ns > view.time_ns:
         text = joined(text, tr(then, node=node.name, span=span(end_ns - view.time_ns)))
     steps = one_bar((done + share) / count)
@@ -288,7 +288,7 @@ def _drained(view: ClusterView, drain: DrainIncident, took: str) -> Status | Non
     if node.state is NodeState.PAUSED:
         ways = [StatusAction(tr("Resume {name}", name=node.name), "node.resume", me)]
         if drained_vms(cluster, node.id):
-            tip = tr("Resumes the node, and moves the VMs back that were drained from it.")
+            tip = tr("Resumes the node, and moves its drained VMs back.")
             ways.append(StatusAction(tr("Fail roles back"), "node.fail-back", me, tip=tip))
     elif node.state is NodeState.DOWN and node.has_power:
         text = joined(text, tr("Its Cluster service is stopped."))

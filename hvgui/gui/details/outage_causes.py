@@ -25,7 +25,7 @@ _OF_NODE = {
     "node-down": "{name} failed at {moment}.",
     "service-hangs": "The Cluster service on {name} stopped responding at {moment}.",
     "service-crashed": "The Cluster service on {name} crashed at {moment}.",
-    "heartbeats-lost": "{name} lost too many heartbeats at {moment}.",
+    "heartbeats-lost": "{name} missed too many heartbeats at {moment}.",
     "node-removed": "{name} was removed from the cluster at {moment}.",
     "node-isolated": "{name} was isolated at {moment}.",
     "quorum-lost": "{name} lost quorum at {moment}.",
@@ -222,7 +222,10 @@ def _partition(cluster: Cluster, event: Event) -> Cause:
     if not any(one.partition for one in networks):
         return Cause(words, refs)
     return Cause(
-        words, refs, tr("The partition continues."), (StatusAction(tr("Remove partition"), "network.heal-all", ()),)
+        words,
+        refs,
+        tr("The partition is still in effect."),
+        (StatusAction(tr("Remove partition"), "network.heal-all", ()),),
     )
 
 

@@ -185,8 +185,8 @@ def _vms_text(cluster: Cluster, outage: Outage, affected: AffectedVms) -> str:
             one, many = "{count} virtual machine is unmonitored.", "{count} virtual machines are unmonitored."
             return counted(len(affected.stay_until_ns), one, many)
         one, many = (
-            "{count} virtual machine runs without its disks.",
-            "{count} virtual machines run without their disks.",
+            "{count} virtual machine is running without its disks.",
+            "{count} virtual machines are running without their disks.",
         )
         return counted(len(affected.vms), one, many) if affected.vms else ""
     if affected.paused == count:
@@ -205,7 +205,11 @@ def _vm_text(cluster: Cluster, one: VmId) -> str:
     if is_pending(vm):
         return tr("{vm} is waiting to start.", vm=vm.name)
     if vm.is_running:
-        text = "{vm} keeps running, unmonitored." if shows_unmonitored(cluster, vm) else "{vm} runs without its disks."
+        text = (
+            "{vm} keeps running, unmonitored."
+            if shows_unmonitored(cluster, vm)
+            else "{vm} is running without its disks."
+        )
         return tr(text, vm=vm.name)
     return tr("{vm} is paused." if vm.state is VmState.PAUSED_CRITICAL else "{vm} is unavailable.", vm=vm.name)
 
@@ -226,9 +230,9 @@ def _waits(view: ClusterView, outage: Outage, affected: AffectedVms, doubtful: l
             words = tr("The remaining nodes stop in {span}.", span=span(until_ns - now_ns)) if until_ns else ""
             yield words, until_ns
         elif until_ns is None:
-            yield tr("The cluster is missing the heartbeats of {names}.", names=names), None
+            yield tr("The cluster isn't receiving heartbeats from {names}.", names=names), None
         else:
-            text = "The cluster is missing the heartbeats of {names}, and reacts in {span}."
+            text = "The cluster isn't receiving heartbeats from {names}, and will react in {span}."
             yield tr(text, names=names, span=span(until_ns - now_ns)), until_ns
     hung = [node for node in doubtful if node.service is ServiceState.HUNG]
     if hung and (until_ns := _next_event(view, hung, "hang-recovery")) is not None:
@@ -253,7 +257,7 @@ def _return_wait(view: ClusterView, outage: Outage) -> _Wait:
     if back_ns is not None:
         known = view.incidents.milestones().nodes
         back = [node.name for node in coming if known.get(("node-up", node.id)) == back_ns]
-        one, many = "{names} joins the cluster again in {span}.", "{names} join the cluster again in {span}."
+        one, many = "{names} rejoins the cluster in {span}.", "{names} rejoin the cluster in {span}."
         return counted(len(back), one, many, names=listed(back), span=span(back_ns - view.time_ns)), back_ns
     starting = [node.name for node in coming if node.is_starting]
     words = counted(len(starting), "{names} is starting.", "{names} are starting.", names=listed(starting))
@@ -372,7 +376,10 @@ def outage_result(view: ClusterView, ref: Ref) -> Status | None:
     ]
     if outside and not coming:
         coming = counted(
-            len(outside), "{names} hasn't joined again.", "{names} haven't joined again.", names=listed(outside)
+            len(outside),
+            "{names} hasn't rejoined the cluster.",
+            "{names} haven't rejoined the cluster.",
+            names=listed(outside),
         )
     is_good = not (lost or outage.left_off or cause.still or coming or cut_off)
     # A result that is yellow anyway has more urgent things to say.

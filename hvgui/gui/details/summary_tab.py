@@ -158,7 +158,7 @@ def failure_forecast_of(cluster: Cluster, vm: VirtualMachine, outcome: WhatIfOut
     node = node_name(cluster, vm.owner)
     fate = next((one for one in outcome.fates if one.vm == vm.id), None)
     if fate is None:
-        return _unknown(node, outcome.refused or tr("The trial has no result for {name}.", name=vm.name))
+        return _unknown(node, outcome.refused or tr("The simulation has no result for {name}.", name=vm.name))
     if fate.down_seconds is None or fate.node is None:
         why = fate.why if outcome.has_quorum else tr("The cluster loses quorum.")
         if not fate.is_clustered:
@@ -180,12 +180,14 @@ def failure_forecast_of(cluster: Cluster, vm: VirtualMachine, outcome: WhatIfOut
     rules = (one.forecast for one in outcome.troubles if one.aspect is Aspect.RULES and vm.id in one.vms)
     cut_off = tr("It has no network there.") if fate.is_cut_off else ""
     troubles = " ".join(filter(None, (cut_off, overloaded, *rules, tr(POOL_NOT_SIMULATED) if cluster.has_pool else "")))
-    why = " ".join(filter(None, (troubles, lost if fate.connections_lost else "", tr("Tried on a copy of the lab."))))
+    why = " ".join(
+        filter(None, (troubles, lost if fate.connections_lost else "", tr("Simulated on a copy of the lab.")))
+    )
     return FailureVerdict("warning" if troubles else "good", verdict, why)
 
 
 def _unknown(node: str, why: str) -> FailureVerdict:
-    return FailureVerdict("muted", tr("If {node} fails: not known", node=node), why)
+    return FailureVerdict("muted", tr("If {node} fails: unknown", node=node), why)
 
 
 class FailureForecast(QFrame):
@@ -229,7 +231,7 @@ class FailureForecast(QFrame):
         self._renew(vm.owner)
         if self._result is None:
             self._show(
-                FailureVerdict("muted", tr("If {node} fails: ...", node=node), tr("Trying it on a copy of the lab."))
+                FailureVerdict("muted", tr("If {node} fails: ...", node=node), tr("Simulating on a copy of the lab."))
             )
         elif isinstance(self._result, str):
             self._show(_unknown(node, self._result))

@@ -267,7 +267,7 @@ def why_refused(future: Future[Receipt]) -> tuple[str, ...]:
     receipt = future.result()
     if receipt.accepted:
         return ()
-    return tuple(str(problem) for problem in blockers(receipt.problems)) or (tr("The lab refused the request."),)
+    return tuple(str(problem) for problem in blockers(receipt.problems)) or (tr("The lab rejected the request."),)
 
 
 def one_frame(frames: tuple[Frame, ...]) -> Frame:

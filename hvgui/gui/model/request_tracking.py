@@ -191,5 +191,5 @@ def outcome(future: Future[Receipt]) -> tuple[str, TaskId | None]:
     receipt = future.result()
     if not receipt.accepted:
         said = " ".join(str(problem) for problem in blockers(receipt.problems))
-        return said or tr("The lab refused the request without giving a reason."), None
+        return said or tr("The lab rejected the request without giving a reason."), None
     return "", TaskId(receipt.task) if receipt.task is not None else None

@@ -36,7 +36,7 @@ def reason_of(timeline: Timeline | None) -> str:
     if timeline is None or timeline.looking_at_ns is None:
         return ""
     return tr(
-        "You are looking at {moment}, and the past can't be changed. Return to the present (Esc), or create a "
+        "You are viewing {moment}, and the past can't be changed. Return to the present (Esc), or create a "
         "branch from here.",
         moment=format_clock(timeline.looking_at_ns),
     )
@@ -122,7 +122,9 @@ class UndoController(QObject):
         if done and last is not None and last.time_ns < self.bridge.time_ns:
             moment = format_clock(last.time_ns).rpartition(".")[0]
             done = tr(
-                "Undone: {what}, and all that followed. The clock is back at {moment}.", what=title, moment=moment
+                "Undone: {what}, and everything after it. The clock was set back to {moment}.",
+                what=title,
+                moment=moment,
             )
         self._ask(self.bridge.session.undo, tr("Undo {what}", what=title or "").strip(), done)
 
@@ -249,7 +251,7 @@ def _why_not(future: Future[Receipt | None]) -> str:
     receipt = future.result()
     if receipt is None or receipt.accepted:
         return ""
-    return " ".join(str(problem) for problem in blockers(receipt.problems)) or tr("The lab refused the request.")
+    return " ".join(str(problem) for problem in blockers(receipt.problems)) or tr("The lab rejected the request.")
 
 
 def branch_of(timeline: Timeline, branch: int | None) -> BranchMark | None:

@@ -284,7 +284,7 @@ class TryStrip(QFrame):
             (
                 self.fail,
                 "bolt",
-                tr("Cuts its power. Watch what the cluster does with its virtual machines."),
+                tr("Cuts its power. Watch how the cluster fails over its virtual machines."),
                 _why_not_fail(node),
             ),
             (self.undo, "undo", tr("Undo {what}", what=last), "" if last else tr("There is nothing to undo.")),

@@ -37,7 +37,7 @@ _OF_CLUSTER: tuple[_Listed, ...] = (
         "cluster.anti-affinity",
         lambda cluster: tr("Enforced") if cluster.affinity.enforces_classes else tr("Not enforced"),
     ),
-    ("Preferred site", "cluster.preferred-site", lambda _: tr("Which half continues")),
+    ("Preferred site", "cluster.preferred-site", lambda _: tr("Which site survives a split")),
 )
 
 

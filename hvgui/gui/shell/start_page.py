@@ -55,10 +55,10 @@ SHOWN_AT_START = "welcome/at start"
 """The setting for whether hvgui starts with this page or with the last lab."""
 _TO_TRY = {
     "todays-business": "Migrate a VM, fail a node, undo it.",
-    "article-lab": "A video plays on while its server moves.",
+    "article-lab": "A video keeps playing while its server moves.",
     "small-business": "See why a busy database is hard to move.",
     "todays-maximum": "Drain one node of 64.",
-    "r2-maximum": "Ask what happens if any two nodes fail.",
+    "r2-maximum": "See what happens if any two nodes fail.",
 }
 """The samples in the order of their cards."""
 _COLUMNS, _GAP, _LOGO = 3, 16, 52

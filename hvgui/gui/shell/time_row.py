@@ -102,7 +102,7 @@ class TimeRow(QWidget):
         words = f"{speed:,.0f}×" if speed >= _SHOWN_FROM else f"{speed:.1f}×"
         shown = pace.wanted_speed != 1.0 and not self._is_looking
         self._reached.setText(words if pace.playing and speed > 0 else "")
-        self._reached.setToolTip(tr("The speed that this computer currently reaches"))
+        self._reached.setToolTip(tr("The actual speed on this computer"))
         if shown is self._reached.isHidden() and not self._is_dragged:
             self._reached.setVisible(shown)
 
@@ -207,7 +207,7 @@ class TimeRow(QWidget):
         moment = timeline.looking_at_ns if timeline is not None else None
         if timeline is None or moment is None:
             return ""
-        explained = tr("You see the lab as it was at this moment. The past can't be changed.")
+        explained = tr("You are viewing the lab as it was at this moment. The past can't be changed.")
         if moment <= timeline.older_until_ns:
             explained += " " + tr(
                 "This part was simulated by an older version of hvgui, so you see the nearest saved state before it."
@@ -216,8 +216,8 @@ class TimeRow(QWidget):
         self._words.setAccessibleDescription(explained)
         clock = format_clock(moment)
         if name != current:
-            return tr("Looking at {moment} in {branch}", moment=clock, branch=name)
-        return tr("Looking at {moment}", moment=clock)
+            return tr("Viewing {moment} in {branch}", moment=clock, branch=name)
+        return tr("Viewing {moment}", moment=clock)
 
     def _busy_text(self, past: UndoController) -> str:
         """Describe the operation in progress with its progress or duration."""

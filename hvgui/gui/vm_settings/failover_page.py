@@ -82,7 +82,7 @@ class FailoverPage(SettingsPage):
             lambda vm: vm.priority if vm.priority is not Priority.NO_AUTO_START else Priority.MEDIUM,
             note=tr("VMs with high priority are placed and started first."),
         )
-        order = Explanation(tr("Preferred owners, the most preferred first"), role="")
+        order = Explanation(tr("Preferred owners, in order of preference"), role="")
         self.card(
             tr("General"),
             Explanation(self._lone, name="not clustered"),
@@ -144,7 +144,7 @@ class FailoverPage(SettingsPage):
             number("from hour", tr("From hour"), 0, (0, 23), disabled_reason=disabled_reason),
             tr("first hour of failback"),
             lambda vm: vm.failover.from_hour,
-            note=tr("On the clock of this lab"),
+            note=tr("Uses the lab's clock"),
         )
         self.last = Setting(
             number("to hour", tr("To hour"), 0, (0, 23), disabled_reason=disabled_reason),

@@ -168,7 +168,7 @@ class IntegrationPage(SettingsPage):
 def automatic_line(cluster: Cluster, vm: VirtualMachine) -> str:
     """Describe what happens to the VM when its node starts."""
     del cluster
-    return tr("The cluster decides") if vm.highly_available else tr(_LINES[vm.automatic.start])
+    return tr("Controlled by the cluster") if vm.highly_available else tr(_LINES[vm.automatic.start])
 
 
 class AutomaticPage(SettingsPage):

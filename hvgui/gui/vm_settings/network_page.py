@@ -72,7 +72,7 @@ class AdapterSettings:
             ),
             tr("protected network"),
             lambda vm: (self._in(vm) or adapter).protected and protects_networks(cluster.profile),
-            note=tr("The cluster moves the VM to another node if this network is down on its own."),
+            note=tr("The cluster moves the VM to another node if this network is down on its current node."),
         )
         self.static_mac = Setting(
             check_box(

@@ -88,7 +88,7 @@ class ProcessorPage(SettingsPage):
         if cluster.profile.features.rescales_dynamic_processors:
             return self.subject.fixed()
         release = cluster.profile.title
-        return tr("Windows Server {release} always hides all but the minimum.", release=release)
+        return tr("Windows Server {release} always limits the guest to the minimum feature set.", release=release)
 
     def _hidden(self) -> str:
         vm = replace(self.subject.first, minimum_features=self.minimum.of(self.subject.first))

@@ -420,7 +420,7 @@ def _row(left: Left, *, decides: bool) -> str:
 
 def _cover(cluster: Cluster, target: Target) -> str:
     if not target.uncovered and not target.is_cover_known:
-        return tr("It isn't known whether the cluster keeps its N-1 capacity. What if simulates it.")
+        return tr("It isn't known whether the cluster keeps its N-1 capacity. Use What if to find out.")
     if not target.uncovered:
         return tr("The cluster can sustain the same node failures as before.")
     names = ", ".join(node_name(cluster, node) for node in target.uncovered[:3])

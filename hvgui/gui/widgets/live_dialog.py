@@ -189,7 +189,7 @@ class LiveDialog(SecondaryWindow):
 
 def solve_first() -> str:
     """Return the reason for disabling the main button when the verdict already explains the problem."""
-    return tr("Solve the problem above first.")
+    return tr("Fix the problem above first.")
 
 
 def format_time_left(seconds: float) -> str:

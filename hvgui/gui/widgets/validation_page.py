@@ -32,7 +32,9 @@ class ValidationProgressPage(Page):
 
     def __init__(self, prepare: Callable[[], Prepared], *, goes_on: bool = True) -> None:
         super().__init__(
-            tr("Validating"), tr("The tests use a copy of the cluster. The simulation can continue."), "validating"
+            tr("Validating"),
+            tr("The tests use a copy of the cluster, so the simulation can keep running."),
+            "validating",
         )
         self._prepare, self._goes_on = prepare, goes_on
         self.done: FinishedValidation | None = None
@@ -45,7 +47,7 @@ class ValidationProgressPage(Page):
         self.doing = QLabel(self)
         self.stop = push_button(tr("Cancel &tests"), "cancel tests", self._stop, self)
         titles = (tr("Test"), tr("Result"), tr("Details"))
-        self.tree = listing("results", tr("Tests and their results"), titles, self)
+        self.tree = listing("results", tr("Test results"), titles, self)
         header = self.tree.header()
         header.setStretchLastSection(False)
         for column, width in enumerate((_TEST_WIDTH, _RESULT_WIDTH)):

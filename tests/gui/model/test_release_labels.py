@@ -38,4 +38,4 @@ def test_a_rolling_upgrade_is_seen_until_the_functional_level_is_updated(upgrade
 def test_a_node_that_gets_the_next_release_is_not_called_restarting() -> None:
     plan = MaintenancePlan(PlanState.RUNNING, (NodeId(0), NodeId(1)), step=PlanStep.RESTARTING, release="2022")
     cluster = Cluster(replace(small_record((), 2, PROFILES["2019"]), maintenance=plan))
-    assert maintenance_rows(cluster, 60 * NANOSECONDS)[0][1] == "Being installed for 1 min"
+    assert maintenance_rows(cluster, 60 * NANOSECONDS)[0][1] == "Installing for 1 min"

@@ -282,7 +282,7 @@ def test_analysis_of_the_past_says_so(qtbot: QtBot, furnished: Furnish) -> None:
     _try(qtbot, window)
     assert "a moment in the past" in window.banner.moment.text()
     app.window.context.past.return_to_present()
-    qtbot.waitUntil(lambda: "another moment" in window.banner.moment.text(), timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: "different point in time" in window.banner.moment.text(), timeout=_LONG_MS)
     window.reject()
 
 

@@ -73,7 +73,7 @@ class Desk:
         self.bridge.session.pause()
         self.until(lambda: not self.bridge.pace.playing and bool(self.rows()[0][8]))
 
-    def course(self, vm: VmId) -> MigrationSeries | None:
+    def series(self, vm: VmId) -> MigrationSeries | None:
         """The graph of the last migration of a VM."""
         panel = LiveMigrationPanel(self.bridge, vm, self.app.window)
         task = panel.shown_task()
@@ -113,7 +113,7 @@ def test_finished_migrations_keep_their_rows_and_graphs(context: Desk, tmp_path:
     context.ask_and_wait(LiveMigrate(WEB, NodeId(0)))
     first, first_end_ns = context.rows(), context.bridge.time_ns
     context.ask_and_wait(QuickMigrate(FS, NodeId(1)))
-    rows, graphs = context.rows(), (context.course(WEB), context.course(FS))
+    rows, graphs = context.rows(), (context.series(WEB), context.series(FS))
     assert [(row[0], row[1]) for row in rows] == [
         ("FS01", "Quick migration to NODE2"),
         ("WEB01", "Live migration to NODE1"),
@@ -125,8 +125,8 @@ def test_finished_migrations_keep_their_rows_and_graphs(context: Desk, tmp_path:
 
     def all_is_there() -> None:
         context.until(lambda: context.rows() == rows)
-        assert same_graph(context.course(WEB), graphs[0])
-        assert same_graph(context.course(FS), graphs[1])
+        assert same_graph(context.series(WEB), graphs[0])
+        assert same_graph(context.series(FS), graphs[1])
 
     context.ask(PauseVm(WEB))
     for step in (context.bridge.session.undo, context.bridge.session.undo, context.bridge.session.redo):
@@ -138,8 +138,8 @@ def test_finished_migrations_keep_their_rows_and_graphs(context: Desk, tmp_path:
     look = context.bridge.session.look_at(first_end_ns - 1)
     context.until(look.done)
     context.until(lambda: context.rows() == first)
-    assert same_graph(context.course(WEB), graphs[0])
-    assert context.course(FS) is None, "it has not happened yet"
+    assert same_graph(context.series(WEB), graphs[0])
+    assert context.series(FS) is None, "it has not happened yet"
     back = context.bridge.session.return_to_present()
     context.until(back.done)
     all_is_there()

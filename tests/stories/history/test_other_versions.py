@@ -62,7 +62,7 @@ def test_older_lab_explains_how_much_of_its_past_is_available(
     assert bridge.cluster.vms[VM].state is VmState.PAUSED
     assert window.context.past is not None
     window.context.past.look_at(3 * NANOSECONDS, None)
-    qtbot.waitUntil(lambda: window.time_row.looking == "Looking at 00:00:00.0", timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: window.time_row.looking == "Viewing 00:00:00.0", timeout=_LONG_MS)
     words = window.time_row.findChild(QLabel, "timeline words")
     assert words is not None
     assert words.accessibleDescription().endswith("so you see the nearest saved state before it.")

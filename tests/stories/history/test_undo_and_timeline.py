@@ -214,7 +214,7 @@ def test_looking_back_shows_everything_as_it_was_and_nothing_can_be_changed(stor
     below = panes.model.index_of_ref(node_ref(source))
     names = [panes.model.index(row, 0, below).data() for row in range(panes.model.rowCount(below))]
     assert story.vm(vm).name in names
-    assert story.window.time_row.looking == "Looking at 00:00:05.0"
+    assert story.window.time_row.looking == "Viewing 00:00:05.0"
     assert story.window.time_row.back.isVisible()
     assert "00:00:05.0" in story.window.windowTitle()
 
@@ -223,7 +223,7 @@ def test_looking_back_shows_everything_as_it_was_and_nothing_can_be_changed(stor
         said = verdict(command, story.window.context)
         if command.changes_lab:
             assert not said.enabled
-            assert said.reason.startswith(("You are looking at 00:00:05.0", "Needs Windows Server"))
+            assert said.reason.startswith(("You are viewing 00:00:05.0", "Needs Windows Server"))
     assert "the past can't be changed" in story.action("vm.pause").toolTip()
     assert not story.action("time.play").isEnabled()
     panes.model.vms_dropped.emit((vm,), target)

@@ -52,7 +52,7 @@ def test_new_disk_is_forecast_added_and_measured(qtbot, furnished, lab, name):
     right_click(qtbot, app, vm_ref(vm.id), "Add disk...")
     dialog = visible_widget(app, AddDiskDialog)
     qtbot.keyClicks(dialog.form["disk size"].control, "0.25 TB")
-    until_verdict(qtbot, dialog, f"{name} will see the disk at once. Formatting will take about 8 s.")
+    until_verdict(qtbot, dialog, f"{name} will detect the disk immediately. Formatting will take about 8 s.")
     assert_in_view(qtbot, dialog, dialog.chart)
     assert [slot for slot, cell in dialog.grid.cells.items() if cell.is_new] == [(SCSI, 0, 1)]
     assert dialog.guest_disks.rows[-1].text == "New Volume (F:), 256 GB"
@@ -85,7 +85,7 @@ def test_pass_through_disk_leaves_a_row_in_tasks_and_undo_returns_to_the_form(qt
     dialog = opened(app)
     dialog.form["disk source"].value = DiskSource.WHOLE_LUN
     dialog.form["format disk"].value = False
-    until_verdict(qtbot, dialog, "FS01 will see the disk at once. It won't be initialized.")
+    until_verdict(qtbot, dialog, "FS01 will detect the disk immediately. It won't be initialized.")
     assert_in_view(qtbot, dialog, dialog.chart)
     assert not dialog.form_area.verticalScrollBar().maximum()
     press(qtbot, dialog)
@@ -94,7 +94,7 @@ def test_pass_through_disk_leaves_a_row_in_tasks_and_undo_returns_to_the_form(qt
     qtbot.waitUntil(lambda: app.window.panes.task_model.rowCount() == 1, timeout=LONG_MS)
     qtbot.waitUntil(app.window.registry.actions["edit.undo"].isEnabled, timeout=LONG_MS)
     run_command(app, "edit.undo")
-    until_verdict(qtbot, dialog, "FS01 will see the disk at once.")
+    until_verdict(qtbot, dialog, "FS01 will detect the disk immediately.")
     assert len(vm_named(app).disks) == 2
 
 
@@ -105,7 +105,7 @@ def test_controllers_are_added_only_with_the_main_button_and_only_while_the_vm_i
     assert not main_button(dialog).isEnabled()
     app.bridge.session.set_speed(600)
     press(qtbot, dialog, "shut down")
-    until_verdict(qtbot, dialog, "FS01 will find the 63 disks when it starts. It will get 3 more SCSI controllers.")
+    until_verdict(qtbot, dialog, "FS01 will detect the 63 disks when it starts. 3 SCSI controllers will be added.")
     assert (vm_named(app).state, vm_named(app).scsi_controller_count) == (VmState.OFF, 1)
     assert label_text(dialog, "disk count") == "64 of 64 SCSI disks"
     assert_in_view(qtbot, dialog, dialog.chart)
@@ -122,7 +122,7 @@ def test_closing_takes_back_a_selected_controller(qtbot, app):
     assert not dialog.form["format disk"].value
     dialog.form["number of disks"].value = 2
     click_slot(qtbot, dialog, (SCSI, 1, 0))
-    until_verdict(qtbot, dialog, "It will get another SCSI controller.")
+    until_verdict(qtbot, dialog, "A SCSI controller will be added.")
     assert [disk.slot for disk in dialog.form.request().disks] == [(SCSI, 1, 0), (SCSI, 1, 1)]
     assert dialog.command.commands.count("add a SCSI controller") == 1
     press(qtbot, dialog, "cancel")
@@ -199,7 +199,7 @@ def test_disks_tab_adds_another_disk_while_one_is_selected(qtbot, app):
         until_verdict(qtbot, dialog, "The disk was added")
         assert vm_named(app).disks[-1].name == f"FS01-disk{count}.vhd"
         press(qtbot, dialog)
-        until_verdict(qtbot, dialog, "will see the disk")
+        until_verdict(qtbot, dialog, "will detect the disk")
     assert len(vm_named(app).disks) == 4
 
 

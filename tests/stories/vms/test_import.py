@@ -210,7 +210,7 @@ def test_restoring_is_offered_once_the_id_is_free(qtbot: QtBot, furnished: Furni
     form = dialog.form
     _says(qtbot, dialog, "will run on")
     assert not form.restore.isEnabled()
-    assert label_text(form, "about restoring") == "VM00 is in this cluster already"
+    assert label_text(form, "about restoring") == "VM00 is already in this cluster"
     dialog.bridge.submit(DeleteVm(vm=before.id, delete_files=True))
     qtbot.waitUntil(form.restore.isEnabled, timeout=LONG_MS)
     form.restore.click()

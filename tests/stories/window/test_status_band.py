@@ -113,7 +113,7 @@ def story(qtbot: QtBot, furnished: Furnish) -> Story:
 def test_node_failure_is_shown_from_cause_to_result(story: Story) -> None:
     story.ask(CrashNode(NodeId(0)))
     story.says("NODE1 failed at 00:00:00. Its 6 virtual machines are unavailable. 60 clients are cut off.")
-    story.says("and reacts in")
+    story.says("and will react in")
     assert [button.text() for button in story.band.buttons] == ["Skip ahead", "Power on NODE1", "Undo"]
     story.press("band time.skip")
     story.says(" for NODE1, then fails over 6 VMs.")
@@ -151,7 +151,7 @@ def test_node_failure_is_shown_from_cause_to_result(story: Story) -> None:
     story.reopen()
     story.says(result)
     story.press("band node.power-on")
-    story.says("NODE1 joins the cluster again in 3 min.")
+    story.says("NODE1 rejoins the cluster in 3 min.")
     story.press("close band")
     assert story.band.isHidden()
     assert story.on(vm_ref(0)) == ""
@@ -223,7 +223,7 @@ def test_failing_roles_back_has_a_band_until_they_are_back(story: Story) -> None
     story.press("band time.skip")
     story.offers("node.fail-back")
     story.press("band node.fail-back")
-    story.says("NODE1 gets its VMs back. 0 virtual machines are on it.")
+    story.says("VMs are failing back to NODE1. 0 virtual machines are on it.")
     story.until(lambda: label_text(story.band, "band aside"))
     forecast, began_ns = label_text(story.band, "band aside"), story.now_ns
     story.press("band time.skip")

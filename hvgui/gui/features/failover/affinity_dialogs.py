@@ -29,7 +29,7 @@ from hvgui.requests.failover.failover_policy import RemoveGroupSet, SetGroupSet
 _VOLUMES_HEIGHT = 110
 
 _SETS_HEIGHT = 96
-_STARTUPS = {StartupSetting.DELAY: "have begun to start", StartupSetting.ONLINE: "are running"}
+_STARTUPS = {StartupSetting.DELAY: "are starting", StartupSetting.ONLINE: "are running"}
 
 _HEIGHT = 150
 
@@ -116,8 +116,12 @@ def anti_affinity(context: CommandContext) -> RequestPage:
         "",
         context.cluster.affinity.enforces_classes,
         (
-            Choice(False, tr("Keep VMs apart if &possible"), tr("If no other node is left, they run on the same one.")),
-            Choice(True, tr("&Always keep VMs apart"), tr("If no other node is left, the second VM stays offline.")),
+            Choice(
+                False, tr("Keep VMs apart if &possible"), tr("If no other node is available, they run on the same one.")
+            ),
+            Choice(
+                True, tr("&Always keep VMs apart"), tr("If no other node is available, the second VM stays offline.")
+            ),
         ),
     )
     return RequestPage(
@@ -167,8 +171,8 @@ def _group_set_page(one: GroupSet, context: CommandContext, *, is_new: bool) -> 
     after.control.setFixedHeight(_SETS_HEIGHT)
     count = number("set count", tr("Next sets &wait until"), one.startup_count, (0, 8_000), least=tr("all VMs"))
     startups = {each: tr(words) for each, words in _STARTUPS.items()}
-    startup = choice("set startup", "", one.startup, startups, spoken=tr("How far they must be"))
-    spoken = tr("Delay of the next sets")
+    startup = choice("set startup", "", one.startup, startups, spoken=tr("State that the VMs must reach"))
+    spoken = tr("Delay before the next sets start")
     delay = quantity("set delay", tr("and then"), one.startup_delay_seconds, DURATION, unit=tr("more"), spoken=spoken)
 
     def requests() -> tuple[Request, ...]:
@@ -186,7 +190,7 @@ def _group_set_page(one: GroupSet, context: CommandContext, *, is_new: bool) -> 
     sections = (Label(tr("Start after these sets"), role="section"), after) if others else ()
     return DeletablePage(
         context,
-        tr("New set for the start order") if is_new else tr("Start order: {name}", name=one.name),
+        tr("New start order set") if is_new else tr("Start order: {name}", name=one.name),
         (
             name,
             is_global,
@@ -199,7 +203,7 @@ def _group_set_page(one: GroupSet, context: CommandContext, *, is_new: bool) -> 
         None if is_new else RemoveGroupSet(one.name),
         name="group set",
         verb=tr("&Create") if is_new else tr("&Save"),
-        about=tr("After a failure, the VMs of a set start by their priority, and those of later sets wait for them."),
+        about=tr("After a failure, the VMs in a set start in order of priority. Later sets wait for them."),
     )
 
 

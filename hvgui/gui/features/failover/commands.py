@@ -67,7 +67,7 @@ CLUSTER_COMMANDS = (
         needs=lambda release: release.features.affinity_rules,
         reason=no_lab,
         changes=True,
-        explanation="Keeps virtual machines, and the coordinators of volumes, together or apart.",
+        explanation="Keeps virtual machines and volume coordinators together or apart.",
     ),
     Command(
         "cluster.start-order",

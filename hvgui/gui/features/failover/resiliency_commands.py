@@ -34,7 +34,7 @@ def _no_places(context: CommandContext) -> str:
 
 def _no_site(context: CommandContext) -> str:
     why = _no_places(context)
-    return why or ("" if sites_of(context.cluster) else tr("No node has a site. Set the site of nodes first."))
+    return why or ("" if sites_of(context.cluster) else tr("No node has a site. Assign nodes to sites first."))
 
 
 def _nodes(context: CommandContext) -> tuple[NodeId, ...] | None:
@@ -83,7 +83,7 @@ COMMANDS = (
         run=opens("features.failover.affinity_dialogs:anti_affinity"),
         reason=no_lab,
         changes=True,
-        explanation="Whether VMs with the same anti-affinity class may share a node when no other is left.",
+        explanation="Sets whether VMs with the same anti-affinity class can share a node if no other is available.",
     ),
     Command(
         "cluster.preferred-site",
@@ -154,7 +154,7 @@ SAN_COMMANDS = (
         needs=lambda release: release.failures.preferred_site,
         reason=_no_san,
         changes=True,
-        explanation="Sets the site that the storage system fails with. Without one, it survives the loss of any site.",
+        explanation="Sets the site of the storage system. Without one, it survives the loss of any site.",
     ),
 )
 VM_COMMANDS = (

@@ -36,7 +36,7 @@ def resiliency_settings(context: CommandContext) -> RequestPage:
                 tr("&Only with a known cause"),
                 tr(
                     "Isolates a node if its Cluster service crashes, or if some nodes can still communicate with it. "
-                    "VMs of other silent nodes start elsewhere immediately."
+                    "VMs of other unresponsive nodes start elsewhere immediately."
                 ),
             ),
         ),

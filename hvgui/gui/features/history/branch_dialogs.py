@@ -483,10 +483,10 @@ def why_not_deleted(timeline: Timeline, mark: BranchMark) -> str:
     if mark.id == timeline.branch:
         return tr("{name} is the current branch. Switch to another branch first.", name=mark.name)
     if timeline.looking_at_ns is not None and mark.id == timeline.looking_at_branch:
-        return tr("You are looking at {name}. Return to the present first.", name=mark.name)
+        return tr("You are viewing {name}. Return to the present first.", name=mark.name)
     below = [one.name for one in timeline.branches if one.parent == mark.id]
     if below:
-        return tr("{others} began on {name}. Delete them first.", others=", ".join(below), name=mark.name)
+        return tr("{others} branched from {name}. Delete them first.", others=", ".join(below), name=mark.name)
     return ""
 
 

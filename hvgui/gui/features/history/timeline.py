@@ -547,7 +547,7 @@ def position_text(past: UndoController, marks: Marks) -> str:
     branch = timeline.branch_name if timeline is not None else ""
     parts = [tr("Branch {name}.", name=branch)] if branch else []
     if timeline is not None and timeline.looking_at_ns is not None:
-        parts.append(tr("You are looking at {moment} in the past.", moment=format_clock(timeline.looking_at_ns)))
+        parts.append(tr("You are viewing {moment} in the past.", moment=format_clock(timeline.looking_at_ns)))
     else:
         parts.append(tr("You are in the present."))
     parts.append(counted(len(marks.commands), "{count} command.", "{count} commands."))

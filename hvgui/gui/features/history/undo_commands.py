@@ -112,7 +112,9 @@ PAST_COMMANDS = (
         shortcut="Alt+Left",
         run=lambda context: context.window.go_to_mark(forward=False),
         reason=_no_lab,
-        explanation="Shows the moment of the previous command, warning or error. The simulation waits meanwhile.",
+        explanation=(
+            "Shows the moment of the previous command, warning or error. The simulation is paused while you view it."
+        ),
     ),
     Command(
         "time.next-mark",
@@ -140,7 +142,7 @@ PAST_COMMANDS = (
         icon="branches",
         run=calls("features.history.branch_dialogs:open_create_branch"),
         reason=_reading_only,
-        explanation="Continues from the moment that you are looking at. Later events stay on their branch.",
+        explanation="Continues from the moment that you are viewing. Later events stay on their branch.",
     ),
     Command(
         "time.branches",

@@ -238,7 +238,7 @@ class DraftPage(Page):
             return
         node, vm = cluster.nodes[current.request.to], cluster.vms[current.vm]
         used_bytes = node.memory_bytes - cluster.free_bytes_on(node.id)
-        title = tr("Memory of {node} afterwards", node=node.name)
+        title = tr("Memory of {node} after the migration", node=node.name)
         self.room.show_room(title, used_bytes, vm.assigned_bytes, node.memory_bytes)
 
     def _row_text(self, vm: VmId) -> VmRowText:
@@ -410,7 +410,7 @@ class MigrateForm(FormPage):
             tr("&Ignore affinity rules for this move"),
             False,
             shown=lambda: any(bridge.cluster.affinity.naming(vm) for vm in vms),
-            tip=tr("Breaks rules that keep virtual machines together or apart. They stay turned on."),
+            tip=tr("Breaks rules that keep virtual machines together or apart. The rules remain enabled."),
         )
         if target is None and len(vms) == 1:
             self._target = self._best_node()

@@ -104,7 +104,7 @@ class MigrationGraphs(QWidget):
         self.steps, self.passes, self.route = StepBar(self), PassChart(self), RoutePicture(self)
         self.threshold = Label(parent=self, name="threshold")
         self.threshold.setToolTip(
-            tr("The dashed line: as much memory as can be sent in a short pause at the speed of this migration.")
+            tr("The dashed line shows how much memory this migration can send during a short pause.")
         )
         self.threshold.setProperty("tone", "warning")
         self.shrinking = Label(parent=self, role="muted", name="shrinking")
@@ -253,16 +253,16 @@ class MigrationGraphs(QWidget):
         target = "–" if scene.target is None else node_name(cluster, scene.target)
         if scene.kind is TaskKind.QUICK_MIGRATION:
             memory = format_bytes(scene.vm.memory_bytes)
-            holds = (tr("Saves {size}", size=memory), tr("Keeps the state"), tr("Restores the VM"))
+            holds = (tr("Saves {size}", size=memory), tr("Stores the state"), tr("Restores the VM"))
             shares = (1.0 - first.done_share, first.done_share - third.done_share, second.done_share)
             legs = (
                 Leg(tr("Write"), first.details, first.done_share),
                 Leg(tr("Read"), second.details, second.done_share),
             )
         else:
-            holds = (tr("Shuts the VM down"), tr("The disks stay"), tr("Starts the VM"))
+            holds = (tr("Shuts the VM down"), tr("Disks don't move"), tr("Starts the VM"))
             if second.seconds and not third.seconds:  # The VM is off and stays off.
-                holds = (tr("Gives up the VM"), tr("The disks stay"), tr("Takes the VM"))
+                holds = (tr("Releases the VM"), tr("Disks don't move"), tr("Takes ownership"))
             shares = (1.0 - first.done_share, 1.0, third.done_share)
             legs = (
                 Leg(tr("Release"), first.details, first.done_share),
@@ -330,7 +330,7 @@ class MigrationGraphs(QWidget):
         """Return curves for what the node sends and, if there is room, the rate at which the guest changes memory."""
         times, _, _, measured, _ = self._history.node_series(scene.source, since_seconds)
         source = node_name(self._bridge.cluster, scene.source)
-        self.network.setToolTip(tr("What {node} sends on all its networks.", node=source))
+        self.network.setToolTip(tr("Data that {node} sends on all its networks.", node=source))
         name = tr("Sent") if scene.vm.clients.video is not None else tr("Sent by {node}", node=source)
         curves = (Curve(name, ColorRole.MAIN, (times, measured), sent, filled=True),)
         if scene.kind is not TaskKind.LIVE_MIGRATION or scene.vm.clients.video is not None:
@@ -425,7 +425,7 @@ class RoutePicture(QWidget):
         super().__init__(parent)
         self.setObjectName("route")
         set_accessible_role(self, QAccessible.Role.Graphic)
-        self.setAccessibleName(tr("Way of the virtual machine"))
+        self.setAccessibleName(tr("Migration path"))
         self.stations: tuple[Station, ...] = ()
         self.legs: tuple[Leg, ...] = ()
         self.setMinimumSize(240, 100)

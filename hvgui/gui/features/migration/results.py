@@ -196,7 +196,7 @@ def verdict_of_several(tasks: Sequence[Task], count: int, *, has_happened: bool)
     noticed = sum(tone_of(task) != "good" for task in moved)
     if has_happened:
         text = tr("{moved} of {count} VMs moved in {span}. The longest blackout was {pause}.", **values)
-        more = counted(noticed, "Clients of {count} VM noticed it.", "Clients of {count} VMs noticed it.")
+        more = counted(noticed, "Clients of {count} VM were affected.", "Clients of {count} VMs were affected.")
     else:
         text = tr("{moved} of {count} VMs will move in {span}. The longest blackout will be {pause}.", **values)
         more = counted(noticed, "Clients of {count} VM will notice.", "Clients of {count} VMs will notice.")
@@ -348,7 +348,7 @@ MIGRATION_TABLE = TableKind(
     rows="Virtual machines to migrate",
     columns=(
         Column("vm", "VM", lambda _, row: row[1], 11, icon=lambda *_: ("device-desktop", "text")),
-        Column("route", "From, to", lambda text_of, row: text_of(row[0]).route, 14),
+        Column("route", "From – to", lambda text_of, row: text_of(row[0]).route, 14),
         Column("stands", "Status", lambda text_of, row: text_of(row[0]).stands, icon=_sign),
     ),
     sorted_by=None,

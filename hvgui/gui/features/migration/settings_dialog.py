@@ -75,7 +75,7 @@ def migration_settings(context: CommandContext) -> RequestPage:
         context,
         tr("Migration settings"),
         (
-            Label(tr("Transport of live migrations"), role="section"),
+            Label(tr("Live migration transport"), role="section"),
             transport,
             limit,
             live,

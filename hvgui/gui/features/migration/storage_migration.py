@@ -354,7 +354,7 @@ def _gain(shared: MigrationVariant, own: MigrationVariant) -> str:
     if saved <= 0.0005:
         return tr("{kind}: no difference.", kind=kind)
     return tr(
-        "{kind}: the Cluster Shared Volume saves {saved} of blackout, because no disk changes its owner.",
+        "{kind}: the Cluster Shared Volume saves {saved} of blackout, because disk ownership doesn't change.",
         kind=kind,
         saved=format_seconds(saved),
     )

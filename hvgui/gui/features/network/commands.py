@@ -131,7 +131,7 @@ COMMANDS = (
         CARRIER,
         "heartbeat",
         run=opens("features.network.link_dialogs:heartbeat_loss", _carriers),
-        explanation="A share of the heartbeats is lost or damaged.",
+        explanation="Drops or corrupts a percentage of the heartbeats.",
     ),
     Command(
         "network.keep-heartbeats",

@@ -148,7 +148,7 @@ class SidesList(QTreeWidget):
     def __init__(self, parent: QWidget | None = None) -> None:
         super().__init__(parent)
         titles = (tr("Node"), *(tr("Side {side}", side=letter) for letter in LETTERS))
-        set_up_listing(self, "sides", tr("Sides of the nodes"), titles)
+        set_up_listing(self, "sides", tr("Side of each node"), titles)
         self.header().setStretchLastSection(False)
         self.setSelectionMode(QAbstractItemView.SelectionMode.ExtendedSelection)
         self.setMinimumSize(520, 220)

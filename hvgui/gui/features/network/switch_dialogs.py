@@ -72,7 +72,7 @@ class SwitchFields:
         )
         self.host_vlan = number(
             "switch vlan",
-            tr("&VLAN of the host"),
+            tr("Host &VLAN"),
             switch.host_vlan,
             (0, HIGHEST_VLAN),
             least=tr("Untagged"),

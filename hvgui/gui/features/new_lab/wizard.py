@@ -105,7 +105,7 @@ class LabWizard(Wizard):
         reason = next((one.sentence for one in self._problems), "")
         self.finish.setVisible(is_form)
         self.finish.setEnabled(not reason)
-        self.finish.setToolTip(reason or tr("Validates and creates the lab as it is shown."))
+        self.finish.setToolTip(reason or tr("Validates and creates the lab as shown."))
 
     def _finish(self) -> None:
         self._is_finishing = True

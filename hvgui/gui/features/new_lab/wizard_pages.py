@@ -316,7 +316,7 @@ class StoragePage(PlanPage):
                     tr("Si&ze per volume"),
                     0,
                     SIZE,
-                    empty=tr("as large as the disks need"),
+                    empty=tr("sized to fit the disks"),
                     sets="volume_bytes",
                     disabled_reason=self._why_none,
                 ),
@@ -334,7 +334,7 @@ class StoragePage(PlanPage):
             self.refresh()
 
     def _why_not_per_site(self) -> str:
-        return "" if self._sites > 1 else tr("The nodes are in one site. Enter more sites on the page Nodes.")
+        return "" if self._sites > 1 else tr("The nodes are in one site. Add more sites on the Nodes page.")
 
     def _meaning(self) -> str:
         if self._sites > 1 and self.per_site.value:

@@ -38,7 +38,7 @@ CLUSTER_COMMANDS = (
         run=opens("features.nodes.shutdown_dialog:shut_down_cluster"),
         reason=why_not(ShutDownCluster()),
         changes=True,
-        explanation="Stops all VMs and nodes in order, and tells you before how long that takes.",
+        explanation="Stops all VMs and nodes in order, and shows in advance how long that will take.",
     ),
     Command(
         "cluster.start",
@@ -160,7 +160,7 @@ SERVICE_COMMANDS = (
         "undo",
         request=lambda _, ref: ResumeNode(ref.node, failback=True),
         reason=_nothing_to_fail_back,
-        explanation="Resumes the node, and moves the VMs back that were drained from it.",
+        explanation="Resumes the node, and moves its drained VMs back.",
     ),
     Command(
         "node.stop-service",
@@ -294,7 +294,7 @@ MAINTENANCE_COMMANDS = (
         needs=lambda release: release.features.rolling_upgrade,
         reason=why_not(UpdateFunctionalLevel()),
         changes=True,
-        explanation="Completes a rolling upgrade. You can't revert this.",
+        explanation="Completes a rolling upgrade. This can't be undone.",
     ),
     Command(
         "cluster.maintenance-cancel",

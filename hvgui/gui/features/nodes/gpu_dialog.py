@@ -41,7 +41,7 @@ def node_gpus(nodes: tuple[NodeId, ...], context: CommandContext) -> RequestPage
         first.gpu_partitions,
         (0, MAX_PARTITIONS),
         least=tr("none"),
-        hint=tr("With none, VMs get whole GPUs."),
+        hint=tr("Without partitions, each VM gets an entire GPU."),
         disabled_reason=without_any,
         codes=("partitions", "no-devices"),
     )

@@ -186,7 +186,7 @@ def _of_coming(plan: MaintenancePlan, node: NodeId, now_ns: int) -> tuple[str, s
         span = format_seconds(max(0.0, in_seconds(now_ns - plan.step_since_ns)))
         icon = _ICONS[plan.step]
         is_installed = bool(plan.release) and plan.step is PlanStep.RESTARTING
-        return tr("Being installed for {span}" if is_installed else _STEPS[plan.step], span=span), icon, "accent"
+        return tr("Installing for {span}" if is_installed else _STEPS[plan.step], span=span), icon, "accent"
     if plan.state is PlanState.FAILED and node == plan.nodes[0]:
         return tr("Failed"), "circle-x", "bad"
     return (tr("Pending"), "clock", "muted") if plan.state is PlanState.RUNNING else (tr("Not done"), "circle", "muted")

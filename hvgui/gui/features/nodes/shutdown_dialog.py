@@ -15,7 +15,7 @@ def shut_down_cluster(context: CommandContext) -> RequestPage:
     """Return the shutdown page. Every change updates the forecast, so the time can be compared with a battery's."""
     ways = [
         Choice(StopAction.SAVE, tr("&Save the virtual machines"), tr("All of their memory is written to the storage.")),
-        Choice(StopAction.SHUT_DOWN, tr("Shut down their &guests"), tr("Those that can't shut down are saved.")),
+        Choice(StopAction.SHUT_DOWN, tr("Shut down their &guests"), tr("VMs that can't shut down are saved.")),
         Choice(StopAction.TURN_OFF, tr("&Turn them off"), tr("Unsaved data in the guests is lost.")),
     ]
     action = options("stop action", "", StopAction.SAVE, ways)
@@ -28,7 +28,8 @@ def shut_down_cluster(context: CommandContext) -> RequestPage:
         name="shut down cluster",
         verb=tr("Shut down"),
         about=tr(
-            "Stops the VMs where they are, then the Cluster service on all nodes. Start Cluster brings them back."
+            "Stops the VMs on their current nodes, then the Cluster service on all nodes. "
+            "Start Cluster brings them back."
         ),
         foretells=True,
     )

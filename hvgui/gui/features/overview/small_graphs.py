@@ -62,7 +62,7 @@ class Total(enum.IntEnum):
 STYLES = {
     Total.CPU: TotalStyle("CPU", Quantity.SHARE, "CPU usage of all nodes that are up."),
     Total.MEMORY: TotalStyle("Memory", Quantity.BYTES, "Memory in use on all nodes that are up, with host reserves."),
-    Total.MIGRATION: TotalStyle("Live migration", Quantity.RATE, "Data that all live migrations send.", 1e6),
+    Total.MIGRATION: TotalStyle("Live migration", Quantity.RATE, "Data sent by all live migrations.", 1e6),
     Total.STORAGE: TotalStyle("Storage", Quantity.OPERATIONS, "Disk operations of all virtual machines.", 10.0),
     Total.CLIENTS: TotalStyle(
         "Clients cut off",

@@ -152,7 +152,7 @@ class VerdictLine(QWidget):
     def _dress(self, button: QToolButton, verdict: ClusterVerdict) -> None:
         button.setText(" " + escape_mnemonic(verdict.text))
         button.setIcon(icon("hourglass", "muted") if self.is_stale else icon(_ICONS[verdict.tone], verdict.tone))
-        button.setToolTip(tr("Out of date. It's being calculated again.") if self.is_stale else verdict.why)
+        button.setToolTip(tr("Out of date. Recalculating.") if self.is_stale else verdict.why)
         button.setAccessibleName(tr("{verdict} (out of date)", verdict=verdict.text) if self.is_stale else verdict.text)
 
     def _explain(self) -> None:
@@ -268,7 +268,7 @@ class ColorChooser(QWidget):
         self.button.setPopupMode(QToolButton.ToolButtonPopupMode.InstantPopup)
         self.button.setToolButtonStyle(Qt.ToolButtonStyle.ToolButtonTextBesideIcon)
         self.button.setLayoutDirection(Qt.LayoutDirection.RightToLeft)
-        self.button.setToolTip(tr("Selects what the color of a tile stands for."))
+        self.button.setToolTip(tr("Selects what tile colors show."))
         menu = QMenu(self)
         self._choices = QActionGroup(self)
         for colouring in TileColoring:
@@ -284,7 +284,7 @@ class ColorChooser(QWidget):
         """Show the choice, in the colors of the current scheme."""
         self.button.setText(tr(colouring.value))
         self.button.setIcon(icon("chevron-down", "accent"))
-        self.button.setAccessibleName(tr("Color of tiles: {what}", what=tr(colouring.value)))
+        self.button.setAccessibleName(tr("Tile color: {what}", what=tr(colouring.value)))
         for action in self._choices.actions():
             action.setChecked(action.data() == colouring.name)
 

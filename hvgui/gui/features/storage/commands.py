@@ -295,7 +295,7 @@ COMMANDS = (
         "share",
         request=partial(_lun, AddFileShare),
         needs=lambda release: release.failures.file_shares,
-        explanation="A Scale-Out File Server offers it. VMs on it keep running when their node is isolated.",
+        explanation="The share is on a Scale-Out File Server. VMs on it keep running when their node is isolated.",
     ),
     Command(
         "lun.move",

@@ -38,7 +38,7 @@ from hvgui.requests.storage.shared_volumes import (
 
 _STATES = {
     VolumeState.DIRECT: ("&Direct access", "Each node uses its own storage path."),
-    VolumeState.REDIRECTED: ("&Redirected access", "Nodes go through the coordinator."),
+    VolumeState.REDIRECTED: ("&Redirected access", "Nodes access the volume through the coordinator."),
     VolumeState.MAINTENANCE: ("&Maintenance mode", "VMs can't use the volume."),
     VolumeState.OFFLINE: ("&Offline", "No node can access the volume."),
 }

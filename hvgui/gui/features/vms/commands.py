@@ -49,7 +49,9 @@ DYNAMIC_MEMORY_COMMANDS = (
         "Ctrl+Shift+Y",
         run=opens("features.vms.memory.dynamic_memory_dialog:open_dynamic_memory", the_vms, place=OpenMode.BESIDE),
         needs=lambda release: release.features.dynamic_memory,
-        explanation="Sets minimum and maximum memory, and shows live how the balloon gives memory back to the node.",
+        explanation=(
+            "Sets minimum and maximum memory, and shows in real time how the balloon returns memory to the node."
+        ),
     ),
 )
 
@@ -309,7 +311,7 @@ RELEASE_COMMANDS = (
     ),
     Command(
         "vm.devices",
-        "Devices of the host",
+        "Host devices",
         VM_MENU,
         VM,
         "cpu",
@@ -325,7 +327,7 @@ RELEASE_COMMANDS = (
         "history",
         choices=_checkpoint_types,
         needs=lambda release: release.features.production_checkpoints,
-        explanation="Whether checkpoints of the running virtual machine hold its memory.",
+        explanation="Sets whether checkpoints of the running virtual machine include its memory.",
     ),
     Command(
         "vm.update-version",
@@ -336,7 +338,7 @@ RELEASE_COMMANDS = (
         request=_update,
         needs=lambda release: release.vm_version > release.oldest_vm_version,
         asks=True,
-        explanation="Lets the virtual machine use what the release offers. It can't go back.",
+        explanation="Lets the virtual machine use the features of this release. This can't be undone.",
     ),
 )
 

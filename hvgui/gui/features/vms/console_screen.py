@@ -22,7 +22,7 @@ from hvgui.gui.style.translate import counted, tr
 
 _MESSAGES = {
     VmState.OFF: ("{name} is off", "Start it to see its screen."),
-    VmState.SAVED: ("{name} is saved", "Start it to continue where it was."),
+    VmState.SAVED: ("{name} is saved", "Start it to resume where it left off."),
     VmState.RESTORING: ("{name} is starting", "The saved state is being read."),
     VmState.CRITICAL: (
         "Connection lost",

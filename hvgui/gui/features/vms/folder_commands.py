@@ -68,7 +68,7 @@ VM_COMMANDS = (
         VM,
         "tag",
         run=opens("features.vms.folder_dialogs:vm_tags", the_vms),
-        explanation="Changes the tags by which you can find the virtual machines.",
+        explanation="Changes the tags that you can use to find the virtual machines.",
     ),
     Command(
         "vm.folder",
@@ -111,7 +111,7 @@ COMMANDS = (
         run=opens("features.vms.folder_dialogs:delete_folder", selected_folder_or_search),
         reason=_not_one_folder,
         changes=False,
-        explanation="Deletes the folder. Its virtual machines move to the folder above.",
+        explanation="Deletes the folder. Its virtual machines move to the parent folder.",
     ),
     Command(
         "search.save",

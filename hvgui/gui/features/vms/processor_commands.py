@@ -95,7 +95,7 @@ NODE_COMMANDS = (
         needs=lambda release: release.functional_level >= first_level_of(DeviceKind.ASSIGNED, is_clustered=False),
         reason=_no_gpus,
         changes=True,
-        explanation="Sets which graphics processors the node has, and whether VMs get them whole or in parts.",
+        explanation="Sets the GPUs of the node, and whether VMs get entire GPUs or partitions.",
     ),
 )
 """Shown in the Node menu."""

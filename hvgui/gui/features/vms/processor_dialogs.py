@@ -182,7 +182,7 @@ def _of_host(answer: SideBySide) -> tuple[Pair, ...]:
     return (
         _shares(tr("Processor time for address translation"), has.overhead_share, lacks.overhead_share),
         _shares(tr("Requested processor time that guests receive"), has.guest_share, lacks.guest_share),
-        _shares(tr("Processor usage of the host"), has.host_share, lacks.host_share),
+        _shares(tr("Host processor usage"), has.host_share, lacks.host_share),
         _pair(
             tr("Memory for shadow page tables"),
             has.shadow_bytes,
@@ -207,7 +207,7 @@ def _of_guest(answer: SideBySide) -> tuple[Pair, ...]:
             (f"{has.vm_iops:,.0f}", f"{lacks.vm_iops:,.0f}"),
         ),
         _pair(tr("Network"), has.vm_network_bytes_per_second, lacks.vm_network_bytes_per_second, rates),
-        _shares(tr("Processor usage of the host"), has.host_share, lacks.host_share),
+        _shares(tr("Host processor usage"), has.host_share, lacks.host_share),
         _shares(tr("For translation and emulation"), has.overhead_share, lacks.overhead_share),
     )
 

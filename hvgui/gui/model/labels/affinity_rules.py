@@ -17,8 +17,8 @@ KINDS = {
 }
 _MAX_ROWS = 10
 _NEXT = {
-    (StartupSetting.DELAY, True): "The next sets start {delay} after all its VMs have begun to start.",
-    (StartupSetting.DELAY, False): "The next sets start {delay} after {count} of its VMs have begun to start.",
+    (StartupSetting.DELAY, True): "The next sets start {delay} after all its VMs are starting.",
+    (StartupSetting.DELAY, False): "The next sets start {delay} after {count} of its VMs are starting.",
     (StartupSetting.ONLINE, True): "The next sets start {delay} after all its VMs are running.",
     (StartupSetting.ONLINE, False): "The next sets start {delay} after {count} of its VMs are running.",
 }

@@ -107,11 +107,11 @@ def watch_text(watch: LoadWatch) -> str:
 def role_text(watch: LoadWatch) -> tuple[str, ...]:
     """Return which product does what, because System Center splits this feature across two products."""
     moves = {
-        WatchMode.OFF: tr("Manager (Virtual Machine Manager): moves no VM."),
+        WatchMode.OFF: tr("Manager (Virtual Machine Manager): doesn't move VMs."),
         WatchMode.MANUAL: tr("Manager (Virtual Machine Manager): live-migrates a VM once you implement the tip."),
-        WatchMode.AUTOMATIC: tr("Manager (Virtual Machine Manager): live-migrates a VM from there by itself."),
+        WatchMode.AUTOMATIC: tr("Manager (Virtual Machine Manager): live-migrates a VM from that node automatically."),
     }
-    return (tr("Monitoring (Operations Manager): finds a node that has too much to do."), moves[watch.mode])
+    return (tr("Monitoring (Operations Manager): detects an overloaded node."), moves[watch.mode])
 
 
 def open_tips(cluster: Cluster) -> tuple[Tip, ...]:

@@ -223,8 +223,8 @@ def resiliency_rows(cluster: Cluster) -> tuple[tuple[str, str], ...]:
         time=format_seconds(settings.quarantine_seconds),
     )
     return (
-        (tr("Silent nodes"), tr(LEVELS[settings.level])),
-        (tr("VMs stay with them for"), format_seconds(settings.default_period_seconds)),
+        (tr("Unresponsive nodes"), tr(LEVELS[settings.level])),
+        (tr("Resiliency period"), format_seconds(settings.default_period_seconds)),
         (tr("Quarantine"), quarantine if times else tr("none")),
         (tr("Preferred site"), cluster.quorum.preferred_site or tr("none")),
     )

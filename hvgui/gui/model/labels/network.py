@@ -132,7 +132,7 @@ def switch_rows(cluster: Cluster, switch: VirtualSwitch) -> tuple[tuple[str, str
             (tr("Shared with the host"), tr("Yes") if switch.host_shares else tr("No")),
         ]
     if switch.kind is not SwitchKind.PRIVATE:
-        rows.append((tr("VLAN of the host"), str(switch.host_vlan) if switch.host_vlan else tr("Untagged")))
+        rows.append((tr("Host VLAN"), str(switch.host_vlan) if switch.host_vlan else tr("Untagged")))
     lacking = lacking_nodes(cluster, switch)
     if lacking:
         rows.append((tr("Missing on"), ", ".join(lacking)))

@@ -44,7 +44,7 @@ def release_rows(cluster: Cluster, vm: VirtualMachine) -> tuple[tuple[str, str],
     if cluster.profile.features.production_checkpoints:
         rows.append((tr("Checkpoint type"), tr(CHECKPOINT_TYPES[checkpoint_type(cluster, vm)])))
     if vm.devices:
-        rows.append((tr("Devices of the node"), device_text(vm)))
+        rows.append((tr("Host devices"), device_text(vm)))
     return tuple(rows)
 
 

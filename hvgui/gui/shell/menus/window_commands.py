@@ -143,7 +143,7 @@ FILE_COMMANDS = (
         FILE_MENU,
         icon="columns-3",
         run=lambda context: context.window.table_dialog(),
-        explanation="Reads the VMs of an RVTools export or of any other table, and tells whether they fit.",
+        explanation="Reads the VMs from an RVTools export or another table, and shows whether they fit.",
     ),
     Command("file.sample", "New lab from sample", FILE_MENU, icon="file-plus", choices=_samples),
     Command("file.recent", "Open recent", FILE_MENU, icon="history", choices=_recent, reason=_no_recent),
@@ -331,7 +331,7 @@ SETTINGS_COMMANDS = (
         run=opens("shell.cluster_settings:cluster_settings"),
         reason=no_lab,
         changes=True,
-        explanation="Configures quorum, heartbeats, live migration and what else applies to the whole cluster.",
+        explanation="Configures quorum, heartbeats, live migration and other cluster-wide settings.",
     ),
     Command(
         "node.settings",

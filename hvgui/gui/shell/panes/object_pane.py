@@ -182,7 +182,7 @@ class CommandRow(QWidget):
         self.more.setProperty("role", "command")
         self.more.setProperty("opens", True)
         self.more.setText(tr("More"))
-        self.more.setToolTip(tr("All commands of this object"))
+        self.more.setToolTip(tr("All commands for this object"))
         self.more.setToolButtonStyle(Qt.ToolButtonStyle.ToolButtonTextBesideIcon)
         self.more.setLayoutDirection(Qt.LayoutDirection.RightToLeft)
         self.more.setIconSize(QSize(12, 12))

@@ -237,5 +237,7 @@ def multiple_objects_note(chosen: Sequence[int]) -> tuple[Explanation, ...]:
 
     The requests then use `Field.or_own`.
     """
-    words = tr("The fields show the values of the first one. Values that you don't change stay as they are.")
+    words = tr(
+        "The fields show the values of the first selected object. Values that you don't change stay as they are."
+    )
     return (Explanation(words),) if len(chosen) > 1 else ()

@@ -133,7 +133,7 @@ LEFT = VmFate(VmId(0), 0.0, N1, "VM00 stays on NODE1.")
         (
             WhatIfOutcome(WhatIfCase(LOAD, load_factor=1.1), (LEFT,), overloaded=(N1, N2)),
             Grade.FALLS_SHORT,
-            "1 virtual machine has too little processor time. Overloaded nodes: NODE1, NODE2.",
+            "1 virtual machine doesn't get enough processor time. Overloaded nodes: NODE1, NODE2.",
         ),
         (WhatIfOutcome(WhatIfCase(DRAIN, (N1,)), refused="NODE1 is down."), Grade.REFUSED, "NODE1 is down."),
     ],
@@ -332,4 +332,4 @@ def test_only_relevant_changes_are_reported_and_can_revert() -> None:
     changes.take(Changes(removed_vms=(VmId(1), VmId(2))))
     assert changes.words == "The lab has changed since this analysis: 2 virtual machines."
     changes.another_world()
-    assert changes.words == "The lab now shows another moment."
+    assert changes.words == "The lab now shows a different point in time."

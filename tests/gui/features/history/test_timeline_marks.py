@@ -85,10 +85,10 @@ def test_branches_as_text() -> None:
     assert parted_text(lived, BRANCHES[0]) == "the beginning of the lab"
     assert "1 command and 40 s of history" in lost_text(BRANCHES[1])
     assert why_not_deleted(lived, BRANCHES[0]).startswith("main is the current branch")
-    assert why_not_deleted(lived, BRANCHES[1]) == "Deeper began on What if. Delete them first."
+    assert why_not_deleted(lived, BRANCHES[1]) == "Deeper branched from What if. Delete them first."
     assert why_not_deleted(lived, BRANCHES[3]) == ""
     looking = timeline(looking_ns=25 * S, looking_branch=ASIDE)
-    assert why_not_deleted(looking, BRANCHES[3]).startswith("You are looking at Aside")
+    assert why_not_deleted(looking, BRANCHES[3]).startswith("You are viewing Aside")
     assert free_name(lived, "what IF") == "what IF (2)"
     assert free_name(lived, "Another") == "Another"
 

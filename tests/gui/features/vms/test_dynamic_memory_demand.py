@@ -47,8 +47,8 @@ def test_balloon_inflates(vms, gigabytes, by_rivals):
     [
         (small_vm(0), 30, "Only a VM with Dynamic Memory"),
         (dynamic_guest(0, state=VmState.OFF), 30, "because VM00 is off"),
-        (dynamic_guest(0, minimum_mib=1024, maximum_mib=1024), 30, "between the minimum and the maximum"),
-        (dynamic_guest(0, minimum_mib=1024), 1, "NODE1 has no more to give"),
+        (dynamic_guest(0, minimum_mib=1024, maximum_mib=1024), 30, "too close for the balloon"),
+        (dynamic_guest(0, minimum_mib=1024), 1, "NODE1 has no memory available"),
     ],
 )
 def test_reason_is_given_when_there_can_be_no_balloon(vm, gigabytes, reason):

@@ -17,7 +17,13 @@ from memory_labs import dynamic_guest, memory_record
     ("assigned", "demand", "free", "tone", "text"),
     [
         ((2.4, 2.4, 2.4), (2, 2, 2), (1, 1, 1), "good", "has what it needs: 2.4 GB for a demand of 2 GB"),
-        ((1, 2, 2.4, 2.4), (2, 2, 2, 2), (3, 2, 1.6, 1.6), "good", "it will take 2.4 GB, and NODE1 will keep 1.6 GB"),
+        (
+            (1, 2, 2.4, 2.4),
+            (2, 2, 2, 2),
+            (3, 2, 1.6, 1.6),
+            "good",
+            "it will take 2.4 GB, and NODE1 will have 1.6 GB available",
+        ),
         ((1, 1.5, 2.4, 2.4), (2, 2, 2, 2), (0, 0, 0, 0), "good", "will get what it needs"),
         ((4, 4, 4), (5, 3.8, 3.8), (1, 1, 1), "warning", "That will leave less than its buffer"),
         ((3.6, 3, 2.4), (3, 2, 2), (1, 1.6, 2.2), "good", "The balloon will take back 1.2 GB"),

@@ -54,7 +54,7 @@ def _of_places(context: CommandContext) -> None:
 def _no_places(context: CommandContext) -> str:
     if not context.has_lab:
         return no_lab(context)
-    return "" if places(context.cluster) else tr("No node has a site. Set the site of nodes first.")
+    return "" if places(context.cluster) else tr("No node has a site. Assign nodes to sites first.")
 
 
 def _not_of_node(context: CommandContext) -> str:
@@ -101,7 +101,7 @@ NODE_COMMANDS = (
         reason=_not_of_node,
         changes=False,
         explanation=(
-            "Simulates the failure of this node, alone and together with each other node, and draining it. "
+            "Simulates draining this node, and its failure alone and paired with each other node. "
             "The node itself isn't affected."
         ),
     ),

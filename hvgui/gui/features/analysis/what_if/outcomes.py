@@ -181,8 +181,8 @@ def _short_text(outcome: WhatIfOutcome) -> str:
     if outcome.case.kind is WhatIfKind.LOAD:
         return counted(
             count,
-            "{count} virtual machine has too little processor time.",
-            "{count} virtual machines have too little processor time.",
+            "{count} virtual machine doesn't get enough processor time.",
+            "{count} virtual machines don't get enough processor time.",
         )
     return counted(count, "{count} virtual machine stays on the node.", "{count} virtual machines stay on the node.")
 

@@ -99,7 +99,7 @@ class ReleaseWindow(SecondaryWindow):
         moment = tr("Based on the state at {moment} on the lab's clock.", moment=format_clock(self.asker.asked_ns))
         others = ""
         if self._bridge.cluster.resiliency != ResiliencySettings():
-            others = tr("This cluster has other settings for compute resiliency.")
+            others = tr("This cluster has custom compute resiliency settings.")
         self.reason.setText(" ".join(filter(None, (_reason(question.mishap), others, moment))))
 
     def _failed(self, why: str) -> None:
@@ -132,15 +132,15 @@ def _reason(mishap: Mishap) -> str:
         ),
         Mishap.NODE_CUT_OFF: tr(
             "From 2016 on, virtual machines are paused while their node is isolated, and continue when it is back. "
-            "Before, they are restarted on other nodes."
+            "In earlier releases, they are restarted on other nodes."
         ),
         Mishap.STORAGE_FAILS: tr(
-            "From 2016 on, virtual machines wait up to 30 minutes for their disks by default. Before, they fail after "
-            "a minute and are restarted."
+            "From 2016 on, virtual machines wait up to 30 minutes for their disks by default. "
+            "In earlier releases, they fail after a minute and are restarted."
         ),
         Mishap.NODE_DRAINED: tr(
-            "From 2012 R2 on, a drain saves virtual machines of low priority by default to move them. Others are live "
-            "migrated."
+            "From 2012 R2 on, a drain moves low-priority virtual machines by quick migration by default. "
+            "Others are live migrated."
         ),
     }
     return reasons[mishap]

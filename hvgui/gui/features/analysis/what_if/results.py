@@ -154,7 +154,7 @@ class CasePage(QWidget):
     def show_case(self, row: CaseRow | None, cluster: Cluster | None) -> None:
         """Show another scenario or its new result."""
         if row is None or cluster is None:
-            self.title.setText(tr("Select a scenario at the left, or on the tab All scenarios."))
+            self.title.setText(tr("Select a scenario on the left, or on the All scenarios tab."))
             self._show_message("", "")
             self.table.show_rows(())
             self.picture.show_change(None)

@@ -179,7 +179,7 @@ class ClusterChanges:
     def words(self) -> str:
         """Describe what has changed, or return an empty string."""
         if self._is_another:
-            return tr("The lab now shows another moment.")
+            return tr("The lab now shows a different point in time.")
         parts = [
             counted(len(changed), one, many)
             for changed, one, many in (

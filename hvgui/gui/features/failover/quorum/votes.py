@@ -222,7 +222,7 @@ def _in_turn(row: Survival, nodes: int, others: int) -> Survival:
             alone = survivable_losses(QuorumModel.NODE_MAJORITY, nodes, witness_up=True)
             row = replace(row, without_witness=losses_text(alone, others))
     if row.model is QuorumModel.NODE_MAJORITY and nodes > 1:
-        row = replace(row, remark=tr("The next failure stops the cluster in half of the cases."))
+        row = replace(row, remark=tr("There is a 50 % chance that the next failure stops the cluster."))
     losses = losses_in_turn(nodes, has_witness=row.model.has_witness)
     at_once = survivable_losses(row.model, nodes, witness_up=True) or 0
     if row.model is QuorumModel.DISK_ONLY or losses <= at_once:

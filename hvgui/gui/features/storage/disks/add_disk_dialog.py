@@ -288,7 +288,7 @@ class AddDiskDialog(LiveDialog):
                 return str(preview.refusals[0]) if preview.refusals else will_fail(failed[0]), "bad"
             if preview.duration_seconds is None:
                 size = format_bytes(addition.plan.writing_bytes)
-                return tr("Writing {size} will take longer than the forecast reaches.", size=size), "warning"
+                return tr("Writing {size} will take longer than the forecast period.", size=size), "warning"
             seconds = preview.duration_seconds
             later = next((one.state for one in preview.vms if one.id == vm.id), vm.state)
             if later is not vm.state:
@@ -304,13 +304,16 @@ class AddDiskDialog(LiveDialog):
             first += " " + tr("{size} will be written first.", size=format_bytes(addition.plan.writing_bytes))
         elif vm.is_running:
             first = counted(
-                count, "{vm} will see the disk at once.", "{vm} will see the {count} disks at once.", **names
+                count,
+                "{vm} will detect the disk immediately.",
+                "{vm} will detect the {count} disks immediately.",
+                **names,
             )
         else:
             first = counted(
                 count,
-                "{vm} will find the disk when it starts.",
-                "{vm} will find the {count} disks when it starts.",
+                "{vm} will detect the disk when it starts.",
+                "{vm} will detect the {count} disks when it starts.",
                 **names,
             )
         return " ".join(filter(None, (first, *self._forecast_notes(addition, names["time"])))), "good"
@@ -321,8 +324,8 @@ class AddDiskDialog(LiveDialog):
             notes.append(
                 counted(
                     plan.controllers,
-                    "It will get another SCSI controller.",
-                    "It will get {count} more SCSI controllers.",
+                    "A SCSI controller will be added.",
+                    "{count} SCSI controllers will be added.",
                 )
             )
         blank = {disk.slot for disk in plan.blank}
@@ -504,5 +507,5 @@ def _text(one: GuestDisk) -> str:
 def _text_of_many(disks: Sequence[GuestDisk]) -> str:
     blank = sum(one.contents.style is None for one in disks)
     parts = [drive_letters(disks), tr("{count} not initialized", count=blank) if blank else ""]
-    size = tr("{size} in all", size=format_bytes(sum(one.disk.size_bytes for one in disks)))
+    size = tr("{size} in total", size=format_bytes(sum(one.disk.size_bytes for one in disks)))
     return ", ".join(filter(None, (disk_names(disks), *parts, size)))

@@ -84,7 +84,7 @@ class AddDisksPage(RequestPage):
         self._wanted_format: bool | None = None
         """What was selected before the guest became unable to format."""
         self.more = Section(tr("Name and sharing"), "more options", (self.disk.name, self.disk.shared))
-        self.several = Section(tr("Different disks at once"), "different disks", (self._build_list(),))
+        self.several = Section(tr("Add several different disks"), "different disks", (self._build_list(),))
         self.shut_down = push_button(
             tr("Shut down {vm}", vm=escape_mnemonic(self.vm.name)), "shut down", self._shut_down
         )

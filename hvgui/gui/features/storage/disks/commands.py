@@ -77,7 +77,7 @@ COMMANDS = (
         "Ctrl+D",
         run=opens("features.storage.disks.add_disk_dialog:AddDiskDialog", the_vm, place=OpenMode.BESIDE),
         reason=_not_to_add,
-        explanation="Adds new, existing or pass-through disks, also while the VM runs.",
+        explanation="Adds new, existing or pass-through disks, even while the VM runs.",
     ),
     Command(
         "vm.disk-management",

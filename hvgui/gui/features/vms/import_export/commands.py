@@ -50,7 +50,7 @@ def _no_template(context: CommandContext) -> str:
     if not context.has_lab:
         return tr("No lab is open.")
     if True not in map(attrgetter("is_template"), context.cluster.vms.values()):  # There are thousands of them.
-        return tr("There are no templates. Make a VM a template first.")
+        return tr("There are no templates. Convert a VM to a template first.")
     return ""
 
 

@@ -140,7 +140,7 @@ class ImportForm(FormPage):
         self.restore = restore = with_name(QRadioButton(tr("&Restore it with its own ID"), holder), "import own id")
         copy.setChecked(True)
         below = (
-            Explanation(tr("Runs beside the original")),
+            Explanation(tr("Runs alongside the original")),
             Explanation(self._about_restoring, name="about restoring"),
         )
         for words in below:
@@ -300,7 +300,7 @@ class ImportForm(FormPage):
 
     def _about_restoring(self) -> str:
         twin = self._twin_name()
-        return tr("{vm} is in this cluster already", vm=twin) if twin else tr("Keeps its MAC address and SID")
+        return tr("{vm} is already in this cluster", vm=twin) if twin else tr("Keeps its MAC address and SID")
 
     def _names_text(self) -> str:
         names = self.draft.names
@@ -384,7 +384,7 @@ class ImportForm(FormPage):
             twin = self._twin_name()
             self._restores.value = self.restores and not twin
             self.restore.setEnabled(not twin)
-            self.restore.setToolTip(tr("Delete {vm} first, which has the same unique ID.", vm=twin) if twin else "")
+            self.restore.setToolTip(tr("Delete {vm} first. It has the same unique ID.", vm=twin) if twin else "")
         if len(machines) == 1 and (self.name not in self._entered or self.restores):
             name = safe_file_name(machines[0].name).replace("#", "_")
             self.name.value = free_names(name, 1, taken)[0] if name.casefold() in taken else name

@@ -276,7 +276,7 @@ def _outcome(cluster: Cluster, plan: CopyPlan, preview: Preview, watched: Watche
     subject, nodes = _subject(cluster, plan)
     if preview.duration_seconds is None:
         span = format_seconds(float(preview.seconds[-1]))
-        return tr("{vms} won't be ready within {span}, where the forecast ends.", vms=subject, span=span), "warning"
+        return tr("{vms} won't be ready within the forecast period of {span}.", vms=subject, span=span), "warning"
     not_started = [one.message for one in preview.events if one.code == "not-started"]
     values = {"vms": subject, "nodes": nodes, "span": format_seconds(preview.duration_seconds)}
     if not not_started and all(one.then_start for one in plan.requests):
@@ -311,7 +311,7 @@ def _effect_on_others(preview: Preview, watched: WatchedStorage) -> str:
     if during < _NOTICED_FACTOR * before:
         return ""
     return tr(
-        "While it's copied, other VMs' disks will answer in {during} instead of {before}.",
+        "During the copy, the disk latency of other VMs will be {during} instead of {before}.",
         during=format_seconds(float(f"{during:.2g}")),
         before=format_seconds(float(f"{before:.2g}")),
     )

@@ -166,7 +166,7 @@ class NewVmPage(RequestPage):
         node = cluster.nodes.get(request.node)
         if node is not None:
             free = max(0, cluster.free_bytes_on(node.id))
-            title = tr("Memory of {node} after the start", node=node.name)
+            title = tr("Memory of {node} after the VM starts", node=node.name)
             memory.show_room(title, node.memory_bytes - free, request.memory_bytes, node.memory_bytes)
         volume = cluster.volumes.get(request.volume) if request.volume is not None else None
         disk.setVisible(volume is not None)

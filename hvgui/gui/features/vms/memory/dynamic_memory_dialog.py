@@ -76,11 +76,17 @@ class MemoryForm(FormPage):
         """Why the entered settings can't be applied."""
         self._lock = Label()
         self.dynamic = check_box("dynamic", tr("Enable &Dynamic Memory"), False)
-        self.startup = memory_size("startup", tr("&Startup"), 0, tip=tr("What the VM gets when it starts."))
-        minimum_tip = tr("The balloon never leaves the VM with less.")
+        self.startup = memory_size(
+            "startup", tr("&Startup"), 0, tip=tr("The memory that is assigned to the VM when it starts.")
+        )
+        minimum_tip = tr("The VM's memory is never reduced below this amount.")
         self.minimum = memory_size("minimum", tr("Mi&nimum"), 0, disabled_reason=self._static, tip=minimum_tip)
         self.maximum = memory_size(
-            "maximum", tr("Ma&ximum"), 0, disabled_reason=self._static, tip=tr("The VM never gets more.")
+            "maximum",
+            tr("Ma&ximum"),
+            0,
+            disabled_reason=self._static,
+            tip=tr("The VM is never assigned more than this amount."),
         )
         buffer_tip = tr("Extra memory for sudden demand, as a share of the demand.")
         self.buffer = number(
@@ -171,13 +177,13 @@ class MemoryForm(FormPage):
             return ""
         if not vm.memory.settings.dynamic:
             if resizes_while_running(cluster, vm):
-                return tr("Enabling Dynamic Memory needs a restart. Static memory can be resized without one.")
-            return tr("Enabling Dynamic Memory or changing the size needs a restart.")
+                return tr("Enabling Dynamic Memory requires a restart. Static memory can be resized without one.")
+            return tr("Enabling Dynamic Memory or changing the size requires a restart.")
         if cluster.profile.features.minimum_memory:
-            return tr("Another startup size, a higher minimum or a lower maximum needs a restart.")
+            return tr("Changing startup memory, raising the minimum or lowering the maximum requires a restart.")
         if cluster.profile.name == TEST_LAB:
-            return tr("On 2008 R2 with Service Pack 1, changing a size needs a restart.")
-        return tr("On this release, changing a size needs a restart.")
+            return tr("On 2008 R2 with Service Pack 1, changing a size requires a restart.")
+        return tr("On this release, changing a size requires a restart.")
 
     # Values
 
@@ -357,7 +363,7 @@ class DynamicMemoryDialog(LiveDialog):
         """Close the dialog, and remind the user of a trial that continues."""
         if usual_loads(self.bridge).restoring(self.bridge.cluster):
             self._context.window.show_message(
-                tr("The demand that you tried stays. 'Usual load' in Dynamic Memory ends it.")
+                tr("The simulated demand stays in effect. To end it, click 'Usual load' in Dynamic Memory.")
             )
         super().reject()
 
@@ -429,7 +435,7 @@ class MemoryRestart(QObject):
 
     def _take_world(self, _opening: object) -> None:
         """Stop after an undo or a jump to the past, where the next step would surprise the user."""
-        text = "The restart of {vm} doesn't continue because the lab went to another moment."
+        text = "The restart of {vm} was canceled because the lab went to another point in time."
         self._end("" if self.is_changed else tr(text, vm=self._name), "warning")
 
     def _end(self, why: str = "", tone: str = "bad") -> None:

@@ -171,7 +171,7 @@ class StackView(QWidget):
     def __init__(self, parent: QWidget | None = None) -> None:
         super().__init__(parent)
         set_accessible_role(self, QAccessible.Role.Chart)
-        self.setAccessibleName(tr("Memory of the host by VM"))
+        self.setAccessibleName(tr("Host memory by VM"))
         self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Expanding)
         self.setMinimumHeight(120)
         self.stack: Stack | None = None

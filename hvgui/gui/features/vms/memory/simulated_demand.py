@@ -211,7 +211,7 @@ class SimulatedDemand(QWidget):
         self._most.setAlignment(Qt.AlignmentFlag.AlignRight | Qt.AlignmentFlag.AlignVCenter)
         self.setLayout(
             vbox(
-                WrappedLabel(tr("Try it: how much does the guest need?"), role="strong"),
+                WrappedLabel(tr("Simulate the guest's memory demand"), role="strong"),
                 self.slider,
                 hbox((self._least, 1), self.amount, (self._most, 1)),
                 hbox(self.usual, self.squeeze, spring(), spacing=8),
@@ -247,7 +247,7 @@ class SimulatedDemand(QWidget):
             self._show(vm)
         why_usual = why or ("" if self._usual.restoring(cluster) else tr("All guests have their usual load."))
         self.usual.setEnabled(not why_usual)
-        self.usual.setToolTip(why_usual or tr("Gives all guests the demand that they had before you tried another."))
+        self.usual.setToolTip(why_usual or tr("Restores the original memory demand of all guests."))
         squeeze = self._plan_squeeze()
         name = self.fontMetrics().elidedText(cluster.nodes[vm.owner].name, Qt.TextElideMode.ElideMiddle, 80)
         by_rivals = tr("S&queeze {node}", node=escape_mnemonic(name))
@@ -297,7 +297,7 @@ class SimulatedDemand(QWidget):
         is_tried = any(self._usual.is_tried(one) for one in rivals_of(cluster, vm))
         if is_tried and takes_part(cluster, vm) and is_squeezed(cluster, vm):
             # The button keeps its name, and a second click doesn't spoil the squeeze.
-            words = tr("The other VMs demand their maximum until 'Usual load'. Weight decides what each gets.")
+            words = tr("The other VMs demand their maximum until you click 'Usual load'. Memory is shared by weight.")
             return Squeeze(words, by_rivals=True)
         # A running clock is ahead of what the window knows, and keeps running until the requests arrive.
         pace = self._bridge.pace
@@ -423,22 +423,28 @@ def plan_squeeze(cluster: Cluster, vm: VirtualMachine, begin_seconds: float) -> 
     peak = min(settings.most_bytes, vm.assigned_bytes + growth)
     if peak - settings.least_bytes < _VISIBLE_SHARE * peak:
         if peak < settings.most_bytes:
-            return Squeeze(tr("{vm} is near its minimum, and {node} has no more to give. Lower the minimum.", **names))
-        return Squeeze(tr("The balloon has no room between the minimum and the maximum. Move them apart."))
+            return Squeeze(
+                tr("{vm} is near its minimum, and {node} has no memory available. Lower the minimum.", **names)
+            )
+        return Squeeze(tr("The minimum and maximum are too close for the balloon. Widen the range."))
     then_seconds = begin_seconds + (peak - vm.assigned_bytes) / HOT_ADD_BYTES_PER_SECOND + _HOLD_SECONDS
     high = peak / (1 + settings.buffer_percent / 100)
     rivals = rivals_of(cluster, vm)
     if not is_squeezed(cluster, vm):
         wanted = min(vm.assigned_bytes, target_bytes(_final_demand_bytes(vm), settings))
         if _rivals_can_take(cluster, vm, wanted):
-            words = tr("Squeeze lets the other VMs demand their maximum, so that {node} runs out.", **names)
+            words = tr("Squeeze lets the other VMs demand their maximum, so that {node} runs out of memory.", **names)
             return Squeeze(words, {one.id: _steady(one, one.memory.settings.most_bytes) for one in rivals}, True)
         if _rivals_can_take(cluster, vm, peak):
             demands = {
                 one.id: _change(one, _final_demand_bytes(one), one.memory.settings.most_bytes, then_seconds)
                 for one in rivals
             }
-            words = tr("Squeeze lets {vm} grow to {size}. Then the other VMs take it away.", size=_size(peak), **names)
+            words = tr(
+                "Squeeze lets {vm} grow to {size}. Then that memory is reclaimed for the other VMs.",
+                size=_size(peak),
+                **names,
+            )
             return Squeeze(words, {vm.id: _steady(vm, high), **demands}, True)
     low = _final_demand_bytes(vm)
     if target_bytes(low, settings) > (1 - 2 * _VISIBLE_SHARE) * peak:

@@ -60,7 +60,7 @@ def verdict(cluster: Cluster, vm: VirtualMachine, path: MemoryPath, *, is_draft:
 def _static(cluster: Cluster, vm: VirtualMachine, path: MemoryPath, names: dict[str, str]) -> Verdict:
     size = vm.memory.settings.startup_bytes
     if size != vm.assigned_bytes:
-        text = "{vm} will have {size} of static memory, and {node} will keep {free}."
+        text = "{vm} will have {size} of static memory, and {node} will have {free} available."
         return tr(text, size=format_bytes(size), free=_size(path.node_free_bytes[-1]), **names), "good"
     # The measured demand of static memory never exceeds what the guest has.
     needed = vm.load.memory.usual * size
@@ -95,7 +95,7 @@ def _shortage(vm: VirtualMachine, path: MemoryPath, names: dict[str, str], *, is
         text = "{node} will run out of memory: {vm} will get {size} for a demand of {demand}."
         if is_now:
             text = "{node} is out of memory: {vm} has {size} for a demand of {demand}."
-        remedy = "" if path.moves_to else tr("Raise its weight, or move a VM away.")
+        remedy = "" if path.moves_to else tr("Raise its weight, or move a VM to another node.")
     else:
         text = "{vm} will stop at its maximum of {size} with a demand of {demand}."
         if is_now:
@@ -119,7 +119,7 @@ def _enough(vm: VirtualMachine, path: MemoryPath, names: dict[str, str], *, is_d
         text = "{vm} will still be growing in a minute: by then it will have {size} of the {target} that it needs."
         return tr(text, size=_size(last), target=_size(target), **sizes), "accent"
     if not _is_same(peak, now):
-        text = "{vm} will get what it needs. At its peak it will take {size}, and {node} will keep {free}."
+        text = "{vm} will get what it needs. At its peak it will take {size}, and {node} will have {free} available."
         return tr(text, size=_size(peak), free=_size(free.min()), **sizes), "good"
     if last < now and not _is_same(last, now):
         text = "{vm} will keep what it needs. The balloon will take back {size}, and {node} will have {free} available."
@@ -128,7 +128,7 @@ def _enough(vm: VirtualMachine, path: MemoryPath, names: dict[str, str], *, is_d
         text = "{vm} is receiving memory: it has {size} for a demand of {demand}."
         return tr(text, size=_size(now), **sizes), "accent"
     if is_draft:
-        text = "{vm} will have what it needs: {size} for a demand of {demand}. {node} will keep {free}."
+        text = "{vm} will have what it needs: {size} for a demand of {demand}. {node} will have {free} available."
         return tr(text, size=_size(last), free=_size(free.min()), **sizes), "good"
     text = "{vm} has what it needs: {size} for a demand of {demand}. {node} has {free} available."
     return tr(text, size=_size(now), free=_size(free[0]), demand=_size(path.demand_bytes[0]), **names), "good"
