@@ -22,7 +22,7 @@ _MAX_LABEL_SHARE = 0.4
 
 
 @dataclass(frozen=True)
-class Bar:
+class ChartBar:
     """One row of a bar chart. All values have the same unit."""
 
     label: str
@@ -69,9 +69,9 @@ class BarChart(PaintedChart):
         if style.has_track:
             self.setSizePolicy(QSizePolicy.Policy.Expanding, QSizePolicy.Policy.Fixed)
         self._style = style
-        self.bars: tuple[Bar, ...] = ()
+        self.bars: tuple[ChartBar, ...] = ()
 
-    def show_bars(self, bars: Sequence[Bar]) -> None:
+    def show_bars(self, bars: Sequence[ChartBar]) -> None:
         """Show these rows."""
         if tuple(bars) != self.bars:
             self.bars = tuple(bars)
@@ -132,7 +132,7 @@ class BarChart(PaintedChart):
     def _column_width(self, texts: Sequence[str], minimum: int) -> int:
         return max([minimum, *(self.fontMetrics().horizontalAdvance(text) + 2 * _GAP for text in texts if text)])
 
-    def _paint_bar(self, painter: QPainter, bar: Bar, track: QRectF) -> float:
+    def _paint_bar(self, painter: QPainter, bar: ChartBar, track: QRectF) -> float:
         """Paint a bar with its marks, and return where it ends."""
         scheme = colors()
 
@@ -184,6 +184,6 @@ class CapacityBar(QWidget):
         self.title.setText(title)
         self.words.setText(tr("Used {used}, new {new}, free {free}", used=used, new=new, free=free))
         total_bytes = max(0.0, used_bytes) + max(0.0, new_bytes)
-        self.bar.show_bars([Bar("", total_bytes, "", all_bytes, "accent", used=used_bytes)])
+        self.bar.show_bars([ChartBar("", total_bytes, "", all_bytes, "accent", used=used_bytes)])
         self.bar.setAccessibleName(f"{title}: {self.words.text()}")
         self.show()

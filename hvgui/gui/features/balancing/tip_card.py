@@ -14,7 +14,7 @@ from hvgui.cluster.records.balancing import LoadWatch, Tip, TipState
 from hvgui.cluster.records.tasks import Task
 from hvgui.cluster.results.metrics import BalancingMetrics
 from hvgui.cluster.values.units import format_seconds
-from hvgui.gui.graphs.bar_chart import Bar, BarChart, BarStyle
+from hvgui.gui.graphs.bar_chart import BarChart, BarStyle, ChartBar
 from hvgui.gui.model.cluster_view import ClusterView
 from hvgui.gui.model.labels.balancing import (
     OVERLOADED_ICON,
@@ -397,7 +397,7 @@ class _GraphPainting:
         return self._place.bottom() - min(1.0, share / self._top) * self._place.height()
 
 
-def _bars(changes: tuple[Change, ...], limit: float) -> list[Bar]:
+def _bars(changes: tuple[Change, ...], limit: float) -> list[ChartBar]:
     """Return a row per node: the current load as an outline, and the load after the move as a bar."""
     full = 1.05 * max([_MIN_TOP, limit, *(one.before for one in changes)])
     bars = []
@@ -406,5 +406,7 @@ def _bars(changes: tuple[Change, ...], limit: float) -> list[Bar]:
         spoken = tr("{node} from {before} to {after}", node=one.node, before=before, after=after)
         color = "bad" if one.after > limit else "good"
         text = f"{before} → {after}"
-        bars.append(Bar(one.node, one.after, text, full, color, before=one.before, limit=limit, description=spoken))
+        bars.append(
+            ChartBar(one.node, one.after, text, full, color, before=one.before, limit=limit, description=spoken)
+        )
     return bars

@@ -15,7 +15,7 @@ from hvgui.cluster.rules.guests import system_of
 from hvgui.cluster.values.ids import NodeId, VmId
 from hvgui.cluster.values.units import format_bytes, format_rate
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.graphs.bar_chart import Bar, BarChart, BarStyle
+from hvgui.gui.graphs.bar_chart import BarChart, BarStyle, ChartBar
 from hvgui.gui.graphs.colors import ColorRole
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.style.application_style import fit_on_screen
@@ -278,8 +278,8 @@ class Pair:
     lacks_text: str
 
 
-def _bars(pairs: tuple[Pair, ...], names: tuple[str, str]) -> Iterator[Bar]:
+def _bars(pairs: tuple[Pair, ...], names: tuple[str, str]) -> Iterator[ChartBar]:
     for pair in pairs:
         full = max(pair.has, pair.lacks)
-        yield Bar(names[0], pair.has, pair.has_text, full, heading=pair.title)
-        yield Bar(names[1], pair.lacks, pair.lacks_text, full, ColorRole.SECOND)
+        yield ChartBar(names[0], pair.has, pair.has_text, full, heading=pair.title)
+        yield ChartBar(names[1], pair.lacks, pair.lacks_text, full, ColorRole.SECOND)

@@ -13,7 +13,7 @@ from hvgui.cluster.results.what_if import Interruptions, Mishap, MishapQuestion,
 from hvgui.cluster.values.ids import NodeId
 from hvgui.cluster.values.units import format_clock, format_seconds
 from hvgui.gui.commands.context import CommandContext
-from hvgui.gui.graphs.bar_chart import Bar, BarChart, BarStyle
+from hvgui.gui.graphs.bar_chart import BarChart, BarStyle, ChartBar
 from hvgui.gui.model.bridge import Bridge
 from hvgui.gui.style.application_style import fit_on_screen
 from hvgui.gui.style.translate import tr
@@ -157,11 +157,11 @@ def compare_releases(context: CommandContext) -> None:
         window.show()
 
 
-def release_bars(results: tuple[ReleaseCourse, ...], own: str) -> list[Bar]:
+def release_bars(results: tuple[ReleaseCourse, ...], own: str) -> list[ChartBar]:
     """Return one row per release. The cluster's own release is bold."""
     longest = max((one.interruptions.longest_seconds for one in results), default=0.0)
     return [
-        Bar(
+        ChartBar(
             one.release,
             one.interruptions.longest_seconds,
             interruptions_text(one.interruptions),
