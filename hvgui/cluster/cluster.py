@@ -9,7 +9,7 @@ from __future__ import annotations
 from collections.abc import Callable, Hashable, Iterable
 from functools import wraps
 from operator import attrgetter
-from typing import Any, TypeVar, TypeVarTuple, cast
+from typing import Any, TypeVar, TypeVarTuple
 
 from hvgui.cluster.records.balancing import AutoBalancer, LoadWatch, PowerCourse, Tips
 from hvgui.cluster.records.changes import Changes, ClusterRecord, Record
@@ -146,7 +146,7 @@ class Cluster:
         self._coming_to: dict[NodeId, int] = {}
         self._live_migrations_on: dict[NodeId, int] = {}
         self._waiting_for_memory: dict[TaskId, None] = {}
-        self.remembered: dict[Hashable, object] = {}
+        self.remembered: dict[Hashable, Any] = {}
         """The results of functions that are marked with `remembered`."""
         self.memory_changes = 0
         """Increases whenever `free_bytes` may have changed."""
@@ -191,10 +191,10 @@ class Cluster:
     def put(self, record: Record) -> None:
         """Add a record, or replace the one with the same ID."""
         kind, key = type(record), getattr(record, "id", None)
-        if isinstance(record, VirtualMachine):
-            self._put_vm(record)
-        elif isinstance(record, Task):
+        if isinstance(record, Task):
             self._put_task(record)
+        elif isinstance(record, VirtualMachine):
+            self._put_vm(record)
         elif kind in _SETTINGS:
             setattr(self, _SETTINGS[kind], record)
         else:
@@ -207,7 +207,7 @@ class Cluster:
                 self.memory_changes += 1
             elif isinstance(record, Volume):
                 self.last_volume_id = max(self.last_volume_id, record.id)
-            if isinstance(record, Node | Network | Link):
+            if isinstance(record, Node | Network | Link | San):
                 self.remembered = {}
             getattr(self, _TABLES[kind])[key] = record
         self._changed[(kind, key)] = record
@@ -452,6 +452,11 @@ class Cluster:
         return SHADOW_BYTES_A_VM * self._holding_on.get(node, 0)
 
     @property
+    def has_snapshots(self) -> bool:
+        """Return whether any VM has snapshots, including deleted ones whose files are still needed."""
+        return bool(self._on_storage.with_snapshots)
+
+    @property
     def has_pool(self) -> bool:
         """Return whether the real cluster uses Storage Spaces Direct."""
         return any(san.is_pool for san in self.sans.values())
@@ -483,7 +488,7 @@ class Cluster:
 
 
 def remembered(calculate: Callable[[Cluster, *_Arguments], _Result]) -> Callable[[Cluster, *_Arguments], _Result]:
-    """Keep the results of a function until a node, a network or a link changes.
+    """Keep the results of a function until a node, a network, a link or a SAN changes.
 
     It must read nothing else of the cluster, and nobody may change what it returns.
     """
@@ -491,9 +496,11 @@ def remembered(calculate: Callable[[Cluster, *_Arguments], _Result]) -> Callable
     @wraps(calculate)
     def look_up(cluster: Cluster, *arguments: *_Arguments) -> _Result:
         known, key = cluster.remembered, (calculate, arguments)
-        if key not in known:
-            known[key] = calculate(cluster, *arguments)
-        return cast("_Result", known[key])
+        try:
+            result: _Result = known[key]
+        except KeyError:
+            result = known[key] = calculate(cluster, *arguments)
+        return result
 
     return look_up
 
@@ -501,17 +508,19 @@ def remembered(calculate: Callable[[Cluster, *_Arguments], _Result]) -> Callable
 class StorageIndex:
     """Keeps the index up to date with each changed record. A VM whose disks haven't changed takes no time."""
 
-    __slots__ = ("_used", "_vms")
+    __slots__ = ("_used", "_vms", "with_snapshots")
 
     def __init__(self) -> None:
         self._vms: dict[_Home, dict[VmId, None]] = {}
         self._used: dict[LunId, int] = {}
+        self.with_snapshots = 0
+        """How many VMs have snapshots."""
 
     def fork(self) -> StorageIndex:
         """Return an independent copy."""
         copy = StorageIndex.__new__(StorageIndex)
         copy._vms = {home: vms.copy() for home, vms in self._vms.items()}
-        copy._used = self._used.copy()
+        copy._used, copy.with_snapshots = self._used.copy(), self.with_snapshots
         return copy
 
     def count_vm(self, before: VirtualMachine | None, after: VirtualMachine | None) -> None:
@@ -537,7 +546,10 @@ class StorageIndex:
 
     def _count_frozen(self, vm: VirtualMachine | None, sign: int) -> None:
         """Count the files of a VM's snapshots, and their saved memory, which is stored with the first disk."""
-        for one in vm.snapshots if vm is not None else ():
+        if vm is None or not vm.snapshots:
+            return
+        self.with_snapshots += sign
+        for one in vm.snapshots:
             self._count(one.disks, sign)
             for disk in one.disks[:1]:
                 if disk.lun is not None and disk.volume is None:

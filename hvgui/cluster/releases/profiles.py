@@ -63,7 +63,7 @@ class PassRule(msgspec.Struct, frozen=True):
     """For HYPER_V: a pass counts as not shrinking if it leaves more than this share of what the previous pass left."""
 
 
-class MigrationTimings(msgspec.Struct, frozen=True):
+class MigrationTimings(msgspec.Struct, frozen=True, cache_hash=True):
     """The fixed durations of a migration, which don't depend on memory and network."""
 
     setup_seconds: float = 3.0

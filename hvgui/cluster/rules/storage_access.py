@@ -30,7 +30,7 @@ from math import inf
 
 from msgspec.structs import replace
 
-from hvgui.cluster.cluster import Cluster
+from hvgui.cluster.cluster import Cluster, remembered
 from hvgui.cluster.records.network import NetworkRole
 from hvgui.cluster.records.nodes import NodeState
 from hvgui.cluster.records.storage import DiskKey, Lun, LunUse, San, VirtualDisk, Volume, VolumeState
@@ -241,12 +241,17 @@ def attached_again(vm: VirtualMachine) -> VirtualMachine:
 
 def slow_san(cluster: Cluster, disks: Iterable[VirtualDisk]) -> San | None:
     """Return the slowest SAN with one of these disks, if it's slower than usual."""
-    if all(san.latency_seconds <= USUAL_LATENCY_SECONDS for san in cluster.sans.values()):
+    if not _is_any_san_slow(cluster):
         return None
     luns = (cluster.volumes[disk.volume].lun if disk.volume in cluster.volumes else disk.lun for disk in disks)
     sans = (cluster.sans[cluster.luns[lun].san] for lun in luns if lun in cluster.luns)
     slow = (san for san in sans if san.latency_seconds > USUAL_LATENCY_SECONDS)
     return max(slow, key=lambda san: san.latency_seconds, default=None)
+
+
+@remembered
+def _is_any_san_slow(cluster: Cluster) -> bool:
+    return any(san.latency_seconds > USUAL_LATENCY_SECONDS for san in cluster.sans.values())
 
 
 def _extra_seconds(cluster: Cluster, disks: Iterable[VirtualDisk]) -> float:

@@ -100,13 +100,15 @@ def has_switch(cluster: Cluster, adapter: NetworkAdapter, node: NodeId) -> bool:
 
 def lacking_switches(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> tuple[str, ...]:
     """Return the names of the switches that a VM is connected to and a node doesn't have."""
-    missing = (switch_name(cluster, one) for one in vm.adapters if not has_switch(cluster, one, node))
-    return tuple(dict.fromkeys(missing))
+    missing = [switch_name(cluster, one) for one in vm.adapters if not has_switch(cluster, one, node)]
+    return tuple(dict.fromkeys(missing)) if missing else ()
 
 
 def inner_switches(cluster: Cluster, vm: VirtualMachine) -> tuple[VirtualSwitch, ...]:
     """Return the switches of a VM that connect it only to its own node: internal and private ones."""
-    switches = (switch_named(cluster, one.switch) for one in vm.adapters if one.switch)
+    switches = [switch_named(cluster, one.switch) for one in vm.adapters if one.switch]
+    if not switches:
+        return ()
     return tuple({one.name: one for one in switches if one and one.kind is not SwitchKind.EXTERNAL}.values())
 
 
@@ -182,7 +184,7 @@ def lost_networks(cluster: Cluster, vm: VirtualMachine, node: NodeId) -> tuple[N
 def loses_networks(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[NetworkId, ...]:
     """Return the protected networks that a VM has where it is, and wouldn't have on another node."""
     there = lost_networks(cluster, vm, to)
-    return tuple(one for one in there if one not in lost_networks(cluster, vm, vm.owner))
+    return tuple(one for one in there if one not in lost_networks(cluster, vm, vm.owner)) if there else ()
 
 
 class SwitchRow(msgspec.Struct, frozen=True):

@@ -83,7 +83,7 @@ def format_bytes(size_bytes: float) -> str:
     """Format a size with three significant figures: `4 GB`, `1.46 GB`, `512 MB`."""
     value = float(size_bytes)
     for unit in ("B", "KB", "MB", "GB", "TB", "PB"):
-        if abs(value) < 999.5 or unit == "PB":
+        if -999.5 < value < 999.5 or unit == "PB":
             return f"{_three_figures(value)} {unit}"
         value /= 1024
     raise AssertionError("unreachable")
@@ -142,9 +142,10 @@ def format_clock(moment_nanoseconds: int) -> str:
 
 def _three_figures(value: float) -> str:
     """At most three significant figures, no trailing zeros: 1.46, 14.6, 146."""
-    digits = 0 if abs(value) >= 99.5 else 1 if abs(value) >= 9.95 else 2
-    text = f"{value:.{digits}f}"
-    return text.rstrip("0").rstrip(".") if "." in text else text
+    size = abs(value)
+    if size >= 99.5:
+        return f"{value:.0f}"
+    return (f"{value:.1f}" if size >= 9.95 else f"{value:.2f}").rstrip("0").rstrip(".")
 
 
 def _split(text: str, expected: str) -> tuple[float, str]:

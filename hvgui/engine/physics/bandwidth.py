@@ -23,6 +23,8 @@ from numpy.typing import NDArray
 
 SAME = 1e-12
 """Relative difference below which a level counts as unchanged."""
+_MARGIN = 1e-6
+"""A link with less than this share to spare is poured again, so that rounding never decides whether it's full."""
 _AFRESH_FROM_LINKS = 48
 """If this many links change at once, all links are solved from scratch."""
 
@@ -33,7 +35,7 @@ _NOBODY: dict[int, int] = {}
 class Sharing:
     """Links and flows by number. A flow uses one or two links, and may have a maximum speed."""
 
-    __slots__ = ("_changed", "_moved", "capacities", "caps", "levels", "links_of", "members", "rates")
+    __slots__ = ("_changed", "_moved", "_spare", "capacities", "caps", "levels", "links_of", "members", "rates")
 
     def __init__(self, capacities: list[float]) -> None:
         self.capacities = capacities
@@ -49,6 +51,8 @@ class Sharing:
         self.rates: dict[int, float] = {}
         self._changed: dict[int, None] = {}
         self._moved: dict[int, None] = {}
+        self._spare: dict[int, float] = {}
+        """How much is left at least of links that aren't full, as far as that is known. It only saves work."""
 
     def fork(self) -> Sharing:
         """Return an independent copy."""
@@ -57,6 +61,7 @@ class Sharing:
         copy.members = {link: flows.copy() for link, flows in self.members.items()}
         copy.links_of, copy.caps, copy.rates = self.links_of.copy(), self.caps.copy(), self.rates.copy()
         copy._changed, copy._moved = self._changed.copy(), self._moved.copy()
+        copy._spare = {}
         return copy
 
     @property
@@ -66,7 +71,7 @@ class Sharing:
 
     def restore(self, levels: list[float], rates: dict[int, float], unsettled: tuple[list[int], list[int]]) -> None:
         """Load the saved state of open flows."""
-        self.levels, self.rates = levels, rates
+        self.levels, self.rates, self._spare = levels, rates, {}
         self._changed, self._moved = dict.fromkeys(unsettled[0]), dict.fromkeys(unsettled[1])
 
     @property
@@ -89,7 +94,7 @@ class Sharing:
             moved[link]: {flow: moved[other] for flow, other in flows.items()} for link, flows in self.members.items()
         }
         self.links_of = {flow: tuple(moved[link] for link in links) for flow, links in self.links_of.items()}
-        self._changed = {moved[link]: None for link in self._changed if link in moved}
+        self._changed, self._spare = {moved[link]: None for link in self._changed if link in moved}, {}
 
     # Changing
 
@@ -153,7 +158,7 @@ class Sharing:
 
     def _ripple(self) -> bool:
         """Update only the flows that a change affects. Returns False if starting from the beginning is faster."""
-        levels, members, caps, moved = self.levels, self.members, self.caps, self._moved
+        levels, members, caps, moved, spare = self.levels, self.members, self.caps, self._moved, self._spare
         waiting = [(levels[link], link) for link in self._changed]
         heapq.heapify(waiting)
         # The dummy link counts as queued, so that it's never poured.
@@ -170,17 +175,24 @@ class Sharing:
             if patience < 0:
                 return False
             levels[link] = new
-            rises = new > old
-            least = old if rises else new
+            least = old if old < new else new
             for flow, other in flows.items():
-                level = levels[other]
+                level, cap = levels[other], caps[flow]
                 # Flows with a lower limit elsewhere never reach this link's level, before or after the change.
-                if level > least and caps[flow] > least:
-                    moved[flow] = None
-                    # A link that isn't full doesn't fill up when one of its flows gets slower.
-                    if other not in queued and (rises or level < inf):
-                        queued.add(other)
-                        heapq.heappush(waiting, (level, other))
+                if level <= least or cap <= least:
+                    continue
+                moved[flow] = None
+                if other in queued:
+                    continue
+                if level == inf:
+                    # A link that isn't full stays so if its flow gets slower, or gains less than the link has left.
+                    if new < old:
+                        continue
+                    spare[other] = left = spare.get(other, 0.0) - ((new if new < cap else cap) - old)
+                    if left > 0.0:
+                        continue
+                queued.add(other)
+                heapq.heappush(waiting, (level, other))
         return True
 
     def _poured(self, link: int, flows: dict[int, int]) -> float:
@@ -196,6 +208,7 @@ class Sharing:
                 return left / count
             left -= limit
             count -= 1.0
+        self._spare[link] = left - _MARGIN * self.capacities[link]
         return inf
 
     def _solve_afresh(self) -> None:
@@ -206,7 +219,7 @@ class Sharing:
         caps = np.fromiter(self.caps.values(), dtype=np.float64, count=len(flows))
         capacities = np.array([*self.capacities, inf])
         levels = progressive_filling(capacities, ends, caps)
-        self.levels = levels.tolist()
+        self.levels, self._spare = levels.tolist(), {}
         granted = np.minimum(np.minimum(levels[ends[:, 0]], levels[ends[:, 1]]), caps)
         rates = np.fromiter(self.rates.values(), dtype=np.float64, count=len(flows))
         different = np.flatnonzero(np.abs(granted - rates) > SAME * rates)

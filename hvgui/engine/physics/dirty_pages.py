@@ -233,10 +233,10 @@ def unique_bytes_per_second(writers: Sequence[WrittenRegion], work_seconds: floa
 
 def phases_after(writers: Sequence[WrittenRegion], phases: Sequence[float], work_seconds: float) -> tuple[float, ...]:
     """Return how far the guest has come in each region (0..1) when it writes in order."""
-    return tuple(
-        (phase + writer.pages_per_second * work_seconds / writer.pages) % 1.0
-        for writer, phase in zip(writers, phases, strict=True)
-    )
+    after = []
+    for number, writer in enumerate(writers):
+        after.append((phases[number] + writer.pages_per_second * work_seconds / writer.pages) % 1.0)
+    return tuple(after)
 
 
 def written_pages(
@@ -248,7 +248,7 @@ def written_pages(
     where it has gone past the end of its region, in two.
     """
     spans: list[DirtySpan] = []
-    for writer, phase in zip(writers, phases, strict=True):
+    for number, writer in enumerate(writers):
         first, pages = writer.first_page, writer.pages
         end = first + pages
         written = writer.pages_per_second * work_seconds
@@ -259,7 +259,7 @@ def written_pages(
         elif written >= pages:
             spans.append(DirtySpan(first, end, 1.0, page_bytes))
         else:
-            start = first + phase * pages
+            start = first + phases[number] * pages
             stop = start + written
             if stop > end:
                 spans.append(DirtySpan(first, stop - pages, 1.0, page_bytes))

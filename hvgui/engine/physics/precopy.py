@@ -78,6 +78,9 @@ PACED_LOOK_SECONDS = 0.1
 LOG_PASSES = 200
 """How many finished passes a state keeps, so that a migration that never converges doesn't grow without bound."""
 
+_Part = tuple[float, float, float, bool]
+"""A part of a guest's memory: first page, end, share of zero pages, and whether it's written to."""
+
 
 class StepKind(enum.Enum):
     """What follows when the data of a step has been sent."""
@@ -225,6 +228,7 @@ def begin(
     memory_pages = assigned_bytes / PAGE_BYTES
     cap = timings.bandwidth_cap_bytes_per_second
     paced = 0.0 < cap < line_bytes_per_second
+    parts = list(_parts(guest, memory_pages, timings))
     course = Course(
         memory_pages,
         place_writers(guest.regions, memory_pages),
@@ -232,9 +236,9 @@ def begin(
         timings,
         0.0 if paced else float(timings.in_flight_bytes),
         PACED_LOOK_SECONDS if paced else LOOK_SECONDS,
-        sum((end - first) * share for first, end, share, _ in _parts(guest, memory_pages, timings)),
+        sum([(end - first) * share for first, end, share, _ in parts]),
     )
-    walk = _whole_memory(guest, course)
+    walk = _whole_memory(parts, course)
     planned = _plan(course, walk, bandwidth_bytes_per_second)
     return Precopy(
         course=course,
@@ -303,20 +307,17 @@ def _log(state: Precopy) -> DirtySet:
     return written_pages(course.writers, state.phases, state.work_seconds, course.page_bytes)
 
 
-def _whole_memory(guest: GuestMemory, course: Course) -> DirtySet:
+def _whole_memory(parts: list[_Part], course: Course) -> DirtySet:
     """Return all pages of the guest."""
-    return tuple(
-        DirtySpan(
-            first, end, 1.0, _mean_page_bytes(course, course.page_bytes if busy else course.idle_page_bytes, zeros)
-        )
-        for first, end, zeros, busy in _parts(guest, course.memory_pages, course.timings)
-    )
+    spans = []
+    for first, end, zeros, busy in parts:
+        page_bytes = course.page_bytes if busy else course.idle_page_bytes
+        spans.append(DirtySpan(first, end, 1.0, (1.0 - zeros) * page_bytes + zeros * course.timings.zero_page_bytes))
+    return tuple(spans)
 
 
-def _parts(
-    guest: GuestMemory, memory_pages: float, timings: MigrationTimings
-) -> Iterator[tuple[float, float, float, bool]]:
-    """Yield each part of the guest's memory: first page, end, share of zero pages, and whether it's written to."""
+def _parts(guest: GuestMemory, memory_pages: float, timings: MigrationTimings) -> Iterator[_Part]:
+    """Yield each part of the guest's memory."""
     first = 0.0
     for region in guest.regions:
         end = min(first + region.size_bytes / PAGE_BYTES, memory_pages)
@@ -325,10 +326,6 @@ def _parts(
             first = end
     if first < memory_pages:
         yield first, memory_pages, max(guest.cold_zero_share, timings.least_zero_share), False
-
-
-def _mean_page_bytes(course: Course, page_bytes: float, zero_share: float) -> float:
-    return (1.0 - zero_share) * page_bytes + zero_share * course.timings.zero_page_bytes
 
 
 def _threshold_pages(rule: PassRule, bandwidth_bytes_per_second: float) -> float:
@@ -358,7 +355,7 @@ def _gather(
 ) -> Step:
     """Combine the pages that weren't sent with those that have changed, and decide how to continue."""
     course = state.course
-    dirty = dirty_pages.union(dirty_pages.in_address_order(left), _log(state))
+    dirty = dirty_pages.union(dirty_pages.in_address_order(left), _log(state)) if left else _log(state)
     record = _record(state, left, dirty, walked_bytes, bandwidth_bytes_per_second)
     reason = _reason_to_stop(course, record)
     cursor = left[0].first_page if left else (state.walk[-1].end_page if state.walk else 0.0)

@@ -7,9 +7,8 @@ specific amount to send (a migration between two passes, a video stream).
 
 from __future__ import annotations
 
-import math
 from collections.abc import Iterable
-from math import inf
+from math import ceil, inf
 from typing import Any
 
 import numpy as np
@@ -24,6 +23,8 @@ from hvgui.engine.physics.bandwidth import FlowLinks, Sharing
 
 NEVER = 2**63 - 1
 """A time that is never reached."""
+_LONGEST_NS = 2.0**62
+"""A transfer that would take this long never ends."""
 _FIRST_ROWS = 16
 
 _REDIRECTIONS = 2**40
@@ -144,7 +145,8 @@ class Flows:
                 remaining[row] = left = left if left > 0.0 else 0.0
                 since_ns[row] = from_ns = now_ns
             rate[row] = new_rate
-            end_ns[row] = _end(left, new_rate, from_ns) if new_rate > 0.0 else NEVER
+            span = left / new_rate * NANOSECONDS if new_rate > 0.0 else inf
+            end_ns[row] = from_ns + ceil(span) if span < _LONGEST_NS else NEVER
         self._first = None
 
     # Ending
@@ -173,7 +175,7 @@ def _end(size_bytes: float, rate: float, from_ns: int) -> int:
     if rate <= 0.0:
         return NEVER
     span = size_bytes / rate * NANOSECONDS
-    return from_ns + math.ceil(span) if span < 2.0**62 else NEVER
+    return from_ns + ceil(span) if span < _LONGEST_NS else NEVER
 
 
 def stream_owner(vm: VmId) -> int:

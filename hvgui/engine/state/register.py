@@ -69,28 +69,9 @@ def keep_vm(world: World, vm: VirtualMachine) -> None:
         is_new = before is None or before.owner != vm.owner or not before.state.holds_memory
         if is_new:
             _call_coordinators(world, vm)
-    if before is None or not _runs_alike(before, vm):
-        _follow(world, vm)
-    else:
-        if vm.memory.settings.dynamic and before.task != vm.task:
-            _follow_memory(world, vm)
-        _follow_stream(world, vm)
+    _follow(world, vm, before)
     if vm.guest.identity and vm.state is VmState.RUNNING and (before is None or before.state is not VmState.RUNNING):
         _tell_of_twins(world, vm)
-
-
-def _runs_alike(before: VirtualMachine, vm: VirtualMachine) -> bool:
-    """Return whether a VM's new record changes nothing in the tables of processors and memory, apart from its task."""
-    return (
-        before.state is vm.state
-        and before.owner == vm.owner
-        and before.assigned_bytes == vm.assigned_bytes
-        and before.vcpus == vm.vcpus
-        and before.memory is vm.memory
-        and before.scheduling is vm.scheduling
-        and before.guest is vm.guest
-        and before.load is vm.load
-    )
 
 
 def _call_coordinators(world: World, vm: VirtualMachine) -> None:
@@ -151,16 +132,17 @@ def halt(world: World, vm: VmId) -> None:
     """Stop the processors of a VM for the switchover. Clients lose contact."""
     world.halted[vm] = None
     world.unreachable[vm] = None
-    _follow(world, world.cluster.vms[vm])
+    _follow_motion(world, world.cluster.vms[vm])
+    _follow_stream(world, world.cluster.vms[vm])
 
 
 def resume(world: World, vm: VirtualMachine) -> None:
     """Let the processors of a VM continue. Clients have no contact yet. `vm` is its new record."""
-    before, was_halted = world.cluster.vms[vm.id], vm.id in world.halted
+    was_halted, has_moved = vm.id in world.halted, vm.owner != world.cluster.vms[vm.id].owner
     world.halted.pop(vm.id, None)
     keep_vm(world, vm)
-    if was_halted and _runs_alike(before, vm):
-        _follow(world, vm)
+    if was_halted and not has_moved:
+        _follow_motion(world, vm)
 
 
 def reach(world: World, vm: VmId) -> None:
@@ -169,11 +151,37 @@ def reach(world: World, vm: VmId) -> None:
     _follow_stream(world, world.cluster.vms[vm])
 
 
-def _follow(world: World, vm: VirtualMachine) -> None:
-    """Bring the tables of processors and memory, and the video stream, up to date with a VM."""
-    world.guests.follow(vm, stands_still=vm.id in world.halted)
-    _follow_memory(world, vm)
+def _follow(world: World, vm: VirtualMachine, before: VirtualMachine | None = None) -> None:
+    """Bring the tables of processors and memory, and the video stream, up to date with a VM. Those are skipped that
+    its last record, `before`, shows to be unaffected."""
+    if before is None or not _runs_alike(before, vm):
+        world.guests.follow(vm, stands_still=vm.id in world.halted)
+        _follow_memory(world, vm)
+    elif before.owner != vm.owner:
+        _follow_motion(world, vm)
+    elif before.task != vm.task and vm.memory.settings.dynamic:
+        _follow_memory(world, vm)
     _follow_stream(world, vm)
+
+
+def _runs_alike(before: VirtualMachine, vm: VirtualMachine) -> bool:
+    """Return whether the tables of processors and memory see no change in a VM, apart from its owner and its task."""
+    return (
+        before.state is vm.state
+        and before.assigned_bytes == vm.assigned_bytes
+        and before.vcpus == vm.vcpus
+        and before.memory is vm.memory
+        and before.scheduling is vm.scheduling
+        and before.guest is vm.guest
+        and before.load is vm.load
+    )
+
+
+def _follow_motion(world: World, vm: VirtualMachine) -> None:
+    """Bring the tables up to date with a VM that has only stopped, continued or moved."""
+    world.guests.follow(vm, stands_still=vm.id in world.halted)
+    if vm.memory.settings.dynamic:
+        _follow_memory(world, vm)
 
 
 def _follow_memory(world: World, vm: VirtualMachine) -> None:
@@ -299,8 +307,7 @@ def open_task(
         )
     )
     # A VM that is moved on purpose doesn't fail back.
-    home = None if kind.is_migration else vm.fails_back_to
-    follows = None if kind.is_migration else vm.follows_storage_ns
+    home, follows = (None, None) if kind.is_migration else (vm.fails_back_to, vm.follows_storage_ns)
     keep_vm(world, replace(vm, task=task, fails_back_to=home, follows_storage_ns=follows))
     return task
 
@@ -469,7 +476,9 @@ def _has_same_memory_file(before: VirtualMachine, after: VirtualMachine) -> bool
         before.state is after.state
         and before.disks is after.disks
         and before.automatic is after.automatic
-        and before.memory_bytes == after.memory_bytes
+        and before.assigned_bytes == after.assigned_bytes
+        and before.saved_bytes == after.saved_bytes
+        and before.memory is after.memory
     )
 
 

@@ -62,9 +62,9 @@ def look_again(world: World) -> None:
         world.layout = None
     for lun in luns:
         coordinators.take_over(world, lun)
-    found = {vm for lun in luns for vm in vms_above(world.cluster, lun)}
-    found.update(vm for vm in vms if vm in world.cluster.vms)
+    found = world.cluster.vms.keys() & vms.keys()
     if luns:
+        found.update(vm for lun in luns for vm in vms_above(world.cluster, lun))
         found.update(procedure.vm for procedure in world.procedures.values() if procedure.writes_elsewhere)
     known: dict[_Home, str] = {}
     in_turn = sorted(found)

@@ -33,7 +33,8 @@ def rule_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> Iterator[
     """Check whether the node's processor, its release, its devices and affinity rules allow the VM there."""
     yield from size_problems(cluster, vm, to)
     yield from release_problems(cluster, vm, to)
-    yield from gpu_problems(cluster, vm, to)
+    if vm.devices:
+        yield from gpu_problems(cluster, vm, to)
     if cluster.affinity.rules or cluster.affinity.enforces_classes:
         yield from affinity_problems(cluster, vm, to)
 
@@ -75,7 +76,7 @@ def restarts_to_move(vm: VirtualMachine) -> bool:
     """Return whether a VM can only be shut down and started elsewhere, because it has exclusive use of a device of its
     node.
     """
-    return any(one.kind is DeviceKind.ASSIGNED for one in vm.devices)
+    return bool(vm.devices) and any(one.kind is DeviceKind.ASSIGNED for one in vm.devices)
 
 
 def is_held(cluster: Cluster, vm: VirtualMachine) -> bool:

@@ -165,7 +165,7 @@ def storage_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId) -> tuple[
     found = [*dvd_problems(cluster, vm, to)]
     for disk in vm.disks:
         found.extend(_disk_problems(cluster, vm, disk, to))
-    return tuple(dict.fromkeys(found))
+    return tuple(dict.fromkeys(found)) if found else ()
 
 
 def _disk_problems(cluster: Cluster, vm: VirtualMachine, disk: VirtualDisk, to: NodeId) -> tuple[Problem, ...]:
@@ -424,10 +424,12 @@ def _counted(number: int) -> str:
 
 def own_luns(cluster: Cluster, vm: VirtualMachine) -> tuple[LunId, ...]:
     """Return the LUNs of the VM's disks that aren't Cluster Shared Volumes. They change their owner with the VM."""
-    luns = [disk.lun for disk in vm.disks if disk.lun is not None and disk.volume is None]
-    if not luns:
-        return ()
-    return tuple(lun for lun in dict.fromkeys(luns) if cluster.luns[lun].use is not LunUse.SHARED_VOLUME)
+    luns: tuple[LunId, ...] = ()
+    for disk in vm.disks:
+        lun = disk.lun if disk.volume is None else None
+        if lun is not None and lun not in luns and cluster.luns[lun].use is not LunUse.SHARED_VOLUME:
+            luns += (lun,)
+    return luns
 
 
 def neighbours(cluster: Cluster, vm: VirtualMachine) -> tuple[VirtualMachine, ...]:
@@ -546,8 +548,7 @@ def move_target_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, *, ig
 def running_move_problems(cluster: Cluster, vm: VirtualMachine, to: NodeId, *, ignores: bool) -> tuple[Problem, ...]:
     """Return what prevents a running guest and its memory from moving to another node."""
     return (
-        *device_problems(cluster, vm),
-        *other_gpu_problems(cluster, vm, to),
+        *((*device_problems(cluster, vm), *other_gpu_problems(cluster, vm, to)) if vm.devices else ()),
         *move_target_problems(cluster, vm, to, ignores=ignores),
         *processor_problems(cluster, vm, to),
         *memory_problems(cluster, vm, to),

@@ -253,15 +253,19 @@ def _join(world: World, procedure: LiveMigration) -> None:
 def _with_cores(world: World, procedure: LiveMigration) -> LiveMigration:
     """Decide whether memory is compressed. Guests have priority, so a busy source sends it uncompressed."""
     if not max_cores(world, procedure):
-        return procedure
+        return replace(procedure, most_cores=0.0)
     vm, idle = world.cluster.vms[procedure.vm], world.guests.idle_processors(procedure.source)
-    line = min(world.flows.sharing.capacities[link] for link in _links(world, procedure))
-    cores = cores_to_compress(world.cluster, vm, idle, line)
+    cores = cores_to_compress(world.cluster, vm, idle, _line_rate(world, _links(world, procedure)))
     if not cores:
         source = world.cluster.nodes[procedure.source].name
         text = f"{title(world, procedure)} isn't compressed because {source} has too little processor time left"
         world.tell("not-compressed", text, vm=vm.id, node=procedure.source, task=procedure.task)
     return replace(procedure, most_cores=cores)
+
+
+def _line_rate(world: World, links: tuple[int, ...]) -> float:
+    """Return the speed of the slower link."""
+    return min(map(world.flows.sharing.capacities.__getitem__, links))
 
 
 def _copy(world: World, procedure: LiveMigration) -> None:
@@ -275,7 +279,7 @@ def _copy(world: World, procedure: LiveMigration) -> None:
         timings if max_cores(world, procedure) else uncompressed(timings),
         phases=_writer_phases(world, vm),
         bandwidth_bytes_per_second=sharing.rates[flow],
-        line_bytes_per_second=min(sharing.capacities[link] for link in sharing.links_of[flow]),
+        line_bytes_per_second=_line_rate(world, sharing.links_of[flow]),
     )
     procedure = replace(
         procedure,
@@ -315,18 +319,17 @@ def _end_pass(world: World, procedure: LiveMigration) -> None:
     bandwidth = world.flows.sharing.rates[flow]
     copy, mark = worked(world, procedure)
     step = precopy.end_flow(copy, bandwidth)
-    procedure = replace(procedure, copy=step.state, work_mark=mark)
     if step.kind is StepKind.MORE:
         world.flows.carry(flow, step.state.flow_bytes, world.now_ns)
-        keep(world, procedure)
+        keep(world, replace(procedure, copy=step.state, work_mark=mark))
         return
-    finished = _finished_pass(world, procedure, step.state)
-    procedure = replace(procedure, passes=(*procedure.passes[1 - LOG_PASSES :], finished))
-    if step.kind is StepKind.AGAIN:
+    passes = (*procedure.passes[1 - LOG_PASSES :], _finished_pass(world, procedure, step.state))
+    procedure = replace(procedure, copy=step.state, work_mark=mark, passes=passes, blackout=step.blackout)
+    if step.blackout is None:
         sync_ns = nanoseconds(world.cluster.profile.timings.sync_seconds)
         _begin_pass(world, procedure, step.state, world.now_ns + sync_ns)
     else:
-        _stop(world, replace(procedure, blackout=step.blackout))
+        _stop(world, procedure)
 
 
 def worked(world: World, procedure: LiveMigration) -> tuple[Precopy, float]:

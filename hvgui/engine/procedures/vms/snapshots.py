@@ -451,13 +451,15 @@ def _mark(world: World, vm_id: VmId, snapshot: int, **marks: bool) -> None:
 
 def vms_to_merge(world: World) -> tuple[VmId, ...]:
     """Return the VMs with snapshots for which something has changed at this moment."""
+    if not world.cluster.has_snapshots:
+        return ()
     found = dict.fromkeys(world.suspects)
     for lun in world.storage_changed:
         found.update(dict.fromkeys(vms_above(world.cluster, lun)))
     for node in world.freed:
         found.update(dict.fromkeys(world.cluster.vms_on(node)))
     vms = world.cluster.vms
-    return tuple(vm for vm in sorted(found) if vm in vms and vms[vm].snapshots)
+    return tuple(sorted([vm for vm in found if vm in vms and vms[vm].snapshots]))
 
 
 def start_merges(world: World, vms: tuple[VmId, ...]) -> None:
