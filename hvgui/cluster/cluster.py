@@ -403,13 +403,9 @@ class Cluster:
         """Return how many VMs a node owns, in any state."""
         return len(self._vms_on.get(node, ()))
 
-    def task_count_on(self, node: NodeId) -> int:
-        """Return the number of tasks from or to a node, waiting or running."""
-        return len(self._tasks_on.get(node, ()))
-
-    def coming_to(self, node: NodeId) -> int:
-        """Return how many VMs are on their way to a node from others, including those that wait for their turn."""
-        return self._coming_to.get(node, 0)
+    def crowd_on(self, node: NodeId) -> int:
+        """Return the number of VMs that are on a node or on their way there, even if they wait for their turn."""
+        return len(self._vms_on.get(node, ())) + self._coming_to.get(node, 0)
 
     def live_migrations_on(self, node: NodeId) -> int:
         """Return the number of running live migrations from or to a node."""

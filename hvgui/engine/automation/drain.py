@@ -20,7 +20,7 @@ A failed migration is retried, for three attempts in total. A VM that stops runn
 
 from __future__ import annotations
 
-from collections.abc import Container
+from collections.abc import Container, Sequence
 from itertools import chain
 from math import inf
 from typing import TYPE_CHECKING
@@ -44,7 +44,7 @@ from hvgui.engine.state.agenda import HANDLERS
 from hvgui.engine.state.in_progress import Drain, DrainKind
 from hvgui.engine.storage import coordinators
 from hvgui.requests.checks.drain_checks import is_saved_by_drains, not_clustered, stay_texts, still_there
-from hvgui.requests.checks.failover_placement import candidates, hosts_anti_affined
+from hvgui.requests.checks.failover_placement import hosts_anti_affined, in_order_of_preference
 from hvgui.requests.checks.host_rules import affinity_conflict, belongs_with_vms_of, restarts_to_move
 from hvgui.requests.checks.migration_checks import free_places, kept_apart, neighbours
 from hvgui.requests.core.problems import Problem, blockers, vm_names
@@ -232,8 +232,7 @@ def _way(world: World, vm: VirtualMachine, drain: Drain) -> Way | bool:
     all_are_full = LiveMigrate in kinds and all(_is_full(cluster, node) for node in roomy)
     if all_are_full and _waits_for_one_of(cluster, vm, roomy):
         return True
-    able = set(roomy)
-    nodes = [node for node in candidates(cluster, (vm,)) if node in able]
+    nodes = in_order_of_preference(cluster, vm, roomy)
     if vm.anti_affinity or cluster.affinity.rules:
         nodes.sort(key=lambda node: (hosts_anti_affined(cluster, vm, node), _draws_others(cluster, vm, node)))
     if is_any_link_down(cluster):
@@ -282,8 +281,9 @@ def _waits_for_one_of(cluster: Cluster, vm: VirtualMachine, nodes: list[NodeId])
     return any(_passes(blockers(LiveMigrate(vm.id, node).check(cluster))) for node in nodes)
 
 
-def _takers(world: World) -> list[NodeId]:
-    return [node for node in _taking_vms(world.cluster) if node not in world.missing]
+def _takers(world: World) -> Sequence[NodeId]:
+    nodes = _taking_vms(world.cluster)
+    return [node for node in nodes if node not in world.missing] if world.missing else nodes
 
 
 @remembered

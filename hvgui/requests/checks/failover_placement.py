@@ -105,7 +105,7 @@ class Rooms:
     def crowd(self, node: NodeId) -> int:
         """Return the number of VMs that are on a node or on their way there."""
         if node not in self._crowd:
-            self._crowd[node] = _crowd(self._cluster, node)
+            self._crowd[node] = self._cluster.crowd_on(node)
         return self._crowd[node]
 
     @property
@@ -290,7 +290,12 @@ def _names(names: list[str]) -> str:
 
 def candidates(cluster: Cluster, group: Sequence[VirtualMachine]) -> tuple[NodeId, ...]:
     """Return the owner and all other nodes, in the order in which they are tried."""
-    return tuple(_in_order(cluster, group[0], members(cluster), lambda node: _crowd(cluster, node)))
+    return tuple(_in_order(cluster, group[0], members(cluster), cluster.crowd_on))
+
+
+def in_order_of_preference(cluster: Cluster, vm: VirtualMachine, nodes: Collection[NodeId]) -> list[NodeId]:
+    """Return some nodes in the order in which they are tried for a VM."""
+    return list(filter(set(nodes).__contains__, _in_order(cluster, vm, nodes, cluster.crowd_on)))
 
 
 def _in_order(
@@ -299,9 +304,12 @@ def _in_order(
     """Return the nodes one by one, so that those after the first suitable one needn't be examined."""
     yield vm.owner
     yield from dict.fromkeys(node for node in vm.preferred_owners if node in cluster.nodes and node != vm.owner)
-    rest = [node for node in others if node != vm.owner and node not in vm.preferred_owners]
+    rest = sorted(set(others).difference((vm.owner,), vm.preferred_owners))
+    rest.sort(key=crowd_of)
     sites = _sites_for(cluster, vm)
-    yield from sorted(rest, key=lambda node: (sites.get(cluster.nodes[node].site, len(sites)), crowd_of(node), node))
+    if sites:
+        rest.sort(key=lambda node: sites.get(cluster.nodes[node].site, len(sites)))
+    yield from rest
 
 
 def _sites_for(cluster: Cluster, vm: VirtualMachine) -> dict[str, int]:
@@ -316,10 +324,6 @@ def _sites_for(cluster: Cluster, vm: VirtualMachine) -> dict[str, int]:
         cluster.nodes[vm.owner].site,
     )
     return {site: place for place, site in enumerate(dict.fromkeys(filter(None, wanted)))}
-
-
-def _crowd(cluster: Cluster, node: NodeId) -> int:
-    return cluster.vm_count_on(node) + cluster.coming_to(node)
 
 
 def refusal(cluster: Cluster, group: Sequence[VirtualMachine], node: NodeId, could_give_bytes: int = 0) -> str:

@@ -100,6 +100,14 @@ def test_bandwidth_limit_applies_only_to_smb() -> None:
     }
 
 
+def test_removing_the_smb_limit_speeds_up_a_running_migration() -> None:
+    one = lab(Transport.SMB, gigabits=10, smb_limit_share=0.01)
+    one.ask(LiveMigrate(VM, NODE2, network=MIGRATION))
+    assert rate(one) == pytest.approx(0.01 * 2 * 10 * GIGABIT * GOODPUT_SHARE)
+    one.ask(SetMigrationSettings(smb_limit_share=0.0))
+    assert rate(one) == pytest.approx(10 * GIGABIT * GOODPUT_SHARE)
+
+
 def test_migrations_over_smb_share_their_limit() -> None:
     one = lab(Transport.SMB, gigabits=10, vms=2)
     one.ask(LiveMigrate(VM, NODE2, network=MIGRATION))
