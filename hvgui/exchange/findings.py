@@ -55,7 +55,7 @@ class Findings:
         """Return all findings, the most serious first."""
         found = [*self._found, *(_many(sentence, *about) for sentence, about in self._assumed.items())]
         if self._beyond:
-            found.append(Finding(Level.WARNING, "", f"There are {self._beyond:,} more findings of this type."))
+            found.append(Finding(Level.WARNING, "", f"There are {self._beyond:,} more findings like this."))
         return tuple(sorted(found, key=lambda finding: -finding.severity))
 
     def _add(self, severity: Level, where: str, sentence: str) -> None:

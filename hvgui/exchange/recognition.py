@@ -24,7 +24,7 @@ _JSON_OF_HYPER_V = re.compile(
 _VINFO = re.compile(r"(?:.*[-_. ])?(?:rvtools_)?(?:tab)?vinfo", re.IGNORECASE)
 
 _CONVERT = "Convert it to VHDX first, for example with qemu-img."
-_UNPACK = "Extract it, and open a file from it."
+_UNPACK = "Extract it, and open one of the extracted files."
 _FOREIGN: tuple[tuple[int, bytes, str, str], ...] = (
     (0, b"KDMV", "a VMware disk", _CONVERT),
     (0, b"# Disk DescriptorFile", "a VMware disk descriptor", _CONVERT),
@@ -188,12 +188,14 @@ def _by_text(path: Path, head: bytes) -> FileKind:
         return FileKind.SCENARIO
     if re.search(r"^-{2,}( +-{2,}){2,}\s*$", text, re.MULTILINE):
         raise UnknownFileError(
-            f"{path.name} is text that PowerShell displayed, which isn't complete. Export the VMs instead: "
+            f"{path.name} is PowerShell console output, which is incomplete. Export the VMs instead: "
             "Get-VM | Export-Csv VMs.csv"
         )
     if _is_table(text):
         return FileKind.MEASURED if "downtime_limit_ms" in text.lower() else FileKind.TABLE
-    raise UnknownFileError(f"{path.name} is text without a table. Open a lab, an inventory, or a table as CSV.")
+    raise UnknownFileError(
+        f"{path.name} is a text file that contains no table. Open a lab, an inventory, or a table as CSV."
+    )
 
 
 def _markup(path: Path, text: str) -> FileKind:

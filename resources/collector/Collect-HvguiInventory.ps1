@@ -1,40 +1,40 @@
 #requires -Version 2.0
 <#
 .SYNOPSIS
-    Writes what a Hyper-V failover cluster consists of into one JSON file, for hvgui.
+    Writes an inventory of a Hyper-V failover cluster to a JSON file for hvgui.
 
 .DESCRIPTION
-    Asks the FailoverClusters and Hyper-V modules and WMI about the cluster, its nodes, networks, storage and virtual
-    machines. It only reads; the one thing that it writes is the file. Nodes are asked at the same time. Every question
-    that fails is listed in the file under "problems", with what to do about it, and the rest is collected all the same.
+    Queries the FailoverClusters and Hyper-V modules and WMI for the cluster, its nodes, networks, storage and virtual
+    machines. It changes nothing, and writes only the output file. Nodes are queried in parallel. Every query
+    that fails is listed in the file under "problems", with a remedy, and everything else is still collected.
 
-    Run it as an administrator of the cluster, on a node or on a computer with the management tools (RSAT):
+    Run it as a cluster administrator, on a node or on a computer with the management tools (RSAT):
 
         powershell -ExecutionPolicy Bypass -File Collect-HvguiInventory.ps1 -Cluster OFFICE -OutFile office.json
 
-    It works from Windows Server 2008 R2 to 2025. Where there is no Hyper-V module, as on 2008 R2, it asks the WMI
-    provider of each node instead, which tells less: hvgui says what it assumed.
+    It works from Windows Server 2008 R2 to 2025. Without the Hyper-V module, as on 2008 R2, it queries the WMI
+    provider of each node instead. That returns less detail, and hvgui lists what it had to assume.
 
-    The file holds names, addresses, sizes and the notes of VMs, and no passwords or contents. Read it before you pass
-    it on. -WithoutNotes leaves the notes out; "hvgui collect --file office.json --anonymize" replaces every name.
+    The file contains names, addresses, sizes and VM notes, but no passwords or guest data. Review it before you share
+    it. -WithoutNotes omits the notes; "hvgui collect --file office.json --anonymize" replaces every name.
 
 .PARAMETER Cluster
-    The cluster's name, or that of one of its nodes. Without it, the cluster that this computer belongs to.
+    The name of the cluster or of one of its nodes. The default is the cluster that this computer belongs to.
 
 .PARAMETER OutFile
-    The file to write. Without it, <cluster>-inventory.json in the present folder.
+    The file to write. The default is <cluster>-inventory.json in the current folder.
 
 .PARAMETER WithoutNotes
-    Leaves out the VMs' notes.
+    Omits the notes of VMs.
 
 .PARAMETER Force
     Overwrites OutFile if it exists.
 
 .PARAMETER AtOnce
-    How many nodes are asked at the same time.
+    The maximum number of nodes to query in parallel.
 
 .PARAMETER NodeMinutes
-    A node that hasn't answered after so many minutes is left out.
+    The timeout for each node, in minutes. A node that doesn't respond in time is skipped.
 
 .EXAMPLE
     .\Collect-HvguiInventory.ps1
@@ -47,7 +47,7 @@
     From a computer with the management tools.
 
 .NOTES
-    Exit codes: 0 written, 1 another error, 3 a module is missing, 4 the cluster wasn't found, 5 access is denied, 6 the
+    Exit codes: 0 success, 1 other error, 3 a module is missing, 4 the cluster wasn't found, 5 access is denied, 6 the
     file can't be written.
 #>
 [CmdletBinding()]
@@ -64,7 +64,7 @@ $FormatName = 'hvgui-inventory'
 $FormatVersion = 1
 $CollectorVersion = '2.2'
 
-# Everything below is needed here and where a node is asked, which happens beside this script, in a session for each node.
+# This script and the parallel session that queries each node both need everything below.
 $Functions = {
 $ErrorActionPreference = 'Stop'
 $ProgressPreference = 'SilentlyContinue'
@@ -72,7 +72,7 @@ $Megabyte = [uint64] 1048576
 $GuidPattern = '^[0-9A-Fa-f]{8}(-[0-9A-Fa-f]{4}){3}-[0-9A-Fa-f]{12}$'
 $Problems = New-Object System.Collections.ArrayList
 
-# ----- Asking ---------------------------------------------------------------------------------------------------------
+# ----- Queries --------------------------------------------------------------------------------------------------------
 
 function New-Table {
     New-Object System.Collections.Specialized.OrderedDictionary
@@ -89,7 +89,7 @@ function Add-Problem {
     [void] $Problems.Add($entry)
 }
 
-# What is behind an error, by its number, which is the same in every language: 'denied', 'unreachable' or ''.
+# Classifies an error by its number, which is the same in every language: 'denied', 'unreachable' or ''.
 function Get-Reason {
     param($Exception)
     while ($null -ne $Exception) {
@@ -111,7 +111,7 @@ function Get-Reason {
     return ''
 }
 
-# What an administrator does about an error. A place begins with the node's name, if it is about a node.
+# The remedy for an error. If the error concerns a node, its location starts with the node's name.
 function Get-Remedy {
     param([string] $Place, $Exception)
     $computer = 'every node'
@@ -137,7 +137,7 @@ function Add-Failure {
     Add-Problem $Place $Exception.Message (Get-Remedy $Place $Exception)
 }
 
-# Runs a question; a failure becomes a problem, and the answer is then an empty list. The answer is always a list.
+# Runs a query and always returns a list. A failure is recorded as a problem, and the list is then empty.
 function Invoke-Question {
     param([string] $Place, [scriptblock] $Question)
     $answers = @()
@@ -150,7 +150,7 @@ function Invoke-Question {
     , $answers
 }
 
-# The named properties of an object, of those that it has.
+# Copies the named properties of an object, skipping those that it doesn't have.
 function Get-Fields {
     param($Object, [string[]] $Names)
     $fields = New-Table
@@ -172,7 +172,7 @@ function Get-Fields {
     return $fields
 }
 
-# The name of an object, or the text itself where the module gives names.
+# The name of an object, or the value itself if the module already returns a name.
 function Get-NameOf {
     param($Object)
     if ($null -eq $Object) {
@@ -224,7 +224,7 @@ function ConvertTo-JsonString {
     return '"' + $safe + '"'
 }
 
-# Appends a value. Nearly all are text, numbers and yes or no, which are written at once: functions are slow.
+# Appends a value. Strings, numbers and Booleans are written inline, because function calls are slow.
 function Add-Json {
     param([System.Text.StringBuilder] $Builder, $Value, [int] $Depth)
     if ($null -eq $Value) {
@@ -299,7 +299,7 @@ function Add-Json {
 
 # ----- WMI ------------------------------------------------------------------------------------------------------------
 
-# Instances of a WMI class on a computer; none where this PowerShell has no WMI: 6 and later lack it.
+# Instances of a WMI class on a computer. Empty in PowerShell 6 and later, which have no WMI cmdlets.
 function Get-Instances {
     param([string] $Computer, [string] $Class, [string] $Filter, [string] $Namespace = 'root\cimv2')
     if (-not $HasWmi) {
@@ -316,7 +316,7 @@ function Get-Instances {
     Get-WmiObject -Class $Class -Namespace $Namespace -ComputerName $Computer @more
 }
 
-# The instances of a class that belong to an instance.
+# The instances of a class that are associated with an instance.
 function Get-Related {
     param($Instance, [string] $Class)
     if ($null -ne $Instance) {
@@ -324,8 +324,8 @@ function Get-Related {
     }
 }
 
-# Whether Windows has a desktop: the registry says "Server" or "Server Core". The edition's number doesn't tell since 2012.
-# Where the registry can't be read, hvgui goes by that number.
+# Whether Windows has a desktop: the registry says "Server" or "Server Core". From 2012 on, the SKU doesn't show this.
+# If the registry can't be read, hvgui falls back on the SKU.
 function Get-InstallationType {
     param([string] $Node)
     $key = 'SOFTWARE\Microsoft\Windows NT\CurrentVersion'
@@ -357,7 +357,7 @@ function Get-AdapterTables {
     }
 }
 
-# The disks of a node by their number: a VM that has one whole is told only that.
+# The disks of a node by number, because a VM reports only the number of a pass-through disk.
 function Get-DiskSizes {
     param([string] $Node)
     $sizes = @{}
@@ -391,7 +391,7 @@ function Get-HostTable {
     return $table
 }
 
-# What the Hyper-V module tells of the host itself.
+# The host's own settings, from the Hyper-V module.
 function Add-HyperVHost {
     param([string] $Node, $Table)
     $found = Invoke-Question ($Node + ': Get-VMHost') { Get-VMHost -ComputerName $Node }
@@ -462,8 +462,8 @@ function Get-GpuTables {
     }
 }
 
-# What the host has for VMs: devices that are dismounted, from 2016 on, and GPUs that can be divided, from 2019 on. A
-# question that fails leaves no list, which would say that there are none.
+# Devices that the host offers to VMs: dismounted devices (2016 and later) and partitionable GPUs (2019 and later). If a
+# query fails, its list is omitted, because an empty list would mean that there are none.
 function Add-HostDevices {
     param([string] $Node, [string] $NodeVersion, $Table)
     if (Get-Command -Name Get-VMHostAssignableDevice -ErrorAction SilentlyContinue) {
@@ -491,7 +491,7 @@ function Add-HostDevices {
     }
 }
 
-# The limits of SMB by kind of traffic, live migration among them; only nodes with the feature FS-SMBBW have any.
+# SMB bandwidth limits by category, including live migration. Only nodes with the FS-SMBBW feature have them.
 function Add-BandwidthLimits {
     param([string] $Node, $Table)
     try {
@@ -509,8 +509,8 @@ function Add-BandwidthLimits {
 
 # ----- Virtual machines, with the Hyper-V module (2012 and later) -----------------------------------------------------
 
-# Whether the module is there, in the version that can manage the node: those of 2016 and later refuse nodes of 2012 and
-# 2012 R2, and bring 1.1 along for them. Nodes of 2008 R2 have no such module and are not managed by any.
+# Whether a version of the module that can manage the node is installed. The modules of 2016 and later reject 2012 and
+# 2012 R2 nodes, and include version 1.1 for them. No version of the module can manage 2008 R2 nodes.
 function Import-HyperV {
     param([string] $NodeVersion)
     if ($NodeVersion -like '6.1*') {
@@ -532,7 +532,7 @@ function Import-HyperV {
     return $true
 }
 
-# Asks for all VMs at once, which takes a fraction of the time of asking for each. The answers by the VM's id, as lists.
+# Queries all VMs at once, which is much faster than one at a time. Returns lists of results by VM ID.
 function Get-ByVm {
     param([string] $Node, [string] $Cmdlet, $Vms)
     $byVm = @{}
@@ -568,7 +568,7 @@ function Get-OfVm {
     , @($found | Where-Object { $null -ne $_ })
 }
 
-# Virtual disks by their path in small letters. Those that a question for all leaves out are asked for one by one.
+# Virtual disks by lowercase path. Disks that the bulk query misses are queried individually.
 function Get-Images {
     param([string] $Node, $Drives)
     $paths = @($Drives | Where-Object { $_.Path -and $null -eq $_.DiskNumber } | ForEach-Object { [string] $_.Path } | Sort-Object -Unique)
@@ -627,7 +627,7 @@ function Get-VmAdapterTable {
     return $table
 }
 
-# Windows translates the name of an integration service. Its id ends with a GUID that is the same everywhere.
+# Names of integration services are localized, but their IDs end with a GUID that is the same in every language.
 function Get-ServiceTable {
     param($Service)
     $table = Get-Fields $Service @('Name', 'Enabled')
@@ -711,9 +711,9 @@ function Get-VmTables {
     }
 }
 
-# ----- Virtual machines without the module: by Hyper-V's own WMI provider ---------------------------------------------
+# ----- Virtual machines without the module, from the Hyper-V WMI provider ---------------------------------------------
 
-# A reference to another instance ends with the other's id in quotation marks, in which backslashes are doubled.
+# A reference to another instance ends with that instance's ID in quotation marks, with backslashes doubled.
 function Get-IdIn {
     param($Reference, [string] $Property)
     if ([string] $Reference -match ($Property + '="([^"]*)"')) {
@@ -722,7 +722,7 @@ function Get-IdIn {
     return ''
 }
 
-# What all VMs of a node are asked with: the provider's namespace, which changed with 2012, and names by id.
+# The context for querying a node's VMs: the provider's namespace, which changed in 2012, and names by ID.
 function Get-Provider {
     param([string] $Node, [string] $NodeVersion)
     $provider = @{ Node = $Node; Namespace = 'root\virtualization\v2'; Switches = @{}; Disks = @{}; Sizes = @{} }
@@ -743,7 +743,7 @@ function Get-Provider {
     return $provider
 }
 
-# Size and kind of a virtual disk, from the text that the image service gives (an instance as XML).
+# The size and type of a virtual disk, from the XML that the image management service returns.
 function Get-ImageTable {
     param($Provider, [string] $Path)
     $service = Get-FirstOf (Get-Instances $Provider['Node'] 'Msvm_ImageManagementService' '' $Provider['Namespace'])
@@ -897,7 +897,7 @@ function Get-WmiVmTable {
     $every = @(Get-Related $Vm 'Msvm_VirtualSystemSettingData')
     $settings = Get-FirstOf @($every | Where-Object { $_.SettingType -eq 3 -or $_.VirtualSystemType -like '*:System:Realized' })
     if ($null -eq $settings) {
-        throw 'Its present settings were not found.'
+        throw 'Its current settings were not found.'
     }
     if (-not $WithoutNotes) {
         $table['Notes'] = [string]::Join("`n", @($settings.Notes | ForEach-Object { [string] $_ }))
@@ -942,9 +942,9 @@ function Get-WmiVmTables {
     }
 }
 
-# ----- Everything that a node itself is asked -------------------------------------------------------------------------
+# ----- All queries for one node ---------------------------------------------------------------------------------------
 
-# The answers as JSON: text goes from session to session whatever the objects were.
+# Returns the results as JSON, because text passes between sessions unchanged and objects may not.
 function Get-NodeAnswers {
     param([string] $Node, [bool] $WithoutNotes)
     $system = Get-FirstOf (Invoke-Question ($Node + ': Windows') { Get-Instances $Node 'Win32_OperatingSystem' })
@@ -966,7 +966,7 @@ function Get-NodeAnswers {
     }
     else {
         if ($version -notlike '6.1*') {
-            Add-Problem ($Node + ': Hyper-V module') 'The Hyper-V module is not installed here. WMI was asked for the VMs, which tells less.' 'Install it on this computer: Install-WindowsFeature Hyper-V-PowerShell.'
+            Add-Problem ($Node + ': Hyper-V module') 'The Hyper-V module is not installed here. The VMs were read through WMI, which returns less detail.' 'Install it on this computer: Install-WindowsFeature Hyper-V-PowerShell.'
         }
         $vms = Invoke-Question ($Node + ': VMs') { Get-WmiVmTables $Node $version $WithoutNotes }
     }
@@ -984,14 +984,14 @@ function Get-NodeAnswers {
 
 # ----- The cluster ----------------------------------------------------------------------------------------------------
 
-# Ends with one sentence and a code that tells programs why.
+# Prints an error message and exits with a code that identifies the cause.
 function Stop-Collecting {
     param([int] $Code, [string] $Sentence)
     $Host.UI.WriteErrorLine($Sentence)
     exit $Code
 }
 
-# Asks a question of many objects of the cluster in one go. The answers by the object's name.
+# Runs one query for many cluster objects. Returns the results by object name.
 function Get-ByObject {
     param([string] $Place, $Objects, [scriptblock] $Cmdlet)
     $byName = @{}
@@ -1090,7 +1090,7 @@ function Get-SharedVolumeTables {
     }
 }
 
-# Cluster disks that are no shared volumes: witness, available storage, disks of single VMs.
+# Cluster disks that aren't shared volumes: the witness, available storage and dedicated VM disks.
 function Get-DiskTables {
     param($DiskResources, [string] $Witness, $SharedNames)
     foreach ($resource in $DiskResources) {
@@ -1142,9 +1142,9 @@ function Get-InterfaceTables {
     }
 }
 
-# ----- Nodes beside each other ----------------------------------------------------------------------------------------
+# ----- Querying nodes in parallel -------------------------------------------------------------------------------------
 
-# Commands that only this session knows (proxies of a remote session, for example) can't be used by another one.
+# Commands that exist only in this session (proxies of a remote session, for example) can't be used by another one.
 function Test-OwnSession {
     foreach ($function in @(${function:Get-VM}, ${function:Get-WmiObject})) {
         if ($null -ne $function) {
@@ -1165,7 +1165,7 @@ function Start-Asking {
     @{ Node = $Node; Worker = $worker; Handle = $worker.BeginInvoke(); Since = [datetime]::UtcNow }
 }
 
-# The answers of a node's session that has ended, or an empty table with the reason among the problems.
+# The results of a node's finished session. If it failed, the table is empty and the reason is added to the problems.
 function Receive-Answers {
     param($Asked)
     try {
@@ -1173,7 +1173,7 @@ function Receive-Answers {
         if ($null -ne $answers) {
             return $answers
         }
-        Add-Problem ($Asked['Node'] + ': node') 'It gave no answers.'
+        Add-Problem ($Asked['Node'] + ': node') 'It returned no results.'
     }
     catch {
         Add-Failure ($Asked['Node'] + ': node') $_.Exception.GetBaseException()
@@ -1189,7 +1189,7 @@ function Show-Answered {
     Write-Host ('  {0} ({1} of {2}): {3} VMs' -f $Answers['Node'], $Done, $Whole, [int] $Answers['Count'])
 }
 
-# Answers of those nodes that are asked already, and then of the others, as many at once as there may be.
+# Collects the results of running queries and starts the remaining ones, up to -AtOnce at a time.
 function Wait-Answers {
     param($Running, $Waiting, [int] $Whole)
     $done = 0
@@ -1201,7 +1201,7 @@ function Wait-Answers {
             }
             elseif ($minutes -gt $NodeMinutes) {
                 [void] $asked['Worker'].BeginStop($null, $null)
-                Add-Problem ($asked['Node'] + ': node') ('It has not answered within {0} minutes and was left out.' -f $NodeMinutes)
+                Add-Problem ($asked['Node'] + ': node') ('It did not respond within {0} minutes and was skipped.' -f $NodeMinutes)
                 $answers = @{ Node = $asked['Node'] }
             }
             else {
@@ -1219,7 +1219,7 @@ function Wait-Answers {
     }
 }
 
-# ----- All together ---------------------------------------------------------------------------------------------------
+# ----- Main script ----------------------------------------------------------------------------------------------------
 
 try {
     if ($null -eq (Get-Command Get-Cluster -ErrorAction SilentlyContinue)) {
@@ -1240,12 +1240,12 @@ try {
 catch {
     $named = 'The cluster ' + $Cluster
     if (-not $Cluster) {
-        $named = 'A cluster of this computer'
+        $named = 'The cluster of this computer'
     }
     if ((Get-Reason $_.Exception) -eq 'denied') {
-        Stop-Collecting 5 ($named + ' denies access. Sign in with an account that is a local administrator of its nodes.')
+        Stop-Collecting 5 ($named + ' denied access. Sign in with an account that is a local administrator of its nodes.')
     }
-    Stop-Collecting 4 ('{0} was not found. Check the name, or give the name of one of its nodes. Windows says: {1}' -f $named, $_.Exception.Message)
+    Stop-Collecting 4 ('{0} was not found. Check the name, or specify one of its nodes. Windows reported: {1}' -f $named, $_.Exception.Message)
 }
 $clusterName = [string] $found.Name
 
@@ -1254,7 +1254,7 @@ if (-not $OutFile) {
 }
 $target = $ExecutionContext.SessionState.Path.GetUnresolvedProviderPathFromPSPath($OutFile)
 if ((Test-Path -LiteralPath $target) -and -not $Force) {
-    Stop-Collecting 6 ($target + ' exists. Choose another -OutFile, or add -Force to overwrite it.')
+    Stop-Collecting 6 ($target + ' already exists. Specify another -OutFile, or add -Force to overwrite it.')
 }
 
 $nodes = Invoke-Question 'Get-ClusterNode' { Get-ClusterNode -Cluster $clusterName }
@@ -1264,7 +1264,7 @@ foreach ($node in $nodes) {
     [void] $nodeTables.Add((Get-Fields $node @('Name', 'Id', 'State', 'StatusInformation', 'DrainStatus', 'NodeWeight', 'DynamicWeight', 'FaultDomain', 'Manufacturer', 'Model')))
     # An isolated node has lost the others, and its VMs run on.
     if ([string] $node.State -eq 'Down' -and [string] $node.StatusInformation -notmatch 'Isolated|Quarantined') {
-        Add-Problem $node.Name 'The node is down. Its hardware and VMs were not asked for.'
+        Add-Problem $node.Name 'The node is down. Its hardware and VMs were not collected.'
     }
     else {
         $waiting.Enqueue([string] $node.Name)
@@ -1275,7 +1275,7 @@ Write-Host ('Collecting the inventory of {0}: {1} nodes' -f $clusterName, $whole
 
 $HasWmi = $null -ne (Get-Command Get-WmiObject -ErrorAction SilentlyContinue)
 if (-not $HasWmi) {
-    Add-Problem 'WMI' 'This PowerShell has no WMI, so the hardware and Windows of the nodes were not asked for.' 'Run the collector in Windows PowerShell (powershell.exe).'
+    Add-Problem 'WMI' 'This PowerShell has no WMI, so the hardware and operating system of the nodes were not collected.' 'Run the collector in Windows PowerShell (powershell.exe).'
 }
 
 $running = New-Object System.Collections.ArrayList
@@ -1399,7 +1399,7 @@ finally {
     }
 }
 
-# Each node has written its part already; what is missing of a node's answers is left out.
+# Each node has already written its part as JSON. Missing parts are skipped.
 function Join-Json {
     param($Parts)
     $builder = New-Object System.Text.StringBuilder
@@ -1410,7 +1410,7 @@ function Join-Json {
     return $builder
 }
 
-# A list's text without its brackets.
+# The JSON of a list, without its brackets.
 function Get-Inner {
     param([string] $Text)
     if ($Text.Length -gt 2) {
@@ -1439,6 +1439,6 @@ try {
     [System.IO.File]::WriteAllText($target, $builder.ToString(), (New-Object System.Text.UTF8Encoding($false)))
 }
 catch {
-    Stop-Collecting 6 ('{0} can not be written: {1}' -f $target, $_.Exception.GetBaseException().Message)
+    Stop-Collecting 6 ('{0} cannot be written: {1}' -f $target, $_.Exception.GetBaseException().Message)
 }
-Write-Host ('Written: {0} ({1} nodes, {2} VMs, {3} questions without an answer)' -f $target, $nodeTables.Count, $vmCount, $problemCount)
+Write-Host ('Wrote {0} ({1} nodes, {2} VMs, {3} failed queries)' -f $target, $nodeTables.Count, $vmCount, $problemCount)

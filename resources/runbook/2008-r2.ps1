@@ -1,4 +1,4 @@
-# ----- What differs by release: Windows Server 2008 R2
+# ----- Release-specific functions: Windows Server 2008 R2
 
 function Get-FreeMemory([string] $Node) {
     (Get-WmiObject -Class Win32_OperatingSystem -ComputerName $Node).FreePhysicalMemory / 1024

@@ -1,8 +1,8 @@
-# What the steps use. The last line of this file starts them. A check throws a sentence, also when it can't tell.
+# Functions for the steps, which the last line of this file starts. A check throws if it fails or is inconclusive.
 
 $isPreview = [bool] $WhatIfPreference
 $isContinued = $PSBoundParameters.ContainsKey('From')
-# An unfinished run leaves its last step and the roles that were online here, for the run that continues it.
+# An unfinished run saves its last step and the online roles in this file, so that a later run can continue.
 $progressFile = [IO.Path]::Combine([IO.Path]::GetDirectoryName($Transcript), "$($MyInvocation.MyCommand.Name).progress")
 $wasOnline = @{}
 $joining = @{}
@@ -28,7 +28,7 @@ function Start-Runbook {
     Invoke-Runbook
     if ($isPreview) { return }
     Remove-Item -LiteralPath $progressFile -ErrorAction SilentlyContinue -Confirm:$false
-    if ($script:leftOut) { Write-Entry "The runbook has ended without these steps: $($script:leftOut -join ', ')." }
+    if ($script:leftOut) { Write-Entry "The runbook finished without these steps: $($script:leftOut -join ', ')." }
     else { Write-Entry 'The runbook is done.' }
 }
 
@@ -101,7 +101,7 @@ function Read-Progress {
         }
     }
     if ($From -gt 1 -and $wasOnline.Count -eq 0) {
-        Write-Entry "There is no $progressFile from an earlier run. Roles that went offline before now aren't noticed."
+        Write-Entry "There is no $progressFile from an earlier run. Roles that are already offline won't be detected."
     }
     Add-OnlineRoles 'Online', 'PartialOnline', 'Pending', 'Failed'
 }
@@ -209,7 +209,7 @@ function Save-Value($Value) {
 }
 
 function Assert-Changed([string] $What, $Value) {
-    if ($null -eq $script:noted -or -not "$Value") { throw "Can't tell whether $What has changed." }
+    if ($null -eq $script:noted -or -not "$Value") { throw "Can't determine whether $What has changed." }
     if ("$Value" -eq $script:noted) { throw "There is no change in $What." }
 }
 
@@ -220,11 +220,11 @@ function Assert-Started([string] $Name, $Seconds) {
 function Assert-Hosts([string[]] $Member, [string[]] $Outside) {
     # Hyper-V's cmdlets go to a host by its name, whatever -Cluster says.
     foreach ($name in @($Member | Where-Object { $_ -and -not $joining[$_] })) {
-        if (-not (Test-Member $name)) { throw "The steps work on $name, which isn't a node of $Cluster." }
+        if (-not (Test-Member $name)) { throw "The steps use $name, which isn't a node of $Cluster." }
     }
     foreach ($name in @($Outside | Where-Object { $_ })) {
         if ($Cluster -ne $rehearsedOn -and -not (Test-Member $name)) {
-            throw "The steps work on $name, which was meant for $rehearsedOn and isn't a node of $Cluster."
+            throw "The steps use $name, which was meant for $rehearsedOn and isn't a node of $Cluster."
         }
         $joining[$name] = $true
     }
@@ -251,11 +251,11 @@ function Assert-Role([string] $Name, [string] $State, [string] $On) {
 
 function Assert-Drained([string] $Node, [string[]] $Except) {
     $resources = @(Get-ClusterResource)
-    if (@($resources | Where-Object { Get-NameOf $_.ResourceType }).Count -eq 0) { throw "Can't tell what runs on $Node." }
+    if (@($resources | Where-Object { Get-NameOf $_.ResourceType }).Count -eq 0) { throw "Can't determine what is running on $Node." }
     foreach ($vm in @($resources | Where-Object { (Get-NameOf $_.ResourceType) -eq 'Virtual Machine' })) {
         $role, $owner = (Get-NameOf $vm.OwnerGroup), (Get-NameOf $vm.OwnerNode)
         if ('Offline', 'Failed' -contains "$($vm.State)" -or $Except -contains $role) { continue }
-        if (-not $owner) { throw "Can't tell which node runs $($vm.Name)." }
+        if (-not $owner) { throw "Can't determine which node is running $($vm.Name)." }
         if ($owner -eq $Node) { throw "$role is still on $Node." }
     }
     # Roles that the lab doesn't have, such as a file server. 2008 R2 has no types of roles, and drains only VMs.
@@ -267,16 +267,16 @@ function Assert-Drained([string] $Node, [string[]] $Except) {
 
 function Assert-StillOnline([string[]] $Except) {
     foreach ($role in @(Get-Role)) {
-        if (-not "$($role.State)" -or -not "$($role.Id)") { throw "Can't tell the state of $($role.Name)." }
+        if (-not "$($role.State)" -or -not "$($role.Id)") { throw "Can't determine the state of $($role.Name)." }
         if ("$($role.State)" -eq 'Online' -or -not $wasOnline["$($role.Id)"]) { continue }
         if ($Except -contains $role.Name -or (Test-Ignored $role.Name)) { continue }
-        throw "$($role.Name) should be online and is $($role.State). Start it, or add -Ignore '$($role.Name)'."
+        throw "$($role.Name) should be online but is $($role.State). Start it, or add -Ignore '$($role.Name)'."
     }
 }
 
 function Assert-Witness {
     $quorum = Get-ClusterQuorum
-    if (-not $quorum) { throw "Can't tell the state of the witness." }
+    if (-not $quorum) { throw "Can't determine the state of the witness." }
     $witness = $quorum.QuorumResource
     if ($witness -and "$($witness.State)" -ne 'Online') {
         throw "The witness $(Get-NameOf $witness) isn't known to be online: its state is '$($witness.State)'."
@@ -302,7 +302,7 @@ function Assert-Storage([string[]] $Except, [switch] $Direct) {
         if ("$($volume.State)" -ne 'Online') { throw "$it is $($volume.State), not Online." }
         if (-not $Direct) { continue }
         foreach ($info in @($volume.SharedVolumeInfo)) {
-            if ($null -eq $info.RedirectedAccess) { throw "Can't tell how $($volume.Name) is accessed." }
+            if ($null -eq $info.RedirectedAccess) { throw "Can't determine how $($volume.Name) is accessed." }
             if ($info.MaintenanceMode) { throw "$it is in maintenance mode." }
             if ($info.RedirectedAccess) { throw "$it is in redirected access." }
         }

@@ -1,4 +1,4 @@
-# ----- What differs by release: Windows Server 2012 and later
+# ----- Release-specific functions: Windows Server 2012 and later
 
 function Get-FreeMemory([string] $Node) {
     (Get-VMHostNumaNode -ComputerName $Node | Measure-Object -Property MemoryAvailable -Sum).Sum
@@ -70,7 +70,7 @@ function Wait-Pool([switch] $Paused) {
         }
         if ($Paused) { return }
         $disks = @(Get-VirtualDisk -CimSession $Cluster -ErrorAction Stop)
-        if ($disks.Count -eq 0) { throw "Can't tell the health of the pool: the cluster lists no virtual disks." }
+        if ($disks.Count -eq 0) { throw "Can't determine the health of the pool: the cluster lists no virtual disks." }
         foreach ($disk in @($disks | Where-Object { "$($_.HealthStatus)" -ne 'Healthy' })) {
             throw "The health of the virtual disk $($disk.FriendlyName) is '$($disk.HealthStatus)'."
         }

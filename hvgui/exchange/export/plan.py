@@ -173,7 +173,7 @@ def _parents_first(every: dict[str, VirtualDisk]) -> list[tuple[str, VirtualDisk
             raise VhdError(f"{disk.name} and its parent disk have different sizes")
         while parent in every:
             if parent in above:
-                raise VhdError(f"{disk.name} is its own ancestor in its disk chain")
+                raise VhdError(f"{disk.name} has a circular disk chain")
             above.add(parent)
             depth, parent = depth + 1, every[parent].parent.lower()
         depths[key] = depth

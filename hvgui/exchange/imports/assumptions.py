@@ -115,7 +115,7 @@ _OTHERS = (
     ("vmkernel", "VMware ESXi"),
     ("esxi", "VMware ESXi"),
 )
-_SAYS_NOTHING = ("kind of installed guest", "guest operating system", "operating system installed")
+_SAYS_NOTHING = ("installed guest type", "guest operating system", "operating system installed")
 
 
 def assumed_vm(

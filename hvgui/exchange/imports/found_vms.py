@@ -185,14 +185,18 @@ def _wild(value: object) -> Iterator[str]:
         if isinstance(one, bool) or one is None:
             continue
         if isinstance(one, int) and abs(one) >= 2**62:
-            yield f"has a number with {len(str(abs(one)))} digits" if abs(one) < 10**100 else "has an infinite number"
+            yield (
+                f"contains a number with {len(str(abs(one)))} digits"
+                if abs(one) < 10**100
+                else "contains an infinite value"
+            )
         elif isinstance(one, float) and not abs(one) < _MAX_FLOAT:
-            yield "has an invalid number"
+            yield "contains an invalid number"
         elif isinstance(one, str) and len(one) > LONGEST_NOTES:
-            yield f"has a text with {len(one):,} characters"
+            yield f"contains a string of {len(one):,} characters"
         elif isinstance(one, tuple):
             if len(one) > _MAX_ITEMS:
-                yield f"has a list with {len(one):,} entries"
+                yield f"contains a list of {len(one):,} entries"
             else:
                 waiting += one
         elif isinstance(one, msgspec.Struct):
@@ -206,7 +210,7 @@ def _self(vm: VirtualMachine) -> Iterator[str]:
     if vm.state not in (VmState.OFF, VmState.SAVED):
         yield f"is {label(vm.state)}, but only VMs that are off or saved can be imported"
     if vm.generation not in (1, 2):
-        yield f"is of generation {vm.generation}, but only generations 1 and 2 exist"
+        yield f"is a generation {vm.generation} VM, but only generations 1 and 2 exist"
     if not 0 <= vm.saved_bytes <= MAX_MEMORY or (vm.state is VmState.SAVED) != (vm.saved_bytes > 0):
         yield f"is {label(vm.state)} with {format_bytes(vm.saved_bytes)} of saved memory"
     if vm.assigned_bytes:
@@ -224,7 +228,10 @@ def _self(vm: VirtualMachine) -> Iterator[str]:
 
 def _name(what: str, text: str) -> Iterator[str]:
     if not text.strip() or len(text) > LONGEST_NAME or text != one_line(text):
-        yield f"has an invalid name: {what} is '{one_line(text)[:40]}', but names have 1 to {LONGEST_NAME} characters"
+        yield (
+            f"has an invalid name: {what} is '{one_line(text)[:40]}', but a name must have 1 to {LONGEST_NAME} "
+            "characters"
+        )
 
 
 def _memory(memory: GuestMemory) -> Iterator[str]:
@@ -237,7 +244,7 @@ def _memory(memory: GuestMemory) -> Iterator[str]:
     if not (5 <= settings.buffer_percent <= 2_000 and 0 <= settings.weight <= 10_000):
         yield "has an invalid memory buffer or memory weight"
     if not 0 <= memory.cold_zero_share <= 1:
-        yield "has an invalid share of zero pages"
+        yield "has an invalid percentage of zero pages"
     if sum(max(0, region.size_bytes) for region in memory.regions) > settings.startup_bytes:
         yield "has memory regions that are larger than its memory"
     for region in memory.regions:
@@ -281,7 +288,7 @@ def _disk(disk: VirtualDisk) -> Iterator[str]:
     if not disk.name.strip() or any(len(text) > LONGEST_PATH or text != one_line(text) for text in texts):
         yield f"has a disk '{name}' with an invalid name or path"
     if not 512 <= disk.size_bytes <= MAX_DISK_BYTES:
-        yield f"has a disk '{name}' with {disk.size_bytes:,} bytes, but disks have 512 bytes to 64 TB"
+        yield f"has a disk '{name}' with {disk.size_bytes:,} bytes, but a disk must be 512 bytes to 64 TB"
     if not 0 <= disk.rewritten_bytes <= disk.file_bytes <= 2 * MAX_DISK_BYTES:
         yield f"has a disk '{name}' with a file of {disk.file_bytes:,} bytes"
     controllers, places = (2, 2) if disk.controller is Controller.IDE else (4, 64)

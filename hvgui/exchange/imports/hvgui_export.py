@@ -162,7 +162,7 @@ class _Files:
                 parents = tuple(one.name for one in real.parents)
                 return FoundDisk(key, name, str(path), real.kind, real.size_bytes, real.file_bytes, parents, home)
         except OutsideFolderError as error:
-            self._notes.block("outside", f"Can't use {what}: {error}.", "Copy the file itself into the folder.")
+            self._notes.block("outside", f"Can't use {what}: {error}.", "Replace the link with a copy of the file.")
         except VhdError as error:
             remedy = "Export the VM again, or repair the disk with hvgui vhd."
             self._notes.block("damaged", f"Can't use {what}: {one_line(str(error))}.", remedy)
@@ -182,7 +182,7 @@ def _compare(
         notes.block("another-disk", text, "Restore the exported file.")
     elif real.unique_id != _expected_id(disk, disks, vm.guid):
         text = f"{what} isn't the file that was exported."
-        notes.doubt("another-disk", text, "Its contents are ignored. The simulated disk stays as it was.")
+        notes.doubt("another-disk", text, "Its contents are ignored. The simulated disk is unchanged.")
 
 
 def _expected_id(disk: VirtualDisk, disks: dict[str, VirtualDisk], guid: str) -> str:
@@ -204,7 +204,7 @@ def _with_memory(kept: ExportedVm, vm: VirtualMachine, file: Path, folder: Path,
     if vm.saved_bytes and not _is_whole(memory_file(file, folder), vm.saved_bytes):
         why = "only its configuration was exported" if kept.configuration_only else "its file is missing or incomplete"
         text = f"Can't restore the saved memory of {vm.name}: {why}."
-        notes.doubt("no-memory", text, "The VM is imported turned off, as after a power failure.")
+        notes.doubt("no-memory", text, "The VM will be off, as if it had lost power.")
         vm = replace(vm, saved_bytes=0, state=VmState.OFF)
     tree = tuple(_with_its_memory(kept, one, vm, folder, notes) for one in vm.snapshots)
     return replace(vm, snapshots=tree)

@@ -177,7 +177,7 @@ class _Gathering:
             if path is not None:
                 return self._reader.look_at(path)
         except OutsideFolderError as error:
-            self.notes.block("outside", f"Can't use {what}: {error}.", "Copy the file itself into the folder.")
+            self.notes.block("outside", f"Can't use {what}: {error}.", "Replace the link with a copy of the file.")
         except OtherFormatError as error:
             self.notes.doubt("format", f"Can't read {what}: {error}.", assumed)
         except VhdError as error:
@@ -247,8 +247,8 @@ def _linked(frozen: _Frozen, owners: dict[Path, VirtualDisk], gathered: _Gatheri
             linked.append(replace(disk, parent=owner.path))
             continue
         text = (
-            f"{disk.name} of {gathered.name} has the parent {real.parents[0].name}, which isn't named in any "
-            "configuration file of this VM."
+            f"{disk.name} of {gathered.name} has the parent {real.parents[0].name}, which no "
+            "configuration file of this VM mentions."
         )
         gathered.notes.doubt("own-parent", text, "The two disks are merged into one dynamic disk.")
         linked.append(replace(disk, kind=DiskKind.DYNAMIC, file_bytes=min(real.all_bytes, 2 * disk.size_bytes)))
@@ -276,7 +276,7 @@ def vm_name_of(root: Element, notes: ImportNotes, otherwise: str) -> str:
     name = one_line(told)[:LONGEST_NAME].strip()
     if not name:
         name = one_line(otherwise)[:LONGEST_NAME].strip() or "unnamed"
-        notes.doubt("no-name", f"The configuration {otherwise} doesn't name the VM.", f"The VM was named {name}.")
+        notes.doubt("no-name", f"The configuration {otherwise} doesn't contain a VM name.", f"The VM was named {name}.")
     elif name != told:
         notes.doubt(
             "name", f"The name of {name} is too long or contains invalid characters.", "The name was shortened."
@@ -291,7 +291,7 @@ def vm_guid_of(root: Element, notes: ImportNotes, name: str, drawn_from: str) ->
         return str(uuid.UUID(told.strip("{}")))
     except ValueError:
         text = f"{name} has no valid unique ID."
-        notes.doubt("no-id", text, "A new ID was created from the file.")
+        notes.doubt("no-id", text, "A new ID was generated from the file.")
         return str(uuid.uuid5(uuid.NAMESPACE_OID, drawn_from))
 
 
@@ -301,12 +301,12 @@ def configured_vm(root: Element, notes: ImportNotes, name: str, guid: str) -> Vi
     known = KnownGuest(memory.startup_bytes, running=False)
     count = element_integer(root, "settings", "processors", "count")
     if count is None:
-        notes.assume(f"{name}: the number of processors isn't given. One processor was assumed.")
+        notes.assume(f"{name}: the number of processors isn't specified. One processor was assumed.")
     adapters, _ = adapters_of(root)
     generation = element_integer(root, HVGUI, "generation") or 1 + (element_integer(root, "properties", "subtype") or 0)
     notes.assume(
-        f"{name}: configuration files don't describe the workload. Typical load and memory activity without "
-        "clients were assumed."
+        f"{name}: configuration files don't describe the workload. Typical load and memory activity, and no "
+        "clients, were assumed."
     )
     return VirtualMachine(
         id=VmId(0),
@@ -355,7 +355,7 @@ def _memory(root: Element, notes: ImportNotes, name: str) -> MemorySettings:
         bank = find_child(root, "settings", "memory")
     size = element_integer(bank, "size")
     if size is None:
-        notes.assume(f"{name}: the memory isn't given. {DEFAULT_MEMORY_MB} MB were assumed.")
+        notes.assume(f"{name}: the memory isn't specified. {DEFAULT_MEMORY_MB} MB was assumed.")
         size = DEFAULT_MEMORY_MB
     dynamic = element_boolean(bank, "dynamic_memory_enabled") or False
     least, most = (element_integer(bank, "reservation"), element_integer(bank, "limit")) if dynamic else (None, None)
@@ -392,7 +392,7 @@ def _guest(root: Element, notes: ImportNotes, name: str, generation: int) -> Gue
     components = element_boolean(root, HVGUI, "integration_components")
     guest = Guest(one_line(system)) if system else default_guest(generation)
     if not system:
-        notes.assume(f"{name}: the guest operating system isn't given. {guest.system} was assumed.")
+        notes.assume(f"{name}: the guest operating system isn't specified. {guest.system} was assumed.")
     return guest if components is None else msgspec.structs.replace(guest, integration_components=components)
 
 

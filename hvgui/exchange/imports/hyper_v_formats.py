@@ -132,7 +132,7 @@ def _entries(raw: bytes) -> Iterator[_Key]:
     signature, _, _, version, _, _, log_at, *_ = max(whole, key=lambda one: int(one[2]))
     log_signature, _, changes = _LOG.unpack_from(raw, log_at)
     if (signature, version, log_signature, changes) != (_HEADER_SIGNATURE, _VERSION, _LOG_SIGNATURE, 0):
-        raise ValueError("another format, or a file that wasn't closed")
+        raise ValueError("unknown format, or the file wasn't closed properly")
     newest: dict[int, tuple[int, memoryview]] = {}
     for table in _key_tables(raw):
         _, index, number, _ = _KEYS.unpack_from(table)
@@ -182,7 +182,7 @@ def _key_tables(raw: bytes) -> Iterator[memoryview]:
     for at, size in _objects(raw):
         table = memoryview(raw)[at : at + size]
         if len(table) < size:
-            raise _DamageError("its end is missing")
+            raise _DamageError("the file is truncated")
         if _KEYS.unpack_from(table)[0] != _KEYS_SIGNATURE or not _is_whole(table[: _KEYS.size], 6):
             raise _DamageError("a key table doesn't match its checksum")
         yield table
@@ -226,7 +226,7 @@ def _value(raw: bytes, kind: int, value: bytes) -> str:
     if kind & _ELSEWHERE:
         size, at = struct.unpack_from("<IQ", value)
         if at + size > len(raw):
-            raise _DamageError("its end is missing")
+            raise _DamageError("the file is truncated")
         found = raw[at : at + min(size, 2 * LONGEST_TEXT)]
     else:
         found = value[4 : 4 + struct.unpack_from("<I", value)[0]]

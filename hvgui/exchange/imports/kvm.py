@@ -78,7 +78,7 @@ def read_libvirt_vm(file: Path, domain: Element) -> FoundVm:
     system = guest_system_named([attribute_text(one, "id") for one in domain.iter() if local_name(one) == "os"])
     guest = guest_with_drivers(system, generation)
     if system is None:
-        notes.assume(f"{name}: the guest operating system isn't given. {guest.system} was assumed.")
+        notes.assume(f"{name}: the guest operating system isn't specified. {guest.system} was assumed.")
     vm = assumed_vm(
         name,
         _identity(domain, name, notes),
@@ -92,7 +92,7 @@ def read_libvirt_vm(file: Path, domain: Element) -> FoundVm:
         generation=generation,
         notes=element_text(domain, "description", longest=LONGEST_NOTES) or "",
     )
-    notes.assume(f"{name}: the file doesn't describe the workload. A typical load without clients was assumed.")
+    notes.assume(f"{name}: the file doesn't describe the workload. A typical load and no clients were assumed.")
     with_value_blockers(vm, notes, file.name)
     return FoundVm(
         machine=vm,
@@ -119,7 +119,7 @@ def _identity(domain: Element, name: str, notes: ImportNotes) -> str:
     try:
         return str(uuid.UUID(element_text(domain, "uuid") or ""))
     except ValueError:
-        notes.assume(f"{name}: the file has no unique ID for this VM. An ID was created from its name.")
+        notes.assume(f"{name}: the file has no unique ID for this VM. An ID was generated from its name.")
         return str(uuid.uuid5(uuid.NAMESPACE_OID, f"libvirt {name}"))
 
 
@@ -138,8 +138,10 @@ def _check_architecture(domain: Element, name: str, notes: ImportNotes) -> None:
     system = find_child(domain, "os")
     architecture = "" if system is None else _inner(system, "type", "arch")
     if architecture and architecture.lower() not in _X86:
-        text = f"{name} is a guest for {one_line(architecture)[:40]} processors. It can't run on x64 nodes."
-        notes.doubt("architecture", text, "Only its hardware is imported. Install the guest again for x64.")
+        text = f"{name} requires {one_line(architecture)[:40]} processors, so it can't run on x64 nodes."
+        notes.doubt(
+            "architecture", text, "Only its hardware is imported. Reinstall the guest with an x64 operating system."
+        )
 
 
 def _processors(domain: Element, name: str, notes: ImportNotes) -> int:
@@ -147,7 +149,7 @@ def _processors(domain: Element, name: str, notes: ImportNotes) -> int:
     current = "" if told is None else attribute_text(told, "current")
     count = int(current[:9]) if current.isascii() and current.isdecimal() else element_integer(domain, "vcpu")
     if count is None:
-        notes.assume(f"{name}: the number of processors isn't given. One processor was assumed.")
+        notes.assume(f"{name}: the number of processors isn't specified. One processor was assumed.")
     return 1 if count is None else count
 
 
@@ -156,7 +158,7 @@ def _memory(domain: Element, name: str, notes: ImportNotes) -> MemorySettings:
     sizes = [_size(find_child(domain, tag)) for tag in ("memory", "currentMemory")]
     most, present = sizes[0] or sizes[1], sizes[1] or sizes[0]
     if most is None or present is None:
-        notes.assume(f"{name}: the memory isn't given. 512 MB were assumed.")
+        notes.assume(f"{name}: the memory isn't specified. 512 MB was assumed.")
         return MemorySettings(512 * MIB)
     if present < most:
         return MemorySettings(present, minimum_bytes=present, maximum_bytes=most, dynamic=True)
@@ -185,7 +187,7 @@ def _disks(
         image, size = _image(folder, source, _inner(drive, "driver", "type"))
         if size is None:
             why = "can't be read" if image else "wasn't found in the same folder"
-            text = f"The size of {label} of {name} isn't given, and its image {why}."
+            text = f"The size of {label} of {name} isn't specified, and its image {why}."
             notes.doubt("no-size", text, "A size of 127 GB was assumed.")
         stem = f"{number}-{Path(label).stem}" if source in {one.path for one in disks} else Path(label).stem
         disk = VirtualDisk(
@@ -288,11 +290,11 @@ def _machine(file: Path, row: _Row) -> FoundVm:
     memory, count = _whole(row.get("maxmem")), _whole(row.get("maxcpu"))
     size = _whole(row.get("maxdisk"))
     if memory is None:
-        notes.assume(f"{name}: the memory isn't given. 512 MB were assumed.")
+        notes.assume(f"{name}: the memory isn't specified. 512 MB was assumed.")
     if count is None:
-        notes.assume(f"{name}: the number of processors isn't given. One processor was assumed.")
+        notes.assume(f"{name}: the number of processors isn't specified. One processor was assumed.")
     if not size:
-        notes.assume(f"{name}: the size of the disk isn't given. 127 GB were assumed.")
+        notes.assume(f"{name}: the size of the disk isn't specified. 127 GB was assumed.")
     disk = VirtualDisk(
         name=f"vm-{number}-disk-0.vhd",
         size_bytes=-(-(size or _DEFAULT_BYTES) // 512) * 512,
@@ -308,7 +310,7 @@ def _machine(file: Path, row: _Row) -> FoundVm:
         memory=MemorySettings(512 * MIB if memory is None else memory),
         disks=(disk,),
     )
-    notes.assume(f"{name}: the list contains neither networks nor the guest operating system, and only one disk.")
+    notes.assume(f"{name}: the list has only one disk per VM, and no networks or guest operating system.")
     with_value_blockers(vm, notes, file.name)
     return FoundVm(
         machine=vm,

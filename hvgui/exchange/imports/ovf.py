@@ -148,8 +148,8 @@ class _System:
         count = self._envelope.copies.get(attribute_text(self._system, "id"), 1)
         if count > 1:
             notes.assume(f"{name}: the file requests {count:,} instances of this VM. One is imported.")
-        notes.assume(f"{name}: OVF files have no unique IDs for VMs. An ID was created from its name.")
-        notes.assume(f"{name}: the file doesn't describe the workload. A typical load without clients was assumed.")
+        notes.assume(f"{name}: OVF files have no unique IDs for VMs. An ID was generated from its name.")
+        notes.assume(f"{name}: the file doesn't describe the workload. A typical load and no clients were assumed.")
         with_value_blockers(vm, notes, self._file.name)
         return FoundVm(
             machine=vm,
@@ -185,7 +185,7 @@ class _System:
                 count = None if sockets is None else sockets * (cores or 1)
             if count is not None:
                 return count
-        self._notes.assume(f"{self._name}: the number of processors isn't given. One processor was assumed.")
+        self._notes.assume(f"{self._name}: the number of processors isn't specified. One processor was assumed.")
         return 1
 
     def _memory(self) -> int:
@@ -202,10 +202,10 @@ class _System:
             size = size_in_bytes(quantity, units)
             if size is None or 0 < size < MIB:
                 text = f"The memory of {self._name} is {quantity:,} '{one_line(units)[:40]}', which isn't a valid size."
-                self._notes.doubt("units", text, f"{quantity:,} MB were assumed.")
+                self._notes.doubt("units", text, f"{quantity:,} MB was assumed.")
                 return min(quantity, _MAX_MB_OF_MEMORY) * MIB
             return size
-        self._notes.assume(f"{self._name}: the memory isn't given. 512 MB were assumed.")
+        self._notes.assume(f"{self._name}: the memory isn't specified. 512 MB was assumed.")
         return 512 * MIB
 
     def _adapters(self) -> tuple[tuple[NetworkAdapter, ...], tuple[str, ...]]:
@@ -232,7 +232,7 @@ class _System:
         )
         guest = guest_with_drivers(system, generation)
         if system is None:
-            self._notes.assume(f"{self._name}: the guest operating system isn't given. {guest.system} was assumed.")
+            self._notes.assume(f"{self._name}: the guest operating system isn't specified. {guest.system} was assumed.")
         return guest
 
     def _attached(self, generation: int) -> tuple[VirtualDisk, ...]:
@@ -272,7 +272,7 @@ class _System:
         ]
         if not drives and len(self._envelope.systems()) == 1 and self._envelope.disks:
             text = f"The file doesn't attach any of its disks to {self._name}."
-            self._notes.doubt("no-drives", text, "All disks were attached in the order of the file.")
+            self._notes.doubt("no-drives", text, "All disks were attached in the order listed in the file.")
             drives = [(None, self._disks.entry(key)) for key in list(self._envelope.disks)[:64]]
         for drive, meant in drives:
             if meant.href.lower().endswith(".iso"):
@@ -284,7 +284,7 @@ class _System:
                 self._notes.doubt(
                     "twice",
                     f"The disk {one_line(meant.key)[:100]} is attached to {self._name} twice.",
-                    "It is attached once.",
+                    "The duplicate was removed.",
                 )
                 continue
             own.add(meant.key)
@@ -502,7 +502,9 @@ class OvfDisks:
         if real is not None:
             return _as_real(disk, real), _told(disk, real)
         if size is None:
-            notes.doubt("no-size", f"The size of {label} of {name} isn't given{why}.", "A size of 127 GB was assumed.")
+            notes.doubt(
+                "no-size", f"The size of {label} of {name} isn't specified{why}.", "A size of 127 GB was assumed."
+            )
         is_empty = meant.told is not None and not attribute_text(meant.told, "fileRef")
         kind = DiskKind.DYNAMIC if is_empty else None
         populated = min(disk.size_bytes, self._populated(meant))
@@ -537,7 +539,7 @@ class OvfDisks:
 
     def _real(self, href: str, what: str, notes: ImportNotes) -> RealDisk | None:
         """Read a real VHD or VHDX file. Files in other formats are only checked for existence."""
-        told = "The disk is imported with the size that the OVF file gives."
+        told = "The disk is imported with the size specified in the OVF file."
         if self._folder is None or self._reader is None:
             return None  # reported once for the whole archive
         try:
@@ -549,7 +551,11 @@ class OvfDisks:
             else:
                 notes.doubt("format", f"{what} isn't a VHD file and wasn't read.", told)
         except OutsideFolderError as error:
-            notes.block("outside", f"Can't use {what}: {error}.", "Copy the file itself to the folder of the OVF file.")
+            notes.block(
+                "outside",
+                f"Can't use {what}: {error}.",
+                "Copy the actual file to the folder that contains the OVF file.",
+            )
         except VhdError as error:
             notes.block("damaged", f"Can't use {what}: {one_line(str(error))}.", "Export the VM again.")
         return None

@@ -282,7 +282,7 @@ class _Planning:
             path = f"{folder}\\{stem}{f'-{number}' if number > 1 else ''}.{ending}"
         if number > 1:
             self._changed.append(
-                f"{one_line(file)[:100]} is renamed to {PureWindowsPath(path).name} because a file with its name "
+                f"{one_line(file)[:100]} is renamed to {PureWindowsPath(path).name} because a file with that name "
                 "already exists."
             )
         self._take(key, home, path)

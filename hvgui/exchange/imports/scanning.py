@@ -118,8 +118,8 @@ def _refuse_others(path: Path, head: bytes, tail: bytes) -> None:
     name, packed, disk = one_line(path.name)[:200], archive_kind(head), disk_kind(head, tail)
     other = other_product(head[:4_096])
     if other:
-        text = f"{name} is a virtual machine file of {other}."
-        raise ImportRefusedError(f"{text} Export the VM there as an OVF file, and import that file.")
+        text = f"{name} is a virtual machine file from {other}."
+        raise ImportRefusedError(f"{text} Use that product to export the VM as an OVF file, and import that file.")
     if packed:
         raise ImportRefusedError(f"{name} is {packed}. Extract it, and select the folder.")
     if disk or path.suffix.lower() in (".vhd", ".vhdx"):
@@ -144,7 +144,7 @@ def _of_2016(path: Path, folder: Path, *, alone: bool) -> ScanResult:
     except UnreadableError:
         text = (
             f"{one_line(path.name)} was exported from Windows Server 2016 or later (.vmcx), and hvgui can't read it. "
-            "If it isn't damaged, Hyper-V can."
+            "Hyper-V can read it unless it is damaged."
         )
     how = (
         "On a computer with Hyper-V, run these commands in PowerShell in the folder of the file, and open the "
@@ -208,8 +208,8 @@ def _foreign(path: Path, root: Element, folder: Path, *, alone: bool, damaged: b
     found = read_hyper_v_vm(given)
     if not damaged:
         return found
-    text = f"Can't read the part of {one_line(path.name)} that hvgui has added."
-    remedy = "The Hyper-V configuration is used, which has no workload and no contents of memory."
+    text = f"Can't read the hvgui section of {one_line(path.name)}."
+    remedy = "Only the Hyper-V configuration is imported, without the workload and memory contents."
     problem = Problem("own-part", text, remedy, Severity.WARNING)
     return _with_problems(found, (problem,))
 
@@ -236,7 +236,7 @@ def _snapshots(folder: Path) -> tuple[tuple[Path, Element], ...]:
 
 def _folder(path: Path, told: Told) -> ScanResult:
     if is_draft(path):
-        text = f"{path} is an incomplete export that was interrupted."
+        text = f"{path} is incomplete because the export was interrupted."
         raise ImportRefusedError(f"{text} Export the VM again.")
     machines, problems = _export(path, _described(path) or _loose(path), told)
     for inner in () if machines or problems else folder_entries(path):
@@ -264,7 +264,7 @@ def _export(folder: Path, described: list[Path], told: Told) -> tuple[list[Found
                 machines, problems = [*machines, *found.machines], [*problems, *found.problems]
         except OutsideFolderError as error:
             text = f"{one_line(path.name)} can't be used: {error}."
-            problems.append(Problem("outside", text, "Copy the file itself into the folder."))
+            problems.append(Problem("outside", text, "Replace the link with a copy of the file."))
         except ImportRefusedError as error:
             if error.powershell and len(described) == 1:
                 raise

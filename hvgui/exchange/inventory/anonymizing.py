@@ -447,7 +447,7 @@ def read_key(path: Path) -> NameKey:
     except (msgspec.MsgspecError, UnicodeDecodeError):
         key = NameKey("")
     if key.format != KEY_FORMAT:
-        raise InventoryError(f"{path.name} isn't a key to replaced names. Select another file for the key.")
+        raise InventoryError(f"{path.name} isn't an anonymization key. Select another key file.")
     return key
 
 

@@ -47,7 +47,7 @@ _REASONS: tuple[tuple[int, str, str], ...] = (
     (
         4,
         r"spellingoftheclustername|wasnotfound\.Checkthename|RPCserverisunavailable|0x800706BA|nosuchhost",
-        "Can't read {cluster} because no cluster with this name responds. Check the name, or enter the name "
+        "Can't read {cluster} because no cluster with that name is responding. Check the name, or enter the name "
         "of one of its nodes.",
     ),
 )
@@ -203,7 +203,7 @@ def _reason(cluster: str, code: int, said: str) -> str:
     line = next(_meaningful(said), "")
     if not line:
         return (
-            f"Can't read {cluster}: PowerShell ended with exit code {code} without an inventory. Run the collector "
+            f"Can't read {cluster}: PowerShell exited with code {code} without writing an inventory. Run the collector "
             "on a node."
         )
     return f"Can't read {cluster}: {line.rstrip('.')}."

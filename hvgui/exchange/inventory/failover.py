@@ -66,7 +66,7 @@ _LONGEST_NAME = 100
 _ALL = 4_294_967_295
 """How the cluster writes a StartupCount of all groups."""
 
-_OTHER_ROLES = "It names roles that aren't virtual machines of this inventory. These roles were left out."
+_OTHER_ROLES = "It lists roles that aren't virtual machines in this inventory. These roles were left out."
 
 T = TypeVar("T")
 _PARTS = 10_000
@@ -93,7 +93,7 @@ class Role(msgspec.Struct):
     preferred_site: str = ""
     move_type: MoveType = MoveType.LIVE
     certain: bool = True
-    """False: the group's type isn't given, so it might not be a VM."""
+    """False: the group's type isn't specified, so it might not be a VM."""
     matched: bool = False
 
 
@@ -240,7 +240,7 @@ def quorum_of(root: PsObject, luns: list[Lun], profile: Profile, findings: Findi
             about.where, f"Its witness '{witness}' isn't a cluster disk. {label(model)} was assumed without a witness."
         )
     if model is QuorumModel.NODE_AND_SHARE and not share:
-        findings.note(about.where, f"The path of the witness '{witness}' isn't given.")
+        findings.note(about.where, f"The path of the witness '{witness}' isn't specified.")
     account = about.text("AccountName", longest=100) if model is QuorumModel.NODE_AND_CLOUD else ""
     return QuorumSettings(
         model, disk if model.needs_disk else None, share if not model.needs_disk else "", cloud_account=account
@@ -428,9 +428,7 @@ def without_dependency_cycles(sets: tuple[GroupSet, ...], findings: Findings) ->
     while wrong:
         for name in wrong:
             after[name] = []
-            findings.loss(
-                known[name].name, "This set would have to start after itself. Its dependencies were left out."
-            )
+            findings.loss(known[name].name, "This set has a circular dependency. Its dependencies were left out.")
         wrong = _circle(after)
     return GroupSets(
         tuple(replace(one, after=tuple(known[other].name for other in after[name])) for name, one in known.items())

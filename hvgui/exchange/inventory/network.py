@@ -147,7 +147,9 @@ class InventoryNetworks:
                 metric is None or metric >= _FIRST_METRIC_WITH_GATEWAY
             )
             self._findings.assumed(
-                "It isn't given whether the network has a gateway. This was assumed from its role and metric.", name
+                "The inventory doesn't say whether the network has a gateway. This was inferred from its "
+                "role and metric.",
+                name,
             )
         address = one.text("Address")
         return Network(network, name, role, gateway, 1000 if metric is None else metric, address)
@@ -222,7 +224,7 @@ class InventoryNetworks:
         bits = adapter.number("Speed") if adapter is not None else None
         if bits is not None and 0 < bits / 8 <= _FASTEST:
             return bits / 8
-        self._findings.assumed("The speed of the interface isn't given. 1 Gbit/s was assumed.", interface)
+        self._findings.assumed("The speed of the interface isn't specified. 1 Gbit/s was assumed.", interface)
         return GIGABIT
 
 

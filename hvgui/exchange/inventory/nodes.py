@@ -68,7 +68,7 @@ _OTHERS = {"01": "Storage controller", "02": "Network adapter", "FF": "Device"}
 """Names of other devices by the PCI class."""
 _VENDORS = {"10DE": "NVIDIA", "1002": "AMD", "8086": "Intel"}
 _MAKE_GPUS = ("10DE", "1002")
-"""Vendors whose devices count as GPUs if the class isn't given."""
+"""Vendors whose devices count as GPUs if the class isn't specified."""
 _VENDOR = re.compile(r"VEN_([0-9A-F]{4})", re.IGNORECASE)
 
 
@@ -205,7 +205,8 @@ class InventoryNodes:
         if installed:
             return installed
         self._findings.assumed(
-            "The node's memory isn't given. The memory of another node, or the memory that its VMs need, was assumed.",
+            "The node's memory isn't specified. The memory of another node, or the memory that its VMs "
+            "need, was assumed.",
             name,
         )
         return 0
@@ -215,7 +216,7 @@ class InventoryNodes:
         logical = _vm_host(host).count("LogicalProcessorCount", most=100_000)
         if not sockets:
             self._findings.assumed(
-                "The node's processors aren't given. The processors of another node were assumed.", name
+                "The node's processors aren't specified. The processors of another node were assumed.", name
             )
             return Processor(_UNKNOWN, "", 1, logical or 1, 1, ())
         first = sockets[0]
@@ -224,7 +225,7 @@ class InventoryNodes:
         cores = first.count("NumberOfCores", most=10_000) or 1
         threads = max(1, (first.count("NumberOfLogicalProcessors", most=100_000) or cores) // cores)
         self._findings.assumed(
-            "Windows doesn't list processor features. They were assumed from the name of the processor.",
+            "Windows doesn't list processor features. They were inferred from the processor name.",
             name,
         )
         features = assumed_features(vendor, model)
@@ -295,7 +296,7 @@ def _settled(node: Node, assigned: int, findings: Findings) -> Node:
         return node
     if installed and assigned <= installed:
         findings.note(
-            node.name, "Its VMs leave less memory than usual for the parent partition. The reserve was reduced."
+            node.name, "Its VMs leave less memory than usual for the parent partition. The host reserve was reduced."
         )
         return _with_memory(node, installed, installed - assigned)
     needed = assigned + reserve
@@ -333,7 +334,9 @@ def profile_of(cluster: PsObject, versions: dict[str, str], modern_files: bool, 
         build = min(builds.values())
         return _told(_profile_name(build), build == 9200, findings)
     profile = profile_named("2012 R2") if modern_files else DEFAULT_PROFILE
-    findings.doubt(cluster.where, f"The release of Windows isn't given. Windows Server {profile.title} was assumed.")
+    findings.doubt(
+        cluster.where, f"The release of Windows isn't specified. Windows Server {profile.title} was assumed."
+    )
     return profile
 
 
@@ -417,7 +420,7 @@ def with_storage_systems(
     rows = {number: SanId(row) for row, number in enumerate(sorted(set(placed)))}
     for number, unused in enumerate(sans):
         if number and number not in rows:
-            text = f"The storage system {unused.name} has no cluster disk of this inventory. It was left out."
+            text = f"The storage system {unused.name} has none of the cluster disks in this inventory. It was left out."
             findings.loss("storageSystems", text)
     return (
         tuple(replace(sans[number], id=row) for number, row in rows.items()),
@@ -498,7 +501,9 @@ def with_gpus(
 
 def _with(node: Node, gpus: _Gpus | None, like: _Gpus, findings: Findings) -> Node:
     if gpus is None and like.number:
-        findings.assumed("The node's GPUs couldn't be read. Those of another node were assumed.", node.name)
+        findings.assumed(
+            "The node's GPUs couldn't be read. It was assumed to have the same GPUs as another node.", node.name
+        )
     gpus = like if gpus is None else gpus
     return replace(node, gpu_count=gpus.number, gpu_name=gpus.name, gpu_partitions=gpus.partitions)
 
@@ -520,7 +525,7 @@ def _gpus_of(host: PsObject, vms: list[PsObject], profile: Profile, findings: Fi
     if whole.number:
         where = host.text("ComputerName", "Name")
         findings.doubt(
-            where, "Some of its GPUs are divided and others are dismounted. The dismounted ones were ignored."
+            where, "Some of its GPUs are partitioned and others are dismounted. The dismounted ones were ignored."
         )
     fewest = min(gpu.partitions for gpu in divided)
     return _Gpus(min(len(divided), MAX_GPUS), _commonest(gpu.name for gpu in divided), fewest)

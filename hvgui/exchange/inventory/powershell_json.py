@@ -76,7 +76,7 @@ def _content(path: Path) -> bytes:
         if size > MAX_BYTES:
             raise InventoryError(
                 f"{path.name} wasn't read because it has {format_bytes(size)}. The maximum for an inventory is "
-                f"{format_bytes(MAX_BYTES)}. Collect each cluster into its own file."
+                f"{format_bytes(MAX_BYTES)}. Collect each cluster in a separate file."
             )
         with path.open("rb") as file:
             data = file.read(MAX_BYTES + 1)
@@ -85,7 +85,7 @@ def _content(path: Path) -> bytes:
         raise InventoryError(f"Can't read {path}: {reason}.") from None
     if len(data) > MAX_BYTES:
         raise InventoryError(
-            f"{path.name} wasn't read because it grew to more than {format_bytes(MAX_BYTES)} in the meantime."
+            f"{path.name} wasn't read because it grew to more than {format_bytes(MAX_BYTES)} while it was open."
         )
     if not data.strip(b" \t\r\n\0"):
         raise InventoryError(f"{path.name} is empty. Run the collector again.")

@@ -156,7 +156,7 @@ def _checked(root: PsObject, path: Path, findings: Findings) -> PsObject:
                 f"{path.name} has the format '{name[:60]}', which isn't an inventory. Open a file that the "
                 "collector wrote."
             )
-        findings.doubt(path.name, f"The file doesn't name its format. {FORMAT_NAME} was assumed.")
+        findings.doubt(path.name, f"The file doesn't specify its format. {FORMAT_NAME} was assumed.")
     elif version is None or version < 1:
         findings.doubt(
             path.name, f"The version of the format is missing or invalid. Version {FORMAT_VERSION} was assumed."

@@ -59,7 +59,7 @@ class InventoryStorage:
             return with_storage_systems(pool, self.luns, root, self._findings)
         self._findings.note(
             "storage",
-            f"Inventories don't contain the speed of storage. One SAN with {rate / 1e6:,.0f} MB/s was assumed.",
+            f"Inventories don't include storage speed. One SAN with {rate / 1e6:,.0f} MB/s was assumed.",
         )
         return with_storage_systems(San(SanId(0), "SAN", rate), self.luns, root, self._findings)
 
@@ -101,12 +101,12 @@ class InventoryStorage:
         folder = part.text("FriendlyVolumeName").replace("/", "\\").rstrip("\\").rpartition("\\")[2]
         name = folder or one.text("Name") or f"Volume{len(self.volumes) + 1}"
         if not folder:
-            self._findings.doubt(one.where, f"The folder of this volume isn't given. '{name}' was assumed.")
+            self._findings.doubt(one.where, f"The folder of this volume isn't specified. '{name}' was assumed.")
         partition = part.child("Partition")
         size, free = partition.size("Size"), partition.size("FreeSpace")
         used = partition.size("UsedSpace")
         if not size:
-            self._findings.doubt(name, "The size of this volume isn't given. 1 TB was assumed.")
+            self._findings.doubt(name, "The size of this volume isn't specified. 1 TB was assumed.")
             size = TIB
         if used is None:
             used = 0 if free is None else size - free
@@ -121,7 +121,7 @@ class InventoryStorage:
         group = one.text("OwnerGroup")
         size = one.size("Size") or 0
         if not size:
-            self._findings.doubt(name, "The size of this cluster disk isn't given. 100 GB was assumed.")
+            self._findings.doubt(name, "The size of this cluster disk isn't specified. 100 GB was assumed.")
             size = 100 * GIB
         use = LunUse.WITNESS if one.flag("IsWitness") else LunUse.AVAILABLE
         if use is LunUse.AVAILABLE and group and group.lower() not in self._core_groups:
@@ -138,7 +138,7 @@ class InventoryStorage:
         owner = self._nodes.find(name)
         if owner is None:
             first = self._nodes.records[0].name
-            said = f"Its owner node '{name}' isn't listed" if name else "Its owner node isn't given"
+            said = f"Its owner node '{name}' isn't listed" if name else "Its owner node isn't specified"
             self._findings.doubt(one.text("Name") or one.where, f"{said}. {first} was assumed.")
             return NodeId(0)
         return owner
@@ -159,7 +159,7 @@ class InventoryStorage:
         volume = self._volume_at.get(key)
         if volume is None:
             self._findings.doubt(
-                where, f"It has a file on the file share {key}, whose size isn't given. 1 TB was assumed."
+                where, f"It has a file on the file share {key}, whose size isn't specified. 1 TB was assumed."
             )
             volume = self._add_volume(f"{server}-{share}", TIB, 0, NodeId(0), VolumeState.DIRECT)
             self.volumes[volume] = msgspec.structs.replace(self.volumes[volume], share=key)
@@ -177,7 +177,7 @@ class InventoryStorage:
         if clustered:
             self._findings.doubt(
                 where,
-                f"Its file {path or '(path not given)'} isn't on a volume or disk of the cluster. A local disk "
+                f"Its file {path or '(path not specified)'} isn't on a volume or disk of the cluster. A local disk "
                 "of the node was assumed, so other nodes can't run this VM.",
             )
         return FileLocation(local_node=owner)

@@ -136,7 +136,7 @@ class InventoryVms:
             if not guid:
                 guid = str(uuid.uuid5(_NAMESPACE, one.where + one.text("Name", "VMName")))
                 self._findings.doubt(
-                    one.text("Name") or one.where, "Its ID is missing or invalid. A new ID was created."
+                    one.text("Name") or one.where, "Its ID is missing or invalid. A new ID was generated."
                 )
             other = chosen.get(guid)
             if other is None:
@@ -240,7 +240,7 @@ class InventoryVms:
         up = self._nodes.records[owner].is_up
         self._findings.doubt(
             role.name,
-            "The cluster has a role for this VM, but no node has described the VM. One processor, 2 GB of "
+            "The cluster has a role for this VM, but no node reported the VM. One processor, 2 GB of "
             f"memory and no disks were assumed, {'running' if role.online and up else 'off'} on "
             f"{self._nodes.records[owner].name}.",
         )
@@ -296,7 +296,7 @@ class InventoryVms:
                 )
             return owner
         chosen = cluster_says if cluster_says is not None else NodeId(0)
-        said = f"Its host '{computer}' isn't a node of the cluster" if computer else "Its host isn't given"
+        said = f"Its host '{computer}' isn't a node of the cluster" if computer else "Its host isn't specified"
         self._findings.doubt(name, f"{said}. {self._nodes.records[chosen].name} was assumed.")
         return chosen
 
@@ -311,7 +311,7 @@ class InventoryVms:
                 )
             else:
                 self._findings.assumed(
-                    "It isn't given whether the VM is clustered. It was imported as a clustered VM.", name
+                    "The inventory doesn't say whether the VM is clustered. It was imported as a clustered VM.", name
                 )
             return not self._roles.known
         if not said:
@@ -342,7 +342,7 @@ class InventoryVms:
         table = one.child("Memory")
         startup = one.memory("MemoryStartup") or table.memory("Startup") or one.memory("MemoryAssigned")
         if not startup:
-            self._findings.assumed("The VM's memory isn't given. 2 GB was assumed.", name)
+            self._findings.assumed("The VM's memory isn't specified. 2 GB was assumed.", name)
             startup = _ASSUMED_MEMORY
         dynamic = one.flag("DynamicMemoryEnabled")
         if dynamic is None:
@@ -362,7 +362,7 @@ class InventoryVms:
     def _vcpus(self, one: PsObject, name: str) -> int:
         count = one.count("ProcessorCount", most=10_000) or one.child("Processor").count("Count", most=10_000)
         if not count:
-            self._findings.assumed("The VM's number of processors isn't given. 1 was assumed.", name)
+            self._findings.assumed("The VM's number of processors isn't specified. 1 was assumed.", name)
         return count or 1
 
     def _has_components(self, one: PsObject, state: VmState) -> bool:
@@ -426,7 +426,7 @@ class InventoryDevices:
         if len(found) > MAX_DISKS_PER_VM:
             raise InventoryError(f"The VM {name} has {len(found):,} disks, but the maximum is {MAX_DISKS_PER_VM:,}.")
         if not found:
-            self._findings.assumed("The inventory contains no disks for this VM. None were assumed.", name)
+            self._findings.assumed("The inventory lists no disks for this VM. It was imported without disks.", name)
         taken: set[tuple[Controller, int, int]] = set()
         return tuple(self._disk(drive, name, owner, clustered, taken) for drive in found)
 
@@ -452,7 +452,7 @@ class InventoryDevices:
         size = drive.size("Size")
         passed = drive.has("DiskNumber") or path.lower().startswith("disk ")
         if not size:
-            self._findings.assumed("The size of a disk isn't given. 60 GB was assumed.", vm)
+            self._findings.assumed("The size of a disk isn't specified. 60 GB was assumed.", vm)
             size = _ASSUMED_DISK
         if passed:
             name = f"Disk {drive.text('DiskNumber')} of {vm}" if drive.has("DiskNumber") else f"{path[:40]} of {vm}"
@@ -493,7 +493,9 @@ class InventoryDevices:
         if other is None:
             self._files[key] = vm
             return path
-        self._findings.doubt(vm, f"It has the file {path} of {other}, which isn't a shared disk. It got its own disk.")
+        self._findings.doubt(
+            vm, f"It uses the file {path} of {other}, which isn't a shared disk. It was given a separate disk."
+        )
         return ""
 
     def _position(
@@ -544,12 +546,15 @@ def with_checkpoints(
     listed = list(one.objects("Checkpoints"))
     if not listed:
         if any(_is_of_checkpoint(disk) for disk in vm.disks):
-            text = "The VM has disk files of checkpoints, but the inventory lists no checkpoints. None were assumed."
+            text = (
+                "The VM has checkpoint disk files, but the inventory lists no checkpoints. It was imported "
+                "without them."
+            )
             findings.assumed(text, vm.name)
         return vm
     ordered = _parents_first(listed[:MAX_CHECKPOINTS])
     if len(ordered) < len(listed):
-        findings.loss(vm.name, "Its checkpoints are too many, or don't form a tree. Some were left out.")
+        findings.loss(vm.name, "It has too many checkpoints, or they don't form a tree. Some were left out.")
     made: dict[str, Snapshot] = {}
     for guid, held in ordered.items():
         parent = made.get(guid_in(held.text("ParentSnapshotId")))
@@ -568,7 +573,9 @@ def with_checkpoints(
             vm.processor_compatibility,
             taken_of=TakenOf.SAVED if has_memory else TakenOf.OFF,
         )
-    findings.assumed("The settings in checkpoints aren't read, besides processors. The VM's own were assumed.", vm.name)
+    findings.assumed(
+        "Only processor settings are read from checkpoints. The VM's current settings were used for the rest.", vm.name
+    )
     base = made.get(guid_in(one.text("ParentSnapshotId")))
     return replace(
         vm,
@@ -655,7 +662,9 @@ def disabled_integration_services(vm: PsObject, findings: Findings | None = None
         guid, name = one.text("Component", "Id").rpartition("\\")[2].upper(), one.text("Name")
         off.append(_BY_GUID.get(guid) if guid else _SERVICES.get(name.casefold()))
         if not guid and name.casefold() not in _SERVICES and findings is not None:
-            text = f"The disabled integration service '{name[:60]}' is unknown and was ignored. Collect again."
+            text = (
+                f"The disabled integration service '{name[:60]}' is unknown and was ignored. Run the collector again."
+            )
             findings.assumed(text, vm.text("Name") or vm.where)
     return tuple(dict.fromkeys(filter(None, off)))
 

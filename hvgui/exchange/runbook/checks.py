@@ -225,7 +225,7 @@ def preconditions(request: Request, cluster: Cluster) -> Iterator[str]:
         known = quoted_list(lun_name(cluster, one.id) for one in cluster.luns.values())
         unknown = f"$_.OwnerGroup.GroupType -eq 'AvailableStorage' -and @({known}) -notcontains $_.Name"
         disks = _each(f"Get-ClusterResource | Where-Object {{ {unknown} }}", "$_.Name")
-        yield value_is("The list of disks that would move along and aren't in the lab", disks, "")
+        yield value_is("The list of disks that would move too but aren't in the lab", disks, "")
     if (vm := cluster.vms.get(getattr(request, "vm", VmId(-1)))) is not None:
         yield from _vm_preconditions(request, cluster, vm)
 

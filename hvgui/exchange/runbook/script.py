@@ -16,8 +16,8 @@ from hvgui.shipped import shipped_folder
 _REFUSAL = """\
 $ErrorActionPreference = 'Stop'
 if ($PSVersionTable.PSVersion.Major -ge 6) {
-    # There the cluster's objects arrive as copies without their details, and setting their properties does nothing.
-    Write-Host 'Nothing was run: this script needs Windows PowerShell. Start it with this line and your parameters:'
+    # PowerShell 6 and later get deserialized copies of cluster objects, so setting their properties has no effect.
+    Write-Host 'Nothing was run: this script needs Windows PowerShell. Start it with this command and your parameters:'
     Write-Host ('powershell.exe -ExecutionPolicy Bypass -File "{0}"' -f $MyInvocation.MyCommand.Path)
     exit 1
 }"""
@@ -67,7 +67,7 @@ def _header(runbook: Runbook, name: str) -> Iterator[str]:
     yield f"Cluster    {_said(runbook.cluster)}, Windows Server {_said(runbook.platform)}"
     yield f"Rehearsal  {_said(runbook.rehearsed)}, {_said(runbook.lab)}"
     yield f"Inventory  {_said(runbook.inventory) or 'none (the rehearsal started without an inventory)'}"
-    yield f"Forecast   {format_seconds(runbook.seconds)} in all"
+    yield f"Forecast   {format_seconds(runbook.seconds)} in total"
     yield ""
     width = max((len(step.title) for step in runbook.steps), default=0)
     for step in runbook.steps:
@@ -77,14 +77,14 @@ def _header(runbook: Runbook, name: str) -> Iterator[str]:
     for sentence in runbook.left_out:
         yield f"Left out: {_said(sentence)}"
     yield ""
-    yield "Each step checks what it needs and that its change is there, and stops the script otherwise."
-    yield "Run it in Windows PowerShell as an administrator of the cluster, on a computer that has its modules."
+    yield "Each step checks its prerequisites and verifies its result. The script stops if a check fails."
+    yield "Run it in Windows PowerShell as a cluster administrator, on a computer with the cluster management tools."
     for one in _asked(runbook):
-        yield f"It needs -{one.name}: {_said(one.prompt)}"
+        yield f"It requires -{one.name}: {_said(one.prompt)}"
     for how, what in (
         ("-WhatIf", "shows the steps and changes nothing"),
         ("-Confirm", "asks before each step"),
-        ("-From 4", "begins with step 4"),
+        ("-From 4", "starts at step 4"),
     ):
         yield ""
         yield ".EXAMPLE"
@@ -121,7 +121,7 @@ def _parameters(runbook: Runbook) -> Iterator[str]:
         version = " -RequiredVersion 1.1" if runbook.needs_old_module else ""
         yield "Import-Module -Name 'FailoverClusters'"
         yield f"Import-Module -Name 'Hyper-V'{version}"
-        yield "# Cmdlets for sets, affinity rules and fault domains know the cluster as -CimSession."
+        yield "# Cmdlets for sets, affinity rules and fault domains take the cluster as -CimSession."
         yield "$PSDefaultParameterValues = @{"
         yield "    'Get-Cluster:Name' = $Cluster; '*-Cluster*:Cluster' = $Cluster; '*-Cluster*:CimSession' = $Cluster"
         yield "}"
@@ -137,7 +137,7 @@ def _steps(runbook: Runbook) -> Iterator[str]:
     for step in runbook.steps:
         yield from (f"    {line}" for line in _step(step))
         yield ""
-    last = f"Invoke-Step {runbook.last_number} {quoted(FINAL_TITLE)} -Forecast 'as the rehearsal ended'"
+    last = f"Invoke-Step {runbook.last_number} {quoted(FINAL_TITLE)} -Forecast 'same as at the end of the rehearsal'"
     yield from (f"    {line}" for line in _call(last, [("After", runbook.final_checks)]))
     yield "}"
 
@@ -185,7 +185,7 @@ def read_transcript(path: Path) -> str:
     """Return the text of a transcript in any encoding that PowerShell uses. Raises TranscriptError."""
     try:
         if path.stat().st_size > MAX_BYTES:
-            raise TranscriptError(f"{path} is too large for a transcript of a runbook.")
+            raise TranscriptError(f"{path} is too large to be a runbook transcript.")
         raw = path.read_bytes()
     except OSError as error:
         raise TranscriptError(f"Can't read {path}: {(error.strerror or str(error)).lower()}.") from None
@@ -208,9 +208,7 @@ def compare_transcript(runbook: Runbook, transcript: str) -> tuple[ComparedStep,
         elif left_out != "done earlier" or found.get(int(number), ("",))[0] != "done":
             found[int(number)] = (left_out or "done", None if left_out else float(seconds), "")
     if not found:
-        raise TranscriptError(
-            "That file has no entries of a runbook. Select the transcript that the script has written."
-        )
+        raise TranscriptError("That file contains no runbook entries. Select the transcript that the script wrote.")
     steps = [(step.number, step.title, step.forecast.seconds) for step in runbook.steps]
     return tuple(
         ComparedStep(number, title, forecast_seconds, seconds, result, message)

@@ -123,7 +123,7 @@ def step_of(
     text = request.powershell_at(cluster, now_ns)
     if isinstance(request, ForceQuorum):
         # The failure before it was only simulated, and forcing a cluster that has quorum splits it.
-        text = comment(f"Only if the cluster has lost quorum, run this on that node: {text}")
+        text = comment(f"Run this on that node only if the cluster has lost quorum: {text}")
     if isinstance(request, ShutDownCluster | StartCluster):
         # The script queries the cluster before and after every command, and a stopped cluster doesn't respond.
         text = steps(comment("Run this in another window:"), *(comment(one.lstrip("# ")) for one in commands_of(text)))
@@ -263,7 +263,7 @@ def _restart_step(cluster: Cluster, node: NodeId, ready: tuple[str, ...]) -> Run
     return RunbookStep(
         f"Restart {name} for its updates",
         (
-            f"{WORK} {quoted(name)} -IfGiven  # the restart only installs updates that wait for one",
+            f"{WORK} {quoted(name)} -IfGiven  # the restart only installs pending updates",
             f"Save-Value {booted}",
             f"{restart} {UNTIL_RESTARTED}" if is_2012(cluster) else restart,
         ),
@@ -352,4 +352,4 @@ def _after(request: Request, cluster: Cluster) -> Iterator[str]:
             if request.node in cluster.nodes and cluster.nodes[request.node].is_member:
                 yield checks.node_is(cluster, request.node, "Down")
             answers = f"(Test-Connection -ComputerName {quoted(name)} -Count 1 -Quiet)"
-            yield checks.value_is(f"The answer of {name} to a ping", answers, False)
+            yield checks.value_is(f"The ping response from {name}", answers, False)

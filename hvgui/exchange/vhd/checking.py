@@ -104,7 +104,7 @@ def _fixed(footer: Footer, size: int) -> Iterator[Damage]:
     held = size - vhd_format.FOOTER_BYTES
     if held != footer.size_bytes:
         yield Damage(
-            "footer", f"it states a size of {footer.size_bytes:,} bytes, but the file has room for only {held:,}"
+            "footer", f"it specifies a size of {footer.size_bytes:,} bytes, but the file has room for only {held:,}"
         )
 
 
@@ -146,18 +146,16 @@ def _table(file: BinaryIO, footer: Footer, header: Header, size: int) -> Iterato
         vhd_format.FOOTER_BYTES, footer.data_offset + vhd_format.HEADER_BYTES, header.table_offset + header.table_bytes
     )
     needed = -(-footer.size_bytes // header.block_bytes)
-    yield from damage_of_blocks("block table", blocks[starts < metadata], "it points into the file header for block")
+    yield from damage_of_blocks("block table", blocks[starts < metadata], "an entry points into the file header: block")
     yield from damage_of_blocks(
-        "block table", blocks[starts + length > size], "it points beyond the end of the file for block"
+        "block table", blocks[starts + length > size], "an entry points beyond the end of the file: block"
     )
     yield from damage_of_blocks(
-        "block table", blocks[blocks >= needed], "it has an entry beyond the end of the disk for block"
+        "block table", blocks[blocks >= needed], "an entry is beyond the end of the disk: block"
     )
     order = np.argsort(starts, kind="stable")
     gaps = np.diff(starts[order])
-    yield from damage_of_blocks(
-        "block table", blocks[order][1:][gaps == 0], "it repeats the location of another block for block"
-    )
+    yield from damage_of_blocks("block table", blocks[order][1:][gaps == 0], "two blocks have the same location: block")
     overlapping = (gaps > 0) & (gaps < length)
     yield from damage_of_blocks("block table", blocks[order][1:][overlapping], "the previous block overlaps block")
     inside = (starts >= metadata) & (starts + length <= size)
@@ -184,20 +182,20 @@ def _locators(file: BinaryIO, header: Header, size: int) -> Iterator[Damage]:
     readable = False
     for number, one in enumerate(header.locators, start=1):
         if one.offset + one.length_bytes > size or one.offset < vhd_format.FOOTER_BYTES:
-            yield Damage("locator", f"no. {number} points beyond the end of the file")
+            yield Damage("locator", f"entry {number} points beyond the end of the file")
         elif one.code in (RELATIVE, ABSOLUTE):
             text = locator_text(file, one)
             if not text:
-                yield Damage("locator", f"no. {number} contains an invalid path")
+                yield Damage("locator", f"entry {number} contains an invalid path")
             elif (
                 file_name_of(text).casefold() != file_name_of(header.parent_name).casefold()
             ):  # Windows writes full paths
-                yield Damage("locator", f"no. {number} names {text!r}, but the header names {header.parent_name!r}")
+                yield Damage("locator", f"entry {number} names {text!r}, but the header names {header.parent_name!r}")
             readable = readable or bool(text)
         elif not one.code.isascii() or not one.code.strip().isalnum():
-            yield Damage("locator", f"no. {number} is of an unknown type")
+            yield Damage("locator", f"entry {number} is of an unknown type")
     if not readable:
-        yield Damage("locator", "no entry names the location of the parent")
+        yield Damage("locator", "no entry specifies the location of the parent")
 
 
 def _parents(path: Path) -> list[Damage]:
@@ -335,12 +333,10 @@ def _vhdx_table_damage(
     blocks = numbers - numbers // (told.blocks_a_bitmap + 1)
     known = np.isin(states, list(vhdx_format.STATES)) & ~is_bitmap
     known |= is_bitmap & np.isin(states, (vhdx_format.ABSENT, vhdx_format.PRESENT))
-    yield from damage_of_blocks("block table", blocks[~known], "it gives an invalid state to block")
+    yield from damage_of_blocks("block table", blocks[~known], "an entry has an invalid state: block")
     if not told.has_parent:
         parted = blocks[(states == vhdx_format.PARTIAL) & ~is_bitmap]
-        yield from damage_of_blocks(
-            "block table", parted, "the disk has no parent, but the table requires one for block"
-        )
+        yield from damage_of_blocks("block table", parted, "the disk has no parent, but an entry requires one: block")
     else:
         yield from _vhdx_bitmap_damage(told, states, is_bitmap, blocks)
     held = (states == vhdx_format.PRESENT) | (states == vhdx_format.PARTIAL)
@@ -370,16 +366,12 @@ def _overlaps(
     inside = starts < vhdx_format.FIRST_BYTES
     for offset, length in taken:
         inside |= (starts < offset + length) & (starts + lengths > offset)
-    yield from damage_of_blocks(where, blocks[inside], "it points into other structures of the file for block")
+    yield from damage_of_blocks(where, blocks[inside], "an entry points into the file's other structures: block")
     beyond = starts + lengths > file.whole_size
-    yield from damage_of_blocks(
-        where, blocks[beyond], "it points beyond the end of the file, which is truncated, for block"
-    )
+    yield from damage_of_blocks(where, blocks[beyond], "an entry points beyond the end of the truncated file: block")
     order = np.argsort(starts, kind="stable")
     gaps = np.diff(starts[order])
-    yield from damage_of_blocks(
-        where, blocks[order][1:][gaps == 0], "it repeats the location of another block for block"
-    )
+    yield from damage_of_blocks(where, blocks[order][1:][gaps == 0], "two blocks have the same location: block")
     reaching = (gaps > 0) & (gaps < lengths[order][:-1])
     yield from damage_of_blocks(where, blocks[order][1:][reaching], "the previous block overlaps block")
 
@@ -388,7 +380,7 @@ def _parent(told: VhdxParameters) -> Iterator[Damage]:
     if vhdx_format.parse_guid(told.locator.get("parent_linkage", "")) is None:
         yield Damage("locator", "it doesn't say which disk is the parent")
     if not any(told.locator.get(key) for key in ("relative_path", "absolute_win32_path", "volume_path")):
-        yield Damage("locator", "no entry names the location of the parent")
+        yield Damage("locator", "no entry specifies the location of the parent")
 
 
 class Damage(msgspec.Struct, frozen=True):

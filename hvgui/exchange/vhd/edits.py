@@ -118,7 +118,7 @@ def reconnect(path: Path, parent: Path) -> None:
         if image.size_bytes != child.size_bytes:
             raise VhdError(f"{parent.name} and {path.name} have different sizes")
         if path.resolve() in {one.path.resolve() for one in image.chain}:
-            raise VhdError(f"can't reconnect {path.name} to {parent.name} because it would become its own ancestor")
+            raise VhdError(f"can't reconnect {path.name} to {parent.name} because the disk chain would become circular")
         writer = same_disk_writer(file, child, path, image)
         _pour_own(child, writer, ignore_progress)
         writer.finish()

@@ -89,7 +89,7 @@ def read_footer(file: BinaryIO) -> Footer:
     """Return the footer at the end of a VHD. Raises VhdError if it is missing or damaged."""
     size = os.fstat(file.fileno()).st_size
     if size < vhd_format.FOOTER_BYTES:
-        raise VhdError(f"it has only {size} bytes, which is too small for a VHD")
+        raise VhdError(f"it is only {size} bytes, which is too small for a VHD")
     file.seek(size - vhd_format.FOOTER_BYTES)
     raw = file.read(vhd_format.FOOTER_BYTES)
     footer = vhd_format.decode_footer(raw)
@@ -108,9 +108,9 @@ def _image(path: Path, file: BinaryIO) -> Image:
 def _opened(path: Path, within: Path | None, children: tuple[Path, ...], table_bytes: int) -> Image:
     real = _allowed(path, within)
     if real in children:
-        raise VhdError(f"{path.name} is its own ancestor in its disk chain")
+        raise VhdError(f"{path.name} has a circular disk chain")
     if len(children) >= DEEPEST:
-        raise VhdError(f"{children[0].name} has more than {DEEPEST} ancestors")
+        raise VhdError(f"{children[0].name} has a chain of more than {DEEPEST} parent disks")
     file = _file(path, real)
     try:
         image = _image(path, file)
@@ -179,8 +179,8 @@ def _parent(child: Image, within: Path | None, children: tuple[Path, ...], table
 
 
 def _another(child: Image, other: Path) -> str:
-    wanted = child.parent_ids[0] if child.parent_ids else "that it names"
-    return f"its parent must be the disk {wanted}, but {other.name} is another disk or was changed since"
+    wanted = child.parent_ids[0] if child.parent_ids else "that it refers to"
+    return f"its parent must be the disk {wanted}, but {other.name} is a different disk or has been modified"
 
 
 def _is_missing(path: Path) -> bool:

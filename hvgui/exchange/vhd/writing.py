@@ -151,7 +151,7 @@ def _take_place(draft: Path, path: Path, *, overwrite: bool) -> None:
         raise
     except OSError:  # a file system without links
         if path.exists():
-            raise FileExistsError(17, "another program has created the file in the meantime") from None
+            raise FileExistsError(17, "another program created the file in the meantime") from None
         draft.rename(path)
         return
     draft.unlink()
@@ -237,7 +237,7 @@ def same_disk_writer(
     size = image.size_bytes if size_bytes is None else size_bytes
     if isinstance(image, VhdxImage):
         if not image.was_closed:
-            text = "wasn't closed because a VM is using it or its host lost power. Convert it into a new file instead"
+            text = "wasn't closed because a VM is using it or its host lost power. Convert it to a new file instead"
             raise VhdError(f"{image.path.name} {text}")
         kept = image.content_id if content_id is None and size == image.size_bytes else content_id
         return vhdx_writer(
@@ -251,7 +251,7 @@ def same_disk_writer(
             sector_bytes=image.sector_bytes,
         )
     if not isinstance(image, VhdImage):
-        raise AssertionError("a disk is a VHD or a VHDX")
+        raise AssertionError("the format must be VHD or VHDX")
     vhd_format.check_size(size)
     return writer_for(file, msgspec.structs.replace(image.footer, size_bytes=size), path, parent)
 
@@ -423,7 +423,7 @@ def check_room_for_fixed(path: Path, size_bytes: int) -> None:
     if size_bytes > free_bytes and not sparse_files.can_have_holes(path.parent):
         raise VhdError(
             f"{path.name} would take {format_bytes(size_bytes)} because its drive can't store sparse files, and "
-            f"{format_bytes(free_bytes)} is available. Use a dynamic disk, which only takes the space of its data"
+            f"{format_bytes(free_bytes)} is available. Use a dynamic disk, which only takes as much space as its data"
         )
 
 
@@ -436,8 +436,8 @@ def note_on_fixed(path: Path, size_bytes: int, system: str = sys.platform) -> st
     if not is_sparse:
         return (
             f"{path.name} will take its full {format_bytes(size_bytes)} because its drive can't store sparse files. "
-            "A dynamic disk only takes the space of its data."
+            "A dynamic disk only takes as much space as its data."
         )
     if system == "win32":
-        return f"{path.name} will be a sparse file, which Hyper-V doesn't attach. A dynamic disk isn't sparse."
+        return f"{path.name} will be a sparse file, which Hyper-V can't attach. A dynamic disk isn't sparse."
     return ""

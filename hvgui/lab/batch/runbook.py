@@ -294,7 +294,7 @@ class _Past:
 
     def _steps_of(self, request: Request, cluster: Cluster) -> list[tuple[NodeId | None, str, RunbookStep]]:
         if isinstance(request, ONLY_SIMULATED):
-            self.left_out.append(f"{request.title(cluster)} exists only in the simulation.")
+            self.left_out.append(f"{request.title(cluster)}: this action exists only in the simulation.")
             return []
         if isinstance(request, LEAVES_NO_TRACE):
             return []

@@ -69,5 +69,5 @@ def test_command_reports_the_space_a_fixed_disk_needs(tmp_path, without_holes, c
 
 
 def test_windows_users_learn_that_hyper_v_refuses_sparse_files(tmp_path):
-    assert "Hyper-V doesn't attach" in note_on_fixed(tmp_path / "a.vhd", GIB, "win32")
+    assert "Hyper-V can't attach" in note_on_fixed(tmp_path / "a.vhd", GIB, "win32")
     assert note_on_fixed(tmp_path / "a.vhd", GIB, "linux") == ""

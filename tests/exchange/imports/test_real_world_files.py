@@ -89,7 +89,7 @@ def test_guests_are_named_by_id_and_type(name: str, system: str, has_drivers: bo
         ("CentOS 7 (64-bit)", "", "CentOS 7 (64-bit)"),
         ("Oracle Solaris 11 (64-bit)", "", "Solaris"),
         ("Research appliance", "", "Research appliance"),
-        ("The kind of installed guest operating system", "115", "Windows Server 2012 R2"),
+        ("The installed guest type operating system", "115", "Windows Server 2012 R2"),
         ("Microsoft MS-DOS", "14", "MS-DOS"),
         ("", "", None),
     ],
@@ -216,7 +216,7 @@ def test_memory_in_every_unit(tmp_path: Path, leaves: dict[str, object], megabyt
 def test_disks_in_every_form(tmp_path: Path, disk: str, drive: str, megabytes: int) -> None:
     (one,) = read(tmp_path, envelope(system_of(item(17, InstanceID=1, HostResource=drive)), disks(disk)))
     assert hardware(one.machine)[2] == [(IDE_00, megabytes)]
-    assert ("isn't given" in str(one.problems)) == (megabytes == ASSUMED), "what is assumed is said"
+    assert ("isn't specified" in str(one.problems)) == (megabytes == ASSUMED), "what is assumed is said"
 
 
 def test_xenserver_disk_is_matched_by_drive_id(tmp_path: Path) -> None:
@@ -324,7 +324,7 @@ def test_libvirt_domain(tmp_path: Path) -> None:
     assert hardware(vm) == (2, 2048, [(IDE_00, 30 * 1024), ((Controller.SCSI, 0, 2), ASSUMED)])
     assert vm.memory.settings.most_bytes == 4 * GIB
     assert (one.networks, vm.adapters[0].mac) == (("br0",), "52-54-00-12-34-57")
-    assert "The size of data of web isn't given, and its image wasn't found in the same folder" in str(one.problems)
+    assert "The size of data of web isn't specified, and its image wasn't found in the same folder" in str(one.problems)
 
 
 @pytest.mark.parametrize("wrapped", [False, True])

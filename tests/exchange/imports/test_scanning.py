@@ -72,7 +72,7 @@ def test_configuration_only_export_keeps_disk_sizes(tmp_path: Path) -> None:
     assert machine.is_importable
     assert machine.machine.disks == without_cluster_references(lab.world.cluster.vms[VM]).disks
     assert machine.machine.state is VmState.OFF
-    assert any("imported turned off" in text for text in warned(found))
+    assert any("as if it had lost power" in text for text in warned(found))
     assert any(
         "only the configuration was exported, so its disks are imported with their previous sizes" in text
         for text in machine.assumed
@@ -147,7 +147,7 @@ def test_damaged_hvgui_section_falls_back_to_hyper_v_data(tmp_path: Path) -> Non
     found = scan_for_vms(folder)
     machine = one(found)
     assert machine.source is SourceFormat.HYPER_V
-    assert any("Can't read the part of" in text for text in warned(found))
+    assert any("Can't read the hvgui section of" in text for text in warned(found))
     vm, before = machine.machine, lab.world.cluster.vms[VM]
     assert [snapshot.name for snapshot in vm.snapshots] == ["one", "two"]
     assert [snapshot.parent for snapshot in vm.snapshots] == [0, 1]
@@ -257,7 +257,7 @@ def test_an_ovf_file(tmp_path: Path) -> None:
         assert (first.size_bytes, first.file_bytes, first.slot) == (40 * GIB, 7_684_882_432, (Controller.IDE, 0, 0))
         assert (second.size_bytes, second.file_bytes, second.slot) == (GIB, 68_096, (Controller.SCSI, 0, 1))
         assert machine.networks == ("bridged",)
-        told = "The disk is imported with the size that the OVF file gives."
+        told = "The disk is imported with the size specified in the OVF file."
         assert sorted(warned(found)) == [
             f"disk1.vmdk of Win_2008-R2 isn't a VHD file and wasn't read. {told}",
             f"disk2.vmdk of Win_2008-R2 is missing. {told}",
@@ -277,7 +277,7 @@ def test_disk_of_unknown_size(tmp_path: Path) -> None:
     text = ovf_text().replace('ovf:capacity="40"', "")
     (tmp_path / "vm.ovf").write_text(text, encoding="utf-8")
     found = scan_for_vms(tmp_path)
-    assert any("The size of disk1.vmdk of Win_2008-R2 isn't given" in text for text in warned(found))
+    assert any("The size of disk1.vmdk of Win_2008-R2 isn't specified" in text for text in warned(found))
     assert one(found).machine.disks[0].size_bytes == 127 * GIB
 
 
@@ -311,9 +311,10 @@ LAUGHS = '<?xml version="1.0"?><!DOCTYPE x [<!ENTITY a "ha"><!ENTITY b "&a;&a;&a
         (
             "x.vmx",
             b'.encoding = "UTF-8"\nvirtualHW.version = "13"\n',
-            "is a virtual machine file of VMware. Export the VM there as an OVF file, and import that file.",
+            "is a virtual machine file from VMware. Use that product to export the VM as an OVF file, and "
+            "import that file.",
         ),
-        ("x.vbox", b'<?xml version="1.0"?><VirtualBox xmlns="urn:x"/>', "is a virtual machine file of VirtualBox"),
+        ("x.vbox", b'<?xml version="1.0"?><VirtualBox xmlns="urn:x"/>', "is a virtual machine file from VirtualBox"),
         ("x.json", b"[1, 2]", "is a JSON file without virtual machines to import"),
         ("x.vmcx", b"", "exported from Windows Server 2016 or later"),
         ("x.vhd", b"", "is a disk, not a virtual machine"),
@@ -340,7 +341,7 @@ def test_missing_empty_and_incomplete_exports(tmp_path: Path) -> None:
     inner = exported(lab.world.cluster, tmp_path / "exports")
     with draft_folder(tmp_path / "exports" / "half") as draft:
         shutil.copytree(inner, draft, dirs_exist_ok=True)
-        with pytest.raises(ImportRefusedError, match="is an incomplete export that was interrupted"):
+        with pytest.raises(ImportRefusedError, match="is incomplete because the export was interrupted"):
             scan_for_vms(draft)
         assert len(scan_for_vms(tmp_path / "exports").machines) == 1
 

@@ -112,7 +112,7 @@ def test_unclosed_or_unknown_file_explains_how_to_read_it_with_hyper_v(tmp_path:
     write_vmcx(path, configuration("APP01", "system.vhdx"), changes=2)
     for content in (path.read_bytes(), other, b"\x14\x20\x28\x01"):
         path.write_bytes(content)
-        with pytest.raises(ImportRefusedError, match=r"hvgui can't read it\. If it isn't damaged, Hyper-V can"):
+        with pytest.raises(ImportRefusedError, match=r"hvgui can't read it\. Hyper-V can read it unless it is damaged"):
             scan_for_vms(path)
 
 
@@ -134,7 +134,7 @@ def test_flipped_bit_never_changes_the_settings(tmp_path: Path) -> None:
             read.append(at)
     assert read[:46] == list(range(46))
     path.write_bytes(whole[:0x4010])
-    with pytest.raises(ImportRefusedError, match="is damaged: its end is missing"):
+    with pytest.raises(ImportRefusedError, match="is damaged: the file is truncated"):
         scan_for_vms(path)
 
 

@@ -105,10 +105,10 @@ def test_each_unsupported_rule_gives_one_finding(tmp_path: Path) -> None:
     told = [str(finding) for finding in imported.findings]
     for sentence in (
         "affinityRules[0]: The affinity rule Odd has the type 'Sideways', which is unknown. It was left out.",
-        "Files: It names roles that aren't virtual machines of this inventory. These roles were left out.",
+        "Files: It lists roles that aren't virtual machines in this inventory. These roles were left out.",
         "affinityRules[2]: files is listed twice. The second one was left out.",
         "affinityRules[3]: This entry has no name. It was left out.",
-        "G: This set would have to start after itself. Its dependencies were left out.",
+        "G: This set has a circular dependency. Its dependencies were left out.",
     ):
         assert sum(sentence in one for one in told) == 1, (sentence, told)
 

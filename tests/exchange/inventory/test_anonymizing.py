@@ -130,7 +130,7 @@ def test_same_key_gives_a_later_inventory_the_same_names(tmp_path: Path) -> None
 
 
 def test_invalid_key_file_is_refused(tmp_path: Path) -> None:
-    with pytest.raises(InventoryError, match=r"ours\.json isn't a key to replaced names\."):
+    with pytest.raises(InventoryError, match=r"ours\.json isn't an anonymization key\."):
         read_key(written(OURS, tmp_path))
 
 

@@ -94,8 +94,8 @@ def test_cancel_ends_all_child_processes(stand_in: Path, tmp_path: Path) -> None
             ("echo \"The specified module 'FailoverClusters' was not loaded because no valid module\" >&2", "exit 1"),
             "the management tools for failover clusters aren't installed on this computer",
         ),
-        (("exit 4",), "no cluster with this name responds"),
-        (("echo 'Check the spelling of the cluster name.' >&2", "exit 1"), "no cluster with this name responds"),
+        (("exit 4",), "no cluster with that name is responding"),
+        (("echo 'Check the spelling of the cluster name.' >&2", "exit 1"), "no cluster with that name is responding"),
         (("exit 5",), "access was denied"),
         (("echo 'Get-Cluster : Access is denied' >&2", "exit 1"), "access was denied"),
         (
@@ -103,7 +103,7 @@ def test_cancel_ends_all_child_processes(stand_in: Path, tmp_path: Path) -> None
             "access was denied",
         ),
         (("echo 'The moon is full' >&2", "exit 1"), "The moon is full."),
-        (("exit 0",), "PowerShell ended with exit code 0 without an inventory."),
+        (("exit 0",), "PowerShell exited with code 0 without writing an inventory."),
     ],
 )
 def test_each_failure_gives_a_clear_error(lines: tuple[str, ...], reason: str, stand_in: Path, tmp_path: Path) -> None:

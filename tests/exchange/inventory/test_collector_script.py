@@ -157,14 +157,14 @@ def test_collector_reports_progress_by_node(collected: tuple[str, Path]) -> None
         "  HV2 (2 of 3): 1 VMs",
         "  HV4 (3 of 3): 0 VMs",
     ]
-    assert lines[4].endswith("(4 nodes, 2 VMs, 5 questions without an answer)")
+    assert lines[4].endswith("(4 nodes, 2 VMs, 5 failed queries)")
 
 
 @needs_powershell
 def test_collector_explains_missing_permissions(collected: tuple[str, Path]) -> None:
     found: Any = json.loads(collected[1].read_text(encoding="utf-8"))
     down, share, missing, gpus, denied = found["problems"]
-    assert down == {"where": "HV3", "message": "The node is down. Its hardware and VMs were not asked for."}
+    assert down == {"where": "HV3", "message": "The node is down. Its hardware and VMs were not collected."}
     assert missing["message"] == "C:\\ClusterStorage\\Volume1\\gone.vhdx was not found."
     assert (share["where"], share["remedy"]) == (
         "HV1: \\\\secret\\vms\\web.vhdx",
@@ -263,8 +263,8 @@ def module(folder: Path, functions: str, version: str = "", more: str = "") -> N
 @pytest.mark.parametrize(
     ("cluster", "code", "sentence"),
     [
-        ("NOWHERE", 4, "The cluster NOWHERE was not found. Check the name, or give the name of one of its nodes."),
-        ("SECRET", 5, "The cluster SECRET denies access. Sign in with an account that is a local administrator"),
+        ("NOWHERE", 4, "The cluster NOWHERE was not found. Check the name, or specify one of its nodes."),
+        ("SECRET", 5, "The cluster SECRET denied access. Sign in with an account that is a local administrator"),
     ],
 )
 def test_collector_exits_with_a_clear_error_without_access(

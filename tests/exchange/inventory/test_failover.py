@@ -223,7 +223,7 @@ def test_disks_that_no_storage_system_names_survive_the_loss_of_any_site(tmp_pat
     said = " ".join(str(finding) for finding in back.findings)
     assert "The cluster disk 'LUN9' isn't listed" in said
     assert "No node is in the site 'Nroth' of the storage system Old" in said
-    assert "The storage system Old has no cluster disk of this inventory" in said
+    assert "The storage system Old has none of the cluster disks in this inventory" in said
 
 
 @pytest.mark.parametrize(("value", "seconds"), [(0, 0.0), (60, 60.0), (-1, 0.0), (4_294_967_295, 0.0)])

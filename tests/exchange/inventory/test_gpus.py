@@ -85,7 +85,9 @@ def test_a_node_has_the_gpus_that_its_host_offers(
 def test_unread_node_is_assumed_to_match_the_others(tmp_path: Path) -> None:
     imported = read_inventory(cluster(tmp_path, [WHOLE, {}, {"DismountedDevices": []}], {}))
     assert gpus(imported) == [(2, "NVIDIA GPU", 0), (2, "NVIDIA GPU", 0), (0, "", 0)]
-    assert "N1: The node's GPUs couldn't be read. Those of another node were assumed." in map(str, imported.findings)
+    assert "N1: The node's GPUs couldn't be read. It was assumed to have the same GPUs as another node." in map(
+        str, imported.findings
+    )
 
 
 def test_directly_assigned_disk_needs_no_gpu_and_survives_export(tmp_path: Path) -> None:

@@ -125,7 +125,7 @@ def test_vms_with_unknown_host_or_only_a_cluster_role_are_kept_and_reported() ->
     assert said(result, "Its host 'HV9' isn't a node of the cluster. HV1 was assumed.")
     ghost = named(result, "GHOST")
     assert (ghost.owner, ghost.state, ghost.priority) == (1, VmState.OFF, Priority.LOW)
-    assert said(result, "GHOST: The cluster has a role for this VM, but no node has described the VM")
+    assert said(result, "GHOST: The cluster has a role for this VM, but no node reported the VM")
 
 
 def test_failed_collector_queries_are_reported() -> None:
@@ -185,7 +185,7 @@ def test_shares_missing_volumes_pass_through_and_shared_disks_are_reported() -> 
         "Disk 5 of WEB01 is a pass-through disk",
     ):
         assert said(result, text)
-    assert said(result, "It has the file C:\\ClusterStorage\\Gone\\APP01\\shared.vhdx of APP01")
+    assert said(result, "It uses the file C:\\ClusterStorage\\Gone\\APP01\\shared.vhdx of APP01")
 
 
 def test_duplicate_or_invalid_mac_address_is_dropped() -> None:
@@ -352,7 +352,7 @@ def test_sections_named_after_cmdlets_are_read(tmp_path: Path) -> None:
     assert result.record.nodes[1].processor.logical == 48
     assert [node.memory_bytes for node in result.record.nodes] == [96 * GIB, 96 * GIB]
     assert [volume.name for volume in result.record.volumes] == ["Vol"]
-    assert said(result, "The file doesn't name its format. hvgui-inventory was assumed")
+    assert said(result, "The file doesn't specify its format. hvgui-inventory was assumed")
 
 
 @pytest.mark.parametrize(

@@ -160,9 +160,9 @@ def test_node_with_a_vm_is_not_restarted_when_objects_are_deserialized(real: Sta
         ("$Real.witnessState = 'Failed'", "The witness Witness isn't known to be online: its state is 'Failed'."),
         ("$Real.quirks.deserialized = $true", "The witness Witness isn't known to be online: its state is ''."),
         ("$Real.disks.LUN2.SharedVolumeInfo[0].RedirectedAccess = $true", "LUN2 is in redirected access."),
-        ("$Real.disks.LUN2.SharedVolumeInfo = @('text')", "Can't tell how LUN2 is accessed."),
+        ("$Real.disks.LUN2.SharedVolumeInfo = @('text')", "Can't determine how LUN2 is accessed."),
         ("$Real.quirks.withoutPath = 'NODE3'", "is in redirected access on NODE3."),
-        ("$Real.vms[0].failed = $true", f"{ROLE} should be online and is Failed."),
+        ("$Real.vms[0].failed = $true", f"{ROLE} should be online but is Failed."),
     ],
 )
 def test_unhealthy_cluster_loses_no_node(first: str, sentence: str, night: Rehearsed, real: StandInCluster) -> None:
@@ -180,7 +180,7 @@ def test_vm_that_fails_in_a_drain_is_noticed_at_once_and_by_continued_runs(
     for step in (1, 2, 7):
         run = real.run(From=step)
         assert (run.code, run.commands) == (1, [])
-        assert f"{ROLE} should be online and is Offline." in run.said or "NODE1 is Paused" in run.said
+        assert f"{ROLE} should be online but is Offline." in run.said or "NODE1 is Paused" in run.said
     assert real.run(From=2, Ignore=f"other,{ROLE}").code == 0
 
 
@@ -380,7 +380,7 @@ def test_available_storage_is_not_moved_with_a_disk_that_the_lab_does_not_have(r
     assert found.runbook.steps[0].remarks == ("Available storage moves as a whole, so NODE2 will also own SPARE2.",)
     run = start(real, found, "$Real.disks.Backup = @{ Name = 'Backup'; OwnerNode = 'NODE1' }")
     assert (run.code, run.commands) == (1, [])
-    assert "would move along and aren't in the lab is 'Backup'" in run.said
+    assert "would move too but aren't in the lab is 'Backup'" in run.said
 
 
 def test_volume_stays_online_under_a_vm_that_was_off_in_the_lab(real: StandInCluster) -> None:

@@ -88,7 +88,7 @@ def test_missing_values_come_from_other_sheets_or_are_assumed_and_reported(tmp_p
     )
     assert [(vm.name, vm.vcpus, vm.memory_bytes) for vm in listed.vms] == [("A", 6, 3 * GIB), ("B", 1, 2 * GIB)]
     told = " ".join(map(str, listed.findings))
-    assert "B: The VM's number of processors isn't given" in told
+    assert "B: The VM's number of processors isn't specified" in told
     assert "C: The VM is a Site Recovery Manager placeholder" in told
 
 

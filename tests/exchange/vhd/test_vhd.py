@@ -352,7 +352,7 @@ DAMAGES: list[tuple[str, str, Callable[[Path], None]]] = [
     ("header", "to a header", _patched(512, b"x")),
     ("header", "its checksum doesn't match", _patched(512 + 900, b"x")),
     ("block table", "beyond the end of the file", _patched(1536, struct.pack(">I", 2**30))),
-    ("block table", "it points into the file header for block", _patched(1536, struct.pack(">I", 1))),
+    ("block table", "an entry points into the file header: block", _patched(1536, struct.pack(">I", 1))),
     ("locator", "no. 1 contains an invalid path|points beyond", _patched(512 + 576 + 8, struct.pack(">I", 2**31))),
 ]
 
@@ -373,18 +373,16 @@ def test_overlapping_blocks_are_reported(tmp_path: Path) -> None:
     raw = bytearray(path.read_bytes())
     raw[1536 + 4 : 1536 + 8] = raw[1536:1540]
     path.write_bytes(raw)
-    assert [str(one) for one in check_disk(path)] == [
-        "block table: it repeats the location of another block for block 1"
-    ]
+    assert [str(one) for one in check_disk(path)] == ["block table: two blocks have the same location: block 1"]
 
 
 def test_circular_parents_are_refused(tmp_path: Path) -> None:
     base = written(tmp_path / "a.vhd", VhdType.DYNAMIC, SIZE, [])
     child = written(tmp_path / "b.avhd", VhdType.DIFFERENCING, SIZE, [], base)
     shutil.copy(child, base)
-    with pytest.raises(VhdError, match="its own ancestor"):
+    with pytest.raises(VhdError, match="circular"):
         content(child)
-    assert "its own ancestor" in str(check_disk(child)[0])
+    assert "circular" in str(check_disk(child)[0])
 
 
 def test_nothing_outside_of_the_folder_is_opened(tmp_path: Path) -> None:

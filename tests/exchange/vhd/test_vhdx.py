@@ -159,7 +159,7 @@ def test_edits_keep_the_content_and_update_children(tmp_path: Path) -> None:
         compact(path)
     assert content(top) == flat(*layers), "a compacted disk is the one that its children know"
     assert merge(middle) == base
-    with pytest.raises(VhdError, match="is another disk or was changed since"):
+    with pytest.raises(VhdError, match="is a different disk or has been modified"):
         content(middle)
     reconnect(top, base)
     assert content(top) == flat(*layers), "the parent shows what its merged child showed"
@@ -249,12 +249,12 @@ def both(first: int, second: int, data: bytes) -> Callable[[Path], None]:
         (
             lambda path: patch(path, 3 * MIB, struct.pack("<Q", 2 << 20 | 6)),
             "block table",
-            "it points into other structures of the file for block",
+            "an entry points into the file's other structures: block",
         ),
         (
             lambda path: patch(path, 3 * MIB, struct.pack("<Q", 4 << 20 | 5)),
             "block table",
-            "it gives an invalid state to block",
+            "an entry has an invalid state: block",
         ),
         (lambda path: patch(path, 3 * MIB, struct.pack("<Q", 4 << 20 | 7)), "block table", "the disk has no parent"),
         (lambda path: path.write_bytes(path.read_bytes()[: 3 * MIB]), "region table", "which is truncated"),

@@ -63,7 +63,7 @@ def test_cluster_is_read_again_and_lab_notes_are_kept(
 
     # Nobody answers: a sentence, and the dialog stays.
     press(qtbot, dialog)
-    qtbot.waitUntil(lambda: "no cluster with this name responds" in told(page), timeout=_LONG_MS)
+    qtbot.waitUntil(lambda: "no cluster with that name is responding" in told(page), timeout=_LONG_MS)
 
     # One node has answered; cancelled, nothing is written.
     answers("echo '  NODE1 (1 of 2): 3 VMs'", "sleep 60")
